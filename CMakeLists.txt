@@ -14,7 +14,9 @@ set(KZ_SANITIZE "" CACHE STRING "Comma separated sanitizers: address,undefined o
 
 find_program(CCACHE ccache)
 if(CCACHE)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+  # Every checkout on a machine finds the same objects, and what is not found is preprocessed once, not twice.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1
+      CCACHE_SLOPPINESS=pch_defines,time_macros,locale ${CCACHE})
 endif()
 
 find_package(Threads REQUIRED)
@@ -31,83 +33,30 @@ target_compile_definitions(kz_flags INTERFACE KZ_VERSION="${PROJECT_VERSION}" BO
 if(KZ_UNITY)  # types of an anonymous namespace seem to come from a header
   target_compile_options(kz_flags INTERFACE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-subobject-linkage>)
 endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # When it optimises, g++ 12 takes values in std::expected for uninitialised. It collects its own garbage from 512 MB on, not 128.
+  target_compile_options(kz_flags INTERFACE -Wno-maybe-uninitialized --param=ggc-min-heapsize=524288)
+else()
+  # Clang builds for the sanitizers and the fuzzer, in a third of the time. Warnings are g++'s and clang-tidy's.
+  target_compile_options(kz_flags INTERFACE -w)
+  target_link_options(kz_flags INTERFACE -fuse-ld=lld)
+endif()
 if(KZ_SANITIZE)
-  target_compile_options(kz_flags INTERFACE -fsanitize=${KZ_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
+  set(KZ_SANITIZE_OPTIONS -fsanitize=${KZ_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
+  target_compile_options(kz_flags INTERFACE ${KZ_SANITIZE_OPTIONS})
   target_link_options(kz_flags INTERFACE -fsanitize=${KZ_SANITIZE})
 endif()
 
-# Where requests, records and transactions pass is optimised whole. The rest, two thirds of the program, is built in half the time
-# with -Og, and is no larger.
-set(KZ_HOT core/base core/bytes core/broker/api core/broker/replica core/client core/kafka core/kafka/record core/kafka/schema core/log
-    core/tls core/zab core/zk net storage storage/kafka storage/zk)
-
-# With KZ_UNITY the sources of a layer are compiled thirty at a time: most of a small file's time is its headers. Names in anonymous
-# namespaces are therefore unique within a layer. Paths are relative, so that the compiler cache serves every checkout.
-macro(kz_compile_together)  # a unit of `sources`; for kz_sources alone
-  list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"  // NOLINT(bugprone-suspicious-include)\n" OUTPUT_VARIABLE text)
-  string(JOIN "" text ${text})
-  list(LENGTH result number)
-  set(unit ${CMAKE_BINARY_DIR}/unity/${name}/${stem}_${number}.cc)
-  file(CONFIGURE OUTPUT ${unit} CONTENT "${text}" @ONLY)
-  if("${kind}" STREQUAL "cold")  # quoted: there are variables of these names
-    # -Og takes much for uninitialised that is not, as GCC's manual says.
-    set_source_files_properties(${unit} PROPERTIES COMPILE_OPTIONS
-                                "$<$<CONFIG:Release>:-Og>;$<$<CONFIG:Release>:-Wno-maybe-uninitialized>")
-  endif()
-  list(APPEND result ${unit})
-endmacro()
-function(kz_sources out name)
-  if(NOT KZ_UNITY)
-    set(${out} ${ARGN} PARENT_SCOPE)
-    return()
-  endif()
-  set(result)
-  set(hot)
-  set(cold)
-  foreach(source ${ARGN})
-    get_source_file_property(alone ${source} SKIP_UNITY_BUILD_INCLUSION)
-    if(alone)
-      list(APPEND result ${source})
-      continue()
-    endif()
-    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${CMAKE_SOURCE_DIR})
-    cmake_path(GET source PARENT_PATH folder)
-    list(APPEND "in_${folder}" ${source})
-    if(folder IN_LIST KZ_HOT OR folder MATCHES "^tests")
-      list(APPEND hot ${folder})
-    else()
-      list(APPEND cold ${folder})
-    endif()
-  endforeach()
-  foreach(kind hot cold)
-    list(REMOVE_DUPLICATES ${kind})
-    set(waiting)
-    foreach(folder ${${kind}})
-      # A folder is divided only where it is too large for one unit.
-      list(LENGTH waiting before)
-      list(APPEND waiting ${in_${folder}})
-      list(LENGTH waiting count)
-      if(before GREATER 0 AND count GREATER KZ_UNITY)
-        list(SUBLIST waiting 0 ${before} sources)
-        list(SUBLIST waiting ${before} -1 waiting)
-        kz_compile_together()
-        list(LENGTH waiting count)
-      endif()
-      string(REPLACE "/" "_" stem ${folder})
-      while(count GREATER KZ_UNITY)
-        list(SUBLIST waiting 0 ${KZ_UNITY} sources)
-        list(SUBLIST waiting ${KZ_UNITY} -1 waiting)
-        kz_compile_together()
-        list(LENGTH waiting count)
-      endwhile()
-    endforeach()
-    if(waiting)
-      set(sources ${waiting})
-      kz_compile_together()
-    endif()
-  endforeach()
-  set(${out} ${result} PARENT_SCOPE)
-endfunction()
+# Where requests, records and transactions pass is optimised whole: these folders, but for the files that serve operators and the start.
+# The rest, three quarters of the program, is built in half the time with -Og, and is no larger. Regular expressions, without ".cc".
+set(KZ_HOT "core/(base|bytes|broker/replica|client|kafka|kafka/record|kafka/schema|log|zab|zk)/[^/]+"
+    "(net|storage|storage/kafka|storage/zk)/[^/]+" "core/broker/api/(fetch|list_offsets|metadata|offset_commit|offset_fetch|produce|table)")
+set(KZ_HOT_BUT "core/base/(java_regex|json_fields|properties)"
+    "core/client/(admin.*|broker_release|consumer_positions|controllers|find_coordinator|group_member.*|peer_.*|sasl_login|transactions|zk_.*)"
+    "core/zk/(admin_commands|.*config.*|digest_md5|four_letter|jaas|jackson|jvm_flags|monitor|pipeline_info)"
+    "core/broker/replica/(isr_changes|isr_in_zookeeper|log_dir_moves|replication)"
+    "net/(address_listeners|election_guests|http_.*|lookup|quorum_.*|tls_context|tls_handshake)")
+include(tests/tools/units.cmake)
 
 # One library a layer; the link order mirrors docs/design.md, and tests/tidy checks the include lines.
 function(kz_layer name dir)
@@ -152,6 +101,7 @@ kz_sources(KZ_CMD_SOURCES kz_cmd ${KZ_CMD_SOURCES})
 add_library(kz_cmd STATIC ${KZ_CMD_SOURCES})
 target_link_libraries(kz_cmd PUBLIC kz_server kz_client $<${KZ_IS_SHARED}:spdlog> edit $<${KZ_IS_STATIC}:tinfo$<SEMICOLON>bsd$<SEMICOLON>md>)
 target_compile_definitions(kz_cmd PRIVATE SPDLOG_FMT_EXTERNAL SPDLOG_COMPILED_LIB)
+kz_compile_as(cold cmd/main.cc)
 add_executable(kz cmd/main.cc)
 target_link_libraries(kz PRIVATE kz_cmd)
 install(TARGETS kz RUNTIME DESTINATION bin)

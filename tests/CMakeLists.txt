@@ -6,20 +6,18 @@ endif()
 # One test program a layer, so that a change rebuilds little. Every .cc below a folder is a test: none can be left out.
 add_library(kz_test_main OBJECT unit/main.cc)
 target_link_libraries(kz_test_main PUBLIC kz_flags)
+target_compile_options(kz_test_main PRIVATE ${KZ_OPTIONS_cold})
 
 # The simulated disk, network and clock, shared by unit tests and kz_sim.
 file(GLOB KZ_SIM_LIB CONFIGURE_DEPENDS sim/lib/*.cc)
-if(KZ_SIM_LIB)
-  add_library(kz_simlib STATIC ${KZ_SIM_LIB})
-  target_link_libraries(kz_simlib PUBLIC kz_storage kz_zab)
-else()
-  add_library(kz_simlib INTERFACE)
-  target_link_libraries(kz_simlib INTERFACE kz_storage kz_zab)
-endif()
+kz_compile_as(hot ${KZ_SIM_LIB})
+add_library(kz_simlib STATIC ${KZ_SIM_LIB})
+target_link_libraries(kz_simlib PUBLIC kz_storage kz_zab)
 
 # Whole servers on simulated machines: the reactor, the disk threads, the system calls on sockets and the clocks are the
 # simulator's; the linker puts them in the place of the real ones.
 file(GLOB KZ_SIM_OS CONFIGURE_DEPENDS sim/os/*.cc)
+kz_compile_as(hot ${KZ_SIM_OS})
 file(GLOB KZ_ENSEMBLE CONFIGURE_DEPENDS sim/ensemble/*.cc)
 kz_sources(KZ_ENSEMBLE kz_ensemble ${KZ_ENSEMBLE})
 add_library(kz_ensemble OBJECT ${KZ_SIM_OS} ${KZ_ENSEMBLE})
@@ -40,12 +38,13 @@ function(kz_unit name)
   if(NOT sources)
     return()
   endif()
-  if(NOT name STREQUAL zab)  # whose tests use namespaces with names in common
+  if(name STREQUAL zab)  # whose tests use namespaces with names in common
+    kz_compile_as(test ${sources})
+  else()
     kz_sources(sources kz_test_${name} ${sources})
   endif()
   add_executable(kz_test_${name} ${sources})
   target_link_libraries(kz_test_${name} PRIVATE kz_test_main ${ARGN})
-  target_compile_options(kz_test_${name} PRIVATE $<$<CONFIG:Release>:-O0>)  # built once, run once
   # Run from the top of the repository: no path of one checkout in the objects, so that the compiler cache serves them all.
   target_compile_definitions(kz_test_${name} PRIVATE KZ_SOURCE_DIR=".")
   add_test(NAME unit_${name} COMMAND kz_test_${name} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
@@ -71,6 +70,7 @@ kz_unit(tidy kz_base)
 
 file(GLOB KZ_SIM_MAIN CONFIGURE_DEPENDS sim/*.cc)
 if(KZ_SIM_MAIN)
+  kz_compile_as(cold ${KZ_SIM_MAIN})
   add_executable(kz_sim ${KZ_SIM_MAIN})
   target_link_libraries(kz_sim PRIVATE kz_cluster kz_ensemble)
 endif()
@@ -89,6 +89,7 @@ function(kz_fuzz_library entry)
   endif()
 endfunction()
 if(NOT KZ_FUZZ)
+  kz_compile_as(test ${KZ_FUZZ_ENTRIES} fuzz/replay_main.cc)
   add_library(kz_fuzz_replay OBJECT fuzz/replay_main.cc)
   target_link_libraries(kz_fuzz_replay PUBLIC kz_base)
   foreach(entry ${KZ_FUZZ_ENTRIES})

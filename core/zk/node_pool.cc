@@ -1,6 +1,8 @@
 #include "core/zk/node_pool.h"
 
-#ifdef __SANITIZE_ADDRESS__
+#include "core/base/sanitizers.h"
+
+#if KZ_ASAN
 #include <sanitizer/asan_interface.h>
 #endif
 
@@ -16,12 +18,12 @@ namespace {
 
 // A free slot keeps its first word, the link; the rest is out of bounds for the address sanitizer.
 void forbid([[maybe_unused]] void* bytes, [[maybe_unused]] size_t size) {
-#ifdef __SANITIZE_ADDRESS__
+#if KZ_ASAN
   ASAN_POISON_MEMORY_REGION(static_cast<char*>(bytes) + 8, size - 8);
 #endif
 }
 void permit([[maybe_unused]] void* bytes, [[maybe_unused]] size_t size) {
-#ifdef __SANITIZE_ADDRESS__
+#if KZ_ASAN
   ASAN_UNPOISON_MEMORY_REGION(bytes, size);
 #endif
 }
@@ -30,7 +32,7 @@ void permit([[maybe_unused]] void* bytes, [[maybe_unused]] size_t size) {
 
 // The pool for blocks of that size; null where the allocator serves them, as always under the address sanitizer.
 NodePool::SmallBlocks* NodePool::small_blocks([[maybe_unused]] size_t size) {
-#ifndef __SANITIZE_ADDRESS__
+#if !KZ_ASAN
   if (const size_t pool = (size - 1) / 16; pool < small_blocks_.size()) return &small_blocks_[pool];
 #endif
   return nullptr;

@@ -13,6 +13,8 @@ configure_and_build() {  # preset [target...]
   local log=build/logs/build-$preset.log
   cmake --preset "$preset" -DBUILD_TESTING=ON > "$log" 2>&1 || { cat "$log"; exit 1; }
   cmake --build "$dir" -j "$jobs" ${1:+--target "$@"} > "$log" 2>&1 || { grep -E 'error|FAILED' -A3 "$log" | head -60; exit 1; }
+  # Not -Werror: `make` shares these objects, and must build with compilers that know more warnings.
+  if grep -A3 'warning: .*\[-W' "$log"; then exit 1; fi
 }
 
 pytest_run() { KZ=$1 timeout "${PYTEST_LIMIT:-1800}" /usr/bin/python3 -m pytest -q -p no:cacheprovider "${@:2}"; }

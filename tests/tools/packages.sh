@@ -8,7 +8,7 @@ zlib1g-dev liblz4-dev libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedi
 test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kafka python3-kazoo python3-pure-sasl python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kafkacat zookeeper zookeeper-bin librdkafka-dev
 libzookeeper-mt-dev default-jre-headless openssl netcat-openbsd procps time zsh fish iproute2 util-linux tzdata"
 interop="$test python3-pip default-jdk-headless maven nodejs npm golang-go"
-check="$test clang-19 clang-tidy-19 clang-format-19 libclang-rt-19-dev pyflakes3"
+check="$test clang-19 clang-tidy-19 clang-format-19 libclang-rt-19-dev lld-19 llvm-19 pyflakes3"
 
 case ${1:-} in
   build) wanted=$build ;;

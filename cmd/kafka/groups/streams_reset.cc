@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <regex>
 
 #include "cmd/command_line.h"
 #include "cmd/kafka/get_offsets.h"
@@ -15,6 +14,7 @@
 #include "cmd/kafka/user_json.h"
 #include "cmd/kafka/value_errors.h"
 #include "cmd/logging.h"
+#include "core/base/java_regex.h"
 #include "core/base/utf8.h"
 #include "core/kafka/message/leave_group.h"
 #include "core/kafka/message/list_offsets.h"
@@ -95,12 +95,13 @@ std::string java_list(const Names& names) { return "[" + joined(names, ", ") + "
 
 // The names by which Kafka Streams knows its own topics.
 bool named_as_internal(const std::string& topic) {
-  static const std::regex kJoin(".+-KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\\d+-topic");
+  static const JavaRegex kJoin =
+      *JavaRegex::compile(".+-KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\\d+-topic");
   for (const char* end :
        {"-changelog", "-repartition", "-subscription-registration-topic", "-subscription-response-topic"}) {
     if (topic.ends_with(end)) return true;
   }
-  return std::regex_match(topic, kJoin);
+  return kJoin.matches(topic);
 }
 
 class StreamsReset {

@@ -3,9 +3,11 @@
 #pragma once
 #include <cstdint>
 
+#include "core/base/sanitizers.h"
+
 namespace kz::sim {
 
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#if KZ_ASAN || KZ_TSAN
 inline constexpr bool kSanitized = true;
 #else
 inline constexpr bool kSanitized = false;

@@ -1,0 +1,107 @@
+# How sources become objects quickly: the libraries' headers are compiled once, and the sources of a layer many at a time.
+# A source is of one kind: hot or cold (KZ_HOT), or a test.
+
+set(KZ_OPTIONS_hot)
+set(KZ_OPTIONS_cold)
+set(KZ_OPTIONS_test -DKZ_WITH_DOCTEST)
+if(CMAKE_BUILD_TYPE STREQUAL Release)
+  list(APPEND KZ_OPTIONS_cold -Og)
+  list(APPEND KZ_OPTIONS_test -O0)  # built once, run once
+endif()
+
+function(kz_kind_of out source)  # relative to the repository
+  list(JOIN KZ_HOT "|" wanted)
+  list(JOIN KZ_HOT_BUT "|" but)
+  if(source MATCHES "^tests/unit/")
+    set(${out} test PARENT_SCOPE)
+  elseif(source MATCHES "^(${wanted})[.]cc$" AND NOT source MATCHES "^(${but})[.]cc$")
+    set(${out} hot PARENT_SCOPE)
+  else()
+    set(${out} cold PARENT_SCOPE)
+  endif()
+endfunction()
+
+# Not CMake's own precompiled headers: those go by target, not by kind, and name the checkout. A compiled header is never the same twice,
+# so the compiler cache goes by the text that it was made of (the .sum file: pch_external_checksum in ccache's manual).
+string(TOUPPER "${CMAKE_BUILD_TYPE}" config)
+separate_arguments(KZ_HEADER_OPTIONS UNIX_COMMAND "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${config}} ${CMAKE_CXX23_STANDARD_COMPILE_OPTION}")
+list(APPEND KZ_HEADER_OPTIONS ${KZ_SANITIZE_OPTIONS} -Wpedantic -DBOOST_ALL_NO_LIB -DFMT_SHARED -x c++-header)
+set(KZ_HEADER_SUFFIX gch)
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  set(KZ_HEADER_SUFFIX pch)
+  list(APPEND KZ_HEADER_OPTIONS -fpch-instantiate-templates)
+endif()
+foreach(kind hot cold test)
+  set(header precompiled/${kind}.h)
+  set(compiled ${header}.${KZ_HEADER_SUFFIX})
+  set(compile ${CMAKE_CXX_COMPILER} ${KZ_HEADER_OPTIONS} ${KZ_OPTIONS_${kind}} ${header})
+  configure_file(${CMAKE_CURRENT_LIST_DIR}/precompiled.h ${header} COPYONLY)
+  add_custom_command(OUTPUT ${compiled} DEPENDS ${CMAKE_BINARY_DIR}/${header} DEPFILE ${compiled}.d
+                     COMMAND ${compile} -E -P | sha256sum > ${compiled}.sum
+                     COMMAND ${compile} -MD -MF ${compiled}.d -o ${compiled})
+  add_custom_target(kz_precompiled_${kind} DEPENDS ${compiled})
+endforeach()
+
+function(kz_compile_as kind)  # the sources that follow
+  set(options ${KZ_OPTIONS_${kind}} -include precompiled/${kind}.h -Winvalid-pch)
+  set_source_files_properties(${ARGN} PROPERTIES COMPILE_OPTIONS "${options}"
+                              OBJECT_DEPENDS ${CMAKE_BINARY_DIR}/precompiled/${kind}.h.${KZ_HEADER_SUFFIX})
+endfunction()
+
+# With KZ_UNITY the sources of a layer are compiled thirty at a time: most of a small file's time is its headers. Names in anonymous
+# namespaces are therefore unique within a layer. Paths are relative, so that the compiler cache serves every checkout.
+macro(kz_compile_together)  # a unit of `sources`; for kz_sources alone
+  list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"  // NOLINT(bugprone-suspicious-include)\n" OUTPUT_VARIABLE text)
+  string(JOIN "" text ${text})
+  list(LENGTH result number)
+  set(unit ${CMAKE_BINARY_DIR}/unity/${name}/${stem}_${number}.cc)
+  file(CONFIGURE OUTPUT ${unit} CONTENT "${text}" @ONLY)
+  kz_compile_as(${kind} ${unit})
+  list(APPEND result ${unit})
+endmacro()
+function(kz_sources out name)
+  set(result)
+  foreach(path ${ARGN})
+    cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${CMAKE_SOURCE_DIR} OUTPUT_VARIABLE source)
+    kz_kind_of(kind ${source})
+    get_source_file_property(alone ${path} SKIP_UNITY_BUILD_INCLUSION)
+    if(alone OR NOT KZ_UNITY)
+      if(NOT source STREQUAL core/base/json.cc)  # whose library must not have been included before
+        kz_compile_as(${kind} ${path})
+      endif()
+      list(APPEND result ${path})
+      continue()
+    endif()
+    cmake_path(GET source PARENT_PATH folder)
+    list(APPEND "${kind}_in_${folder}" ${source})
+    list(APPEND ${kind}_folders ${folder})
+  endforeach()
+  foreach(kind hot cold test)
+    list(REMOVE_DUPLICATES ${kind}_folders)
+    set(waiting)
+    foreach(folder ${${kind}_folders})
+      # A folder is divided only where it is too large for one unit.
+      list(LENGTH waiting before)
+      list(APPEND waiting ${${kind}_in_${folder}})
+      list(LENGTH waiting count)
+      if(before GREATER 0 AND count GREATER KZ_UNITY)
+        list(SUBLIST waiting 0 ${before} sources)
+        list(SUBLIST waiting ${before} -1 waiting)
+        kz_compile_together()
+        list(LENGTH waiting count)
+      endif()
+      string(REPLACE "/" "_" stem ${folder})
+      while(count GREATER KZ_UNITY)
+        list(SUBLIST waiting 0 ${KZ_UNITY} sources)
+        list(SUBLIST waiting ${KZ_UNITY} -1 waiting)
+        kz_compile_together()
+        list(LENGTH waiting count)
+      endwhile()
+    endforeach()
+    if(waiting)
+      set(sources ${waiting})
+      kz_compile_together()
+    endif()
+  endforeach()
+  set(${out} ${result} PARENT_SCOPE)
+endfunction()
