@@ -5,6 +5,7 @@
 
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/java_text.h"
+#include "cmd/kafka/plain_error.h"
 #include "cmd/zookeeper/four_letter_client.h"
 #include "core/client/zk_client.h"
 #include "core/kafka/config_resource.h"
@@ -44,37 +45,43 @@ std::vector<ZooKeeperStatus> ask_zookeeper(const std::string& connect) {
   return out;
 }
 
-std::vector<LogDirStatus> ask_log_dirs(AdminSession& session) {
-  std::vector<LogDirStatus> out;
+// Missing rights are told by Unseen.
+void note_unanswered(ClusterStatus& status, const std::string& what, const ToolError& why) {
+  if (why.to_string().contains("AuthorizationException")) return;
+  status.unanswered.push_back(what + ": " + plain_error(why.exception, why.message));
+}
+
+void ask_log_dirs(AdminSession& session, ClusterStatus& cluster) {
   // No topics are asked for: the directories come all the same.
   const auto answers = session.ask_all<kafka::DescribeLogDirsRequest, kafka::DescribeLogDirsResponse>(
       "describeLogDirs", 0, [](int16_t) { return kafka::DescribeLogDirsRequest{}; });
-  if (!answers) return out;
+  if (!answers) return note_unanswered(cluster, "the disks", answers.error());
   for (const auto& [broker, answer] : *answers) {
-    if (!answer) continue;
+    if (!answer) {
+      note_unanswered(cluster, "the disks of broker " + std::to_string(broker), answer.error());
+      continue;
+    }
     for (const auto& dir : answer->body.results) {
       LogDirStatus status{broker, dir.log_dir, dir.error_code != kafka::ErrorCode::kNone, std::nullopt};
       if (dir.total_bytes > 0) {
         status.used_percent = static_cast<int>(100 - 100 * dir.usable_bytes / dir.total_bytes);
       }
-      out.push_back(std::move(status));
+      cluster.log_dirs.push_back(std::move(status));
     }
   }
-  return out;
 }
 
-std::vector<GroupStatus> ask_groups(AdminSession& session) {
-  std::vector<GroupStatus> out;
+void ask_groups(AdminSession& session, ClusterStatus& status) {
   GroupRequests requests(session, kStatusTimeout);
   const auto listed = requests.list();
-  if (!listed) return out;
+  if (!listed) return note_unanswered(status, "the groups", listed.error());
   std::vector<std::string> names;
   for (const auto& group : *listed) names.push_back(group.id);
   const auto lags = GroupLags::find(session, requests, names);
-  if (!lags) return out;
+  if (!lags) return note_unanswered(status, "the groups' lag", lags.error());
+  auto& out = status.groups;
   lags->each([&](const GroupLag& g) { out.push_back({g.group, g.description.state, g.total()}); });
   std::stable_sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.lag > b.lag; });
-  return out;
 }
 
 void ask_min_isr(AdminSession& session, const std::vector<std::string>& topics, ClusterStatus& status) {
@@ -185,7 +192,7 @@ std::expected<ClusterStatus, ToolError> ask_cluster_status(AdminSession& session
   for (const auto& node : cluster->nodes) status.brokers[node.id] = node;
   status.topics = std::move(*topics);
   ask_min_isr(session, status);
-  status.log_dirs = ask_log_dirs(session);
+  ask_log_dirs(session, status);
   if (!status.brokers.empty())
     status.zookeeper =
         ask_zookeeper(broker_settings(session, status.brokers.begin()->first, {kZooKeeperConnect})[kZooKeeperConnect]);
@@ -194,7 +201,7 @@ std::expected<ClusterStatus, ToolError> ask_cluster_status(AdminSession& session
   const bool had_groups = status.topics.contains(std::string(kafka::kOffsetsTopic));
   const bool hidden = !had_groups && !may_describe_topics(session);
   status.unseen.topics = hidden && status.topics.empty();
-  if (had_groups || hidden) status.groups = ask_groups(session);
+  if (had_groups || hidden) ask_groups(session, status);
   status.unseen.groups = status.groups.empty() && !may_describe_groups(session);
   return status;
 }
@@ -279,6 +286,10 @@ std::vector<Problem> problems_of(const ClusterStatus& s) {
   if (!silent.empty()) {
     out.push_back({"no answer from ZooKeeper on " + joined(silent, ", "),
                    "start it, or see whether it can be reached from here and allows `srvr`"});
+  }
+  for (const auto& what : s.unanswered) {
+    out.push_back(
+        {"no answer about " + what, "a broker may hang, or be out of reach from here: `kz doctor` tries each"});
   }
   if (auto missing = missing_rights(s.unseen)) out.push_back(std::move(*missing));
   return out;

@@ -45,7 +45,8 @@ struct ClusterStatus {
   std::vector<ZooKeeperStatus> zookeeper;  // none: the cluster has no ZooKeeper, or does not tell
   std::vector<GroupStatus> groups;         // largest lag first
   Unseen unseen;
-  std::string trouble;  // why the controller changes nothing, in its words
+  std::vector<std::string> unanswered;  // "the groups: Timed out ...": what could not be looked at, and why
+  std::string trouble;                  // why the controller changes nothing, in its words
 };
 // Asks brokers, ZooKeeper servers and coordinators. The error is that of the brokers not answering at all.
 std::expected<ClusterStatus, ToolError> ask_cluster_status(AdminSession& session);

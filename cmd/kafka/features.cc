@@ -63,6 +63,7 @@ constexpr Option kFeaturesOptions[] = {
      .of_sub = "describe"},
     {.name = "unsafe", .help = "Although metadata may be lost.", .of_sub = "downgrade|disable"},
     {.name = "dry-run", .help = "Ask whether it could be done, and do nothing.", .of_sub = kChanges},
+    kYesOption,
     {.name = "describe", .help = "`describe` as Kafka 2.7 to 3.2 spelled it.", .of_sub = "describe", .own = true},
     {.name = "from-controller", .help = "With --describe, of Kafka 2.7: ask the controller.", .own = true},
     {.name = "upgrade-all",
@@ -148,8 +149,7 @@ std::expected<int, ToolError> describe_features(Tool& tool) {
 }
 
 // What the controller refuses; everything when the request as a whole was refused.
-std::expected<std::map<std::string, std::string>, ToolError> update_features(
-    Tool& tool, const std::map<std::string, int16_t>& updates) {
+std::map<std::string, client::AdminError> update_features(Tool& tool, const std::map<std::string, int16_t>& updates) {
   using Request = kafka::UpdateFeaturesRequest;
   using Response = kafka::UpdateFeaturesResponse;
   const Parsed& o = tool.options;
@@ -170,16 +170,16 @@ std::expected<std::map<std::string, std::string>, ToolError> update_features(
         request.validate_only = dry_run;
         return request;
       });
-  std::map<std::string, std::string> refused;
+  std::map<std::string, client::AdminError> refused;
   if (!answer || answer->body.error_code != ErrorCode::kNone) {
     const auto error =
         answer ? client::AdminError::of(answer->body.error_code, answer->body.error_message) : answer.error();
-    for (const auto& [name, level] : updates) refused[name] = error.message;
+    for (const auto& [name, level] : updates) refused[name] = error;
     return refused;
   }
   for (const auto& r : answer->body.results) {
     if (r.error_code == ErrorCode::kNone) continue;
-    refused[r.feature] = client::AdminError::of(r.error_code, r.error_message).message;
+    refused[r.feature] = client::AdminError::of(r.error_code, r.error_message);
   }
   return refused;
 }
@@ -204,21 +204,28 @@ std::expected<int, ToolError> change_features(Tool& tool) {
                                            "or keep their metadata in ZooKeeper"
                                          : ""));
   }
-  const auto refused = update_features(tool, *updates);
-  if (!refused) return std::unexpected(refused.error());
   const bool dry_run = tool.options.has("dry-run"), disable = verb == "disable";
+  if (!dry_run) {  // which is the controller's to answer
+    std::vector<std::string> changes;
+    for (const auto& [name, level] : *updates)
+      changes.push_back(disable ? name : name + " to " + feature_level_text(name, level));
+    const char* cost = tool.options.has("unsafe") ? ", which may lose metadata" : ", perhaps for good";
+    if (const auto status = tool.held_back(verb + " " + joined(changes, ", ") + cost)) return *status;
+  }
+  const auto refused = update_features(tool, *updates);
   for (const auto& [name, level] : *updates) {
-    if (const auto why = refused->find(name); why != refused->end()) {
+    if (const auto why = refused.find(name); why != refused.end()) {
       tool.out.line(std::string(dry_run ? "Can not " : "Could not ") + verb + " " + name +
-                    (disable ? "" : " to " + std::to_string(level)) + ". " + why->second);
+                    (disable ? "" : " to " + std::to_string(level)) + ". " + why->second.message);
     } else {
       tool.out.line(name + (dry_run ? " can be " : " was ") + verb + "d" +
                     (disable ? "" : " to " + std::to_string(level)) + ".");
     }
   }
-  if (refused->empty()) return 0;
+  if (refused.empty()) return 0;
   return std::unexpected(ToolError(
-      "", std::to_string(refused->size()) + " out of " + std::to_string(updates->size()) + " operation(s) failed."));
+      "", std::to_string(refused.size()) + " out of " + std::to_string(updates->size()) + " operation(s) failed.",
+      ToolError(refused.begin()->second).hint));
 }
 
 int show_release_features(const Parsed& parsed) {

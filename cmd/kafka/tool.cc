@@ -44,9 +44,14 @@ std::string peer_hint(const Command& command, AdminSession& session) {
 
 }  // namespace
 
-std::optional<int> Tool::held_back(const std::string& action) {
+void Dialogue::remark(std::string_view line) {
+  if (format == Format::kClassic) return out.line(line);
+  Output(STDERR_FILENO).line(line);
+}
+
+std::optional<int> Dialogue::held_back(const std::string& action) {
   if (options.has("dry-run")) {
-    out.line("Would " + action + ".");
+    remark("Would " + action + ".");
     return 0;
   }
   const bool told = options.has("yes") || options.has("force");
@@ -60,7 +65,7 @@ std::optional<int> Tool::held_back(const std::string& action) {
   return 1;
 }
 
-bool Tool::strict() const { return format != Format::kClassic || strict_exit(invocation); }
+bool Dialogue::strict() const { return format != Format::kClassic || strict_exit(invocation); }
 
 bool strict_exit(const Invocation& invocation) { return invocation.by_own_name() || strict_exit_wanted(); }
 
@@ -70,6 +75,25 @@ bool strict_exit_wanted() {
 }
 
 namespace {
+
+// People watch while brokers restart: only the first look's error ends it.
+std::expected<int, ToolError> watch_steps(Tool& tool, const Steps& steps) {
+  const bool terminal = isatty(STDOUT_FILENO) == 1;
+  for (bool first = true;; first = false) {
+    if (terminal) tool.out.hold();  // elsewhere each look follows the one before
+    const auto result = steps(tool);
+    std::string text = terminal ? tool.out.take() : "";
+    if (!result) {
+      if (first) return result;
+      const std::string line = "kz " + std::string(tool.invocation.command->name) + ": " +
+                               plain_error(result.error().exception, result.error().message) + " (looking again)\n";
+      if (!terminal) std::fputs(line.c_str(), stderr);
+      text += line;
+    }
+    if (terminal) tool.out.put(screen_text(text.empty() ? "nothing to show now\n" : text, window_size()));
+    if (!wait_for_next_look(tool.out)) return result.value_or(1);
+  }
+}
 
 int run_steps(const Invocation& invocation, const Parsed& options, const std::string& servers, const Steps& steps,
               const PrintError& print_error, const PrintError& print_client_error) {
@@ -83,18 +107,8 @@ int run_steps(const Invocation& invocation, const Parsed& options, const std::st
     if (!e.cause.empty()) error.trace = "Caused by: " + e.cause + "\n";
     return end_with_error(invocation, out, format, error, print_client_error);
   }
-  Tool tool{invocation, options, **session, out, format};
-  const bool watch = options.has("watch");
-  const bool terminal = watch && isatty(STDOUT_FILENO) == 1;
-  std::expected<int, ToolError> result;
-  do {
-    if (terminal) out.hold();  // elsewhere each look follows the one before
-    result = steps(tool);
-    if (terminal) {
-      const std::string text = out.take();
-      out.put(screen_text(text.empty() ? "nothing to show now\n" : text, window_size()));
-    }
-  } while (watch && result && wait_for_next_look(out));
+  Tool tool{{invocation, options, out, format}, **session};
+  auto result = options.has("watch") ? watch_steps(tool, steps) : steps(tool);
   const std::string peer = peer_hint(*invocation.command, **session);
   if (result) {
     const int status = finish_output(out, *result);

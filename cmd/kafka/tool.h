@@ -33,6 +33,11 @@ struct ToolError {
   std::string to_string() const { return message.empty() ? exception : exception + ": " + message; }
 };
 using Done = std::expected<void, ToolError>;
+// As steps end: exit status 0, or the error.
+inline std::expected<int, ToolError> status_of(const Done& done) {
+  if (!done) return std::unexpected(done.error());
+  return 0;
+}
 
 inline constexpr Option kBootstrapServerOption{.name = "bootstrap-server",
                                                .kind = ArgKind::kString,
@@ -68,18 +73,17 @@ inline constexpr Option kOutputOption{
     .short_name = 'o',
     .choices = kFormatNames,
     .own = true};
-// run_tool repeats the steps.
+// run_tool repeats the steps; once they have worked, also when they fail.
 inline constexpr Option kWatchOption{
     .name = "watch", .help = "Look again every two seconds, until interrupted.", .own = true};
 inline constexpr Option kYesOption{.name = "yes", .help = "Ask no question before what cannot be undone.", .own = true};
 inline constexpr Option kDryRunOption{
     .name = "dry-run", .help = "Say what would be done, and do nothing.", .own = true};
 
-// A tool while it runs.
-struct Tool {
+// A tool and its user: what was asked for, and where the answer goes. All that the --zookeeper forms have of a Tool.
+struct Dialogue {
   const Invocation& invocation;
   const Parsed& options;
-  AdminSession& session;
   Output& out;
   Format format;  // kClassic without --output
 
@@ -89,6 +93,12 @@ struct Tool {
   std::optional<int> held_back(const std::string& action);
   // Whether what failed in part ends with status 1 where the original has 0.
   bool strict() const;
+  // A line for people. With --output it goes to standard error: programs read the other.
+  void remark(std::string_view line);
+};
+// A tool while it asks brokers.
+struct Tool : Dialogue {
+  AdminSession& session;
 };
 // By kz's own name, and by the original's where KZ_STRICT_EXIT is set.
 bool strict_exit(const Invocation& invocation);

@@ -109,9 +109,7 @@ class ApiTopics {
         return std::unexpected(valid.error());
       }
     }
-    const std::string action =
-        "give " + counted(*topics) + " " + std::to_string(*o_.partitions) + " partitions, which cannot be taken back";
-    if (const auto status = tool_.held_back(action)) return *status;
+    if (const auto status = tool_.held_back(growth_of(*topics, *o_.partitions))) return *status;
     const auto result = session_.call(&Admin::create_partitions, std::move(wanted));
     if (!result) return std::unexpected(result.error());
     return 0;
@@ -121,7 +119,7 @@ class ApiTopics {
     auto topics = existing_names();
     if (!topics) return std::unexpected(topics.error());
     if (topics->empty()) return 0;
-    if (const auto status = tool_.held_back("delete " + counted(*topics) + " with all records")) return *status;
+    if (const auto status = tool_.held_back(deletion_of(*topics))) return *status;
     const auto result = session_.call(&Admin::delete_topics, *topics);
     if (!result) return std::unexpected(result.error());
     return 0;
@@ -130,7 +128,10 @@ class ApiTopics {
   Done describe_all() {
     auto selected = o_.topic_id && !o_.topic_id->is_zero() ? by_id() : existing_names();
     if (!selected) return std::unexpected(selected.error());
-    if (selected->empty()) return {};
+    if (selected->empty()) {
+      if (format_ != Format::kClassic) partition_rows(format_).print(out_);
+      return {};
+    }
     // The list has all that describing them would say.
     std::map<std::string, client::TopicInfo> infos;
     for (const auto& name : *selected) infos.insert(listed_.extract(name));
@@ -168,8 +169,7 @@ class ApiTopics {
 
  private:
   void list_rows(const std::vector<std::string>& topics) {
-    static constexpr Column kColumns[] = {{"topic"}, {"partitions"}, {"replication_factor"}, {"topic_id", true}};
-    Rows rows(format_, kColumns);
+    Rows rows = topic_rows(format_);
     for (const auto& name : topics) {
       const client::TopicInfo& info = listed_[name];
       const size_t replicas = info.partitions.empty() ? 0 : info.partitions.begin()->second.replicas.size();
@@ -197,11 +197,10 @@ class ApiTopics {
 
   std::expected<std::vector<std::string>, ToolError> by_id() {
     if (o_.topic) {
-      out_.line(
+      tool_.remark(
           "Only topic id will be used when both --topic and --topic-id are specified and topicId is not "
           "Uuid.ZERO_UUID");
     }
-    TopicOptions all = o_;
     auto listed = names();
     if (!listed && !listed_.empty()) listed = std::vector<std::string>{};
     if (!listed) return listed;
@@ -253,9 +252,7 @@ std::expected<int, ToolError> api_steps(Tool& tool, const std::string& action) {
   ApiTopics topics(tool, *options);
   if (action == "alter") return topics.alter();
   if (action == "delete") return topics.remove();
-  const Done done = action == "create" ? topics.create() : action == "list" ? topics.list() : topics.describe_all();
-  if (!done) return std::unexpected(done.error());
-  return 0;
+  return status_of(action == "create" ? topics.create() : action == "list" ? topics.list() : topics.describe_all());
 }
 
 int run_zk(const Invocation& invocation, const Parsed& parsed, const std::string& connect, const std::string& action) {
@@ -265,9 +262,10 @@ int run_zk(const Invocation& invocation, const Parsed& parsed, const std::string
                                           "--zookeeper takes host:port[,host:port...][/chroot]"});
   }
   const auto options = read_topic_options(parsed, out);
-  const Done done = options ? run_topics_zk(connect, action, *options, out) : std::unexpected(options.error());
-  if (done) return finish_output(out, 0);
-  return end_with_error(invocation, out, Format::kClassic, done.error(), print_error);
+  Dialogue user{invocation, parsed, out, format_of(parsed.get("output"))};
+  const auto done = options ? run_topics_zk(connect, action, *options, user) : std::unexpected(options.error());
+  if (done) return finish_output(out, *done);
+  return end_with_error(invocation, out, user.format, done.error(), print_error);
 }
 
 int run_topics(const Invocation& invocation, const Parsed& parsed) {
@@ -305,6 +303,14 @@ int run_topics(const Invocation& invocation, const Parsed& parsed) {
 }
 
 }  // namespace
+
+std::string deletion_of(const std::vector<std::string>& topics) {
+  return "delete " + counted(topics) + " with all records";
+}
+
+std::string growth_of(const std::vector<std::string>& topics, int32_t partitions) {
+  return "give " + counted(topics) + " " + std::to_string(partitions) + " partitions, which cannot be taken back";
+}
 
 const Command kTopicsCommand{
     .name = "topics",

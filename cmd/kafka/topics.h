@@ -60,6 +60,12 @@ void describe(Output& out, const TopicView& topic, const TopicOptions& options, 
 // The same partitions for --output: a row each.
 Rows partition_rows(Format format);
 void describe(Rows& rows, const TopicView& topic, const TopicOptions& options, const std::set<BrokerId>& live);
+// For --list with --output: name, partitions, replication factor, id.
+Rows topic_rows(Format format);
+
+// Actions for Dialogue::held_back.
+std::string deletion_of(const std::vector<std::string>& topics);
+std::string growth_of(const std::vector<std::string>& topics, int32_t partitions);
 
 // --topic as a filter: a regular expression that must match the whole name; "a,b" is "a|b". Error: the exception.
 class TopicFilter {
@@ -75,7 +81,7 @@ std::expected<std::vector<std::string>, ToolError> select_topics(const std::vect
                                                                  const TopicOptions& options);
 
 // The --zookeeper generation (topics_zk.cc). action: "list", "create"...
-std::expected<void, ToolError> run_topics_zk(const std::string& connect, const std::string& action,
-                                             const TopicOptions& options, Output& out);
+std::expected<int, ToolError> run_topics_zk(const std::string& connect, const std::string& action,
+                                            const TopicOptions& options, Dialogue& user);
 
 }  // namespace kz::cmd

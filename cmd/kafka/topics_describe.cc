@@ -81,6 +81,11 @@ void describe(Output& out, const TopicView& topic, const TopicOptions& o, const 
   }
 }
 
+Rows topic_rows(Format format) {
+  static constexpr Column kColumns[] = {{"topic"}, {"partitions"}, {"replication_factor"}, {"topic_id", true}};
+  return {format, kColumns};
+}
+
 Rows partition_rows(Format format) { return {format, kPartitionColumns}; }
 
 void describe(Rows& rows, const TopicView& topic, const TopicOptions& o, const std::set<BrokerId>& live) {

@@ -211,11 +211,10 @@ std::string topic_usage_problem(const Parsed& p, bool zookeeper) {
   overrides.insert(overrides.end(), std::begin(kReports), std::end(kReports));
   rules.push_back({"topics-with-overrides", std::move(overrides)});
   auto no_rows = actions_but({"list", "describe"});
-  if (zookeeper) no_rows.push_back("zookeeper");
   rules.push_back({"output", no_rows});
+  if (zookeeper) no_rows.push_back("zookeeper");
   rules.push_back({"watch", std::move(no_rows)});
   rules.push_back({"dry-run", {"list", "describe"}});
-  if (zookeeper) rules.back().second.push_back("zookeeper");
   rules.push_back({"if-exists", actions_but({"alter", "delete", "describe"})});
   rules.push_back({"if-not-exists", actions_but({"create"})});
   rules.push_back({"exclude-internal", actions_but({"list", "describe"})});

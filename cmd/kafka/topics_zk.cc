@@ -46,12 +46,24 @@ std::unexpected<ToolError> api_error(const broker::ApiError& e) {
 
 class ZkTopics {
  public:
-  ZkTopics(Znodes& zk, const TopicOptions& options, Output& out) : zk_(zk), o_(options), out_(out) {}
+  ZkTopics(Znodes& zk, const TopicOptions& options, Dialogue& user)
+      : zk_(zk), o_(options), user_(user), out_(user.out) {}
 
   Step list() {
     auto topics = names();
     if (!topics) return std::unexpected(topics.error());
-    for (const auto& t : *topics) out_.line(marked(t) ? t + " - marked for deletion" : t);
+    if (classic()) {
+      for (const auto& t : *topics) out_.line(marked(t) ? t + " - marked for deletion" : t);
+      return {};
+    }
+    Rows rows = topic_rows(user_.format);
+    for (const auto& t : *topics) {
+      const auto node = zk_.topic(t);
+      if (!node || node->partitions.empty()) continue;  // deleted meanwhile
+      rows.add(t, node->partitions.size(), node->partitions.begin()->second.replicas.size(),
+               node->topic_id.to_string());
+    }
+    rows.print(out_);
     return {};
   }
 
@@ -77,6 +89,10 @@ class ZkTopics {
       if (o_.if_not_exists && e.error().exception.ends_with("TopicExistsException")) return {};
       return e;
     }
+    if (dry_run()) {
+      out_.line("Would create topic " + name + ".");
+      return {};
+    }
     broker::ConfigMap configs(o_.configs.begin(), o_.configs.end());
     const std::string config_path = zkpath::config("topics", name);
     if (auto c = zk_.set_or_create(config_path, broker::encode_config(configs)); c != KeeperCode::kOk) {
@@ -95,9 +111,11 @@ class ZkTopics {
     return {};
   }
 
-  Step remove() {
+  std::expected<int, ToolError> remove() {
     auto topics = existing();
     if (!topics) return std::unexpected(topics.error());
+    if (topics->empty()) return 0;
+    if (const auto status = user_.held_back(deletion_of(*topics))) return *status;
     for (const auto& t : *topics) {
       if (kafka::is_internal_topic(t)) {
         return std::unexpected(
@@ -113,33 +131,37 @@ class ZkTopics {
         return std::unexpected(admin_operation("Error while deleting topic " + t));
       }
     }
-    return {};
+    return 0;
   }
 
-  Step alter() {
+  std::expected<int, ToolError> alter() {
     auto topics = existing();
     if (!topics) return std::unexpected(topics.error());
+    if (o_.partitions && !topics->empty() && !dry_run()) {
+      if (const auto status = user_.held_back(growth_of(*topics, *o_.partitions))) return *status;
+    }
     for (const auto& t : *topics) {
       if (!o_.configs.empty() || !o_.delete_configs.empty()) {
-        if (auto ok = alter_configs(t); !ok) return ok;
+        if (auto ok = alter_configs(t); !ok) return std::unexpected(ok.error());
       }
       if (o_.partitions) {
-        if (auto ok = add_partitions(t); !ok) return ok;
+        if (auto ok = add_partitions(t); !ok) return std::unexpected(ok.error());
       }
     }
-    return {};
+    return 0;
   }
 
   Step describe_all() {
     auto topics = existing();
     if (!topics) return std::unexpected(topics.error());
     auto [code, ids] = zk_.children(zkpath::kBrokerIds);
+    Rows rows = partition_rows(user_.format);
     std::set<BrokerId> live;
     for (const auto& id : ids) live.insert(static_cast<BrokerId>(std::strtol(id.c_str(), nullptr, 10)));
     for (const auto& t : *topics) {
       auto node = zk_.topic(t);
       if (!node) {
-        out_.line("Topic " + t + " doesn't exist!");
+        user_.remark("Topic " + t + " doesn't exist!");
         continue;
       }
       TopicView view;
@@ -156,12 +178,21 @@ class ZkTopics {
           p.isr = state->isr;
         }
       }
-      describe(out_, view, o_, live);
+      if (classic()) {
+        describe(out_, view, o_, live);
+      } else {
+        view.id = node->topic_id;
+        for (const auto& [index, a] : node->partitions) view.moves[index] = {a.replicas, a.adding, a.removing};
+        describe(rows, view, o_, live);
+      }
     }
+    if (!classic()) rows.print(out_);
     return {};
   }
 
  private:
+  bool classic() const { return user_.format == Format::kClassic; }
+  bool dry_run() const { return user_.options.has("dry-run"); }
   std::expected<std::vector<std::string>, ToolError> names() {
     auto [code, all] = zk_.children(zkpath::kTopics);
     if (code != KeeperCode::kOk && code != KeeperCode::kNoNode) return keeper(code, zkpath::kTopics);
@@ -205,6 +236,7 @@ class ZkTopics {
     for (const auto& [k, v] : o_.configs) map[k] = v;
     for (const auto& k : o_.delete_configs) map.erase(k);
     if (auto valid = broker::validate_topic_config(map); !valid) return std::unexpected(config_error(valid.error()));
+    if (dry_run() && user_.held_back("change the configuration of topic " + t)) return {};
     if (auto done = zk_.change_config("topics", t, map); !done) return done;
     out_.line("Updated config for topic " + t + ".");
     return {};
@@ -252,6 +284,7 @@ class ZkTopics {
       for (const auto& b : *brokers) available.push_back(b.id);
       if (auto e = broker::check_added_assignment(added, first.size(), available); !e.ok()) return api_error(e);
     }
+    if (dry_run() && user_.held_back(growth_of({t}, *o_.partitions))) return {};
     for (auto& [index, ids] : added) node->partitions[index].replicas = ids;
     const std::string path = zkpath::topic(t);
     if (auto c = zk_.set_or_create(path, broker::encode_topic(*node)); c != KeeperCode::kOk) return keeper(c, path);
@@ -261,21 +294,20 @@ class ZkTopics {
 
   Znodes& zk_;
   const TopicOptions& o_;
+  Dialogue& user_;
   Output& out_;
 };
 
 }  // namespace
 
-std::expected<void, ToolError> run_topics_zk(const std::string& connect, const std::string& action,
-                                             const TopicOptions& options, Output& out) {
+std::expected<int, ToolError> run_topics_zk(const std::string& connect, const std::string& action,
+                                            const TopicOptions& options, Dialogue& user) {
   auto znodes = Znodes::open(connect);
   if (!znodes) return std::unexpected(znodes.error());
-  ZkTopics topics(**znodes, options, out);
-  if (action == "create") return topics.create();
-  if (action == "list") return topics.list();
+  ZkTopics topics(**znodes, options, user);
   if (action == "alter") return topics.alter();
-  if (action == "describe") return topics.describe_all();
-  return topics.remove();
+  if (action == "delete") return topics.remove();
+  return status_of(action == "create" ? topics.create() : action == "list" ? topics.list() : topics.describe_all());
 }
 
 }  // namespace kz::cmd

@@ -185,9 +185,11 @@ class AclSteps {
   bool confirmed(const AclResource& filter, const AclSet& entries) {
     if (o_.has("force")) return true;
     const std::string where = "resource filter `" + filter.text() + "`? (y/n)";
-    out_.line(entries.empty() ? "Are you sure you want to delete all ACLs for " + where
+    Output errors(2);
+    Output& asks = classic() ? out_ : errors;
+    asks.line(entries.empty() ? "Are you sure you want to delete all ACLs for " + where
                               : "Are you sure you want to remove ACLs:" + entry_lines(entries) + " from " + where);
-    out_.flush();
+    asks.flush();
     std::string answer;
     return std::getline(std::cin, answer) && (answer == "y" || answer == "Y");
   }

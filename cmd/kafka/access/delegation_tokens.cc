@@ -56,6 +56,8 @@ constexpr Option kTokenOptions[] = {
      .kind = ArgKind::kString,
      .help = "With --create: who else may renew it, as TYPE:NAME.",
      .repeatable = true},
+    kYesOption,
+    kDryRunOption,
 };
 
 int print_token_error(Output& out, const ToolError& e) {
@@ -79,6 +81,7 @@ std::string token_usage_problem(const Parsed& p) {
   for (const std::string& problem :
        {missing_argument(p, {"bootstrap-server", "command-config"}), needed("create", {"max-life-time-period"}),
         needed("renew", {"hmac", "renew-time-period"}), needed("expire", {"hmac", "expiry-time-period"}),
+        clashing_option(p, "dry-run", {"create", "renew", "describe"}),
         clashing_option(p, "create", {"hmac", "renew-time-period", "expiry-time-period"}),
         clashing_option(p, "renew",
                         {"renewer-principal", "max-life-time-period", "expiry-time-period", "owner-principal"}),
@@ -241,6 +244,9 @@ std::expected<int, ToolError> renew_token(Tool& tool) {
 
 std::expected<int, ToolError> expire_token(Tool& tool) {
   const int64_t ms = tool.options.number("expiry-time-period");
+  if (const auto status =
+          tool.held_back("let the token expire " + (ms <= 0 ? "now" : "in " + std::to_string(ms) + " ms")))
+    return *status;
   return change_end<kafka::ExpireDelegationTokenRequest, kafka::ExpireDelegationTokenResponse>(
       tool, "expireDelegationToken", "expire", " , expire-time-period : " + std::to_string(ms),
       [ms](const Slice& hmac) { return kafka::ExpireDelegationTokenRequest{hmac, ms}; });

@@ -40,6 +40,8 @@ constexpr Option kClientMetricsOptions[] = {
      .help = "What their names begin with; * for all."},
     {.name = "name", .kind = ArgKind::kString, .metavar = "String: name", .help = "The name of what is collected."},
     kOutputOption,
+    kYesOption,
+    kDryRunOption,
 };
 
 using Values = std::vector<std::pair<std::string, std::string>>;
@@ -128,10 +130,14 @@ std::expected<int, ToolError> change_metrics(Tool& tool) {
       changes.emplace_back(key, value.empty() ? std::nullopt : std::optional(value));
     }
   }
+  if (remove || o.has("dry-run")) {
+    if (const auto status = tool.held_back((remove ? "delete" : "alter") + (" the client metrics config " + name)))
+      return *status;
+  }
   if (auto done = change_configs(tool.session, kafka::config_resource::kClientMetrics, name, changes); !done) {
     return std::unexpected(done.error());
   }
-  tool.out.line((remove ? "Deleted" : "Altered") + std::string(" client metrics config for ") + name + ".");
+  tool.remark((remove ? "Deleted" : "Altered") + std::string(" client metrics config for ") + name + ".");
   return 0;
 }
 

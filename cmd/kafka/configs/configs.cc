@@ -74,9 +74,10 @@ int run_configs(const Invocation& invocation, const Parsed& parsed) {
   const Format format = format_of(parsed.get("output"));
   auto request = read_config_request(parsed, invocation.args, out);
   if (request && parsed.has("zookeeper")) {
-    out.line("Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.");
-    out.line("Use --bootstrap-server instead to specify a broker to connect to.");
-    const auto done = configs_in_zookeeper(parsed, *request, out);
+    Dialogue user{invocation, parsed, out, format};
+    user.remark("Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.");
+    user.remark("Use --bootstrap-server instead to specify a broker to connect to.");
+    const auto done = configs_in_zookeeper(user, *request);
     if (done) return finish_output(out, *done);
     request = std::unexpected(done.error());
   }

@@ -68,19 +68,26 @@ bool only_quotas(const ConfigRequest& r) {
 
 class ZkConfigs {
  public:
-  ZkConfigs(Znodes& znodes, const ConfigRequest& request, Output& out) : zk_(znodes), r_(request), out_(out) {}
+  ZkConfigs(Znodes& znodes, const ConfigRequest& request, Dialogue& user) : zk_(znodes), r_(request), user_(user) {}
 
   Done describe() {
     const ZkEntities wanted = entities_of(r_);
     const bool all_users = wanted.root.type == "users" && !wanted.root.name && !wanted.child;
+    static constexpr Column kColumns[] = {{"entity_type"}, {"entity"}, {"key"}, {"value"}};
+    Rows rows(user_.format, kColumns);
     for (const ZkEntities& entity : expand(wanted)) {
       const auto configs = zk_.config(entity.root.type, entity.path());
       // Users that are there for the quotas of their clients alone are left out.
       if (configs.empty() && all_users) continue;
+      if (user_.format != Format::kClassic) {
+        for (const auto& [key, value] : configs) rows.add(entity.root.type, entity.path(), key, value);
+        continue;
+      }
       std::string text;
       for (const auto& [key, value] : configs) text += (text.empty() ? "" : ",") + key + "=" + value;
-      out_.line("Configs for " + entity.text() + " are " + text);
+      user_.out.line("Configs for " + entity.text() + " are " + text);
     }
+    if (user_.format != Format::kClassic) rows.print(user_.out);
     return {};
   }
 
@@ -106,11 +113,11 @@ class ZkConfigs {
       }
     }
     if (dry_run) {
-      out_.line("Would " + planned + ".");
+      user_.remark("Would " + planned + ".");
       return {};
     }
     if (Done done = zk_.change_config(entity.root.type, entity.path(), configs); !done) return done;
-    out_.line("Completed updating config for entity: " + entity.text() + ".");
+    user_.remark("Completed updating config for entity: " + entity.text() + ".");
     return {};
   }
 
@@ -198,12 +205,13 @@ class ZkConfigs {
 
   Znodes& zk_;
   const ConfigRequest& r_;
-  Output& out_;
+  Dialogue& user_;
 };
 
 }  // namespace
 
-std::expected<int, ToolError> configs_in_zookeeper(const Parsed& parsed, const ConfigRequest& request, Output& out) {
+std::expected<int, ToolError> configs_in_zookeeper(Dialogue& user, const ConfigRequest& request) {
+  const Parsed& parsed = user.options;
   ZkProperties tls;
   if (parsed.has("zk-tls-config-file")) {
     if (auto added = add_kafka_tls_file(parsed.get("zk-tls-config-file"), tls); !added) {
@@ -212,7 +220,7 @@ std::expected<int, ToolError> configs_in_zookeeper(const Parsed& parsed, const C
   }
   auto znodes = Znodes::open(parsed.get("zookeeper"), std::move(tls));
   if (!znodes) return std::unexpected(znodes.error());
-  ZkConfigs configs(**znodes, request, out);
+  ZkConfigs configs(**znodes, request, user);
   const Done done = parsed.has("alter") ? configs.alter(parsed.has("dry-run")) : configs.describe();
   if (!done) return std::unexpected(done.error());
   return 0;

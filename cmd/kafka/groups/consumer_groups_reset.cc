@@ -270,10 +270,18 @@ std::expected<int, ToolError> reset_group_offsets(GroupTool& t) {
     return std::unexpected(plan.error());
   }
   if (t.options().has("execute")) {
+    std::vector<std::string> changed;
     for (const auto& [group, offsets] : *plan) {
       if (offsets.empty()) continue;
-      if (const Done done = commit_group_offsets(t.tool.session, group, offsets); !done)
+      if (Done done = commit_group_offsets(t.tool.session, group, offsets); !done) {
+        std::string& advice = done.error().hint;
+        if (!changed.empty()) {
+          advice = "it ended at group '" + group + "'; reset before that: " + joined(changed, ", ") +
+                   (advice.empty() ? "" : "; " + advice);
+        }
         return std::unexpected(done.error());
+      }
+      changed.push_back(group);
     }
   }
   if (t.options().has("export")) {

@@ -234,6 +234,10 @@ std::expected<int, ToolError> elect_preferred(Tool& tool) {
 
 // The controller watches the znode.
 Done elect_preferred_through_zookeeper(const Parsed& parsed, Output& out) {
+  if (parsed.has("output")) {
+    return std::unexpected(
+        illegal_argument("--output needs --bootstrap-server", "ZooKeeper does not tell how elections end"));
+  }
   out.line("Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.");
   out.line("Use --bootstrap-server instead to specify a broker to connect to.");
   const auto named = preferred_partitions(parsed);

@@ -78,14 +78,14 @@ constexpr const char* kTopicsFile = "topics-to-move-json-file";
 
 const ActionRule* find_rule(std::string_view action) {
   static const ActionRule kRules[] = {
-      {"generate", {kTopicsFile, "broker-list"}, {"disable-rack-aware", "zookeeper"}},
+      {"generate", {kTopicsFile, "broker-list"}, {"disable-rack-aware", "output", "zookeeper"}},
       {"execute",
        {kFile},
        {"additional", "disallow-replication-factor-change", "throttle", "replica-alter-log-dirs-throttle", "timeout",
         "dry-run", "zookeeper"}},
-      {"verify", {kFile}, {"preserve-throttles", "watch", "zookeeper"}},
+      {"verify", {kFile}, {"preserve-throttles", "output", "watch", "zookeeper"}},
       {"cancel", {kFile}, {"preserve-throttles", "timeout"}},
-      {"list", {}, {"watch"}},
+      {"list", {}, {"output", "watch"}},
   };
   const auto found =
       std::find_if(std::begin(kRules), std::end(kRules), [&](const ActionRule& rule) { return rule.name == action; });
@@ -116,7 +116,7 @@ ReassignAction reassign_action(const Parsed& parsed) {
   }
   for (const auto& [name, values] : parsed.values_) {
     if (name == action || among(name, rule->required) || among(name, rule->allowed) ||
-        among(name, {"bootstrap-server", "bootstrap-controller", "command-config", "output", "yes"})) {
+        among(name, {"bootstrap-server", "bootstrap-controller", "command-config", "yes"})) {
       continue;
     }
     return {action, "Option \"[" + name + "]\" can't be used with action \"[" + action + "]\""};

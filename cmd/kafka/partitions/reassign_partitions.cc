@@ -75,14 +75,7 @@ class Reassignments {
       }
     }
     put_current_assignment(out_, *current);
-    if (o_.has("dry-run")) {
-      for (const auto& [tp, replicas] : proposed) {
-        out_.line("Would move " + tp.text() + " from " + joined((*current)[tp], ",") + " to " + joined(replicas, ","));
-      }
-      return 0;
-    }
-    const std::string count = std::to_string(proposed.size()) + (proposed.size() == 1 ? " partition" : " partitions");
-    if (const auto status = tool_.held_back("move " + count)) return *status;
+    if (const auto status = moves_held_back(tool_, *current, proposed)) return *status;
     if (auto done = set_throttles(*running, *file, *current); !done) return std::unexpected(done.error());
     std::map<TopicPartition, std::optional<Replicas>> wanted(proposed.begin(), proposed.end());
     if (auto done = alter_all(wanted, "Error reassigning partition(s):"); !done) return std::unexpected(done.error());
@@ -109,7 +102,7 @@ class Reassignments {
       for (const auto& [replica, state] : *dirs) lines.push_back(state_text(replica, state));
       out_.line(joined(lines, "\n"));
     } else {
-      print_state_rows(*states);
+      print_state_rows(*states, *dirs);
     }
     if (moving || o_.has("preserve-throttles")) return 0;
     if (auto done = clear_throttles(*file); !done) return std::unexpected(done.error());
@@ -280,7 +273,13 @@ class Reassignments {
     if (refused.empty()) return {};
     std::string text = title;
     for (const auto& [tp, error] : refused) text += "\n" + tp.text() + ": " + error.message;
-    return std::unexpected(terse_failure(text));
+    std::vector<std::string> stands;
+    if (const size_t others = wanted.size() - refused.size(); others > 0) {
+      stands.push_back("for the other " + std::to_string(others) + " of " + std::to_string(wanted.size()) +
+                       " partitions it was done");
+    }
+    if (o_.number("throttle") >= 0) stands.emplace_back("the throttle stays until --verify takes it back");
+    return std::unexpected(terse_failure(text, joined(stands, "; ")));
   }
 
   // Replicas that their brokers do not have yet are asked for again, until the time is over.
@@ -331,10 +330,21 @@ class Reassignments {
     return out;
   }
 
-  void print_state_rows(const std::map<TopicPartition, ReassignmentState>& states) {
-    static constexpr Column kColumns[] = {{"topic"}, {"partition"}, {"state"}, {"replicas"}, {"target"}};
+  void print_state_rows(const std::map<TopicPartition, ReassignmentState>& states,
+                        const std::map<PartitionReplica, LogDirState>& dirs) {
+    static constexpr Column kColumns[] = {{"topic"},    {"partition"}, {"state"},
+                                          {"replicas"}, {"target"},    {"log_dirs_pending", true}};
     Rows rows(tool_.format, kColumns);
-    for (const auto& [tp, s] : states) rows.add(tp.topic, tp.partition, s.word(), s.current, s.target);
+    std::map<TopicPartition, std::vector<BrokerId>> pending;
+    std::set<TopicPartition> moving;
+    for (const auto& [replica, dir] : dirs) {
+      if (dir.current != dir.target) pending[replica.partition].push_back(replica.broker);
+      if (dir.moving()) moving.insert(replica.partition);
+    }
+    for (auto [tp, s] : states) {
+      s.done = s.done && !moving.contains(tp);
+      rows.add(tp.topic, tp.partition, s.word(), s.current, s.target, pending[tp]);
+    }
     rows.print(out_);
   }
 
@@ -353,8 +363,9 @@ int run_reassign(const Invocation& invocation, const Parsed& parsed) {
   if (!problem.empty()) return usage_and_die(invocation, problem);
   if (!parsed.has("bootstrap-server")) {
     Output out;
-    const Done done = reassign_through_zookeeper(parsed, action, out);
-    if (done) return finish_output(out, 0);
+    Dialogue user{invocation, parsed, out, Format::kClassic};
+    const auto done = reassign_through_zookeeper(user, action);
+    if (done) return finish_output(out, *done);
     return end_with_error(invocation, out, Format::kClassic, done.error(), print_reassign_error);
   }
   const auto steps = [&action = action](Tool& tool) {
@@ -372,6 +383,19 @@ int run_reassign(const Invocation& invocation, const Parsed& parsed) {
 
 ToolError terse_failure(std::string message, std::string hint_text) {
   return {kTerse, std::move(message), std::move(hint_text)};
+}
+
+std::optional<int> moves_held_back(Dialogue& user, const ReplicaMap& current, const ReplicaMap& proposed) {
+  if (!user.options.has("dry-run")) {
+    return user.held_back("move " + std::to_string(proposed.size()) +
+                          (proposed.size() == 1 ? " partition" : " partitions"));
+  }
+  for (const auto& [tp, replicas] : proposed) {
+    const auto now = current.find(tp);
+    user.out.line("Would move " + tp.text() + " from " + (now == current.end() ? "nowhere" : joined(now->second, ",")) +
+                  " to " + joined(replicas, ","));
+  }
+  return 0;
 }
 
 ToolError already_reassigning() {
@@ -399,6 +423,6 @@ const Command kReassignPartitionsCommand{
         "kz reassign-partitions --generate --topics-to-move-json-file topics.json --broker-list 0,1,2\n"
         "kz reassign-partitions --execute --reassignment-json-file plan.json --throttle 50000000\n"
         "kz reassign-partitions --verify --reassignment-json-file plan.json\n"
-        "kz reassign-partitions --list --watch\n"};
+        "kz reassign-partitions --list -o table --watch\n"};
 
 }  // namespace kz::cmd

@@ -12,7 +12,7 @@ namespace zkpath = broker::zkpath;
 
 class ZkReassignments {
  public:
-  ZkReassignments(Znodes& znodes, const Parsed& options, Output& out) : zk_(znodes), o_(options), out_(out) {}
+  ZkReassignments(Znodes& znodes, Dialogue& user) : zk_(znodes), user_(user), o_(user.options), out_(user.out) {}
 
   Done generate() {
     const auto options = read_generate_options(o_);
@@ -29,25 +29,26 @@ class ZkReassignments {
     return {};
   }
 
-  Done execute() {
+  std::expected<int, ToolError> execute() {
     const auto file = read_file();
     if (!file) return std::unexpected(file.error());
-    if (auto valid = check_reassignment(*file); !valid) return valid;
+    if (auto valid = check_reassignment(*file); !valid) return status_of(valid);
     const ReplicaMap proposed = file->replicas();
     const ReplicaMap current = replicas_of(topics_of(*file));
-    if (auto there = check_existence(proposed, current); !there) return there;
+    if (auto there = check_existence(proposed, current); !there) return status_of(there);
     if (zk_.get(zkpath::kReassign).code == zk::KeeperCode::kOk) return std::unexpected(already_reassigning());
     ReplicaMap named = current;
     std::erase_if(named, [&](const auto& p) { return !proposed.contains(p.first); });
     put_current_assignment(out_, named);
+    if (const auto status = moves_held_back(user_, named, proposed)) return *status;
     if (const int64_t rate = o_.number("throttle"); rate >= 0) {
-      if (auto done = set_throttles(plan_moves({}, proposed, current), rate); !done) return done;
+      if (auto done = set_throttles(plan_moves({}, proposed, current), rate); !done) return status_of(done);
     }
     const auto code = zk_.create(zkpath::kReassign, broker::encode_reassignment(proposed));
     if (code == zk::KeeperCode::kNodeExists) return std::unexpected(already_reassigning());
     if (code != zk::KeeperCode::kOk) return std::unexpected(keeper_error(code, zkpath::kReassign));
     put_started(out_, proposed);
-    return {};
+    return 0;
   }
 
   Done verify() {
@@ -159,26 +160,27 @@ class ZkReassignments {
   }
 
   Znodes& zk_;
+  Dialogue& user_;
   const Parsed& o_;
   Output& out_;
 };
 
 }  // namespace
 
-Done reassign_through_zookeeper(const Parsed& parsed, const std::string& action, Output& out) {
+std::expected<int, ToolError> reassign_through_zookeeper(Dialogue& user, const std::string& action) {
   for (const char* name : {"additional", "cancel", "command-config", "replica-alter-log-dirs-throttle", "list",
-                           "timeout", "output", "watch", "dry-run"}) {
-    if (!parsed.has(name)) continue;
+                           "timeout", "output", "watch"}) {
+    if (!user.options.has(name)) continue;
     return std::unexpected(ToolError("java.lang.RuntimeException",
                                      "You must specify --bootstrap-server when using \"[" + std::string(name) + "]\""));
   }
-  out.line("Warning: --zookeeper is deprecated, and will be removed in a future version of Kafka.");
-  auto znodes = Znodes::open(parsed.get("zookeeper"));
+  user.out.line("Warning: --zookeeper is deprecated, and will be removed in a future version of Kafka.");
+  auto znodes = Znodes::open(user.options.get("zookeeper"));
   if (!znodes) return std::unexpected(znodes.error());
-  ZkReassignments reassignments(**znodes, parsed, out);
-  if (action == "generate") return reassignments.generate();
+  ZkReassignments reassignments(**znodes, user);
+  if (action == "generate") return status_of(reassignments.generate());
   if (action == "execute") return reassignments.execute();
-  return reassignments.verify();
+  return status_of(reassignments.verify());
 }
 
 }  // namespace kz::cmd
