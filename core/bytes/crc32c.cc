@@ -1,9 +1,12 @@
 // CRC-32C by the processor's own instruction, eight bytes a step: it takes three cycles and a new one can begin in
-// each, so long input is read in three places at once. Processors without it go by tables.
+// each, so long input is read in three places at once, and on x86 in a fourth by the carry-less multiplier, which is
+// idle otherwise. Processors without it go by tables.
 #include <array>
 #include <cstring>
 
-#if defined(__aarch64__)
+#if defined(__x86_64__)
+#include <wmmintrin.h>
+#elif defined(__aarch64__)
 #include <arm_acle.h>
 #include <sys/auxv.h>
 #endif
@@ -25,14 +28,15 @@ constexpr uint32_t crc_product(uint32_t a, uint32_t b) {
   return sum;
 }
 
-// x^(8 * bytes): what so many zero bytes multiply a checksum by.
-constexpr uint32_t zero_bytes(size_t bytes) {
+// x^bits: what so many zero bits multiply a checksum by.
+constexpr uint32_t zero_bits(size_t bits) {
   uint32_t result = 0x80000000;
-  for (uint32_t power = 0x00800000; bytes != 0; bytes >>= 1, power = crc_product(power, power)) {
-    if (bytes & 1) result = crc_product(result, power);
+  for (uint32_t power = 0x40000000; bits != 0; bits >>= 1, power = crc_product(power, power)) {
+    if (bits & 1) result = crc_product(result, power);
   }
   return result;
 }
+constexpr uint32_t zero_bytes(size_t bytes) { return zero_bits(8 * bytes); }
 
 // The products of one factor with each value of a byte at the byte's place.
 using ByteMultiples = std::array<uint32_t, 256>;
@@ -118,8 +122,46 @@ KZ_CRC_TARGET uint64_t by_threes(uint64_t crc, const std::byte*& p, size_t& size
   return crc;
 }
 
+#if defined(__x86_64__)
+// Blocks of seven parts: the first four are folded into their last 64 bytes (Gopal et al., "Fast CRC Computation for
+// Generic Polynomials Using PCLMULQDQ Instruction", 2009) while the instruction reads the other three.
+template <size_t kBytes>
+[[gnu::target("sse4.2,pclmul")]] uint64_t by_sevens(uint64_t crc, const std::byte*& p, size_t& size) {
+  // Each half of 16 bytes goes on by 512 bits; a product of reflected numbers stands one bit off.
+  constexpr long long kLow = zero_bits(512 + 32 - 1), kHigh = zero_bits(512 - 32 - 1);
+  const __m128i ahead{kLow, kHigh};
+  for (; size >= 7 * kBytes; p += 7 * kBytes, size -= 7 * kBytes) {
+    __m128i folded[4];
+    std::memcpy(folded, p, sizeof folded);
+    folded[0] ^= __m128i{static_cast<long long>(crc), 0};
+    uint64_t read[3] = {};
+    for (size_t i = 0;;) {
+#pragma GCC unroll 6
+      for (size_t n = 0; n < 6; ++n)
+        read[n % 3] = crc_step(read[n % 3], word_at(p + (4 + n % 3) * kBytes + i + n / 3 * 8));
+      if ((i += 16) == kBytes) break;
+#pragma GCC unroll 4
+      for (size_t n = 0; n < 4; ++n) {
+        __m128i next;
+        std::memcpy(&next, p + 4 * i + 16 * n, sizeof next);
+        folded[n] = _mm_clmulepi64_si128(folded[n], ahead, 0x00) ^ _mm_clmulepi64_si128(folded[n], ahead, 0x11) ^ next;
+      }
+    }
+    crc = 0;
+#pragma GCC unroll 8
+    for (size_t n = 0; n < 8; ++n) crc = crc_step(crc, static_cast<uint64_t>(folded[n / 2][n % 2]));
+    for (const uint64_t part : read) crc = with_zeros<kBytes>(crc) ^ part;
+  }
+  return crc;
+}
+#endif
+
 KZ_CRC_TARGET uint32_t by_instruction(uint32_t previous, const std::byte* p, size_t size) {
-  uint64_t crc = by_threes<2048>(previous, p, size);
+  uint64_t crc = previous;
+#if defined(__x86_64__)
+  if (size >= 7 * 2048 && __builtin_cpu_supports("pclmul")) crc = by_sevens<2048>(crc, p, size);
+#endif
+  crc = by_threes<2048>(crc, p, size);
   crc = by_threes<128>(crc, p, size);
   for (; size >= 8; p += 8, size -= 8) crc = crc_step(crc, word_at(p));
   uint32_t last = static_cast<uint32_t>(crc);

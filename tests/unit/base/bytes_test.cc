@@ -77,7 +77,7 @@ static uint32_t adler_by_bytes(Bytes data, uint32_t previous) {
 }
 
 TEST_CASE("checksums of every length, place and beginning") {
-  std::vector<std::byte> text(20'000);
+  std::vector<std::byte> text(50'000);
   uint32_t random = 1;
   for (std::byte& b : text) b = static_cast<std::byte>((random = random * 1664525 + 1013904223) >> 24);
   uint32_t crc = 0, crc_c = 0, adler = 1;
