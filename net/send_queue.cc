@@ -27,7 +27,7 @@ void SendQueue::push_frame(Chain body) {
 void SendQueue::push_raw(Chain bytes) { push(bytes); }
 
 void SendQueue::clear() {
-  items_ = {};
+  items_ = decltype(items_)();
   head_ = 0;
   bytes_ = 0;
   held_ = 0;
@@ -97,7 +97,7 @@ void SendQueue::consume(size_t n) {
   if (head_ == items_.size()) {
     // An idle connection keeps no more than a small vector.
     if (items_.capacity() > 16) {
-      items_ = {};
+      items_ = decltype(items_)();
     } else {
       items_.clear();
     }

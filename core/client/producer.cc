@@ -130,6 +130,8 @@ void Producer::append(Topic& t, const ProducerRecord& record) {
     }
     auto batch = std::make_shared<Batch>();
     batch->builder = std::make_unique<kafka::BatchBuilder>(kafka::BatchOptions{.codec = config_.codec});
+    // Behind a full batch that still waits, this one will be full too.
+    if (!p.queue.empty() && p.queue.back()->size >= limit / 2) batch->builder->reserve(limit);
     batch->created = now();
     batch->number = record_count_;
     p.queue.push_back(std::move(batch));

@@ -320,7 +320,7 @@ Status Segment::change_suffix(std::string suffix) {
 
 void Segment::forget_recent() {
   std::lock_guard lock(mutex_);
-  recent_ = {};
+  recent_ = decltype(recent_)();
   recent_count_ = 0;
 }
 

@@ -46,6 +46,8 @@ class BatchBuilder {
   bool empty() const { return count_ == 0; }
   // Of the batch so far if it were not compressed, in bytes.
   size_t uncompressed_size() const { return kBatchHeaderSize + records_.size(); }
+  // Room for so many bytes of records, which are copied at each doubling otherwise.
+  void reserve(size_t bytes) { records_.text().reserve(bytes); }
   int64_t max_timestamp() const { return max_timestamp_; }
   BatchOptions& options() { return options_; }
 
