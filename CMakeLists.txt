@@ -20,11 +20,6 @@ if(CCACHE)
 endif()
 
 find_package(Threads REQUIRED)
-find_package(fmt REQUIRED)
-# Other libraries go by their plain names: the linker takes their shared form for kz and their static one for kz_static. fmt and
-# spdlog have no static form in Debian; cmd/static/libraries.cc is it.
-set(KZ_IS_STATIC $<BOOL:$<TARGET_PROPERTY:KZ_STATIC>>)
-set(KZ_IS_SHARED $<NOT:${KZ_IS_STATIC}>)
 
 add_library(kz_flags INTERFACE)
 target_include_directories(kz_flags INTERFACE ${CMAKE_SOURCE_DIR})
@@ -71,15 +66,17 @@ function(kz_layer name dir)
   endif()
 endfunction()
 
-# What the simulator or a test puts its own in the place of must be an object of its own.
-foreach(source core/base/json.cc net/reactor.cc net/watch.cc net/socket.cc storage/disk_pool.cc)
+# Libraries' bodies, and what the simulator or a test puts its own in the place of, are objects of their own.
+foreach(source core/base/fmt.cc core/base/json.cc cmd/spdlog.cc net/reactor.cc net/watch.cc net/socket.cc storage/disk_pool.cc)
   set_source_files_properties(${CMAKE_SOURCE_DIR}/${source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endforeach()
-kz_layer(kz_base core/base $<${KZ_IS_SHARED}:fmt::fmt>)
-kz_layer(kz_bytes core/bytes kz_base deflate)
+# Loading shared libraries took most of a tool's time. So they are linked in, but for those whose updates must arrive without a new
+# build: the C library and OpenSSL.
+kz_layer(kz_base core/base)
+kz_layer(kz_bytes core/bytes kz_base -l:libdeflate.a)
 kz_layer(kz_tls core/tls kz_bytes crypto)
 kz_layer(kz_sasl core/sasl kz_bytes crypto)
-kz_layer(kz_kafka core/kafka kz_bytes lz4 zstd snappy z)
+kz_layer(kz_kafka core/kafka kz_bytes -l:liblz4.a -l:libzstd.a -l:libsnappy.a -l:libz.a)
 kz_layer(kz_log core/log kz_kafka)
 kz_layer(kz_zk core/zk kz_tls kz_bytes crypto)
 kz_layer(kz_election core/election kz_zk)
@@ -99,16 +96,22 @@ file(GLOB KZ_CMD_SOURCES CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/cmd/*.cc ${CMAKE_
 list(REMOVE_ITEM KZ_CMD_SOURCES ${CMAKE_SOURCE_DIR}/cmd/main.cc)
 kz_sources(KZ_CMD_SOURCES kz_cmd ${KZ_CMD_SOURCES})
 add_library(kz_cmd STATIC ${KZ_CMD_SOURCES})
-target_link_libraries(kz_cmd PUBLIC kz_server kz_client $<${KZ_IS_SHARED}:spdlog> edit $<${KZ_IS_STATIC}:tinfo$<SEMICOLON>bsd$<SEMICOLON>md>)
+target_link_libraries(kz_cmd PUBLIC kz_server kz_client -l:libedit.a -l:libtinfo.a -l:libbsd.a -l:libmd.a)
 target_compile_definitions(kz_cmd PRIVATE SPDLOG_FMT_EXTERNAL SPDLOG_COMPILED_LIB)
 kz_compile_as(cold cmd/main.cc)
-add_executable(kz cmd/main.cc)
+# Of an inline function the linker keeps the first copy that it sees: the optimised one.
+foreach(layer kafka log zk zab client broker storage net)
+  list(APPEND KZ_HOT_OBJECTS $<FILTER:$<TARGET_OBJECTS:kz_${layer}>,INCLUDE,/hot_>)
+endforeach()
+add_executable(kz cmd/main.cc ${KZ_HOT_OBJECTS})
+if(NOT KZ_SANITIZE)
+  target_link_options(kz PRIVATE -static-libstdc++ -static-libgcc LINKER:-z,pack-relative-relocs)
+endif()
 target_link_libraries(kz PRIVATE kz_cmd)
 install(TARGETS kz RUNTIME DESTINATION bin)
 
 # `make release`: the same objects in one file that needs nothing of the system on which it runs.
-add_executable(kz_static EXCLUDE_FROM_ALL cmd/main.cc cmd/static/libraries.cc cmd/static/system.cc)
-set_target_properties(kz_static PROPERTIES KZ_STATIC ON)
+add_executable(kz_static EXCLUDE_FROM_ALL cmd/main.cc ${KZ_HOT_OBJECTS} cmd/static/system.cc)
 target_link_libraries(kz_static PRIVATE kz_cmd)
 target_link_options(kz_static PRIVATE -static-pie -s)
 

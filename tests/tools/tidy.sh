@@ -7,7 +7,7 @@ export KNOWN=${XDG_CACHE_HOME:-$HOME/.cache}/kz-tidy
 mkdir -p "$KNOWN"
 
 look_at() {
-  local flags=(-std=c++23 -I. -DBOOST_ALL_NO_LIB -DFMT_SHARED -DSPDLOG_FMT_EXTERNAL -DSPDLOG_COMPILED_LIB '-DKZ_VERSION=""' '-DKZ_BUILT_ON=""' -Wno-deprecated-declarations)
+  local flags=(-std=c++23 -I. -DBOOST_ALL_NO_LIB -DSPDLOG_FMT_EXTERNAL -DSPDLOG_COMPILED_LIB '-DKZ_VERSION=""' '-DKZ_BUILT_ON=""' -Wno-deprecated-declarations)
   local key
   key=$({ cat .clang-tidy; clang++-19 "${flags[@]}" -E -P "$1"; } | sha256sum | cut -c1-40)
   [ ! -e "$KNOWN/$key" ] || return 0
@@ -21,12 +21,11 @@ if [ $# -gt 0 ]; then
   files=("$@")
   looks=("$@")
 else
-  mapfile -t files < <(git ls-files 'core/*.cc' 'net/*.cc' 'storage/*.cc' 'cmd/*.cc')
+  mapfile -t files < <(git ls-files 'core/*.cc' 'net/*.cc' 'storage/*.cc' 'cmd/*.cc' | grep -vE '/(fmt|json|spdlog)[.]cc$')  # not ours
   together=$(mktemp -d)
   trap 'rm -rf "$together"' EXIT
-  looks=(core/base/json.cc)  # a library's own sources: alone
+  looks=()
   for f in "${files[@]}"; do
-    [ "$f" != core/base/json.cc ] || continue
     folder=${f%/*}
     if [ "$folder" != "${last:-}" ] || [ "$count" = 30 ]; then
       last=$folder count=0

@@ -104,7 +104,7 @@ TEST_CASE("core has no sockets, files, threads or clocks; heavy headers stay beh
           if (header == "mutex") CHECK((s.path == "core/base/guarded.h"));
         }
         if (starts(header, "boost/asio")) CHECK(starts(s.path, "net/"));
-        if (starts(header, "spdlog/")) CHECK((s.path == "cmd/logging.cc" || starts(s.path, "cmd/static/")));
+        if (starts(header, "spdlog/")) CHECK((s.path == "cmd/logging.cc" || s.path == "cmd/spdlog.cc"));
         if (starts(header, "CLI/")) CHECK(s.path == "cmd/command_line.cc");
         if (starts(header, "toml++/")) CHECK(s.path == "cmd/config_toml.cc");
       }
