@@ -147,6 +147,9 @@ TEST_CASE("kz.toml fills in the servers that a command line leaves out, and noth
   const Command& perf = *find_command("producer-perf-test");
   const std::vector<std::string> load{"--topic", "t", "--num-records", "1", "--record-size", "1", "--throughput", "1"};
   CHECK(parse_command_line(perf, load, *configured_defaults(perf)).parsed.get("bootstrap-server") == "h:1");
+  auto tuned = load;
+  tuned.insert(tuned.end(), {"--producer-props", "acks=1"});
+  CHECK(parse_command_line(perf, tuned, *configured_defaults(perf)).parsed.get("bootstrap-server") == "h:1");
   auto elsewhere = load;
   elsewhere.insert(elsewhere.end(), {"--producer-props", "bootstrap.servers=i:1"});
   const auto outcome = parse_command_line(perf, elsewhere, *configured_defaults(perf));

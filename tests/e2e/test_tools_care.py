@@ -1,0 +1,99 @@
+"""Tools take care: they ask before what is for good, keep prose out of JSON, and say what they could not see or did by half."""
+import json
+import signal
+
+import pytest
+
+import kzlib
+from kafka_cluster import Cluster
+from terminal import Terminal
+
+
+def plan_file(directory, topic, *partitions, **more):
+    path = directory / "plan.json"
+    path.write_text(json.dumps({"version": 1, "partitions": [{"topic": topic, "partition": p, "replicas": [0], **more} for p in partitions]}))
+    return path
+
+
+@pytest.mark.parametrize("line, question", [
+    ("topics --zookeeper {zk} --delete --topic {topic}", "Delete topic .* with all records"),
+    ("topics --zookeeper {zk} --alter --topic {topic} --partitions 2", "Give topic .* 2 partitions"),
+    ("reassign-partitions --zookeeper {zk} --execute --reassignment-json-file {plan}", "Move 1 partition"),
+    ("features --bootstrap-server {at} downgrade --metadata 3.3-IV0 --unsafe", "Downgrade metadata.version to 3.3-IV0, which may lose"),
+    ("delegation-tokens --bootstrap-server {at} --expire --hmac AAAA --expiry-time-period -1", "Let the token expire now"),
+], ids=["delete", "alter", "reassign", "features", "tokens"])
+def test_a_question_and_a_dry_run_change_nothing(dev, topic, tmp_path, line, question):
+    dev.create_topic(topic)
+    argv = [dev.kz, *line.format(zk=dev.zookeeper, at=dev.bootstrap, topic=topic, plan=plan_file(tmp_path, topic, 0)).split()]
+    t = Terminal(argv, tmp_path)
+    t.expect(question + r".*\? \[y/N\] ")
+    t.type("n\r")
+    assert t.end() == 1
+    assert ("Can not " if line.startswith("features") else "Would ") in kzlib.run(*argv, "--dry-run").stdout
+    described = dev.tool("topics", "--zookeeper", dev.zookeeper, "--describe", "--topic", topic, check=0).stdout
+    assert "PartitionCount: 1\t" in described and "MarkedForDeletion" not in described
+
+
+def test_json_is_the_same_through_zookeeper(dev, topic):
+    dev.create_topic(topic, 2, "--config", "retention.ms=5000")
+
+    def rows(tool, *words):
+        return json.loads(dev.tool(tool, *words, "--topic", topic, "-o", "json", check=0).stdout)
+
+    for action in "--list", "--describe":
+        assert rows("topics", action, "--zookeeper", dev.zookeeper) == rows("topics", action) != []
+    assert rows("configs", "--describe", "--zookeeper", dev.zookeeper) == [
+        {"entity_type": "topics", "entity": topic, "key": "retention.ms", "value": "5000"}]
+
+
+def test_no_prose_where_json_is_read(dev, topic, tmp_path):
+    assert json.loads(dev.tool("topics", "--describe", "--topic", topic, "--if-exists", "-o", "json", check=0).stdout) == []
+    dev.create_topic(topic)
+    plan = plan_file(tmp_path, topic, 0, offset=0)
+    p = dev.tool("delete-records", "--offset-json-file", plan, "--dry-run", "-o", "json", check=0)
+    assert p.stdout == "" and p.stderr.startswith("Would delete")
+    assert dev.tool("reassign-partitions", "--execute", "--reassignment-json-file", plan, "-o", "json", check=1).stdout == ""
+
+
+def test_a_reassignment_says_which_half_stands(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    p = dev.tool("reassign-partitions", "--execute", "--reassignment-json-file", plan_file(tmp_path, topic, 0, 7), check=1)
+    assert f"{topic}-7" in p.stderr and "hint: for the other 1 of 2 partitions it was done" in p.stderr
+    plan = plan_file(tmp_path, topic, 0, log_dirs=["/elsewhere"])
+    p = dev.tool("reassign-partitions", "--verify", "--reassignment-json-file", plan, "-o", "json", check=0)
+    assert json.loads(p.stdout)[0]["log_dirs_pending"] == [0]
+
+
+def test_a_reset_says_which_groups_it_has_changed(kz, tmp_path):
+    dev = kzlib.Dev(kz, tmp_path, properties="authorizer.class.name=kafka.security.authorizer.AclAuthorizer\n"
+                                             "allow.everyone.if.no.acl.found=true\n").start()
+    try:
+        dev.create_topic("t")
+        dev.tool("acls", "--add", "--allow-principal", "User:ANONYMOUS", "--operation", "Describe", "--group", "b", check=0)
+        p = dev.tool("consumer-groups", "--reset-offsets", "--group", "a", "--group", "b", "--topic", "t", "--to-earliest", "--execute", check=1)
+        assert "it ended at group 'b'; reset before that: a" in p.stderr
+    finally:
+        dev.stop()
+
+
+def test_watch_outlasts_an_error(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    t = Terminal([dev.kz, "topics", "--bootstrap-server", dev.bootstrap, "--describe", "--topic", topic, "--watch", "-o", "yaml"], tmp_path)
+    t.expect("partition: 0")
+    dev.tool("topics", "--delete", "--topic", topic, check=0)
+    t.expect("kz topics: ")
+    dev.create_topic(topic, 2)
+    t.expect("partition: 1")
+    t.type("\x03")
+    assert t.end() == -2
+
+
+def test_status_is_not_well_while_a_broker_hangs(kz, tmp_path):
+    cluster = Cluster(kz, tmp_path, makes=("kz", "kz"), extra="zookeeper.session.timeout.ms=120000\n")
+    try:
+        cluster.brokers[1].process.p.send_signal(signal.SIGSTOP)
+        p = kzlib.run(kz, "status", "--bootstrap-server", f"127.0.0.1:{cluster.brokers[0].port}", check=1)
+        assert "no answer about the disks of broker 1" in p.stdout, p.stdout + p.stderr
+    finally:
+        cluster.brokers[1].kill()
+        cluster.close()
