@@ -8,7 +8,7 @@ TIME ?= 60
 packages = tests/tools/packages.sh
 
 .DEFAULT_GOAL := build
-.PHONY: build build-time demo run test interop check sanitizers tidy precommit sim soak fuzz bench golden docs fmt install uninstall release help clean deps-%
+.PHONY: build build-time demo run test interop check sanitizers tidy unit precommit sim soak fuzz bench golden docs fmt install uninstall release help clean deps-%
 
 help: ## list the verbs
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
@@ -43,6 +43,9 @@ sanitizers: deps-check ## build what `make check` runs under the sanitizers, at 
 tidy: deps-check ## clang-tidy over the sources
 	@tests/tools/tidy.sh
 
+unit: deps-test ## while you edit: one folder of tests/unit, not optimised: make unit T=storage [F=part of a file's name]
+	@tests/tools/lane.sh unit
+
 precommit: deps-test ## formatting, layering, unit tests: a few minutes
 	@tests/tools/lane.sh precommit
 
@@ -56,7 +59,7 @@ soak: build deps-test ## faults at random as long as asked: make soak RUNS=5000 
 fuzz: deps-check ## libFuzzer on each parser: make fuzz [T=kafka_request] [TIME=60]
 	@tests/tools/fuzz.sh $(TIME) $(T)
 
-bench: deps-test ## the figures, each beside its ceiling in the same run
+bench: deps-interop ## the figures, each beside its ceiling or Apache's in the same run: make bench [B=tls]
 	@tests/tools/lane.sh bench
 
 golden: deps-interop ## renew the golden data from real peers

@@ -93,6 +93,10 @@ def many_partitions(make, kz, count=2000):
                         kz, "zk-cli", "-server", cluster.zookeeper, "ls", "/brokers/ids").stdout.split("\n")[-2])
                 victim.start()
                 cluster.wait_in_sync("many", 180)
+            before = sum(cpu_seconds(b.process.pid) for b in cluster.brokers)
+            time.sleep(10)  # idle: its length is what is measured over
+            out["an idle broker of these, % of a core"] = (sum(cpu_seconds(b.process.pid) for b in cluster.brokers) - before) / 3 / 10 * 100
+            out["an idle broker of these, MB"] = statistics.mean(rss_mb(b.process.pid) for b in cluster.brokers)
         finally:
             cluster.close()
     return out
@@ -157,10 +161,6 @@ def measure(make, kz, tools, rounds):
             cluster.create_topic("latency")
             cluster.wait_in_sync("latency")
             out["acks=all at 1,000/s, p99 ms"] = load(tools, "latency", cluster.bootstrap, "latency", 1000, 10, "acks=all")["p99_us"] / 1000
-            before = sum(cpu_seconds(b.process.pid) for b in cluster.brokers)
-            time.sleep(10)  # idle: its length is what is measured over
-            out["an idle broker, % of a core"] = (sum(cpu_seconds(b.process.pid) for b in cluster.brokers) - before) / 3 / 10 * 100
-            out["an idle broker, MB"] = statistics.mean(rss_mb(b.process.pid) for b in cluster.brokers)
         finally:
             cluster.close()
     return out

@@ -1,59 +1,82 @@
 #!/usr/bin/env python3
-"""What the Prometheus page costs: a broker's CPU time a record with kz.metrics.port and without, in turns on two brokers.
+"""What counting for the Prometheus page costs: a broker's CPU time a request with kz.metrics.port and without.
 
-metrics.py KZ [--rounds N] [--records N]: a table; counting may cost 1%, so that many rounds are needed to see it."""
+metrics.py KZ [--rounds N] [--batch BYTES]: a table; counting may cost 1%. A machine's speed varies by twenty times as much from one second
+to the next, so two brokers on one core get the same requests in turns of milliseconds, and each round has a new pair of them."""
 import argparse
+import contextlib
+import os
 import pathlib
+import socket
 import statistics
+import struct
 import sys
 import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 
+from kafka.record import MemoryRecordsBuilder  # noqa: E402
+
 import kzlib  # noqa: E402
-from exactly_once import SIZE, produce  # noqa: E402
-from kafka_cluster import Cluster  # noqa: E402
-from run import cpu_seconds  # noqa: E402
+from machine import cpu_seconds  # noqa: E402
+from run import request  # noqa: E402
+
+TURNS, REQUESTS = 100, 16
+PARTITION = struct.pack(">ih", 1, 1) + b"t" + struct.pack(">ii", 1, 0)
 
 
-def fetch(cluster, topic, records):
-    """Microseconds of the broker's CPU time a record."""
-    before = cpu_seconds(cluster.brokers[0].process.pid)
-    kzlib.run(cluster.kz, "consumer-perf-test", "--bootstrap-server", cluster.bootstrap, "--topic", topic, "--messages", records, "--timeout", 60000,
-              "--hide-header", timeout=600, check=0)
-    return (cpu_seconds(cluster.brokers[0].process.pid) - before) / records * 1e6
+def full_batch(size):
+    """Of records of 100 B; and how many they are."""
+    builder, count = MemoryRecordsBuilder(magic=2, compression_type=0, batch_size=size), 0
+    while builder.append(None, None, bytes(100)):
+        count += 1
+    builder.close()
+    return bytes(builder.buffer()), count
+
+
+def one_round(kz, order, batch, count):
+    """For produce and fetch: the median of the turns' ratios."""
+    def produce(s, _):
+        answer = request(s, 0, 3, struct.pack(">hhi", -1, 1, 30000) + PARTITION + struct.pack(">i", len(batch)) + batch)
+        assert answer.startswith(PARTITION + bytes(2)), answer
+
+    def fetch(s, i):
+        answer = request(s, 1, 4, struct.pack(">iiiib", -1, 0, 1, len(batch), 0) + PARTITION + struct.pack(">qi", i * count, len(batch)))
+        assert len(answer) > len(batch), answer
+
+    with contextlib.ExitStack() as stack:
+        brokers = []
+        for counts in order:
+            directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="kz-bench-"))
+            dev = kzlib.Dev(kz, directory, ["--metrics-port", kzlib.free_port()] if counts else []).start()
+            stack.callback(dev.kill)
+            dev.create_topic("t")
+            brokers.append((counts, dev.process.pid, stack.enter_context(socket.create_connection(("127.0.0.1", dev.port)))))
+        for ask in produce, fetch:
+            ratios = []
+            for turn in range(TURNS):
+                spent = {}
+                brokers.reverse()
+                for counts, pid, s in brokers:
+                    before = cpu_seconds(pid)
+                    for i in range(REQUESTS):
+                        ask(s, turn * REQUESTS + i)
+                    spent[counts] = cpu_seconds(pid) - before
+                ratios.append(spent[True] / spent[False])
+            yield statistics.median(ratios)
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("kz")
-    parser.add_argument("--rounds", type=int, default=15)
-    parser.add_argument("--records", type=int, default=5_000_000)
+    parser.add_argument("--rounds", type=int, default=16)
+    parser.add_argument("--batch", type=int, default=16384, help="Java's batch.size")
     args = parser.parse_args()
-    found = {}
-    with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
-        clusters = {}
-        try:
-            for name, extra in ("without", ""), ("with", f"kz.metrics.port={kzlib.free_port()}\n"):
-                path = pathlib.Path(directory) / name
-                path.mkdir()
-                clusters[name] = Cluster(args.kz, path, makes=("kz",), extra=f"offsets.topic.replication.factor=1\n{extra}")
-            for i in range(-1, args.rounds):
-                # Who comes second finds another page cache than who comes first.
-                for name, cluster in sorted(clusters.items(), reverse=i % 2 == 0):
-                    topic = f"t{i + 1}"
-                    cluster.create_topic(topic, 1, 1)
-                    costs = {"produce": produce(cluster, "plain", topic, args.records)[0], "fetch": fetch(cluster, topic, args.records)}
-                    cluster.tool("topics", "--delete", "--topic", topic, check=0)
-                    for what, cost in costs.items() if i >= 0 else ():  # the first round warms what is to be warm
-                        found.setdefault((what, name), []).append(cost)
-        finally:
-            for cluster in clusters.values():
-                cluster.close()
-    print(f"| records of {SIZE} B | without the page | with it | ratio |\n|---|---|---|---|")
-    for what in "produce", "fetch":
-        without, with_it = (statistics.median(found[what, name]) for name in ("without", "with"))
-        print(f"| {what}, broker CPU each | {without:.4f} us | {with_it:.4f} us | x{with_it / without:.3f} |")
+    os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
+    rounds = [list(one_round(args.kz, (i % 2 == 0, i % 2 == 1), *full_batch(args.batch))) for i in range(args.rounds)]
+    print(f"| batches of {args.batch:,} B | broker CPU with the page, beside without | standard error |\n|---|---|---|")
+    for what, ratios in zip(("produce", "fetch"), zip(*rounds)):
+        print(f"| {what} | x{statistics.mean(ratios):.3f} | {statistics.stdev(ratios) / len(ratios) ** 0.5:.3f} |")
 
 
 if __name__ == "__main__":

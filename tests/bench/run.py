@@ -263,34 +263,6 @@ class Bench:
         self.row("start, 10 topics, after a clean stop", show(clean), "", "", "50 ms")
         self.row("start, 10 topics, after SIGKILL", show(killed), "", "", "200 ms")
 
-    def tool(self, server, *args):
-        """Seconds from the start to the last byte, median of 20."""
-        times = []
-        for _ in range(20):
-            t = time.monotonic()
-            subprocess.run([self.kz, args[0], "--bootstrap-server", f"127.0.0.1:{server.port}", *args[1:]], check=True, capture_output=True)
-            times.append(time.monotonic() - t)
-        return statistics.median(times)
-
-    def listings(self):
-        if not self.wanted("tools"):
-            return
-        server = self.start_kz(self.fresh_dir())
-        self.tool(server, "topics", "--create", "--if-not-exists", "--topic", "t", "--partitions", "100")
-        groups = [f"group-{i}" for i in range(1000)]
-        plan = self.dir / "plan.csv"
-        plan.write_text("".join(f"{g},t,{p},0\n" for g in groups for p in range(100)))
-        subprocess.run([self.kz, "consumer-groups", "--bootstrap-server", f"127.0.0.1:{server.port}", "--reset-offsets", "--execute", "--from-file",
-                        plan, *(word for g in groups for word in ("--group", g))], check=True, capture_output=True)
-        for args in (["topics", "--list"], ["consumer-groups", "--list"], ["configs", "--describe", "--topic", "t"], ["get-offsets", "--topic", "t"]):
-            self.row(f"tools: {' '.join(args)}", f"{self.tool(server, *args) * 1000:.1f} ms", "", "", "10 ms")
-        self.row("tools: 1,000 groups of 100 partitions described", f"{self.tool(server, 'consumer-groups', '--describe', '--all-groups') * 1000:.0f} ms",
-                 "", "", "300 ms")
-        self.tool(server, "topics", "--create", "--if-not-exists", "--topic", "large", "--partitions", "10000")
-        self.row("tools: 10,000 partitions described", f"{self.tool(server, 'topics', '--describe', '--topic', 'large') * 1000:.0f} ms", "", "",
-                 "300 ms")
-        server.stop()
-
     def memory(self):
         if not self.wanted("memory"):
             return
@@ -335,7 +307,6 @@ def main():
         bench.cleaner()
         bench.zookeeper()
         bench.startup()
-        bench.listings()
         bench.memory()
     finally:
         shutil.rmtree(bench.dir, ignore_errors=True)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The test lanes behind `make test`, `make interop`, `make check`, `make sanitizers`, `make precommit` and `make bench`.
+# The test lanes behind `make test`, `make interop`, `make check`, `make sanitizers`, `make unit`, `make precommit` and `make bench`.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 jobs=${JOBS:-$(nproc)}
@@ -82,6 +82,10 @@ case ${1:?lane} in
     build_with_asan
     build_with_tsan
     ;;
+  unit)
+    configure_and_build debug "kz_test_${T:?which tests? T=storage, or another folder of tests/unit}"
+    "build/debug/tests/kz_test_$T" ${F:+"--source-file=*$F*"}
+    ;;
   precommit)
     configure_and_build release
     command -v clang-format-19 > /dev/null && format_check
@@ -90,8 +94,14 @@ case ${1:?lane} in
     ;;
   bench)
     configure_and_build release
-    /usr/bin/python3 tests/bench/run.py build
-    /usr/bin/python3 tests/bench/zk_bench.py build
+    tests/tools/peers.sh
+    for bench in "run.py build" "zk_bench.py build" "tools.py build --apache" "kafka_cluster.py build/kz build" "tls.py build --apache" \
+      "exactly_once.py build/kz" "cleaning.py build" "idle_partitions.py build/kz" "metrics.py build/kz"; do
+      [[ $bench == "${B:-}"* ]] || continue
+      step "$bench"
+      # shellcheck disable=SC2086
+      /usr/bin/python3 tests/bench/$bench
+    done
     ;;
   *) echo "no lane $1" >&2; exit 2 ;;
 esac

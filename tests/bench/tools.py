@@ -1,0 +1,102 @@
+#!/usr/bin/env python3
+"""The tools on a local broker, from their start to their last byte; dump-log's speed; the load generators beside librdkafka.
+
+tools.py BUILD_DIR [--apache]: a table; with --apache the tools of Apache Kafka 3.4.0 ask the same broker."""
+import argparse
+import json
+import pathlib
+import random
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+
+import kzlib  # noqa: E402
+from loads import by_kz, by_librdkafka  # noqa: E402
+from machine import warm_page_cache  # noqa: E402
+
+CLASSES = {"topics": "kafka.admin.TopicCommand", "consumer-groups": "kafka.admin.ConsumerGroupCommand", "configs": "kafka.admin.ConfigCommand",
+           "get-offsets": "kafka.tools.GetOffsetShell", "log-dirs": "kafka.admin.LogDirsCommand", "acls": "kafka.admin.AclCommand",
+           "broker-api-versions": "kafka.admin.BrokerApiVersionsCommand", "features": "kafka.admin.FeatureCommand",
+           "transactions": "org.apache.kafka.tools.TransactionsCommand", "reassign-partitions": "kafka.admin.ReassignPartitionsCommand"}
+LISTINGS = ("topics --list", "consumer-groups --list", "configs --describe --topic t", "get-offsets --topic t", "log-dirs --describe", "acls --list",
+            "broker-api-versions", "features describe", "transactions list", "reassign-partitions --list", "groups --list", "lag group-0")
+AUTHORIZER = "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nallow.everyone.if.no.acl.found=true\n"
+
+
+def seconds(argv, runs, stdout=subprocess.PIPE):
+    times = []
+    for _ in range(runs):
+        began = time.monotonic()
+        subprocess.run(argv, check=True, stdout=stdout)
+        times.append(time.monotonic() - began)
+    return statistics.median(times)
+
+
+def listings(dev, apache):
+    def row(line, goal):
+        name, *words = line.split()
+        words = ["--bootstrap-server", dev.bootstrap, *words]
+        ours = seconds([dev.kz, name, *words], 20)
+        theirs = apache and name in CLASSES and seconds(kzlib.java_command("3.4.0", CLASSES[name], *words), 1)
+        return line, f"{ours * 1000:.1f} ms", f"Apache {theirs * 1000:,.0f} ms" if theirs else "", goal
+
+    dev.create_topic("t", 100)
+    groups = [f"group-{i}" for i in range(1000)]
+    (dev.dir / "plan").write_text("".join(f"{g},t,{p},0\n" for g in groups for p in range(100)))
+    dev.tool("consumer-groups", "--reset-offsets", "--execute", "--from-file", dev.dir / "plan",
+             *(word for g in groups for word in ("--group", g)), check=0)
+    for line in LISTINGS:
+        yield row(line, "10 ms")
+    yield row("consumer-groups --describe --all-groups", "300 ms")
+    dev.create_topic("of-10000", 10000)
+    yield row("topics --describe --topic of-10000", "300 ms")
+
+
+def dump_log(dev):
+    """Records like JSON events, which lz4 brings to about a half."""
+    rng = random.Random(1)
+    lines = [json.dumps({f"field_{k}": rng.choice((rng.random(), "a-usual-value", rng.randbytes(8).hex())) for k in range(32)}) for _ in range(5000)]
+    (dev.dir / "events").write_text("\n".join(lines))
+    count = 300_000
+    dev.create_topic("packed")
+    dev.tool("producer-perf-test", "--topic", "packed", "--num-records", count, "--payload-file", dev.dir / "events", "--throughput", -1,
+             "--producer-props", "compression.type=lz4", "linger.ms=5", check=0)
+    log = next(dev.data.glob("**/packed-0/*.log"))
+    took = seconds([dev.kz, "dump-log", "--deep-iteration", "--files", log], 5, subprocess.DEVNULL)
+    yield ("dump-log --deep-iteration, lz4, records of 1 KB", f"{log.stat().st_size / took / 1e6:.0f} MB/s of the file",
+           f"{count * statistics.mean(map(len, lines)) / took / 1e6:.0f} MB/s of records", "500 MB/s")
+
+
+def load_generators(dev, build):
+    found = []
+    for client in by_kz, by_librdkafka:
+        warm_page_cache(dev.dir, 1000)
+        dev.create_topic(client.__name__)
+        found.append(client(build, dev.bootstrap, client.__name__))
+    for name, ours, theirs in zip(("producer-perf-test", "consumer-perf-test"), *found):
+        yield f"{name}, 1 KiB", f"{ours:.0f} MB/s", f"librdkafka {theirs:.0f} MB/s", ""
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", type=pathlib.Path)
+    parser.add_argument("--apache", action="store_true")
+    args = parser.parse_args()
+    build = args.build.resolve()
+    print("| among 1,000 groups of 100 partitions | kz | beside | to reach |\n|---|---|---|---|")
+    with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
+        dev = kzlib.Dev(build / "kz", directory, properties=AUTHORIZER).start()
+        try:
+            for rows in listings(dev, args.apache), dump_log(dev), load_generators(dev, build):
+                for row in rows:
+                    print("|", " | ".join(row), "|", flush=True)
+        finally:
+            dev.kill()
+
+
+if __name__ == "__main__":
+    main()
