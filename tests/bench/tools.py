@@ -31,7 +31,7 @@ def seconds(argv, runs, stdout=subprocess.PIPE):
     times = []
     for _ in range(runs):
         began = time.monotonic()
-        subprocess.run(argv, check=True, stdout=stdout)
+        subprocess.run(argv, check=True, stdout=stdout, stderr=subprocess.PIPE)
         times.append(time.monotonic() - began)
     return statistics.median(times)
 
