@@ -11,20 +11,22 @@ from kafkawire import batch, message
 
 TOPIC, BROKER, LOGGER = 2, 4, 8
 SET, DELETE, APPEND, SUBTRACT = range(4)
-EXISTS = 36
+EXISTS, NO_SUCH_TRANSACTION = 36, 105
 
 
 class Broker:
     """Asks and keeps the answers, by label and version. data: the broker's log directory. helper: another connection, for what has
-    to be there whoever asks."""
+    to be there whoever asks. left_out: labels and requests that are not sent."""
 
-    def __init__(self, port, data, helper=None, login=None, timeout=20):
-        self.connection, self.data, self.answers = kafkawire.Connection(port, login=login, timeout=timeout), str(data), {}
+    def __init__(self, port, data, helper=None, login=None, left_out=()):
+        self.connection, self.data, self.answers = kafkawire.Connection(port, login=login), str(data), {}
         self.helper = helper or self.connection
-        self.section, self.ids = "", {}
+        self.section, self.ids, self.left_out = "", {}, left_out
 
     def ask(self, label, api, versions=None, **values):
         """values: fields, for all versions; a function instead gets the version."""
+        if (label, api) in self.left_out:
+            return None
         schema = kafkawire.MESSAGES[api + "Request"]
         answer = None
         for version in versions or range(schema.first, schema.last + 1):
@@ -60,6 +62,14 @@ class Broker:
         known = self.until(lambda a: all(len(t["Partitions"]) >= 3 and all(p["LeaderId"] >= 0 for p in t["Partitions"]) for t in a["Topics"]),
                            "Metadata", 12, Topics=[dict(Name=t) for t in topics], AllowAutoTopicCreation=False)
         self.ids.update((t["Name"], t["TopicId"]) for t in known["Topics"])
+
+    def converse(self):
+        """All answers: {(label, api, version): answer or None}."""
+        for section in SECTIONS:
+            self.section = section.__name__
+            section(self)
+        self.connection.close()
+        return self.answers
 
 
 def one(name, **more):
@@ -279,10 +289,13 @@ def groups(b):
         b.section = f"group, protocol {v}"
         heart, syncs, commits, leaves = min(v, 4), min(v, 5), min(v, 8), min(v, 5)
         group, fetches, deletes = f"g{v}", min(v, 8), min(v, 2)
+        # Static members stay though they do not join again, and are waited for each time: once is enough.
+        crowded = v == 9 and b.helper is b.connection
 
         def join(label, group=group, member="", instance=None, session=60000, kind="consumer", protocols=("range", "other")):
-            return b.ask(label, "JoinGroup", [v], GroupId=group, MemberId=member, SessionTimeoutMs=session, RebalanceTimeoutMs=3000, ProtocolType=kind,
-                         Protocols=[dict(Name=p, Metadata=b"md") for p in protocols], **(dict(GroupInstanceId=instance) if v >= 5 else {}))
+            return b.ask(label, "JoinGroup", [v], GroupId=group, MemberId=member, SessionTimeoutMs=session, RebalanceTimeoutMs=3000 if crowded else 60000,
+                         ProtocolType=kind, Protocols=[dict(Name=p, Metadata=b"md") for p in protocols],
+                         **(dict(GroupInstanceId=instance) if v >= 5 else {}))
 
         join("empty group", "")
         join("unknown member", member="nobody")
@@ -291,7 +304,9 @@ def groups(b):
         join("no type", kind="")
         if v >= 5:
             for instance in ("a b!", "", "i" * 260):
-                join(f"instance '{instance[:9]}'", instance=instance)
+                static = join(f"instance '{instance[:9]}'", instance=instance)
+                if not crowded:
+                    b.ask(f"instance '{instance[:9]}'", "LeaveGroup", [leaves], GroupId=group, Members=[dict(MemberId=static["MemberId"], GroupInstanceId=instance)])
         joined = join("first")
         if joined["ErrorCode"] == 79:
             joined = join("with its id", member=joined["MemberId"])
@@ -347,10 +362,12 @@ def groups(b):
         b.ask("left", "DescribeGroups", [heart], Groups=[group])
         b.ask("left", "DeleteGroups", [deletes], GroupsNames=[group])
         b.ask("deleted", "DescribeGroups", [heart], Groups=[group])
+        b.also("DeleteGroups", 2, GroupsNames=[group, "nix", ""])
     b.section = "groups"
     for states in (["Empty"], ["Stable", "Dead"], ["nope"], ["stable"], [""]):
         b.ask(f"{states}", "ListGroups", [4], StatesFilter=states)
     b.ask("none", "DescribeGroups")
+    b.ask("operations", "DescribeGroups", Groups=["simple"], IncludeAuthorizedOperations=True)
 
 
 def subscriptions(b):
@@ -359,12 +376,71 @@ def subscriptions(b):
                  new=struct.pack(">hih1sii", 1, 1, 1, b"t", -1, 0), later=struct.pack(">hih1siiih", 9, 1, 1, b"t", -1, 0, 5, 2), nothing=b"", garbage=b"md")
     for label, metadata in texts.items():
         name = "subscribed-" + label
-        asked = dict(GroupId=name, SessionTimeoutMs=10000, RebalanceTimeoutMs=3000, ProtocolType="consumer", Protocols=one("range", Metadata=metadata))
+        asked = dict(GroupId=name, SessionTimeoutMs=60000, RebalanceTimeoutMs=60000, ProtocolType="consumer", Protocols=one("range", Metadata=metadata))
         joined = b.connection.ask("JoinGroup", 3, **asked)
         b.connection.ask("SyncGroup", 3, GroupId=name, MemberId=joined["MemberId"], GenerationId=joined["GenerationId"])
         b.ask(label, "OffsetCommit", [2], GroupId=name, MemberId=joined["MemberId"], GenerationId=joined["GenerationId"], Topics=[
             dict(Name=n, Partitions=[dict(PartitionIndex=0, CommittedOffset=7)]) for n in ("t", "u")])
         b.ask(label, "OffsetDelete", GroupId=name, Topics=[dict(Name=n, Partitions=[dict(PartitionIndex=0)]) for n in ("t", "u")])
+        b.connection.ask("LeaveGroup", 1, GroupId=name, MemberId=joined["MemberId"])
+
+
+def transactions(b):
+    names = [f"tx{v}" for v in range(4)]
+    b.create("paid")
+    b.until(lambda a: a["ErrorCode"] == 0, "FindCoordinator", 3, KeyType=1, Key="tx0")
+    b.until(lambda a: all(t["ErrorCode"] in (0, NO_SUCH_TRANSACTION) for t in a["TransactionStates"]), "DescribeTransactions", 0,
+            TransactionalIds=[*names, "x", "nix", "begun"])
+    b.until(lambda a: a["ErrorCode"] == 0, "ListTransactions", 0)
+    b.ask("transaction", "FindCoordinator", range(1, 5), KeyType=1, Key="tx0", CoordinatorKeys=names)
+    b.ask("transactional", "InitProducerId", TransactionalId="begun", TransactionTimeoutMs=600000)
+    for v, name in enumerate(names):
+        given = b.until(lambda a: a["ErrorCode"] == 0, "InitProducerId", 4, TransactionalId=name, TransactionTimeoutMs=600000)
+        me = dict(TransactionalId=name, ProducerId=given["ProducerId"], ProducerEpoch=given["ProducerEpoch"])
+
+        def each(api, **more):
+            """Of another epoch, as another producer, of another transaction, and as itself."""
+            for who, change in (("other epoch", dict(ProducerEpoch=999)), ("other producer", dict(ProducerId=987654)),
+                                ("unknown", dict(TransactionalId="nix")), ("its own", {})):
+                b.ask(who, api, [v], **{**me, **change, **more})
+            b.also(api, v, **me, **more)
+
+        b.ask("not begun", "EndTxn", [v], **me, Committed=True)
+        for other in "nix", "__consumer_offsets":
+            b.ask(f"with {other}", "AddPartitionsToTxn", [v], **me, Topics=[dict(Name=n, Partitions=[0]) for n in ("paid", other)])
+        each("AddPartitionsToTxn", Topics=one("paid", Partitions=[0, 1]))
+        records = batch((b"k", b"v", int(time.time() * 1000)), producer=me["ProducerId"], epoch=me["ProducerEpoch"], sequence=0, attributes=0x10)
+        b.ask(name, "Produce", range(3, 10), TransactionalId=name, Acks=-1, TimeoutMs=20000,
+              TopicData=one("paid", PartitionData=[dict(Index=0, Records=records)]))
+        each("AddOffsetsToTxn", GroupId="g")
+        b.ask("its own", "TxnOffsetCommit", [v], **me, GroupId="g", Topics=[
+            dict(Name=n, Partitions=[dict(PartitionIndex=0, CommittedOffset=7)]) for n in ("t", "nix")])
+        b.ask(name, "DescribeTransactions", TransactionalIds=[name])
+        b.ask(name, "ListTransactions", StateFilters=["Ongoing"])
+        each("EndTxn", Committed=v % 2 == 0)
+        b.until(lambda a: a["TransactionStates"][0]["TransactionState"].startswith("Complete"), "DescribeTransactions", 0, TransactionalIds=[name])
+    for topic in "paid", "nix":
+        b.ask(f"old coordinator, {topic}", "WriteTxnMarkers", Markers=[dict(
+            ProducerId=me["ProducerId"], ProducerEpoch=me["ProducerEpoch"], CoordinatorEpoch=-1, Topics=one(topic, PartitionIndexes=[0]))])
+
+
+def between_brokers(b):
+    """From controllers and brokers whose time is over, so that nothing changes."""
+    state = dict(TopicName="t", Leader=9, LeaderEpoch=5, Isr=[9], Replicas=[0, 9])
+    states = dict(UngroupedPartitionStates=[state], TopicStates=[dict(TopicName="t", TopicId=b.ids["t"], PartitionStates=[state])])
+    for label, epoch in ("old controller", -1), ("old broker", 1):
+        old = dict(ControllerEpoch=0, BrokerEpoch=epoch)
+        b.ask(label, "LeaderAndIsr", **old, **states)
+        b.ask(label, "UpdateMetadata", **old, **states)
+        b.ask(label, "StopReplica", **old, UngroupedPartitions=[dict(TopicName="t")], Topics=one("t", PartitionIndexes=[0]),
+              TopicStates=[dict(TopicName="t", PartitionStates=[dict(LeaderEpoch=5)])])
+    for label, broker in ("old broker", 0), ("no broker", 9):
+        old = dict(BrokerId=broker, BrokerEpoch=1)
+        b.ask(label, "ControlledShutdown", range(0 if broker else 2, 4), **old)  # the first two have no epoch
+        b.ask(label, "AlterPartition", **old, Topics=[dict(TopicName="t", TopicId=b.ids["t"], Partitions=[dict(NewIsr=[0])])])
+        b.ask(label, "AllocateProducerIds", **old)
+    b.ask("empty", "Envelope", ClientHostAddress=bytes([127, 0, 0, 1]))
+    b.ask("as it was", "Metadata", [12], Topics=one("t"))
 
 
 def administration(b):
@@ -399,6 +475,7 @@ def security(b):
     b.ask("plain", "SaslHandshake", Mechanism="PLAIN")
     b.ask("late", "SaslAuthenticate", AuthBytes=b"x")
     b.ask("plain", "CreateDelegationToken")
+    b.ask("for another", "CreateDelegationToken", [3], OwnerPrincipalType="User", OwnerPrincipalName="owner")
     b.ask("plain", "RenewDelegationToken", Hmac=b"x")
     b.ask("plain", "ExpireDelegationToken", Hmac=b"x")
     b.ask("plain", "DescribeDelegationToken", Owners=None)
@@ -412,6 +489,8 @@ def security(b):
                                        ("empty type", True, ("", exact, "x")), ("twice", True, *[("user", any_name, None)] * 2),
                                        ("address and user", True, ("user", any_name, None), ("ip", any_name, None)), ("match 9", True, ("user", 9, "x"))):
         b.ask(label, "DescribeClientQuotas", Strict=strict, Components=[dict(EntityType=t, MatchType=m, Match=n) for t, m, n in components])
+    for label, kind, key in ("set", "user", "producer_byte_rate"), ("unknown key", "user", "nope"), ("unknown type", "nope", "producer_byte_rate"):
+        b.ask(label, "AlterClientQuotas", ValidateOnly=True, Entries=[dict(Entity=[dict(EntityType=kind, EntityName="x")], Ops=[dict(Key=key, Value=1e6)])])
 
 
 def deletion(b):
@@ -426,14 +505,4 @@ def deletion(b):
     b.ask("deleted", "Metadata", [12], Topics=one("small"), AllowAutoTopicCreation=False)
 
 
-SECTIONS = [cluster, topics, configs, produce, fetch, groups, subscriptions, administration, security, deletion]
-
-
-def converse(port, data):
-    """All answers of a fresh broker: {(label, api, version): answer or None}."""
-    b = Broker(port, data)
-    for section in SECTIONS:
-        b.section = section.__name__
-        section(b)
-    b.connection.close()
-    return b.answers
+SECTIONS = [cluster, topics, configs, produce, fetch, groups, subscriptions, transactions, between_brokers, administration, security, deletion]

@@ -27,13 +27,15 @@ ALLOWED = {
     r"fetch: no bytes \| Fetch \| .*Records": "a client whose limit is below the size of a message gets one and not nothing for ever",
     r"group, protocol 0: .* \| (OffsetCommit|OffsetFetch|DeleteGroups|ListGroups) \| .*":
         "version 0 kept offsets in ZooKeeper, apart from groups; ours keeps them where all others are",
+    r"between_brokers: no broker \| ControlledShutdown \| \.ErrorCode": "Apache's fails inside when there is an epoch; ours says the same as without",
     r"administration: .* \| DescribeLogDirs \| .*Topics": "Apache's adds the names of all topics that were not asked for",
     r"deletion: both \| DeleteTopics \| .*ErrorMessage": "ours says what is wrong",
 }
 
 SETTINGS = "auto.leader.rebalance.enable=false\n"
 MEMBER = re.compile(r"^(.*)-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$")
-OWN = {"ClusterId": "cluster", "TotalBytes": "bytes", "UsableBytes": "bytes", "SessionId": "session", "ProducerId": "producer"}
+OWN = {"ClusterId": "cluster", "TotalBytes": "bytes", "UsableBytes": "bytes", "SessionId": "session", "ProducerId": "producer",
+       "TokenId": "token", "Hmac": "hmac"}
 
 
 def batches(data):
@@ -51,7 +53,7 @@ def normal(value, broker, name=""):
         return {k: normal(v, broker, k) for k, v in value.items()}
     if isinstance(value, list):
         return sorted((normal(v, broker, name) for v in value), key=str)
-    if name in OWN and value not in (0, -1, None):
+    if name in OWN and value not in (0, -1, None, "", b""):
         return OWN[name]
     if name == "Records" and value is not None:
         return batches(value)
@@ -79,6 +81,8 @@ def differences(theirs, ours, apache, kz):
     """Lines 'LABEL | API | .PATH' with the versions and both values."""
     found = {}
     for key in theirs:
+        if theirs[key] == ours.get(key, "not asked"):
+            continue
         label, api, version = key
         for path, a, b in compare(normal(theirs[key], apache), normal(ours.get(key, "not asked"), kz)):
             found.setdefault((f"{label} | {api} | {path}", str(a), str(b)), []).append(version)
@@ -94,7 +98,7 @@ def converse(kz, directory):
     zk = kzlib.ApacheZooKeeper(directory / "apache").wait_ready()
     apache = kzlib.ApacheBroker("3.4.0", directory / "apache", zk.address, extra=SETTINGS)
     try:
-        theirs = kafka_requests.converse(apache.wait_ready().port, apache.data)
+        theirs = kafka_requests.Broker(apache.wait_ready().port, apache.data).converse()
     finally:
         apache.kill()
         zk.kill()
@@ -102,7 +106,7 @@ def converse(kz, directory):
     dev.start()
     dev.data = dev.data / "kafka"
     try:
-        ours = kafka_requests.converse(dev.port, dev.data)
+        ours = kafka_requests.Broker(dev.port, dev.data).converse()
     finally:
         dev.stop()
     return differences(theirs, ours, apache, dev)

@@ -1,4 +1,4 @@
-"""Every request in every version of somebody who lacks the right to it, sent to Apache Kafka 3.4.0 and to kz: both refuse the same.
+"""Every request in every version, with and without each right, sent to Apache Kafka 3.4.0 and to kz: both refuse the same.
 
     python3 tests/interop/test_rights.py      prints all differences, the allowed ones marked
 """
@@ -13,6 +13,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
 import kafka_requests  # noqa: E402
+import kafkawire  # noqa: E402
 import kzlib  # noqa: E402
 import secured  # noqa: E402
 import test_kafka_answers  # noqa: E402
@@ -24,17 +25,24 @@ ALLOWED = {
     r".*topics: twice \| CreateTopics \| .*ErrorCode": "refused for its name as well as for the right: who comes first differs",
     r".*configs: .* \| (Incremental)?AlterConfigs \| .*ErrorCode": "the same: Apache's first looks at the change",
     r".*produce: garbage \| Produce \| .*ErrorCode": "the same: Apache's first looks for records of transactions",
-    r".*security: .* \| DescribeUserScramCredentials \| .*": "Apache's answers with a user without a name for each, or not at all",
+    r".*security: .* \| DescribeUserScramCredentials \| .*": "Apache's answers with a user without a name for each",
 }
-TOPIC, GROUP, TRANSACTION, READ, DESCRIBE, WRITE = 2, 3, 5, 3, 8, 4
-# What eve may do, on all resources of the kind: nothing, and what leads past the first refusals.
-RIGHTS = {"stranger": [], "reader": [(GROUP, READ), (TOPIC, DESCRIBE), (TRANSACTION, WRITE)]}
+TOPIC, GROUP, CLUSTER, TRANSACTION, TOKEN, USER = KINDS = range(2, 8)
+# In the order of their turns: each finds what those before it have left.
+OPERATIONS = dict(Write=4, Read=3, Create=5, Alter=7, ClusterAction=9, DescribeConfigs=10, AlterConfigs=11, IdempotentWrite=12, CreateTokens=13,
+                  DescribeTokens=14, Describe=8, Delete=6, All=2)
+# What each user may do, on all resources of the kind: nothing, what leads past the first refusals, and one operation on everything.
+RIGHTS = {"stranger": [], "reader": [(GROUP, "Read"), (TOPIC, "Describe"), (TRANSACTION, "Write")],
+          **{operation: [(kind, operation) for kind in KINDS] for operation in OPERATIONS}}
+UNANSWERED = [("None", "DescribeUserScramCredentials")]  # by Apache's, when it refuses
 SETTINGS = """listeners=PLAINTEXT://127.0.0.1:{port},LOGIN://127.0.0.1:{login}
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,LOGIN:SASL_PLAINTEXT
 sasl.enabled.mechanisms=PLAIN
-listener.name.login.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_eve="secret";
+listener.name.login.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required {users};
+delegation.token.secret.key=secret
 authorizer.class.name=kafka.security.authorizer.AclAuthorizer
 super.users=User:ANONYMOUS
+zookeeper.session.timeout.ms=20000
 auto.leader.rebalance.enable=false
 offsets.topic.replication.factor=1
 transaction.state.log.replication.factor=1
@@ -47,22 +55,18 @@ Place = collections.namedtuple("Place", "port data")
 def answers(kz, directory, make):
     """By right: what was answered, and where."""
     login = kzlib.free_port()
-    cluster = Cluster(kz, directory, makes=(make,), extra_of=lambda b: SETTINGS.format(port=b.port, login=login))
+    users = " ".join(f'user_{name}="secret"' for name in RIGHTS)
+    cluster = Cluster(kz, directory, makes=(make,), extra_of=lambda b: SETTINGS.format(port=b.port, login=login, users=users))
     out = {}
     try:
         broker = cluster.brokers[0]
         with secured.connect(broker.port) as admin:
-            for name, rights in RIGHTS.items():
-                granted = admin.ask("CreateAcls", 3, Creations=[
-                    dict(ResourceType=kind, ResourceName="*", ResourcePatternType=3, Principal="User:eve", Host="*", Operation=operation, PermissionType=3)
-                    for kind, operation in rights])
-                assert all(r["ErrorCode"] == 0 for r in granted["Results"]), granted
-                eve = kafka_requests.Broker(login, broker.data, helper=admin, login=("eve", "secret"), timeout=8)
-                for section in kafka_requests.SECTIONS:
-                    eve.section = section.__name__
-                    section(eve)
-                eve.connection.close()
-                out[name] = eve.answers
+            granted = admin.ask("CreateAcls", 3, Creations=[
+                dict(ResourceType=kind, ResourceName="kafka-cluster" if kind == CLUSTER else "*", ResourcePatternType=3, Principal=f"User:{name}",
+                     Host="*", Operation=OPERATIONS[operation], PermissionType=3) for name, rights in RIGHTS.items() for kind, operation in rights])
+            assert all(r["ErrorCode"] == 0 for r in granted["Results"]), granted
+            for name in RIGHTS:
+                out[name] = kafka_requests.Broker(login, broker.data, helper=admin, login=(name, "secret"), left_out=UNANSWERED).converse()
     finally:
         cluster.close()
     return out, Place(login, broker.data)
@@ -74,7 +78,10 @@ def differences(kz, directory):
     (directory / "kz").mkdir()
     theirs, apache = answers(kz, directory / "apache", "3.4.0")
     ours, here = answers(kz, directory / "kz", "kz")
+    served = {(api["ApiKey"], v) for api in theirs["All"]["cluster: all", "ApiVersions", 3]["ApiKeys"] for v in range(api["MinVersion"], api["MaxVersion"] + 1)}
     for name in RIGHTS:
+        never = {(kafkawire.REQUESTS[key], v) for key, v in served} - {(api, v) for _, api, v in ours[name]}
+        assert not never, f"{name} has not sent {sorted(never)}"
         for (line, a, b), versions in test_kafka_answers.differences(theirs[name], ours[name], apache, here).items():
             yield f"{name}: {line}", a, b, versions
 

@@ -249,6 +249,8 @@ class Connection:
         self.correlation += 1
         client = self.client.encode()
         frame = struct.pack(">hhih", request.key, version, self.correlation, len(client)) + client + (b"\0" if flexible else b"")
+        if (name, version) == ("ControlledShutdown", 0):  # older than client ids
+            frame = frame[:8]
         frame += encode(name + "Request", version, values)
         try:
             self.socket.sendall(struct.pack(">i", len(frame)) + frame)
