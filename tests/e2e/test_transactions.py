@@ -1,16 +1,17 @@
 """Exactly once, with librdkafka: transactions that commit and abort, readers that see what is committed alone, and copies from
 topic to topic that survive the death of the broker."""
+import contextlib
 import json
 import random
-import threading
 import time
 
 import confluent_kafka
 from confluent_kafka import TopicPartition
 
+import kafkawire
 import kzlib
 from kafka_cluster import Cluster
-from transactions import check_pairs_through_deaths, everything, producer
+from transactions import Copier, check_appends_through_deaths, everything, producer
 
 
 def check_holds(dev, topic, wanted, *args):
@@ -84,6 +85,40 @@ def test_what_hangs_is_ended_by_the_tool(dev, topic):
     check_holds(dev, topic, ["behind", "it"], "--isolation-level", "read_committed")
 
 
+def test_a_hanging_transaction_is_found_and_aborted(dev, topic):
+    """Two have records of an hour ago. The coordinator knows of one; the other has written without telling it."""
+    dev.create_topic(topic, 2)
+    then = int(time.time() * 1000) - 3600000
+    known = producer(dev.bootstrap, topic, **{"transaction.timeout.ms": 900000})
+    known.begin_transaction()
+    known.produce(topic, "slow", partition=1, timestamp=then)
+    known.flush(kzlib.LIMIT)
+    with contextlib.closing(kafkawire.Connection(dev.port)) as c:
+        name = topic + "-hangs"
+        given = kzlib.wait_for("a producer id", lambda: (
+            a := c.ask("InitProducerId", 4, TransactionalId=name, TransactionTimeoutMs=60000))["ErrorCode"] == 0 and a)
+        lost = kafkawire.batch((None, b"lost", then), producer=given["ProducerId"], epoch=0, sequence=0, attributes=0x10)
+        for records in kafkawire.batch((None, b"before", then)), lost, kafkawire.batch((None, b"behind", then)):
+            answer = c.ask("Produce", 9, TransactionalId=name, Acks=-1, TimeoutMs=60000, TopicData=[
+                dict(Name=topic, PartitionData=[dict(Index=0, Records=records)])])
+            assert answer["Responses"][0]["PartitionResponses"][0]["ErrorCode"] == 0, answer
+
+    def hanging(*args):
+        return [(t["topic"], t["partition"], t["producer_id"], t["start_offset"], t["last_timestamp"])
+                for t in json.loads(dev.tool("transactions", "find-hanging", *args, "-o", "json", check=0).stdout)]
+
+    assert hanging("--topic", topic) == hanging("--broker-id", 0) == [(topic, 0, given["ProducerId"], 1, then)]
+    assert hanging("--topic", topic, "--partition", 1) == hanging("--topic", topic, "--max-transaction-timeout", 600) == []
+    _, line = dev.tool("kafka-transactions.sh", "find-hanging", "--topic", topic, check=0).stdout.splitlines()
+    *words, minutes = line.split()
+    assert words == f"{topic} 0 {given['ProducerId']} 0 -1 1 {then}".split() and int(minutes) >= 60
+    assert [m.value() for m in everything(dev.bootstrap, topic, 0)] == [b"before"]
+    dev.tool("transactions", "abort", "--topic", topic, "--partition", 0, "--start-offset", 1, check=0)
+    assert hanging("--topic", topic) == []
+    assert [m.value() for m in everything(dev.bootstrap, topic, 0, b"behind")] == [b"before", b"behind"]
+    known.commit_transaction(kzlib.LIMIT)
+
+
 def test_a_long_transaction_is_found_and_ended(dev, topic):
     dev.create_topic(topic, 1)
     p = producer(dev.bootstrap, topic)
@@ -108,48 +143,11 @@ def test_a_long_transaction_is_found_and_ended(dev, topic):
     check_holds(dev, topic, [], "--isolation-level", "read_committed")
 
 
-class Copier(threading.Thread):
-    """Consume, transform, produce: numbers from one topic to another, the offsets in the transactions of the records."""
-
-    def __init__(self, bootstrap, source, target, count):
-        super().__init__(daemon=True)
-        self.bootstrap, self.source, self.target, self.count = bootstrap, source, target, count
-        self.stop = threading.Event()
-        self.retries = 0
-
-    def run(self):
-        while not self.stop.is_set():
-            consumer = confluent_kafka.Consumer({
-                "bootstrap.servers": self.bootstrap, "group.id": self.source, "enable.auto.commit": False,
-                "auto.offset.reset": "earliest", "isolation.level": "read_committed", "session.timeout.ms": 6000,
-                "reconnect.backoff.max.ms": 200})
-            try:
-                p = producer(self.bootstrap, self.source)
-                consumer.subscribe([self.source])
-                while not self.stop.is_set():
-                    self.copy(consumer, p)
-            except confluent_kafka.KafkaException:  # a new start from what is committed
-                self.retries += 1
-                time.sleep(0.1)
-            finally:
-                consumer.close()
-
-    def copy(self, consumer, p):
-        messages = [m for m in consumer.consume(50, 0.2) if not m.error()]
-        if not messages:
-            return
-        p.begin_transaction()
-        for m in messages:
-            p.produce(self.target, m.value() + b"!", partition=m.partition())
-        p.send_offsets_to_transaction(consumer.position(consumer.assignment()), consumer.consumer_group_metadata(), kzlib.LIMIT)
-        p.commit_transaction(kzlib.LIMIT)
-
-
 def test_all_partitions_or_none(kz, tmp_path):
-    """Each of three brokers, coordinators and leaders, dies and stands still in turn: the partitions agree on every transaction."""
+    """Each of three brokers, coordinators and leaders, dies and stands still in turn: partitions, reader and copy agree on every transaction."""
     cluster = Cluster(kz, tmp_path, extra="transaction.state.log.num.partitions=5\n")
     try:
-        check_pairs_through_deaths(cluster, cluster.brokers, pauses=True)
+        check_appends_through_deaths(cluster, cluster.brokers, pauses=True)
     finally:
         cluster.close()
 
@@ -163,7 +161,7 @@ def test_copies_survive_kills(own_dev, topic):
     for i in range(count):
         numbers.produce(source, b"%d" % i, partition=i % 2)
     assert numbers.flush(kzlib.LIMIT) == 0
-    copier = Copier(own_dev.bootstrap, source, target, count)
+    copier = Copier(own_dev.bootstrap, source, target)
     copier.start()
     rng = random.Random(seed := random.randrange(1 << 30))
     for _ in range(6):

@@ -6,7 +6,7 @@ import pytest
 
 import kzlib
 from kafka_cluster import Cluster
-from transactions import check_pairs_through_deaths, everything
+from transactions import check_appends_through_deaths, everything
 
 
 @pytest.mark.parametrize("release", ["2.7.1", "3.4.0", "4.4.0"])
@@ -66,6 +66,6 @@ def test_transactions_across_both_makes(kz, tmp_path):
     cluster = Cluster(kz, tmp_path, makes=("kz", "3.4.0", "kz"), extra=(
         "transaction.state.log.num.partitions=5\ntransaction.state.log.replication.factor=3\ntransaction.state.log.min.isr=2\n"))
     try:
-        check_pairs_through_deaths(cluster, cluster.brokers[:2])
+        check_appends_through_deaths(cluster, cluster.brokers[:2])
     finally:
         cluster.close()

@@ -1,12 +1,14 @@
 """Transactional producers of librdkafka, and what readers of committed records find."""
+import contextlib
 import signal
 import threading
-import time
 
 import confluent_kafka
 from confluent_kafka import TopicPartition
 
 import kzlib
+
+THROUGH_FAULTS = {"transaction.timeout.ms": 10000}  # also how long a broker that stands still is waited for
 
 
 def producer(bootstrap, transactional_id, **config):
@@ -34,76 +36,201 @@ def everything(bootstrap, topic, partition, last=None):
     return out
 
 
-class Pairs(threading.Thread):
-    """Transactions of one number in every partition; every fourth is aborted."""
+def consumer(bootstrap, group):
+    return confluent_kafka.Consumer({"bootstrap.servers": bootstrap, "group.id": group, "enable.auto.commit": False, "auto.offset.reset": "earliest",
+                                     "isolation.level": "read_committed", "session.timeout.ms": 6000, "reconnect.backoff.max.ms": 200,
+                                     "socket.timeout.ms": 10000, "topic.metadata.refresh.interval.ms": 1000})
 
-    def __init__(self, bootstrap, topic, partitions):
-        super().__init__(daemon=True)
-        self.bootstrap, self.topic, self.partitions = bootstrap, topic, partitions
+
+class Client(threading.Thread):
+    """Calls work() until it is stopped, anew after each failure. done grows with what it gets done."""
+
+    def __init__(self, bootstrap, name):
+        super().__init__(daemon=True, name=name)
+        self.bootstrap = bootstrap
         self.stop = threading.Event()
-        self.number = 0
-        self.committed, self.aborted = [], []
+        self.done = self.retries = 0
 
     def run(self):
         while not self.stop.is_set():
             try:
-                p = producer(self.bootstrap, self.topic, **{"transaction.timeout.ms": 10000})
-                while not self.stop.is_set():
-                    self.write(p)
-                    if self.number % 4:
-                        p.commit_transaction(kzlib.LIMIT)
-                        self.committed.append(self.number)
-                    else:
-                        p.abort_transaction(kzlib.LIMIT)
-                        self.aborted.append(self.number)
-            except confluent_kafka.KafkaException:  # whether this one counts is for the partitions to agree on
-                time.sleep(0.1)
+                self.work()
+            except confluent_kafka.KafkaException:
+                self.retries += 1
+                self.stop.wait(0.1)
 
-    def write(self, p):
-        """The next number."""
-        self.number += 1
-        p.begin_transaction()
-        for partition in range(self.partitions):
-            p.produce(self.topic, b"%d" % self.number, partition=partition)
-
-    def check(self):
-        """To be called at the end: the partitions agree on every transaction, and with what the producer was told."""
+    def end(self):
         self.stop.set()
         self.join(3 * kzlib.LIMIT)
-        assert not self.is_alive()
+        assert not self.is_alive(), self.name
 
-        def write_last():
-            p = producer(self.bootstrap, self.topic)  # ends what is open
-            self.write(p)
+
+class Appender(Client):
+    """Transactions of its name and a number in every partition; every fourth is aborted. Whether one that fails counts is for the partitions
+    to agree on."""
+
+    def __init__(self, bootstrap, name, topic, partitions):
+        super().__init__(bootstrap, name)
+        self.topic, self.partitions = topic, partitions
+        self.number = 0
+        self.committed, self.offered = set(), set()  # offered: it has asked for the commit
+
+    def work(self):
+        p = producer(self.bootstrap, self.name, **THROUGH_FAULTS)
+        while not self.stop.is_set():
+            self.append(p, commit=self.number % 4 != 3)
+
+    def append(self, p, commit):
+        self.number += 1
+        value = f"{self.name} {self.number}".encode()
+        p.begin_transaction()
+        for partition in range(self.partitions):
+            p.produce(self.topic, value, partition=partition)
+        if commit:
+            self.offered.add(self.number)
             p.commit_transaction(kzlib.LIMIT)
-            return b"%d" % self.number
+            self.committed.add(self.number)
+            self.done += 1
+        else:
+            p.flush(kzlib.LIMIT)  # else the records would never leave
+            p.abort_transaction(kzlib.LIMIT)
+        return value
 
-        last = kzlib.wait_for("a last transaction", write_last)
-        first, *others = [[int(m.value()) for m in everything(self.bootstrap, self.topic, p, last)] for p in range(self.partitions)]
-        assert others == [first] * len(others)
-        assert first == sorted(set(first))
-        assert set(self.committed) <= set(first) and not set(self.aborted) & set(first)
+    def append_last(self):
+        """By a new producer, which ends what is open."""
+        return kzlib.wait_for("a last transaction", lambda: self.append(producer(self.bootstrap, self.name), commit=True))
 
-    def go_on(self, count=20):
-        seen = len(self.committed)
-        kzlib.wait_for("transactions to go on", lambda: len(self.committed) > seen + count)
+    def check(self, lists):
+        """The partitions agree on each of its transactions, and with what it was told."""
+        first, *others = [[int(n) for name, n in (m.value().decode().split() for m in found) if name == self.name] for found in lists]
+        assert others == [first] * len(others), f"{self.name}: in some partitions only"
+        assert first == sorted(set(first)), f"{self.name}: doubled or out of order"
+        assert not self.committed - set(first), f"{self.name}: lost {self.committed - set(first)}"
+        assert not set(first) - self.offered, f"{self.name}: never committed {set(first) - self.offered}"
 
 
-def check_pairs_through_deaths(cluster, brokers, pauses=False):
-    """The brokers die one after the other, and come back, while transactions go on. pauses: then each stands still for longer than
-    its session, so that others take over from one who does not know."""
-    cluster.create_topic("t", 3)
-    pairs = Pairs(cluster.bootstrap, "t", 3)
-    pairs.start()
-    for broker in brokers:
-        pairs.go_on()
-        broker.kill()
-        pairs.go_on()
-        broker.start()
-        cluster.wait_in_sync("t")
-        if pauses:
-            broker.process.kill(signal.SIGSTOP)
-            pairs.go_on()
-            broker.process.kill(signal.SIGCONT)
-            cluster.wait_in_sync("t")
-    pairs.check()
+class Reader(Client):
+    """Keeps the offsets and values that it is shown as committed, by partition."""
+
+    def __init__(self, bootstrap, topic, partitions):
+        super().__init__(bootstrap, "reader")
+        self.topic, self.seen = topic, [[] for _ in range(partitions)]
+
+    def work(self):
+        with contextlib.closing(consumer(self.bootstrap, self.name)) as c:
+            c.assign([TopicPartition(self.topic, p, 0) for p in range(len(self.seen))])
+            while not self.stop.is_set():
+                if (m := c.poll(0.2)) is not None and not m.error():
+                    self.seen[m.partition()].append((m.offset(), m.value()))
+                    self.done += 1
+
+
+class Copier(Client):
+    """Consume, transform, produce: from one topic to another, the offsets in the transactions of the records. After a failure it starts from
+    what is committed. A member of the group that has the source's name."""
+
+    AT_ONCE, CONFIG = 50, {}
+
+    def __init__(self, bootstrap, source, target):
+        super().__init__(bootstrap, "copier")
+        self.source, self.target = source, target
+
+    def work(self):
+        with contextlib.closing(consumer(self.bootstrap, self.source)) as c:
+            p = producer(self.bootstrap, self.source, **self.CONFIG)
+            self.begin(c)
+            while not self.stop.is_set():
+                if messages := [m for m in c.consume(self.AT_ONCE, 0.2) if not m.error()]:
+                    p.begin_transaction()
+                    for m in messages:
+                        p.produce(self.target, m.value() + b"!", partition=m.partition())
+                    read = {m.partition(): TopicPartition(self.source, m.partition(), m.offset() + 1) for m in messages}
+                    p.send_offsets_to_transaction(list(read.values()), c.consumer_group_metadata(), kzlib.LIMIT)
+                    self.finish(c, p)
+                    self.done += 1
+
+    def begin(self, c):
+        c.subscribe([self.source])
+
+    def finish(self, c, p):
+        p.commit_transaction(kzlib.LIMIT)
+
+
+class AbortingCopier(Copier):
+    """Aborts every fourth transaction and goes on from the group's offsets: if they do not go with the records, the copy shows it."""
+
+    AT_ONCE, CONFIG = 5000, THROUGH_FAULTS
+
+    def __init__(self, bootstrap, source, target, partitions):
+        super().__init__(bootstrap, source, target)
+        self.partitions = [TopicPartition(source, p) for p in range(partitions)]
+
+    def begin(self, c):
+        committed = c.committed(self.partitions, kzlib.LIMIT)
+        for p in committed:
+            if p.error:
+                raise confluent_kafka.KafkaException(p.error)
+        c.assign([TopicPartition(p.topic, p.partition, max(p.offset, 0)) for p in committed])
+
+    def finish(self, c, p):
+        if self.done % 4 != 3:
+            p.commit_transaction(kzlib.LIMIT)
+            return
+        p.flush(kzlib.LIMIT)
+        p.abort_transaction(kzlib.LIMIT)
+        self.begin(c)
+
+
+def go_on(clients, count):
+    for client, before in [(c, c.done) for c in clients]:
+        kzlib.wait_for(f"{client.name} to go on", lambda: client.done >= before + count)  # noqa: B023
+
+
+def check_appends_through_deaths(cluster, brokers, pauses=False):
+    """In the way of Jepsen's list-append: three producers append to the same partitions, a reader and a copier follow them, and the brokers
+    die one after the other and come back. pauses: then each stands still for longer than its session, so that others take over from one who
+    does not know."""
+    at, topics, count = cluster.bootstrap, ("t", "t-copy"), 3
+    for topic in topics:
+        cluster.create_topic(topic, count)
+    appenders = [Appender(at, name, "t", count) for name in "abc"]  # whose coordinators differ
+    reader, copier = Reader(at, "t", count), AbortingCopier(at, *topics, count)
+    clients = [*appenders, reader, copier]
+
+    def heal():
+        for topic in *topics, "__transaction_state", "__consumer_offsets":
+            cluster.wait_in_sync(topic)
+
+    try:
+        for client in clients:
+            client.start()
+        for broker in brokers:
+            go_on(clients, 2)
+            broker.kill()
+            go_on(appenders, 10)
+            broker.start()
+            heal()
+            if pauses:
+                broker.process.kill(signal.SIGSTOP)
+                before = sum(a.done for a in appenders)
+                kzlib.wait_for("transactions without it", lambda: sum(a.done for a in appenders) > before + 20)  # noqa: B023
+                broker.process.kill(signal.SIGCONT)
+                heal()
+        for appender in appenders:
+            appender.end()
+        *_, last = [appender.append_last() for appender in appenders]
+        lists = [everything(at, "t", p, last) for p in range(count)]
+        for appender in appenders:
+            appender.check(lists)
+        kzlib.wait_for("the reader to reach the end", lambda: all(seen[-1][1] == last for seen in reader.seen))
+        for p, found in enumerate(lists):
+            assert reader.seen[p] == [(m.offset(), m.value()) for m in found], f"partition {p} was another meanwhile"
+            assert [m.value() for m in everything(at, "t-copy", p, last + b"!")] == [m.value() + b"!" for m in found], f"the copy of partition {p}"
+        with contextlib.closing(consumer(at, "t")) as c:
+            kzlib.wait_for("the copier's offsets at the end", lambda: [p.offset for p in c.committed(copier.partitions, kzlib.LIMIT)] == [
+                found[-1].offset() + 1 for found in lists])
+    finally:
+        for client in clients:
+            client.stop.set()
+    for client in clients:
+        client.end()
