@@ -1,15 +1,18 @@
 #!/usr/bin/env python3
 """`make soak`: three brokers on hosts of their own lose processes, links, time and disk space at random, while an idempotent producer
-writes with acks=all and a group reads. Whatever was acknowledged must be there, once and in order, and committed offsets never go back.
+writes with acks=all and a group reads. Whatever was acknowledged must be there, once and in order. Whenever the cluster is whole again, replicas
+agree below the high watermark, and neither leader epochs nor committed offsets have gone back; in the end the logs are equal.
 
 kafka.py KZ [--minutes N] [--seed N]. Needs root (network namespaces). The faults are printed as they happen; the same seed brings the same
 faults, though not the same timing."""
 import argparse
+import contextlib
 import os
 import pathlib
 import random
 import shutil
 import signal
+import struct
 import subprocess
 import sys
 import tempfile
@@ -21,6 +24,7 @@ sys.path.insert(0, str(HERE.parent.parent / "lib"))
 
 import confluent_kafka  # noqa: E402
 
+import kafkawire  # noqa: E402
 import kzlib  # noqa: E402
 from kafka_cluster import Writer  # noqa: E402
 
@@ -68,6 +72,13 @@ class Host:
 
     def start(self):
         self.process = kzlib.Process(self.inside(self.soak.kz, "kafka-server-start", self.properties), self.soak.dir / f"broker-{self.id}.log")
+
+    def ask(self, api, version, **values):
+        with contextlib.closing(kafkawire.Connection(9092, self.address, timeout=10)) as c:
+            return c.ask(api, version, **values)
+
+    def log(self, partition):
+        return b"".join(f.read_bytes() for f in sorted((self.disk / "kafka" / f"t-{partition}").glob("*.log")))
 
     def ensure(self):
         """A broker that lost its only disk has ended, as it should."""
@@ -202,6 +213,68 @@ class Group:
         self.thread.join(120)
 
 
+class History:
+    """What the cluster has shown so far, which later looks must not contradict."""
+
+    def __init__(self, soak, writer, group):
+        self.soak, self.writer, self.group = soak, writer, group
+        self.epochs = {}  # by broker and partition
+        self.leaders = {}  # by partition and epoch
+        self.offsets = {}
+        self.logs = {p: (b"", 0, -1) for p in range(PARTITIONS)}  # what all replicas had, and its last epoch and offset
+        self.looks = 0
+
+    def check(self):
+        self.check_epochs()
+        self.check_offsets()
+        for partition in range(PARTITIONS):
+            self.check_log(partition)
+        self.looks += 1
+
+    def check_epochs(self):
+        for h in self.soak.hosts:
+            for p in kzlib.wait_for(f"metadata of broker {h.id}", lambda: h.ask(  # noqa: B023
+                    "Metadata", 12, Topics=[dict(Name="t")], AllowAutoTopicCreation=False)["Topics"][0]["Partitions"]):
+                index, epoch, leader = p["PartitionIndex"], p["LeaderEpoch"], p["LeaderId"]
+                assert epoch >= self.epochs.get((h.id, index), 0), f"broker {h.id}: {p} after epoch {self.epochs.get((h.id, index))}"
+                assert leader < 0 or self.leaders.setdefault((index, epoch), leader) == leader, f"broker {h.id}: {p} had another leader"
+                self.epochs[h.id, index] = epoch
+
+    def check_offsets(self):
+        def fetch():
+            """Of the coordinator that all name: one that was cut off may not know of its successor yet."""
+            coordinator, = {h.ask("FindCoordinator", 3, Key="soak")["NodeId"] for h in self.soak.hosts}
+            answer = self.soak.hosts[coordinator].ask("OffsetFetch", 7, GroupId="soak", Topics=[dict(Name="t", PartitionIndexes=range(PARTITIONS))])
+            return answer["ErrorCode"] == 0 and {p["PartitionIndex"]: p["CommittedOffset"] for p in answer["Topics"][0]["Partitions"]}
+
+        before = [*self.offsets.items(), *dict(self.group.committed).items()]
+        self.offsets = kzlib.wait_for("the group's offsets", fetch)
+        for partition, offset in before:
+            assert self.offsets[partition] >= offset, f"partition {partition}: committed {offset}, read back {self.offsets[partition]}"
+
+    def check_log(self, partition):
+        """Up to the last acknowledged record."""
+        if not self.writer.acknowledged[partition]:
+            return
+        last = self.writer.acknowledged[partition][-1][0]
+        known, epoch, offset = self.logs[partition]
+        for h in self.soak.hosts:
+            assert h.log(partition).startswith(known), f"partition {partition}: broker {h.id} has changed what all had"
+
+        def agreed():
+            first, *others = (h.log(partition) for h in self.soak.hosts)
+            end, epochs, reached = len(known), [epoch], offset
+            while reached < last:
+                base, size, written_in, delta = struct.unpack_from(">qii7xi", first, end)
+                end, reached = end + 12 + size, base + delta
+                epochs.append(written_in)
+            return end <= len(first) and all(log.startswith(first[:end]) for log in others) and (first[:end], epochs, reached)
+
+        log, epochs, reached = kzlib.wait_for(f"the replicas of partition {partition} to agree up to offset {last}", agreed)
+        assert epochs == sorted(epochs), f"partition {partition}: leader epochs go back in its log"
+        self.logs[partition] = log, epochs[-1], reached
+
+
 def run(args):
     rng = random.Random(args.seed)
     soak = Soak(args.kz, rng)
@@ -212,6 +285,7 @@ def run(args):
                                                         "--replication-factor", 3).returncode == 0, 60)
         kzlib.wait_for("all replicas", soak.whole, 60)
         writer, group = Writer(soak.bootstrap, "t", PARTITIONS, pause=0.01, **{"delivery.timeout.ms": 300000}), Group(soak.bootstrap)
+        history = History(soak, writer, group)
         faults = {name[6:]: getattr(soak, name) for name in dir(soak) if name.startswith("fault_")}
         end = time.monotonic() + args.minutes * 60
         count = 0
@@ -224,6 +298,7 @@ def run(args):
                 h.ensure()
             if rng.random() < 0.7:  # else the next fault meets a cluster that is not whole
                 kzlib.wait_for(f"the cluster to be whole after {name}", soak.whole, 90)
+                history.check()
             assert not writer.failures, writer.failures[:3]
         for h in soak.hosts:
             h.ensure()
@@ -234,6 +309,9 @@ def run(args):
                        lambda: all(group.seen[p] >= {o for o, _ in writer.acknowledged[p]} for p in range(PARTITIONS)), 120)
         group.stop()
         assert not group.wrong, group.wrong[:3]
+        history.check()
+        kzlib.wait_for("equal logs", lambda: all(len({h.log(p) for h in soak.hosts}) == 1 for p in range(PARTITIONS)))
+        print(f"{history.looks} looks at replicas, committed offsets and leader epochs (up to {max(history.epochs.values())}): nothing went back")
         print(f"{count} faults, {writer.count()} records acknowledged: none lost, doubled or out of order")
         failed = False
     finally:
