@@ -4,6 +4,7 @@ import pytest
 import kzlib
 import secured
 from kafka_cluster import Cluster
+from oauth import Provider
 
 SERVER = ("listeners=PLAINTEXT://localhost:{port},SASL_SSL://localhost:{secure}\noffsets.topic.replication.factor=1\n"
           "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512\nlistener.name.sasl_ssl.plain.sasl.jaas.config={plain}\n"
@@ -55,6 +56,45 @@ def test_apaches_tools_set_users_and_rights_on_ours(ours, topic):
     assert "AuthorizationException" in refused.stderr, refused.stderr
     read = ours.cluster.tool("console-consumer", "--topic", topic, "--from-beginning", "--max-messages", 1, check=0)
     assert read.stdout == "from bob\n"
+
+
+def test_java_clients_of_today_log_in(kz, tmp_path):
+    """Those of 4.4 over TLS: by a certificate, by passwords, and by a token that they get from an identity provider."""
+    authority, stores = secured.stores(tmp_path / "certs", "pem")
+    provider = Provider(tmp_path, seconds=3600)
+    ports = {"SSL": kzlib.free_port(), "SASL_SSL": kzlib.free_port()}
+    cluster = Cluster(kz, tmp_path, makes=("kz",), extra_of=lambda b: (
+        f"listeners=PLAINTEXT://localhost:{b.port},SSL://localhost:{ports['SSL']},SASL_SSL://localhost:{ports['SASL_SSL']}\n{stores}"
+        "listener.name.ssl.ssl.client.auth=required\nsasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER\n"
+        f"listener.name.sasl_ssl.plain.sasl.jaas.config={secured.PLAIN}\noffsets.topic.replication.factor=1\n"
+        f"sasl.oauthbearer.jwks.endpoint.url=file://{provider.file}\nsasl.oauthbearer.expected.audience=kafka\n"
+        "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:ANONYMOUS;User:admin;User:carol;User:CN=dora\n"))
+
+    def file(name, *login, protocol="SASL_SSL", key=None, more=""):
+        path = secured.client_file(tmp_path / name, protocol, authority, *login, key=key)
+        path.write_text(f"{path.read_text()}bootstrap.servers=localhost:{ports[protocol]}\n{more}")
+        return path
+
+    oauth = "org.apache.kafka.common.security.oauthbearer.OAuthBearer"
+    welcome = [file("certificate", protocol="SSL", key=authority.issue("dora")),
+               *(file(mechanism, mechanism, "admin", "admin-secret") for mechanism in ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")),
+               file("token", more=f"sasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url={provider.url}\n"
+                    f'sasl.jaas.config={oauth}LoginModule required clientId="kz" clientSecret="client-secret";\n'
+                    f"sasl.login.callback.handler.class={oauth}LoginCallbackHandler\n"
+                    "sasl.oauthbearer.jwt.validator.class=org.apache.kafka.common.security.oauthbearer.ClientJwtValidator\n")]  # needs no jose4j
+    plain = "enable.idempotence=false\n"  # else it is chance which request is refused first
+    refused = {file("wrong", "SCRAM-SHA-512", "admin", "guess", more=plain): "SaslAuthenticationException",
+               file("no-right", "PLAIN", "alice", "alice-secret", more=plain): "TopicAuthorizationException"}
+    try:
+        cluster.create_topic("t", 1, 1)
+        with secured.connect(cluster.brokers[0].port) as admin:
+            for mechanism in 1, 2:
+                secured.set_scram(admin, "admin", "admin-secret", mechanism)
+        said = kzlib.java_tool("4.4.0", kzlib.REPO / "tests/interop/Logins.java", "t", *welcome, *refused, check=0,
+                               jvm=[f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={provider.url}"])
+        assert said.stdout.split() == [*(path.name for path in welcome), *refused.values()], said.stderr[-3000:]
+    finally:
+        cluster.close()
 
 
 def test_our_tools_on_apaches_broker(kz, tmp_path, topic):
