@@ -4,6 +4,13 @@ import pytest
 import kzlib
 from terminal import Terminal
 
+# Tab puts all that matches on the line, and Ctrl-T prints the line.
+ZSHRC = """cd ~/empty; PS1='ready> '; fpath=(~/functions $fpath); bindkey -e
+autoload -U compinit; compinit -u -D
+_all() { _main_complete; compstate[insert]=all; compstate[list]= }; zle -C all complete-word _all; bindkey '^I' all
+show() { print -r -- "<<$BUFFER>>" }; zle -N show; bindkey '^T' show
+"""
+
 
 @pytest.fixture(scope="module")
 def shells(kz, dev, tmp_path_factory):
@@ -27,13 +34,19 @@ def shells(kz, dev, tmp_path_factory):
         out = kzlib.run("fish", "-c", f"source {home}/fish; complete -C '{line}'", env=env, check=0, cwd=home / "empty").stdout
         return [l.split("\t")[0] for l in out.splitlines()]
 
-    def zsh(line):
-        words = " ".join(f"'{w}'" for w in line.split(" "))
-        script = (f"compdef() {{ }}; _describe() {{ }}; _files() {{ }}; compadd() {{ [[ $1 == -a ]] && print -l -- ${{(P)2}} }}; "
-                  f"words=({words}); CURRENT=${{#words}}; source {home}/zsh")
-        return kzlib.run("zsh", "-f", "-c", script, env=env, check=0, cwd=home / "empty").stdout.split()
+    (home / "functions").mkdir()
+    (home / "zsh").rename(home / "functions/_kz")
+    (home / ".zshrc").write_text(ZSHRC)
+    t = Terminal([kzlib.require("zsh"), "-d", "-i"], home, PATH=env["PATH"], KZ_CONFIG=env["KZ_CONFIG"], ZDOTDIR=str(home))
+    t.expect("ready> ")
 
-    return [bash, fish, zsh]
+    def zsh(line):
+        t.type("\x15" + line + "\t\x14")
+        return t.expect(r"<<(.*?)>>")[1].split()[len(line.split(" ")) - 1:]
+
+    yield [bash, fish, zsh]
+    t.type("\x15exit\r")
+    t.end()
 
 
 def test_values_of_a_running_cluster(dev, shells):
@@ -48,6 +61,17 @@ def test_values_of_a_running_cluster(dev, shells):
                               ("kz zk-cli ls /brokers/t", ["/brokers/topics"])):
             # Nobody waits long for Tab: a busy cluster may offer nothing at first.
             kzlib.wait_for(f"{line} to offer {offered}", lambda: shell(line) == offered)  # noqa: B023
+
+
+def test_commands_options_and_configuration_keys(shells):
+    for shell in shells:
+        for line, offered in (("kz console-", ["console-consumer", "console-producer"]), ("kafka-topics.sh --desc", ["--describe"]),
+                              ("kz configs --alter --topic t --add-config retention.", ["retention.bytes", "retention.ms"]),
+                              ("kz configs --alter --broker 0 --add-config log.cleaner.th", ["log.cleaner.threads"]),
+                              ("kz configs --alter --user ann --add-config prod", ["producer_byte_rate"]),
+                              ("kz configs --alter --topic t --delete-config flush.ms,cleanup", ["flush.ms,cleanup.policy"]),
+                              ("kz config explain tickT", ["tickTime"])):
+            assert sorted(shell(line)) == offered, f"{shell.__name__}: {line}"
 
 
 def test_a_file_is_no_place_for_options(shells):
