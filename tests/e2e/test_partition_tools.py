@@ -1,11 +1,14 @@
 """Tools for partitions on a cluster of three: what they ask, and what they leave behind."""
+import contextlib
 import json
 
 import pytest
 
+import kafkawire
 import kzlib
 from kafka_cluster import Cluster
 from relay import Relay
+from terminal import Terminal
 
 LIST_OFFSETS = 2
 
@@ -47,6 +50,42 @@ def test_throttles_come_and_go_with_a_reassignment(cluster, topic, tmp_path):
     kzlib.wait_for("the throttle", throttled)
     kzlib.wait_for("the move", lambda: f"Reassignment of partition {topic}-0 is completed." in tool("--verify"))
     kzlib.wait_for("its end", lambda: not throttled())
+
+
+def test_a_move_has_a_progress_bar_on_a_terminal(kz, cluster, tmp_path):
+    """The throttle lets a fetch of a megabyte through now and then. It is in force before the move begins."""
+    topic = "moves"  # short: lines end with the window
+    cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0", "--config", "leader.replication.throttled.replicas=0:0", check=0)
+    cluster.tool("configs", "--alter", "--broker", 0, "--add-config", "leader.replication.throttled.rate=1000", check=0)
+    kzlib.wait_for("the throttle", lambda: "leader.replication.throttled.rate=" in cluster.tool("configs", "--describe", "--broker", 0).stdout)
+    cluster.wait_in_sync(topic)
+    cluster.tool("console-producer", "--topic", topic, input=("x" * 9999 + "\n") * 900, check=0)
+    plan = tmp_path / "plan.json"
+    plan.write_text(json.dumps({"partitions": [{"topic": topic, "partition": 0, "replicas": [1]}]}))
+    move = ["reassign-partitions", "--reassignment-json-file", plan]
+    listing = ["reassign-partitions", "--bootstrap-server", cluster.bootstrap, "--list", "-o", "table"]
+    cluster.tool(*move, "--execute", "--throttle", 1000, check=0)
+    t = Terminal([kz, *listing, "--watch"], tmp_path)
+    try:
+        bar, percent = t.expect(r" ([#-]{10}) +([1-9]\d)\r\n").groups()
+        assert bar == ("#" * (int(percent) // 10)).ljust(10, "-")
+        *row, copied = kzlib.run(kz, *listing, check=0).stdout.splitlines()[1].split()
+        assert row == [topic, "0", "1,0", "1", "0"] and int(copied) >= int(percent), "elsewhere the number stands alone"
+        cluster.tool(*move, "--execute", "--additional", "--throttle", 10**9, check=0)
+        t.expect("COPIED-PERCENT\r\nTOPIC")  # no row between two looks
+    finally:
+        t.type("\x03")
+    assert t.end() == -2
+    kzlib.wait_for("the throttle's end", lambda: "is completed." in cluster.tool(*move, "--verify").stdout)
+
+
+def test_api_versions_of_each_broker_as_json(cluster):
+    wanted = []
+    for broker in cluster.brokers:
+        with contextlib.closing(kafkawire.Connection(broker.port)) as c:
+            wanted += [dict(broker=broker.id, api_key=a["ApiKey"], api=kafkawire.REQUESTS[a["ApiKey"]], min_version=a["MinVersion"],
+                            max_version=a["MaxVersion"], error=None) for a in c.ask("ApiVersions", 0)["ApiKeys"]]
+    assert sorted(json.loads(cluster.tool("broker-api-versions", "-o", "json", check=0).stdout), key=str) == sorted(wanted, key=str)
 
 
 def test_leaders_go_back_to_preferred_replicas(cluster, topic, tmp_path):

@@ -1,4 +1,5 @@
 """kafka-dump-log: Apache's tool and ours print the same of the same files, of both brokers' directories."""
+import json
 import re
 
 import pytest
@@ -35,6 +36,28 @@ def test_directories_of_apache(kz, java, release):
     for partition in ("t-0", "x-0", "e-0"):
         same(kz, java, "--files", files(GOLDEN / release / partition), "--print-data-log")
         same(kz, java, "--files", files(GOLDEN / release / partition), "--verify-index-only", "--deep-iteration")
+
+
+def test_lines_of_json_say_what_apache_prints(kz, java):
+    forms = {
+        "file": "Dumping {name}",
+        "batch": "baseOffset: {base_offset} lastOffset: {last_offset} count: {records} baseSequence: {base_sequence} .* producerId: {producer_id} "
+                 "producerEpoch: {producer_epoch} partitionLeaderEpoch: {leader_epoch} isTransactional: {transactional} isControl: {control} .* "
+                 "position: {position} CreateTime: {max_timestamp} size: {size} magic: {magic} compresscodec: {codec} crc: {crc} isvalid: {valid}",
+        "record": ". offset: {offset} CreateTime: {timestamp} keySize: {key_size} valueSize: {value_size} sequence: {sequence} headerKeys: {headers} "
+                  "key: {key} payload: {value}",
+        "control": ". offset: {offset} CreateTime: {timestamp} .* endTxnMarker: {marker} coordinatorEpoch: {coordinator_epoch}",
+        "index_entry": "timestamp: {timestamp} offset: {offset}",
+        "producer": "producerId: {producer_id} producerEpoch: {producer_epoch} coordinatorEpoch: {coordinator_epoch} .* lastTimestamp: {last_timestamp} "
+                    ".* lastSequence: {last_sequence} lastOffset: {last_offset} .*",
+        "aborted_transaction": "version: 0 producerId: {producer_id} firstOffset: {first_offset} lastOffset: {last_offset} "
+                               "lastStableOffset: {last_stable_offset}"}
+    args = "--files", files(GOLDEN / "3.4.0/x-0"), "--print-data-log"
+    theirs = [l for l in java.run(CLASS, *args).stdout.splitlines() if not re.search(r"^Log starting offset| is empty\.$", l)]
+    ours = [json.loads(l) for l in kzlib.run(kz, "dump-log", *args, "-o", "jsonl", check=0).stdout.splitlines()]
+    assert {row["kind"] for row in ours} == set(forms)
+    for row, line in zip(ours, theirs, strict=True):
+        assert re.fullmatch(forms[row["kind"]].format(**{k: re.escape(v if isinstance(v, str) else json.dumps(v)) for k, v in row.items()}), line)
 
 
 def test_directories_of_ours(kz, java, dev):

@@ -1,4 +1,6 @@
 """kz's tools on Apache Kafka 3.4.0 and 2.7.1 and Apache ZooKeeper 3.8, compared with Apache's own tools."""
+import json
+
 import pytest
 
 import kzlib
@@ -60,6 +62,44 @@ def test_console_tools(kz, apache, topic, codec):
     java = kzlib.java_tool(apache.release, "kafka.tools.ConsoleConsumer", "--bootstrap-server", apache.broker.bootstrap, "--topic", topic,
                            "--from-beginning", "--max-messages", "2000", "--timeout-ms", "20000", "--property", "print.key=true", check=0)
     assert sorted(java.stdout.splitlines()) == sorted(lines.splitlines())
+
+
+def test_listing_tools(kz, apache, topic):
+    def rows(*args):
+        return json.loads(ours(kz, apache, *args, "-o", "json", check=0).stdout)
+
+    def has(*args, **wanted):
+        found = rows(*args)
+        assert any(wanted.items() <= row.items() for row in found), f"{args}: {found}"
+
+    ours(kz, apache, "topics", "--create", "--topic", topic, "--partitions", 1, "--config", "retention.ms=86400000", check=0)
+    ours(kz, apache, "console-producer", "--topic", topic, input="a\nb\nc\n", check=0)
+    ours(kz, apache, "console-consumer", "--topic", topic, "--group", topic, "--from-beginning", "--max-messages", 1, check=0)
+    ours(kz, apache, "configs", "--alter", "--user", "ann", "--add-config", "producer_byte_rate=1000", check=0)
+    has("consumer-groups", "--list", "--state", group=topic, state="Empty")
+    has("consumer-groups", "--describe", "--group", topic, topic=topic, current_offset=1, lag=2)
+    has("groups", "--list", group=topic, protocol="consumer")
+    has("lag", group=topic, lag=2)
+    has("get-offsets", "--topic", topic, partition=0, offset=3)
+    has("configs", "--describe", "--topic", topic, key="retention.ms", value="86400000")
+    has("configs", "--describe", "--broker", 0, "--all", key="zookeeper.connect", value=apache.zk.address)
+    has("configs", "--describe", "--user", "ann", key="producer_byte_rate")
+    has("log-dirs", "--describe", "--topic-list", topic, broker=0, topic=topic, partition=0)
+    has("broker-api-versions", api="Produce", max_version={"2.7.1": 8, "3.4.0": 9}[apache.release])
+    assert rows("reassign-partitions", "--list") == rows("features", "describe") == []
+    kzlib.wait_for("a healthy cluster", lambda: rows("status")["healthy"])
+    told = kzlib.run(kz, "cluster", "cluster-id", "--bootstrap-server", apache.broker.bootstrap, check=0).stdout
+    assert told.replace("Cluster ID: ", "cluster.id=") in (apache.broker.data / "meta.properties").read_text()
+
+
+def test_what_a_broker_lacks_names_both_releases(kz, apache, topic):
+    ours(kz, apache, "topics", "--create", "--topic", topic, check=0)
+    kzlib.wait_for("its leader", lambda: ours(kz, apache, "get-offsets", "--topic", topic).stdout)
+    here = apache.release[:3]
+    for since, *args in (("2.8", "transactions", "describe-producers", "--topic", topic, "--partition", 0), ("3.0", "transactions", "list"),
+                         ("3.7", "client-metrics", "--list")):
+        p = ours(kz, apache, *args, check=int(here < since))
+        assert (f"hint: this needs Kafka {since} or later; the broker is Kafka {here}" in p.stderr) == (here < since), p.stderr
 
 
 def test_zookeeper_form(kz, apache, topic):

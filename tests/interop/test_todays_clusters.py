@@ -90,6 +90,8 @@ def test_a_day(kz, clusters, release, tmp_path):
         "Altered client metrics config for basic.\n"
     assert tool("client-metrics", "--list").stdout == "basic\n"
     assert "interval.ms=60000" in tool("client-metrics", "--describe").stdout
+    assert rows("client-metrics", "--list") == [{"name": "basic"}]
+    assert {"name": "basic", "key": "interval.ms", "value": "60000"} in rows("client-metrics", "--describe", "--name", "basic")
     assert "interval.ms" in tool("configs", "--describe", "--entity-type", "client-metrics", "--entity-name", "basic").stdout
     tool("client-metrics", "--delete", "--name", "basic")
 

@@ -22,6 +22,9 @@ def lines(text):
     text = re.sub(r'(?<="producer_send_success",).*(?=})', lambda m: ",".join(sorted(m[0].split(","))), text)
     text = re.sub(r".* max latency\.\n", "", text)  # a load that takes longer than five seconds tells of each five
     text = re.sub(r"(?<= records sent, ).*", lambda m: re.sub(r"[\d.]+(?= )", "n", m[0]), text)
+    # Of consumer-perf-test's figures, megabytes and records are no chance.
+    date, rate = r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d:\d{3}", r"(?:-?\d+\.\d{4}|Infinity)"
+    text = re.sub(rf"{date}, {date}, ({rate}), {rate}, (\d+), {rate}, \d+, -?\d+, {rate}, {rate}", r"\1 MB, \2 records", text)
     text = re.sub(r"(?<=clientId=producer-)\d+", "n", text)  # it counts those of its JVM
     text = re.sub(r"(\t\d{13} *\t)\d+ *(?=\t)", r"\1age", text)  # of a transaction
     text = re.sub(r"(?<=\(topicPartitions=)[^)]+", lambda m: ",".join(sorted(m[0].split(","))), text)  # a set's order
