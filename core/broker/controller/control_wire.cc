@@ -204,8 +204,19 @@ kafka::LeaderAndIsrResponse to_response(const kafka::LeaderAndIsrRequest& reques
                                         int16_t version) {
   kafka::LeaderAndIsrResponse out;
   out.error_code = result.code;
+  // Of an order that is refused as a whole, each partition has that error.
+  std::vector<PartitionError> refused;
+  if (result.code != kafka::ErrorCode::kNone) {
+    for (const auto& p : request.ungrouped_partition_states) {
+      refused.push_back({{p.topic_name, p.partition_index}, result.code});
+    }
+    for (const auto& t : request.topic_states) {
+      for (const auto& p : t.partition_states) refused.push_back({{t.topic_name, p.partition_index}, result.code});
+    }
+  }
+  const auto& partitions = refused.empty() ? result.partitions : refused;
   if (version < 5) {
-    for (const PartitionError& p : result.partitions) {
+    for (const PartitionError& p : partitions) {
       out.partition_errors.push_back({p.tp.topic, p.tp.partition, p.code});
     }
     return out;
@@ -214,7 +225,7 @@ kafka::LeaderAndIsrResponse to_response(const kafka::LeaderAndIsrRequest& reques
   for (const auto& topic : request.topic_states) {
     if (places.emplace(topic.topic_name, out.topics.size()).second) out.topics.push_back({topic.topic_id, {}});
   }
-  for (const PartitionError& p : result.partitions) {
+  for (const PartitionError& p : partitions) {
     out.topics.at(places.at(p.tp.topic)).partition_errors.push_back({{}, p.tp.partition, p.code});
   }
   std::erase_if(out.topics, [](const auto& topic) { return topic.partition_errors.empty(); });

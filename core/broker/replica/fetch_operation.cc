@@ -125,16 +125,23 @@ void FetchOperation::resolve() {
 }
 
 void FetchOperation::note_follower() {
+  // No replica of this partition. A request that names the leader's epoch is told that ours is behind.
+  const auto refuse = [&](Slot& slot, ErrorCode with_epoch) {
+    slot.result = {};
+    slot.result.code = slot.read.current_leader_epoch < 0 ? ErrorCode::kNotLeaderOrFollower : with_epoch;
+    slot.partition.reset();
+    must_answer_ = true;
+  };
   for (Slot& slot : slots_) {
+    if (slot.partition && slot.result.code == ErrorCode::kOffsetOutOfRange &&
+        std::ranges::count(slot.partition->state().replicas, request_.replica_id) == 0) {
+      refuse(slot, ErrorCode::kUnknownLeaderEpoch);
+    }
     if (!slot.partition || slot.result.code != ErrorCode::kNone || slot.result.diverging_epoch) continue;
     auto change = slot.partition->follower_fetched(request_.replica_id, slot.read.offset, slot.log_start_offset,
                                                    executor().now().mono);
     if (!change) {
-      // No replica of this partition. A request that names the leader's epoch is told that ours is behind.
-      slot.result = {};
-      slot.result.code = slot.read.current_leader_epoch < 0 ? ErrorCode::kNotLeaderOrFollower : change.error();
-      slot.partition.reset();
-      must_answer_ = true;
+      refuse(slot, change.error());
       continue;
     }
     slot.result.high_watermark = slot.partition->log().high_watermark();
@@ -245,7 +252,7 @@ void FetchOperation::answer() {
       data.last_stable_offset = result.last_stable_offset;
       data.log_start_offset = result.log_start_offset;
       data.preferred_read_replica = result.preferred_replica;
-      if (options_.isolation == FetchIsolation::kCommitted || slot.unresolved) {
+      if ((options_.isolation == FetchIsolation::kCommitted && result.code == ErrorCode::kNone) || slot.unresolved) {
         auto& aborted = data.aborted_transactions.emplace();
         for (const AbortedTxn& txn : result.aborted) aborted.push_back({txn.producer_id, txn.first_offset});
       } else {

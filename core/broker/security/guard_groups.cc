@@ -56,6 +56,9 @@ void refuse_topics(const Access& access, Topics& topics, AclOperation operation)
   auto refused = take_refused(topics, [&](const auto& topic) { return access.topic(operation, topic.name); });
   if (refused.empty()) return;
   access.context.amend<Response>([refused = std::move(refused)](Response& response) {
+    if constexpr (requires { response.error_code; }) {
+      if (response.error_code != ErrorCode::kNone) return;  // an error of the whole group stands alone
+    }
     add_refused(response, refused, ErrorCode::kTopicAuthorizationFailed);
   });
 }

@@ -180,7 +180,10 @@ void walk_groups(Walk& walk) {
   kafka::OffsetDeleteRequest remove;
   remove.group_id = "g";
   remove.topics.push_back({"t", {{0}}});
-  walk.check<API(OffsetDelete)>(remove, {{on_group(kDelete), kGroupRefused}, {on_topic(kRead), kTopicRefused}});
+  // Topics are refused only where the group has no error of its own: tests/interop/test_rights.py has both.
+  walk.grant(on_topic(kRead), true);
+  walk.check<API(OffsetDelete)>(remove, {{on_group(kDelete), kGroupRefused}});
+  walk.grant(on_topic(kRead), false);
 }
 
 void walk_transactions(Walk& walk) {
