@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "cmd/command.h"
+#include "core/base/text.h"
 #include "core/zk/jvm_flags.h"
 #include "storage/fs.h"
 
@@ -42,7 +43,7 @@ std::optional<zk::SaslLogin> zk_client_login(const std::string& jvm_flags, std::
       section = value;
       named = true;
     }
-    if (key == "zookeeper.sasl.client") enabled = value != "false";
+    if (key == "zookeeper.sasl.client") enabled = !equals_ignore_case(value, "false");
   }
   if (path.empty() || !enabled) return std::nullopt;
   const auto file = read_jaas(path);

@@ -23,7 +23,6 @@ ControllerConfig controller_config(const KafkaConfig& config, BrokerId id) {
   out.broker_id = id;
   out.inter_broker_listener = config.inter_broker_listener;
   out.delete_topic_enable = config.delete_topic_enable;
-  out.unclean_leader_election_enable = config.unclean_leader_election_enable;
   out.auto_leader_rebalance_enable = config.auto_leader_rebalance_enable;
   out.leader_imbalance_per_broker_percentage = config.leader_imbalance_per_broker_percentage;
   out.leader_imbalance_check_interval_ms = config.leader_imbalance_check_interval_seconds * 1000;
@@ -143,6 +142,7 @@ Controller::Host ClusterMember::controller_host(BrokerChannelFactory channels) {
   out.on_active_changed = [this](bool active) {
     if (active) warn_of_replication();
   };
+  out.unclean_by_default = [this] { return broker_.configs().current()->unclean_leader_election_enable; };
   out.on_deletion = [this] { admin_.on_metadata(); };
   return out;
 }
@@ -160,16 +160,16 @@ MarkerSender::Host ClusterMember::marker_host(decltype(MarkerSender::Host::ask) 
 void ClusterMember::apply_config(const std::string& type, const std::string& entity, const ConfigMap& config) {
   if (type == "topics") {
     broker_.set_topic_overrides(entity, config);
-    const auto unclean = config.find("unclean.leader.election.enable");
-    if (unclean != config.end() && unclean->second == "true" && controller_.active()) {
+    if (controller_.active() && broker_.configs().log_config(entity).unclean_leader_election) {
       controller_.unclean_election_enabled(entity);
     }
-  } else if (type == "brokers" && entity == zkpath::kDefaultEntity) {
-    broker_.set_dynamic_broker_config(false, config);
-    if (on_config_) on_config_();
-  } else if (type == "brokers" && entity == std::to_string(broker_.id())) {
-    broker_.set_dynamic_broker_config(true, config);
-    old_passwords_ = broker_.passwords().open(config).old_secret;
+  } else if (type == "brokers" && (entity == zkpath::kDefaultEntity || entity == std::to_string(broker_.id()))) {
+    const bool own = entity != zkpath::kDefaultEntity;
+    broker_.set_dynamic_broker_config(own, config);
+    if (own) old_passwords_ = broker_.passwords().open(config).old_secret;
+    if (controller_.active() && broker_.configs().current()->unclean_leader_election_enable) {
+      controller_.unclean_election_enabled({});
+    }
     if (on_config_) on_config_();
   } else if (type != "brokers") {
     broker_.quotas().set(type, entity, config);

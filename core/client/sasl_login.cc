@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/bytes/base64.h"
 #include "core/kafka/message/sasl_authenticate.h"
 #include "core/kafka/message/sasl_handshake.h"
@@ -119,7 +120,7 @@ Login sasl_login(SaslAccount account, RandomBytes random) {
     const std::string user = option_of(account.login, "username"), password = option_of(account.login, "password");
     std::unique_ptr<sasl::Client> mechanism;
     if (const auto scram = sasl::scram_mechanism(account.mechanism)) {
-      const bool token = option_of(account.login, "tokenauth") == "true";
+      const bool token = equals_ignore_case(option_of(account.login, "tokenauth"), "true");
       mechanism =
           std::make_unique<sasl::ScramClient>(*scram, user, password, token, to_base64(random(kClientNonceRandom)));
     } else if (account.token) {

@@ -36,7 +36,6 @@ struct ControllerConfig {
   BrokerId broker_id = 0;
   std::string inter_broker_listener = "PLAINTEXT";
   bool delete_topic_enable = true;
-  bool unclean_leader_election_enable = false;
   bool auto_leader_rebalance_enable = true;
   int32_t leader_imbalance_per_broker_percentage = 10;
   int64_t leader_imbalance_check_interval_ms = 300'000;
@@ -59,6 +58,9 @@ class Controller final : private ZkPort::Listener {
     std::function<void(bool active)> on_active_changed;
     // A topic's last znode is gone, or its deletion cannot go on for now.
     std::function<void()> on_deletion;
+    // The one question, asked inside a step: unclean.leader.election.enable of topics without a value of their own,
+    // which changes while brokers run. Empty: false.
+    std::function<bool()> unclean_by_default;
   };
   // All outlive the controller.
   Controller(ControllerConfig config, ZkPort& zk, Executor& executor, Rng& rng, Host host);

@@ -2,6 +2,7 @@
 // ZkReplicaStateMachine @ 3.4.0.
 #include <algorithm>
 
+#include "core/base/text.h"
 #include "core/broker/controller/controller.h"
 #include "core/broker/zk/paths.h"
 
@@ -122,12 +123,12 @@ Task<std::set<std::string>> Controller::read_unclean_topics(std::set<std::string
   std::set<std::string> out;
   size_t i = 0;
   for (const std::string& topic : topics) {
-    bool unclean = config_.unclean_leader_election_enable;
+    bool unclean = host_.unclean_by_default && host_.unclean_by_default();
     const auto config = r[i].ok() ? decode_config(r[i].data) : fail(Errc::kNotFound);
     ++i;
     if (config) {
       const auto own = config->find("unclean.leader.election.enable");
-      if (own != config->end()) unclean = own->second == "true";
+      if (own != config->end()) unclean = equals_ignore_case(trim(own->second), "true");
     }
     if (unclean) out.insert(topic);
   }

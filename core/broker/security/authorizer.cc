@@ -209,7 +209,7 @@ std::expected<std::optional<Authorizer::Config>, std::string> authorizer_config(
     }
     out.super_users.emplace(user);
   }
-  const std::string open = configs.value(kAllowWithoutAclsKey).value_or("false");
+  const std::string open = lower(trim(configs.value(kAllowWithoutAclsKey).value_or("false")));
   if (open != "true" && open != "false") {
     return std::unexpected("allow.everyone.if.no.acl.found=" + open + ": it is true or false");
   }
