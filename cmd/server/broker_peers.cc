@@ -178,6 +178,10 @@ void BrokerPeers::set_tls(const std::optional<net::TlsUse>& tls, const std::opti
   });
 }
 
+void BrokerPeers::follow(const broker::KafkaConfig& config) {
+  replication_->set_fetchers(std::max(config.num_replica_fetchers, 1));
+}
+
 void BrokerPeers::leave() {
   if (replication_) replication_->leave();
 }

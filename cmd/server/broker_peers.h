@@ -48,6 +48,8 @@ class BrokerPeers {
   // What this broker shows to others, from the next connection on; null: as before. control: on the listener for what a
   // controller and brokers tell each other. Control reactor.
   void set_tls(const std::optional<net::TlsUse>& tls, const std::optional<net::TlsUse>& control);
+  // What changes while a broker runs: num.replica.fetchers. From start() to stop().
+  void follow(const broker::KafkaConfig& config);
   // From start() to stop().
   broker::IsrChanges* isr_changes() const { return isr_changes_.get(); }
   broker::LogDirMoves* log_dir_moves() const { return log_dir_moves_.get(); }

@@ -25,6 +25,7 @@ void ConfigFollower::follow() {
   parts_.link.set_reactors_in_use(threads);
   follow_limits();
   parts_.storage.follow(*config);
+  parts_.peers.follow(*config);
   if (!serving_) return;
   parts_.listeners.follow(*config);
   renew_peer_tls();

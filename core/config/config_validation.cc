@@ -65,6 +65,7 @@ std::expected<void, std::string> BrokerConfigs::check_thread_counts(const Config
   const std::pair<const char*, int64_t> counts[] = {
       {"num.io.threads", config->num_io_threads},
       {"num.network.threads", config->num_network_threads},
+      {"num.replica.fetchers", std::max(config->num_replica_fetchers, 1)},
       {"num.recovery.threads.per.data.dir", config->num_recovery_threads_per_data_dir}};
   for (const auto& [key, now] : counts) {
     const auto given = properties.find(key);

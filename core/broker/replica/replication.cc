@@ -39,11 +39,27 @@ void Replication::roles_changed(std::vector<TopicPartition> partitions) {
   });
 }
 
+void Replication::set_fetchers(int32_t count) {
+  executor_.post([alive = alive_, count] {
+    Replication* const self = *alive;
+    if (self == nullptr || std::exchange(self->config_.fetchers, count) == count) return;
+    self->log_.info("Up to {} fetchers copy from each leader now", count);
+    const auto before = self->followed_;
+    for (const auto& [tp, key] : before) {
+      if (self->key_of(tp, key.first) != key) self->change_role(tp);
+    }
+  });
+}
+
+Replication::Key Replication::key_of(const TopicPartition& tp, BrokerId leader) const {
+  return {leader, static_cast<int32_t>(TopicPartitionHash{}(tp) % static_cast<size_t>(config_.fetchers))};
+}
+
 void Replication::change_role(const TopicPartition& tp) {
   const auto partition = replicas_.find(tp.topic, tp.partition);
   const Partition::State state = partition ? partition->state() : Partition::State{};
   const bool follows = partition && !state.is_leader && state.leader >= 0 && state.leader != replicas_.self();
-  const Key key{state.leader, static_cast<int32_t>(TopicPartitionHash{}(tp) % static_cast<size_t>(config_.fetchers))};
+  const Key key = key_of(tp, state.leader);
   const bool followed = followed_.contains(tp);
   if (const auto now = followed_.find(tp); now != followed_.end() && (!follows || now->second != key)) {
     const auto link = links_.find(now->second);

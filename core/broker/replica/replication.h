@@ -35,6 +35,8 @@ class Replication {
   void roles_changed(std::vector<TopicPartition> partitions);
   // Brokers may have other addresses.
   void metadata_changed();
+  // num.replica.fetchers: the partitions are spread anew.
+  void set_fetchers(int32_t count);
   // This broker is about to stop: what it copies goes on, as others may wait for it, but nothing begins. A new leader
   // that heard of it would have it put in sync again: Apache's controllers before 3.3 do so, and then all that is
   // written waits replica.lag.time.max.ms for a broker that is gone.
@@ -50,10 +52,11 @@ class Replication {
   };
   using Key = std::pair<BrokerId, int32_t>;
 
+  Key key_of(const TopicPartition& tp, BrokerId leader) const;
   void change_role(const TopicPartition& tp);
   void find_address(BrokerId leader, Link& link);
 
-  const ReplicationConfig config_;
+  ReplicationConfig config_;
   log::Logger log_;
   ReplicaManager& replicas_;
   Connector& connector_;

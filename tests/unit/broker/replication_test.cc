@@ -119,5 +119,28 @@ TEST_CASE("a leader without this broker's inter.broker.listener.name is named on
         "one the name that they have");
 }
 
+TEST_CASE("another number of fetchers spreads the partitions anew, and each has one") {
+  ReplicationFixture f;
+  client::test::FakeCluster leaders(f.connector);
+  std::map<ConnId, client::test::FakeCluster::Asked> polls;
+  std::multiset<int32_t> partitions;
+  leaders.on<kafka::FetchRequest, kafka::FetchResponse>([&](const kafka::FetchRequest& request, int16_t) {
+    polls[leaders.last_request.conn] = leaders.last_request;
+    for (const auto& p : request.topics.at(0).partitions) partitions.insert(p.partition);
+    return std::optional<kafka::FetchResponse>{};
+  });
+  for (int32_t p = 0; p < 6; ++p) f.order(p, 1, 0);
+  for (const int32_t count : {2, 3, 1}) {
+    f.replication->set_fetchers(count);
+    f.executor.advance(ms(10));
+    partitions.clear();
+    for (const auto& [conn, poll] : std::exchange(polls, {}))
+      leaders.reply(conn, poll.id, poll.version, kafka::FetchResponse{});
+    f.executor.advance(ms(10));
+    CHECK(std::ssize(polls) == count);
+    CHECK(partitions == std::multiset<int32_t>{0, 1, 2, 3, 4, 5});
+  }
+}
+
 }  // namespace
 }  // namespace kz::broker::test

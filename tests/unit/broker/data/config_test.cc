@@ -285,6 +285,7 @@ TEST_CASE("limits of connections: overrides per address, listeners of their own,
   CHECK(configs.check_thread_counts({{"num.network.threads", "7"}}).error() ==
         "Dynamic thread count update validation failed for num.network.threads=7, value should not be greater than "
         "double the current value 3");
+  CHECK(!configs.check_thread_counts({{"num.replica.fetchers", "0"}}));
   CHECK(configs.check_thread_counts({{"num.io.threads", "3"}}).error() ==
         "Dynamic thread count update validation failed for num.io.threads=3, value should be at least half the current "
         "value 8");
