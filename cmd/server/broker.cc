@@ -265,7 +265,7 @@ Task<Started> BrokerServer::Impl::load() {
   Started configs = co_await loading;
   if (!configs) co_return configs;
   say_waiting("the logs to be read");
-  co_return storage_->load(configs_->current()->num_recovery_threads_per_data_dir);
+  co_return storage_->load(*configs_, cores());
 }
 
 Started BrokerServer::Impl::bind() {

@@ -39,8 +39,16 @@ class BrokerStorage::Impl {
       cleaner_ = std::make_shared<storage::LogCleaner>(fs, logs_, cleaner_options(config), seed);
   }
 
-  std::expected<void, std::string> load(int threads_per_directory) {
-    auto loaded = logs_.load(threads_per_directory);
+  std::expected<void, std::string> load(const broker::BrokerConfigs& configs, unsigned cores) {
+    const auto config = configs.current();
+    follow(*config);  // loading forgets the producers that have expired
+    storage::LogThreads threads{.cores = cores};
+    if (configs.value("num.recovery.threads.per.data.dir"))
+      threads.recovery = config->num_recovery_threads_per_data_dir;
+    // kz's requests do their appends themselves; what num.io.threads leaves to do is syncing files, and more than a few
+    // threads do not make a disk faster.
+    threads.sync = std::clamp(config->num_io_threads / static_cast<int>(config->data_dirs.size()), 1, 4);
+    auto loaded = logs_.load(threads);
     if (loaded && cleaner_) cleaner_->load();
     return loaded;
   }
@@ -134,11 +142,7 @@ class BrokerStorage::Impl {
     // Absolute, as clients name them when they move replicas.
     for (const std::string& dir : config.data_dirs) options.dirs.push_back(storage::absolute_path(dir));
     options.defaults = broker::effective_log_config(config, {});
-    options.recovery_threads_per_dir = config.num_recovery_threads_per_data_dir;
     options.producer_expiration_ms = config.producer_id_expiration_ms;
-    // kz's requests do their appends themselves; what num.io.threads leaves to do is syncing files, and more than a few
-    // threads do not make a disk faster.
-    options.sync_threads_per_dir = std::clamp(config.num_io_threads / static_cast<int>(config.data_dirs.size()), 1, 4);
     // Names can be seen; the cleaner's secrets come from the same seed and must not be found by them.
     options.seed = siphash({seed, 0}, {}).first;
     return options;
@@ -216,8 +220,8 @@ std::expected<void, std::string> BrokerStorage::write_identity(const std::string
   return {};
 }
 
-std::expected<void, std::string> BrokerStorage::load(int threads_per_directory) {
-  return impl_->load(threads_per_directory);
+std::expected<void, std::string> BrokerStorage::load(const broker::BrokerConfigs& configs, unsigned cores) {
+  return impl_->load(configs, cores);
 }
 void BrokerStorage::follow(const broker::KafkaConfig& config) { impl_->follow(config); }
 void BrokerStorage::start_housekeeping(Executor& executor) { impl_->start(executor); }

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "core/base/executor.h"
-#include "core/config/kafka_config.h"
+#include "core/config/dynamic_config.h"
 #include "core/ports_log.h"
 #include "storage/fs.h"
 
@@ -28,9 +28,9 @@ class BrokerStorage {
   // What meta.properties says against ZooKeeper and the configuration; the stored broker id, -1 when there is none.
   std::expected<BrokerId, std::string> check_identity(const std::string& cluster_id, BrokerId configured);
   std::expected<void, std::string> write_identity(const std::string& cluster_id, BrokerId id);
-  // Opens every log, after the topics' configurations are known.
-  std::expected<void, std::string> load(int threads_per_directory);
-  // What logs and the log cleaner follow while they run: producer.id.expiration.ms, log.cleaner.*.
+  // Opens every log, after the topics' and the brokers' dynamic configurations are known.
+  std::expected<void, std::string> load(const broker::BrokerConfigs& configs, unsigned cores);
+  // What logs and the log cleaner follow while they run: producer.id.expiration.ms, log.cleaner.*. Executor thread.
   void follow(const broker::KafkaConfig& config);
   // Timers run on the executor, the work on a disk thread. Executor thread.
   void start_housekeeping(Executor& executor);

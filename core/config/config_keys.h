@@ -110,7 +110,7 @@
   X(Int, num_io_threads, "num.io.threads", "8", Constraint::at_least(1), kClusterWide, true, "Threads that work on requests") \
   X(Int, num_network_threads, "num.network.threads", "3", Constraint::at_least(1), kClusterWide, true, "Threads that read requests and send answers, for each listener") \
   X(Int, num_partitions, "num.partitions", "1", Constraint::at_least(1), kReadOnly, true, "Partitions of topics that are made without a number of their own") \
-  X(Int, num_recovery_threads_per_data_dir, "num.recovery.threads.per.data.dir", "1", Constraint::at_least(1), kClusterWide, true, "Threads a data directory that check logs after a crash and write them out at the end") \
+  X(Int, num_recovery_threads_per_data_dir, "num.recovery.threads.per.data.dir", "1", Constraint::at_least(1), kClusterWide, true, "Threads a data directory that check logs after a crash; not set, kz takes one a core, up to 8") \
   X(IntOrNull, num_replica_alter_log_dirs_threads, "num.replica.alter.log.dirs.threads", nullptr, Constraint::none(), kReadOnly, true, "Threads moving replicas between dirs; null means number of dirs") \
   X(Int, num_replica_fetchers, "num.replica.fetchers", "1", Constraint::none(), kClusterWide, true, "Threads that copy partitions from each other broker") \
   X(Int, offset_metadata_max_bytes, "offset.metadata.max.bytes", "4096", Constraint::none(), kReadOnly, true, "Max metadata string length per committed offset") \

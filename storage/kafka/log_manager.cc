@@ -51,9 +51,9 @@ void LogManager::remove_due(int64_t wall_ms) {
   }
 }
 
-void LogManager::make_environment(Directory& directory) {
+void LogManager::make_environment(Directory& directory, int sync_threads) {
   if (options_.background) {
-    directory.pool = std::make_unique<DiskPool>("kafka-log-sync", static_cast<size_t>(options_.sync_threads_per_dir));
+    directory.pool = std::make_unique<DiskPool>("kafka-log-sync", static_cast<size_t>(sync_threads));
     directory.slow_lane = std::make_unique<DiskPool>("kafka-log-write", 1);
   }
   auto environment = std::make_shared<LogEnvironment>();

@@ -22,13 +22,18 @@ namespace kz::storage {
 struct LogManagerOptions {
   std::vector<std::string> dirs;  // log.dirs
   LogConfig defaults;             // where config_of is not set
-  int recovery_threads_per_dir = 1;
-  int sync_threads_per_dir = 1;
   int64_t producer_expiration_ms = 86'400'000;
   // The clock for creation times and delayed removal; the system's when empty.
   std::function<int64_t()> wall_ms;
   uint64_t seed = 0;       // for the names of deleted directories
   bool background = true;  // false: everything runs in the caller's thread (simulator)
+};
+
+// Of each directory. Apart from the options: ZooKeeper, which may say how many, is asked after open().
+struct LogThreads {
+  int recovery = 0;  // 0: by the cores
+  int sync = 1;
+  unsigned cores = 1;
 };
 
 enum class CheckpointKind : uint8_t { kAll, kRecoveryPoints, kLogStarts, kHighWatermarks };
@@ -42,9 +47,8 @@ class LogManager final : public LogStore {
   // Creates missing directories and locks all. Error: one line for people. A directory that cannot be used is offline;
   // an error only when it is locked by another process, named twice, or none is left.
   std::expected<void, std::string> open();
-  // Loads every log, in parallel per directory. config_of is asked for each topic. threads_per_dir 0: as in the
-  // options.
-  std::expected<void, std::string> load(int threads_per_dir = 0);
+  // Loads every log, in parallel per directory. config_of is asked for each topic.
+  std::expected<void, std::string> load(const LogThreads& threads = {});
   // Clean stop: logs closed, checkpoints and the clean-shutdown marker written, locks released.
   void shutdown();
   // Waits for what logs are doing on disk threads.
@@ -109,7 +113,7 @@ class LogManager final : public LogStore {
   };
   // The logs among the entries of a directory. What was being deleted before the start is deleted later.
   std::vector<FoundLog> logs_among(const Directory& directory, std::vector<std::string> names);
-  std::expected<void, std::string> load_directory(Directory& directory, int threads);
+  std::expected<void, std::string> load_directory(Directory& directory, const LogThreads& threads);
   Result<std::shared_ptr<Log>> load_one(Directory& directory, const std::string& name, const TopicPartition& tp,
                                         const log_state::OffsetCheckpoint& recovery_points,
                                         const log_state::OffsetCheckpoint& log_starts,
@@ -121,7 +125,7 @@ class LogManager final : public LogStore {
   // The same, but for errors that are not the disk's.
   void failed(Directory& directory, const Error& error, const std::string& why);
   Status write_checkpoints(Directory& directory, CheckpointKind kind);
-  void make_environment(Directory& directory);
+  void make_environment(Directory& directory, int sync_threads);
   Entry take(Entries& from, const TopicPartition& tp);  // under mutex_; log null: it is not there
   Result<Entry> create(Directory& directory, const std::string& name, const TopicPartition& tp, const LogConfig& config,
                        kafka::Uuid topic_id);

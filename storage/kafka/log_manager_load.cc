@@ -1,8 +1,8 @@
 // LogManager: the start: directories locked, checkpoints read, every log opened. Source: LogManager.scala,
 // createAndValidateLogDirs, loadLogs @ 3.4.0.
 #include <algorithm>
+#include <cstdlib>
 #include <set>
-#include <thread>
 
 #include "core/base/error_text.h"
 #include "storage/kafka/log_manager.h"
@@ -10,6 +10,17 @@
 #include "storage/kafka/recovery.h"
 
 namespace kz::storage {
+namespace {
+
+constexpr int64_t kLoadProgressMs = 5000;
+
+// Recovery reads much, and who has named a number may know the disk. After a clean stop a log is a few small files.
+size_t loading_threads(const LogThreads& threads, bool clean) {
+  const auto named = static_cast<size_t>(threads.recovery);
+  return named > 0 && !clean ? named : std::max<size_t>(named, std::clamp(threads.cores, 1u, 8u));
+}
+
+}  // namespace
 
 std::expected<void, std::string> LogManager::open() {
   std::set<std::string> seen;
@@ -45,7 +56,6 @@ std::expected<void, std::string> LogManager::open() {
     } else {
       ++usable;
     }
-    make_environment(*directory);
     directories_.push_back(std::move(directory));
   }
   if (usable == 0) {
@@ -63,13 +73,13 @@ LogConfig LogManager::config_for(const std::string& topic) const {
   return config_of ? config_of(topic) : options_.defaults;
 }
 
-std::expected<void, std::string> LogManager::load(int threads_per_dir) {
+std::expected<void, std::string> LogManager::load(const LogThreads& threads) {
+  for (auto& d : directories_) make_environment(*d, threads.sync);
   was_clean_ = true;
   promote_futures();
   for (auto& d : directories_) {
     if (d->offline) continue;
-    if (auto ok = load_directory(*d, threads_per_dir > 0 ? threads_per_dir : options_.recovery_threads_per_dir); !ok)
-      return ok;
+    if (auto ok = load_directory(*d, threads); !ok) return ok;
     was_clean_ = was_clean_ && d->clean;
   }
   if (std::all_of(directories_.begin(), directories_.end(), [](const auto& d) { return d->offline.load(); }))
@@ -84,7 +94,7 @@ std::vector<LogManager::FoundLog> LogManager::logs_among(const Directory& d, std
     const auto info = fs_.stat(d.path + "/" + name);
     if (!info || !info->directory) continue;
     if (name.ends_with(kDeleteDirectorySuffix)) {
-      later(options_.defaults.file_delete_delay_ms, [this, path = d.path + "/" + name] {
+      later(config_for({}).file_delete_delay_ms, [this, path = d.path + "/" + name] {
         if (auto ok = fs_.remove_tree(path); !ok) log_.warn("Cannot remove {}: {}", path, ok.error().what);
       });
       continue;
@@ -100,7 +110,7 @@ std::vector<LogManager::FoundLog> LogManager::logs_among(const Directory& d, std
   return out;
 }
 
-std::expected<void, std::string> LogManager::load_directory(Directory& d, int recovery_threads) {
+std::expected<void, std::string> LogManager::load_directory(Directory& d, const LogThreads& threads) {
   const auto failed = [&](const Error& e, const char* doing) -> std::expected<void, std::string> {
     directory_failed(
         d, fmt::format("Error while {} in dir {}: {} ({}, {})", doing, d.path, error_text(e), e.what, e.detail));
@@ -131,6 +141,8 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, int re
 
   std::mutex result_mutex;
   std::optional<Error> first_error;
+  size_t loaded = 0;
+  int64_t told_ms = wall_ms();
   const auto run = [&](const FoundLog& job) {
     auto log = load_one(d, job.name, job.tp, *recovery_points, *log_starts, *high_watermarks);
     std::lock_guard lock(result_mutex);
@@ -138,18 +150,21 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, int re
       if (!first_error) first_error = log.error();
       return;
     }
+    const int64_t now_ms = wall_ms();  // which may be set back
+    if (++loaded == jobs.size() || std::abs(now_ms - told_ms) >= kLoadProgressMs) {
+      told_ms = now_ms;
+      log_.info("Loaded {} of {} logs in {}", loaded, jobs.size(), d.path);
+    }
     std::lock_guard map_lock(mutex_);
     ++d.log_count;
     const Entry entry{*log, &d};
     if (!(job.is_future ? futures_ : logs_).emplace(job.tp, entry).second) doubles_.push_back({entry, job.is_future});
   };
-  // After a clean stop a log is a few small files, and every processor can look at some; recovery reads much.
-  const size_t wanted = d.clean ? std::clamp(std::thread::hardware_concurrency(), 1u, 8u) : 1u;
-  const size_t threads = std::min(std::max(static_cast<size_t>(std::max(recovery_threads, 1)), wanted), jobs.size());
-  if (threads <= 1 || !options_.background) {
+  const size_t loaders = std::min(loading_threads(threads, d.clean), jobs.size());
+  if (loaders <= 1 || !options_.background) {
     for (const auto& job : jobs) run(job);
   } else {
-    DiskPool pool("kz-recovery", threads, jobs.size());
+    DiskPool pool("kz-recovery", loaders, jobs.size());
     for (const auto& job : jobs)
       if (!pool.submit([&run, &job] { run(job); })) run(job);
     pool.drain();

@@ -197,10 +197,9 @@ TEST_CASE("real files: reads are file slices that outlive the segment's deletion
     LogManagerOptions options;
     options.dirs = {root};
     options.defaults.file_delete_delay_ms = 0;
-    options.recovery_threads_per_dir = 2;
     LogManager m(posix_fs(), options);
     REQUIRE(m.open());
-    REQUIRE(m.load());
+    REQUIRE(m.load({.recovery = 2}));
     LogConfig config = options.defaults;
     config.segment_bytes = 4000;
     for (int p = 0; p < 3; ++p) REQUIRE(m.get_or_create({"t", p}, config, kId, true));
@@ -224,10 +223,9 @@ TEST_CASE("real files: reads are file slices that outlive the segment's deletion
   }
   LogManagerOptions options;
   options.dirs = {root};
-  options.recovery_threads_per_dir = 2;
   LogManager m(posix_fs(), options);
   REQUIRE(m.open());
-  REQUIRE(m.load());
+  REQUIRE(m.load({.recovery = 2}));
   CHECK(m.was_clean());
   CHECK(m.find({"t", 1})->log_end_offset() == 200);
 }

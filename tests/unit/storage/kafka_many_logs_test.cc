@@ -1,4 +1,7 @@
-// Brokers with thousands of partitions, most of them idle: what their stop asks of the disk.
+// Brokers with thousands of partitions, most of them idle: what their stop asks of the disk, and their recovery.
+#include <set>
+#include <thread>
+
 #include "tests/unit/storage/kafka_manager_fixture.h"
 
 using namespace kz;
@@ -85,4 +88,56 @@ TEST_CASE("logs that nobody has used since the start are left alone") {
   CHECK(!m->was_clean());
   CHECK(m->find_log({"t", 0})->latest_epoch() == 7);
   CHECK(m->find_log({"t", 0})->end_offset_for_epoch(3).end_offset == 1);
+}
+
+TEST_CASE("a long recovery says how far it is, but not for each log") {
+  ManagerFixture f;
+  fill_and_stop(f);
+  f.started({"/a"});  // and killed
+  const auto m = f.manager({"/a"});
+  m->config_of = [&](const std::string&) {
+    f.wall += 125;
+    return LogConfig{};
+  };
+  REQUIRE(m->open());
+  static std::vector<std::string> lines;
+  log::set_sink([](const log::Line& line) {
+    if (line.message.ends_with("logs in /a")) lines.emplace_back(line.message);
+  });
+  CHECK(m->load());
+  log::set_sink(nullptr);
+  CHECK(lines == std::vector<std::string>{"Loaded 40 of 100 logs in /a", "Loaded 80 of 100 logs in /a",
+                                          "Loaded 100 of 100 logs in /a"});
+}
+
+TEST_CASE("recovery takes the cores, unless a number is named or there are no threads") {
+  ManagerFixture f;
+  fill_and_stop(f);
+  f.started({"/a"});  // and killed
+  const auto check = [&](LogThreads threads, bool background, size_t expected) {
+    LogManagerOptions options;
+    options.dirs = {"/a"};
+    options.background = background;
+    LogManager m(f.disk, options);
+    std::mutex mutex;
+    std::condition_variable came;
+    std::set<std::thread::id> seen;
+    // Each waits for the others, or one might do it all.
+    m.config_of = [&](const std::string&) {
+      std::unique_lock lock(mutex);
+      if (seen.insert(std::this_thread::get_id()).second) {
+        came.notify_all();
+        came.wait_for(lock, std::chrono::minutes(1), [&] { return seen.size() >= expected; });
+      }
+      return LogConfig{};
+    };
+    REQUIRE(m.open());
+    REQUIRE(m.load(threads));
+    CHECK(!m.was_clean());
+    CHECK(m.all().size() == kLogs);
+    CHECK(seen.size() == expected);
+  };
+  check({.cores = 3}, true, 3);
+  check({.recovery = 1, .cores = 3}, true, 1);
+  check({.cores = 3}, false, 1);
 }
