@@ -55,8 +55,11 @@ class BrokerStorage::Impl {
 
   void follow(const broker::KafkaConfig& config) {
     logs_.set_producer_expiration(config.producer_id_expiration_ms);
-    cleaner_backoff_ms_ = config.log_cleaner_backoff_ms;
-    if (cleaner_) cleaner_->set_options(cleaner_options(config));
+    if (!cleaner_) return;
+    cleaner_->set_options(cleaner_options(config));
+    if (cleaner_backoff_ms_.exchange(config.log_cleaner_backoff_ms) == config.log_cleaner_backoff_ms || !alive_) return;
+    executor_->cancel(cleaner_timer_);  // the pause that has begun may be a day
+    clean_again();
   }
 
   std::vector<std::string> online() const {
@@ -85,7 +88,7 @@ class BrokerStorage::Impl {
     constexpr int64_t kPauseMin = 10;
     constexpr int64_t kPauseMax = 86'400'000;
     const int64_t pause_ms = std::clamp(cleaner_backoff_ms_.load(), kPauseMin, kPauseMax);
-    executor_->after(ms(pause_ms), [this, alive = std::weak_ptr<int>(alive_)] {
+    cleaner_timer_ = executor_->after(ms(pause_ms), [this, alive = std::weak_ptr<int>(alive_)] {
       if (alive.expired()) return;
       [[maybe_unused]] const bool taken = housekeeping_->submit([this] { cleaner_->turn(); });
       clean_again();
@@ -178,6 +181,7 @@ class BrokerStorage::Impl {
   }
 
   Executor* executor_ = nullptr;
+  TimerId cleaner_timer_ = 0;
   AgeClock ages_;  // disk thread
   std::optional<storage::DiskPool> housekeeping_;
   std::shared_ptr<int> alive_;

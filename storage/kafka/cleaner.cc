@@ -201,20 +201,23 @@ void LogCleaner::failed(const std::shared_ptr<Log>& log, const Error& error) {
   uncleanable_.insert(log);
 }
 
-// Each payment begins where the one before ends; who comes early waits for that.
+// Each payment begins where the one before ends; who comes early waits for that. Another rate forgives the debt, which
+// may be hours.
 bool LogCleaner::pace(int64_t bytes) {
   constexpr double kNoLimit = 1e15;
-  const double rate = std::max(rate_max_.load(), 1.0);
+  const auto rate_now = [this] { return std::max(1.0, rate_max_.load()); };
+  const double rate = rate_now();
   if (rate < kNoLimit) {
     steady_clock::time_point begin;
     {
       std::lock_guard lock(pace_mutex_);
+      if (std::exchange(paid_rate_, rate) != rate) paid_until_ = {};
       begin = std::max(steady_clock::now(), paid_until_);
       const std::chrono::duration<double> cost(static_cast<double>(bytes) / rate);
       paid_until_ = begin + std::chrono::duration_cast<steady_clock::duration>(cost);
     }
     constexpr std::chrono::milliseconds kNap(100);  // stop() waits no longer
-    for (auto now = steady_clock::now(); now < begin && !stopping_; now = steady_clock::now())
+    for (auto now = steady_clock::now(); now < begin && !stopping_ && rate_now() == rate; now = steady_clock::now())
       std::this_thread::sleep_for(std::min<steady_clock::duration>(begin - now, kNap));
   }
   return !stopping_;

@@ -88,6 +88,7 @@ class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
   std::atomic<double> rate_max_;
   std::mutex pace_mutex_;
   std::chrono::steady_clock::time_point paid_until_;
+  double paid_rate_ = 0;  // by which that was reckoned
 };
 
 }  // namespace kz::storage

@@ -1,4 +1,6 @@
 // The log cleaner on whole logs: what is left, how far it says it got, and a crash at every step of the way.
+#include <thread>
+
 #include "storage/kafka/names.h"
 #include "tests/unit/storage/kafka_cleaner_fixture.h"
 
@@ -232,4 +234,36 @@ TEST_CASE("a replica that copies a cleaned log knows the same producers") {
     CHECK(copy->producers()[i].producer_epoch == f.log->producers()[i].producer_epoch);
     CHECK(copy->producers()[i].last_sequence == f.log->producers()[i].last_sequence);
   }
+}
+
+TEST_CASE("a cleaning is no faster than log.cleaner.io.max.bytes.per.second") {
+  CleanerFixture f;
+  f.config.segment_bytes = 4000;
+  f.options.io_bytes_per_second_max = 100'000;
+  f.start();
+  f.write(300);
+  // All is read twice, which leaves room for the active segment and the last payment, for which nobody waits.
+  const double seconds_min = static_cast<double>(f.log->size_bytes()) / f.options.io_bytes_per_second_max;
+  const auto begun = std::chrono::steady_clock::now();
+  f.cleaner->turn();
+  CHECK(std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count() >= seconds_min);
+  CHECK(f.contents() == f.compacted(f.active_base()));
+}
+
+TEST_CASE("a cleaning that waits for its rate goes on when that is raised") {
+  CleanerFixture f;
+  f.config.segment_bytes = 4000;
+  f.options.io_bytes_per_second_max = 1;  // an hour for each buffer
+  f.start();
+  f.write(300);
+  std::atomic<bool> raised{false};
+  const std::jthread admin([&] {
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    raised = true;
+    f.options.io_bytes_per_second_max = 1e9;
+    f.cleaner->set_options(f.options);
+  });
+  f.cleaner->turn();
+  CHECK(raised.load());
+  CHECK(f.contents() == f.compacted(f.active_base()));
 }
