@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/kafka/message/fetch.h"
+#include "core/kafka/record/builder.h"
 #include "tests/unit/broker/data/fake_log.h"
 #include "tests/unit/client/fake_broker.h"
 
@@ -34,6 +35,7 @@ struct ReplicationFixture {
     }
     replicas.apply_metadata(update);
     ReplicationConfig config;
+    config.fetcher.quota = &replicas.follower_quota();
     config.fetcher.lost_leaders = &replicas.lost_leaders();
     replication = std::make_unique<Replication>(config, replicas, connector, executor, rng);
   }
@@ -140,6 +142,47 @@ TEST_CASE("another number of fetchers spreads the partitions anew, and each has 
     CHECK(std::ssize(polls) == count);
     CHECK(partitions == std::multiset<int32_t>{0, 1, 2, 3, 4, 5});
   }
+}
+
+TEST_CASE("a throttled follower that is behind keeps its rate by itself, with a leader that knows of none") {
+  constexpr Offset kBatches = 100;
+  std::string throttled = "0:0";
+  Offset committed = kBatches;
+  bool slow = false;
+  SUBCASE("behind") { slow = true; }
+  SUBCASE("another replica is named") { throttled = "0:2"; }
+  SUBCASE("it has all that is committed") { committed = 0; }
+  kafka::BatchBuilder builder;
+  builder.append(1, std::nullopt, as_bytes(std::string_view("record")));
+  const Slice batch = builder.finish();
+  ReplicationFixture f;
+  f.replicas.follower_quota().set_rate(static_cast<int64_t>(batch.size()));
+  f.store.config_of = [&](const std::string&) {
+    LogConfig config;
+    config.follower_throttled_replicas = {throttled};
+    return config;
+  };
+  client::test::FakeCluster leaders(f.connector);
+  leaders.on<kafka::FetchRequest, kafka::FetchResponse>([&](const kafka::FetchRequest& request, int16_t) {
+    if (request.topics.at(0).partitions.at(0).fetch_offset == kBatches) return std::optional<kafka::FetchResponse>{};
+    kafka::FetchResponse response;
+    response.responses.emplace_back().topic = "t";
+    auto& partition = response.responses[0].partitions.emplace_back();
+    partition.high_watermark = committed;
+    partition.records = kafka::RecordsOut(batch);
+    return std::optional(response);
+  });
+  f.executor.advance(ms(60'000));  // no clock is at its beginning
+  f.order(0, 1, 0);
+  const FakeLog& copy = f.store.log("t", 0);
+  if (slow) {
+    f.executor.advance(ms(30'000));
+    CHECK(copy.log_end_offset() >= 25);
+    CHECK(copy.log_end_offset() <= 40);
+    f.replicas.follower_quota().set_rate(INT64_MAX);
+    f.executor.advance(ms(1000));
+  }
+  CHECK(copy.log_end_offset() == kBatches);
 }
 
 }  // namespace

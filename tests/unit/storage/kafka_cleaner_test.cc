@@ -267,3 +267,28 @@ TEST_CASE("a cleaning that waits for its rate goes on when that is raised") {
   CHECK(raised.load());
   CHECK(f.contents() == f.compacted(f.active_base()));
 }
+
+TEST_CASE("compact,delete: what a cleaning has left expires by the age of its records") {
+  for (const bool del : {true, false}) {
+    CAPTURE(del);
+    CleanerFixture f;
+    f.config.del = del;
+    f.config.retention_ms = 10'000;
+    f.start();
+    f.write(40);
+    f.wall = kTime + 5000;  // new files do not make records younger
+    f.cleaner->turn();
+    const Offset active = f.active_base();
+    delete_old_segments(*f.log, f.wall);
+    CHECK(f.contents() == f.compacted(active));
+    f.wall = f.all.at(active).timestamp + f.config.retention_ms;
+    delete_old_segments(*f.log, f.wall);
+    CHECK(f.log->log_start_offset() == (del ? active : 0));
+    if (del) f.all.erase(f.all.begin(), f.all.find(active));
+    CHECK(f.contents() == f.compacted(active));
+    f.write(20);
+    f.cleaner->turn();
+    CHECK(f.contents() == f.compacted(f.active_base()));
+    CHECK(f.checkpoint() == f.entry(f.active_base()));
+  }
+}

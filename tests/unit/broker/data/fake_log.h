@@ -45,7 +45,9 @@ class FakeLog final : public PartitionLog {
       work();
     }
   }
-  void append_as_follower(Slice, LeaderEpoch, Now, AppendDone done) override { done(std::unexpected(AppendFailure{})); }
+  void append_as_follower(Slice records, LeaderEpoch epoch, Now now, AppendDone done) override {
+    done(append(Slice::copy_of(records.text()), epoch, AppendOrigin::kClient, 9, now));  // one batch, from offset 0
+  }
 
   Result<LogReadInfo> read_committed(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) override {
     auto out = read(from, max_bytes, upper_bound, at_least_one);
