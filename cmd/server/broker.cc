@@ -223,7 +223,8 @@ std::expected<PeerAccess, std::string> BrokerServer::Impl::peer_access(const bro
   if (!request) return std::unexpected(std::move(request.error()));
   TokenSource source;
   control_.run_sync([&] {
-    own_tokens_.push_back(std::make_unique<ProviderToken>(control_, std::move(*request), login.token_url));
+    own_tokens_.push_back(
+        std::make_unique<ProviderToken>(control_, std::move(*request), login.token_url, login.renewal));
     source = own_tokens_.back()->source();
   });
   return PeerAccess::make(login, std::move(source));

@@ -7,14 +7,16 @@
 namespace kz::server {
 
 namespace {
-constexpr int64_t kRetryMs = 1000, kRetryMaxMs = 30'000;
+constexpr int64_t kRenewalMinMs = 1000;
 constexpr int64_t kUnknownLifeMs = 60'000;  // of a token that says nothing of its end
 }  // namespace
 
-ProviderToken::ProviderToken(net::Reactor& reactor, net::HttpExchange::What request, std::string url)
+ProviderToken::ProviderToken(net::Reactor& reactor, net::HttpExchange::What request, std::string url,
+                             broker::TokenRenewal renewal)
     : reactor_(reactor),
       request_(std::move(request)),
       url_(std::move(url)),
+      renewal_(renewal),
       token_(std::make_shared<Guarded<Token>>(std::unexpected(url_ + " has not answered yet"))) {
   ask();
 }
@@ -34,13 +36,15 @@ void ProviderToken::answered(const Token& body) {
   if (token) {
     failures_ = 0;
     const auto claims = sasl::read_token(*token, {});
-    left_ms = claims ? (claims->expires_ms - reactor_.now().wall_ms) * 4 / 5 : kUnknownLifeMs;
-    left_ms = std::max(left_ms, kRetryMs);
+    left_ms = claims ? static_cast<int64_t>(static_cast<double>(claims->expires_ms - reactor_.now().wall_ms) *
+                                            renewal_.life_share)
+                     : kUnknownLifeMs;
+    left_ms = std::max(left_ms, kRenewalMinMs);
     token_->with([&](Token& last) { last = std::move(token); });
   } else {
     const std::string why = url_ + ": " + token.error();
     if (failures_++ == 0) log_.error("No new token to log in to other brokers: {}; trying again", why);
-    left_ms = std::min(kRetryMaxMs, kRetryMs << std::min(failures_ - 1, 16));
+    left_ms = std::min(renewal_.retry_max_ms, renewal_.retry_ms << std::min(failures_ - 1, 16));
     token_->with([&](Token& last) {
       if (!last) last = std::unexpected(why);
     });

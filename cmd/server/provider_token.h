@@ -1,5 +1,5 @@
 // ProviderToken: the OAuth token by which a broker logs in to the others, asked of an identity provider at start, and
-// again when four fifths of its life are over. Source: ExpiringCredentialRefreshingLogin.java @ 3.4.0. Owner: one
+// again when most of its life is over. Source: ExpiringCredentialRefreshingLogin.java @ 3.4.0. Owner: one
 // reactor.
 #pragma once
 #include <memory>
@@ -8,6 +8,7 @@
 #include "cmd/server/oauth_token.h"
 #include "core/base/guarded.h"
 #include "core/base/log.h"
+#include "core/broker/security/listener_security.h"
 #include "net/reactor.h"
 
 namespace kz::server {
@@ -15,7 +16,7 @@ namespace kz::server {
 class ProviderToken {
  public:
   // url: for people. The reactor outlives the object.
-  ProviderToken(net::Reactor& reactor, net::HttpExchange::What request, std::string url);
+  ProviderToken(net::Reactor& reactor, net::HttpExchange::What request, std::string url, broker::TokenRenewal renewal);
   ~ProviderToken() { reactor_.cancel(timer_); }
   ProviderToken(const ProviderToken&) = delete;
   ProviderToken& operator=(const ProviderToken&) = delete;
@@ -31,6 +32,7 @@ class ProviderToken {
   net::Reactor& reactor_;
   const net::HttpExchange::What request_;
   const std::string url_;
+  const broker::TokenRenewal renewal_;
   const std::shared_ptr<Guarded<Token>> token_;
   int failures_ = 0;
   TimerId timer_ = 0;

@@ -167,10 +167,10 @@
   X(IntOrNull, sasl_login_read_timeout_ms, "sasl.login.read.timeout.ms", nullptr, Constraint::none(), kReadOnly, false, "OAuth endpoint read timeout") \
   X(Short, sasl_login_refresh_buffer_seconds, "sasl.login.refresh.buffer.seconds", "300", Constraint::none(), kPerBroker, false, "Seconds kept before expiry for refresh") \
   X(Short, sasl_login_refresh_min_period_seconds, "sasl.login.refresh.min.period.seconds", "60", Constraint::none(), kPerBroker, false, "Minimum seconds before token refresh") \
-  X(Double, sasl_login_refresh_window_factor, "sasl.login.refresh.window.factor", "0.80", Constraint::none(), kPerBroker, false, "OAuth token refresh point as fraction of life") \
+  X(Double, sasl_login_refresh_window_factor, "sasl.login.refresh.window.factor", "0.80", Constraint::none(), kPerBroker, true, "OAuth token refresh point as fraction of life") \
   X(Double, sasl_login_refresh_window_jitter, "sasl.login.refresh.window.jitter", "0.05", Constraint::none(), kPerBroker, false, "Random fraction on token refresh") \
-  X(Long, sasl_login_retry_backoff_max_ms, "sasl.login.retry.backoff.max.ms", "10000", Constraint::none(), kReadOnly, false, "OAuth login retry backoff cap") \
-  X(Long, sasl_login_retry_backoff_ms, "sasl.login.retry.backoff.ms", "100", Constraint::none(), kReadOnly, false, "OAuth login retry initial backoff") \
+  X(Long, sasl_login_retry_backoff_max_ms, "sasl.login.retry.backoff.max.ms", "10000", Constraint::none(), kReadOnly, true, "OAuth login retry backoff cap") \
+  X(Long, sasl_login_retry_backoff_ms, "sasl.login.retry.backoff.ms", "100", Constraint::none(), kReadOnly, true, "OAuth login retry initial backoff") \
   X(String, sasl_mechanism_inter_broker_protocol, "sasl.mechanism.inter.broker.protocol", "GSSAPI", Constraint::none(), kPerBroker, true, "SASL mechanism between brokers") \
   X(Int, sasl_oauthbearer_clock_skew_seconds, "sasl.oauthbearer.clock.skew.seconds", "30", Constraint::none(), kReadOnly, true, "Clock skew tolerated in JWT checks") \
   X(ListOrNull, sasl_oauthbearer_expected_audience, "sasl.oauthbearer.expected.audience", nullptr, Constraint::none(), kReadOnly, true, "Required JWT audiences") \

@@ -7,7 +7,6 @@ namespace kz::broker {
 namespace {
 
 constexpr std::string_view kKerberos = "Kerberos is not served";
-constexpr std::string_view kPeerLogin = "brokers log in to each other by PLAIN or SCRAM";
 constexpr std::string_view kJvm = "there is no JVM, so no Java classes and no JMX";
 constexpr std::string_view kSizing =
     "requests run on the network threads and wait in no queue or purgatory that has a size";
@@ -30,8 +29,9 @@ constexpr Reason kReasons[] = {
     {"producer.purgatory.", kSizing},
     {"queued.max.requests", kSizing},
     {"sasl.kerberos.", kKerberos},
+    {"sasl.login.refresh.", "sasl.login.refresh.window.factor alone says when a broker renews its token"},
+    {"sasl.login.", "an identity provider has ten seconds for connection and answer together"},
     {"sasl.oauthbearer.scope.", "rights come from access control lists alone"},
-    {"sasl.", kPeerLogin},
     {"security.providers", kJvm},
     {"ssl.", kJvm},
     {"zookeeper.max.in.flight.requests", "requests to ZooKeeper are sent as they come"},

@@ -68,6 +68,17 @@ std::expected<TokenIssuer, std::string> token_issuer(const BrokerConfigs& config
   return out;
 }
 
+TokenRenewal token_renewal(const BrokerConfigs& configs, const Endpoint& endpoint) {
+  const auto number = [&](const char* key, double low, double high) {
+    const std::string text =
+        configs.listener_value(endpoint.listener, key).value_or(find_broker_key(key)->default_value);
+    return std::min(high, std::max(low, std::strtod(text.c_str(), nullptr)));  // unlike clamp, also of NaN
+  };
+  return {number("sasl.login.refresh.window.factor", 0.5, 1),  // Kafka's range
+          static_cast<int64_t>(number("sasl.login.retry.backoff.ms", 1, INT32_MAX)),
+          static_cast<int64_t>(number("sasl.login.retry.backoff.max.ms", 1, INT32_MAX))};
+}
+
 // The login module of a mechanism: from its key, else from the section of the listener or of all in the file.
 std::expected<zk::JaasEntry, std::string> login_module(const BrokerConfigs& configs, const zk::JaasFile& jaas,
                                                        const Endpoint& endpoint, const std::string& mechanism) {
@@ -197,6 +208,7 @@ std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, c
   if (out.mechanism == kOauthBearer) {
     const char* const url = "sasl.oauthbearer.token.endpoint.url";
     out.token_url = configs.listener_value(endpoint->listener, url).value_or("");
+    out.renewal = token_renewal(configs, *endpoint);
     if (!out.token_url.empty()) return out;
     return std::unexpected(key + ": set " + url +
                            " to a file with this broker's token (file:///...) or to the provider's address");

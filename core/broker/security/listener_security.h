@@ -58,11 +58,18 @@ std::expected<std::optional<tls::Settings>, std::string> listener_tls(const Brok
 // Why some listener of this configuration cannot be served; empty: all can.
 std::string unusable_listener(const BrokerConfigs& configs, const zk::JaasFile& jaas);
 
+// When a broker asks an identity provider for its next token: sasl.login.*.
+struct TokenRenewal {
+  double life_share = 0.8;
+  int64_t retry_ms = 100, retry_max_ms = 10000;  // between tries that fail: doubled each time, up to the second
+};
+
 // How this broker logs in to others on that listener, where it listens in the same way.
 struct PeerLogin {
   std::string mechanism;  // sasl.mechanism.inter.broker.protocol; empty: no SASL
   zk::JaasEntry login;
   std::string token_url;  // sasl.oauthbearer.token.endpoint.url, with OAUTHBEARER
+  TokenRenewal renewal;
   std::optional<tls::Settings> tls;
 };
 std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, const zk::JaasFile& jaas,

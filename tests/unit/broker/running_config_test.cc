@@ -66,5 +66,20 @@ TEST_CASE("true is true however it is written") {
   }
 }
 
+TEST_CASE("sasl.login.* says when a broker asks for its next token") {
+  const BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"},
+                                        {"listeners", "SASL_PLAINTEXT://h:1"},
+                                        {"inter.broker.listener.name", "SASL_PLAINTEXT"},
+                                        {"sasl.enabled.mechanisms", "OAUTHBEARER"},
+                                        {"sasl.mechanism.inter.broker.protocol", "OAUTHBEARER"},
+                                        {"sasl.oauthbearer.token.endpoint.url", "http://provider"},
+                                        {"sasl.login.refresh.window.factor", "0.75"},
+                                        {"listener.name.sasl_plaintext.sasl.login.retry.backoff.ms", "7"}});
+  const TokenRenewal renewal = peer_login(configs, {}, "SASL_PLAINTEXT").value().renewal;
+  CHECK(renewal.life_share == 0.75);
+  CHECK(renewal.retry_ms == 7);
+  CHECK(renewal.retry_max_ms == 10000);
+}
+
 }  // namespace
 }  // namespace kz::broker::test
