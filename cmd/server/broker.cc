@@ -158,9 +158,11 @@ Started BrokerServer::Impl::check_listeners() {
   return {};
 }
 
-// What was changed while brokers ran, as far as listeners need it; the rest follows with all configurations.
+// What was changed while brokers ran, as far as listeners and the logins at other brokers need it; the rest follows
+// with all configurations.
 Task<Started> BrokerServer::Impl::complete_listeners() {
-  if (!loaded_->config.password_encoder_secret) co_return Started();
+  const bool logs_in = !peer_login_.mechanism.empty() || !control_login_.mechanism.empty();
+  if (!loaded_->config.password_encoder_secret && !logs_in) co_return Started();
   const auto passwords = broker::ConfigPasswords::make(loaded_->config);
   for (const bool own : {false, true}) {
     const std::string path =
@@ -285,7 +287,7 @@ Started BrokerServer::Impl::bind() {
   listeners_.emplace(*link_, *broker_, request_memory(fs_) / options_.brokers_here, options_.properties.values);
   control_.run_sync([this] {
     follower_.emplace(ConfigFollower::Parts{control_, *broker_, *member_, *peers_, *storage_, *link_, *listeners_,
-                                            *host_lookups_, cores()});
+                                            *host_lookups_, cores(), network_.size()});
     follower_->follow();
   });
   return listeners_->open(config);

@@ -18,8 +18,10 @@ ConfigFollower::ConfigFollower(const Parts& parts)
 void ConfigFollower::follow() {
   const std::shared_ptr<const broker::KafkaConfig> config = parts_.broker.configs().current();
   const size_t threads = broker::network_threads(config->num_network_threads, parts_.cores);
-  if (std::exchange(network_threads_, config->num_network_threads) != config->num_network_threads &&
-      threads < static_cast<size_t>(config->num_network_threads)) {
+  const bool changed = std::exchange(network_threads_, config->num_network_threads) != config->num_network_threads;
+  if (changed && threads > parts_.reactors) {
+    log_.warn("num.network.threads={}: {} are used until the next start", config->num_network_threads, parts_.reactors);
+  } else if (changed && threads < static_cast<size_t>(config->num_network_threads)) {
     log_.info("num.network.threads={}: {} are used, as many as there are cores", config->num_network_threads, threads);
   }
   parts_.link.set_reactors_in_use(threads);

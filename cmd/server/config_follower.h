@@ -31,6 +31,7 @@ class ConfigFollower {
     BrokerListeners& listeners;
     HostLookups& lookups;
     unsigned cores;
+    size_t reactors;  // of the link
   };
   explicit ConfigFollower(const Parts& parts);
   ~ConfigFollower() { parts_.control.cancel(certificates_timer_); }

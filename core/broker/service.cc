@@ -5,13 +5,10 @@
 namespace kz::broker {
 
 namespace {
-// Dynamic keys that a running broker follows, beside topics' defaults.
-bool takes_effect_at_once(std::string_view key) {
-  return topic_default_key(key) || listener_limit_key(key) || listener_security_key(key) ||
-         key == "max.connections.per.ip" || key == "max.connections.per.ip.overrides" || key == "num.network.threads" ||
-         key.ends_with(".replication.throttled.rate") || key == "replica.alter.log.dirs.io.max.bytes.per.second" ||
-         key == "producer.id.expiration.ms" || key == "listeners" || key == "advertised.listeners" ||
-         key == "listener.security.protocol.map";
+// Dynamic keys that a running broker does not follow: its disk threads, and its own login at the others.
+bool read_only_at_start(std::string_view key) {
+  return key == "num.io.threads" || key == "num.recovery.threads.per.data.dir" ||
+         key == "sasl.mechanism.inter.broker.protocol" || key.starts_with("sasl.login.");
 }
 }  // namespace
 
@@ -68,10 +65,14 @@ void Broker::set_dynamic_broker_config(bool per_broker, const ConfigMap& stored)
     const ConfigKey* known = find_broker_or_listener_key(key);
     if (!known) continue;  // kept for plugins
     std::string_view why = no_effect_reason(*known);
-    if (why.empty() && !takes_effect_at_once(base.empty() ? std::string_view(key) : base)) {
-      why = "it is read at the next start";
+    if (why.empty() && !base.empty() && !listener_limit_key(base) && !listener_security_key(base)) {
+      why = "it is the same for all listeners";
     }
-    if (!why.empty()) log_.warn("Dynamic configuration {} is stored and has no effect: {}", key, why);
+    if (!why.empty()) {
+      log_.warn("Dynamic configuration {} is stored and has no effect: {}", key, why);
+    } else if (read_only_at_start(known->name)) {
+      log_.warn("Dynamic configuration {} is read only when the broker starts", key);
+    }
   }
   const auto current = configs_.current();
   replicas_.leader_quota().set_rate(current->leader_replication_throttled_rate);

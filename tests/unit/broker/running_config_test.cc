@@ -81,5 +81,22 @@ TEST_CASE("sasl.login.* says when a broker asks for its next token") {
   CHECK(renewal.retry_max_ms == 10000);
 }
 
+TEST_CASE("a dynamic key is named in the log only when it does not apply at once") {
+  DataFixture f;
+  const auto said = [&](const char* key, const char* value) {
+    const client::test::CapturedLog captured;
+    f.broker->set_dynamic_broker_config(true, {{key, value}});
+    return captured.lines().empty() ? std::string() : captured.lines().front();
+  };
+  CHECK(said("log.cleaner.threads", "2") == "");
+  CHECK(said("log.cleaner.backoff.ms", "2") == "");
+  CHECK(said("num.replica.fetchers", "2") == "");
+  CHECK(said("listener.name.plaintext.max.connections", "2") == "");
+  CHECK(said("num.io.threads", "4").contains("when the broker starts"));
+  CHECK(said("sasl.mechanism.inter.broker.protocol", "PLAIN").contains("when the broker starts"));
+  CHECK(said("listener.name.plaintext.num.network.threads", "2").contains("no effect"));
+  CHECK(said("sasl.login.refresh.window.jitter", "0.1").contains("window.factor alone"));
+}
+
 }  // namespace
 }  // namespace kz::broker::test

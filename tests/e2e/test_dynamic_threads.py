@@ -1,0 +1,32 @@
+"""Dynamic keys of brokers that reach threads, timers and connections: in force at once, or after the start that the log names."""
+import contextlib
+import pathlib
+
+import kzlib
+from kafka_cluster import Cluster
+from relay import Relay
+
+FETCH = 1
+
+
+def test_dynamic_threads(kz, tmp_path):
+    relays = []
+    extra = "num.io.threads=1\nlog.cleaner.backoff.ms=86400000\n"
+    with contextlib.closing(Cluster(kz, tmp_path, makes=("kz", "kz"), extra=extra, extra_of=Relay.before(relays))) as c:
+        follower = c.brokers[1]
+        c.tool("topics", "--create", "--topic", "t", "--replica-assignment", ",".join(["0:1"] * 4), "--config", "cleanup.policy=compact",
+               "--config", "segment.bytes=100", check=0)
+        c.tool("configs", "--alter", "--entity-type", "brokers", "--entity-default", "--add-config",
+               "num.replica.fetchers=2,num.io.threads=2,log.cleaner.backoff.ms=100", check=0)
+        kzlib.wait_for("a second fetcher", lambda: "broker-1-fetcher-1" in relays[0].clients(FETCH))
+        for _ in range(2):
+            c.tool("console-producer", "--topic", "t", "--property", "parse.key=true", input="k\tv\n", check=0)
+        kzlib.wait_for("a cleaning", lambda: "Cleaned log t-" in follower.process.output())
+        assert "num.io.threads is read only when the broker starts" in follower.process.output()
+
+        follower.kill()
+        follower.start()
+        threads = [comm.read_text() for comm in pathlib.Path(f"/proc/{follower.process.pid}/task").glob("*/comm")]
+        assert threads.count("kafka-log-sync\n") == 2
+        assert "Loaded 4 of 4 logs" in follower.process.output()
+        assert "Up to 2 fetchers" in follower.process.output()
