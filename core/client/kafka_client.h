@@ -61,7 +61,6 @@ class KafkaClient {
   void request_metadata();  // soon, respecting the back-off
   // What a Metadata response to another question says of the cluster and of the topics in it.
   void adopt(kafka::MetadataResponse response);
-  void forget_controller() { cluster_.controller = -1; }
 
   // After each Metadata response and after each failed attempt (ok = false).
   using MetadataListener = std::function<void(bool ok)>;

@@ -141,16 +141,11 @@ class ZkClient final : private ConnectionHandler {
   // Operations. Paths are relative to the chroot. Callbacks come in the order of the calls, each once, never from
   // inside the call. Failures beside the server's: kConnectionLoss, kSessionExpired.
   void create(std::string path, std::string data, std::vector<zk::Acl> acl, int32_t flags, CreateDone done);
-  void create_null(std::string path, std::vector<zk::Acl> acl, int32_t flags, CreateDone done);  // with null data
-  void create_ttl(std::string path, std::string data, std::vector<zk::Acl> acl, int32_t flags, int64_t ttl_ms,
-                  CreateDone done);
   void create2(std::string path, std::string data, std::vector<zk::Acl> acl, int32_t flags, CreateDone done);
   void remove(std::string path, int32_t version, Done done);
   void exists(std::string path, Watcher watcher, StatDone done);
   void get(std::string path, Watcher watcher, DataDone done);
   void set(std::string path, std::string data, int32_t version, StatDone done);
-  // Null data is a thing of its own in ZooKeeper.
-  void set_null(std::string path, int32_t version, StatDone done);
   void children(std::string path, Watcher watcher, ChildrenDone done);  // getChildren2
   void get_acl(std::string path, AclDone done);
   void set_acl(std::string path, std::vector<zk::Acl> acl, int32_t version, StatDone done);

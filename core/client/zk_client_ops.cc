@@ -52,15 +52,6 @@ void ZkClient::create(std::string path, std::string data, std::vector<zk::Acl> a
   }));
 }
 
-void ZkClient::create_null(std::string path, std::vector<zk::Acl> acl, int32_t flags, CreateDone done) {
-  zk::CreateRequest body{full(path), std::nullopt, std::move(acl), flags};
-  submit(make(OpCode::kCreate, body, [this, done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
-    zk::CreateResponse response;
-    err = take(err, reply, response);
-    done(err, strip(std::move(response.path)), {});
-  }));
-}
-
 void ZkClient::create2(std::string path, std::string data, std::vector<zk::Acl> acl, int32_t flags, CreateDone done) {
   zk::CreateRequest body{full(path), bytes_of(data), std::move(acl), flags};
   const bool container = flags == static_cast<int32_t>(zk::CreateMode::kContainer);
@@ -70,16 +61,6 @@ void ZkClient::create2(std::string path, std::string data, std::vector<zk::Acl> 
                 err = take(err, reply, response);
                 done(err, strip(std::move(response.path)), response.stat);
               }));
-}
-
-void ZkClient::create_ttl(std::string path, std::string data, std::vector<zk::Acl> acl, int32_t flags, int64_t ttl_ms,
-                          CreateDone done) {
-  zk::CreateTtlRequest body{full(path), bytes_of(data), std::move(acl), flags, ttl_ms};
-  submit(make(OpCode::kCreateTtl, body, [this, done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
-    zk::Create2Response response;
-    err = take(err, reply, response);
-    done(err, strip(std::move(response.path)), response.stat);
-  }));
 }
 
 void ZkClient::remove(std::string path, int32_t version, Done done) {
@@ -113,10 +94,6 @@ void ZkClient::get(std::string path, Watcher watcher, DataDone done) {
 
 void ZkClient::set(std::string path, std::string data, int32_t version, StatDone done) {
   submit(make(OpCode::kSetData, zk::SetDataRequest{full(path), bytes_of(data), version}, stat_reply(std::move(done))));
-}
-
-void ZkClient::set_null(std::string path, int32_t version, StatDone done) {
-  submit(make(OpCode::kSetData, zk::SetDataRequest{full(path), std::nullopt, version}, stat_reply(std::move(done))));
 }
 
 void ZkClient::children(std::string path, Watcher watcher, ChildrenDone done) {

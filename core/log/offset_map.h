@@ -23,7 +23,6 @@ class OffsetMap {
   bool put(const Hash128& key, Offset offset);
   Offset find(const Hash128& key) const;  // -1: not there
   size_t size() const { return size_; }
-  size_t size_max() const { return size_max_; }
 
  private:
   struct Entry {

@@ -200,10 +200,4 @@ Slice encode_i32(int32_t value) {
   return b.to_slice();
 }
 
-Slice encode_i64(int64_t value) {
-  Buffer b;
-  b.i64(value);
-  return b.to_slice();
-}
-
 }  // namespace kz::zab

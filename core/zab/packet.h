@@ -75,7 +75,6 @@ Slice encode(const Touches& touches);
 Touches decode_touches(const zk::NullableBytes& data);
 
 Slice encode_i32(int32_t value);
-Slice encode_i64(int64_t value);
 
 constexpr int64_t epoch_of(Zxid zxid) { return zxid >> 32; }
 constexpr int64_t counter_of(Zxid zxid) { return zxid & 0xffffffff; }
