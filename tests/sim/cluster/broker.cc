@@ -28,6 +28,8 @@ void SimBroker::start() {
   home_ = std::make_unique<net::Reactor>("home");
   server::BrokerOptions options;
   options.properties.add("server.properties", scenario_.properties(id_));
+  // A pool would draw its times from the seed, and known seeds would tell other stories.
+  options.properties.add("simulator", broker::ConfigMap{{"num.recovery.threads.per.data.dir", "1"}});
   options.seed = world_.rng();
   options.cores = 2;
   options.on_fatal = [this](const std::string& why) { ended_ = "FAILED " + why; };
