@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/later_by.h"
 #include "core/kafka/record/legacy.h"
 #include "core/kafka/record/varint.h"
 
@@ -123,7 +124,8 @@ Status BatchCleaner::clean_current(const BatchView& batch, Buffer& out) {
       else
         runs_.push_back(record.bytes);
     }
-    if (tombstones && !batch.has_delete_horizon()) kept.new_horizon = rules_.now_ms + rules_.delete_retention_ms;
+    if (tombstones && !batch.has_delete_horizon())
+      kept.new_horizon = later_by(rules_.now_ms, rules_.delete_retention_ms);
   }
   records_kept_ += kept.count;
   if (kept.count > 0 && kept.count == batch.count() && !kept.new_horizon) {

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "core/base/error_text.h"
+#include "core/base/later_by.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/recovery.h"
 #include "storage/read_chain.h"
@@ -34,7 +35,7 @@ int64_t LogManager::wall_ms() const {
 
 void LogManager::later(int64_t delay_ms, std::move_only_function<void()> job) {
   std::lock_guard lock(due_mutex_);
-  due_.push_back({wall_ms() + delay_ms, std::move(job)});
+  due_.push_back({later_by(wall_ms(), delay_ms), std::move(job)});
 }
 
 void LogManager::remove_due(int64_t wall_ms) {

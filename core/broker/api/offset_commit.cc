@@ -2,6 +2,7 @@
 // ZooKeeper, stores in __consumer_offsets like the others.
 #include "core/kafka/message/offset_commit.h"
 
+#include "core/base/later_by.h"
 #include "core/broker/api/handlers.h"
 #include "core/broker/api/take_offsets.h"
 #include "core/broker/group/coordinator.h"
@@ -17,7 +18,7 @@ void handle(const Services& services, RequestContext& context, OffsetCommitReque
   OffsetCommitResponse response;
   const auto when = [&](CommittedOffset& value, const auto& partition) {
     value.commit_ms = partition.commit_timestamp == -1 ? now_ms : partition.commit_timestamp;
-    if (request.retention_time_ms >= 0) value.expire_ms = now_ms + request.retention_time_ms;
+    if (request.retention_time_ms >= 0) value.expire_ms = later_by(now_ms, request.retention_time_ms);
   };
   OffsetMap offsets = take_offsets(*services.broker.image(), request, response, when);
   if (offsets.empty()) {

@@ -123,7 +123,7 @@ std::vector<TopicPartition> Group::remove_expired(int64_t now_ms, int64_t retent
     // A group that has members' protocol counts from the moment when the last one left.
     const bool by_state = !simple && is(GroupState::kEmpty) && state_since_ms_ >= 0;
     const int64_t since = by_state ? state_since_ms_ : value.commit_ms;
-    const bool expired = value.expire_ms >= 0 ? now_ms >= value.expire_ms : now_ms - since >= retention_ms;
+    const bool expired = value.expire_ms >= 0 ? now_ms >= value.expire_ms : since <= now_ms - retention_ms;
     if (expired) out.push_back(tp);
   }
   for (const TopicPartition& tp : out) offsets_.erase(tp);

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "core/base/json_fields.h"
+#include "core/base/later_by.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/broker/zk/zk_batch.h"
 #include "core/kafka/uuid.h"
@@ -21,11 +22,6 @@ constexpr const char* kTokenNotes = "/delegation_token/token_changes";
 constexpr size_t kTokenBytesMax = 64 * 1024;
 
 std::string token_path(const std::string& id) { return std::string(kTokens) + "/" + id; }
-
-// `period` after now, or the end of time: both are a client's or an administrator's numbers.
-int64_t later_by(int64_t now_ms, int64_t period_ms) {
-  return period_ms > INT64_MAX - now_ms ? INT64_MAX : now_ms + period_ms;
-}
 
 }  // namespace
 

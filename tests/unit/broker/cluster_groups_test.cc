@@ -236,3 +236,23 @@ TEST_CASE("session time-outs outside the broker's limits are refused") {
   request.group_id = "";
   CHECK(n.ask<kafka::JoinGroupResponse>(request).error_code == ErrorCode::kInvalidGroupId);
 }
+
+TEST_CASE("offsets expire by the times that old clients name, also the largest and the smallest") {
+  Node n;
+  n.create("t");
+  find_coordinator(n);
+  kafka::OffsetCommitRequest request;
+  request.topics.emplace_back().name = "t";
+  request.topics[0].partitions.emplace_back().committed_offset = 3;
+  auto ancient = request;
+  ancient.group_id = "ancient";
+  ancient.topics[0].partitions[0].commit_timestamp = INT64_MIN;
+  n.ask<kafka::OffsetCommitResponse>(ancient, 1);
+  request.group_id = "for ever";
+  request.retention_time_ms = INT64_MAX;
+  n.ask<kafka::OffsetCommitResponse>(request, 2);
+  CHECK(Consumer(n, "ancient").fetch() == 3);
+  n.data.reactor.advance(std::chrono::days(30));
+  CHECK(Consumer(n, "ancient").fetch() == -1);
+  CHECK(Consumer(n, "for ever").fetch() == 3);
+}

@@ -292,3 +292,19 @@ TEST_CASE("compact,delete: what a cleaning has left expires by the age of its re
     CHECK(f.checkpoint() == f.entry(f.active_base()));
   }
 }
+
+TEST_CASE("delete.retention.ms and file.delete.delay.ms of Long.MaxValue are for ever") {
+  CleanerFixture f;
+  f.config.delete_retention_ms = f.config.file_delete_delay_ms = INT64_MAX;
+  f.start();
+  kafka::BatchBuilder b;
+  b.append(kTime, as_bytes("gone"), std::nullopt);
+  REQUIRE(append(*f.log, b.finish()));
+  for (int i = 0; i < 2; ++i) {
+    f.write(10);
+    f.cleaner->turn();
+  }
+  CHECK(f.contents().at(0) == Stored{"gone", "", true, kTime});
+  f.logs->remove_due(kTime + 60'000);
+  CHECK(std::ranges::any_of(*f.disk.list("/a/t-0"), [](const auto& name) { return name.ends_with(kDeletedSuffix); }));
+}
