@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/error_text.h"
+#include "core/broker/admin/topic_name.h"
 #include "core/broker/replica/append_operation.h"
 #include "core/kafka/internal_topics.h"
 
@@ -155,6 +156,8 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& order, Leadersh
     if (partition->log().offline()) return ErrorCode::kKafkaStorageError;
     if (order.leader_epoch <= partition->state().leader_epoch) return ErrorCode::kStaleControllerEpoch;
   } else {
+    // It becomes a directory's name: "../x" would leave log.dirs, and one that cannot be made takes them offline.
+    if (!valid_topic_name(order.tp.topic)) return ErrorCode::kInvalidTopicException;
     const bool missing = !order.is_new && store_.find(order.tp) == nullptr;
     const LogConfig config = store_.config_of ? store_.config_of(order.tp.topic) : LogConfig{};
     auto log = store_.get_or_create(order.tp, config, order.topic_id, order.is_new);

@@ -136,3 +136,12 @@ TEST_CASE("a partition number that no topic has sizes nothing") {
   }
   CHECK(!n.data.broker->image()->topic("w"));
 }
+
+TEST_CASE("a name that no topic has makes no log") {
+  Node n;
+  for (const std::string& name : {std::string("../outside"), std::string(300, 'x')}) {
+    const auto response = n.ask<kafka::LeaderAndIsrResponse>(lead(name, 0));
+    CHECK(response.topics.at(0).partition_errors.at(0).error_code == ErrorCode::kInvalidTopicException);
+  }
+  CHECK(n.data.store.logs.empty());
+}
