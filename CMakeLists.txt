@@ -14,15 +14,12 @@ set(KZ_SANITIZE "" CACHE STRING "Comma separated sanitizers: address,undefined o
 
 find_program(CCACHE ccache)
 if(CCACHE)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+  # Every checkout on a machine finds the same objects, and what is not found is preprocessed once, not twice.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1
+      CCACHE_SLOPPINESS=pch_defines,time_macros,locale ${CCACHE})
 endif()
 
 find_package(Threads REQUIRED)
-find_package(fmt REQUIRED)
-# Other libraries go by their plain names: the linker takes their shared form for kz and their static one for kz_static. fmt and
-# spdlog have no static form in Debian; cmd/static/libraries.cc is it.
-set(KZ_IS_STATIC $<BOOL:$<TARGET_PROPERTY:KZ_STATIC>>)
-set(KZ_IS_SHARED $<NOT:${KZ_IS_STATIC}>)
 
 add_library(kz_flags INTERFACE)
 target_include_directories(kz_flags INTERFACE ${CMAKE_SOURCE_DIR})
@@ -31,83 +28,30 @@ target_compile_definitions(kz_flags INTERFACE KZ_VERSION="${PROJECT_VERSION}" BO
 if(KZ_UNITY)  # types of an anonymous namespace seem to come from a header
   target_compile_options(kz_flags INTERFACE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-subobject-linkage>)
 endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # When it optimises, g++ 12 takes values in std::expected for uninitialised. It collects its own garbage from 512 MB on, not 128.
+  target_compile_options(kz_flags INTERFACE -Wno-maybe-uninitialized --param=ggc-min-heapsize=524288)
+else()
+  # Clang builds for the sanitizers and the fuzzer, in a third of the time. Warnings are g++'s and clang-tidy's.
+  target_compile_options(kz_flags INTERFACE -w)
+  target_link_options(kz_flags INTERFACE -fuse-ld=lld)
+endif()
 if(KZ_SANITIZE)
-  target_compile_options(kz_flags INTERFACE -fsanitize=${KZ_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
+  set(KZ_SANITIZE_OPTIONS -fsanitize=${KZ_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
+  target_compile_options(kz_flags INTERFACE ${KZ_SANITIZE_OPTIONS})
   target_link_options(kz_flags INTERFACE -fsanitize=${KZ_SANITIZE})
 endif()
 
-# Where requests, records and transactions pass is optimised whole. The rest, two thirds of the program, is built in half the time
-# with -Og, and is no larger.
-set(KZ_HOT core/base core/bytes core/broker/api core/broker/replica core/client core/kafka core/kafka/record core/kafka/schema core/log
-    core/tls core/zab core/zk net storage storage/kafka storage/zk)
-
-# With KZ_UNITY the sources of a layer are compiled thirty at a time: most of a small file's time is its headers. Names in anonymous
-# namespaces are therefore unique within a layer. Paths are relative, so that the compiler cache serves every checkout.
-macro(kz_compile_together)  # a unit of `sources`; for kz_sources alone
-  list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"  // NOLINT(bugprone-suspicious-include)\n" OUTPUT_VARIABLE text)
-  string(JOIN "" text ${text})
-  list(LENGTH result number)
-  set(unit ${CMAKE_BINARY_DIR}/unity/${name}/${stem}_${number}.cc)
-  file(CONFIGURE OUTPUT ${unit} CONTENT "${text}" @ONLY)
-  if("${kind}" STREQUAL "cold")  # quoted: there are variables of these names
-    # -Og takes much for uninitialised that is not, as GCC's manual says.
-    set_source_files_properties(${unit} PROPERTIES COMPILE_OPTIONS
-                                "$<$<CONFIG:Release>:-Og>;$<$<CONFIG:Release>:-Wno-maybe-uninitialized>")
-  endif()
-  list(APPEND result ${unit})
-endmacro()
-function(kz_sources out name)
-  if(NOT KZ_UNITY)
-    set(${out} ${ARGN} PARENT_SCOPE)
-    return()
-  endif()
-  set(result)
-  set(hot)
-  set(cold)
-  foreach(source ${ARGN})
-    get_source_file_property(alone ${source} SKIP_UNITY_BUILD_INCLUSION)
-    if(alone)
-      list(APPEND result ${source})
-      continue()
-    endif()
-    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${CMAKE_SOURCE_DIR})
-    cmake_path(GET source PARENT_PATH folder)
-    list(APPEND "in_${folder}" ${source})
-    if(folder IN_LIST KZ_HOT OR folder MATCHES "^tests")
-      list(APPEND hot ${folder})
-    else()
-      list(APPEND cold ${folder})
-    endif()
-  endforeach()
-  foreach(kind hot cold)
-    list(REMOVE_DUPLICATES ${kind})
-    set(waiting)
-    foreach(folder ${${kind}})
-      # A folder is divided only where it is too large for one unit.
-      list(LENGTH waiting before)
-      list(APPEND waiting ${in_${folder}})
-      list(LENGTH waiting count)
-      if(before GREATER 0 AND count GREATER KZ_UNITY)
-        list(SUBLIST waiting 0 ${before} sources)
-        list(SUBLIST waiting ${before} -1 waiting)
-        kz_compile_together()
-        list(LENGTH waiting count)
-      endif()
-      string(REPLACE "/" "_" stem ${folder})
-      while(count GREATER KZ_UNITY)
-        list(SUBLIST waiting 0 ${KZ_UNITY} sources)
-        list(SUBLIST waiting ${KZ_UNITY} -1 waiting)
-        kz_compile_together()
-        list(LENGTH waiting count)
-      endwhile()
-    endforeach()
-    if(waiting)
-      set(sources ${waiting})
-      kz_compile_together()
-    endif()
-  endforeach()
-  set(${out} ${result} PARENT_SCOPE)
-endfunction()
+# Where requests, records and transactions pass is optimised whole: these folders, but for the files that serve operators and the start.
+# The rest, three quarters of the program, is built in half the time with -Og, and is no larger. Regular expressions, without ".cc".
+set(KZ_HOT "core/(base|bytes|broker/replica|client|kafka|kafka/record|kafka/schema|log|zab|zk)/[^/]+"
+    "(net|storage|storage/kafka|storage/zk)/[^/]+" "core/broker/api/(fetch|list_offsets|metadata|offset_commit|offset_fetch|produce|table)")
+set(KZ_HOT_BUT "core/base/(java_regex|json_fields|properties)"
+    "core/client/(admin.*|broker_release|consumer_positions|controllers|find_coordinator|group_member.*|peer_.*|sasl_login|transactions|zk_.*)"
+    "core/zk/(admin_commands|.*config.*|digest_md5|four_letter|jaas|jackson|jvm_flags|monitor|pipeline_info)"
+    "core/broker/replica/(isr_changes|isr_in_zookeeper|log_dir_moves|replication)"
+    "net/(address_listeners|election_guests|http_.*|lookup|quorum_.*|tls_context|tls_handshake)")
+include(tests/tools/units.cmake)
 
 # One library a layer; the link order mirrors docs/design.md, and tests/tidy checks the include lines.
 function(kz_layer name dir)
@@ -122,15 +66,17 @@ function(kz_layer name dir)
   endif()
 endfunction()
 
-# What the simulator or a test puts its own in the place of must be an object of its own.
-foreach(source core/base/json.cc net/reactor.cc net/watch.cc net/socket.cc storage/disk_pool.cc)
+# Libraries' bodies, and what the simulator or a test puts its own in the place of, are objects of their own.
+foreach(source core/base/fmt.cc core/base/json.cc cmd/spdlog.cc net/reactor.cc net/watch.cc net/socket.cc storage/disk_pool.cc)
   set_source_files_properties(${CMAKE_SOURCE_DIR}/${source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endforeach()
-kz_layer(kz_base core/base $<${KZ_IS_SHARED}:fmt::fmt>)
-kz_layer(kz_bytes core/bytes kz_base deflate)
+# Loading shared libraries took most of a tool's time. So they are linked in, but for those whose updates must arrive without a new
+# build: the C library and OpenSSL.
+kz_layer(kz_base core/base)
+kz_layer(kz_bytes core/bytes kz_base -l:libdeflate.a)
 kz_layer(kz_tls core/tls kz_bytes crypto)
 kz_layer(kz_sasl core/sasl kz_bytes crypto)
-kz_layer(kz_kafka core/kafka kz_bytes lz4 zstd snappy z)
+kz_layer(kz_kafka core/kafka kz_bytes -l:liblz4.a -l:libzstd.a -l:libsnappy.a -l:libz.a)
 kz_layer(kz_log core/log kz_kafka)
 kz_layer(kz_zk core/zk kz_tls kz_bytes crypto)
 kz_layer(kz_election core/election kz_zk)
@@ -150,15 +96,22 @@ file(GLOB KZ_CMD_SOURCES CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/cmd/*.cc ${CMAKE_
 list(REMOVE_ITEM KZ_CMD_SOURCES ${CMAKE_SOURCE_DIR}/cmd/main.cc)
 kz_sources(KZ_CMD_SOURCES kz_cmd ${KZ_CMD_SOURCES})
 add_library(kz_cmd STATIC ${KZ_CMD_SOURCES})
-target_link_libraries(kz_cmd PUBLIC kz_server kz_client $<${KZ_IS_SHARED}:spdlog> edit $<${KZ_IS_STATIC}:tinfo$<SEMICOLON>bsd$<SEMICOLON>md>)
+target_link_libraries(kz_cmd PUBLIC kz_server kz_client -l:libedit.a -l:libtinfo.a -l:libbsd.a -l:libmd.a)
 target_compile_definitions(kz_cmd PRIVATE SPDLOG_FMT_EXTERNAL SPDLOG_COMPILED_LIB)
-add_executable(kz cmd/main.cc)
+kz_compile_as(cold cmd/main.cc)
+# Of an inline function the linker keeps the first copy that it sees: the optimised one.
+foreach(layer kafka log zk zab client broker storage net)
+  list(APPEND KZ_HOT_OBJECTS $<FILTER:$<TARGET_OBJECTS:kz_${layer}>,INCLUDE,/hot_>)
+endforeach()
+add_executable(kz cmd/main.cc ${KZ_HOT_OBJECTS})
+if(NOT KZ_SANITIZE)
+  target_link_options(kz PRIVATE -static-libstdc++ -static-libgcc LINKER:-z,pack-relative-relocs)
+endif()
 target_link_libraries(kz PRIVATE kz_cmd)
 install(TARGETS kz RUNTIME DESTINATION bin)
 
 # `make release`: the same objects in one file that needs nothing of the system on which it runs.
-add_executable(kz_static EXCLUDE_FROM_ALL cmd/main.cc cmd/static/libraries.cc cmd/static/system.cc)
-set_target_properties(kz_static PROPERTIES KZ_STATIC ON)
+add_executable(kz_static EXCLUDE_FROM_ALL cmd/main.cc ${KZ_HOT_OBJECTS} cmd/static/system.cc)
 target_link_libraries(kz_static PRIVATE kz_cmd)
 target_link_options(kz_static PRIVATE -static-pie -s)
 
