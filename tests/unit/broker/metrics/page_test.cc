@@ -107,7 +107,7 @@ TEST_CASE("numbers and names are written as Prometheus reads them") {
 
 TEST_CASE("the controller tells of all brokers and topics, and of partitions that nobody leads") {
   BrokerFigures f;
-  f.cluster.emplace();
+  f.cluster = BrokerFigures::Cluster{};
   f.cluster->brokers = {{0, "h:9092"}, {1, "h:9093"}};
   f.cluster->topics = {{"topic=\"a\"", 2}};
   f.cluster->partitions = 2;
