@@ -39,16 +39,27 @@ class BrokerStorage::Impl {
       cleaner_ = std::make_shared<storage::LogCleaner>(fs, logs_, cleaner_options(config), seed);
   }
 
-  std::expected<void, std::string> load(int threads_per_directory) {
-    auto loaded = logs_.load(threads_per_directory);
+  std::expected<void, std::string> load(const broker::BrokerConfigs& configs, unsigned cores) {
+    const auto config = configs.current();
+    follow(*config);  // loading forgets the producers that have expired
+    storage::LogThreads threads{.cores = cores};
+    if (configs.value("num.recovery.threads.per.data.dir"))
+      threads.recovery = config->num_recovery_threads_per_data_dir;
+    // kz's requests do their appends themselves; what num.io.threads leaves to do is syncing files, and more than a few
+    // threads do not make a disk faster.
+    threads.sync = std::clamp(config->num_io_threads / static_cast<int>(config->data_dirs.size()), 1, 4);
+    auto loaded = logs_.load(threads);
     if (loaded && cleaner_) cleaner_->load();
     return loaded;
   }
 
   void follow(const broker::KafkaConfig& config) {
     logs_.set_producer_expiration(config.producer_id_expiration_ms);
-    cleaner_backoff_ms_ = config.log_cleaner_backoff_ms;
-    if (cleaner_) cleaner_->set_options(cleaner_options(config));
+    if (!cleaner_) return;
+    cleaner_->set_options(cleaner_options(config));
+    if (cleaner_backoff_ms_.exchange(config.log_cleaner_backoff_ms) == config.log_cleaner_backoff_ms || !alive_) return;
+    executor_->cancel(cleaner_timer_);  // the pause that has begun may be a day
+    clean_again();
   }
 
   std::vector<std::string> online() const {
@@ -77,7 +88,7 @@ class BrokerStorage::Impl {
     constexpr int64_t kPauseMin = 10;
     constexpr int64_t kPauseMax = 86'400'000;
     const int64_t pause_ms = std::clamp(cleaner_backoff_ms_.load(), kPauseMin, kPauseMax);
-    executor_->after(ms(pause_ms), [this, alive = std::weak_ptr<int>(alive_)] {
+    cleaner_timer_ = executor_->after(ms(pause_ms), [this, alive = std::weak_ptr<int>(alive_)] {
       if (alive.expired()) return;
       [[maybe_unused]] const bool taken = housekeeping_->submit([this] { cleaner_->turn(); });
       clean_again();
@@ -134,11 +145,7 @@ class BrokerStorage::Impl {
     // Absolute, as clients name them when they move replicas.
     for (const std::string& dir : config.data_dirs) options.dirs.push_back(storage::absolute_path(dir));
     options.defaults = broker::effective_log_config(config, {});
-    options.recovery_threads_per_dir = config.num_recovery_threads_per_data_dir;
     options.producer_expiration_ms = config.producer_id_expiration_ms;
-    // kz's requests do their appends themselves; what num.io.threads leaves to do is syncing files, and more than a few
-    // threads do not make a disk faster.
-    options.sync_threads_per_dir = std::clamp(config.num_io_threads / static_cast<int>(config.data_dirs.size()), 1, 4);
     // Names can be seen; the cleaner's secrets come from the same seed and must not be found by them.
     options.seed = siphash({seed, 0}, {}).first;
     return options;
@@ -174,6 +181,7 @@ class BrokerStorage::Impl {
   }
 
   Executor* executor_ = nullptr;
+  TimerId cleaner_timer_ = 0;
   AgeClock ages_;  // disk thread
   std::optional<storage::DiskPool> housekeeping_;
   std::shared_ptr<int> alive_;
@@ -216,8 +224,8 @@ std::expected<void, std::string> BrokerStorage::write_identity(const std::string
   return {};
 }
 
-std::expected<void, std::string> BrokerStorage::load(int threads_per_directory) {
-  return impl_->load(threads_per_directory);
+std::expected<void, std::string> BrokerStorage::load(const broker::BrokerConfigs& configs, unsigned cores) {
+  return impl_->load(configs, cores);
 }
 void BrokerStorage::follow(const broker::KafkaConfig& config) { impl_->follow(config); }
 void BrokerStorage::start_housekeeping(Executor& executor) { impl_->start(executor); }

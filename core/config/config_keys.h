@@ -110,7 +110,7 @@
   X(Int, num_io_threads, "num.io.threads", "8", Constraint::at_least(1), kClusterWide, true, "Threads that work on requests") \
   X(Int, num_network_threads, "num.network.threads", "3", Constraint::at_least(1), kClusterWide, true, "Threads that read requests and send answers, for each listener") \
   X(Int, num_partitions, "num.partitions", "1", Constraint::at_least(1), kReadOnly, true, "Partitions of topics that are made without a number of their own") \
-  X(Int, num_recovery_threads_per_data_dir, "num.recovery.threads.per.data.dir", "1", Constraint::at_least(1), kClusterWide, true, "Threads a data directory that check logs after a crash and write them out at the end") \
+  X(Int, num_recovery_threads_per_data_dir, "num.recovery.threads.per.data.dir", "1", Constraint::at_least(1), kClusterWide, true, "Threads a data directory that check logs after a crash; not set, kz takes one a core, up to 8") \
   X(IntOrNull, num_replica_alter_log_dirs_threads, "num.replica.alter.log.dirs.threads", nullptr, Constraint::none(), kReadOnly, true, "Threads moving replicas between dirs; null means number of dirs") \
   X(Int, num_replica_fetchers, "num.replica.fetchers", "1", Constraint::none(), kClusterWide, true, "Threads that copy partitions from each other broker") \
   X(Int, offset_metadata_max_bytes, "offset.metadata.max.bytes", "4096", Constraint::none(), kReadOnly, true, "Max metadata string length per committed offset") \
@@ -167,10 +167,10 @@
   X(IntOrNull, sasl_login_read_timeout_ms, "sasl.login.read.timeout.ms", nullptr, Constraint::none(), kReadOnly, false, "OAuth endpoint read timeout") \
   X(Short, sasl_login_refresh_buffer_seconds, "sasl.login.refresh.buffer.seconds", "300", Constraint::none(), kPerBroker, false, "Seconds kept before expiry for refresh") \
   X(Short, sasl_login_refresh_min_period_seconds, "sasl.login.refresh.min.period.seconds", "60", Constraint::none(), kPerBroker, false, "Minimum seconds before token refresh") \
-  X(Double, sasl_login_refresh_window_factor, "sasl.login.refresh.window.factor", "0.80", Constraint::none(), kPerBroker, false, "OAuth token refresh point as fraction of life") \
+  X(Double, sasl_login_refresh_window_factor, "sasl.login.refresh.window.factor", "0.80", Constraint::none(), kPerBroker, true, "OAuth token refresh point as fraction of life") \
   X(Double, sasl_login_refresh_window_jitter, "sasl.login.refresh.window.jitter", "0.05", Constraint::none(), kPerBroker, false, "Random fraction on token refresh") \
-  X(Long, sasl_login_retry_backoff_max_ms, "sasl.login.retry.backoff.max.ms", "10000", Constraint::none(), kReadOnly, false, "OAuth login retry backoff cap") \
-  X(Long, sasl_login_retry_backoff_ms, "sasl.login.retry.backoff.ms", "100", Constraint::none(), kReadOnly, false, "OAuth login retry initial backoff") \
+  X(Long, sasl_login_retry_backoff_max_ms, "sasl.login.retry.backoff.max.ms", "10000", Constraint::none(), kReadOnly, true, "OAuth login retry backoff cap") \
+  X(Long, sasl_login_retry_backoff_ms, "sasl.login.retry.backoff.ms", "100", Constraint::none(), kReadOnly, true, "OAuth login retry initial backoff") \
   X(String, sasl_mechanism_inter_broker_protocol, "sasl.mechanism.inter.broker.protocol", "GSSAPI", Constraint::none(), kPerBroker, true, "SASL mechanism between brokers") \
   X(Int, sasl_oauthbearer_clock_skew_seconds, "sasl.oauthbearer.clock.skew.seconds", "30", Constraint::none(), kReadOnly, true, "Clock skew tolerated in JWT checks") \
   X(ListOrNull, sasl_oauthbearer_expected_audience, "sasl.oauthbearer.expected.audience", nullptr, Constraint::none(), kReadOnly, true, "Required JWT audiences") \

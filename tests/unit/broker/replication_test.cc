@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/kafka/message/fetch.h"
+#include "core/kafka/record/builder.h"
 #include "tests/unit/broker/data/fake_log.h"
 #include "tests/unit/client/fake_broker.h"
 
@@ -34,6 +35,7 @@ struct ReplicationFixture {
     }
     replicas.apply_metadata(update);
     ReplicationConfig config;
+    config.fetcher.quota = &replicas.follower_quota();
     config.fetcher.lost_leaders = &replicas.lost_leaders();
     replication = std::make_unique<Replication>(config, replicas, connector, executor, rng);
   }
@@ -117,6 +119,70 @@ TEST_CASE("a leader without this broker's inter.broker.listener.name is named on
         "Broker 1 has no listener PLAINTEXT, by which this one speaks to other brokers (inter.broker.listener.name, "
         "control.plane.listener.name): what it leads is not copied. Give all brokers a listener of that name, or this "
         "one the name that they have");
+}
+
+TEST_CASE("another number of fetchers spreads the partitions anew, and each has one") {
+  ReplicationFixture f;
+  client::test::FakeCluster leaders(f.connector);
+  std::map<ConnId, client::test::FakeCluster::Asked> polls;
+  std::multiset<int32_t> partitions;
+  leaders.on<kafka::FetchRequest, kafka::FetchResponse>([&](const kafka::FetchRequest& request, int16_t) {
+    polls[leaders.last_request.conn] = leaders.last_request;
+    for (const auto& p : request.topics.at(0).partitions) partitions.insert(p.partition);
+    return std::optional<kafka::FetchResponse>{};
+  });
+  for (int32_t p = 0; p < 6; ++p) f.order(p, 1, 0);
+  for (const int32_t count : {2, 3, 1}) {
+    f.replication->set_fetchers(count);
+    f.executor.advance(ms(10));
+    partitions.clear();
+    for (const auto& [conn, poll] : std::exchange(polls, {}))
+      leaders.reply(conn, poll.id, poll.version, kafka::FetchResponse{});
+    f.executor.advance(ms(10));
+    CHECK(std::ssize(polls) == count);
+    CHECK(partitions == std::multiset<int32_t>{0, 1, 2, 3, 4, 5});
+  }
+}
+
+TEST_CASE("a throttled follower that is behind keeps its rate by itself, with a leader that knows of none") {
+  constexpr Offset kBatches = 100;
+  std::string throttled = "0:0";
+  Offset committed = kBatches;
+  bool slow = false;
+  SUBCASE("behind") { slow = true; }
+  SUBCASE("another replica is named") { throttled = "0:2"; }
+  SUBCASE("it has all that is committed") { committed = 0; }
+  kafka::BatchBuilder builder;
+  builder.append(1, std::nullopt, as_bytes(std::string_view("record")));
+  const Slice batch = builder.finish();
+  ReplicationFixture f;
+  f.replicas.follower_quota().set_rate(static_cast<int64_t>(batch.size()));
+  f.store.config_of = [&](const std::string&) {
+    LogConfig config;
+    config.follower_throttled_replicas = {throttled};
+    return config;
+  };
+  client::test::FakeCluster leaders(f.connector);
+  leaders.on<kafka::FetchRequest, kafka::FetchResponse>([&](const kafka::FetchRequest& request, int16_t) {
+    if (request.topics.at(0).partitions.at(0).fetch_offset == kBatches) return std::optional<kafka::FetchResponse>{};
+    kafka::FetchResponse response;
+    response.responses.emplace_back().topic = "t";
+    auto& partition = response.responses[0].partitions.emplace_back();
+    partition.high_watermark = committed;
+    partition.records = kafka::RecordsOut(batch);
+    return std::optional(response);
+  });
+  f.executor.advance(ms(60'000));  // no clock is at its beginning
+  f.order(0, 1, 0);
+  const FakeLog& copy = f.store.log("t", 0);
+  if (slow) {
+    f.executor.advance(ms(30'000));
+    CHECK(copy.log_end_offset() >= 25);
+    CHECK(copy.log_end_offset() <= 40);
+    f.replicas.follower_quota().set_rate(INT64_MAX);
+    f.executor.advance(ms(1000));
+  }
+  CHECK(copy.log_end_offset() == kBatches);
 }
 
 }  // namespace

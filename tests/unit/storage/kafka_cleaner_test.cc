@@ -1,4 +1,6 @@
 // The log cleaner on whole logs: what is left, how far it says it got, and a crash at every step of the way.
+#include <thread>
+
 #include "storage/kafka/names.h"
 #include "tests/unit/storage/kafka_cleaner_fixture.h"
 
@@ -232,4 +234,77 @@ TEST_CASE("a replica that copies a cleaned log knows the same producers") {
     CHECK(copy->producers()[i].producer_epoch == f.log->producers()[i].producer_epoch);
     CHECK(copy->producers()[i].last_sequence == f.log->producers()[i].last_sequence);
   }
+}
+
+TEST_CASE("a cleaning is no faster than log.cleaner.io.max.bytes.per.second") {
+  CleanerFixture f;
+  f.config.segment_bytes = 4000;
+  f.options.io_bytes_per_second_max = 100'000;
+  f.start();
+  f.write(300);
+  // All is read twice, which leaves room for the active segment and the last payment, for which nobody waits.
+  const double seconds_min = static_cast<double>(f.log->size_bytes()) / f.options.io_bytes_per_second_max;
+  const auto begun = std::chrono::steady_clock::now();
+  f.cleaner->turn();
+  CHECK(std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count() >= seconds_min);
+  CHECK(f.contents() == f.compacted(f.active_base()));
+}
+
+TEST_CASE("a cleaning that waits for its rate goes on when that is raised") {
+  CleanerFixture f;
+  f.config.segment_bytes = 4000;
+  f.options.io_bytes_per_second_max = 1;  // an hour for each buffer
+  f.start();
+  f.write(300);
+  std::atomic<bool> raised{false};
+  const std::jthread admin([&] {
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    raised = true;
+    f.options.io_bytes_per_second_max = 1e9;
+    f.cleaner->set_options(f.options);
+  });
+  f.cleaner->turn();
+  CHECK(raised.load());
+  CHECK(f.contents() == f.compacted(f.active_base()));
+}
+
+TEST_CASE("compact,delete: what a cleaning has left expires by the age of its records") {
+  for (const bool del : {true, false}) {
+    CAPTURE(del);
+    CleanerFixture f;
+    f.config.del = del;
+    f.config.retention_ms = 10'000;
+    f.start();
+    f.write(40);
+    f.wall = kTime + 5000;  // new files do not make records younger
+    f.cleaner->turn();
+    const Offset active = f.active_base();
+    delete_old_segments(*f.log, f.wall);
+    CHECK(f.contents() == f.compacted(active));
+    f.wall = f.all.at(active).timestamp + f.config.retention_ms;
+    delete_old_segments(*f.log, f.wall);
+    CHECK(f.log->log_start_offset() == (del ? active : 0));
+    if (del) f.all.erase(f.all.begin(), f.all.find(active));
+    CHECK(f.contents() == f.compacted(active));
+    f.write(20);
+    f.cleaner->turn();
+    CHECK(f.contents() == f.compacted(f.active_base()));
+    CHECK(f.checkpoint() == f.entry(f.active_base()));
+  }
+}
+
+TEST_CASE("delete.retention.ms and file.delete.delay.ms of Long.MaxValue are for ever") {
+  CleanerFixture f;
+  f.config.delete_retention_ms = f.config.file_delete_delay_ms = INT64_MAX;
+  f.start();
+  kafka::BatchBuilder b;
+  b.append(kTime, as_bytes("gone"), std::nullopt);
+  REQUIRE(append(*f.log, b.finish()));
+  for (int i = 0; i < 2; ++i) {
+    f.write(10);
+    f.cleaner->turn();
+  }
+  CHECK(f.contents().at(0) == Stored{"gone", "", true, kTime});
+  f.logs->remove_due(kTime + 60'000);
+  CHECK(std::ranges::any_of(*f.disk.list("/a/t-0"), [](const auto& name) { return name.ends_with(kDeletedSuffix); }));
 }
