@@ -88,7 +88,8 @@ std::expected<GroupLags, ToolError> GroupLags::find(AdminSession& session, Group
       if (!offsets) return std::unexpected(execution_exception(offsets.error()));
       Group& group = found.groups_.at(name);
       group.committed = found.pack(*offsets);
-      for (const auto& [tp, offset] : *offsets) partitions.insert(tp);
+      auto next = partitions.begin();  // groups mostly read the same partitions, which come in order
+      for (const auto& [tp, offset] : *offsets) next = std::next(partitions.insert(next, tp));
       for (const auto& member : group.description.members) {
         partitions.insert(member.assignment.begin(), member.assignment.end());
       }
@@ -110,9 +111,12 @@ const std::string* GroupLags::dead() const {
 void GroupLags::each(const std::function<void(const GroupLag&)>& look) const {
   for (const auto& [name, group] : groups_) {
     GroupLag lag{name, group.description, partitions_of(group.description, unpack(group.committed))};
+    auto end = ends_.begin();
     for (PartitionLag& p : lag.partitions) {
-      const auto end = ends_.find(p.partition);
-      if (end != ends_.end() && end->second) p.end = *end->second;
+      if (end == ends_.end() || end->first != p.partition) end = ends_.find(p.partition);
+      if (end == ends_.end()) continue;
+      if (end->second) p.end = *end->second;
+      ++end;
     }
     look(lag);
   }

@@ -134,12 +134,14 @@ std::expected<std::vector<ListedGroup>, ToolError> GroupRequests::list_by(int16_
       return std::unexpected(execution_exception(AdminError::of(answer->body.error_code)));
     }
     for (const auto& group : answer->body.groups) {
-      coordinators_[group.group_id] = broker;
-      ListedGroup& listed = groups[group.group_id] = {group.group_id, group.group_state, {}, group.protocol_type};
+      coordinators_.insert_or_assign(coordinators_.end(), group.group_id, broker);
+      ListedGroup& listed = groups.try_emplace(groups.end(), group.group_id)->second;
+      listed = {group.group_id, group.group_state, {}, group.protocol_type};
       if constexpr (requires { group.group_type; }) listed.type = group.group_type;
     }
   }
   std::vector<ListedGroup> out;
+  out.reserve(groups.size());
   for (auto& [id, group] : groups) out.push_back(std::move(group));
   return out;
 }
