@@ -46,7 +46,7 @@ Status SendQueue::gather(const Transport& transport, MutableBytes scratch, Batch
       add(prefix->bytes.data() + prefix->sent, size_t{4} - prefix->sent);
     } else {
       const auto& file = std::get<FileSlice>(items_[i]);
-      if (transport.sends_files()) {
+      if (transport.sends_file(file.size)) {
         batch.more = true;
         return {};
       }
@@ -111,7 +111,7 @@ void SendQueue::consume(size_t n) {
 Status SendQueue::flush(Transport& transport, MutableBytes scratch) {
   KZ_TRY(held_, transport.flush());
   while (held_ == 0 && bytes_ > 0) {
-    if (const auto* file = std::get_if<FileSlice>(&items_[head_]); file && transport.sends_files()) {
+    if (const auto* file = std::get_if<FileSlice>(&items_[head_]); file && transport.sends_file(file->size)) {
       KZ_TRY(const size_t n, transport.send_file(file->fd, file->position, static_cast<size_t>(file->size)));
       if (n == 0) return {};
       consume(n);

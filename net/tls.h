@@ -73,7 +73,7 @@ class TlsTransport final : public Transport {
   Result<size_t> send(std::span<const iovec> pieces, bool more) override;
   Result<size_t> flush() override;
   Result<size_t> send_file(int fd, int64_t position, size_t size) override;
-  bool sends_files() const override { return false; }
+  bool sends_file(int64_t) const override { return false; }
   // Tells the peer that this is the end, if the socket takes it at once. The descriptor must still be open.
   void say_goodbye();
 

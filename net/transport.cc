@@ -31,6 +31,12 @@ Result<size_t> PlainTransport::send(std::span<const iovec> pieces, bool more) {
   return outcome(::sendmsg(fd_, &message, MSG_NOSIGNAL | (more ? MSG_MORE : 0)), "send");
 }
 
+// On loopback small pieces cost less when they are gathered into one call, large ones when they are not copied twice.
+bool PlainTransport::sends_file(int64_t bytes) const {
+  constexpr int64_t kLarge = 128 << 10;
+  return !loopback_peer_ || bytes >= kLarge;
+}
+
 Result<size_t> PlainTransport::send_file(int fd, int64_t position, size_t size) {
   off_t at = position;
   const ssize_t n = ::sendfile(fd_, fd, &at, size);

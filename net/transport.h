@@ -19,25 +19,24 @@ class Transport {
   virtual Result<size_t> send(std::span<const iovec> pieces, bool more) = 0;
   // Behind the last send(): what it has taken and holds (TLS gathers) goes to the socket. Bytes that this did not take.
   virtual Result<size_t> flush() { return size_t{0}; }
-  // Sends from a file without copying it here. Only if sends_files().
+  // Sends from a file without copying it here. Only if sends_file().
   virtual Result<size_t> send_file(int fd, int64_t position, size_t size) = 0;
-  // False: file bytes are read into memory and sent as such. On loopback that is faster (docs/design.md), and TLS has
-  // no choice.
-  virtual bool sends_files() const = 0;
+  // False: so many bytes of a file are read into memory and sent as such. TLS has no choice.
+  virtual bool sends_file(int64_t bytes) const = 0;
 };
 
 class PlainTransport final : public Transport {
  public:
   // The descriptor is a non-blocking stream socket owned by the caller.
-  PlainTransport(int fd, bool loopback_peer) : fd_(fd), sends_files_(!loopback_peer) {}
+  PlainTransport(int fd, bool loopback_peer) : fd_(fd), loopback_peer_(loopback_peer) {}
   Result<size_t> receive(MutableBytes into) override;
   Result<size_t> send(std::span<const iovec> pieces, bool more) override;
   Result<size_t> send_file(int fd, int64_t position, size_t size) override;
-  bool sends_files() const override { return sends_files_; }
+  bool sends_file(int64_t bytes) const override;
 
  private:
   int fd_;
-  bool sends_files_;
+  bool loopback_peer_;
 };
 
 }  // namespace kz::net

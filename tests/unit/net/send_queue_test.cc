@@ -33,7 +33,7 @@ class MeanTransport final : public Transport {
     sent.append(buffer, 0, static_cast<size_t>(n));
     return static_cast<size_t>(n);
   }
-  bool sends_files() const override { return files_; }
+  bool sends_file(int64_t bytes) const override { return files_ && bytes >= 5000; }
   std::string sent;
 
  private:
