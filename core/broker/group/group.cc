@@ -108,7 +108,9 @@ std::string Group::select_protocol() const {
 }
 
 void Group::count_protocols(const Member& member, int delta) {
+  std::set<std::string_view> counted;  // members are counted, and one may name a protocol twice
   for (const auto& [name, metadata] : member.protocols) {
+    if (!counted.insert(name).second) continue;
     size_t& count = protocol_counts_[name];
     count = delta > 0 ? count + 1 : count - 1;
     if (count == 0) protocol_counts_.erase(name);
