@@ -80,9 +80,12 @@ void Group::on_static_stored(const std::string& new_id, const Replaced& before, 
     result.error = error;
     result.leader = before.leader;
     answer_join(member, std::move(result), out);
-    count_protocols(member, -1);
-    member.protocols = before.protocols;
-    count_protocols(member, 1);
+    // Others may have joined meanwhile by a protocol that it had not before, and one must be common to all.
+    if (supports(protocol_type_, before.protocols)) {
+      count_protocols(member, -1);
+      member.protocols = before.protocols;
+      count_protocols(member, 1);
+    }
     member.rebalance_timeout_ms = before.rebalance_timeout_ms;
     member.session_timeout_ms = before.session_timeout_ms;
     restart_session(rename_static(new_id, before.id), now);

@@ -108,3 +108,23 @@ TEST_CASE("group.max.size") {
   t.sync((*a)->member_id, 1, {{(*a)->member_id, "x"}});
   CHECK(code(t.join(Trace::input(""))) == ErrorCode::kGroupMaxSizeReached);
 }
+
+TEST_CASE("members always have a protocol in common: one named twice, and one taken back") {
+  Trace t;
+  JoinInput twice = Trace::fixed("i1");
+  twice.protocols[1].first = "range";
+  const Joined first = t.join(twice);
+  t.advance(3'000);
+  REQUIRE(code(first) == ErrorCode::kNone);
+  t.sync((*first)->member_id, 1, {{(*first)->member_id, "mine"}}, "i1");
+  t.hold = true;
+  t.join(Trace::fixed("i1"));
+  JoinInput other = Trace::input("");
+  other.protocols.erase(other.protocols.begin());
+  const Joined second = t.join(other);
+  REQUIRE(code(second) == ErrorCode::kNone);
+  t.store_error = ErrorCode::kCoordinatorNotAvailable;
+  t.release();
+  other.member_id = (*second)->member_id;
+  CHECK(code(t.join(other)) == ErrorCode::kNone);
+}
