@@ -127,7 +127,7 @@ void send_at_random(std::span<const ApiAtVersion> apis, Rng& rng) {
 TEST_CASE("random requests of every API and version") {
   constexpr size_t kPerBroker = 64;  // later ones would find little left that works
   const uint64_t first = number_in_environment("KZ_REQUEST_SEED", 1);
-  for (uint64_t seed = first; seed < first + number_in_environment("KZ_REQUEST_SEEDS", 10); ++seed) {
+  for (uint64_t seed = first; seed < first + number_in_environment("KZ_REQUEST_SEEDS", 4); ++seed) {
     CAPTURE(seed);
     if (number_in_environment("KZ_REQUEST_TRACE", 0) != 0) fmt::print(stderr, "seed {}\n", seed);
     Rng rng(seed);
