@@ -144,8 +144,11 @@ std::expected<std::optional<client::SaslAccount>, std::string> ClientConfig::sas
 }
 
 std::string ClientConfig::text(const std::string& key) const {
-  if (auto it = values_.find(key); it != values_.end()) return std::string(trim(it->second));
   const ClientKey* k = find_client_key(key);
+  if (auto it = values_.find(key); it != values_.end()) {
+    const std::string_view given = trim(it->second);
+    return k != nullptr && k->key.type == broker::ConfigType::kBoolean ? lower(given) : std::string(given);
+  }
   if (k == nullptr) return {};
   const char* value = k->default_for(kind_);
   return value == nullptr ? "" : value;

@@ -236,7 +236,8 @@ bool Segment::should_roll(const LogConfig& config, int64_t jitter_ms, size_t inc
     const auto first = scan.next();
     first_timestamp_ = first && *first ? (*first)->max_timestamp : -1;
   }
-  const int64_t waited = *first_timestamp_ >= 0 ? incoming_max_timestamp - *first_timestamp_ : now_ms - created_ms_;
+  const int64_t newest = std::max<int64_t>(incoming_max_timestamp, -1);  // a client's: any number
+  const int64_t waited = *first_timestamp_ >= 0 ? newest - *first_timestamp_ : now_ms - created_ms_;
   return waited > config.roll_ms() - jitter_ms;
 }
 

@@ -97,3 +97,9 @@ def test_status_is_not_well_while_a_broker_hangs(kz, tmp_path):
     finally:
         cluster.brokers[1].kill()
         cluster.close()
+
+
+def test_true_is_true_however_it_is_written(dev, topic):
+    p = dev.tool("console-producer", "--topic", topic, "--producer-property", "enable.idempotence=True", "--producer-property", "acks=1",
+                 input="x\n", check=1)
+    assert "idempotent producer" in p.stderr

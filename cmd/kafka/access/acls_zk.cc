@@ -142,7 +142,8 @@ std::expected<std::unique_ptr<AclStore>, ToolError> acls_in_zookeeper(const Pars
     if (auto read = add_kafka_tls_file(file, tls); !read) return std::unexpected(illegal_argument(read.error()));
   }
   std::optional<bool> secure;
-  if (const std::string value = properties["zookeeper.set.acl"]; !value.empty()) secure = value == "true";
+  if (const std::string value = properties["zookeeper.set.acl"]; !value.empty())
+    secure = equals_ignore_case(value, "true");
   auto znodes = Znodes::open(connect, std::move(tls), secure);
   if (!znodes) return std::unexpected(znodes.error());
   return std::make_unique<ZnodeAcls>(std::move(*znodes));

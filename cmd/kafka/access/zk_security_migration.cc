@@ -8,6 +8,7 @@
 #include "cmd/kafka/znodes.h"
 #include "cmd/logging.h"
 #include "cmd/zookeeper/zk_login.h"
+#include "core/base/text.h"
 #include "core/broker/zk/znode_acl.h"
 #include "storage/fs.h"
 
@@ -125,7 +126,8 @@ int run_zk_security_migration(const Invocation& invocation, const Parsed& parsed
     if (auto read = add_kafka_tls_file(file, tls); !read)
       return migration_failed(invocation, illegal_argument(read.error()));
   }
-  const bool certificate = tls["zookeeper.client.secure"] == "true" && !tls["zookeeper.ssl.keyStore.location"].empty();
+  const bool certificate =
+      equals_ignore_case(tls["zookeeper.client.secure"], "true") && !tls["zookeeper.ssl.keyStore.location"].empty();
   if (!certificate && !zk_client_login_of({"KAFKA_OPTS"})) {
     if (const std::string jaas = zk_jvm_properties({"KAFKA_OPTS"})["java.security.auth.login.config"]; !jaas.empty()) {
       std::printf("ERROR: Security isn't enabled, most likely the file isn't set properly: %s\n", jaas.c_str());
