@@ -44,13 +44,19 @@ OffsetMap::Entry& OffsetMap::Table::claim(const Hash128& key) {
   }
 }
 
-OffsetMap::OffsetMap(int64_t bytes_max, double load_max, std::array<uint64_t, 2> secret)
+OffsetMap::OffsetMap(int64_t bytes_max, double load_max, std::array<uint64_t, 2> secret, std::function<void()> pause)
     : secret_(secret),
       slots_max_(std::max<size_t>(2, static_cast<size_t>(std::max<int64_t>(bytes_max, 0)) / sizeof(Entry))),
       // One slot stays free whatever is asked for: a search ends there.
       size_max_(std::clamp<size_t>(
           static_cast<size_t>(static_cast<double>(slots_max_) * std::clamp(load_max, 0.0, 1.0)), 1, slots_max_ - 1)),
-      table_(std::min(slots_max_, kFirstSlots)) {}
+      table_(std::min(slots_max_, kFirstSlots)),
+      pause_(std::move(pause)) {}
+
+void OffsetMap::step() const {
+  constexpr uint32_t kStepsAtOnce = 128;
+  if (++steps_ % kStepsAtOnce == 0 && pause_) pause_();
+}
 
 size_t OffsetMap::room() const {
   return table_.slots == slots_max_ ? size_max_ : std::min(size_max_, table_.slots / 3 * 2);
@@ -63,20 +69,24 @@ bool OffsetMap::grow() {
     const auto block = std::exchange(table_.blocks[b], nullptr);
     if (!block) continue;
     const size_t count = std::min(kBlockSlots, table_.slots - b * kBlockSlots);
-    for (size_t i = 0; i < count; ++i)
+    for (size_t i = 0; i < count; ++i) {
+      step();
       if (block[i].next != 0) larger.claim(block[i].key) = block[i];
+    }
   }
   table_ = std::move(larger);
   return true;
 }
 
 Hash128 OffsetMap::hash(Bytes key) const {
+  step();
   const Hash128 hash = siphash(secret_, key);
   table_.prefetch(hash);
   return hash;
 }
 
 bool OffsetMap::put(const Hash128& key, Offset offset) {
+  step();
   Entry* entry = &table_.claim(key);
   if (entry->next == 0) {
     while (size_ >= room()) {
@@ -91,6 +101,7 @@ bool OffsetMap::put(const Hash128& key, Offset offset) {
 }
 
 Offset OffsetMap::find(const Hash128& key) const {
+  step();
   const Entry* entry = table_.find(key);
   return entry == nullptr ? -1 : entry->next - 1;
 }

@@ -3,6 +3,7 @@
 // Budget: 24 bytes a key, as SkimpyOffsetMap.scala @ 3.4.0; memory grows with the keys and is given back when it grows.
 #pragma once
 #include <array>
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -14,8 +15,9 @@ namespace kz::log_state {
 // Not thread-safe.
 class OffsetMap {
  public:
-  // bytes_max: of the whole table; load_max: which part of its slots may be taken.
-  OffsetMap(int64_t bytes_max, double load_max, std::array<uint64_t, 2> secret);
+  // bytes_max: of the whole table; load_max: which part of its slots may be taken. pause: called after every hundred
+  // keys or so, some 10 us of work, for whoever shares the processor.
+  OffsetMap(int64_t bytes_max, double load_max, std::array<uint64_t, 2> secret, std::function<void()> pause = {});
 
   // Most of a look-up is the wait for memory: who has several keys hashes them all first, which asks for their places.
   Hash128 hash(Bytes key) const;
@@ -42,12 +44,15 @@ class OffsetMap {
   };
   bool grow();
   size_t room() const;
+  void step() const;
 
   const std::array<uint64_t, 2> secret_;
   const size_t slots_max_;
   const size_t size_max_;
   size_t size_ = 0;
   Table table_;
+  const std::function<void()> pause_;
+  mutable uint32_t steps_ = 0;
 };
 
 }  // namespace kz::log_state

@@ -22,12 +22,21 @@ CleaningPass::CleaningPass(FileSystem& fs, std::shared_ptr<Log> log, const log_s
       pace_(std::move(pace)),
       config_(log_->config()),
       view_(log_->view()),
-      map_(limits.map_bytes, limits.map_load, secret),
+      map_(limits.map_bytes, limits.map_load, secret, [this] { make_way(); }),
       end_(range.first_dirty) {}
 
-Status CleaningPass::pace(int64_t bytes) {
-  // Who waits for this processor, with a client's request, gets it after a batch and not after milliseconds.
+// Who waits for this processor with a client's request gets it within microseconds, and not at the end of a time slice.
+// Of a processor that is always wanted the cleaner keeps a tenth: with SCHED_IDLE, logs would grow for ever there.
+void CleaningPass::make_way() {
+  const auto left = std::chrono::steady_clock::now();
+  if (left < own_until_) return;
   std::this_thread::yield();
+  const auto back = std::chrono::steady_clock::now();
+  own_until_ = back + std::max<Duration>((back - left) / 9, std::chrono::microseconds(15));
+}
+
+Status CleaningPass::pace(int64_t bytes) {
+  make_way();
   unpaced_bytes_ += bytes;
   if (unpaced_bytes_ < static_cast<int64_t>(limits_.io_bytes)) return {};
   return pace_(std::exchange(unpaced_bytes_, 0)) ? Status{} : fail(Errc::kCancelled, "cleaning");

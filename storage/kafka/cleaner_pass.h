@@ -2,6 +2,7 @@
 // segment for each group of old ones, from the beginning of the log on. Source: Cleaner in LogCleaner.scala @ 3.4.0.
 #pragma once
 #include <array>
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -59,6 +60,7 @@ class CleaningPass {
   // Every batch of a segment from `position` on, while `each` (Bytes -> Result<bool>) says so.
   template <class Each>
   Status for_each_batch(Segment& segment, int64_t position, Each each);
+  void make_way();
   Status pace(int64_t bytes);
   Status clean_into(Segment& cleaned, std::span<const std::shared_ptr<Segment>> sources);
   Status write(Segment& cleaned, Buffer& out);
@@ -79,6 +81,7 @@ class CleaningPass {
   size_t next_segment_ = 0;
   int64_t unpaced_bytes_ = 0;
   int64_t unsynced_bytes_ = 0;
+  std::chrono::steady_clock::time_point own_until_;  // the processor is not offered before
   Totals totals_;
 };
 

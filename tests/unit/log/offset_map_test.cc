@@ -36,3 +36,15 @@ TEST_CASE("a full map takes no new key, and goes on with those that it has") {
   // Whatever is asked for, there is room for one key, so that a cleaning gets on.
   CHECK(OffsetMap(0, 0, kSecret).put({}, 1));
 }
+
+TEST_CASE("long work has pauses, a growing table too") {
+  int pauses = 0, most_in_one_put = 0;
+  OffsetMap map(int64_t{4} << 20, 0.9, kSecret, [&] { ++pauses; });
+  for (int64_t i = 0; i < 10'000; ++i) {
+    const int before = pauses;
+    REQUIRE(map.put(key_of(map, i), i));
+    most_in_one_put = std::max(most_in_one_put, pauses - before);
+  }
+  CHECK(pauses > 100);
+  CHECK(most_in_one_put > 10);
+}
