@@ -7,6 +7,7 @@
 #include "cmd/kafka/access/acls.h"
 #include "cmd/kafka/java_text.h"
 #include "cmd/kafka/znodes.h"
+#include "core/base/text.h"
 
 namespace kz::cmd {
 namespace {
