@@ -662,11 +662,14 @@ def test_permissions_with_other_settings(kz, tmp_path):
             "authProvider.2=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n")
 
 
-def enforced(book):
+def enforced(book, by_address=False):
     s = book.session("no credentials")
     s.ping()
     s("exists", path_watch("/"))
-    s.expect_close()
+    if by_address:  # everybody has one
+        s.ping()
+    else:
+        s.expect_close()
     s = book.session("digest")
     s.auth("digest", "bob:pw")
     s("create", create("/x"))
@@ -680,7 +683,7 @@ def enforced(book):
 
 def test_enforced_authentication(kz, tmp_path):
     compare(kz, tmp_path, enforced, "enforce.auth.enabled=true\nenforce.auth.schemes=digest\n")
-    compare(kz, tmp_path / "ip", enforced, "enforce.auth.enabled=true\nenforce.auth.schemes=digest,ip\n")
+    compare(kz, tmp_path / "ip", lambda book: enforced(book, by_address=True), "enforce.auth.enabled=true\nenforce.auth.schemes=digest,ip\n")
 
 
 def quotas(book):
