@@ -215,11 +215,11 @@ std::expected<int, ToolError> change_features(Tool& tool) {
   const auto refused = update_features(tool, *updates);
   for (const auto& [name, level] : *updates) {
     if (const auto why = refused.find(name); why != refused.end()) {
-      tool.out.line(std::string(dry_run ? "Can not " : "Could not ") + verb + " " + name +
-                    (disable ? "" : " to " + std::to_string(level)) + ". " + why->second.message);
+      tool.remark(std::string(dry_run ? "Can not " : "Could not ") + verb + " " + name +
+                  (disable ? "" : " to " + std::to_string(level)) + ". " + why->second.message);
     } else {
-      tool.out.line(name + (dry_run ? " can be " : " was ") + verb + "d" +
-                    (disable ? "" : " to " + std::to_string(level)) + ".");
+      tool.remark(name + (dry_run ? " can be " : " was ") + verb + "d" +
+                  (disable ? "" : " to " + std::to_string(level)) + ".");
     }
   }
   if (refused.empty()) return 0;

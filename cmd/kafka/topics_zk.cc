@@ -115,12 +115,16 @@ class ZkTopics {
     auto topics = existing();
     if (!topics) return std::unexpected(topics.error());
     if (topics->empty()) return 0;
+    const auto refused = [](const std::string& t) {
+      return std::unexpected(
+          admin_operation("Topic " + t + " is a kafka internal topic and is not allowed to be marked for deletion."));
+    };
+    for (const auto& t : *topics) {  // the original deletes those before it first
+      if (kafka::is_internal_topic(t) && (dry_run() || user_.invocation.by_own_name())) return refused(t);
+    }
     if (const auto status = user_.held_back(deletion_of(*topics))) return *status;
     for (const auto& t : *topics) {
-      if (kafka::is_internal_topic(t)) {
-        return std::unexpected(
-            admin_operation("Topic " + t + " is a kafka internal topic and is not allowed to be marked for deletion."));
-      }
+      if (kafka::is_internal_topic(t)) return refused(t);
       const KeeperCode code = zk_.create(zkpath::delete_topic(t), "");
       if (code == KeeperCode::kOk) {
         out_.line("Topic " + t + " is marked for deletion.");

@@ -43,7 +43,10 @@ def test_json_is_the_same_through_zookeeper(dev, topic):
     for action in "--list", "--describe":
         assert rows("topics", action, "--zookeeper", dev.zookeeper) == rows("topics", action) != []
     assert rows("configs", "--describe", "--zookeeper", dev.zookeeper) == [
-        {"entity_type": "topics", "entity": topic, "key": "retention.ms", "value": "5000"}]
+        {"entity_type": "topic", "entity": topic, "key": "retention.ms", "value": "5000"}]
+    dev.tool("configs", "--alter", "--user", "CN=a b", "--add-config", "producer_byte_rate=5", check=0)
+    p = dev.tool("configs", "--describe", "--zookeeper", dev.zookeeper, "--entity-type", "users", "-o", "json", check=0)
+    assert [(row["user"], row["client_id"], row["key"]) for row in json.loads(p.stdout)] == [("CN=a b", None, "producer_byte_rate")]
 
 
 def test_no_prose_where_json_is_read(dev, topic, tmp_path):
@@ -53,6 +56,17 @@ def test_no_prose_where_json_is_read(dev, topic, tmp_path):
     p = dev.tool("delete-records", "--offset-json-file", plan, "--dry-run", "-o", "json", check=0)
     assert p.stdout == "" and p.stderr.startswith("Would delete")
     assert dev.tool("reassign-partitions", "--execute", "--reassignment-json-file", plan, "-o", "json", check=1).stdout == ""
+    assert dev.tool("features", "upgrade", "--feature", "x=1", "-o", "json", check=1).stdout == ""
+    assert dev.tool("consumer-groups", "--reset-offsets", "--group", "g", "--topic", topic, "--to-earliest", "--export", "-o", "json",
+                    check=1).stdout == ""
+
+
+def test_a_dry_run_refuses_what_cannot_be_done(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    p = dev.tool("reassign-partitions", "--execute", "--dry-run", "--reassignment-json-file", plan_file(tmp_path, topic, 0, 7), check=1)
+    assert f"There is no partition {topic}-7" in p.stderr
+    dev.tool("consumer-groups", "--reset-offsets", "--group", "g", "--topic", topic, "--to-earliest", "--execute", check=0)
+    assert "internal topic" in dev.tool("topics", "--zookeeper", dev.zookeeper, "--delete", "--topic", ".*", "--dry-run", check=1).stderr
 
 
 def test_a_reassignment_says_which_half_stands(dev, topic, tmp_path):
@@ -60,8 +74,9 @@ def test_a_reassignment_says_which_half_stands(dev, topic, tmp_path):
     p = dev.tool("reassign-partitions", "--execute", "--reassignment-json-file", plan_file(tmp_path, topic, 0, 7), check=1)
     assert f"{topic}-7" in p.stderr and "hint: for the other 1 of 2 partitions it was done" in p.stderr
     plan = plan_file(tmp_path, topic, 0, log_dirs=["/elsewhere"])
+    assert "hint: /elsewhere: " in dev.tool("reassign-partitions", "--execute", "--reassignment-json-file", plan, check=1).stderr
     p = dev.tool("reassign-partitions", "--verify", "--reassignment-json-file", plan, "-o", "json", check=0)
-    assert json.loads(p.stdout)[0]["log_dirs_pending"] == [0]
+    assert [(row["state"], row["log_dirs_pending"]) for row in json.loads(p.stdout)] == [("not active", [0])]
 
 
 def test_a_reset_says_which_groups_it_has_changed(kz, tmp_path):

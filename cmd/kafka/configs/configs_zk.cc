@@ -38,6 +38,11 @@ struct ZkEntity {
 struct ZkEntities {
   ZkEntity root;
   std::optional<ZkEntity> child;
+  std::optional<std::string> name_of(const std::string& type) const {
+    const ZkEntity& part = child && child->type == type ? *child : root;
+    if (part.type != type || !part.name) return std::nullopt;
+    return *part.name == zkpath::kDefaultEntity ? *part.name : broker::name_of_znode(*part.name);
+  }
   // Below /config/TYPE.
   std::string path() const {
     return root.name.value_or("") + (child ? "/" + child->type + (child->name ? "/" + *child->name : "") : "");
@@ -73,14 +78,24 @@ class ZkConfigs {
   Done describe() {
     const ZkEntities wanted = entities_of(r_);
     const bool all_users = wanted.root.type == "users" && !wanted.root.name && !wanted.child;
-    static constexpr Column kColumns[] = {{"entity_type"}, {"entity"}, {"key"}, {"value"}};
-    Rows rows(user_.format, kColumns);
+    // The first columns of what brokers tell.
+    static constexpr Column kOfResources[] = {{"entity_type"}, {"entity"}, {"key"}, {"value"}};
+    static constexpr Column kOfClients[] = {{"user"}, {"client_id"}, {"ip"}, {"key"}, {"value"}};
+    const std::string& type = wanted.root.type;
+    const bool resource = type == "topics" || type == "brokers";
+    Rows rows = resource ? Rows(user_.format, kOfResources) : Rows(user_.format, kOfClients);
     for (const ZkEntities& entity : expand(wanted)) {
       const auto configs = zk_.config(entity.root.type, entity.path());
       // Users that are there for the quotas of their clients alone are left out.
       if (configs.empty() && all_users) continue;
       if (user_.format != Format::kClassic) {
-        for (const auto& [key, value] : configs) rows.add(entity.root.type, entity.path(), key, value);
+        for (const auto& [key, value] : configs) {
+          if (resource) {
+            rows.add(type.substr(0, type.size() - 1), entity.name_of(type), key, value);
+          } else {
+            rows.add(entity.name_of("users"), entity.name_of("clients"), entity.name_of("ips"), key, value);
+          }
+        }
         continue;
       }
       std::string text;

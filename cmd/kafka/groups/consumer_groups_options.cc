@@ -121,6 +121,7 @@ std::string consumer_groups_usage_problem(const Parsed& p) {
     return "Option [reset-offsets] only accepts one of [execute] and [dry-run]";
   }
   if (std::string problem = clashing_option(p, "group", {"all-groups", "list"}); !problem.empty()) return problem;
+  if (std::string problem = clashing_option(p, "export", {"output"}); !problem.empty()) return problem;
   if (std::string problem = clashing_option(p, "topic", {"list", "describe"}); !problem.empty()) return problem;
   if (only_one(p, {"list", "describe", "delete", "reset-offsets", "delete-offsets", "validate-regex"}).empty()) {
     return "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, --delete-offsets";

@@ -74,7 +74,17 @@ class Reassignments {
         return std::unexpected(terse_failure("Error reassigning partition(s):" + changes));
       }
     }
+    for (const auto& [tp, replicas] : proposed) {  // in earnest, the controller is the one to say so
+      if (o_.has("dry-run") && !current->contains(tp)) {
+        return std::unexpected(
+            terse_failure("There is no partition " + tp.text(), "`kz topics --describe` shows those that there are"));
+      }
+    }
     put_current_assignment(out_, *current);
+    if (o_.has("dry-run")) {
+      for (const auto& [replica, dir] : file->log_dirs)
+        out_.line("Would move replica " + replica.text() + " to " + dir);
+    }
     if (const auto status = moves_held_back(tool_, *current, proposed)) return *status;
     if (auto done = set_throttles(*running, *file, *current); !done) return std::unexpected(done.error());
     std::map<TopicPartition, std::optional<Replicas>> wanted(proposed.begin(), proposed.end());
@@ -343,7 +353,8 @@ class Reassignments {
     }
     for (auto [tp, s] : states) {
       s.done = s.done && !moving.contains(tp);
-      rows.add(tp.topic, tp.partition, s.word(), s.current, s.target, pending[tp]);
+      const bool stuck = s.done && pending.contains(tp);
+      rows.add(tp.topic, tp.partition, stuck ? "not active" : s.word(), s.current, s.target, pending[tp]);
     }
     rows.print(out_);
   }
@@ -391,9 +402,7 @@ std::optional<int> moves_held_back(Dialogue& user, const ReplicaMap& current, co
                           (proposed.size() == 1 ? " partition" : " partitions"));
   }
   for (const auto& [tp, replicas] : proposed) {
-    const auto now = current.find(tp);
-    user.out.line("Would move " + tp.text() + " from " + (now == current.end() ? "nowhere" : joined(now->second, ",")) +
-                  " to " + joined(replicas, ","));
+    user.out.line("Would move " + tp.text() + " from " + joined(current.at(tp), ",") + " to " + joined(replicas, ","));
   }
   return 0;
 }

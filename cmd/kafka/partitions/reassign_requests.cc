@@ -146,8 +146,11 @@ std::expected<std::vector<PartitionReplica>, ToolError> alter_log_dirs(
     if (dir == dirs.end()) dir = dirs.insert(dir, {path, {}});
     topic_entry(dir->topics, replica.partition.topic).partitions.push_back(replica.partition.partition);
   }
-  const auto failure = [](const PartitionReplica& replica, const ToolError& cause) {
-    return std::unexpected(caused_by(admin_command_failed("Failed to alter dir for " + replica.text()), cause));
+  const auto failure = [&](const PartitionReplica& replica, const ToolError& cause) {
+    const auto target = targets.find(replica);
+    const std::string why = (target == targets.end() ? "" : target->second + ": ") + cause.message +
+                            " `kz log-dirs --describe` shows the brokers' directories";
+    return std::unexpected(caused_by(admin_command_failed("Failed to alter dir for " + replica.text(), why), cause));
   };
   std::vector<PartitionReplica> started;
   for (const auto& [id, answer] : session.ask_each<Request, Response>("alterReplicaLogDirs", 0, requests)) {
