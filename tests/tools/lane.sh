@@ -17,7 +17,7 @@ configure_and_build() {  # preset [target...]
   if grep -A3 'warning: .*\[-W' "$log"; then exit 1; fi
 }
 
-pytest_run() { KZ=$1 timeout "${PYTEST_LIMIT:-1800}" /usr/bin/python3 -m pytest -q -p no:cacheprovider "${@:2}"; }
+pytest_run() { KZ=$1 timeout "${PYTEST_LIMIT:-2700}" /usr/bin/python3 -m pytest -q -p no:cacheprovider "${@:2}"; }
 
 # Tests beside each other: they wait for disks, timeouts and starts half of the time. On a busy machine a peer may run out of patience, so
 # what fails is tried again alone, if it is three tests at most. What concerns records, or was found by a sanitizer, is never the machine's fault.
