@@ -4,6 +4,7 @@
 kafka_cluster.py KZ BUILD_DIR [--rounds N] [--only kz|apache]: a table; the ratios count, for both share the cores with their client."""
 import argparse
 import json
+import os
 import pathlib
 import statistics
 import subprocess
@@ -82,6 +83,8 @@ def many_partitions(make, kz, count=2000):
             for what in ("the controller", "another broker"):
                 controller = json.loads(kzlib.run(kz, "zk-cli", "-server", cluster.zookeeper, "get", "/controller").stdout.split("\n")[-2])["brokerid"]
                 victim = next(b for b in cluster.brokers if (b.id == controller) == (what == "the controller"))
+                cluster.tool("leader-election", "--election-type", "preferred", "--all-topic-partitions", check=0)
+                cluster.wait_everywhere("its preferred leaders", "many", lambda found: all(p[0] == p[1][0] for p in found.values()), 120)
                 victim.kill()
                 at = time.monotonic()
                 for b in cluster.brokers:
@@ -158,9 +161,12 @@ def measure(make, kz, tools, rounds):
             cpu = sum(cpu_seconds(b.process.pid) for b in cluster.brokers) - before
             out["acks=all, 1 KiB, MB/s"] = statistics.median(r["mb_s"] for r in runs)
             out["its brokers' CPU seconds a GB"] = cpu / (rounds * 300_000 * 1024 / 1e9)
-            cluster.create_topic("latency")
-            cluster.wait_in_sync("latency")
-            out["acks=all at 1,000/s, p99 ms"] = load(tools, "latency", cluster.bootstrap, "latency", 1000, 10, "acks=all")["p99_us"] / 1000
+            os.sync()
+            for topic, seconds in ("warm", 30), ("latency", 10):  # a JVM that still compiles falls behind by seconds
+                cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0:1:2", check=0)
+                cluster.wait_in_sync(topic)
+                p99 = load(tools, "latency", cluster.bootstrap, topic, 1000, seconds, "acks=all")["p99_us"]
+            out["acks=all at 1,000/s, p99 ms"] = p99 / 1000
         finally:
             cluster.close()
     return out
@@ -173,6 +179,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--only", choices=["kz", "apache"])
     args = parser.parse_args()
+    kzlib.Jvm.as_shipped = True
     columns = {}
     for name, make in (("kz", "kz"), ("apache", "3.4.0")):
         if args.only in (None, name):
@@ -180,7 +187,7 @@ def main():
             columns[name] = {**measure(make, kz, tools, args.rounds), **far_apart(make, kz, tools), **many_partitions(make, kz)}
     print(f"{'three brokers, replication 3':70}" + "".join(f"{name:>12}" for name in columns))
     for row in next(iter(columns.values())):
-        print(f"{row:70}" + "".join(f"{c[row]:>12.1f}" for c in columns.values()))
+        print(f"{row:70}" + "".join(f"{c[row]:>12.2f}" for c in columns.values()))
 
 
 if __name__ == "__main__":

@@ -1,8 +1,9 @@
-"""The same load by two clients: records are written to a topic of one partition and read again. Each gives MB/s of both.
+"""The same load by three clients: records are written to a topic of one partition and read again. Each gives MB/s of both.
 
 authority: the file of the certificate to trust; None: without TLS."""
 import json
 import re
+import tempfile
 
 import kzlib
 
@@ -10,13 +11,24 @@ RECORDS, SIZE = 800_000, 1024
 MIB = 1.048576  # what Apache's tools, and so kz's, call a MB
 
 
+def by_perf_tools(producer, consumer, servers, topic, authority):
+    with tempfile.NamedTemporaryFile("w") as config:
+        if authority:
+            print(f"security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location={authority}", file=config, flush=True)
+        wrote = kzlib.run(*producer, "--topic", topic, "--num-records", RECORDS, "--record-size", SIZE, "--throughput", -1, "--producer.config",
+                          config.name, "--producer-props", f"bootstrap.servers={servers}", "batch.size=262144", "linger.ms=5", timeout=300, check=0)
+        read = kzlib.run(*consumer, "--bootstrap-server", servers, "--topic", topic, "--messages", RECORDS, "--timeout", 60000, "--hide-header",
+                         "--consumer.config", config.name, timeout=300, check=0)
+    return float(re.findall(r"\(([\d.]+) MB/sec\)", wrote.stdout)[-1]) * MIB, float(read.stdout.split(",")[-2]) * MIB
+
+
 def by_kz(build, servers, topic, authority=None):
-    tls = ["security.protocol=SSL", "ssl.truststore.type=PEM", f"ssl.truststore.location={authority}"] if authority else []
-    wrote = kzlib.run(build / "kz", "producer-perf-test", "--topic", topic, "--num-records", RECORDS, "--record-size", SIZE, "--throughput", -1,
-                      "--producer-props", f"bootstrap.servers={servers}", "batch.size=262144", "linger.ms=5", *tls, timeout=300, check=0)
-    read = kzlib.run(build / "kz", "consumer-perf-test", "--bootstrap-server", servers, "--topic", topic, "--messages", RECORDS, "--timeout", 60000,
-                     "--hide-header", *(word for p in tls for word in ("--command-property", p)), timeout=300, check=0)
-    return float(re.findall(r"\(([\d.]+) MB/sec\)", wrote.stdout)[-1]) * MIB, float(read.stdout.split(",")[8]) * MIB
+    return by_perf_tools([build / "kz", "producer-perf-test"], [build / "kz", "consumer-perf-test"], servers, topic, authority)
+
+
+def by_java(_build, servers, topic, authority=None):
+    classes = "org.apache.kafka.tools.ProducerPerformance", "kafka.tools.ConsumerPerformance"
+    return by_perf_tools(*(kzlib.java_command("3.4.0", name) for name in classes), servers, topic, authority)
 
 
 def by_librdkafka(build, servers, topic, authority=None):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What TLS costs: produce and fetch over a plain and a TLS 1.3 listener of one broker, in turns, by kz's own client and by librdkafka.
+"""What TLS costs: produce and fetch over a plain and a TLS 1.3 listener of one broker, in turns, by kz's client, librdkafka and Java's.
 
 tls.py BUILD_DIR [--rounds N] [--apache]: a table; the ratios count, for the broker shares the cores with its client."""
 import argparse
@@ -14,10 +14,10 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import kzlib  # noqa: E402
 import secured  # noqa: E402
 from kafka_cluster import Cluster  # noqa: E402
-from loads import by_kz, by_librdkafka  # noqa: E402
+from loads import by_java, by_kz, by_librdkafka  # noqa: E402
 from machine import warm_page_cache  # noqa: E402
 
-CLIENTS = {"kz": by_kz, "librdkafka": by_librdkafka}
+CLIENTS = {"kz": by_kz, "librdkafka": by_librdkafka, "Java": by_java}
 
 
 def figures(make, build, rounds):
@@ -50,6 +50,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--apache", action="store_true", help="beside Apache Kafka 3.4.0")
     args = parser.parse_args()
+    kzlib.Jvm.as_shipped = True
     print("| broker | client | what | plain MB/s | TLS MB/s | ratio |\n|---|---|---|---|---|---|")
     for make in ("kz", "3.4.0") if args.apache else ("kz",):
         found = figures(make, args.build.resolve(), args.rounds)

@@ -86,6 +86,7 @@ def main():
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("--apache", action="store_true")
     args = parser.parse_args()
+    kzlib.Jvm.as_shipped = True
     build = args.build.resolve()
     print("| among 1,000 groups of 100 partitions | kz | beside | to reach |\n|---|---|---|---|")
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:

@@ -285,6 +285,7 @@ class Bench:
 
 
 def main():
+    kzlib.Jvm.as_shipped = True
     parser = argparse.ArgumentParser()
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("--only", default="load,failover,catchup,million,idle")

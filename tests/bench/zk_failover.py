@@ -62,6 +62,7 @@ def main():
     parser.add_argument("--apache", action="store_true")
     parser.add_argument("--rounds", type=int, default=20)
     args = parser.parse_args()
+    kzlib.Jvm.as_shipped = True
     kind = "apache" if args.apache else "kz"
     with tempfile.TemporaryDirectory() as directory:
         with Ensemble(args.kz, pathlib.Path(directory) / "e", {1: kind, 2: kind, 3: kind}, tick_ms=2000) as e:

@@ -20,6 +20,18 @@ SLOW = 5 if os.environ.get("KZ_SANITIZER") else 1  # sanitizer builds get longer
 LIMIT = 90 * SLOW  # seconds after which a test gives up: many times what is needed beside others on a busy machine
 
 
+class Jvm:
+    """How Apache's programs are started. Tests want them small and quick to start; benchmarks set `as_shipped`, for without its optimising
+    compiler a JVM is no measure."""
+    as_shipped = False
+    # kafka-server-start.sh and kafka-run-class.sh of 3.4.0
+    SHIPPED = "-Xmx1G -Xms1G -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 -XX:MaxInlineLevel=15".split()
+
+    @classmethod
+    def command(cls, heap):
+        return ["java", *(cls.SHIPPED if cls.as_shipped else [f"-Xmx{heap}", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"])]
+
+
 def run(*argv, input=None, timeout=LIMIT, env=None, check=None, cwd=None):
     """Runs a command; stdout and stderr as text. check: the exit status that is required."""
     if isinstance(input, str):
@@ -259,7 +271,7 @@ def tools_log4j():
 
 def java_command(release, main_class, *args, heap="256M", jvm=()):
     """One of Apache Kafka's command line tools. jvm: more flags for Java."""
-    return ["java", f"-Xmx{heap}", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", *jvm, tools_log4j(), "-cp", kafka_classpath(release),
+    return [*Jvm.command(heap), *jvm, tools_log4j(), "-cp", kafka_classpath(release),
             main_class, *args]
 
 
@@ -272,7 +284,7 @@ class JavaTools:
     """The command line tools of one release of Apache Kafka in one JVM: calls take milliseconds. Without standard input."""
 
     def __init__(self, release):
-        self.p = subprocess.Popen(["java", "-Xmx384M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+        self.p = subprocess.Popen([*Jvm.command("384M"),
                                    "-Djava.security.manager=allow", "--add-opens", "java.base/java.lang=ALL-UNNAMED", tools_log4j(), "-cp", kafka_classpath(release), str(REPO / "tests/lib/JavaTools.java")],
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
@@ -312,7 +324,7 @@ class ApacheZooKeeper(Process):
         cfg = directory / "apache-zoo.cfg"
         cfg.write_text(f"tickTime=2000\ndataDir={self.data}\nclientPort={self.port}\nadmin.enableServer=false\n"
                        f"4lw.commands.whitelist=*\n{extra}")
-        super().__init__(["java", "-Xmx256M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", *jvm, "-cp", zookeeper_classpath(kind),
+        super().__init__([*Jvm.command("256M"), *jvm, "-cp", zookeeper_classpath(kind),
                           "org.apache.zookeeper.server.quorum.QuorumPeerMain", cfg],
                          directory / "apache-zookeeper.log")
 
@@ -359,7 +371,7 @@ class ApacheBroker(JavaBroker):
             "zookeeper.connection.timeout.ms=60000\n"  # with the default a busy machine ends it at its start
             f"{extra}")
         logging = f"-Dlog4j.configuration=file:{log4j('server-log4j', 'INFO', 'out', '[%d] %p %m (%c)')}"
-        super().__init__(["java", "-Xmx384M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", logging, "-cp",
+        super().__init__([*Jvm.command("384M"), logging, "-cp",
                           kafka_classpath(release), "kafka.Kafka", properties], directory / f"apache-broker-{broker_id}.log")
 
 
@@ -383,7 +395,7 @@ class KraftBroker(JavaBroker):
             "group.initial.rebalance.delay.ms=0\n"
             "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\nsuper.users=User:ANONYMOUS\n")
         self.classpath = f"{PEERS}/kraft-{release}/libs/*"
-        java = ["java", "-Xmx384M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", self.classpath]
+        java = [*Jvm.command("384M"), "-cp", self.classpath]
         formatted = shlex.join([*java, "kafka.tools.StorageTool", "format", "-t", "kz-interop-kraft-test-1", "-c", str(properties)])
         super().__init__(["sh", "-c", f"{formatted} && exec {shlex.join([*java, 'kafka.Kafka', str(properties)])}"], directory / "kraft.log")
 

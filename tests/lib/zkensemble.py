@@ -31,7 +31,7 @@ class Member:
         if self.kind == "kz":
             argv = [self.ensemble.kz, "zk-server", "start-foreground", self.config]
         else:
-            argv = ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", *self.ensemble.jvm, "-Dzookeeper.admin.enableServer=false",
+            argv = [*kzlib.Jvm.command("256M"), *self.ensemble.jvm, "-Dzookeeper.admin.enableServer=false",
                     "-Dzookeeper.4lw.commands.whitelist=*", "-cp", kzlib.zookeeper_classpath(self.kind),
                     "org.apache.zookeeper.server.quorum.QuorumPeerMain", self.config]
         self.process = kzlib.Process(argv, self.dir / f"{self.kind}-{self.starts}.log")
