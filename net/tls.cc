@@ -94,9 +94,9 @@ Result<size_t> TlsTransport::receive(MutableBytes into) {
   if (failed_) return std::unexpected(failure_);
   size_t have = 0;
   int others = 0;  // messages that are no data
+  ERR_clear_error();
   while (have < into.size()) {
     size_t n = 0;
-    ERR_clear_error();
     const int result = SSL_read_ex(ssl_, into.data() + have, into.size() - have, &n);
     if (result == 1) {
       have += n;
@@ -128,6 +128,7 @@ Result<size_t> TlsTransport::send(std::span<const iovec> pieces, bool) {
   // A record each would cost 29 bytes and an encryption; small pieces share one.
   static thread_local std::array<std::byte, kRecord> gathered;
   size_t sent = 0, at = 0, skip = 0;  // skip: of pieces[at]
+  ERR_clear_error();
   while (at < pieces.size()) {
     if (socket_.full()) {
       KZ_TRY(const size_t left, flush());
@@ -146,7 +147,6 @@ Result<size_t> TlsTransport::send(std::span<const iovec> pieces, bool) {
     }
     if (size == 0) return sent;
     size_t n = 0;
-    ERR_clear_error();
     const int result = SSL_write_ex(ssl_, data, size, &n);
     if (result != 1) {
       const int why = SSL_get_error(ssl_, result);
