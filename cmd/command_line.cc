@@ -173,11 +173,10 @@ void fill_in(const Command& command, const std::map<std::string, std::string>& c
     return parsed.has(name) &&
            (name != "broker-list" || parsed.get(name).find_first_not_of("0123456789, ") != std::string::npos);
   };
-  // producer-perf-test finds its servers in either of these.
+  // producer-perf-test may have its servers among them.
   const auto names_servers = [](const std::string& property) { return property.starts_with("bootstrap.servers="); };
-  const bool in_properties =
-      find_option(command, "producer-props") != nullptr &&
-      (std::ranges::any_of(parsed.all("producer-props"), names_servers) || given("producer.config"));
+  const bool in_properties = find_option(command, "producer-props") != nullptr &&
+                             std::ranges::any_of(parsed.all("producer-props"), names_servers);
   if (given("bootstrap-controller")) {
     if (given("bootstrap-server") || given("zookeeper")) {
       outcome.errors.push_back({"Please specify only one of --bootstrap-server and --bootstrap-controller",

@@ -35,6 +35,11 @@ std::vector<std::pair<std::string, int16_t>> feature_levels_of(int16_t metadata_
   return out;
 }
 
+std::optional<int16_t> needed_metadata_level(const std::string& feature, int16_t level) {
+  if (feature == "eligible.leader.replicas.version" && level == 1) return metadata_level("4.0-IV1");
+  return std::nullopt;
+}
+
 std::expected<std::string, ToolError> feature_dependencies(const std::string& feature, int16_t level) {
   const std::string what = feature + "=" + std::to_string(level);
   if (feature == kMetadataVersion) {
@@ -51,9 +56,9 @@ std::expected<std::string, ToolError> feature_dependencies(const std::string& fe
   if (level < 0 || level > last) {
     return std::unexpected(ToolError("", "No feature:" + feature + " with feature level " + std::to_string(level)));
   }
-  // The only one.
-  if (feature == "eligible.leader.replicas.version" && level == 1) {
-    return what + " requires:\n    metadata.version=23 (" + feature_level_text(kMetadataVersion, 23) + ")";
+  if (const auto needed = needed_metadata_level(feature, level)) {
+    return what + " requires:\n    metadata.version=" + std::to_string(*needed) + " (" +
+           feature_level_text(kMetadataVersion, *needed) + ")";
   }
   return what + " has no dependencies.";
 }

@@ -238,6 +238,13 @@ int show_release_features(const Parsed& parsed) {
     return 1;
   }
   Output out;
+  if (parsed.has("output")) {
+    static constexpr Column kColumns[] = {{"feature"}, {"level"}};
+    Rows rows(format_of(parsed.get("output")), kColumns);
+    for (const auto& [feature, of_release] : feature_levels_of(level)) rows.add(feature, of_release);
+    rows.print(out);
+    return finish_output(out, 0);
+  }
   for (const auto& [feature, of_release] : feature_levels_of(level)) {
     out.line(feature + "=" + std::to_string(of_release) + (feature == kMetadataVersion ? " (" + release + ")" : ""));
   }
@@ -246,12 +253,19 @@ int show_release_features(const Parsed& parsed) {
 
 int show_dependencies(const Parsed& parsed) {
   Output out;
+  static constexpr Column kColumns[] = {{"feature"}, {"level"}, {"requires_metadata_version"}};
+  Rows rows(format_of(parsed.get("output")), kColumns);
   for (const std::string& text : parsed.all("feature")) {
     const auto named = read_feature_level(text);
     const auto needs = named ? feature_dependencies(named->first, named->second) : std::unexpected(named.error());
     if (!needs) return print_features_error(out, needs.error());
-    out.line(*needs);
+    if (parsed.has("output")) {
+      rows.add(named->first, named->second, needed_metadata_level(named->first, named->second));
+    } else {
+      out.line(*needs);
+    }
   }
+  if (parsed.has("output")) rows.print(out);
   return finish_output(out, 0);
 }
 

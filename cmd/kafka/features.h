@@ -28,6 +28,8 @@ int16_t metadata_level(const std::string& release);
 
 // "NAME=LEVEL".
 std::expected<std::pair<std::string, int16_t>, ToolError> read_feature_level(const std::string& text);
+// The metadata.version without which a feature cannot have that level; features need nothing else.
+std::optional<int16_t> needed_metadata_level(const std::string& feature, int16_t level);
 // What a level of a feature needs of others, as `feature-dependencies` prints it.
 std::expected<std::string, ToolError> feature_dependencies(const std::string& feature, int16_t level);
 

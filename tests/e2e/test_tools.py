@@ -174,12 +174,18 @@ def test_zk_cli_from_standard_input(dev):
     assert kzlib.run(dev.kz, "zk-cli", "-server", dev.zookeeper, "get", "/nope").returncode == 1
 
 
-def test_a_file_that_names_its_servers_puts_the_context_aside(dev, tmp_path):
+def test_a_file_that_names_its_servers_puts_the_context_aside(dev, topic, tmp_path):
     (tmp_path / "kz.toml").write_text(f'context = "other"\n[contexts.other]\nbootstrap-server = "127.0.0.1:{kzlib.free_port()}"\n')
     (tmp_path / "here").write_text(f"bootstrap.servers={dev.bootstrap}\ndefault.api.timeout.ms=5000\n")
     env = {"KZ_CONFIG": str(tmp_path / "kz.toml")}
     assert kzlib.run(dev.kz, "cluster", "cluster-id", "--config", tmp_path / "here", env=env, check=0).stdout.startswith("Cluster ID: ")
     kzlib.run(dev.kz, "topics", "--list", "--command-config", tmp_path / "here", env=env, check=0)
+    one_record = [dev.kz, "producer-perf-test", "--topic", topic, "--num-records", 1, "--record-size", 1, "--throughput", -1]
+    kzlib.run(*one_record, "--producer.config", tmp_path / "here", env=env, check=0)
+    # And one that names none does not.
+    (tmp_path / "kz.toml").write_text(f'[contexts.only]\nbootstrap-server = "{dev.bootstrap}"\n')
+    (tmp_path / "tuning").write_text("linger.ms=0\n")
+    kzlib.run(*one_record, "--producer.config", tmp_path / "tuning", env=env, check=0)
 
 
 def test_errors_by_own_names_are_one_line(dev, tmp_path):

@@ -61,10 +61,26 @@ def test_no_prose_where_json_is_read(dev, topic, tmp_path):
                     check=1).stdout == ""
 
 
+def test_what_needs_no_broker_keeps_prose_out_of_json_as_well(dev, topic):
+    mapping = dev.tool("features", "-o", "json", "version-mapping", "--release-version", "4.0-IV1", check=0).stdout
+    assert {"feature": "metadata.version", "level": 23} in json.loads(mapping)
+    needs = dev.tool("features", "-o", "json", "feature-dependencies", "--feature", "eligible.leader.replicas.version=1",
+                     "--feature", "group.version=1", check=0).stdout
+    assert [row["requires_metadata_version"] for row in json.loads(needs)] == [23, None]
+    dev.create_topic(topic)
+    p = dev.tool("configs", "--alter", "--topic", topic, "--add-config", "message.format.version=2.8", "-o", "json", check=0)
+    assert "WARNING" in p.stderr and "WARNING" not in p.stdout
+
+
 def test_a_dry_run_refuses_what_cannot_be_done(dev, topic, tmp_path):
     dev.create_topic(topic)
     p = dev.tool("reassign-partitions", "--execute", "--dry-run", "--reassignment-json-file", plan_file(tmp_path, topic, 0, 7), check=1)
     assert f"There is no partition {topic}-7" in p.stderr
+    there = json.loads(dev.tool("log-dirs", "--describe", check=0).stdout.splitlines()[-1])["brokers"][0]["logDirs"][0]["logDir"]
+    for directory, status in (there, 0), ("/typo", 1):
+        plan = plan_file(tmp_path, topic, 0, log_dirs=[directory])
+        p = dev.tool("reassign-partitions", "--execute", "--dry-run", "--reassignment-json-file", plan, check=status)
+    assert "Broker 0 serves no log directory /typo" in p.stderr
     dev.tool("consumer-groups", "--reset-offsets", "--group", "g", "--topic", topic, "--to-earliest", "--execute", check=0)
     assert "internal topic" in dev.tool("topics", "--zookeeper", dev.zookeeper, "--delete", "--topic", ".*", "--dry-run", check=1).stderr
 
@@ -73,6 +89,8 @@ def test_a_reassignment_says_which_half_stands(dev, topic, tmp_path):
     dev.create_topic(topic)
     p = dev.tool("reassign-partitions", "--execute", "--reassignment-json-file", plan_file(tmp_path, topic, 0, 7), check=1)
     assert f"{topic}-7" in p.stderr and "hint: for the other 1 of 2 partitions it was done" in p.stderr
+    p = dev.tool("reassign-partitions", "--execute", "--reassignment-json-file", plan_file(tmp_path, topic, 0, 7, log_dirs=["/x"]), check=1)
+    assert "nothing was done about log directories" in p.stderr
     plan = plan_file(tmp_path, topic, 0, log_dirs=["/elsewhere"])
     assert "hint: /elsewhere: " in dev.tool("reassign-partitions", "--execute", "--reassignment-json-file", plan, check=1).stderr
     p = dev.tool("reassign-partitions", "--verify", "--reassignment-json-file", plan, "-o", "json", check=0)

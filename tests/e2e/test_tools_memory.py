@@ -57,11 +57,11 @@ def test_ten_thousand_partitions_fit_in_fifteen_megabytes(own_dev, tmp_path):
     assert max(taken.values()) < LIMIT_KB, taken
 
 
-def test_a_hundred_thousand_offsets_take_little_more(own_dev, tmp_path):
+def test_a_hundred_thousand_offsets_fit_as_well(own_dev, tmp_path):
     own_dev.create_topic("read", 100)
     groups = [f"group-{i}" for i in range(1000)]
     (tmp_path / "plan").write_text("".join(f"{group},read,{p},0\n" for group in groups for p in range(100)))
     own_dev.tool("consumer-groups", "--reset-offsets", "--execute", "--from-file", tmp_path / "plan",
                  *(word for group in groups for word in ("--group", group)), check=0)
     taken = most_memory(own_dev, GROUP_LOOKS, tmp_path / "output")
-    assert max(taken.values()) < LIMIT_KB + 3 * 1024, taken
+    assert max(taken.values()) < LIMIT_KB, taken

@@ -72,7 +72,9 @@ int run_configs(const Invocation& invocation, const Parsed& parsed) {
   };
   Output out;
   const Format format = format_of(parsed.get("output"));
-  auto request = read_config_request(parsed, invocation.args, out);
+  Output aside(STDERR_FILENO);
+  auto request = read_config_request(parsed, invocation.args, format == Format::kClassic ? out : aside);
+  aside.flush();
   if (request && parsed.has("zookeeper")) {
     Dialogue user{invocation, parsed, out, format};
     user.remark("Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.");

@@ -82,13 +82,15 @@ class Reassignments {
     }
     put_current_assignment(out_, *current);
     if (o_.has("dry-run")) {
+      if (auto there = verify_log_dirs(file->log_dirs); !there) return std::unexpected(there.error());
       for (const auto& [replica, dir] : file->log_dirs)
         out_.line("Would move replica " + replica.text() + " to " + dir);
     }
     if (const auto status = moves_held_back(tool_, *current, proposed)) return *status;
     if (auto done = set_throttles(*running, *file, *current); !done) return std::unexpected(done.error());
     std::map<TopicPartition, std::optional<Replicas>> wanted(proposed.begin(), proposed.end());
-    if (auto done = alter_all(wanted, "Error reassigning partition(s):"); !done) return std::unexpected(done.error());
+    if (auto done = alter_all(wanted, "Error reassigning partition(s):", *file); !done)
+      return std::unexpected(done.error());
     put_started(out_, proposed);
     if (auto done = move_log_dirs(file->log_dirs); !done) return std::unexpected(done.error());
     return 0;
@@ -136,7 +138,7 @@ class Reassignments {
     if (wanted.empty()) {
       out_.line("None of the specified partition reassignments are active.");
     } else {
-      auto done = alter_all(wanted, "Error cancelling partition reassignment" + plural + " for:");
+      auto done = alter_all(wanted, "Error cancelling partition reassignment" + plural + " for:", *file);
       if (!done) return std::unexpected(done.error());
       out_.line("Successfully cancelled partition reassignment" + plural + " for: " + joined(cancelled, ","));
     }
@@ -277,7 +279,20 @@ class Reassignments {
     return change_topic_configs(session_, changes);
   }
 
-  Done alter_all(const std::map<TopicPartition, std::optional<Replicas>>& wanted, const std::string& title) {
+  Done verify_log_dirs(const std::map<PartitionReplica, std::string>& targets) {
+    const auto states = log_dir_states(session_, targets);
+    if (!states) return std::unexpected(execution_exception(states.error()));
+    for (const auto& [replica, state] : *states) {
+      if (state.target_online) continue;
+      return std::unexpected(
+          terse_failure("Broker " + std::to_string(replica.broker) + " serves no log directory " + state.target,
+                        "`kz log-dirs --describe` shows the brokers' directories"));
+    }
+    return {};
+  }
+
+  Done alter_all(const std::map<TopicPartition, std::optional<Replicas>>& wanted, const std::string& title,
+                 const ReassignmentFile& file) {
     out_.flush();
     const auto refused = alter_reassignments(session_, wanted);
     if (refused.empty()) return {};
@@ -288,7 +303,10 @@ class Reassignments {
       stands.push_back("for the other " + std::to_string(others) + " of " + std::to_string(wanted.size()) +
                        " partitions it was done");
     }
-    if (o_.number("throttle") >= 0) stands.emplace_back("the throttle stays until --verify takes it back");
+    if (!file.log_dirs.empty()) stands.emplace_back("nothing was done about log directories");
+    if (o_.number("throttle") >= 0 || o_.number("replica-alter-log-dirs-throttle") >= 0) {
+      stands.emplace_back("the throttle stays until --verify takes it back");
+    }
     return std::unexpected(terse_failure(text, joined(stands, "; ")));
   }
 

@@ -75,6 +75,7 @@ std::string state_text(const TopicPartition& tp, const ReassignmentState& state)
 // Where a replica is, is being moved to and should be; "" = nowhere.
 struct LogDirState {
   std::string target, current, future;
+  bool target_online = false;
   bool moving() const { return !current.empty() && !future.empty(); }
   bool done() const { return !current.empty() && future.empty(); }
 };

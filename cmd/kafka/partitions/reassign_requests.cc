@@ -124,6 +124,10 @@ client::AdminResult<std::map<PartitionReplica, LogDirState>> log_dir_states(
   for (const auto& [id, answer] : session.ask_each<Request, Response>("describeReplicaLogDirs", 0, requests)) {
     if (!answer) return std::unexpected(answer.error());
     for (const auto& dir : answer->body.results) {
+      for (auto& [replica, state] : out) {
+        if (replica.broker == id && state.target == dir.log_dir)
+          state.target_online = dir.error_code == ErrorCode::kNone;
+      }
       for (const auto& t : dir.topics) {
         for (const auto& p : t.partitions) {
           const auto found = out.find({id, {t.name, p.partition_index}});

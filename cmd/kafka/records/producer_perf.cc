@@ -37,7 +37,7 @@ constexpr Option kProducerPerfOptions[] = {
     {.name = "producer-props",
      .kind = ArgKind::kWords,
      .metavar = "PROP-NAME=PROP-VALUE",
-     .help = "Properties of the producer, bootstrap.servers=HOST:PORT among them; they go before --producer.config.",
+     .help = "Properties of the producer, such as bootstrap.servers=HOST:PORT; they go before --producer.config.",
      .also = "command-property"},
     {.name = "producer.config",
      .kind = ArgKind::kString,
