@@ -30,7 +30,8 @@ class BrokerStorage {
   std::expected<void, std::string> write_identity(const std::string& cluster_id, BrokerId id);
   // Opens every log, after the topics' and the brokers' dynamic configurations are known.
   std::expected<void, std::string> load(const broker::BrokerConfigs& configs, unsigned cores);
-  // What logs and the log cleaner follow while they run: producer.id.expiration.ms, log.cleaner.*. Executor thread.
+  // What logs and the log cleaner follow while they run: producer.id.expiration.ms, log.cleaner.*. Executor thread,
+  // once housekeeping has started.
   void follow(const broker::KafkaConfig& config);
   // Timers run on the executor, the work on a disk thread. Executor thread.
   void start_housekeeping(Executor& executor);

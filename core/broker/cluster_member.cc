@@ -214,6 +214,7 @@ void ClusterMember::load_tokens(Done done) {
 }
 
 void ClusterMember::join(std::vector<Endpoint> endpoints, Done done) {
+  broker_.mark_configured();
   node_.id = broker_.id();
   node_.endpoints = std::move(endpoints);
   node_.rack = broker_.config().broker_rack;

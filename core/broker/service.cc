@@ -1,6 +1,10 @@
 #include "core/broker/service.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
+
+#include "core/base/text.h"
 
 namespace kz::broker {
 
@@ -8,7 +12,16 @@ namespace {
 // Dynamic keys that a running broker does not follow: its disk threads, and its own login at the others.
 bool read_only_at_start(std::string_view key) {
   return key == "num.io.threads" || key == "num.recovery.threads.per.data.dir" ||
-         key == "sasl.mechanism.inter.broker.protocol" || key.starts_with("sasl.login.");
+         key == "sasl.mechanism.inter.broker.protocol" || key.starts_with("sasl.login.") ||
+         key == "sasl.oauthbearer.token.endpoint.url";
+}
+
+// A login module on a listener between brokers: it has their clients' accounts, and their own.
+bool has_own_login(const std::string& key, const KafkaConfig& config) {
+  const auto of = [&](const std::string& listener) {
+    return key.starts_with("listener.name." + lower(listener) + ".");
+  };
+  return key.ends_with(".sasl.jaas.config") && (of(config.inter_broker_listener) || of(config.control_listener));
 }
 }  // namespace
 
@@ -49,6 +62,27 @@ void Broker::set_topic_overrides(const std::string& topic, std::map<std::string,
   replicas_.set_topic_config(topic, configs_.log_config(topic));
 }
 
+void Broker::name_unfollowed(const ConfigMap& before, const ConfigMap& now) const {
+  ConfigMap changed;
+  std::ranges::set_symmetric_difference(before, now, std::inserter(changed, changed.end()));
+  for (const auto& [key, value] : changed) {
+    const std::string_view base = listener_config_base(key);
+    const ConfigKey* known = find_broker_or_listener_key(key);
+    if (!known) continue;  // kept for plugins
+    std::string_view why = no_effect_reason(*known);
+    if (why.empty() && !base.empty() && !listener_limit_key(base) && !listener_security_key(base)) {
+      why = "it is the same for all listeners";
+    }
+    if (!why.empty()) {
+      if (now.contains(key)) log_.warn("Dynamic configuration {} is stored and has no effect: {}", key, why);
+    } else if (configured_ && read_only_at_start(known->name)) {
+      log_.warn("Dynamic configuration {} is read only when the broker starts", key);
+    } else if (configured_ && has_own_login(key, static_config_)) {
+      log_.warn("Dynamic configuration {}: this broker's own login at the others is read only when it starts", key);
+    }
+  }
+}
+
 void Broker::set_dynamic_broker_config(bool per_broker, const ConfigMap& stored) {
   const auto [properties, unreadable, old_secret] = passwords_.open(stored);
   for (const std::string& key : unreadable) {
@@ -60,20 +94,7 @@ void Broker::set_dynamic_broker_config(bool per_broker, const ConfigMap& stored)
   for (const std::string& key : configs_.set_dynamic(per_broker, properties)) {
     log_.warn("Dynamic configuration {} is not valid and is left out", key);
   }
-  for (const auto& [key, value] : properties) {
-    const std::string_view base = listener_config_base(key);
-    const ConfigKey* known = find_broker_or_listener_key(key);
-    if (!known) continue;  // kept for plugins
-    std::string_view why = no_effect_reason(*known);
-    if (why.empty() && !base.empty() && !listener_limit_key(base) && !listener_security_key(base)) {
-      why = "it is the same for all listeners";
-    }
-    if (!why.empty()) {
-      log_.warn("Dynamic configuration {} is stored and has no effect: {}", key, why);
-    } else if (read_only_at_start(known->name)) {
-      log_.warn("Dynamic configuration {} is read only when the broker starts", key);
-    }
-  }
+  name_unfollowed(std::exchange(per_broker ? own_dynamic_ : default_dynamic_, properties), properties);
   const auto current = configs_.current();
   replicas_.leader_quota().set_rate(current->leader_replication_throttled_rate);
   replicas_.follower_quota().set_rate(current->follower_replication_throttled_rate);

@@ -74,10 +74,16 @@ class Broker {
   void set_topic_overrides(const std::string& topic, std::map<std::string, std::string> overrides);
   // /config/brokers/<id> (per_broker) and /config/brokers/<default>, as stored: with encrypted passwords.
   void set_dynamic_broker_config(bool per_broker, const ConfigMap& stored);
+  // What was stored before this start has been set; from here on, changes that wait for the next one are named.
+  void mark_configured() { configured_ = true; }
   const ConfigPasswords& passwords() const { return passwords_; }
 
  private:
+  void name_unfollowed(const ConfigMap& before, const ConfigMap& now) const;
+
   BrokerConfigs& configs_;
+  ConfigMap own_dynamic_, default_dynamic_;  // as last set
+  bool configured_ = false;
   const KafkaConfig static_config_;
   const BrokerId id_;
   const std::string cluster_id_;

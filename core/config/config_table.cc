@@ -52,17 +52,6 @@ std::span<const RemovedConfigKey> removed_config_keys() { return kRemovedKeys; }
 const ConfigKey* find_broker_key(std::string_view name) { return find(kBrokerKeys, name); }
 const ConfigKey* find_topic_key(std::string_view name) { return find(kTopicKeys, name); }
 
-bool topic_default_key(std::string_view broker_key) {
-  for (const ConfigKey& key : kTopicKeys) {
-    for (std::string_view rest = key.synonyms; !rest.empty();) {
-      const size_t comma = rest.find(',');
-      if (rest.substr(0, comma) == broker_key) return true;
-      rest = comma == std::string_view::npos ? std::string_view{} : rest.substr(comma + 1);
-    }
-  }
-  return false;
-}
-
 std::string_view listener_config_base(std::string_view name) {
   constexpr std::string_view kPrefix = "listener.name.";
   if (!name.starts_with(kPrefix)) return {};
@@ -74,7 +63,8 @@ std::string_view listener_config_base(std::string_view name) {
                                       "sasl.server.callback.handler.class", "connections.max.reauth.ms"}) {
     if (key.ends_with(base) && key.size() > base.size() && key[key.size() - base.size() - 1] == '.') return base;
   }
-  return key;
+  const bool of_tokens = key.starts_with("oauthbearer.sasl.login.") || key.starts_with("oauthbearer.sasl.oauthbearer.");
+  return of_tokens ? key.substr(key.find('.') + 1) : key;
 }
 
 const ConfigKey* find_broker_or_listener_key(std::string_view name) {

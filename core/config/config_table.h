@@ -63,8 +63,6 @@ const ConfigKey* find_broker_key(std::string_view name);
 const ConfigKey* find_topic_key(std::string_view name);
 // A broker key, also with the name of one listener in front (listener_config_base).
 const ConfigKey* find_broker_or_listener_key(std::string_view name);
-// A broker key that gives topics their default: "log.segment.bytes" for segment.bytes.
-bool topic_default_key(std::string_view broker_key);
 // max.connections and max.connection.creation.rate, which each listener may have for itself.
 bool listener_limit_key(std::string_view key);
 // What says how clients of a listener are known, each for itself: ssl.* and sasl.*.

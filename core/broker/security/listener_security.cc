@@ -41,9 +41,15 @@ std::string java_class_in_the_way(const BrokerConfigs& configs, const Endpoint& 
   return {};
 }
 
+// listener.name.LISTENER.oauthbearer.KEY goes before the listener's and the broker's.
+std::optional<std::string> token_setting(const BrokerConfigs& configs, const Endpoint& endpoint, const char* key) {
+  auto own = configs.value("listener.name." + lower(endpoint.listener) + ".oauthbearer." + key);
+  return own ? own : configs.listener_value(endpoint.listener, key);
+}
+
 std::expected<TokenIssuer, std::string> token_issuer(const BrokerConfigs& configs, const Endpoint& endpoint) {
   const auto text = [&](const char* key, const char* otherwise) {
-    return configs.listener_value(endpoint.listener, key).value_or(otherwise);
+    return token_setting(configs, endpoint, key).value_or(otherwise);
   };
   const auto number = [&](const char* key, const char* otherwise) {
     return std::clamp<int64_t>(std::strtoll(text(key, otherwise).c_str(), nullptr, 10), 1, int64_t{1} << 40);
@@ -70,8 +76,7 @@ std::expected<TokenIssuer, std::string> token_issuer(const BrokerConfigs& config
 
 TokenRenewal token_renewal(const BrokerConfigs& configs, const Endpoint& endpoint) {
   const auto number = [&](const char* key, double low, double high) {
-    const std::string text =
-        configs.listener_value(endpoint.listener, key).value_or(find_broker_key(key)->default_value);
+    const std::string text = token_setting(configs, endpoint, key).value_or(find_broker_key(key)->default_value);
     return std::min(high, std::max(low, std::strtod(text.c_str(), nullptr)));  // unlike clamp, also of NaN
   };
   return {number("sasl.login.refresh.window.factor", 0.5, 1),  // Kafka's range
@@ -207,7 +212,7 @@ std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, c
   out.login = std::move(*login);
   if (out.mechanism == kOauthBearer) {
     const char* const url = "sasl.oauthbearer.token.endpoint.url";
-    out.token_url = configs.listener_value(endpoint->listener, url).value_or("");
+    out.token_url = token_setting(configs, *endpoint, url).value_or("");
     out.renewal = token_renewal(configs, *endpoint);
     if (!out.token_url.empty()) return out;
     return std::unexpected(key + ": set " + url +

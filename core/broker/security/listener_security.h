@@ -60,8 +60,8 @@ std::string unusable_listener(const BrokerConfigs& configs, const zk::JaasFile& 
 
 // When a broker asks an identity provider for its next token: sasl.login.*.
 struct TokenRenewal {
-  double life_share = 0.8;
-  int64_t retry_ms = 100, retry_max_ms = 10000;  // between tries that fail: doubled each time, up to the second
+  double life_share = 0;
+  int64_t retry_ms = 0, retry_max_ms = 0;  // between tries that fail: doubled each time, up to the second
 };
 
 // How this broker logs in to others on that listener, where it listens in the same way.

@@ -67,14 +67,16 @@ TEST_CASE("true is true however it is written") {
 }
 
 TEST_CASE("sasl.login.* says when a broker asks for its next token") {
-  const BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"},
-                                        {"listeners", "SASL_PLAINTEXT://h:1"},
-                                        {"inter.broker.listener.name", "SASL_PLAINTEXT"},
-                                        {"sasl.enabled.mechanisms", "OAUTHBEARER"},
-                                        {"sasl.mechanism.inter.broker.protocol", "OAUTHBEARER"},
-                                        {"sasl.oauthbearer.token.endpoint.url", "http://provider"},
-                                        {"sasl.login.refresh.window.factor", "0.75"},
-                                        {"listener.name.sasl_plaintext.sasl.login.retry.backoff.ms", "7"}});
+  const BrokerConfigs configs(
+      ConfigMap{{"zookeeper.connect", "z"},
+                {"listeners", "SASL_PLAINTEXT://h:1"},
+                {"inter.broker.listener.name", "SASL_PLAINTEXT"},
+                {"sasl.enabled.mechanisms", "OAUTHBEARER"},
+                {"sasl.mechanism.inter.broker.protocol", "OAUTHBEARER"},
+                {"sasl.oauthbearer.token.endpoint.url", "http://provider"},
+                {"sasl.login.refresh.window.factor", "0.5"},
+                {"listener.name.sasl_plaintext.oauthbearer.sasl.login.refresh.window.factor", "0.75"},
+                {"listener.name.sasl_plaintext.sasl.login.retry.backoff.ms", "7"}});
   const TokenRenewal renewal = peer_login(configs, {}, "SASL_PLAINTEXT").value().renewal;
   CHECK(renewal.life_share == 0.75);
   CHECK(renewal.retry_ms == 7);
@@ -82,13 +84,20 @@ TEST_CASE("sasl.login.* says when a broker asks for its next token") {
 }
 
 TEST_CASE("a dynamic key is named in the log only when it does not apply at once") {
-  DataFixture f;
+  DataFixture f(ConfigMap{{"password.encoder.secret", "secret"}});
+  ConfigMap stored;
   const auto said = [&](const char* key, const char* value) {
     const client::test::CapturedLog captured;
-    f.broker->set_dynamic_broker_config(true, {{key, value}});
+    stored[key] = value;
+    f.broker->set_dynamic_broker_config(
+        true, f.broker->passwords().close(stored, {}, [](size_t n) { return std::string(n, 'r'); }).value());
     return captured.lines().empty() ? std::string() : captured.lines().front();
   };
+  CHECK(said("num.io.threads", "6") == "");  // this start applies it
+  f.broker->mark_configured();
   CHECK(said("log.cleaner.threads", "2") == "");
+  CHECK(said("listener.name.other.plain.sasl.jaas.config", "PlainLoginModule required;") == "");
+  CHECK(said("listener.name.plaintext.plain.sasl.jaas.config", "PlainLoginModule required;").contains("own login"));
   CHECK(said("log.cleaner.backoff.ms", "2") == "");
   CHECK(said("num.replica.fetchers", "2") == "");
   CHECK(said("listener.name.plaintext.max.connections", "2") == "");
