@@ -125,7 +125,7 @@ def far_apart(make, kz, tools, delay=0.005):
             for name, idempotent in (("", "false"), (", idempotent", "true")):
                 options = ("acks=all", f"enable.idempotence={idempotent}", "batch.size=16384", "linger.ms=5")  # Java's batches
                 load(tools, "produce", cluster.bootstrap, "far", 5_000, 1024, *options)
-                out[f"the same, {delay * 1000:.0f} ms apart{name}, MB/s"] = load(
+                out[f"one connection, brokers {delay * 1000:.0f} ms apart{name}, MB/s"] = load(
                     tools, "produce", cluster.bootstrap, "far", 30_000, 1024, *options)["mb_s"]
             return out
         finally:
@@ -134,10 +134,24 @@ def far_apart(make, kz, tools, delay=0.005):
                 r.close()
 
 
+def throughput(cluster, tools, directory, topic, records=300_000, runs=3):
+    """A gigabyte with acks=all: MB/s, and the brokers' CPU seconds a GB."""
+    warm_page_cache(directory, 4500)
+    cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0:1:2", check=0)
+    cluster.wait_in_sync(topic)
+    load(tools, "produce", cluster.bootstrap, topic, 100_000, 1024, "acks=all")
+    before = sum(cpu_seconds(b.process.pid) for b in cluster.brokers)
+    speed = statistics.median(load(tools, "produce", cluster.bootstrap, topic, records, 1024, "acks=all")["mb_s"] for _ in range(runs))
+    cpu = sum(cpu_seconds(b.process.pid) for b in cluster.brokers) - before
+    cluster.tool("topics", "--delete", "--topic", topic, check=0)
+    kzlib.wait_for("its files to go", lambda: not any(list(b.data.glob(f"{topic}-0*")) for b in cluster.brokers))
+    return speed, cpu / (runs * records * 1024 / 1e9)
+
+
 def measure(make, kz, tools, rounds):
     out = {}
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
-        cluster = Cluster(kz, directory, makes=[make] * 3, extra=DEFAULTS)
+        cluster = Cluster(kz, directory, makes=[make] * 3, extra=DEFAULTS + "log.segment.delete.delay.ms=500\n")
         try:
             cluster.create_topic("t")
             cluster.wait_in_sync("t")
@@ -152,15 +166,12 @@ def measure(make, kz, tools, rounds):
                     cluster.wait_in_sync("t")
                 out[what] = statistics.median(pauses)
                 out[what.replace("pause", "errors").removesuffix(", ms")] = errors
-            warm_page_cache(directory, 4500)
-            cluster.create_topic("load")
-            cluster.wait_in_sync("load")
-            load(tools, "produce", cluster.bootstrap, "load", 100_000, 1024, "acks=all")  # warm
-            before = sum(cpu_seconds(b.process.pid) for b in cluster.brokers)
-            runs = [load(tools, "produce", cluster.bootstrap, "load", 300_000, 1024, "acks=all") for _ in range(rounds)]
-            cpu = sum(cpu_seconds(b.process.pid) for b in cluster.brokers) - before
-            out["acks=all, 1 KiB, MB/s"] = statistics.median(r["mb_s"] for r in runs)
-            out["its brokers' CPU seconds a GB"] = cpu / (rounds * 300_000 * 1024 / 1e9)
+            # A JVM compiles for minutes. Short-lived clusters see the first figures, long-lived ones the second.
+            turns = [throughput(cluster, tools, directory, f"load-{i}") for i in range(12)]
+            for when, some in ("first GB", turns[:1]), ("from the tenth GB on", turns[9:]):
+                speed, cpu = map(statistics.median, zip(*some))
+                out[f"acks=all, 1 KiB, {when}, MB/s"] = speed
+                out[f"brokers' CPU seconds a GB, {when}"] = cpu
             os.sync()
             for topic, seconds in ("warm", 30), ("latency", 10):  # a JVM that still compiles falls behind by seconds
                 cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0:1:2", check=0)
