@@ -131,7 +131,6 @@ constexpr __m128i kFold{zero_bits(8 * kBytes + 32 - 1), zero_bits(8 * kBytes - 3
 // All whole blocks of 256 bytes, at least one, are folded into the last.
 [[gnu::target("avx512f,vpclmulqdq")]] uint64_t by_wide_folds(uint64_t crc, const std::byte*& p, size_t& size) {
   constexpr size_t kBlock = 256;
-  constexpr int kXorOfThree = 0x96;
   const __m512i ahead = _mm512_maskz_broadcast_i32x4(0xffff, kFold<kBlock>);
   __m512i folded[4];
   std::memcpy(folded, p, kBlock);
@@ -140,9 +139,8 @@ constexpr __m128i kFold{zero_bits(8 * kBytes + 32 - 1), zero_bits(8 * kBytes - 3
   for (size_t at = kBlock; at < whole; at += kBlock) {
 #pragma GCC unroll 4
     for (size_t n = 0; n < 4; ++n) {
-      folded[n] = _mm512_ternarylogic_epi64(_mm512_clmulepi64_epi128(folded[n], ahead, 0x00),
-                                            _mm512_clmulepi64_epi128(folded[n], ahead, 0x11),
-                                            _mm512_loadu_si512(p + at + 64 * n), kXorOfThree);
+      folded[n] = _mm512_clmulepi64_epi128(folded[n], ahead, 0x00) ^ _mm512_clmulepi64_epi128(folded[n], ahead, 0x11) ^
+                  _mm512_loadu_si512(p + at + 64 * n);
     }
   }
   p += whole;
