@@ -59,7 +59,7 @@ std::unique_ptr<Znodes> reachable_zookeeper(const std::string& connect, ZkProper
 
 std::vector<broker::BrokerNode> registered_brokers(Znodes& znodes) {
   std::vector<broker::BrokerNode> out;
-  for (const std::string& name : znodes.children(broker::zkpath::kBrokerIds).second) {
+  for (const std::string& name : znodes.children(broker::zkpath::kBrokerIds).value_or(std::vector<std::string>())) {
     const auto id = broker::zkpath::broker_id_of(name);
     if (!id) continue;
     if (auto node = broker::decode_broker(*id, znodes.get(broker::zkpath::broker(*id)).data)) {

@@ -209,7 +209,8 @@ std::vector<std::string> ask_znodes(const Command& command, const std::vector<st
   if (!znodes) return {};
   const std::string parent = typed.substr(0, typed.rfind('/'));
   std::vector<std::string> out;
-  for (const auto& name : (*znodes)->children(parent.empty() ? "/" : parent).second) out.push_back(parent + "/" + name);
+  for (const auto& name : (*znodes)->children(parent.empty() ? "/" : parent).value_or(std::vector<std::string>()))
+    out.push_back(parent + "/" + name);
   return out;
 }
 

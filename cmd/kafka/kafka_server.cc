@@ -20,6 +20,7 @@
 #include "cmd/zookeeper/zk_login.h"
 #include "cmd/zookeeper/zk_tls.h"
 #include "core/base/error_text.h"
+#include "core/broker/zk/zk_reads.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
@@ -125,7 +126,7 @@ std::expected<broker::ServerProperties, std::string> server_properties(const Sta
 std::expected<void, std::string> read_logins(server::BrokerOptions& options) {
   options.zookeeper_login = zk_client_login_of({"KAFKA_OPTS"});
   ZkProperties zookeeper = zk_jvm_properties({"KAFKA_OPTS"});
-  options.zookeeper_frame_max = zk_frame_max(zookeeper);
+  options.zookeeper_frame_max = zk_frame_max(zookeeper, broker::kZkAnswerBytesMax);
   add_kafka_properties({options.properties.values.begin(), options.properties.values.end()}, zookeeper);
   auto tls = zk_client_tls(zookeeper);
   if (!tls) return std::unexpected(tls.error());

@@ -58,7 +58,7 @@ class ZkTopics {
     }
     Rows rows = topic_rows(user_.format);
     for (const auto& t : *topics) {
-      const auto node = zk_.topic(t);
+      KZ_TRY(const auto node, zk_.topic(t));
       if (!node || node->partitions.empty()) continue;  // deleted meanwhile
       rows.add(t, node->partitions.size(), node->partitions.begin()->second.replicas.size(),
                node->topic_id.to_string());
@@ -158,12 +158,12 @@ class ZkTopics {
   Step describe_all() {
     auto topics = existing();
     if (!topics) return std::unexpected(topics.error());
-    auto [code, ids] = zk_.children(zkpath::kBrokerIds);
+    KZ_TRY(const auto ids, zk_.children(zkpath::kBrokerIds));
     Rows rows = partition_rows(user_.format);
     std::set<BrokerId> live;
     for (const auto& id : ids) live.insert(static_cast<BrokerId>(std::strtol(id.c_str(), nullptr, 10)));
     for (const auto& t : *topics) {
-      auto node = zk_.topic(t);
+      KZ_TRY(auto node, zk_.topic(t));
       if (!node) {
         user_.remark("Topic " + t + " doesn't exist!");
         continue;
@@ -171,13 +171,13 @@ class ZkTopics {
       TopicView view;
       view.name = t;
       view.marked_for_deletion = marked(t);
-      for (const auto& [k, v] : zk_.config("topics", t)) view.configs.emplace_back(k, v);
+      KZ_TRY(const auto config, zk_.config("topics", t));
+      for (const auto& [k, v] : config) view.configs.emplace_back(k, v);
       for (const auto& [index, assignment] : node->partitions) {
         client::PartitionInfo& p = view.partitions[index];
         p.replicas = assignment.replicas;
-        const auto data = zk_.get(zkpath::state({t, index}));
-        if (auto state = broker::decode_partition_state(data.data, data.stat.version);
-            data.code == KeeperCode::kOk && state) {
+        KZ_TRY(const std::string data, zk_.content(zkpath::state({t, index})));
+        if (auto state = broker::decode_partition_state(data, 0)) {
           p.leader = state->leader;
           p.isr = state->isr;
         }
@@ -198,8 +198,7 @@ class ZkTopics {
   bool classic() const { return user_.format == Format::kClassic; }
   bool dry_run() const { return user_.options.has("dry-run"); }
   std::expected<std::vector<std::string>, ToolError> names() {
-    auto [code, all] = zk_.children(zkpath::kTopics);
-    if (code != KeeperCode::kOk && code != KeeperCode::kNoNode) return keeper(code, zkpath::kTopics);
+    KZ_TRY(const auto all, zk_.children(zkpath::kTopics));
     return select_topics(all, o_);
   }
   std::expected<std::vector<std::string>, ToolError> existing() {
@@ -214,7 +213,7 @@ class ZkTopics {
     if (broker::topic_name_problem(name)) {
       return std::unexpected(ToolError{std::string(kErrors) + "InvalidTopicException", name_problem_of_2_7(name), {}});
     }
-    auto [code, all] = zk_.children(zkpath::kTopics);
+    KZ_TRY(const auto all, zk_.children(zkpath::kTopics));
     std::string collisions;
     for (const auto& other : all) {
       if (other == name) {
@@ -236,7 +235,7 @@ class ZkTopics {
         "WARNING: Altering topic configuration from this script has been deprecated and may be removed in future "
         "releases.");
     out_.line("         Going forward, please use kafka-configs.sh for this functionality");
-    broker::ConfigMap map = zk_.config("topics", t);
+    KZ_TRY(broker::ConfigMap map, zk_.config("topics", t));
     for (const auto& [k, v] : o_.configs) map[k] = v;
     for (const auto& k : o_.delete_configs) map.erase(k);
     if (auto valid = broker::validate_topic_config(map); !valid) return std::unexpected(config_error(valid.error()));
@@ -254,7 +253,7 @@ class ZkTopics {
     out_.line(
         "WARNING: If partitions are increased for a topic that has a key, the partition logic or ordering of the "
         "messages will be affected");
-    auto node = zk_.topic(t);
+    KZ_TRY(auto node, zk_.topic(t));
     if (!node || node->partitions.empty()) {
       return std::unexpected(
           ToolError{std::string(kErrors) + "InvalidTopicException", "The topic " + t + " does not exist", {}});

@@ -5,6 +5,7 @@
 #include "cmd/kafka/java_text.h"
 #include "cmd/zookeeper/zk_login.h"
 #include "core/broker/zk/paths.h"
+#include "core/broker/zk/zk_reads.h"
 #include "core/broker/zk/znode_acl.h"
 
 namespace kz::cmd {
@@ -12,6 +13,11 @@ namespace {
 
 using zk::KeeperCode;
 namespace zkpath = broker::zkpath;
+
+Done read_or_absent(KeeperCode code, const std::string& path) {
+  if (code == KeeperCode::kOk || code == KeeperCode::kNoNode) return {};
+  return std::unexpected(keeper_error(code, path));
+}
 
 }  // namespace
 
@@ -38,7 +44,7 @@ std::expected<std::unique_ptr<Znodes>, ToolError> Znodes::open(const std::string
   config.session_timeout_ms = session_ms;
   config.retry_lost = true;
   config.sasl = zk_client_login_of({"KAFKA_OPTS"});
-  config.frame_max = zk_frame_max(more);
+  config.frame_max = zk_frame_max(more, broker::kZkAnswerBytesMax);
   net::ConnectorOptions connector;
   connector.tls = std::move(*tls);
   const bool secret = secure.value_or(config.sasl.has_value());
@@ -101,13 +107,22 @@ Znodes::Data Znodes::get(const std::string& path) {
   });
 }
 
-std::pair<KeeperCode, std::vector<std::string>> Znodes::children(const std::string& path) {
+std::expected<std::string, ToolError> Znodes::content(const std::string& path) {
+  Data node = get(path);
+  KZ_CHECK(read_or_absent(node.code, path));
+  return std::move(node.data);
+}
+
+std::expected<std::vector<std::string>, ToolError> Znodes::children(const std::string& path) {
   using R = std::pair<KeeperCode, std::vector<std::string>>;
-  return runtime_.wait<R>([&](auto done) {
+  R list = runtime_.wait<R>([&](auto done) {
     zk_->children(path, {}, [done](KeeperCode code, std::vector<std::string> names, const zk::Stat&) {
       done(R{code, std::move(names)});
     });
   });
+  KZ_CHECK(read_or_absent(list.first, path));
+  std::ranges::sort(list.second);
+  return std::move(list.second);
 }
 
 KeeperCode Znodes::create(const std::string& path, const std::string& data, int32_t flags) {
@@ -143,22 +158,22 @@ KeeperCode Znodes::set_acl(const std::string& path, std::vector<zk::Acl> acl) {
       [&](auto done) { zk_->set_acl(path, std::move(acl), -1, [done](KeeperCode c, const zk::Stat&) { done(c); }); });
 }
 
-std::optional<broker::TopicNode> Znodes::topic(const std::string& name) {
-  const auto data = get(zkpath::topic(name));
-  auto node = broker::decode_topic(data.data);
-  if (data.code != KeeperCode::kOk || !node) return std::nullopt;
+std::expected<std::optional<broker::TopicNode>, ToolError> Znodes::topic(const std::string& name) {
+  KZ_TRY(const std::string data, content(zkpath::topic(name)));
+  auto node = broker::decode_topic(data);
+  if (data.empty() || !node) return std::nullopt;
   return *node;
 }
 
 std::expected<std::vector<broker::AssignmentBroker>, ToolError> Znodes::live_brokers(bool rack_aware) {
-  auto [code, ids] = children(zkpath::kBrokerIds);
+  KZ_TRY(const auto ids, children(zkpath::kBrokerIds));
   std::vector<broker::AssignmentBroker> brokers;
   size_t racks = 0;
   for (const auto& text : ids) {
     const auto id = static_cast<BrokerId>(std::strtol(text.c_str(), nullptr, 10));
-    const auto data = get(zkpath::broker(id));
-    auto node = broker::decode_broker(id, data.data);
-    if (data.code != KeeperCode::kOk || !node) continue;
+    KZ_TRY(const std::string data, content(zkpath::broker(id)));
+    auto node = broker::decode_broker(id, data);
+    if (!node) continue;
     racks += node->rack.has_value();
     brokers.push_back({id, rack_aware ? node->rack : std::nullopt});
   }
@@ -171,10 +186,12 @@ std::expected<std::vector<broker::AssignmentBroker>, ToolError> Znodes::live_bro
   return brokers;
 }
 
-broker::ConfigMap Znodes::config(const std::string& type, const std::string& entity) {
-  const auto data = get(zkpath::config(type, entity));
-  auto map = broker::decode_config(data.data);
-  return data.code == KeeperCode::kOk && map ? *map : broker::ConfigMap{};
+std::expected<broker::ConfigMap, ToolError> Znodes::config(const std::string& type, const std::string& entity) {
+  const std::string path = zkpath::config(type, entity);
+  KZ_TRY(const std::string data, content(path));
+  auto map = broker::decode_config(data);
+  if (!map) return std::unexpected(illegal_argument(broker::no_config_in(path)));
+  return std::move(*map);
 }
 
 Done Znodes::change_config(const std::string& type, const std::string& entity, const broker::ConfigMap& config) {

@@ -35,7 +35,9 @@ class Znodes {
     zk::Stat stat;
   };
   Data get(const std::string& path);
-  std::pair<zk::KeeperCode, std::vector<std::string>> children(const std::string& path);
+  // These two are empty where there is no such node; any other failure is an error. Children are sorted.
+  std::expected<std::string, ToolError> content(const std::string& path);
+  std::expected<std::vector<std::string>, ToolError> children(const std::string& path);
   // Parents are made where there are none.
   zk::KeeperCode create(const std::string& path, const std::string& data, int32_t flags = 0);
   zk::KeeperCode set(const std::string& path, const std::string& data, int32_t version = -1);
@@ -43,11 +45,11 @@ class Znodes {
   zk::KeeperCode remove(const std::string& path, int32_t version = -1);
   zk::KeeperCode set_acl(const std::string& path, std::vector<zk::Acl> acl);
 
-  std::optional<broker::TopicNode> topic(const std::string& name);
+  std::expected<std::optional<broker::TopicNode>, ToolError> topic(const std::string& name);
   // In order of id. Racks are all known or an error, unless they do not matter.
   std::expected<std::vector<broker::AssignmentBroker>, ToolError> live_brokers(bool rack_aware);
   // type and entity as in zkpath::config.
-  broker::ConfigMap config(const std::string& type, const std::string& entity);
+  std::expected<broker::ConfigMap, ToolError> config(const std::string& type, const std::string& entity);
   // Writes it and tells the brokers.
   Done change_config(const std::string& type, const std::string& entity, const broker::ConfigMap& config);
 

@@ -23,6 +23,7 @@
 #include "core/broker/security/listener_security.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/payloads.h"
+#include "core/broker/zk/zk_reads.h"
 #include "core/config/network_threads.h"
 #include "net/kafka_link.h"
 #include "net/reactor.h"
@@ -168,10 +169,8 @@ Task<Started> BrokerServer::Impl::complete_listeners() {
     const std::string path =
         broker::zkpath::config("brokers", own ? std::to_string(id_) : broker::zkpath::kDefaultEntity);
     const auto read = [this, path](auto done) {
-      zookeeper_->port().get(path, false, [d = std::move(done)](const broker::ZkResult& r) mutable {
-        auto config = broker::decode_config(r.data);
-        d(config ? std::move(*config) : broker::ConfigMap());
-      });
+      zookeeper_->port().get(path, false,
+                             [d = std::move(done)](const broker::ZkResult& r) mutable { d(broker::stored_config(r)); });
     };
     auto reading = zookeeper_->ask<broker::ConfigMap>("the configuration of this broker", read);
     const auto stored = co_await reading;

@@ -123,7 +123,7 @@ std::optional<int> parse_options(const std::vector<std::string>& args, bool kafk
     return 1;
   }
   out.connector.tls = std::move(*tls);
-  out.client.frame_max = zk_frame_max(properties);
+  out.client.frame_max = zk_frame_max(properties, out.client.frame_max);
   out.client.sasl = zk_client_login_of({"CLIENT_JVMFLAGS", "JVMFLAGS"}, login);
   return std::nullopt;
 }

@@ -9,7 +9,6 @@
 #include "cmd/command.h"
 #include "core/base/error_text.h"
 #include "core/base/properties.h"
-#include "core/client/zk_client.h"
 #include "core/zk/jvm_flags.h"
 #include "storage/fs.h"
 
@@ -48,9 +47,9 @@ ZkProperties zk_jvm_properties(std::initializer_list<const char*> variables) {
   return out;
 }
 
-size_t zk_frame_max(const ZkProperties& properties) {
+size_t zk_frame_max(const ZkProperties& properties, size_t usual) {
   const auto it = properties.find("jute.maxbuffer");
-  if (it == properties.end()) return client::ZkClientConfig{}.frame_max;
+  if (it == properties.end()) return usual;
   std::string_view text = it->second;
   // As Java's Integer.decode.
   const bool hex = text.starts_with("0x") || text.starts_with("0X");
@@ -58,8 +57,8 @@ size_t zk_frame_max(const ZkProperties& properties) {
   int32_t bytes = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), bytes, hex ? 16 : 10);
   if (error == std::errc{} && end == text.data() + text.size() && bytes > 0) return static_cast<size_t>(bytes);
-  hint("jute.maxbuffer=" + it->second + ": no number of bytes; 4 MB it is");
-  return client::ZkClientConfig{}.frame_max;
+  hint("jute.maxbuffer=" + it->second + ": no number of bytes; " + std::to_string(usual >> 20) + " MB it is");
+  return usual;
 }
 
 void add_kafka_properties(const std::map<std::string, std::string>& kafka, ZkProperties& properties) {

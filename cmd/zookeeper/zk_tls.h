@@ -15,8 +15,8 @@ using ZkProperties = std::map<std::string, std::string>;
 
 // The -D flags of these environment variables.
 ZkProperties zk_jvm_properties(std::initializer_list<const char*> variables);
-// jute.maxbuffer: the largest answer. One that is no number is told by a hint, and the usual 4 MB stay.
-size_t zk_frame_max(const ZkProperties& properties);
+// jute.maxbuffer: the largest answer. One that is no number is told by a hint, and the usual one stays.
+size_t zk_frame_max(const ZkProperties& properties, size_t usual);
 // Those of a server.properties or a -zk-tls-config-file that concern TLS to ZooKeeper, by ZooKeeper's names.
 void add_kafka_properties(const std::map<std::string, std::string>& kafka, ZkProperties& properties);
 // The file of -zk-tls-config-file. The error is one line.

@@ -68,7 +68,7 @@ ClusterMember::ClusterMember(Broker& broker, ZkPort& zk, Executor& executor, Rng
       zk_(zk),
       executor_(executor),
       log_("kafka.server.KafkaServer", fmt::format("KafkaServer id={}", broker.id())),
-      changes_(zk, executor,
+      changes_(broker.id(), zk, executor,
                [this](const std::string& type, const std::string& entity, const ConfigMap& config) {
                  apply_config(type, entity, config);
                }),
@@ -134,6 +134,7 @@ Controller::Host ClusterMember::controller_host(BrokerChannelFactory channels) {
     return others ? others(node) : nullptr;
   };
   out.reregister = [this](std::move_only_function<void(bool)> done) {
+    if (node_.id < 0) return done(false);  // it still reads its logs: join() is yet to come
     register_again([this, d = std::move(done)](Outcome<void> registered) mutable {
       tell_registered(registered);
       d(registered.has_value());
@@ -180,20 +181,9 @@ void ClusterMember::apply_config(const std::string& type, const std::string& ent
 }
 
 void ClusterMember::load_configs(Done done) {
-  changes_.load_all(
-      {zkpath::kDefaultEntity, std::to_string(broker_.id())}, [this, d = std::move(done)](ZkCode code) mutable {
-        if (code == ZkCode::kOk) return load_clients(std::move(d));
-        d(std::unexpected(fmt::format("ZooKeeper answered {} while reading configurations", zk_code_name(code))));
-      });
-}
-
-void ClusterMember::load_clients(Done done) {
-  admin_.read_client_configs([this, d = std::move(done)](const ClientConfigs& configs) mutable {
-    for (const auto& [path, config] : configs) {
-      const size_t slash = path.find('/');
-      apply_config(path.substr(0, slash), path.substr(slash + 1), config);
-    }
-    load_acls(std::move(d));
+  changes_.load_all([this, d = std::move(done)](Outcome<void> loaded) mutable {
+    if (loaded) return load_acls(std::move(d));
+    d(std::move(loaded));
   });
 }
 
@@ -221,7 +211,6 @@ void ClusterMember::join(std::vector<Endpoint> endpoints, Done done) {
     if (registered) {
       groups_.startup();
       transactions_.startup();
-      changes_.start();
       renew_passwords();
       controller_.startup();
     }
@@ -298,6 +287,7 @@ void ClusterMember::register_now(std::move_only_function<void(Outcome<void>)> do
     }
     orders_.set_broker_epoch(*epoch);
     registered_ = true;
+    changes_.follow();
     watch_registration();
     d({});
   });

@@ -85,7 +85,6 @@ class ClusterMember : private ZkPort::Listener {
   Controller::Host controller_host(BrokerChannelFactory channels);
   MarkerSender::Host marker_host(decltype(MarkerSender::Host::ask) ask);
   void apply_config(const std::string& type, const std::string& entity, const ConfigMap& config);
-  void load_clients(Done done);
   void load_acls(Done done);
   void load_tokens(Done done);
   void renew_passwords();

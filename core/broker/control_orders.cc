@@ -96,6 +96,7 @@ Task<LeadershipResult> ControlOrders::carry_out(RequestPtr order) {
   result = co_await apply(order);
   if (const auto* metadata = std::get_if<MetadataUpdate>(&order->body)) {
     const std::vector<std::string> deleted = deleted_topics(*metadata);
+    for (const std::string& topic : deleted) configs_.topic_deleted(topic);
     if (!deleted.empty() && host_.on_topics_deleted) host_.on_topics_deleted(deleted);
     if (host_.on_metadata) host_.on_metadata();
   }
@@ -135,24 +136,14 @@ ErrorCode ControlOrders::fence(const ControlRequest& order) {
   return ErrorCode::kNone;
 }
 
-Task<bool> ControlOrders::read_configs(RequestPtr order) {
+Task<bool> ControlOrders::read_configs(const RequestPtr& order) {
   std::set<std::string> unread;
   if (const auto* leadership = std::get_if<LeaderAndIsrUpdate>(&order->body)) {
     for (const LeaderAndIsrPartition& p : leadership->partitions) {
       if (p.is_new || !broker_.replicas().store().find(p.tp)) unread.insert(p.tp.topic);
     }
   }
-  std::vector<Answer<ZkCode>> answers;
-  for (const std::string& topic : unread) {
-    Answer<ZkCode>& answer = answers.emplace_back();
-    configs_.reload("topics", topic, answer.callback());
-  }
-  bool valid = true;
-  for (Answer<ZkCode>& answer : answers) {
-    const ZkCode code = co_await answer;
-    valid = valid && code != ZkCode::kSessionExpired;
-  }
-  co_return valid;
+  return configs_.reload_topics(unread);
 }
 
 Answer<LeadershipResult> ControlOrders::apply(RequestPtr order) {

@@ -59,7 +59,7 @@ class ControlOrders {
   // Whether the log has not told yet that this sender is refused: it may go on for long.
   bool first_refusal(const ControlRequest& order);
   // false: the session ended, and what was read before it counts no more.
-  Task<bool> read_configs(RequestPtr order);
+  Task<bool> read_configs(const RequestPtr& order);
   Answer<LeadershipResult> apply(RequestPtr order);
 
   Broker& broker_;

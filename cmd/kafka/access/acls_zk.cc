@@ -48,20 +48,20 @@ class ZnodeAcls final : public AclStore {
     Acls out;
     for (const kafka::PatternType pattern : {kafka::PatternType::kLiteral, kafka::PatternType::kPrefixed}) {
       const std::string root = broker::zkpath::acl_root(pattern);
-      for (const std::string& type_name : names(root)) {
+      KZ_TRY(const auto types, zk_->children(root));
+      for (const std::string& type_name : types) {
         const kafka::ResourceType type = kafka::resource_type(type_name);
         if (type == kafka::ResourceType::kUnknown) continue;
-        for (const std::string& name : names(root + "/" + type_name)) {
+        KZ_TRY(const auto names, zk_->children(root + "/" + type_name));
+        for (const std::string& name : names) {
           const AclResource resource{type, pattern, name};
           const bool wanted = filters.empty() || std::ranges::any_of(filters, [&](const AclResource& f) {
                                 return filter_of(f).fits(resource);
                               });
           if (!wanted) continue;
           const std::string path = broker::zkpath::acl(resource);
-          const Znodes::Data data = zk_->get(path);
-          if (data.code == KeeperCode::kNoNode) continue;
-          if (data.code != KeeperCode::kOk) return std::unexpected(keeper_error(data.code, path));
-          auto entries = read_acls(path, data.data);
+          KZ_TRY(const std::string data, zk_->content(path));
+          auto entries = read_acls(path, data);
           if (!entries) return std::unexpected(entries.error());
           if (!entries->empty()) out[resource] = std::move(*entries);
         }
@@ -71,12 +71,6 @@ class ZnodeAcls final : public AclStore {
   }
 
  private:
-  std::vector<std::string> names(const std::string& path) {
-    auto names = zk_->children(path).second;
-    std::sort(names.begin(), names.end());
-    return names;
-  }
-
   // Reads, changes and writes what nobody else has changed meanwhile.
   template <class Change>
   Done change(const AclResource& resource, Change make) {
@@ -89,7 +83,8 @@ class ZnodeAcls final : public AclStore {
       if (!before) return std::unexpected(before.error());
       AclSet after = *before;
       make(after);
-      if (after == *before) return {};
+      // A write that was sent again after a lost connection is refused although it has happened.
+      if (after == *before) return tries == 0 ? Done{} : notify(resource);
       const KeeperCode code = after.empty() ? zk_->remove(path, data.stat.version)
                               : exists      ? zk_->set(path, broker::encode_acls(after), data.stat.version)
                                             : zk_->create(path, broker::encode_acls(after));

@@ -100,7 +100,8 @@ class ZnodeMigration {
   }
   Done set_below(const std::string& path) {
     if (auto done = set(path); !done) return done;
-    for (const std::string& name : zk_.children(path).second) {
+    KZ_TRY(const auto names, zk_.children(path));
+    for (const std::string& name : names) {
       if (auto done = set_below(path + "/" + name); !done) return done;
     }
     return {};

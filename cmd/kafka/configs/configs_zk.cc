@@ -84,8 +84,9 @@ class ZkConfigs {
     const std::string& type = wanted.root.type;
     const bool resource = type == "topics" || type == "brokers";
     Rows rows = resource ? Rows(user_.format, kOfResources) : Rows(user_.format, kOfClients);
-    for (const ZkEntities& entity : expand(wanted)) {
-      const auto configs = zk_.config(entity.root.type, entity.path());
+    KZ_TRY(const auto entities, expand(wanted));
+    for (const ZkEntities& entity : entities) {
+      KZ_TRY(const auto configs, zk_.config(entity.root.type, entity.path()));
       // Users that are there for the quotas of their clients alone are left out.
       if (configs.empty() && all_users) continue;
       if (user_.format != Format::kClassic) {
@@ -110,7 +111,7 @@ class ZkConfigs {
     const ZkEntities entity = entities_of(r_);
     auto added = stored_form(entity);
     if (!added) return std::unexpected(added.error());
-    broker::ConfigMap configs = zk_.config(entity.root.type, entity.path());
+    KZ_TRY(broker::ConfigMap configs, zk_.config(entity.root.type, entity.path()));
     const std::string planned = planned_changes(r_, configs);
     std::vector<std::string> unknown;
     std::copy_if(r_.remove.begin(), r_.remove.end(), std::back_inserter(unknown),
@@ -119,7 +120,8 @@ class ZkConfigs {
     for (auto& [key, value] : *added) configs[key] = std::move(value);
     for (const auto& key : r_.remove) configs.erase(key);
     if (entity.root.type == "topics") {
-      if (!zk_.topic(r_.name())) {
+      KZ_TRY(const auto topic, zk_.topic(r_.name()));
+      if (!topic) {
         return std::unexpected(ToolError("org.apache.kafka.common.errors.UnknownTopicOrPartitionException",
                                          "Topic '" + r_.name() + "' does not exist."));
       }
@@ -137,24 +139,20 @@ class ZkConfigs {
   }
 
  private:
-  std::vector<std::string> names(const std::string& path) {
-    auto [code, found] = zk_.children("/config/" + path);
-    std::sort(found.begin(), found.end());
-    return found;
-  }
-
   // The znodes that are meant where names are left out.
-  std::vector<ZkEntities> expand(const ZkEntities& wanted) {
+  std::expected<std::vector<ZkEntities>, ToolError> expand(const ZkEntities& wanted) {
     std::vector<ZkEntities> roots = {wanted};
     if (!wanted.root.name) {
       roots.clear();
-      for (const auto& name : names(wanted.root.type)) roots.push_back({{wanted.root.type, name}, wanted.child});
+      KZ_TRY(const auto names, zk_.children("/config/" + wanted.root.type));
+      for (const auto& name : names) roots.push_back({{wanted.root.type, name}, wanted.child});
     }
     if (!wanted.child || wanted.child->name) return roots;
     std::vector<ZkEntities> out;
     for (const auto& root : roots) {
       const std::string path = root.root.type + "/" + *root.root.name + "/" + wanted.child->type;
-      for (const auto& name : names(path)) out.push_back({root.root, ZkEntity{wanted.child->type, name}});
+      KZ_TRY(const auto names, zk_.children("/config/" + path));
+      for (const auto& name : names) out.push_back({root.root, ZkEntity{wanted.child->type, name}});
     }
     return out;
   }
@@ -182,7 +180,8 @@ class ZkConfigs {
   }
 
   std::expected<broker::ConfigMap, ToolError> stored_broker_form() {
-    if (std::string running = running_brokers(); !running.empty() && !only_quotas(r_)) {
+    KZ_TRY(const std::string running, running_brokers());
+    if (!running.empty() && !only_quotas(r_)) {
       std::string add;
       for (const auto& [key, value] : r_.add) add += (add.empty() ? "" : ", ") + key + "=" + value;
       return std::unexpected(illegal_argument(
@@ -212,8 +211,8 @@ class ZkConfigs {
   }
 
   // "broker 0 is" or "2 brokers are"; "" when none of those that are meant runs.
-  std::string running_brokers() {
-    const auto [code, ids] = zk_.children(zkpath::kBrokerIds);
+  std::expected<std::string, ToolError> running_brokers() {
+    KZ_TRY(const auto ids, zk_.children(zkpath::kBrokerIds));
     if (r_.name().empty()) return ids.empty() ? "" : std::to_string(ids.size()) + " brokers are";
     return std::find(ids.begin(), ids.end(), r_.name()) == ids.end() ? "" : "broker " + r_.name() + " is";
   }

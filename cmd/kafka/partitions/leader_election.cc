@@ -245,8 +245,9 @@ Done elect_preferred_through_zookeeper(const Parsed& parsed, Output& out) {
   auto znodes = Znodes::open(parsed.get("zookeeper"));
   if (!znodes) return std::unexpected(znodes.error());
   std::vector<TopicPartition> there;
-  for (const auto& name : (*znodes)->children(broker::zkpath::kTopics).second) {
-    const auto topic = (*znodes)->topic(name);
+  KZ_TRY(const auto names, (*znodes)->children(broker::zkpath::kTopics));
+  for (const auto& name : names) {
+    KZ_TRY(const auto topic, (*znodes)->topic(name));
     if (!topic) continue;
     for (const auto& [index, replicas] : topic->partitions) there.push_back({name, index});
   }

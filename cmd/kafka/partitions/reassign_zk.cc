@@ -17,7 +17,7 @@ class ZkReassignments {
   Done generate() {
     const auto options = read_generate_options(o_);
     if (!options) return std::unexpected(options.error());
-    const ReplicaMap current = replicas_of({options->topics.begin(), options->topics.end()});
+    KZ_TRY(const ReplicaMap current, replicas_of({options->topics.begin(), options->topics.end()}));
     auto brokers = zk_.live_brokers(options->rack_aware);
     if (!brokers) return std::unexpected(brokers.error());
     std::erase_if(*brokers, [&](const auto& b) {
@@ -34,7 +34,7 @@ class ZkReassignments {
     if (!file) return std::unexpected(file.error());
     if (auto valid = check_reassignment(*file); !valid) return status_of(valid);
     const ReplicaMap proposed = file->replicas();
-    const ReplicaMap current = replicas_of(topics_of(*file));
+    KZ_TRY(const ReplicaMap current, replicas_of(topics_of(*file)));
     if (auto there = check_existence(proposed, current); !there) return status_of(there);
     if (zk_.get(zkpath::kReassign).code == zk::KeeperCode::kOk) return std::unexpected(already_reassigning());
     ReplicaMap named = current;
@@ -57,8 +57,9 @@ class ZkReassignments {
     out_.line(
         "Warning: because you are using the deprecated --zookeeper option, the results may be incomplete.  Use "
         "--bootstrap-server instead for more accurate results.");
-    const auto running = broker::decode_reassignment(zk_.get(zkpath::kReassign).data);
-    const ReplicaMap current = replicas_of(topics_of(*file));
+    KZ_TRY(const std::string listed, zk_.content(zkpath::kReassign));
+    const auto running = broker::decode_reassignment(listed);
+    KZ_TRY(const ReplicaMap current, replicas_of(topics_of(*file)));
     out_.line("Status of partition reassignment:");
     for (const auto& [tp, target] : file->replicas()) {
       const auto now = current.find(tp);
@@ -84,10 +85,10 @@ class ZkReassignments {
     for (const auto& [tp, replicas] : file.partitions) out.insert(tp.topic);
     return out;
   }
-  ReplicaMap replicas_of(const std::set<std::string>& topics) {
+  std::expected<ReplicaMap, ToolError> replicas_of(const std::set<std::string>& topics) {
     ReplicaMap out;
     for (const auto& name : topics) {
-      const auto topic = zk_.topic(name);
+      KZ_TRY(const auto topic, zk_.topic(name));
       if (!topic) continue;
       for (const auto& [index, assignment] : topic->partitions) out[{name, index}] = assignment.replicas;
     }
@@ -118,13 +119,13 @@ class ZkReassignments {
     out_.line(kVerifyForThrottle);
     const auto leaders = leader_throttles(moves), followers = follower_throttles(moves);
     for (const auto& [topic, replicas] : leaders) {
-      auto config = zk_.config("topics", topic);
+      KZ_TRY(auto config, zk_.config("topics", topic));
       config[kLeaderReplicas] = replicas;
       config[kFollowerReplicas] = followers.at(topic);
       if (auto done = zk_.change_config("topics", topic, config); !done) return done;
     }
     for (const BrokerId id : moving_brokers(moves)) {
-      auto config = zk_.config("brokers", std::to_string(id));
+      KZ_TRY(auto config, zk_.config("brokers", std::to_string(id)));
       config[kLeaderRate] = config[kFollowerRate] = std::to_string(rate);
       if (auto done = zk_.change_config("brokers", std::to_string(id), config); !done) return done;
     }
@@ -134,7 +135,7 @@ class ZkReassignments {
 
   // Where there is none, nothing is written.
   Done clear(const std::string& type, const std::string& entity, std::initializer_list<const char*> keys) {
-    auto config = zk_.config(type, entity);
+    KZ_TRY(auto config, zk_.config(type, entity));
     size_t found = 0;
     for (const char* key : keys) found += config.erase(key);
     return found == 0 ? Done{} : zk_.change_config(type, entity, config);

@@ -12,6 +12,7 @@
 #include "core/broker/admin/logger_levels.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_batch.h"
+#include "core/broker/zk/zk_reads.h"
 #include "core/config/config_table.h"
 #include "core/kafka/config_resource.h"
 
@@ -35,6 +36,23 @@ std::vector<std::string> split_list(const std::string& text) {
     from = comma + 1;
   }
   return out;
+}
+
+// Who replaces all keys needs none of the old ones, and so mends a znode that holds something else.
+std::expected<ConfigMap, ApiError> config_before(const ConfigAlteration& alteration, const ZkResult& node) {
+  auto stored = stored_config(node);
+  if (stored) return std::move(*stored);
+  if (node.ok() && alteration.replace_all) return ConfigMap{};
+  return std::unexpected(ApiError{ErrorCode::kUnknownServerError, std::move(stored.error())});
+}
+
+AdminManager::StoredClients clients_in(const std::vector<std::string>& entities, const std::vector<ZkResult>& nodes) {
+  ClientConfigs found;
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    KZ_TRY(ConfigMap config, stored_config(nodes[i]));
+    if (!config.empty()) found[entities[i]] = std::move(config);
+  }
+  return found;
 }
 
 }  // namespace
@@ -193,8 +211,9 @@ void AdminManager::alter_stored(std::shared_ptr<Alteration> a) {
   const std::string type = alteration.resource_type == config_resource::kTopic ? "topics" : "brokers";
   const std::string entity = alteration.resource_name.empty() ? zkpath::kDefaultEntity : alteration.resource_name;
   zk_.get(zkpath::config(type, entity), false, alive([this, a, type, entity](const ZkResult& r) mutable {
-            auto stored = decode_config(r.data);
-            auto config = altered(a->all[a->results.size()], stored ? *stored : ConfigMap{});
+            const ConfigAlteration& wanted = a->all[a->results.size()];
+            auto config = config_before(wanted, r);
+            if (config) config = altered(wanted, *config);
             if (!config || a->validate_only) {
               a->results.push_back(config ? ApiError{} : std::move(config.error()));
               alter_next(std::move(a));
@@ -254,44 +273,24 @@ void AdminManager::read_topic_configs(std::vector<std::string> topics,
            alive([topics = std::move(names), told = std::move(d)](const std::vector<ZkResult>& results) mutable {
              TopicConfigs found;
              for (size_t i = 0; i < topics.size(); ++i) {
-               if (!results[i].ok() && results[i].code != ZkCode::kNoNode) continue;
-               if (auto config = decode_config(results[i].data)) found[topics[i]] = std::move(*config);
+               if (auto config = stored_config(results[i])) found[topics[i]] = std::move(*config);
              }
              told(found);
            }));
   });
 }
 
-void AdminManager::read_client_configs(std::move_only_function<void(const ClientConfigs&)> done) {
-  post([this, d = std::move(done)]() mutable {
-    struct Reading {
-      std::vector<std::string> paths;
-      size_t lists = 3;
-      std::move_only_function<void(const ClientConfigs&)> done;
-    };
-    auto reading = std::make_shared<Reading>();
-    reading->done = std::move(d);
-    const auto read_all = [this, reading] {
-      std::vector<ZkRequest> reads;
-      for (const std::string& path : reading->paths) reads.push_back(ZkRequest::get(path));
-      zk_all(zk_, std::move(reads), alive([reading](std::vector<ZkResult> results) {
-               constexpr size_t kRoot = std::string_view("/config/").size();
-               ClientConfigs found;
-               for (size_t i = 0; i < results.size(); ++i) {
-                 auto config = results[i].ok() ? decode_config(results[i].data) : fail(Errc::kMalformed);
-                 if (config && !config->empty()) found[reading->paths[i].substr(kRoot)] = std::move(*config);
-               }
-               reading->done(found);
-             }));
-    };
-    for (const char* type : {"users", "clients", "ips"}) {
-      zk_list_recursive(zk_, std::string("/config/") + type,
-                        alive([reading, read_all](ZkCode, std::vector<std::string> paths) {
-                          for (std::string& path : paths) reading->paths.push_back(std::move(path));
-                          if (--reading->lists == 0) read_all();
-                        }));
-    }
+void AdminManager::read_client_configs(std::move_only_function<void(const StoredClients&)> done) {
+  auto read = alive([this, d = std::move(done)](ConfigEntities listed) mutable {
+    if (!listed) return d(std::unexpected(read_failure(listed.error())));
+    std::vector<ZkRequest> reads;
+    for (const std::string& entity : *listed) reads.push_back(ZkRequest::get("/config/" + entity));
+    zk_all(zk_, std::move(reads),
+           alive([entities = std::move(*listed), told = std::move(d)](const std::vector<ZkResult>& nodes) mutable {
+             told(clients_in(entities, nodes));
+           }));
   });
+  post([this, r = std::move(read)]() mutable { list_config_entities(zk_, {"users", "clients", "ips"}, std::move(r)); });
 }
 
 }  // namespace kz::broker

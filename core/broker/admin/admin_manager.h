@@ -81,7 +81,8 @@ class AdminManager final : public TopicAdmin {
   void auto_create(std::vector<std::string> topics, Done done) override;
   // Shows what the controller knows, and what is stored for clients below /config.
   void inspect(std::move_only_function<void(const ControllerContext&)> look);
-  void read_client_configs(std::move_only_function<void(const ClientConfigs&)> done);
+  using StoredClients = std::expected<ClientConfigs, std::string>;
+  void read_client_configs(std::move_only_function<void(const StoredClients&)> done);
   // The overrides of topics as stored; without those that could not be read.
   using TopicConfigs = std::map<std::string, ConfigMap>;
   void read_topic_configs(std::vector<std::string> topics, std::move_only_function<void(const TopicConfigs&)> done);

@@ -2,6 +2,7 @@
 // Source: AdminZkClient.changeConfigs, KafkaZkClient.setOrCreateEntityConfigs @ 3.4.0.
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/zk/zk_batch.h"
+#include "core/broker/zk/zk_reads.h"
 
 namespace kz::broker {
 
@@ -33,8 +34,9 @@ void AdminManager::alter_next_client(std::shared_ptr<ClientAlterations> all) {
     alter_next_client(all);
   };
   zk_.get("/config/" + path, false, alive([this, all, path, end](const ZkResult& r) {
-            const auto stored = decode_config(r.data);
-            auto config = all->all[all->results.size()].change(stored ? *stored : ConfigMap{});
+            const auto stored = stored_config(r);
+            if (!stored) return end({ErrorCode::kUnknownServerError, stored.error()});
+            auto config = all->all[all->results.size()].change(*stored);
             if (!config || all->validate_only) return end(config ? ApiError{} : std::move(config.error()));
             // The nodes above: of the user, and of its clients.
             std::vector<ZkRequest> writes;

@@ -47,23 +47,31 @@ std::expected<std::vector<QuotaMatch>, ApiError> quota_matches(const DescribeCli
   return out;
 }
 
+DescribeClientQuotasResponse no_quotas_for(const ApiError& error) {
+  DescribeClientQuotasResponse response;
+  response.error_code = error.code;
+  response.error_message = error.text();
+  response.entries.reset();
+  return response;
+}
+
 }  // namespace
 
 void handle(const Services& services, RequestContext& context, DescribeClientQuotasRequest&& request) {
   auto matches = quota_matches(request);
   if (!matches) {
-    DescribeClientQuotasResponse response;
-    response.error_code = matches.error().code;
-    response.error_message = matches.error().text();
-    response.entries.reset();
-    context.respond(response);
+    context.respond(no_quotas_for(matches.error()));
     return;
   }
   auto later = std::make_shared<RequestContext>(context.respond_later());
   services.admin->read_client_configs(
-      [later, matches = std::move(*matches), strict = request.strict](const ClientConfigs& configs) {
+      [later, matches = std::move(*matches), strict = request.strict](const AdminManager::StoredClients& configs) {
+        if (!configs) {
+          later->respond(no_quotas_for({kafka::ErrorCode::kUnknownServerError, configs.error()}));
+          return;
+        }
         DescribeClientQuotasResponse response;
-        for (const QuotaEntity& entity : find_quotas(configs, matches, strict)) {
+        for (const QuotaEntity& entity : find_quotas(*configs, matches, strict)) {
           auto& entry = response.entries->emplace_back();
           for (const auto& [type, name] : entity.parts) entry.entity.push_back({type, name});
           for (const auto& [key, value] : entity.quotas) entry.values.push_back({key, value});

@@ -46,9 +46,15 @@ ScramResponse::DescribeUserScramCredentialsResult describe_scram_user(const Scra
 
 void handle(const Services& services, RequestContext& context, kafka::DescribeUserScramCredentialsRequest&& request) {
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  services.admin->read_client_configs([later, users = std::move(request.users)](const ClientConfigs& configs) {
-    const ScramUsers stored = scram_credentials(configs);
+  services.admin->read_client_configs([later, users = std::move(request.users)](const auto& configs) {
     ScramResponse response;
+    if (!configs) {
+      response.error_code = kafka::ErrorCode::kUnknownServerError;
+      response.error_message = configs.error();
+      later->respond(response);
+      return;
+    }
+    const ScramUsers stored = scram_credentials(*configs);
     if (!users || users->empty()) {
       for (const auto& [name, credentials] : stored)
         response.results.push_back(describe_scram_user(stored, name, false));

@@ -36,6 +36,7 @@ Task<BrokerNodes> Controller::read_brokers(std::vector<std::string> ids) {
 
 Task<> Controller::process_broker_change() {
   ZkResult list = co_await ask_one(ZkRequest::children(zkpath::kBrokerIds, true));
+  if (!check_listing(list)) co_return;
   const BrokerNodes found = co_await read_brokers(std::move(list.children));
   const BrokerChanges changes = compare_brokers(context_.live, found);
   log_.info("Newly added brokers: {}, deleted brokers: {}, bounced brokers: {}, all live brokers: {}",
@@ -132,6 +133,7 @@ Task<> Controller::on_replicas_offline(std::vector<PartitionReplica> replicas) {
 
 Task<> Controller::process_log_dir_events() {
   ZkResult list = co_await ask_one(ZkRequest::children(zkpath::kLogDirNotifications, true));
+  if (!check_listing(list)) co_return;
   std::vector<ZkRequest> reads;
   for (const std::string& name : list.children) {
     reads.push_back(ZkRequest::get(std::string(zkpath::kLogDirNotifications) + "/" + name));
@@ -151,6 +153,7 @@ Task<> Controller::process_log_dir_events() {
 
 Task<> Controller::process_isr_changes() {
   ZkResult list = co_await ask_one(ZkRequest::children(zkpath::kIsrNotifications, true));
+  if (!check_listing(list)) co_return;
   if (list.children.empty()) co_return;  // the removal of what was handled
   std::vector<ZkRequest> reads;
   for (const std::string& name : list.children) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/broker/zk/paths.h"
+#include "core/broker/zk/zk_reads.h"
 
 namespace kz::broker {
 
@@ -125,14 +126,24 @@ void Controller::on_session_ready() {
 }
 
 bool Controller::lost_session(const Results& results) {
-  const auto lost = std::ranges::find_if(results, [](const ZkResult& r) {
-    return r.code == ZkCode::kSessionExpired || r.code == ZkCode::kConnectionLoss || r.code == ZkCode::kAuthFailed;
-  });
+  const auto lost = std::ranges::find_if(results, session_ended);
   if (lost == results.end()) return false;
   log_.warn("ZooKeeper answered {}; the event under way is given up", zk_code_name(lost->code));
   cut();
   post([this] { run_queue(); });
   return true;
+}
+
+bool Controller::check_listing(const ZkResult& list) {
+  if (!read_failed(list)) return true;
+  if (!unlisted_.insert(list.path).second) return false;
+  log_.error("The controller cannot follow the cluster. {}", read_failure(list));
+  executor_.after(kReadAgainAfter, [this, alive = std::weak_ptr<int>(alive_), path = list.path] {
+    if (alive.expired()) return;
+    unlisted_.erase(path);
+    on_watch(ZkWatch::kChildrenChanged, path);
+  });
+  return false;
 }
 
 Answer<Controller::Results> Controller::ask(std::vector<ZkRequest> requests) {

@@ -130,6 +130,8 @@ class Controller final : private ZkPort::Listener {
   // The pause before another try, of which there were `tries`: 10 ms, 20 ms and so on, at most a second.
   Answer<bool> back_off(int tries);
   bool lost_session(const Results& results);
+  // False for a listing that failed and so has set no watch: the event of its path comes again after a pause.
+  bool check_listing(const ZkResult& list);
 
   // -- election (election.cc)
   Task<> stand_for_election();
@@ -237,6 +239,7 @@ class Controller final : private ZkPort::Listener {
   uint64_t event_id_ = 0;
   bool stopped_ = false;
   TimerId rebalance_timer_ = 0;
+  std::set<std::string> unlisted_;  // paths in the pause of check_listing
   std::atomic<bool> active_{false};
   std::atomic<bool> ready_{false};
   std::atomic<BrokerId> active_controller_{-1};

@@ -11,6 +11,7 @@ namespace kz::broker {
 
 Task<> Controller::process_topic_deletion() {
   ZkResult list = co_await ask_one(ZkRequest::children(zkpath::kDeleteTopics, true));
+  if (!check_listing(list)) co_return;
   std::vector<std::string> unknown;
   std::vector<std::string> wanted;
   for (std::string& name : list.children) {

@@ -43,7 +43,13 @@ Task<> Controller::load() {
   reads.push_back(ZkRequest::children(zkpath::kLogDirNotifications, true));
   reads.push_back(ZkRequest::children(zkpath::kIsrNotifications, true));
   reads.push_back(ZkRequest::exists(zkpath::kPreferredElection, true));
-  Results r = co_await ask(std::move(reads));
+  Results r = co_await ask(reads);
+  // Without brokers and topics nothing can be decided; the rest can follow.
+  for (int tries = 1; !check_listing(r[0]) || !check_listing(r[1]); ++tries) {
+    co_await back_off(tries);
+    r = co_await ask(reads);
+  }
+  for (const size_t i : {2U, 3U, 4U}) check_listing(r[i]);
   for (std::string& topic : r[1].children) context_.topics.try_emplace(std::move(topic));
   for (std::string& topic : r[2].children) context_.to_delete.insert(std::move(topic));
   // What they told is part of what is read now.

@@ -5,6 +5,7 @@
 #include "core/base/text.h"
 #include "core/broker/controller/controller.h"
 #include "core/broker/zk/paths.h"
+#include "core/broker/zk/zk_reads.h"
 
 namespace kz::broker {
 namespace {
@@ -124,12 +125,13 @@ Task<std::set<std::string>> Controller::read_unclean_topics(std::set<std::string
   size_t i = 0;
   for (const std::string& topic : topics) {
     bool unclean = host_.unclean_by_default && host_.unclean_by_default();
-    const auto config = r[i].ok() ? decode_config(r[i].data) : fail(Errc::kNotFound);
-    ++i;
-    if (config) {
-      const auto own = config->find("unclean.leader.election.enable");
-      if (own != config->end()) unclean = equals_ignore_case(trim(own->second), "true");
+    const auto config = stored_config(r[i++]);
+    if (!config) {
+      log_.warn("No unclean election for topic {}, which may forbid it. {}", topic, config.error());
+      continue;
     }
+    const auto own = config->find("unclean.leader.election.enable");
+    if (own != config->end()) unclean = equals_ignore_case(trim(own->second), "true");
     if (unclean) out.insert(topic);
   }
   co_return out;

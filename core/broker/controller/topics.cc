@@ -9,6 +9,7 @@ namespace kz::broker {
 
 Task<> Controller::process_topic_change() {
   const ZkResult list = co_await ask_one(ZkRequest::children(zkpath::kTopics, true));
+  if (!check_listing(list)) co_return;
   const std::set<std::string_view> names(list.children.begin(), list.children.end());
   std::vector<std::string> deleted;
   for (const auto& [name, topic] : context_.topics) {

@@ -87,9 +87,9 @@ Result<AclSet> decode_acls(std::string_view json) {
     AclEntry entry{acl_field(one, "principal"), acl_field(one, "host"),
                    kafka::acl_operation(acl_field(one, "operation")),
                    kafka::acl_permission(acl_field(one, "permissionType"))};
-    // A denial that concerns nobody, or nothing, would not be noticed.
-    if (entry.principal.find(':') == std::string::npos || entry.host.empty() || entry.operation < AclOperation::kAll ||
-        entry.permission < AclPermission::kDeny) {
+    // A denial that concerns nobody, or nothing, would not be noticed. But Kafka stores an empty host if asked to.
+    if (entry.principal.find(':') == std::string::npos || !json_text(one, "host") ||
+        entry.operation < AclOperation::kAll || entry.permission < AclPermission::kDeny) {
       return fail(Errc::kMalformed, "access control entry");
     }
     out.insert(std::move(entry));

@@ -6,6 +6,7 @@
 
 #include "core/base/utf8.h"
 #include "core/broker/zk/zk_batch.h"
+#include "core/broker/zk/zk_reads.h"
 
 namespace kz::broker {
 
@@ -52,8 +53,10 @@ AclStore::AclStore(ZkPort& zk, Executor& executor, Authorizer& authorizer)
     : zk_(zk),
       executor_(executor),
       authorizer_(authorizer),
-      literal_notes_(zk, executor, zkpath::acl_changes(PatternType::kLiteral) + "/acl_changes_"),
-      prefixed_notes_(zk, executor, zkpath::acl_changes(PatternType::kPrefixed) + "/acl_changes_"),
+      literal_notes_(zk, executor, zkpath::acl_changes(PatternType::kLiteral) + "/acl_changes_",
+                     [this] { load_again(); }),
+      prefixed_notes_(zk, executor, zkpath::acl_changes(PatternType::kPrefixed) + "/acl_changes_",
+                      [this] { load_again(); }),
       queue_(executor) {
   zk_.add_listener(this);
 }
@@ -89,8 +92,8 @@ Task<> AclStore::load(std::move_only_function<void(ZkCode)> done) {
       const auto type = static_cast<ResourceType>(i);
       const std::string path = zkpath::acl_root(pattern) + "/" + std::string(resource_name(type));
       ZkResult names = co_await zk_ask(zk_, ZkRequest::children(path));
-      if (!names.ok()) {  // what is known holds until the next session
-        if (done) done(names.code);
+      if (!names.ok()) {  // what is known holds
+        done ? done(names.code) : literal_notes_.missed(names);
         co_return;
       }
       for (std::string& name : names.children) all.push_back({type, pattern, std::move(name)});
@@ -110,7 +113,7 @@ Task<> AclStore::reload(std::vector<AclResource> resources) {
   for (const AclResource& resource : resources) reads.push_back(ZkRequest::get(zkpath::acl(resource)));
   const std::vector<ZkResult> lists = co_await zk_ask(zk_, std::move(reads));
   for (size_t i = 0; i < resources.size(); ++i) {
-    if (!lists[i].ok() && lists[i].code != ZkCode::kNoNode) {
+    if (read_failed(lists[i])) {
       hold(resources[i], zk_code_name(lists[i].code));
     } else if (auto acls = decode_acls(lists[i].data)) {
       authorizer_.set(resources[i], std::move(*acls));
@@ -136,7 +139,7 @@ void AclStore::on_watch(ZkWatch what, const std::string& path) {
   }
 }
 
-void AclStore::on_session_ready() {
+void AclStore::load_again() {
   if (started_) queue_.add([this] { return load(nullptr); });
 }
 
@@ -160,7 +163,7 @@ Task<ApiError> AclStore::update(AclResource resource, Change change, bool mend) 
   const std::string path = zkpath::acl(resource);
   for (int tries = 0; tries < kUpdateTriesMax; ++tries) {
     const ZkResult node = co_await zk_ask(zk_, ZkRequest::get(path));
-    if (!node.ok() && node.code != ZkCode::kNoNode) break;
+    if (read_failed(node)) break;
     const auto stored = decode_acls(node.data);
     if (!stored) hold(resource, "it is no list: " + node.data);
     const AclSet current = stored ? *stored : authorizer_.acls(resource);
@@ -169,22 +172,23 @@ Task<ApiError> AclStore::update(AclResource resource, Change change, bool mend) 
       authorizer_.set(resource, next);
       co_return ApiError{};
     }
-    ZkRequest write;
+    ZkOp write;
     if (next.empty()) {
-      write = ZkRequest::remove(path, node.stat.version);
+      write = ZkOp::remove(path, node.stat.version);
     } else if (node.ok()) {
-      write = ZkRequest::set(path, encode_acls(next), node.stat.version);
+      write = ZkOp::set(path, encode_acls(next), node.stat.version);
     } else {
-      write = ZkRequest::create(path, encode_acls(next));
+      write = ZkOp::create(path, encode_acls(next));
     }
-    const ZkResult written = co_await zk_ask(zk_, std::move(write));
+    ChangeNotes& notes = resource.pattern == PatternType::kPrefixed ? prefixed_notes_ : literal_notes_;
+    Answer<ZkResult> writing = notes.write(std::move(write), encode_acl_change(resource));
+    const ZkResult written = co_await writing;
     if (written.ok()) {
       log_.info("Updated ACLs for {}", resource.text());
       authorizer_.set(resource, next);
-      (resource.pattern == PatternType::kPrefixed ? prefixed_notes_ : literal_notes_).note(encode_acl_change(resource));
       co_return ApiError{};
     }
-    // Another broker was faster: again, from what it has made of it.
+    // Another broker was faster, or this write was sent twice: again, from what is there now.
     const ZkCode code = written.code;
     if (code != ZkCode::kBadVersion && code != ZkCode::kNodeExists && code != ZkCode::kNoNode) break;
   }
@@ -238,7 +242,6 @@ Task<> AclStore::do_remove(std::vector<AclFilter> filters, RemoveDone done) {
     std::map<AclEntry, size_t> gone;  // by the first filter that fits
     Change drop = [&filters, &resource, &gone](const AclSet& current) {
       AclSet next;
-      gone.clear();
       for (const AclEntry& entry : current) {
         const auto filter =
             std::ranges::find_if(filters, [&](const AclFilter& f) { return f.fits(resource) && f.fits(entry); });

@@ -45,7 +45,8 @@ class AclStore final : private ZkPort::Listener {
 
  private:
   void on_watch(ZkWatch what, const std::string& path) override;
-  void on_session_ready() override;
+  void on_session_ready() override { load_again(); }
+  void load_again();
   Task<> load(std::move_only_function<void(ZkCode)> done);
   Task<> follow(ChangeNotes* notes);
   Task<> reload(std::vector<AclResource> resources);

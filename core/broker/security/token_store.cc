@@ -7,6 +7,7 @@
 #include "core/base/later_by.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/broker/zk/zk_batch.h"
+#include "core/broker/zk/zk_reads.h"
 #include "core/kafka/uuid.h"
 
 namespace kz::broker {
@@ -78,7 +79,7 @@ TokenStore::TokenStore(Config config, ZkPort& zk, Executor& executor, Rng& rng, 
       rng_(rng),
       credentials_(credentials),
       is_controller_(std::move(is_controller)),
-      notes_(zk, executor, std::string(kTokenNotes) + "/token_change_"),
+      notes_(zk, executor, std::string(kTokenNotes) + "/token_change_", [this] { load_again(); }),
       queue_(executor) {
   zk_.add_listener(this);
 }
@@ -113,7 +114,7 @@ void TokenStore::on_watch(ZkWatch what, const std::string& path) {
   if (started_ && what == ZkWatch::kChildrenChanged && path == kTokenNotes) queue_.add([this] { return follow(); });
 }
 
-void TokenStore::on_session_ready() {
+void TokenStore::load_again() {
   if (started_) queue_.add([this] { return load(nullptr); });
 }
 
@@ -127,6 +128,7 @@ Task<> TokenStore::load(std::move_only_function<void(ZkCode)> done) {
   Task<std::vector<std::string>> reading = notes_.read();
   co_await reading;
   const ZkResult names = co_await zk_ask(zk_, ZkRequest::children(kTokens));
+  if (read_failed(names) && !done) notes_.missed(names);
   for (const auto& known : credentials_.tokens()) {
     const auto& all = names.children;
     if (names.ok() && std::ranges::find(all, known.token.id) == all.end()) credentials_.remove_token(known.token.id);
@@ -149,6 +151,7 @@ Task<> TokenStore::reload(std::vector<std::string> ids) {
   const std::vector<ZkResult> nodes = co_await zk_ask(zk_, std::move(reads));
   for (size_t i = 0; i < ids.size(); ++i) {
     if (nodes[i].code == ZkCode::kNoNode) credentials_.remove_token(ids[i]);
+    if (read_failed(nodes[i])) notes_.missed(nodes[i]);
     if (!nodes[i].ok()) continue;
     if (auto token = decode_token(nodes[i].data)) {
       take(std::move(*token));
@@ -161,21 +164,23 @@ Task<> TokenStore::reload(std::vector<std::string> ids) {
 Task<bool> TokenStore::store(DelegationToken token) {
   const std::string path = token_path(token.id), json = encode_token(token, config_.protocol_version);
   if (json.size() > kTokenBytesMax) co_return false;
-  std::vector<ZkRequest> writes;
-  writes.push_back(ZkRequest::create(path, json));
-  writes.push_back(ZkRequest::set(path, json));
-  const std::vector<ZkResult> written = co_await zk_ask(zk_, std::move(writes));
-  if (!written[1].ok()) co_return false;
-  notes_.note(token.id);
+  zk_.create(path, json, ZkMode::kPersistent, [](const ZkResult&) {});  // the next answer says whether it is there
+  Answer<ZkResult> writing = notes_.write(ZkOp::set(path, json), token.id);
+  const ZkResult written = co_await writing;
+  if (!written.ok()) co_return false;
   take(std::move(token));
   co_return true;
 }
 
 Task<bool> TokenStore::remove(std::string id) {
-  const ZkResult removed = co_await zk_ask(zk_, ZkRequest::remove(token_path(id)));
-  if (!removed.ok() && removed.code != ZkCode::kNoNode) co_return false;
+  Answer<ZkResult> removing = notes_.write(ZkOp::remove(token_path(id)), id);
+  ZkResult removed = co_await removing;
+  if (removed.code == ZkCode::kNoNode) {  // perhaps by hand: the others still know it
+    Answer<ZkResult> noting = notes_.write(std::nullopt, id);
+    removed = co_await noting;
+  }
+  if (!removed.ok()) co_return false;
   credentials_.remove_token(id);
-  notes_.note(id);
   co_return true;
 }
 

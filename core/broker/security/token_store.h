@@ -54,7 +54,8 @@ class TokenStore final : private ZkPort::Listener {
 
  private:
   void on_watch(ZkWatch what, const std::string& path) override;
-  void on_session_ready() override;
+  void on_session_ready() override { load_again(); }
+  void load_again();
   void enqueue(TaskQueue::Job job);
   void remove_expired();
   std::string hmac_of(const std::string& id) const;

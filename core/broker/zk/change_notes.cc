@@ -1,9 +1,11 @@
 #include "core/broker/zk/change_notes.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_batch.h"
+#include "core/broker/zk/zk_reads.h"
 
 namespace kz::broker {
 
@@ -11,30 +13,59 @@ namespace {
 constexpr int64_t kNoteAgeMaxMs = 15 * 60 * 1000;
 }
 
+ChangeNotes::ChangeNotes(ZkPort& zk, Executor& executor, std::string prefix, std::function<void()> read_all)
+    : zk_(zk),
+      executor_(executor),
+      prefix_(std::move(prefix)),
+      path_(prefix_.substr(0, prefix_.rfind('/'))),
+      read_all_(std::move(read_all)) {}
+
+ChangeNotes::~ChangeNotes() { executor_.cancel(pause_); }
+
 Task<std::vector<std::string>> ChangeNotes::read() {
-  const ZkResult found = co_await zk_ask(zk_, ZkRequest::children(path_, true));
-  std::vector<std::string> names = found.children;
-  std::erase_if(names, [](const std::string& name) { return !zkpath::sequence_of(name); });
+  ZkResult found = co_await zk_ask(zk_, ZkRequest::children(path_, true));
+  if (read_failed(found)) missed(found);
+  std::vector<std::string> names = std::move(found.children);
+  std::erase_if(names, [this](const std::string& name) { return zkpath::sequence_of(name).value_or(-1) <= last_; });
   std::ranges::sort(names, {}, [](const std::string& name) { return *zkpath::sequence_of(name); });
   std::vector<ZkRequest> reads;
   for (const std::string& name : names) reads.push_back(ZkRequest::get(path_ + "/" + name));
   std::vector<ZkResult> notes = co_await zk_ask(zk_, std::move(reads));
   std::vector<std::string> out;
-  for (size_t i = 0; i < names.size(); ++i) {
-    if (!notes[i].ok()) continue;
-    if (executor_.now().wall_ms - notes[i].stat.ctime > kNoteAgeMaxMs) {
-      zk_.remove(path_ + "/" + names[i], -1, [](const ZkResult&) {});
-    }
-    const int64_t number = *zkpath::sequence_of(names[i]);
-    if (number <= last_) continue;
-    last_ = number;
-    out.push_back(std::move(notes[i].data));
+  for (ZkResult& note : notes) {
+    if (session_ended(note)) break;
+    last_ = *zkpath::sequence_of(note.path);
+    if (read_failed(note)) missed(note);
+    if (!note.ok()) continue;
+    ctimes_[note.path] = note.stat.ctime;
+    out.push_back(std::move(note.data));
   }
+  purge();
   co_return out;
 }
 
-void ChangeNotes::note(std::string text) {
-  zk_.create(prefix_, std::move(text), ZkMode::kPersistentSequential, [](const ZkResult&) {});
+void ChangeNotes::purge() {
+  std::erase_if(ctimes_, [this, now_ms = executor_.now().wall_ms](const auto& note) {
+    if (now_ms - note.second <= kNoteAgeMaxMs) return false;
+    zk_.remove(note.first, -1, [](const ZkResult&) {});
+    return true;
+  });
+}
+
+void ChangeNotes::missed(const ZkResult& failed) {
+  if (session_ended(failed) || pause_ != 0) return;
+  log_.error("Changes may reach this broker late. {}", read_failure(failed));
+  pause_ = executor_.after(kReadAgainAfter, [this] {
+    pause_ = 0;
+    read_all_();
+  });
+}
+
+Answer<ZkResult> ChangeNotes::write(std::optional<ZkOp> change, std::string text) {
+  std::vector<ZkOp> ops;
+  if (change) ops.push_back(std::move(*change));
+  ops.push_back(ZkOp::create(prefix_, std::move(text), ZkMode::kPersistentSequential));
+  return zk_ask(zk_, ZkRequest::multi(std::move(ops)));
 }
 
 }  // namespace kz::broker

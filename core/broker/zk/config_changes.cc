@@ -3,166 +3,203 @@
 #include <algorithm>
 
 #include "core/broker/zk/paths.h"
+#include "core/broker/zk/zk_reads.h"
 
 namespace kz::broker {
 namespace {
 
-// The session ended meanwhile: what was asked will be asked again with the next one.
-bool unanswered(const std::vector<ZkResult>& results) {
-  return std::ranges::any_of(results, [](const ZkResult& r) {
-    return r.code == ZkCode::kSessionExpired || r.code == ZkCode::kConnectionLoss;
-  });
+std::string entity_in(const ZkResult& node) { return node.path.substr(std::string_view("/config/").size()); }
+
+ConfigMap keeping_all_records() {
+  return {{"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
 }
+
+// Who exempts a topic and then shortens the retention of all must not have the second applied first.
+void sort_as_written(std::vector<ZkResult>& nodes) {
+  std::ranges::stable_sort(nodes, {}, [](const ZkResult& node) { return node.stat.mzxid; });
+}
+
+Task<> no_steps() { co_return; }
 
 }  // namespace
 
-ConfigChanges::ConfigChanges(ZkPort& zk, Executor& executor, Apply apply)
-    : zk_(zk), executor_(executor), apply_(std::move(apply)), log_("kafka.common.ZkNodeChangeNotificationListener") {
+ConfigChanges::ConfigChanges(BrokerId broker, ZkPort& zk, Executor& executor, Apply apply)
+    : broker_(broker),
+      zk_(zk),
+      executor_(executor),
+      apply_(std::move(apply)),
+      notes_(zk, executor, zkpath::kConfigChangePrefix, [this] { while_following(&ConfigChanges::catch_up); }),
+      queue_(executor) {
   zk_.add_listener(this);
 }
 
-ConfigChanges::~ConfigChanges() { zk_.remove_listener(this); }
-
-void ConfigChanges::load_all(std::vector<std::string> broker_entities, std::move_only_function<void(ZkCode)> done) {
-  zk_.children("/config/topics", false,
-               alive([this, entities = std::move(broker_entities), d = std::move(done)](ZkResult list) mutable {
-                 if (!list.ok() && list.code != ZkCode::kNoNode) {
-                   d(list.code);
-                   return;
-                 }
-                 std::vector<std::pair<std::string, std::string>> wanted;
-                 for (std::string& name : list.children) wanted.emplace_back("topics", std::move(name));
-                 for (std::string& name : entities) wanted.emplace_back("brokers", std::move(name));
-                 std::vector<ZkRequest> reads;
-                 for (const auto& [type, name] : wanted) reads.push_back(ZkRequest::get(zkpath::config(type, name)));
-                 zk_all(zk_, std::move(reads), alive([this, wanted, e = std::move(d)](std::vector<ZkResult> r) mutable {
-                          for (size_t i = 0; i < wanted.size(); ++i) {
-                            if (!r[i].ok()) continue;
-                            if (auto config = decode_config(r[i].data)) {
-                              apply_(wanted[i].first, wanted[i].second, *config);
-                            } else {
-                              const bool secrets = wanted[i].first == "brokers";
-                              log_.error("The configuration of {} {} cannot be read: {}", wanted[i].first,
-                                         wanted[i].second, secrets ? "it may hold passwords" : r[i].data);
-                            }
-                          }
-                          e(ZkCode::kOk);
-                        }));
-               }));
+ConfigChanges::~ConfigChanges() {
+  executor_.cancel(retry_);
+  zk_.remove_listener(this);
 }
 
-void ConfigChanges::start() {
-  started_ = true;
-  scan();
+void ConfigChanges::load_all(Loaded done) {
+  queue_.add([this, d = std::move(done)]() mutable { return load(std::move(d)); });
+}
+
+Task<> ConfigChanges::load(Loaded done) {
+  const auto nodes = co_await read_all();
+  if (!nodes) {
+    done(std::unexpected(read_failure(nodes.error())));
+    co_return;
+  }
+  // Nothing can stand in for a broker's: it may have listeners, keys, and the retention of every topic.
+  for (const ZkResult& node : *nodes) {
+    if (!entity_in(node).starts_with("brokers/")) continue;
+    if (const auto config = stored_config(node); !config) {
+      done(std::unexpected(config.error()));
+      co_return;
+    }
+  }
+  take_changed(*nodes);
+  done({});
+}
+
+void ConfigChanges::follow() {
+  following_ = true;
+  while_following(&ConfigChanges::catch_up);
 }
 
 void ConfigChanges::on_watch(ZkWatch what, const std::string& path) {
-  if (started_ && what == ZkWatch::kChildrenChanged && path == zkpath::kConfigChanges) scan();
+  if (what == ZkWatch::kChildrenChanged && path == notes_.path()) while_following(&ConfigChanges::read_noted);
 }
 
-void ConfigChanges::on_session_ready() {
-  scanning_ = false;
-  if (started_) scan();
+void ConfigChanges::while_following(Task<> (ConfigChanges::*step)()) {
+  queue_.add([this, step] { return following_ ? (this->*step)() : no_steps(); });
 }
 
-void ConfigChanges::scan() {
-  if (scanning_) {
-    again_ = true;
-    return;
+// Notes are watched before all is read, so that no change falls in between.
+Task<> ConfigChanges::catch_up() {
+  co_await notes_.read();
+  const auto nodes = co_await read_all();
+  if (nodes) {
+    take_changed(*nodes);
+    notes_applied();
+  } else {
+    notes_.missed(nodes.error());
   }
-  scanning_ = true;
-  again_ = false;
-  zk_.children(zkpath::kConfigChanges, true, alive([this](ZkResult list) {
-                 if (list.ok()) {
-                   on_names(std::move(list.children));
-                 } else {
-                   scanning_ = false;
-                 }
-               }));
 }
 
-void ConfigChanges::on_names(std::vector<std::string> names) {
-  std::erase_if(names, [this](const std::string& n) { return zkpath::sequence_of(n).value_or(-1) <= last_; });
-  std::ranges::sort(names, {}, [](const std::string& n) { return *zkpath::sequence_of(n); });
+Task<> ConfigChanges::read_noted() {
+  const std::vector<std::string> notes = co_await notes_.read();
+  Entities entities;
+  for (const std::string& note : notes) {
+    const auto entity = decode_config_change(note);
+    if (!entity || !entity->contains('/')) {
+      log_.error("A note under {} cannot be read: {}", notes_.path(), note);
+    } else if (entities.insert(*entity).second) {
+      log_.info("Processing override for entityPath: {}", *entity);
+    }
+  }
+  const bool answered = co_await reload(std::move(entities));
+  if (answered) notes_applied();
+}
+
+Task<> ConfigChanges::read_unreadable() { co_await reload(unreadable_); }
+
+Answer<ConfigChanges::Nodes> ConfigChanges::read(const Entities& entities) {
   std::vector<ZkRequest> reads;
-  for (const std::string& name : names) {
-    reads.push_back(ZkRequest::get(std::string(zkpath::kConfigChanges) + "/" + name));
+  for (const std::string& entity : entities) reads.push_back(ZkRequest::get("/config/" + entity));
+  return zk_ask(zk_, std::move(reads));
+}
+
+Task<std::expected<ConfigChanges::Nodes, ZkResult>> ConfigChanges::read_all() {
+  Answer<ConfigEntities> listing;
+  list_config_entities(zk_, {"topics", "users", "clients", "ips"}, listing.callback());
+  const ConfigEntities listed = co_await listing;
+  if (!listed) co_return std::unexpected(listed.error());
+  Entities entities = unreadable_;
+  entities.insert(listed->begin(), listed->end());
+  entities.insert(std::string("brokers/") + zkpath::kDefaultEntity);
+  entities.insert("brokers/" + std::to_string(broker_));
+  // A user that went while nobody looked is let in no more; logs of a topic that went stay as they are kept.
+  for (const auto& [entity, zxid] : known_) {
+    if (!entity.starts_with("topics/")) entities.insert(entity);
   }
-  zk_all(zk_, std::move(reads), alive([this, names = std::move(names)](std::vector<ZkResult> r) {
-           if (unanswered(r)) {
-             scanning_ = false;
-             return;
-           }
-           std::vector<std::pair<std::string, std::string>> entities;
-           int64_t newest = last_;
-           for (size_t i = 0; i < names.size(); ++i) {
-             if (!r[i].ok()) continue;
-             ctimes_[names[i]] = r[i].stat.ctime;
-             newest = *zkpath::sequence_of(names[i]);
-             const auto path = decode_config_change(r[i].data);
-             const size_t slash = path ? path->find('/') : std::string::npos;
-             if (slash == std::string::npos) {
-               log_.error("The configuration change {} cannot be read: {}", names[i], r[i].data);
-               continue;
-             }
-             std::pair<std::string, std::string> entity{path->substr(0, slash), path->substr(slash + 1)};
-             if (std::ranges::find(entities, entity) == entities.end()) entities.push_back(std::move(entity));
-           }
-           purge();
-           std::vector<ZkRequest> configs;
-           for (const auto& [type, name] : entities) configs.push_back(ZkRequest::get(zkpath::config(type, name)));
-           zk_all(zk_, std::move(configs), alive([this, entities, newest](std::vector<ZkResult> c) {
-                    scanning_ = false;
-                    if (unanswered(c)) return;
-                    last_ = newest;
-                    for (size_t i = 0; i < entities.size(); ++i) {
-                      if (!c[i].ok() && c[i].code != ZkCode::kNoNode) continue;
-                      auto config = decode_config(c[i].data);
-                      if (!config) continue;
-                      log_.info("Processing override for entityPath: {}/{}", entities[i].first, entities[i].second);
-                      apply_(entities[i].first, entities[i].second, *config);
-                    }
-                    wake_waiting();
-                    if (again_) scan();
-                  }));
-         }));
+  Nodes nodes = co_await read(entities);
+  if (const auto lost = std::ranges::find_if(nodes, session_ended); lost != nodes.end()) {
+    co_return std::unexpected(*lost);
+  }
+  sort_as_written(nodes);
+  co_return nodes;
+}
+
+Task<bool> ConfigChanges::reload_topics(const std::set<std::string>& topics) {
+  Entities entities;
+  for (const std::string& topic : topics) entities.insert("topics/" + topic);
+  return reload(std::move(entities));
+}
+
+Task<bool> ConfigChanges::reload(Entities entities) {
+  Nodes nodes = co_await read(entities);
+  if (std::ranges::any_of(nodes, session_ended)) co_return false;
+  sort_as_written(nodes);
+  for (const ZkResult& node : nodes) take(node);
+  co_return true;
+}
+
+void ConfigChanges::take_changed(const Nodes& nodes) {
+  for (const ZkResult& node : nodes) {
+    const std::string entity = entity_in(node);
+    const auto known = known_.find(entity);
+    const bool same =
+        known == known_.end() ? node.code == ZkCode::kNoNode : node.ok() && node.stat.mzxid == known->second;
+    if (!same || unreadable_.contains(entity)) take(node);
+  }
+}
+
+void ConfigChanges::take(const ZkResult& node) {
+  const std::string entity = entity_in(node);
+  const auto config = stored_config(node);
+  if (!config) return hold(entity, config.error());
+  if (unreadable_.erase(entity) > 0) log_.info("The configuration of {} can be read again", entity);
+  if (node.ok()) {
+    known_[entity] = node.stat.mzxid;
+  } else {
+    known_.erase(entity);
+  }
+  apply(entity, *config);
+}
+
+void ConfigChanges::hold(const std::string& entity, const std::string& why) {
+  const bool known = known_.contains(entity);
+  const bool keep = !known && entity.starts_with("topics/");
+  if (keep) apply(entity, keeping_all_records());
+  if (unreadable_.insert(entity).second) {
+    const char* meanwhile = known ? "what was known holds" : keep ? "all its records are kept" : "it has none";
+    log_.error("The configuration of {} cannot be read, and until it can {}. {}", entity, meanwhile, why);
+  }
+  if (retry_ != 0) return;
+  retry_ = executor_.after(kReadAgainAfter, [this] {
+    retry_ = 0;
+    while_following(&ConfigChanges::read_unreadable);
+  });
+}
+
+void ConfigChanges::apply(const std::string& entity, const ConfigMap& config) {
+  const size_t slash = entity.find('/');
+  apply_(entity.substr(0, slash), entity.substr(slash + 1), config);
 }
 
 void ConfigChanges::when_applied(int64_t sequence, std::move_only_function<void()> done) {
-  if (sequence <= last_) {
+  if (sequence <= applied_) {
     done();
     return;
   }
   waiting_.emplace(sequence, std::move(done));
 }
 
-void ConfigChanges::wake_waiting() {
-  while (!waiting_.empty() && waiting_.begin()->first <= last_) {
+void ConfigChanges::notes_applied() {
+  applied_ = notes_.last();
+  while (!waiting_.empty() && waiting_.begin()->first <= applied_) {
     auto done = std::move(waiting_.extract(waiting_.begin()).mapped());
     done();
   }
-}
-
-void ConfigChanges::purge() {
-  std::erase_if(ctimes_, [this](const auto& change) {
-    const auto& [name, ctime] = change;
-    if (executor_.now().wall_ms - ctime <= kExpirationMs) return false;
-    zk_.remove(std::string(zkpath::kConfigChanges) + "/" + name, -1, [](const ZkResult&) {});
-    return true;
-  });
-}
-
-void ConfigChanges::reload(std::string entity_type, std::string entity, std::move_only_function<void(ZkCode)> done) {
-  std::string path = zkpath::config(entity_type, entity);
-  zk_.get(std::move(path), false,
-          alive([this, type = std::move(entity_type), entity = std::move(entity),
-                 d = std::move(done)](const ZkResult& r) mutable {
-            // Without a node: there may have been one of an earlier topic of this name.
-            if (r.ok() || r.code == ZkCode::kNoNode) {
-              if (auto config = decode_config(r.data)) apply_(type, entity, *config);
-            }
-            d(r.code);
-          }));
 }
 
 }  // namespace kz::broker

@@ -1,16 +1,21 @@
-// Configuration in ZooKeeper as every broker follows it: all of it at start, then /config/changes.
+// Configuration in ZooKeeper as every broker follows it: all of it at start and with every registration, then
+// /config/changes. What cannot be read is said once and asked for again and again. Meanwhile what was known of it
+// holds; a topic of which nothing is known keeps all its records, for it may be meant to.
 // Source: ZkConfigManager.scala, ZkNodeChangeNotificationListener.scala @ 3.4.0.
 // Thread rule: the executor of the ZooKeeper session.
 #pragma once
+#include <expected>
 #include <functional>
 #include <map>
-#include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "core/base/executor.h"
 #include "core/base/log.h"
+#include "core/broker/zk/change_notes.h"
 #include "core/broker/zk/payloads.h"
+#include "core/broker/zk/task_queue.h"
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_port.h"
 
@@ -20,44 +25,55 @@ class ConfigChanges final : private ZkPort::Listener {
  public:
   // entity_type: "topics", "brokers", "clients", "users", "ips". Both outlive the object.
   using Apply = std::function<void(const std::string& entity_type, const std::string& entity, const ConfigMap&)>;
-  ConfigChanges(ZkPort& zk, Executor& executor, Apply apply);
+  ConfigChanges(BrokerId broker, ZkPort& zk, Executor& executor, Apply apply);
   ~ConfigChanges() override;
 
-  // Applies every stored configuration of topics and of these brokers' entities ("0", "<default>"): before logs load.
-  void load_all(std::vector<std::string> broker_entities, std::move_only_function<void(ZkCode)> done);
-  // Watches from now on; notifications that are there already are applied once more, as their order demands.
-  void start();
+  // Applies every stored configuration: before logs load. After an error the broker must not start.
+  using Loaded = std::move_only_function<void(std::expected<void, std::string>)>;
+  void load_all(Loaded done);
+  // Applies what has changed since, and watches until the session ends. For a registered broker only: a new session
+  // may be with a ZooKeeper that is empty or another cluster's.
+  void follow();
   // Runs done when the notification with this sequence number, or a later one, was applied.
   void when_applied(int64_t sequence, std::move_only_function<void()> done);
-  // One entity, e.g. a topic whose log is about to be created. kNoNode: it has no configuration of its own.
-  void reload(std::string entity_type, std::string entity, std::move_only_function<void(ZkCode)> done);
+  // For logs that are about to be created. False: the session has ended.
+  Task<bool> reload_topics(const std::set<std::string>& topics);
+  // What is known of it says nothing about the next topic of this name.
+  void topic_deleted(const std::string& topic) { known_.erase("topics/" + topic); }
 
  private:
-  static constexpr int64_t kExpirationMs = 15 * 60 * 1000;
+  using Entities = std::set<std::string>;  // paths below /config
+  using Nodes = std::vector<ZkResult>;
   void on_watch(ZkWatch what, const std::string& path) override;
-  void on_session_ready() override;
-  void scan();
-  void on_names(std::vector<std::string> names);
-  void purge();
-  void wake_waiting();
-  template <class F>
-  auto alive(F f) {
-    return [w = std::weak_ptr<int>(alive_), f = std::move(f)](auto... args) mutable {
-      if (!w.expired()) f(std::move(args)...);
-    };
-  }
+  void on_session_expired() override { following_ = false; }
+  void while_following(Task<> (ConfigChanges::*step)());
+  Task<> load(Loaded done);
+  Task<> catch_up();
+  Task<> read_noted();
+  Task<> read_unreadable();
+  Answer<Nodes> read(const Entities& entities);
+  // Error: the read for whose failure not all is there.
+  Task<std::expected<Nodes, ZkResult>> read_all();
+  Task<bool> reload(Entities entities);
+  void take_changed(const Nodes& nodes);
+  void take(const ZkResult& node);
+  void hold(const std::string& entity, const std::string& why);
+  void apply(const std::string& entity, const ConfigMap& config);
+  void notes_applied();
 
+  const BrokerId broker_;
   ZkPort& zk_;
   Executor& executor_;
   Apply apply_;
-  log::Logger log_;
-  bool started_ = false;
-  bool scanning_ = false;
-  bool again_ = false;
-  int64_t last_ = -1;                      // sequence number of the last notification applied
-  std::map<std::string, int64_t> ctimes_;  // of the notifications that were read
+  log::Logger log_{"kafka.common.ZkNodeChangeNotificationListener"};
+  ChangeNotes notes_;
+  bool following_ = false;
+  std::map<std::string, Zxid> known_;  // by entity: the change of its znode that is applied
+  Entities unreadable_;
+  TimerId retry_ = 0;
+  int64_t applied_ = -1;  // sequence number of a notification
   std::multimap<int64_t, std::move_only_function<void()>> waiting_;
-  std::shared_ptr<int> alive_ = std::make_shared<int>(0);
+  TaskQueue queue_;
 };
 
 }  // namespace kz::broker

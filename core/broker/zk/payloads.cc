@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "core/base/json_fields.h"
+#include "core/base/utf8.h"
 
 namespace kz::broker {
 namespace {
@@ -209,7 +210,10 @@ std::string encode_config(const ConfigMap& config) {
   json::object out;
   out["version"] = 1;
   out["config"] = std::move(values);
-  return dump(out);
+  // As Java reads a request's strings. One byte that is no text would make all keys unreadable.
+  const std::string text = dump(out);
+  std::string repaired;
+  return repair_utf8(text, repaired) ? repaired : text;
 }
 
 Result<ConfigMap> decode_config(std::string_view data) {

@@ -14,6 +14,7 @@
 #include "core/base/log.h"
 #include "core/base/rng.h"
 #include "core/broker/zk/zk_port.h"
+#include "core/broker/zk/zk_reads.h"
 #include "core/client/zk_client.h"
 
 namespace kz::broker {
@@ -25,7 +26,7 @@ class ZkClientPort final : public ZkPort {
     int32_t session_timeout_ms = 18000;
     int32_t connection_timeout_ms = 18000;
     bool set_acl = false;  // zookeeper.set.acl
-    size_t frame_max = client::ZkClientConfig{}.frame_max;
+    size_t frame_max = kZkAnswerBytesMax;
     std::optional<zk::SaslLogin> sasl;
   };
   struct SavedSession {

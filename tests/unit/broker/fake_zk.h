@@ -146,6 +146,10 @@ class FakeZkSession final : public ZkPort {
   }
   // A read of this path is answered as when the session ends before the answer.
   std::string lose_get;
+  // What get and children of these paths answer.
+  std::map<std::string, ZkCode> failing;
+  // The next write of this path loses its answer with the connection, and is sent again.
+  std::string send_twice;
   // Keeps its ephemerals, as after SIGKILL: nobody hears of it any more.
   void abandon() {
     abandoned_ = true;
@@ -177,12 +181,12 @@ class FakeZkSession final : public ZkPort {
     one(ZkOp::set(std::move(path), std::move(data), version), std::move(done));
   }
   void get(std::string path, bool watch, Done done) override {
-    ZkResult r = look(path);
-    if (r.ok()) r.data = zk_.data(path);
+    ZkResult r = read(path);
     if (path == lose_get) {
       r.code = ZkCode::kSessionExpired;
       lose_get.clear();
     }
+    if (r.ok()) r.data = zk_.data(path);
     if (r.ok() && watch) data_.insert(path);
     answer(std::move(done), std::move(r));
   }
@@ -191,12 +195,13 @@ class FakeZkSession final : public ZkPort {
     answer(std::move(done), look(path));
   }
   void children(std::string path, bool watch, Done done) override {
-    ZkResult r = look(path);
+    ZkResult r = read(path);
     if (r.ok()) r.children = zk_.children(path);
     if (r.ok() && watch) child_.insert(path);
     answer(std::move(done), std::move(r));
   }
   void multi(std::vector<ZkOp> ops, Done done) override {
+    if (!ops.empty() && sent_twice(ops.front())) multi(ops, [](const ZkResult&) {});
     const auto before = zk_.nodes_;
     const auto writes = zk_.writes;
     const int64_t zxid = zk_.zxid_;
@@ -236,7 +241,16 @@ class FakeZkSession final : public ZkPort {
     }
     return r;
   }
+  ZkResult read(const std::string& path) {
+    if (!failing.contains(path)) return look(path);
+    ZkResult r;
+    r.path = path;
+    r.code = failing.at(path);
+    return r;
+  }
+  bool sent_twice(const ZkOp& op) { return op.path == send_twice && !std::exchange(send_twice, {}).empty(); }
   void one(ZkOp op, Done done) {
+    if (sent_twice(op)) one(op, [](const ZkResult&) {});
     ZkResult r;
     std::vector<std::pair<ZkWatch, std::string>> fired;
     r.path = op.path;

@@ -38,6 +38,7 @@ struct Node {
 
   void boot() {
     session = std::make_unique<FakeZkSession>(zk);
+    session->failing = failing_reads;
     const auto in_place = [](std::move_only_function<void()> job) { job(); };
     moves = std::make_unique<LogDirMoves>(LogDirMovesConfig{}, data.broker->replicas(), data.reactor, in_place);
     ClusterMember::Host host;
@@ -106,6 +107,7 @@ struct Node {
   std::unique_ptr<FakeZkSession> session;
   std::unique_ptr<ClusterMember> member;
   std::unique_ptr<LogDirMoves> moves;
+  decltype(FakeZkSession::failing) failing_reads;  // from the next start on
   int configs_told = 0, address_rates_told = 0;
   decltype(Services::find_host) find_host;        // empty: every name means something
   decltype(ClusterMember::Host::run) run_orders;  // from the next start on

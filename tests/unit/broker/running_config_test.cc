@@ -55,6 +55,12 @@ TEST_CASE("unclean elections: the topic goes before the dynamic default, and tha
   }
 }
 
+TEST_CASE("no unclean election for a topic whose configuration cannot be read") {
+  LeaderlessNode n(kSmall, {{kUncleanKey, "false"}});
+  n.session->failing["/config/topics/t"] = ZkCode::kNoAuth;
+  CHECK(n.leader_after(n.kOfBroker, "", {{kUncleanKey, "true"}}) == kNoLeader);
+}
+
 TEST_CASE("true is true however it is written") {
   for (const char* yes : {"True", " TRUE "}) {
     LeaderlessNode n;

@@ -2,6 +2,7 @@
 // AclAuthorizer.scala, ZkData.scala @ 3.4.0.
 #include "core/broker/security/acl_store.h"
 
+#include "core/broker/zk/zk_reads.h"
 #include "tests/unit/broker/member_node.h"
 
 using namespace kz;
@@ -147,6 +148,57 @@ TEST_CASE("a list whose answer was lost while a broker starts opens nothing eith
   s.start(1);
   CHECK_FALSE(s.may_read(1, "mallory", "secret"));
   CHECK(s.may_read(1, "mallory", "other"));
+}
+
+TEST_CASE("a list whose write was sent twice reaches the other brokers") {
+  Stores s;
+  s.start(0);
+  s.start(1);
+  for (const char* user : {"a", "b"}) {
+    s.sessions[0].send_twice = "/kafka-acl/Topic/t";
+    CHECK(s.create(0, {binding("t", user)}).at(0).ok());
+    CHECK(s.may_read(1, user, "t"));
+  }
+  s.sessions[0].send_twice = "/kafka-acl/Topic/t";
+  size_t removed = 0;
+  s.stores[0].remove({AclFilter{}}, [&](const auto& r) { removed = r.at(0).size(); });
+  s.executor.run();
+  CHECK(removed == 2);
+  CHECK(s.known(1) == 0);
+}
+
+TEST_CASE("no list changes without its note") {
+  Stores s;
+  s.start(0);
+  s.sessions[0].remove("/kafka-acl-changes", -1, [](const ZkResult&) {});
+  CHECK_FALSE(s.create(0, {binding("t", "a")}).at(0).ok());
+  CHECK_FALSE(s.zk.has("/kafka-acl/Topic/t"));
+}
+
+TEST_CASE("notes that cannot be read or listed only delay a list") {
+  for (const char* path : {"/kafka-acl-changes", "/kafka-acl-changes/acl_changes_0000000000"}) {
+    Stores s;
+    s.start(0);
+    s.start(1);
+    s.sessions[1].failing[path] = ZkCode::kNoAuth;
+    s.create(0, {binding("t", "a")});
+    s.sessions[1].failing.clear();
+    s.executor.advance(kReadAgainAfter);
+    CHECK(s.known(1) == 1);
+    s.create(0, {binding("u", "a")});
+    CHECK(s.known(1) == 2);
+  }
+}
+
+TEST_CASE("an entry with an empty host is for nobody and spoils no list") {
+  Stores s;
+  s.start(0);
+  AclBinding nowhere = binding("t", "b");
+  nowhere.entry.host.clear();
+  CHECK(s.create(0, {nowhere, binding("t", "a")}).at(0).ok());
+  s.start(1);
+  CHECK(s.may_read(1, "a", "t"));
+  CHECK_FALSE(s.may_read(1, "b", "t"));
 }
 
 TEST_CASE("a filter of a kind that nobody knows here removes nothing") {

@@ -151,3 +151,20 @@ TEST_CASE("tokens that came or went while a broker was cut off") {
   CHECK(t.owner(1, gone.token.id).empty());
   CHECK(t.owner(1, made.token.id) == "bob");
 }
+
+TEST_CASE("a token's end is not confirmed unless the other brokers are told") {
+  Tokens t;
+  const auto [token, hmac] = t.create("User:a");
+  const std::string notes = "/delegation_token/token_changes";
+  SUBCASE("sent twice") {
+    t.sessions[1].send_twice = "/delegation_token/tokens/" + token.id;
+    CHECK(t.change(false, "User:a", hmac, -1).first == ErrorCode::kNone);
+    CHECK(t.owner(0, token.id).empty());
+  }
+  SUBCASE("no place for the note") {
+    for (const std::string& path : {notes + "/" + t.zk.children(notes).at(0), notes}) {
+      t.sessions[0].remove(path, -1, [](const ZkResult&) {});
+    }
+    CHECK(t.change(false, "User:a", hmac, -1).first == ErrorCode::kUnknownServerError);
+  }
+}

@@ -1,0 +1,57 @@
+#include "core/broker/zk/zk_reads.h"
+
+#include <fmt/format.h>
+
+#include "core/broker/zk/zk_batch.h"
+
+namespace kz::broker {
+namespace {
+
+void list_entities_below(ZkPort& zk, std::vector<std::string> folders, std::vector<std::string> found,
+                         std::move_only_function<void(ConfigEntities)> done) {
+  if (folders.empty()) return done(std::move(found));
+  std::vector<ZkRequest> reads;
+  for (const std::string& folder : folders) reads.push_back(ZkRequest::children("/config/" + folder));
+  auto listed = [&zk, asked = std::move(folders), all = std::move(found),
+                 d = std::move(done)](const std::vector<ZkResult>& lists) mutable {
+    std::vector<std::string> deeper;
+    for (size_t i = 0; i < asked.size(); ++i) {
+      if (read_failed(lists[i])) return d(std::unexpected(lists[i]));
+      for (const std::string& name : lists[i].children) {
+        all.push_back(asked[i] + "/" + name);
+        if (asked[i] == "users") deeper.push_back(all.back() + "/clients");
+      }
+    }
+    list_entities_below(zk, std::move(deeper), std::move(all), std::move(d));
+  };
+  zk_all(zk, std::move(reads), std::move(listed));
+}
+
+}  // namespace
+
+std::string read_failure(const ZkResult& r) {
+  const char* remedy = r.code == ZkCode::kNoAuth        ? "let the broker's login read it (kz zk-cli setAcl)"
+                       : r.code == ZkCode::kMarshalling ? "allow longer answers (-Djute.maxbuffer=BYTES in KAFKA_OPTS)"
+                                                        : "try again";
+  return fmt::format("ZooKeeper answered {} to a read of {}: {}", zk_code_name(r.code), r.path, remedy);
+}
+
+std::string no_config_in(const std::string& path) {
+  return fmt::format(R"(The znode {0} holds no valid configuration: write it anew, every value in quotes )"
+                     R"((kz zk-cli set '{0}' '{{"version":1,"config":{{"KEY":"VALUE"}}}}'))",
+                     path);
+}
+
+std::expected<ConfigMap, std::string> stored_config(const ZkResult& r) {
+  if (read_failed(r)) return std::unexpected(read_failure(r));
+  auto config = decode_config(r.data);
+  if (!config) return std::unexpected(no_config_in(r.path));
+  return std::move(*config);
+}
+
+void list_config_entities(ZkPort& zk, std::vector<std::string> types,
+                          std::move_only_function<void(ConfigEntities)> done) {
+  list_entities_below(zk, std::move(types), {}, std::move(done));
+}
+
+}  // namespace kz::broker

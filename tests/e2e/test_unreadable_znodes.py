@@ -1,0 +1,105 @@
+"""What cannot be read in ZooKeeper is not taken for empty: tools say so and change nothing."""
+import contextlib
+import json
+import select
+import socket
+import threading
+
+import pytest
+from kazoo.security import OPEN_ACL_UNSAFE, make_acl
+
+import kzlib
+import zklib
+from kafka_cluster import Cluster
+
+ACLS = "acls --authorizer-properties zookeeper.connect={zk} --topic {topic} "
+
+
+@pytest.fixture
+def znodes(dev):
+    client = zklib.client(dev.zookeeper)
+    yield client
+    client.stop()
+
+
+@contextlib.contextmanager
+def unreadable(znodes, path):
+    znodes.set_acls(path, [make_acl("world", "anyone", write=True, create=True, delete=True, admin=True)])
+    try:
+        yield
+    finally:
+        znodes.set_acls(path, OPEN_ACL_UNSAFE)
+
+
+def refusal(dev, line, **words):
+    done = kzlib.run(dev.kz, *line.format(zk=dev.zookeeper, **words).split(), check=1)
+    return done.stdout + done.stderr
+
+
+@pytest.mark.parametrize("line", [
+    "configs --zookeeper {zk} --topic {topic} --alter --add-config segment.ms=9",
+    "configs --zookeeper {zk} --topic {topic} --describe",
+    "configs --bootstrap-server {at} --topic {topic} --alter --add-config segment.ms=9",
+    "topics --zookeeper {zk} --topic {topic} --alter --config segment.ms=9",
+    "topics --zookeeper {zk} --topic {topic} --describe",
+    "reassign-partitions --zookeeper {zk} --execute --throttle 9999 --reassignment-json-file {plan}",
+])
+def test_a_configuration_is_neither_overwritten_nor_shown_as_none(dev, znodes, topic, tmp_path, line):
+    dev.create_topic(topic)
+    plan = tmp_path / "plan.json"
+    plan.write_text(json.dumps({"version": 1, "partitions": [{"topic": topic, "partition": 0, "replicas": [0]}]}))
+    path, slip = f"/config/topics/{topic}", b'{"version":1,"config":{"retention.ms":-1}}'
+    with unreadable(znodes, path):
+        assert path in refusal(dev, line, topic=topic, plan=plan, at=dev.bootstrap)
+    znodes.set(path, slip)
+    assert f"kz zk-cli set '{path}'" in refusal(dev, line, topic=topic, plan=plan, at=dev.bootstrap)
+    assert znodes.get(path)[0] == slip
+
+
+@pytest.mark.parametrize("path, line", [
+    ("/brokers/topics", "topics --zookeeper {zk} --create --topic {topic} --partitions 1 --replication-factor 1"),
+    ("/config/users", "configs --zookeeper {zk} --describe --entity-type users"),
+    ("/kafka-acl/Topic", ACLS + "--remove --force"),
+])
+def test_a_failed_listing_is_an_error(dev, znodes, topic, path, line):
+    dev.create_topic(topic, 1, "--config", "retention.ms=-1")
+    znodes.ensure_path(path)
+    with unreadable(znodes, path):
+        assert f"NoAuth for {path}" in refusal(dev, line, topic=topic)
+    assert b"retention.ms" in znodes.get(f"/config/topics/{topic}")[0]
+
+
+def relay(listener, address, lose_answer_to=None):
+    """One connection; it ends in place of the answer to a request with these bytes."""
+    with listener.accept()[0] as client, socket.create_connection(tuple(address.split(":"))) as server:
+        losing = False
+        while True:
+            source = select.select([client, server], [], [])[0][0]
+            data = source.recv(65536)
+            if not data or (losing and source is server):
+                return
+            losing = losing or (lose_answer_to is not None and lose_answer_to in data)
+            (server if source is client else client).sendall(data)
+
+
+def test_brokers_are_told_of_a_list_whose_write_lost_its_answer(dev, znodes, topic):
+    for path in "/kafka-acl/Topic", "/kafka-acl-changes":
+        znodes.ensure_path(path)
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=lambda: [relay(listener, dev.zookeeper, lost) for lost in (b"mallory", None)], daemon=True).start()
+        line = ACLS.format(zk=f"127.0.0.1:{listener.getsockname()[1]}", topic=topic) + "--add --deny-principal User:mallory"
+        kzlib.run(dev.kz, *line.split(), check=0)
+    assert len(znodes.get_children("/kafka-acl-changes")) == 1
+
+
+def test_names_of_more_than_4_mb_stop_neither_broker_nor_tool(kz, tmp_path):
+    with contextlib.closing(Cluster(kz, tmp_path, makes=("kz",))) as cluster:
+        cluster.brokers[0].stop()
+        client = zklib.client(cluster.zookeeper)
+        for i in range(140):
+            client.create(f"/config/users/{i:032000}")
+        client.create("/config/users/alice", b'{"version":1,"config":{"producer_byte_rate":"5"}}')
+        client.stop()
+        cluster.brokers[0].start()
+        for server in ("--zookeeper", cluster.zookeeper), ("--bootstrap-server", cluster.bootstrap):
+            assert "alice" in kzlib.run(kz, "configs", *server, "--describe", "--entity-type", "users", check=0).stdout

@@ -1,0 +1,196 @@
+// A whole broker whose reads of ZooKeeper fail: nothing is taken for empty, and all is made up for.
+#include "core/broker/zk/zk_reads.h"
+#include "tests/unit/broker/member_node.h"
+#include "tests/unit/client/fake_broker.h"
+
+namespace kz::broker::test {
+namespace {
+
+struct HinderedNode : Node {
+  static constexpr const char* kOfTopic = "/config/topics/t";
+  static constexpr const char* kSlip = R"({"version":1,"config":{"retention.ms":-1}})";
+
+  HinderedNode() { create("t", 1, 1, {{"retention.ms", "5"}, {"cleanup.policy", "compact"}}); }
+  void write(const std::string& path, const std::string& content) {
+    session->create(path, content, ZkMode::kPersistent, [](const ZkResult&) {});
+    session->set(path, content, -1, [](const ZkResult&) {});
+    data.reactor.run();
+  }
+  void note(const std::string& entity) {
+    session->create(zkpath::kConfigChangePrefix, encode_config_change(entity), ZkMode::kPersistentSequential,
+                    [](const ZkResult&) {});
+    data.reactor.run();
+  }
+  void new_session() {
+    session->expire();
+    data.reactor.run();
+  }
+  void end_failures() {
+    session->failing.clear();
+    data.reactor.advance(kReadAgainAfter);
+  }
+  void add_user(const std::string& name) {
+    const auto credential = sasl::make_scram_credential(sasl::ScramMechanism::kSha512, "salted", "salt", 4096);
+    write("/config/users/" + name, encode_config({{"SCRAM-SHA-512", sasl::encode_scram_credential(credential)}}));
+  }
+  bool knows(const std::string& user) {
+    return static_cast<bool>(data.broker->security().credentials().scram(sasl::ScramMechanism::kSha512, user));
+  }
+  LogConfig config(const char* topic = "t") { return data.broker->configs().log_config(topic); }
+};
+
+TEST_CASE("unreadable: a topic keeps all records, with one line, until its configuration can be read") {
+  HinderedNode n;
+  const std::string stored = n.zk.data(n.kOfTopic);
+  SUBCASE("no right") { n.failing_reads[n.kOfTopic] = ZkCode::kNoAuth; }
+  SUBCASE("no configuration") { n.write(n.kOfTopic, n.kSlip); }
+  const client::test::CapturedLog captured;
+  n.crash_and_restart();
+  n.data.reactor.advance(ms(35'000));
+  CHECK(n.config().retention_ms == -1);
+  CHECK_FALSE(n.config().compact);
+  CHECK(std::ranges::count_if(captured.lines(), [&](const auto& line) { return line.contains(n.kOfTopic); }) == 1);
+  n.write(n.kOfTopic, stored);
+  n.end_failures();
+  CHECK(n.data.store.log("t", 0).config().retention_ms == 5);
+  CHECK(n.config().compact);
+}
+
+TEST_CASE("unreadable: what was known of a topic holds, but not for the next one of its name") {
+  HinderedNode n;
+  n.session->failing[n.kOfTopic] = ZkCode::kNoAuth;
+  n.note("topics/t");
+  CHECK(n.config().retention_ms == 5);
+  n.write(zkpath::delete_topic("t"), "");
+  REQUIRE(n.create("t").error_code == ErrorCode::kNone);
+  CHECK(n.data.store.log("t", 0).config().retention_ms == -1);
+}
+
+TEST_CASE("unreadable: no start without answers, lists, or the brokers' configuration") {
+  const std::map<std::string, ZkCode> failures = {{HinderedNode::kOfTopic, ZkCode::kSessionExpired},
+                                                  {"/config/users", ZkCode::kMarshalling},
+                                                  {"/config/brokers/<default>", ZkCode::kNoAuth}};
+  for (const auto& failure : failures) {
+    HinderedNode n;
+    n.session->failing = {failure};
+    std::string why;
+    n.member->load_configs([&](const Outcome<void>& loaded) { why = loaded ? "" : loaded.error(); });
+    n.data.reactor.run();
+    CHECK(why.contains(failure.first));
+  }
+}
+
+TEST_CASE("unreadable: one user costs no other its login, and is neither shown as none nor overwritten") {
+  HinderedNode n;
+  n.add_user("a");
+  n.add_user("b");
+  n.failing_reads["/config/users/a"] = ZkCode::kNoAuth;
+  n.crash_and_restart();
+  CHECK(n.knows("b"));
+  const auto users = n.ask<kafka::DescribeUserScramCredentialsResponse>(kafka::DescribeUserScramCredentialsRequest{});
+  CHECK(text(users.error_message).contains("/config/users/a"));
+  const auto quotas = n.ask<kafka::DescribeClientQuotasResponse>(kafka::DescribeClientQuotasRequest{});
+  CHECK(quotas.error_code == ErrorCode::kUnknownServerError);
+  ApiError outcome;
+  n.member->admin().alter_client_configs({{"users/a", [](const ConfigMap& stored) { return stored; }}}, false,
+                                         [&](const std::vector<ApiError>& r) { outcome = r.at(0); });
+  n.data.reactor.run();
+  CHECK(outcome.message.contains("NOAUTH"));
+  n.end_failures();
+  CHECK(n.knows("a"));
+}
+
+TEST_CASE("unreadable: a configuration is not altered, but can be replaced") {
+  HinderedNode n;
+  n.write(n.kOfTopic, n.kSlip);
+  kafka::IncrementalAlterConfigsRequest alter;
+  alter.resources.push_back({2, "t", {{"segment.ms", 0, "9"}}});
+  const auto refusal = [&] {
+    return text(n.ask<kafka::IncrementalAlterConfigsResponse>(alter).responses.at(0).error_message);
+  };
+  CHECK(refusal().contains("kz zk-cli set"));
+  n.session->lose_get = n.kOfTopic;
+  CHECK(refusal().contains("SESSIONEXPIRED"));
+  CHECK(n.zk.data(n.kOfTopic) == n.kSlip);
+  kafka::AlterConfigsRequest replace;
+  replace.resources.push_back({2, "t", {{"retention.ms", "6"}}});
+  n.ask<kafka::AlterConfigsResponse>(replace);
+  CHECK(n.config().retention_ms == 6);
+}
+
+TEST_CASE("unreadable: no request stores what would keep brokers from starting") {
+  Node n;
+  kafka::AlterConfigsRequest replace;
+  replace.resources.push_back({4, "", {{"of.a.plugin\xc0", "\xff"}}});
+  n.ask<kafka::AlterConfigsResponse>(replace);
+  n.crash_and_restart();
+}
+
+TEST_CASE("unreadable: notes only delay a configuration") {
+  for (const char* path : {"/config/changes", "/config/changes/config_change_0000000000"}) {
+    HinderedNode n;
+    n.session->failing[path] = ZkCode::kNoAuth;
+    n.write(n.kOfTopic, encode_config({{"retention.ms", "6"}}));
+    n.note("topics/t");
+    n.end_failures();
+    CHECK(n.config().retention_ms == 6);
+    n.write(n.kOfTopic, encode_config({{"retention.ms", "7"}}));
+    n.note("topics/t");
+    CHECK(n.config().retention_ms == 7);
+  }
+}
+
+TEST_CASE("a new session finds changes whose notes are gone, but takes none from an empty ZooKeeper") {
+  HinderedNode n;
+  n.add_user("a");
+  n.note("users/a");
+  REQUIRE(n.knows("a"));
+  n.session->remove("/config/users/a", -1, [](const ZkResult&) {});
+  n.write(n.kOfTopic, encode_config({{"retention.ms", "6"}}));
+  n.write("/config/brokers/<default>", encode_config({{"log.retention.ms", "-1"}}));
+  n.new_session();
+  CHECK_FALSE(n.knows("a"));
+  n.zk.lose_everything();
+  n.new_session();
+  CHECK(n.config().retention_ms == 6);
+  CHECK(n.config("other").retention_ms == -1);
+}
+
+TEST_CASE("a new session registers no broker that has not joined yet") {
+  Node n;
+  FakeZkSession session(n.zk);
+  const ClusterMember starting(*n.data.broker, session, n.data.reactor, n.rng);
+  session.expire();
+  n.data.reactor.run();
+  CHECK(n.zk.children(zkpath::kBrokerIds).size() == 1);
+}
+
+TEST_CASE("unreadable: the controller keeps brokers and topics that it cannot list, and lists them again") {
+  HinderedNode n;
+  const ControllerContext& known = n.member->controller().context();
+  n.session->failing = {{zkpath::kBrokerIds, ZkCode::kNoAuth}, {zkpath::kTopics, ZkCode::kMarshalling}};
+  TopicNode topic;
+  topic.partitions[0].replicas = {7};
+  n.write(zkpath::topic("u"), encode_topic(topic));
+  n.write(zkpath::broker(8), n.zk.data(zkpath::broker(7)));
+  CHECK(known.live.contains(7));
+  CHECK(known.topics.contains("t"));
+  n.end_failures();
+  CHECK(known.live.contains(8));
+  CHECK(known.topics.contains("u"));
+}
+
+TEST_CASE("unreadable: a new controller waits for brokers and topics, and for no other list") {
+  for (const std::string_view path : {zkpath::kBrokerIds, zkpath::kTopics, zkpath::kDeleteTopics}) {
+    HinderedNode n;
+    n.session->failing.emplace(path, ZkCode::kNoAuth);
+    n.new_session();
+    CHECK(n.member->controller().ready() == (path == zkpath::kDeleteTopics));
+    n.write(zkpath::delete_topic("t"), "");
+    n.end_failures();
+    CHECK_FALSE(n.zk.has(zkpath::topic("t")));
+  }
+}
+
+}  // namespace
+}  // namespace kz::broker::test
