@@ -12,6 +12,8 @@ using kafka::ErrorCode;
 
 namespace {
 
+constexpr int kOffsetsTopicTriesMax = 40;  // half a minute
+
 enum class MarkerFate : uint8_t { kMarked, kAgain, kFenced };
 
 MarkerFate fate_of(ErrorCode code) {
@@ -59,7 +61,9 @@ void MarkerSender::route(Part part, Caller from) {
   for (TopicPartition& tp : part.partitions) {
     const PartitionInfo* info = image->partition(tp.topic, tp.partition);
     if (info == nullptr || info->replicas.empty()) {
-      (complete ? gone : nowhere).push_back(std::move(tp));
+      // The one topic that enters a transaction before this broker has heard of it: it is made on first use.
+      const bool awaited = tp.topic == kafka::kOffsetsTopic && part.tries < kOffsetsTopicTriesMax;
+      (complete && !awaited ? gone : nowhere).push_back(std::move(tp));
     } else if (info->leader != replicas_.self() && (image->broker(info->leader) == nullptr || !host_.ask)) {
       nowhere.push_back(std::move(tp));
     } else {

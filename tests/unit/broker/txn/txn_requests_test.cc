@@ -226,3 +226,22 @@ TEST_CASE("a hanging transaction is ended by whoever writes its marker") {
   CHECK(topics.at(1).partitions.at(0).error_code == ErrorCode::kNone);
   CHECK(last_marker(n, "t", 0)->coordinator_epoch == 3);
 }
+
+TEST_CASE("the marker for offsets waits a while for a topic that the coordinator has not heard of yet") {
+  Node n;
+  TxnClient client(n);
+  client.find();
+  REQUIRE(client.init() == ErrorCode::kNone);
+  client.commit_offset("g", 1);
+  REQUIRE(client.end(false) == ErrorCode::kNone);
+  REQUIRE(client.state() == "PrepareAbort");
+  SUBCASE("it comes") {
+    n.create("__consumer_offsets", 3);
+    n.data.reactor.advance(ms(1000));
+    CHECK(last_marker(n, "__consumer_offsets", coordinator_partition("g", 3)));
+  }
+  SUBCASE("it does not") {
+    for (int second = 0; second < 45; ++second) n.data.reactor.advance(ms(1000));
+  }
+  CHECK(client.state() == "CompleteAbort");
+}
