@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstring>
 
+#include "core/base/damage.h"
 #include "core/base/error_text.h"
 #include "storage/zk/file_names.h"
 #include "storage/zk/txn_log_reader.h"
@@ -24,6 +25,8 @@ std::unexpected<DataDirFailure> failure(const Error& error, fmt::format_string<A
 std::unexpected<DataDirFailure> directory_failure(const Error& error, std::string message) {
   return std::unexpected(DataDirFailure{error, std::move(message), true});
 }
+
+bool begins_epoch(Zxid zxid) { return (zxid & 0xffffffff) == 0; }
 
 // A killed process may have left the tail of its log in the page cache alone. After a sync that failed the kernel takes
 // such pages for written: only writing them again brings them to the disk. A file that ends with an entry was closed
@@ -175,9 +178,18 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
                              fmt::format("Cannot list {}: {}", snapshot_dir_, error_text(files.error())));
   int tried = 0;
   unreadable_.clear();
+  // One that may be whole is passed over only for an older one and a log that has its last transaction (replay()).
+  DataDirResult<void> all_read;
   for (auto it = files->rbegin(); it != files->rend() && tried < kSnapshotsTried; ++it) {
     const std::string path = snapshot_dir_ + "/" + it->name;
+    const auto pass_over = [&](const Error& error) -> DataDirResult<void> {
+      if (is_damage(error)) return {};
+      all_read = failure(error, "Snapshot {} cannot be read: {}. Make it readable, or restore it from a backup", path,
+                         error_text(error));
+      return begins_epoch(it->zxid) ? all_read : DataDirResult<void>();
+    };
     const auto complete = looks_complete(fs_, path);
+    if (!complete) KZ_CHECK(pass_over(complete.error()));
     unreadable_.insert(it->zxid);
     if (!complete || !*complete) {
       logger_.warn("Invalid snapshot {}: {}", path, complete ? "it has no valid end" : error_text(complete.error()));
@@ -196,7 +208,9 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
     }
     logger_.warn("Problem reading snapshot {}: {} ({}) at byte {}", path, read.error().what, error_text(read.error()),
                  read.error().detail);
+    KZ_CHECK(pass_over(read.error()));
   }
+  KZ_CHECK(all_read);
   if (tried == 0) return false;
   return failure({Errc::kCorrupt, "snapshots", 0},
                  "Not able to find valid snapshots in {}: all {} tried are damaged. Restore one from a backup or from "
@@ -229,7 +243,7 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
       logger_.error("Transactions 0x{} to 0x{} are missing before byte {} of {}", hex(last + 1), hex(txn.zxid - 1),
                     txn.position, reader->path());
       // An epoch's first zxid may be set for tests.
-      if ((last & 0xffffffff) != 0 && !recovery.missing_after) recovery.missing_after = last;
+      if (!begins_epoch(last) && !recovery.missing_after) recovery.missing_after = last;
     }
     last = std::max(last, txn.zxid);
     last_path = reader->path();
@@ -241,7 +255,7 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
   }
   // A snapshot of our own names a logged transaction, or the beginning of an epoch. What came from a leader as a
   // snapshot is in no log: an older snapshot and the log would make a tree with a hole in it.
-  std::erase_if(unreadable_, [](Zxid zxid) { return (zxid & 0xffffffff) == 0; });
+  std::erase_if(unreadable_, begins_epoch);
   if (!unreadable_.empty() && recovery.snapshot_zxid >= 0) {
     return failure({Errc::kCorrupt, "snapshots", 0},
                    "Snapshot {}/snapshot.{} cannot be read, and the log does not have what it held. Restore it from a "

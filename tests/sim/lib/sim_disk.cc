@@ -53,7 +53,7 @@ SimDisk::SimDisk(uint64_t seed, int64_t capacity_bytes)
 
 SimDisk::~SimDisk() = default;
 
-Status SimDisk::charge(const std::string& path) {
+Status SimDisk::charge(const std::string& path, bool opens) {
   interrupted_ = false;
   if (dark_) return fail(Errc::kIo, "power is off", EIO);
   ++operations_;
@@ -61,10 +61,10 @@ Status SimDisk::charge(const std::string& path) {
     ++slow_operations_;
     delay_ += slow_each_;
   }
-  if (fail_at_ == operations_ || cut_at_ == operations_) {
+  if ((fail_at_ == operations_ && (opens || fail_at_code_ != Errc::kNoDescriptors)) || cut_at_ == operations_) {
     dark_ = cut_at_ == operations_;
     interrupted_ = true;
-    return fail(Errc::kIo, "injected", EIO);
+    return fail(dark_ ? Errc::kIo : fail_at_code_, "injected", EIO);
   }
   if (!fail_part_.empty() && path.find(fail_part_) != std::string::npos) {
     interrupted_ = true;
@@ -127,7 +127,7 @@ Status SimDisk::grow(SimInode& inode, int64_t from, int64_t to) {
 
 Result<std::unique_ptr<File>> SimDisk::open(const std::string& path, OpenMode mode) {
   const std::lock_guard lock(mutex_);
-  KZ_CHECK(charge(path));
+  KZ_CHECK(charge(path, true));
   Inode inode = find(path);
   if (inode && inode->directory) return fail(Errc::kIsDirectory, "open", EISDIR);
   if (inode && mode == OpenMode::kCreateNew) return fail(Errc::kExists, "open", EEXIST);
@@ -205,7 +205,7 @@ Status SimDisk::create_directories(const std::string& path) {
 
 Status SimDisk::sync_directory(const std::string& path) {
   const std::lock_guard lock(mutex_);
-  KZ_CHECK(charge(path));
+  KZ_CHECK(charge(path, true));
   const Inode inode = find(path);
   if (!inode || !inode->directory) return fail(Errc::kNotFound, "sync_directory", ENOENT);
   inode->durable_entries = inode->entries;
@@ -215,7 +215,7 @@ Status SimDisk::sync_directory(const std::string& path) {
 
 Status SimDisk::sync_file_system(const std::string& path) {
   const std::lock_guard lock(mutex_);
-  KZ_CHECK(charge(path));
+  KZ_CHECK(charge(path, true));
   if (file_system_sync_fails_) return fail(Errc::kIo, "sync_file_system", EIO);
   settle(*root_);
   return {};
@@ -224,6 +224,7 @@ Status SimDisk::sync_file_system(const std::string& path) {
 Result<FileInfo> SimDisk::stat(const std::string& path) {
   const std::lock_guard lock(mutex_);
   if (dark_) return fail(Errc::kIo, "power is off", EIO);
+  if (stats_count_) KZ_CHECK(charge(path));
   const Inode inode = find(path);
   if (!inode) return fail(Errc::kNotFound, "stat", ENOENT);
   return FileInfo{std::ssize(inode->data), inode->mtime_ms, inode->directory};
@@ -240,7 +241,7 @@ Status SimDisk::set_modified(const std::string& path, int64_t mtime_ms) {
 
 Result<std::vector<std::string>> SimDisk::list(const std::string& directory) {
   const std::lock_guard lock(mutex_);
-  KZ_CHECK(charge(directory));
+  KZ_CHECK(charge(directory, true));
   const Inode inode = find(directory);
   if (!inode || !inode->directory) return fail(Errc::kNotFound, "list", ENOENT);
   std::vector<std::string> names;
@@ -349,8 +350,9 @@ void SimDisk::sync_all() {
   settle(*root_);
 }
 
-void SimDisk::fail_nth_operation(int64_t n) {
+void SimDisk::fail_nth_operation(int64_t n, Errc code) {
   const std::lock_guard lock(mutex_);
+  fail_at_code_ = code;
   fail_at_ = n == 0 ? 0 : operations_ + n;
 }
 

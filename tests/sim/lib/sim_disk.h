@@ -48,8 +48,9 @@ class SimDisk final : public storage::FileSystem {
   void power_loss();
   // Everything so far becomes durable (a clean unmount).
   void sync_all();
-  // The n-th operation from now (1 = the next) fails with kIo, once; 0 = never.
-  void fail_nth_operation(int64_t n);
+  // The n-th operation from now (1 = the next) fails once; 0 = never. With kNoDescriptors only if it opens something.
+  void fail_nth_operation(int64_t n, Errc code = Errc::kIo);
+  void count_stats() { stats_count_ = true; }  // stat() is an operation from now on, and can fail
   // Power goes during the n-th operation from now: it and all later ones fail with kIo until power_loss().
   void cut_power_at(int64_t n);
   // Operations on paths containing `part` fail with `code` until cleared with an empty part. error: errno, if it
@@ -86,7 +87,7 @@ class SimDisk final : public storage::FileSystem {
     std::string name;
   };
 
-  Status charge(const std::string& path);  // counts one operation and applies the faults
+  Status charge(const std::string& path, bool opens = false);  // counts one operation and applies the faults
   Inode find(const std::string& path) const;
   Result<Place> place(const std::string& path) const;
   void link(const Inode& directory, const std::string& name, Inode target);
@@ -106,6 +107,8 @@ class SimDisk final : public storage::FileSystem {
   int64_t slow_operations_ = 0;
   int64_t syncs_ = 0;
   int64_t fail_at_ = 0;
+  Errc fail_at_code_ = Errc::kIo;
+  bool stats_count_ = false;
   int64_t cut_at_ = 0;
   bool file_system_sync_fails_ = false;
   bool dark_ = false;         // power is off

@@ -1,4 +1,5 @@
 // A data directory after power losses, failed operations and killed processes: whatever was acknowledged is there.
+#include "tests/unit/storage/failure_sweep.h"
 #include "tests/unit/storage/zk_data_dir_fixture.h"
 
 using namespace kz;
@@ -157,4 +158,49 @@ TEST_CASE("data dir: what a failed sync left in the page cache is written again 
     CAPTURE(seed);
     check_equal(**opened, work);
   }
+}
+
+// A start gives the whole tree or refuses, and the next one gives it.
+static void sweep_recovery(void (*leave)(SimDisk&, test::ZkWorkload&)) {
+  test::sweep_failures([&](test::DiskFault& fault) {
+    SimDisk disk(1);
+    test::ZkWorkload work(9);
+    leave(disk, work);
+    if (const auto opened = fault.during(disk, [&] { return open(disk); })) check_equal(**opened, work);
+    const auto opened = open(disk);
+    REQUIRE(opened.has_value());
+    check_equal(**opened, work);
+  });
+}
+
+static void take_snapshot(SimDisk& disk, test::ZkWorkload& work) {
+  REQUIRE(write_snapshot(disk, kV2, work.model().tree, work.model().sessions, Compression::kNone));
+}
+
+TEST_CASE("failed operations: a data dir with snapshots and logs") {
+  sweep_recovery([](SimDisk& disk, test::ZkWorkload& work) {
+    const auto opened = open(disk);
+    for (int i = 1; i <= 14; ++i) {
+      REQUIRE(commit(*(*opened)->dir, work.next()));
+      if (i % 5 == 0) take_snapshot(disk, work);
+      if (i % 4 == 0) (*opened)->dir->log().roll();
+    }
+  });
+}
+
+TEST_CASE("failed operations: a data dir with nothing but a snapshot") {
+  sweep_recovery([](SimDisk& disk, test::ZkWorkload& work) {
+    REQUIRE(disk.create_directories(kV2));
+    for (int i = 0; i < 5; ++i) work.next();
+    take_snapshot(disk, work);
+  });
+}
+
+TEST_CASE("failed operations: a data dir with a leader's snapshot from the beginning of an epoch") {
+  sweep_recovery([](SimDisk& disk, test::ZkWorkload& work) {
+    REQUIRE(open(disk).has_value());
+    for (int i = 0; i < 5; ++i) work.next();
+    work.model().tree.set_last_zxid(Zxid{2} << 32);
+    take_snapshot(disk, work);
+  });
 }
