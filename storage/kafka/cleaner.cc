@@ -5,12 +5,27 @@
 #include <utility>
 
 #include "core/base/error_text.h"
+#include "storage/bounds.h"
 #include "storage/kafka/checkpoints.h"
 #include "storage/kafka/names.h"
 
 namespace kz::storage {
 
 using std::chrono::steady_clock;
+
+namespace {
+
+CleanerOptions within_bounds(CleanerOptions options) {
+  constexpr int64_t kMapBytesMax = int64_t{2} << 30;  // of a thread, as Kafka's
+  constexpr int64_t kIoBytesMax = int64_t{256} << 20;
+  options.threads = at_most(kDiskThreadsMax, "log.cleaner.threads", options.threads);
+  options.dedupe_buffer_bytes = at_most(kMapBytesMax * std::max(options.threads, 1), "log.cleaner.dedupe.buffer.size",
+                                        options.dedupe_buffer_bytes);
+  options.io_buffer_bytes = at_most(kIoBytesMax, "log.cleaner.io.buffer.size", options.io_buffer_bytes);
+  return options;
+}
+
+}  // namespace
 
 struct LogCleaner::Job {
   Worker& worker;
@@ -25,7 +40,8 @@ LogCleaner::LogCleaner(FileSystem& fs, LogManager& logs, const CleanerOptions& o
     : fs_(fs),
       logs_(logs),
       background_(background),
-      options_(options),
+      configured_(options),
+      options_(within_bounds(options)),
       rng_(seed),
       rate_max_(options.io_bytes_per_second_max) {}
 
@@ -43,7 +59,7 @@ void LogCleaner::stop() {
 void LogCleaner::set_options(const CleanerOptions& options) {
   rate_max_ = options.io_bytes_per_second_max;
   std::lock_guard lock(mutex_);
-  options_ = options;
+  if (std::exchange(configured_, options) != options) options_ = within_bounds(options);
 }
 
 void LogCleaner::turn() {
@@ -228,7 +244,10 @@ void LogCleaner::load() {
   for (const auto& directory : logs_.directories()) {
     if (directory.offline) continue;
     const auto stored = read_checkpoint(fs_, directory.path, kCleanerCheckpoint);
-    if (!stored) continue;  // all is dirty
+    if (!stored) {  // all is dirty
+      unwritten_.insert(directory.path);
+      continue;
+    }
     for (const auto& [tp, offset] : *stored) {
       auto log = logs_.find_log(tp);
       if (log && parent_directory(log->dir()) == directory.path && offset <= log->log_end_offset())
@@ -246,13 +265,21 @@ Status LogCleaner::lower(const std::string& log_dir, const TopicPartition& tp, O
   std::lock_guard lock(mutex_);
   Marks& marks = marks_[directory];
   const auto mark = marks.find(tp);
-  if (mark == marks.end() || mark->second.cleaned_to <= offset) return {};
-  if (offset > 0)
-    mark->second.cleaned_to = offset;
-  else
-    marks.erase(mark);
-  KZ_CHECK(write(directory));
-  return fs_.sync_directory(directory);
+  if (mark != marks.end() && mark->second.cleaned_to > offset) {
+    unwritten_.insert(directory);
+    if (offset > 0)
+      mark->second.cleaned_to = offset;
+    else
+      marks.erase(mark);
+  }
+  if (!unwritten_.contains(directory)) return {};
+  // Deleting a log is how people make room; without the file all is dirty.
+  Status told = write(directory);
+  if (!told && told.error().code == Errc::kDiskFull) told = fs_.remove(directory + "/" + kCleanerCheckpoint);
+  if (!told && told.error().code != Errc::kNotFound) return told;
+  KZ_CHECK(fs_.sync_directory(directory));
+  unwritten_.erase(directory);
+  return {};
 }
 
 Status LogCleaner::write(const std::string& directory) {

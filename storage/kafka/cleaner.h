@@ -27,6 +27,7 @@ struct CleanerOptions {
   int64_t io_buffer_bytes = 524288;
   double io_buffer_load_factor = 0.9;
   double io_bytes_per_second_max = 1.7976931348623157E308;  // read and written, by all threads
+  friend bool operator==(const CleanerOptions&, const CleanerOptions&) = default;
 };
 
 // Owned by a shared_ptr; the manager outlives it. Thread-safe but for load() and turn().
@@ -78,9 +79,11 @@ class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
   std::vector<std::unique_ptr<Worker>> workers_;
 
   std::mutex mutex_;  // what follows; a log's job may wait for it, so it waits for none
-  CleanerOptions options_;
+  CleanerOptions configured_;
+  CleanerOptions options_;  // the same within bounds
   Rng rng_;
   std::map<std::string, Marks> marks_;  // by directory
+  std::set<std::string> unwritten_;     // directories whose checkpoint may say more than their marks
   std::set<TopicPartition> in_progress_;
   std::set<std::weak_ptr<Log>, std::owner_less<>> uncleanable_;
 

@@ -1,7 +1,9 @@
 // The log cleaner beside readers and writers.
 #include <atomic>
+#include <filesystem>
 #include <thread>
 
+#include "storage/bounds.h"
 #include "tests/unit/storage/kafka_cleaner_fixture.h"
 
 using namespace kz;
@@ -124,4 +126,15 @@ TEST_CASE("who reads committed records sees no aborted one while the log is clea
   CHECK(wrong == 0);
   f.cleaner->stop();
   CHECK(f.failures.empty());
+}
+
+TEST_CASE("the cleaner starts no more threads than its bound") {
+  const auto threads = [] { return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {}); };
+  CleanerFixture f(1, true);
+  f.start();
+  const auto before = threads();
+  f.cleaner->set_options({.threads = 1000});
+  f.cleaner->turn();
+  CHECK(threads() - before <= storage::kDiskThreadsMax);
+  f.cleaner->stop();
 }
