@@ -193,6 +193,8 @@ class PartitionLog {
   virtual std::vector<ProducerEntry> producers() const = 0;
   virtual Status flush() = 0;        // fsync up to the log end
   virtual bool offline() const = 0;  // its directory failed: KAFKA_STORAGE_ERROR
+  // An error that a reader met and cannot do without: the directory is given up, as far as the error is the disk's.
+  virtual void storage_failed(const Error& error, const char* doing) = 0;
 };
 
 // All logs of a broker, over its log.dirs. Thread-safe.

@@ -10,7 +10,11 @@ Result<std::shared_ptr<File>> CachedFile::hold() {
   std::lock_guard lock(mutex_);
   recent_.store(true, std::memory_order_relaxed);
   if (!file_) {
-    KZ_TRY(file_, fs_.open(path_, mode_));
+    file_ = held_.lock();
+    if (!file_) {
+      KZ_TRY(file_, fs_.open(path_, mode_));
+      held_ = file_;
+    }
     fs_.open_files().opened(*this);
   }
   return file_;

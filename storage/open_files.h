@@ -24,6 +24,7 @@ class CachedFile final : public File {
   CachedFile& operator=(const CachedFile&) = delete;
 
   // The open file: it stays open as long as somebody holds it, also when it is removed or the cache is full.
+  // No use of it needs another descriptor meanwhile.
   Result<std::shared_ptr<File>> hold();
   void close();
   void moved(std::string path);  // it was renamed
@@ -46,6 +47,7 @@ class CachedFile final : public File {
   mutable std::mutex mutex_;  // before that of OpenFiles
   std::string path_;
   std::shared_ptr<File> file_;
+  std::weak_ptr<File> held_;         // the same, for as long as anybody has it
   size_t slot_ = SIZE_MAX;           // in OpenFiles; guarded by its mutex
   std::atomic<bool> recent_{false};  // used since the clock's hand passed
 };

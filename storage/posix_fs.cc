@@ -13,6 +13,7 @@
 #include <atomic>
 #include <cerrno>
 #include <climits>
+#include <cstddef>
 #include <cstdio>
 #include <cstring>
 #include <mutex>
@@ -242,16 +243,22 @@ class PosixFs final : public FileSystem {
   }
 
   Result<std::vector<std::string>> list(const std::string& directory) override {
-    const std::unique_ptr<DIR, int (*)(DIR*)> dir(::opendir(directory.c_str()), &::closedir);
-    if (!dir) return fail_errno("opendir");
+    // Not opendir(): its descriptor would neither come from the reserve nor go back there.
+    const Descriptor fd(retry_open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (fd.get() < 0) return fail_errno("opendir");
     std::vector<std::string> names;
-    errno = 0;
-    while (const dirent* entry = ::readdir(dir.get())) {
-      const std::string_view name = entry->d_name;
-      if (name != "." && name != "..") names.emplace_back(name);
+    std::array<char, 16384> entries;
+    for (;;) {
+      const ssize_t size = ::getdents64(fd.get(), entries.data(), entries.size());
+      if (size < 0) return fail_errno("readdir");
+      if (size == 0) return names;
+      decltype(dirent64::d_reclen) length = 0;
+      for (const char* entry = entries.data(); entry < entries.data() + size; entry += length) {
+        std::memcpy(&length, entry + offsetof(dirent64, d_reclen), sizeof length);
+        const std::string_view name = entry + offsetof(dirent64, d_name);
+        if (name != "." && name != "..") names.emplace_back(name);
+      }
     }
-    if (errno != 0) return fail_errno("readdir");
-    return names;
   }
 
   Result<std::unique_ptr<FileLock>> lock(const std::string& path) override {

@@ -117,6 +117,7 @@ class ProducerStateTable {
   void on_high_watermark(Offset high_watermark);
   void on_log_start(Offset log_start);
   void remove_expired(int64_t now_ms);
+  int64_t expiration_ms() const { return expiration_ms_; }
   void set_expiration(int64_t ms) { expiration_ms_ = ms; }
 
   void clear(Offset end_offset);

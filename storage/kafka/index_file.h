@@ -32,6 +32,7 @@ class IndexFile {
   using Key = int64_t (*)(const std::byte*);
   int64_t floor(Key key, int64_t target, MutableBytes entry) const;
   Status truncate(size_t count);
+  Result<std::shared_ptr<File>> hold() { return file_.hold(); }
 
   Status write_behind();          // the tail goes to the file when it is long enough
   Status flush(bool sync);        // the whole tail goes to the file

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/base/damage.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/partition_metadata.h"
 #include "storage/kafka/producer_snapshot.h"
@@ -30,9 +31,11 @@ Result<std::set<std::string>> clear_leftovers(FileSystem& fs, const std::string&
     if (name.ends_with(kCleanedSuffix)) min_cleaned = std::min(min_cleaned, offset_of_file(name).value_or(INT64_MAX));
   for (const auto& name : listed) {
     const bool half_swap = name.ends_with(kSwapSuffix) && offset_of_file(name).value_or(0) >= min_cleaned;
-    if (name.ends_with(kDeletedSuffix) || name.ends_with(kCleanedSuffix) || name.ends_with(".tmp") || half_swap)
-      KZ_CHECK(drop(name));
+    if (name.ends_with(kDeletedSuffix) || name.ends_with(".tmp") || half_swap) KZ_CHECK(drop(name));
   }
+  // Last: they are what tells a start after this one that a .swap is not complete.
+  for (const auto& name : listed)
+    if (name.ends_with(kCleanedSuffix)) KZ_CHECK(drop(name));
   // What is left of .swap was complete: it replaces the segments of its range.
   Offset from = INT64_MAX;
   Offset to = INT64_MIN;
@@ -47,6 +50,7 @@ Result<std::set<std::string>> clear_leftovers(FileSystem& fs, const std::string&
     to = std::max(to, base + 1);
     for (;;) {
       const auto batch = scan.next();
+      if (!batch && !is_damage(batch.error())) return std::unexpected(batch.error());
       if (!batch || !*batch) break;
       to = std::max(to, (*batch)->last_offset + 1);
     }
@@ -106,7 +110,7 @@ class LogLoading {
     auto id = read_partition_metadata(fs_, dir_);
     if (id)
       out_.topic_id = *id;
-    else if (id.error().code == Errc::kIo)
+    else if (!is_damage(id.error()))
       return std::unexpected(id.error());
     else
       loader_log().warn("Ignoring {}/{}: {}", dir_, kPartitionMetadataName, id.error().what);
@@ -148,9 +152,7 @@ class LogLoading {
   Status open_segment(Offset base) {
     KZ_TRY(auto segment, Segment::open(fs_, dir_, base));
     if (auto ok = segment->open_indexes(); !ok) {
-      if (ok.error().code != Errc::kNotFound && ok.error().code != Errc::kCorrupt &&
-          ok.error().code != Errc::kTruncated)
-        return std::unexpected(ok.error());
+      if (ok.error().code != Errc::kNotFound && !is_damage(ok.error())) return std::unexpected(ok.error());
       if (clean_ || base < recovery_point_)
         loader_log().warn("The index of {} is missing or damaged ({}); rebuilding it", segment->file().path(),
                           ok.error().what);
@@ -181,7 +183,8 @@ class LogLoading {
       if (unflushed)
         loader_log().info("Recovering unflushed segment {} of {}", it->first, partition_directory(out_.tp));
       if (!producers_ready) KZ_CHECK(replay_until(it->first));
-      KZ_TRY(const int64_t cut, recover_segment(*it->second, options_, out_.epochs, out_.producers));
+      KZ_TRY(const int64_t cut, unflushed ? recover_segment(*it->second, options_, out_.epochs, out_.producers)
+                                          : rebuild_trusted(*it->second));
       producers_ready = true;
       // A power failure can take whole batches and leave the next segment, which was written later. Below the
       // checkpointed recovery point there is none of that: the topic was compacted once.
@@ -197,6 +200,20 @@ class LogLoading {
       it = next;
     }
     return {};
+  }
+
+  // The next start takes this segment's indexes as they are, also half of them, without their aborted transactions: so
+  // it finds no offset index until all are complete.
+  Result<int64_t> rebuild_trusted(Segment& segment) {
+    IndexFile& index = segment.offset_index().file();
+    const std::string path = dir_ + "/" + segment_file_name(segment.base(), kIndexSuffix);
+    if (auto ok = index.rename(path + ".tmp"); !ok && ok.error().code != Errc::kNotFound)
+      return std::unexpected(ok.error());
+    KZ_TRY(const int64_t cut, recover_segment(segment, options_, out_.epochs, out_.producers));
+    Status done = segment.sync();
+    if (done) done = index.rename(path);
+    if (!done && !is_shortage(done.error())) return std::unexpected(done.error());
+    return cut;
   }
 
   // Producers as they were at that offset, the base of a segment.

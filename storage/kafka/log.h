@@ -108,6 +108,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   std::vector<ProducerEntry> producers() const override;
   Status flush() override;
   bool offline() const override { return offline_.load(std::memory_order_acquire); }
+  void storage_failed(const Error& error, const char* doing) override { store_failed(error, doing); }
 
   // ---- for the manager ----
   std::string dir() const;
@@ -139,8 +140,6 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   // active. kCancelled: they are not those of the view any more; the new files are gone then.
   void replace_segments(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned, uint64_t cuts,
                         ChangeDone done);
-  // An error of the disk met outside of a job: the directory is given up, as far as it is the disk's.
-  void storage_failed(const Error& error, const char* doing) { store_failed(error, doing); }
   bool gone() const;  // offline, closed or deleted
 
   // These two are no jobs: they come between two of them, at once, and what is queued is refused afterwards.
@@ -240,13 +239,15 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
                                                                 Offset last, int64_t now_ms);
   Status roll(Offset base, int64_t now_ms);
   void snapshot_producers_async(Offset offset);
-  Status delete_segments(const std::vector<Offset>& bases, Now now, const char* reason);
+  Status delete_segments(const std::vector<Offset>& bases, const char* reason);
+  Status discard(std::shared_ptr<Segment> segment, const char* reason);
   void remove_later(std::shared_ptr<Segment> segment, int64_t delay_ms);
   Status before_cut(Offset offset);
   Status swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std::shared_ptr<Segment>& cleaned,
                  uint64_t cuts);
   Status raise_log_start(Offset offset);
-  Status rebuild_producers(Offset end);  // under mutex_
+  Result<log_state::ProducerStateTable> producers_before(Offset end);
+  void end_at(Offset offset);  // under mutex_
   Status flush_to(Offset offset, bool with_active);
   void run_in_background(std::move_only_function<void()> job);
   void publish_stable_offset();  // under mutex_

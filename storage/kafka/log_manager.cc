@@ -120,6 +120,8 @@ Result<std::shared_ptr<PartitionLog>> LogManager::get_or_create(const TopicParti
 // Counts it as one of the directory's, but puts it into no map.
 Result<LogManager::Entry> LogManager::create(Directory& directory, const std::string& name, const TopicPartition& tp,
                                              const LogConfig& config, kafka::Uuid topic_id) {
+  if (name.size() > kNameBytesMax)
+    return fail(Errc::kTooLarge, "its directory's name (255 bytes; take a shorter topic name) is", std::ssize(name));
   const std::string path = directory.path + "/" + name;
   auto state = create_log(fs_, path, tp, wall_ms(), producer_expiration_ms_, preallocation_of(config));
   if (!state) {

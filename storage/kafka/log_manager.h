@@ -112,7 +112,7 @@ class LogManager final : public LogStore {
     bool is_future = false;
   };
   // The logs among the entries of a directory. What was being deleted before the start is deleted later.
-  std::vector<FoundLog> logs_among(const Directory& directory, std::vector<std::string> names);
+  Result<std::vector<FoundLog>> logs_among(const Directory& directory, std::vector<std::string> names);
   std::expected<void, std::string> load_directory(Directory& directory, const LogThreads& threads);
   Result<std::shared_ptr<Log>> load_one(Directory& directory, const std::string& name, const TopicPartition& tp,
                                         const log_state::OffsetCheckpoint& recovery_points,
@@ -122,6 +122,7 @@ class LogManager final : public LogStore {
   std::vector<std::pair<std::shared_ptr<Log>, Directory*>> logs() const;
   std::vector<std::shared_ptr<Log>> logs_of(const Directory& directory) const;
   void directory_failed(Directory& directory, const std::string& why);
+  void load_failed(Directory& directory, const Error& error, std::string_view doing);
   // The same, but for errors that are not the disk's.
   void failed(Directory& directory, const Error& error, const std::string& why);
   Status write_checkpoints(Directory& directory, CheckpointKind kind);

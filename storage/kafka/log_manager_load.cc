@@ -5,7 +5,9 @@
 #include <set>
 
 #include "core/base/error_text.h"
+#include "storage/bounds.h"
 #include "storage/kafka/log_manager.h"
+#include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/recovery.h"
 
@@ -16,7 +18,8 @@ constexpr int64_t kLoadProgressMs = 5000;
 
 // Recovery reads much, and who has named a number may know the disk. After a clean stop a log is a few small files.
 size_t loading_threads(const LogThreads& threads, bool clean) {
-  const auto named = static_cast<size_t>(threads.recovery);
+  const auto named =
+      static_cast<size_t>(at_most(kDiskThreadsMax, "num.recovery.threads.per.data.dir", threads.recovery));
   return named > 0 && !clean ? named : std::max<size_t>(named, std::clamp(threads.cores, 1u, 8u));
 }
 
@@ -48,10 +51,17 @@ std::expected<void, std::string> LogManager::open() {
       else
         ok = std::unexpected(lock.error());
     }
+    std::string culprit = path;
+    if (ok) {
+      // Nobody could tell whose logs these are.
+      culprit += std::string("/") + kMetaPropertiesName;
+      if (const auto meta = fs_.read_file(culprit); !meta && meta.error().code != Errc::kNotFound)
+        ok = std::unexpected(meta.error());
+    }
     if (!ok) {
-      log_.error("Failed to create or validate data directory {}: {} ({})", path, error_text(ok.error()),
+      log_.error("Failed to create or validate data directory {}: {} ({})", culprit, error_text(ok.error()),
                  ok.error().what);
-      reasons += fmt::format("{}{}: {}", reasons.empty() ? "" : ", ", path, error_text(ok.error()));
+      reasons += fmt::format("{}{}: {}", reasons.empty() ? "" : ", ", culprit, error_text(ok.error()));
       directory->offline = true;
     } else {
       ++usable;
@@ -87,11 +97,17 @@ std::expected<void, std::string> LogManager::load(const LogThreads& threads) {
   return settle_doubles();
 }
 
-std::vector<LogManager::FoundLog> LogManager::logs_among(const Directory& d, std::vector<std::string> names) {
+void LogManager::load_failed(Directory& d, const Error& error, std::string_view doing) {
+  directory_failed(d, fmt::format("Error while {} in dir {}: {} ({}, {})", doing, d.path, error_text(error), error.what,
+                                  error.detail));
+}
+
+Result<std::vector<LogManager::FoundLog>> LogManager::logs_among(const Directory& d, std::vector<std::string> names) {
   std::vector<FoundLog> out;
   std::sort(names.begin(), names.end());
   for (const auto& name : names) {
     const auto info = fs_.stat(d.path + "/" + name);
+    if (!info && info.error().code != Errc::kNotFound) return std::unexpected(info.error());
     if (!info || !info->directory) continue;
     if (name.ends_with(kDeleteDirectorySuffix)) {
       later(config_for({}).file_delete_delay_ms, [this, path = d.path + "/" + name] {
@@ -112,15 +128,15 @@ std::vector<LogManager::FoundLog> LogManager::logs_among(const Directory& d, std
 
 std::expected<void, std::string> LogManager::load_directory(Directory& d, const LogThreads& threads) {
   const auto failed = [&](const Error& e, const char* doing) -> std::expected<void, std::string> {
-    directory_failed(
-        d, fmt::format("Error while {} in dir {}: {} ({}, {})", doing, d.path, error_text(e), e.what, e.detail));
+    load_failed(d, e, doing);
     return {};
   };
-  const std::string marker = d.path + "/" + kCleanShutdownName;
-  d.clean = fs_.exists(marker);
+  // Gone before anything changes, durably: a crash from here on must be seen as one.
+  const Status unmarked = fs_.remove(d.path + "/" + kCleanShutdownName);
+  if (!unmarked && unmarked.error().code != Errc::kNotFound)
+    return failed(unmarked.error(), "removing the clean shutdown marker");
+  d.clean = unmarked.has_value();
   if (d.clean) {
-    // Gone before anything changes, durably: a crash from here on must be seen as one.
-    if (auto ok = fs_.remove(marker); !ok) return failed(ok.error(), "removing the clean shutdown marker");
     if (auto ok = fs_.sync_directory(d.path); !ok) return failed(ok.error(), "removing the clean shutdown marker");
   }
   auto names = fs_.list(d.path);
@@ -132,7 +148,9 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
   const auto high_watermarks = read_checkpoint(fs_, d.path, kHighWatermarkCheckpoint);
   if (!high_watermarks) return failed(high_watermarks.error(), "reading checkpoints");
 
-  const std::vector<FoundLog> jobs = logs_among(d, std::move(*names));
+  const auto found = logs_among(d, std::move(*names));
+  if (!found) return failed(found.error(), "listing");
+  const std::vector<FoundLog>& jobs = *found;
   if (jobs.empty()) {
     log_.info("Loading logs from log dir {}: none found", d.path);
     return {};

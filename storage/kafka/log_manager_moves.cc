@@ -127,8 +127,11 @@ Result<std::string> LogManager::settle(const TopicPartition& tp, const Entry& no
   const std::string from = future.log->dir();
   const std::string to = future.directory->path + "/" + partition_directory(tp);
   Status ok = fs_.rename(from, to);
-  if (ok) ok = fs_.sync_directory(future.directory->path);  // before the old name goes
-  if (ok) return to;
+  if (ok) {
+    ok = fs_.sync_directory(future.directory->path);  // before the old name goes
+    if (ok) return to;
+    if (auto back = fs_.rename(to, from); !back) ok = back;  // the copy goes on under the name that it knows
+  }
   {
     std::lock_guard lock(mutex_);
     if (const auto log = logs_.find(tp); log != logs_.end() && log->second.log == now.log) {
@@ -145,19 +148,24 @@ Result<std::string> LogManager::settle(const TopicPartition& tp, const Entry& no
 // A log moved away from a disk that was replaced since: as far as the copy came, it is what there is of it here.
 void LogManager::promote_futures() {
   if (!all_online()) return;
-  std::map<TopicPartition, std::pair<std::string, std::string>> futures;
+  std::map<TopicPartition, std::pair<Directory*, std::string>> futures;
   std::set<TopicPartition> there;
   for (const auto& d : directories_) {
-    for (const auto& name : fs_.list(d->path).value_or(std::vector<std::string>())) {
-      if (const auto future = parse_future_directory(name)) futures.try_emplace(*future, d->path, name);
+    const auto names = fs_.list(d->path);
+    if (!names) return load_failed(*d, names.error(), "listing");
+    for (const auto& name : *names) {
+      if (const auto future = parse_future_directory(name)) futures.try_emplace(*future, d.get(), name);
       if (const auto tp = parse_partition_directory(name)) there.insert(*tp);
     }
   }
   for (const auto& [tp, place] : futures) {
     if (there.contains(tp)) continue;
-    const std::string from = place.first + "/" + place.second;
-    const std::string to = place.first + "/" + partition_directory(tp);
-    if (auto ok = fs_.rename(from, to); !ok) continue;  // loading the directory will find out why
+    const std::string from = place.first->path + "/" + place.second;
+    const std::string to = place.first->path + "/" + partition_directory(tp);
+    if (auto ok = fs_.rename(from, to); !ok) {
+      load_failed(*place.first, ok.error(), "renaming " + place.second);
+      continue;
+    }
     log_.warn("Partition {} was moving and its log is in no log directory any more: going on with the copy in {}",
               partition_directory(tp), to);
   }

@@ -1,6 +1,7 @@
 // Log: what makes it shorter - truncation, DeleteRecords, retention. Source: UnifiedLog.truncateTo, deleteOldSegments,
 // maybeIncrementLogStartOffset @ 3.4.0.
 #include <algorithm>
+#include <ranges>
 
 #include "storage/kafka/log.h"
 #include "storage/kafka/names.h"
@@ -8,27 +9,38 @@
 
 namespace kz::storage {
 
-// Readers that hold the segment go on reading: names change now, the bytes go after file.delete.delay.ms.
-Status Log::delete_segments(const std::vector<Offset>& bases, Now, const char* reason) {
-  int64_t delay_ms = 0;
+namespace {
+
+// Half a cut cannot be served or tried again, whatever has stopped it: the next start makes a log of it.
+Status past_return(const Status& step) { return step ? step : fail(Errc::kIo, step.error().what, step.error().detail); }
+
+}  // namespace
+
+Status Log::delete_segments(const std::vector<Offset>& bases, const char* reason) {
   for (const Offset base : bases) {
     std::shared_ptr<Segment> segment;
-    std::string directory;
     {
       std::lock_guard lock(mutex_);
-      const auto it = segments_.find(base);
-      segment = it->second;
-      segments_.erase(it);
-      directory = dir_;
-      delay_ms = config_->file_delete_delay_ms;
+      segment = std::move(segments_.extract(base).mapped());
       forget_spots();
-      directory_dirty_ = true;
     }
-    logger().info("Deleting segment at base offset {} ({} bytes) due to {}", base, segment->size(), reason);
-    KZ_CHECK(segment->change_suffix(std::string(kDeletedSuffix)));
-    KZ_CHECK(remove_snapshot(fs_, directory, base));
-    remove_later(std::move(segment), delay_ms);
+    KZ_CHECK(discard(std::move(segment), reason));
   }
+  return {};
+}
+
+// Readers that hold the segment go on reading: names change now, the bytes go after file.delete.delay.ms.
+Status Log::discard(std::shared_ptr<Segment> segment, const char* reason) {
+  int64_t delay_ms = 0;
+  {
+    std::lock_guard lock(mutex_);
+    delay_ms = config_->file_delete_delay_ms;
+    directory_dirty_ = true;
+  }
+  logger().info("Deleting segment at base offset {} ({} bytes) due to {}", segment->base(), segment->size(), reason);
+  KZ_CHECK(segment->change_suffix(std::string(kDeletedSuffix)));
+  KZ_CHECK(remove_snapshot(fs_, dir(), segment->base()));
+  remove_later(std::move(segment), delay_ms);
   return {};
 }
 
@@ -98,7 +110,7 @@ Result<int> Log::delete_by_retention(Now now) {
       ++gone;
     }
     if (bases.empty()) return {};
-    KZ_CHECK(delete_segments(bases, now, reason));
+    KZ_CHECK(delete_segments(bases, reason));
     return raise_log_start(first_segment_base());
   };
   Status ok = take("log start offset breach", [&](const Item& i) { return !i.active && i.next <= log_start_offset(); });
@@ -151,6 +163,8 @@ Status Log::sync_names() {
 
 // A cut is on the disk before others write in its place. A power loss could else bring the old records back, and the
 // epochs' file would say that they are the new ones.
+// What may find no descriptor comes first: the log is whole then, and whoever asked asks again. Segments, offsets and
+// producers change in one step at the end, for readers and the cleaner look at them meanwhile.
 Status Log::truncate(Offset offset) {
   std::lock_guard no_flush(flush_mutex_);
   if (offset >= log_end_) {
@@ -159,78 +173,68 @@ Status Log::truncate(Offset offset) {
     return {};
   }
   logger().info("Truncating to offset {}", offset);
-  std::vector<Offset> later;
-  std::shared_ptr<Segment> target;
-  {
-    std::lock_guard lock(mutex_);
-    for (auto it = segments_.upper_bound(offset); it != segments_.end(); ++it) later.push_back(it->first);
-    target = std::prev(segments_.upper_bound(offset))->second;
-  }
+  const auto segments = segment_list();
+  const std::span later(std::ranges::upper_bound(segments, offset, {}, &Segment::base), segments.end());
+  Segment& target = *segments[segments.size() - later.size() - 1];
+  const auto cut = [&]() -> Status {
+    // From the end, so that no hole can be left.
+    for (const auto& segment : std::views::reverse(later)) KZ_CHECK(discard(segment, "truncation"));
+    if (!later.empty()) KZ_CHECK(sync_names());
+    return target.truncate_to(offset, 0);
+  };
   const auto work = [&]() -> Status {
     KZ_CHECK(before_cut(offset));
-    KZ_CHECK(delete_segments(later, {}, "truncation"));
-    if (!later.empty()) KZ_CHECK(sync_names());  // first, so that no hole can be left
-    KZ_CHECK(target->truncate_to(offset, 0));
-    KZ_CHECK(target->sync());
-    std::lock_guard lock(mutex_);
-    forget_spots();
-    active_size_ = target->size();
-    // As Kafka: the log ends where it was cut, even when the cut fell between batches with a gap.
-    log_end_.store(offset, std::memory_order_release);
-    log_start_.store(std::min<Offset>(log_start_, offset), std::memory_order_release);
-    checkpointed_ = std::max(checkpointed_, recovery_point_);
-    recovery_point_ = std::min(recovery_point_, offset);
-    if (high_watermark_ > offset) high_watermark_.store(offset, std::memory_order_release);
-    if (epochs_.truncate_from_end(offset)) epochs_dirty_ = true;
-    return rebuild_producers(offset);
+    KZ_TRY(auto producers, producers_before(offset));
+    KZ_TRY(const Segment::Held held, target.hold_files());
+    KZ_CHECK(past_return(cut()));
+    {
+      std::lock_guard lock(mutex_);
+      segments_.erase(segments_.upper_bound(offset), segments_.end());
+      producers.set_expiration(producers_.expiration_ms());
+      producers_ = std::move(producers);
+      if (epochs_.truncate_from_end(offset)) epochs_dirty_ = true;
+      end_at(offset);  // as Kafka: even when the cut fell between batches with a gap
+    }
+    return target.sync();
   };
   auto ok = work();
   if (!ok) store_failed(ok.error(), "truncating log");
   return ok;
 }
 
+// In the same order as truncate().
 Status Log::restart_at(Offset offset) {
   std::lock_guard no_flush(flush_mutex_);
   logger().info("Truncating the whole log, which starts at offset {} now", offset);
-  std::vector<Offset> others;
-  std::shared_ptr<Segment> segment;  // the one that stays, empty
-  std::string directory;
-  {
-    std::lock_guard lock(mutex_);
-    for (const auto& [base, s] : segments_) {
-      if (base == offset)
-        segment = s;
-      else
-        others.push_back(base);
-    }
-    directory = dir_;
-  }
+  const std::string directory = dir();
+  const auto segments = segment_list();
+  const auto same = std::ranges::find(segments, offset, &Segment::base);
+  std::shared_ptr<Segment> stays = same == segments.end() ? nullptr : *same;
+  const auto cut = [&](const std::vector<Offset>& snapshots) -> Status {
+    KZ_CHECK(stays->truncate_to(offset, 0));
+    for (const auto& segment : segments)
+      if (segment != stays) KZ_CHECK(discard(segment, "truncation of the whole log"));
+    for (const Offset s : snapshots) KZ_CHECK(remove_snapshot(fs_, directory, s));
+    KZ_CHECK(stays->sync());
+    return sync_names();
+  };
   const auto work = [&]() -> Status {
-    // What may find no descriptor comes first: the log is whole then, and whoever asked asks again.
     KZ_CHECK(before_cut(0));
     KZ_TRY(const auto snapshots, list_snapshots(fs_, directory));
-    if (segment) {
-      KZ_CHECK(segment->truncate_to(offset, 0));
-    } else {
-      KZ_TRY(segment, Segment::create(fs_, directory, offset, 0, preallocation_of(config())));
+    KZ_TRY(const Segment::Held held, stays ? stays->hold_files() : Segment::Held());
+    if (!stays) {
+      KZ_TRY(stays, Segment::create(fs_, directory, offset, 0, preallocation_of(config())));
     }
-    KZ_CHECK(delete_segments(others, {}, "truncation of the whole log"));
-    for (const Offset s : snapshots) KZ_CHECK(remove_snapshot(fs_, directory, s));
-    KZ_CHECK(segment->sync());
-    KZ_CHECK(sync_names());
+    KZ_CHECK(past_return(cut(snapshots)));
     std::lock_guard lock(mutex_);
-    segments_[offset] = segment;
-    active_size_ = 0;
-    forget_spots();
-    log_end_.store(offset, std::memory_order_release);
-    log_start_.store(offset, std::memory_order_release);
-    high_watermark_.store(offset, std::memory_order_release);
-    checkpointed_ = std::max(checkpointed_, recovery_point_);
-    recovery_point_ = offset;
+    segments_ = {{offset, stays}};
+    producers_.clear(offset);
     last_snapshot_offset_ = 0;
     if (epochs_.clear()) epochs_dirty_ = true;
-    producers_.clear(offset);
-    publish_stable_offset();
+    end_at(offset);
+    log_start_.store(offset, std::memory_order_release);
+    high_watermark_.store(offset, std::memory_order_release);
+    recovery_point_ = offset;
     return {};
   };
   auto ok = work();
@@ -238,14 +242,28 @@ Status Log::restart_at(Offset offset) {
   return ok;
 }
 
-// Under mutex_: follower truncation is rare and short, and nobody may see the state half built.
-Status Log::rebuild_producers(Offset end) {
-  KZ_TRY(const Offset used, storage::rebuild_producers(fs_, dir_, segments_, log_start_, end, INT64_MIN, producers_));
-  // The replay cannot know whose markers are replicated, and the high watermark may have no reason to move again.
+void Log::end_at(Offset offset) {
+  ++cuts_;  // a cleaning may have begun since before_cut()
+  forget_spots();
+  active_size_ = active()->size();
+  log_end_.store(offset, std::memory_order_release);
+  log_start_.store(std::min<Offset>(log_start_, offset), std::memory_order_release);
+  high_watermark_.store(std::min<Offset>(high_watermark_, offset), std::memory_order_release);
+  checkpointed_ = std::max(checkpointed_, recovery_point_);
+  recovery_point_ = std::min(recovery_point_, offset);
+  // A replay cannot know whose markers are replicated, and the high watermark may have no reason to move again.
   producers_.on_high_watermark(high_watermark_);
-  last_snapshot_offset_ = used > log_start_ ? used : 0;
   publish_stable_offset();
-  return {};
+}
+
+Result<log_state::ProducerStateTable> Log::producers_before(Offset end) {
+  std::lock_guard lock(mutex_);
+  const Offset start = std::min<Offset>(log_start_, end);
+  log_state::ProducerStateTable table(producers_.expiration_ms());
+  last_snapshot_offset_ = 0;  // later snapshots go, also when the rest fails
+  KZ_TRY(const Offset used, rebuild_producers(fs_, dir_, segments_, start, end, INT64_MIN, table));
+  if (used > start) last_snapshot_offset_ = used;
+  return table;
 }
 
 }  // namespace kz::storage

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <ctime>
 
+#include "core/base/error_text.h"
 #include "core/base/properties.h"
 
 namespace kz::storage {
@@ -61,10 +62,10 @@ std::expected<MetaProperties, std::string> read_meta_properties(FileSystem& fs, 
   for (const auto& dir : dirs) {
     const std::string path = dir + "/" + kMetaPropertiesName;
     const auto text = fs.read_file(path);
-    if (!text) {
-      // An unreadable directory goes offline later; it does not decide who this broker is.
-      continue;
-    }
+    if (!text && text.error().code == Errc::kNotFound) continue;
+    if (!text)
+      return std::unexpected(fmt::format("{} cannot be read: {}. Make it readable, or take {} out of log.dirs", path,
+                                         error_text(text.error()), dir));
     const auto parsed = parse_meta_properties(*text);
     if (!parsed) return std::unexpected(fmt::format("{}: {}", path, parsed.error()));
     if (*parsed) found.emplace_back(dir, **parsed);
@@ -114,6 +115,8 @@ Status write_meta_properties(FileSystem& fs, const std::vector<std::string>& dir
     if (const auto text = fs.read_file(path)) {
       const auto parsed = parse_meta_properties(*text);
       if (parsed && *parsed == meta) continue;
+    } else if (text.error().code != Errc::kNotFound) {
+      return std::unexpected(text.error());
     }
     KZ_CHECK(fs.write_atomically(path, meta_properties_text(meta, {date, n})));
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/damage.h"
 #include "core/base/error_text.h"
 #include "core/base/log.h"
 #include "core/kafka/record/batch.h"
@@ -21,7 +22,6 @@ const log::Logger& snapshot_log() {
 }
 
 // Nobody's records are given up because their producers cannot be told: whoever reads them meets the damage.
-bool is_damage(const Error& error) { return error.code == Errc::kCorrupt || error.code == Errc::kTruncated; }
 void tell_damage(Segment& segment, const Error& error) {
   snapshot_log().warn("{} is damaged at position {} ({}): producers of the batches behind that are not known",
                       segment.file().path(), error.detail, error.what);

@@ -1,5 +1,6 @@
 #include "storage/kafka/recovery.h"
 
+#include "core/base/damage.h"
 #include "core/base/error_text.h"
 #include "storage/kafka/producer_snapshot.h"
 
@@ -36,7 +37,7 @@ Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, lo
   for (;;) {
     auto batch = scan.next(true);
     if (!batch) {
-      if (batch.error().code == Errc::kIo) return std::unexpected(batch.error());
+      if (!is_damage(batch.error())) return std::unexpected(batch.error());
       why = fmt::format("{} ({})", error_text(batch.error()), batch.error().what);
       break;
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/damage.h"
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/compress.h"
 #include "core/kafka/record/legacy.h"
@@ -28,18 +29,25 @@ std::string Segment::path(std::string_view suffix) const {
 Result<std::shared_ptr<Segment>> Segment::create(FileSystem& fs, const std::string& dir, Offset base, int64_t now_ms,
                                                  int64_t preallocate_bytes, std::string_view suffix) {
   std::shared_ptr<Segment> s(new Segment(fs, dir, base, suffix));
-  // Closed again until somebody writes: most partitions of a large cluster are idle.
-  KZ_TRY(auto file, fs.open(s->file_.path(), OpenMode::kTruncate));
   s->created_ms_ = now_ms;
+  const Status made = s->create_files(preallocate_bytes);
+  if (made) return s;
+  // The segment before may grow past `base` now, and the next start would have it end at a file of this name.
+  KZ_CHECK(s->remove_files());
+  return std::unexpected(made.error());
+}
+
+Status Segment::create_files(int64_t preallocate_bytes) {
+  // Closed again until somebody writes: most partitions of a large cluster are idle.
+  KZ_TRY(auto file, fs_.open(file_.path(), OpenMode::kTruncate));
   if (preallocate_bytes > 0) {
     KZ_CHECK(file->truncate(preallocate_bytes));
-    s->preallocated_ = true;
+    preallocated_ = true;
   }
   file.reset();
-  KZ_CHECK(s->offset_index_.create(true));
-  KZ_CHECK(s->time_index_.create(true));
-  KZ_CHECK(s->txn_index_.reset());
-  return s;
+  KZ_CHECK(offset_index_.create(true));
+  KZ_CHECK(time_index_.create(true));
+  return txn_index_.reset();
 }
 
 Result<std::shared_ptr<Segment>> Segment::open(FileSystem& fs, const std::string& dir, Offset base) {
@@ -216,7 +224,9 @@ TimeEntry Segment::max_timestamp() const {
 
 int64_t Segment::largest_timestamp() const {
   if (const TimeEntry t = max_timestamp(); t.timestamp >= 0) return t.timestamp;
-  return modified_ms();
+  const auto info = fs_.stat(file_.path_now());
+  if (info) return info->mtime_ms;
+  return info.error().code == Errc::kNotFound ? created_ms_ : INT64_MAX;
 }
 
 int64_t Segment::modified_ms() const {
@@ -270,16 +280,27 @@ Status Segment::write_out() {
   return txn_index_.write_out();
 }
 
-void Segment::load_max_timestamp() {
+Status Segment::load_max_timestamp() {
   TimeEntry largest = time_index_.last();
   HeaderScan scan(file_, offset_index_.lookup(largest.offset).position, size());
   while (true) {
     const auto batch = scan.next();
+    if (!batch && !is_damage(batch.error())) return std::unexpected(batch.error());
     if (!batch || !*batch) break;
     if ((*batch)->max_timestamp > largest.timestamp) largest = {(*batch)->max_timestamp, (*batch)->last_offset};
   }
   std::lock_guard lock(mutex_);
   max_timestamp_ = largest;
+  return {};
+}
+
+Result<Segment::Held> Segment::hold_files() {
+  Held held;
+  KZ_TRY(held[0], file_.hold());
+  KZ_TRY(held[1], offset_index_.file().hold());
+  KZ_TRY(held[2], time_index_.file().hold());
+  KZ_TRY(held[3], txn_index_.hold());
+  return held;
 }
 
 Status Segment::truncate_to(Offset offset, int64_t now_ms) {
@@ -293,8 +314,7 @@ Status Segment::truncate_to(Offset offset, int64_t now_ms) {
     first_timestamp_.reset();
   }
   bytes_since_index_entry_ = 0;
-  load_max_timestamp();
-  return {};
+  return load_max_timestamp();
 }
 
 Status Segment::cut_at(int64_t size) {

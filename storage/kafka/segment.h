@@ -1,6 +1,7 @@
 // One segment of a log: the batches from a base offset on, in one file, with its three indexes.
 // Source: LogSegment.scala @ 3.4.0.
 #pragma once
+#include <array>
 #include <atomic>
 #include <memory>
 #include <mutex>
@@ -58,7 +59,8 @@ class Segment {
 
   // Largest timestamp and the offset that has it, as far as known; -1 and base.
   TimeEntry max_timestamp() const;
-  // For retention: the largest timestamp, or the file's modification time when there is none.
+  // For retention: the largest timestamp, or the file's modification time when there is none. INT64_MAX while the
+  // disk does not tell that: it is no reason to delete.
   int64_t largest_timestamp() const;
   int64_t modified_ms() const;  // of the log file
   bool should_roll(const LogConfig& config, int64_t jitter_ms, size_t incoming_bytes, int64_t incoming_max_timestamp,
@@ -70,6 +72,9 @@ class Segment {
   Status write_out();  // what is in memory, not durably
   // Everything to the disk.
   Status sync();
+  // While they are held, truncate_to() and sync() need no descriptor.
+  using Held = std::array<std::shared_ptr<File>, 4>;
+  Result<Held> hold_files();
   // Batches with an offset >= the given one go.
   Status truncate_to(Offset offset, int64_t now_ms);
   // Renames its files, the log first: `suffix` takes the place of the one that they have. Readers notice nothing.
@@ -93,7 +98,8 @@ class Segment {
   std::string path(std::string_view suffix) const;
   void note_append(const BatchInfo& batch);
   std::optional<BatchInfo> recent(Offset target, int64_t limit) const;
-  void load_max_timestamp();
+  Status create_files(int64_t preallocate_bytes);
+  Status load_max_timestamp();
 
   FileSystem& fs_;
   std::string dir_;

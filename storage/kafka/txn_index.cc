@@ -67,10 +67,26 @@ Status TxnIndex::truncate_to(Offset offset) {
   std::lock_guard lock(mutex_);
   size_t keep = 0;
   while (keep < entries_.size() && entries_[keep].last_offset < offset) ++keep;
-  if (keep == entries_.size() && (keep > 0 || !fs_.exists(file_.path()))) return {};
-  written_ = std::min(written_, keep);
+  return keep == entries_.size() ? Status{} : keep_first(keep);
+}
+
+Status TxnIndex::reset() {
+  std::lock_guard lock(mutex_);
+  const auto info = fs_.stat(file_.path());
+  if (!info && info.error().code != Errc::kNotFound) return std::unexpected(info.error());
+  return info || !entries_.empty() ? keep_first(0) : Status{};
+}
+
+Result<std::shared_ptr<File>> TxnIndex::hold() {
+  std::lock_guard lock(mutex_);
+  if (entries_.empty() && !unsynced_) return nullptr;
+  return file_.hold();
+}
+
+Status TxnIndex::keep_first(size_t count) {
+  written_ = std::min(written_, count);
   KZ_CHECK(file_.truncate(static_cast<int64_t>(written_ * kEntrySize)));
-  entries_.resize(keep);
+  entries_.resize(count);
   unsynced_ = true;
   return {};
 }

@@ -24,7 +24,8 @@ class TxnIndex {
   // Adds those that overlap [from, upper_bound). True: no later segment can hold more.
   bool collect(Offset from, Offset upper_bound, std::vector<AbortedEntry>& out) const;
   Status truncate_to(Offset offset);
-  Status reset() { return truncate_to(0); }
+  Status reset();                        // also of a file that was not read
+  Result<std::shared_ptr<File>> hold();  // null: neither a cut nor a sync needs the file
   Status sync();
   Status write_out();  // entries for which there was no room or descriptor before; not durably
   std::vector<AbortedEntry> entries() const;
@@ -38,7 +39,8 @@ class TxnIndex {
   }
 
  private:
-  Status write_rest();  // under mutex_
+  Status write_rest();              // under mutex_
+  Status keep_first(size_t count);  // under mutex_
   FileSystem& fs_;
   mutable std::mutex mutex_;
   CachedFile file_;

@@ -276,3 +276,13 @@ TEST_CASE("names of partitions") {
   CHECK(!parse_partition_metadata("version: 1\ntopic_id: AAAAAAAAAAEAAAAAAAAAAg"));
   CHECK(!parse_partition_metadata(""));
 }
+
+TEST_CASE("a partition whose directory's name would be too long is refused, and no log directory fails") {
+  ManagerFixture f;
+  const auto m = f.started();
+  const std::string topic(249, 't');
+  f.disk.fail_paths("-100000", Errc::kInvalidArgument, ENAMETOOLONG);
+  CHECK(!m->get_or_create({topic, 100'000}, {}, kId, true));
+  CHECK(m->get_or_create({topic, 99'999}, {}, kId, true));
+  CHECK(f.failed.empty());
+}

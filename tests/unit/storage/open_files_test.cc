@@ -107,6 +107,7 @@ TEST_CASE("with every descriptor taken files are still written, and no directory
   for (int32_t p = 0; p < 20; ++p) REQUIRE(m->get_or_create({"t", p}, {}, kafka::Uuid{}, true));
   {
     const NoDescriptors none;
+    REQUIRE(posix_fs().list(dir.path));
     for (int32_t p = 0; p < 20; ++p) {
       const auto log = m->find_log({"t", p});
       REQUIRE(append(*log, batch_of(1)));

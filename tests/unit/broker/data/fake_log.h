@@ -26,6 +26,7 @@ class FakeLog final : public PartitionLog {
   std::function<void()> before_append;
   std::vector<std::move_only_function<void()>> held;
   bool is_offline = false;
+  std::optional<Errc> read_error;
   std::vector<SegmentTime> segments{{}};
   std::optional<log_state::ProducerStateTable> sequences;  // when set, those of producers are judged
 
@@ -57,6 +58,7 @@ class FakeLog final : public PartitionLog {
   Result<LogReadInfo> read(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) override {
     std::lock_guard lock(mutex_);
     if (is_offline) return fail(Errc::kIo, "offline");
+    if (read_error) return fail(*read_error, "injected");
     if (from < start_ || from > end_) return fail(Errc::kOutOfRange, "fetch offset");
     LogReadInfo out;
     out.next_offset = end_;
@@ -137,6 +139,7 @@ class FakeLog final : public PartitionLog {
   }
   Status flush() override { return {}; }
   bool offline() const override { return is_offline; }
+  void storage_failed(const Error& error, const char*) override { is_offline = error.code != Errc::kNoDescriptors; }
 
   void set_last_stable(Offset offset) { stable_ = offset; }
   void force_high_watermark(Offset offset) { high_watermark_ = offset; }

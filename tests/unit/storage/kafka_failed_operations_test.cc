@@ -1,0 +1,246 @@
+// A file operation that failed is not taken for a file that is absent or damaged. Each operation of a start, a cut or
+// a move fails in turn; whatever is served then, and by the next start, is what would be without the failure.
+#include "storage/kafka/meta_properties.h"
+#include "storage/kafka/names.h"
+#include "tests/unit/storage/failure_sweep.h"
+#include "tests/unit/storage/kafka_cleaner_fixture.h"
+#include "tests/unit/storage/kafka_manager_fixture.h"
+
+using namespace kz;
+using namespace kz::test;
+using namespace kz::storage;
+
+namespace {
+
+const TopicPartition kSwept{"t", 0};
+
+// All that clients can learn of a log.
+std::string seen_of(Log& log) {
+  std::string out = fmt::format("{} [{}, {}) newest {}", log.topic_id().to_string(), log.log_start_offset(),
+                                log.log_end_offset(), log.find_max_timestamp()->timestamp);
+  for (Offset o = log.log_start_offset(); o < log.log_end_offset(); ++o) {
+    const auto read = log.read(o, 1, INT64_MAX, true);
+    REQUIRE(read);
+    out += fmt::format(" {}@{}:{:x}", o, log.epoch_for_offset(o),
+                       std::hash<std::string>{}(bytes_of(read->records)) & 0xffff);
+  }
+  for (const auto& txn : log.aborted_transactions(0, INT64_MAX)) out += fmt::format(" aborted {}", txn.first_offset);
+  auto producers = log.producers();
+  std::ranges::sort(producers, {}, &ProducerEntry::producer_id);
+  for (const auto& p : producers)
+    out += fmt::format(" producer {}:{}:{}", p.producer_id, p.last_sequence, p.current_txn_start_offset);
+  return out;
+}
+
+// A log in /a with segments at 0, 3, 6 and 9: an idempotent batch and an aborted transaction in each.
+struct Swept : ManagerFixture {
+  Swept() : m(started()) {
+    REQUIRE(m->get_or_create(kSwept, {.segment_bytes = 280}, kId, true));
+    for (int i = 0; i < 4; ++i) {
+      const int64_t time = kTime + i;
+      REQUIRE(append(log(), batch_of(1, time, {.producer_id = 1, .producer_epoch = 0, .base_sequence = i}), i));
+      REQUIRE(append(
+          log(), batch_of(1, time, {.producer_id = 2, .producer_epoch = 0, .base_sequence = i, .transactional = true}),
+          i));
+      REQUIRE(append(log(), kafka::build_end_txn_marker(0, time, i, 2, 0, {kafka::ControlType::kAbort, 0}), i,
+                     AppendOrigin::kCoordinator));
+    }
+    REQUIRE(disk.present(file(9, ".log")));
+  }
+  static std::string file(Offset base, std::string_view suffix) { return "/a/t-0/" + segment_file_name(base, suffix); }
+  Log& log() const {
+    const auto found = m->find_log(kSwept);
+    REQUIRE(found);
+    return *found;
+  }
+  bool all_online() const { return std::ranges::none_of(m->directories(), &LogStore::DirInfo::offline); }
+  void start_again() {
+    m.reset();
+    m = started();
+    REQUIRE(all_online());
+  }
+  std::unique_ptr<LogManager> m;
+};
+
+// leave: how the program before has left the directories.
+void sweep_start(const std::function<void(Swept&)>& leave) {
+  const auto seen = [](const Swept& f) {
+    return fmt::format("{} in {} segments, {} to {}", seen_of(f.log()), f.log().segment_count(), f.log().dir(),
+                       f.m->future_of(kSwept).directory);
+  };
+  Swept healthy;
+  const std::string written = seen_of(healthy.log());
+  leave(healthy);
+  healthy.start_again();
+  const std::string expected = seen(healthy);
+  REQUIRE(expected.starts_with(written));
+  sweep_failures([&](DiskFault& fault) {
+    Swept f;
+    leave(f);
+    f.m = f.manager();
+    REQUIRE(fault.during(f.disk, [&] { return f.m->open() && f.m->load(); }));
+    const auto ordered = f.m->get_or_create(kSwept, {}, *kafka::Uuid::parse("AAAAAAAAAAEAAAAAAAAAAw"), false);
+    if (ordered && !f.log().offline()) REQUIRE(seen_of(f.log()) == written);
+    if (f.all_online()) REQUIRE(!f.disk.present("/a/.kafka_cleanshutdown"));
+    f.start_again();
+    REQUIRE(seen(f) == expected);
+  });
+}
+
+void sweep_cut(const std::function<Status(Log&)>& cut) {
+  const Swept healthy;
+  const std::string before = seen_of(healthy.log());
+  REQUIRE(cut(healthy.log()));
+  const std::string after = seen_of(healthy.log());
+  sweep_failures([&](DiskFault& fault) {
+    Swept f;
+    const Status done = fault.during(f.disk, [&] { return cut(f.log()); });
+    if (fault.code == Errc::kNoDescriptors) REQUIRE(f.all_online());
+    REQUIRE(f.log().segment_count() > 0);
+    if (f.all_online())
+      REQUIRE(seen_of(f.log()) == (done ? after : before));
+    else
+      f.start_again();
+    REQUIRE(cut(f.log()));
+    REQUIRE(seen_of(f.log()) == after);
+    f.start_again();
+    REQUIRE(seen_of(f.log()) == after);
+  });
+}
+
+}  // namespace
+
+TEST_CASE("failed operations: a start after a clean stop") {
+  sweep_start([](Swept& f) { f.m->shutdown(); });
+}
+
+TEST_CASE("failed operations: a start after a crash") {
+  sweep_start([](Swept& f) { f.disk.put(Swept::file(9, ".log"), f.disk.contents(Swept::file(9, ".log")) + "torn"); });
+}
+
+TEST_CASE("failed operations: a start that rebuilds an index") {
+  sweep_start([](Swept& f) {
+    f.m->shutdown();
+    f.disk.put(Swept::file(3, ".index"), "odd");
+  });
+}
+
+TEST_CASE("failed operations: a start that completes a cleaning") {
+  sweep_start([](Swept& f) {
+    f.m->write_checkpoints();
+    f.disk.put(Swept::file(0, ".log.swap"),
+               f.disk.contents(Swept::file(0, ".log")) + f.disk.contents(Swept::file(3, ".log")));
+  });
+}
+
+TEST_CASE("failed operations: a start that undoes a cleaning") {
+  sweep_start([](Swept& f) {
+    f.m->write_checkpoints();
+    f.disk.put(Swept::file(0, ".log.cleaned"), "");
+    f.disk.put(Swept::file(3, ".log.swap"), "");
+    f.disk.put(Swept::file(6, ".log.swap"), "");
+  });
+}
+
+TEST_CASE("failed operations: a start in the middle of a move") {
+  sweep_start([](Swept& f) { REQUIRE(f.m->move_to(kSwept, "/b")); });
+}
+
+TEST_CASE("failed operations: a start with nothing but the copy of a move") {
+  sweep_start([](Swept& f) { REQUIRE(f.disk.rename("/a/t-0", "/b/t-0.1-future")); });
+}
+
+TEST_CASE("failed operations: a truncation") {
+  for (const Offset offset : {3, 5, 10}) {
+    CAPTURE(offset);
+    sweep_cut([offset](Log& log) { return truncate(log, offset); });
+  }
+}
+
+TEST_CASE("failed operations: a log that starts anew") {
+  for (const Offset offset : {3, 20}) {
+    CAPTURE(offset);
+    sweep_cut([offset](Log& log) { return restart(log, offset); });
+  }
+}
+
+TEST_CASE("failed operations: a roll, and a smaller batch that needs none") {
+  sweep_failures([](DiskFault& fault) {
+    Swept f;
+    f.log().set_config({.segment_bytes = 400});
+    (void)fault.during(f.disk, [&] { return append(f.log(), batch_of(10), 3); });
+    if (!append(f.log(), batch_of(1), 3)) return;
+    const std::string written = seen_of(f.log());
+    f.start_again();
+    REQUIRE(seen_of(f.log()) == written);
+  });
+}
+
+TEST_CASE("failed operations: the end of a move") {
+  sweep_failures([](DiskFault& fault) {
+    Swept f;
+    const std::string written = seen_of(f.log());
+    REQUIRE(f.m->move_to(kSwept, "/b"));
+    const auto end = [&] {
+      const Answer<Result<bool>> moved;
+      f.m->end_move(kSwept, INT64_MAX, moved.take());
+      return moved.get().value_or(false);
+    };
+    const bool moved = fault.during(f.disk, end);
+    if (!moved && fault.code == Errc::kNoDescriptors) REQUIRE(end());
+    f.start_again();
+    REQUIRE(seen_of(f.log()) == written);
+  });
+}
+
+TEST_CASE("failed operations: the cleaner's checkpoint does not stay above a cut") {
+  sweep_failures([](DiskFault& fault) {
+    CleanerFixture f;
+    f.start();
+    f.write(15);
+    f.cleaner->turn();
+    const std::string high = f.checkpoint();
+    f.cleaner = std::make_shared<LogCleaner>(f.disk, *f.logs, f.options, 7, false);
+    const Status cut = fault.during(f.disk, [&] {
+      f.cleaner->load();
+      return truncate(*f.log, 2);
+    });
+    if (cut || truncate(*f.log, 2)) REQUIRE(f.checkpoint() != high);
+  });
+}
+
+TEST_CASE("failed operations: records without timestamps are not old because their file's time cannot be had") {
+  sweep_failures([](DiskFault& fault) {
+    LogFixture f;
+    const auto log = f.create();
+    REQUIRE(append(*log, batch_of(1, -1)));
+    log->set_high_watermark(1);
+    const int64_t now_ms = kTime + 2 * f.config.retention_ms;
+    REQUIRE(f.disk.set_modified(f.dir + "/" + segment_file_name(0, kLogSuffix), now_ms));
+    REQUIRE(fault.during(f.disk, [&] { return delete_old_segments(*log, now_ms); }) == 0);
+  });
+}
+
+TEST_CASE("failed operations: a meta.properties that cannot be read is neither passed over nor replaced") {
+  ManagerFixture f;
+  f.disk.put("/a/meta.properties", "broker.id=4\n");
+  f.disk.fail_nth_operation(1, Errc::kPermission);
+  CHECK(!write_meta_properties(f.disk, {"/a"}, {5, "abc"}, kTime));
+  CHECK(f.disk.contents("/a/meta.properties") == "broker.id=4\n");
+  f.disk.fail_paths("/a/meta.properties", Errc::kPermission);
+  CHECK(!read_meta_properties(f.disk, {"/a", "/b"}));
+  CHECK(f.started()->directories()[0].offline);
+  const auto alone = f.manager({"/a"})->open();
+  REQUIRE(!alone);
+  CHECK(alone.error().contains("/a/meta.properties: permission denied"));
+}
+
+TEST_CASE("while a log starts anew, others see it as it was") {
+  LogFixture f;
+  const auto log = f.create();
+  REQUIRE(append(*log, batch_of(1)));
+  size_t segments = 0;
+  f.environment->later = [&](int64_t, std::move_only_function<void()>) { segments = log->segment_count(); };
+  REQUIRE(restart(*log, 9));
+  CHECK(segments == 1);
+}
