@@ -121,7 +121,8 @@ Services ClusterMember::services() {
 void ClusterMember::leadership_changed(const ReplicaManager::LeadershipChange& change) {
   groups_.on_leadership_change(change);
   transactions_.on_leadership_change(change);
-  if (!on_roles_) return;
+  if (groups_.loading() || transactions_.loading()) orders_.remind();
+  if (!on_roles_ || change.empty()) return;
   std::vector<TopicPartition> partitions = change.resigned;
   for (const auto& partition : change.leaders) partitions.push_back(partition->topic_partition());
   on_roles_(std::move(partitions));

@@ -12,6 +12,9 @@ using kafka::ErrorCode;
 
 namespace {
 
+constexpr Duration kReminderPauseMin = ms(100);
+constexpr Duration kReminderPauseMax = ms(5000);
+
 struct Sender {
   BrokerId controller_id = -1;
   int32_t controller_epoch = 0;
@@ -68,6 +71,18 @@ void ControlOrders::take(ControlRequest order, Done done) {
   });
 }
 
+void ControlOrders::remind() {
+  executor_.post([this, w = std::weak_ptr<int>(alive_)] {
+    if (w.expired() || std::exchange(reminding_, true)) return;
+    reminder_pause_ = std::clamp(2 * reminder_pause_, kReminderPauseMin, kReminderPauseMax);
+    executor_.after(reminder_pause_, [this, w] {
+      if (w.expired() || stopped_) return;
+      reminding_ = false;
+      run([&told = host_.on_leadership_change] { told({}); });
+    });
+  });
+}
+
 void ControlOrders::stop() {
   stopped_ = true;
   queue_.clear();
@@ -78,6 +93,7 @@ Task<> ControlOrders::work() {
   while (!queue_.empty()) {
     Order order = std::move(queue_.front());
     queue_.pop_front();
+    reminder_pause_ = {};
     LeadershipResult result = co_await carry_out(order.request);
     order.done(std::move(result));
   }
@@ -171,12 +187,16 @@ Answer<LeadershipResult> ControlOrders::apply(RequestPtr order) {
     if (told && !change.empty()) told(change);
     executor.post([done = std::move(done), result = std::move(result)]() mutable { done(std::move(result)); });
   };
+  run(std::move(job));
+  return answer;
+}
+
+void ControlOrders::run(std::move_only_function<void()> job) const {
   if (host_.run) {
     host_.run(std::move(job));
   } else {
     job();
   }
-  return answer;
 }
 
 }  // namespace kz::broker

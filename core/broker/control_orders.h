@@ -21,11 +21,12 @@
 
 namespace kz::broker {
 
-// Thread rule: take() from any thread, everything else on the executor.
+// Thread rule: take() and remind() from any thread, everything else on the executor.
 class ControlOrders {
  public:
   struct Host {
-    // Runs a job that creates and deletes logs, on a thread that may wait for disks. Empty: right here.
+    // Runs a job that creates and deletes logs, on a thread that may wait for disks; one after the other.
+    // Empty: right here.
     std::function<void(std::move_only_function<void()> job)> run;
     // Partitions that this broker now leads or no longer leads; on the job's thread.
     std::function<void(const ReplicaManager::LeadershipChange& change)> on_leadership_change;
@@ -40,6 +41,8 @@ class ControlOrders {
   // code other than kNone: nothing was applied. Once, on the executor.
   using Done = std::move_only_function<void(LeadershipResult)>;
   void take(ControlRequest order, Done done);
+  // Has on_leadership_change called with an empty change, after a pause that grows until the next order.
+  void remind();
 
   // czxid of this broker's registration: orders to an earlier one are refused. -1: none yet.
   void set_broker_epoch(int64_t epoch) { broker_epoch_ = epoch; }
@@ -61,6 +64,7 @@ class ControlOrders {
   // false: the session ended, and what was read before it counts no more.
   Task<bool> read_configs(RequestPtr order);
   Answer<LeadershipResult> apply(RequestPtr order);
+  void run(std::move_only_function<void()> job) const;
 
   Broker& broker_;
   ConfigChanges& configs_;
@@ -71,6 +75,8 @@ class ControlOrders {
   int32_t controller_epoch_ = -1;                                  // the highest heard of
   std::optional<std::tuple<BrokerId, int32_t, int64_t>> refused_;  // the last one: controller, its epoch, this broker's
   std::deque<Order> queue_;
+  Duration reminder_pause_{};
+  bool reminding_ = false;
   bool busy_ = false;
   bool stopped_ = false;
   Task<> work_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/damage.h"
+#include "core/base/error_text.h"
 #include "core/base/utf8.h"
 #include "core/broker/planted_bugs.h"
 #include "core/kafka/record/builder.h"
@@ -58,6 +60,11 @@ bool StateTopic::loading() const {
 
 std::vector<StateTopic::Gained> StateTopic::gain(const ReplicaManager::LeadershipChange& change) {
   std::vector<Gained> out;
+  owned_.with([&](const auto& all) {
+    for (const auto& [number, owned] : all) {
+      if (owned.put_off) out.push_back({owned.put_off, owned.tenure});
+    }
+  });
   for (const auto& partition : change.leaders) {
     const TopicPartition& tp = partition->topic_partition();
     if (tp.topic != topic_) continue;
@@ -65,7 +72,7 @@ std::vector<StateTopic::Gained> StateTopic::gain(const ReplicaManager::Leadershi
     const TenurePtr tenure = owned_.with([&](auto& all) -> TenurePtr {
       Owned& owned = all[tp.partition];
       if (owned.tenure) return nullptr;  // it goes on leading, in a later epoch
-      owned = {std::make_shared<Tenure>(tp.partition, epoch), true};
+      owned = {std::make_shared<Tenure>(tp.partition, epoch), true, nullptr};
       return owned.tenure;
     });
     if (tenure) out.push_back({partition, tenure});
@@ -76,7 +83,7 @@ std::vector<StateTopic::Gained> StateTopic::gain(const ReplicaManager::Leadershi
 void StateTopic::loaded(const Tenure& tenure) {
   owned_.with([&](auto& all) {
     Owned& owned = all[tenure.partition];
-    if (owned.tenure.get() == &tenure) owned.loading = false;
+    if (owned.tenure.get() == &tenure) owned = {owned.tenure, false, nullptr};
   });
 }
 
@@ -84,11 +91,7 @@ std::vector<TenurePtr> StateTopic::lose(const ReplicaManager::LeadershipChange& 
   std::vector<TenurePtr> out;
   for (const TopicPartition& tp : change.resigned) {
     if (tp.topic != topic_) continue;
-    TenurePtr tenure = owned_.with([&](auto& all) {
-      Owned& owned = all[tp.partition];
-      owned.loading = false;
-      return std::exchange(owned.tenure, nullptr);
-    });
+    TenurePtr tenure = owned_.with([&](auto& all) { return std::exchange(all[tp.partition], Owned()).tenure; });
     if (!tenure) continue;
     tenure->over = true;
     out.push_back(std::move(tenure));
@@ -96,7 +99,29 @@ std::vector<TenurePtr> StateTopic::lose(const ReplicaManager::LeadershipChange& 
   return out;
 }
 
-bool StateTopic::replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipped, const Replay& each) const {
+bool StateTopic::read_back(const Gained& gained, int32_t buffer_bytes, size_t& skipped, const Replay& each) {
+  PartitionLog& log = gained.partition->log();
+  const Status read = replay(log, buffer_bytes, skipped, each);
+  if (read) return true;
+  const int32_t number = gained.tenure->partition;
+  const std::string why = fmt::format("Error loading {}-{}: {}", topic_, number, error_text(read.error()));
+  if (is_damage(read.error())) {
+    log_.error("{}; what was read is served", why);
+    return true;
+  }
+  const bool start_moved = read.error().code == Errc::kOutOfRange;
+  if (!start_moved && !log.offline()) log.storage_failed(read.error(), "loading a coordinator's states");
+  if (log.offline()) {
+    // No order takes an offline partition away, and clients look for another coordinator only when this is none.
+    owned_.with([&](auto& all) { all.erase(number); });
+    return false;
+  }
+  const bool first = owned_.with([&](auto& all) { return !std::exchange(all[number].put_off, gained.partition); });
+  if (first) log_.warn("{}; it will be tried again", why);
+  return false;
+}
+
+Status StateTopic::replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipped, const Replay& each) const {
   kafka::Decompressor decompressor;
   const auto replay_batch = [&](const Slice& batch) {
     const kafka::BatchView view(batch.bytes());
@@ -124,10 +149,10 @@ bool StateTopic::replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipped
   Offset at = log.log_start_offset();
   const Offset end = planted_bugs.load_to_high_watermark ? log.high_watermark() : log.log_end_offset();
   while (at < end) {
-    auto read = log.read(at, buffer_bytes, end, true);
-    if (!read || read->records.empty()) return read.has_value();
-    const Result<Slice> bytes = replicas_.store().load(read->records);
-    if (!bytes) return false;
+    KZ_TRY(const LogReadInfo read, log.read(at, buffer_bytes, end, true));
+    if (read.records.empty()) break;
+    const Result<Slice> bytes = replicas_.store().load(read.records);
+    if (!bytes) return std::unexpected(bytes.error());
     const Offset before = at;
     size_t position = 0;
     while (const auto size = kafka::batch_size_at(bytes->bytes().subspan(position))) {
@@ -143,9 +168,9 @@ bool StateTopic::replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipped
       replay_batch(batch);
       if (position == bytes->size()) break;
     }
-    if (at == before) return false;
+    if (at == before) return fail(Errc::kCorrupt, "record batch", at);
   }
-  return true;
+  return {};
 }
 
 void StateTopic::append(const TenurePtr& tenure, Slice records, int16_t acks, Duration timeout, Caller from,

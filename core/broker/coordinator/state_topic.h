@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/guarded.h"
+#include "core/base/log.h"
 #include "core/broker/coordinator/caller.h"
 #include "core/broker/replica/replica_manager.h"
 #include "core/kafka/record/batch.h"
@@ -50,16 +51,19 @@ class StateTopic {
     TenurePtr tenure;
   };
   // Partitions whose states are to be loaded. Until loaded(), their keys are answered with kCoordinatorLoadInProgress.
+  // Those that read_back() has put off are among them again, whatever the change.
   std::vector<Gained> gain(const ReplicaManager::LeadershipChange& change);
   void loaded(const Tenure& tenure);
   // Tenures that ended: they are over, and nothing of theirs is appended any more.
   std::vector<TenurePtr> lose(const ReplicaManager::LeadershipChange& change);
 
   // ---- records ----
-  // Every record of the log in order, control records included. False: the log cannot be read to its end. skipped
-  // counts batches that cannot be decoded.
+  // Every record of the log in order, control records included. skipped counts batches that cannot be decoded.
   using Replay = std::function<void(const kafka::BatchView&, const kafka::RecordView&)>;
-  bool replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipped, const Replay& each) const;
+  Status replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipped, const Replay& each) const;
+  // The same for a partition that was gained. False: the log has more than was read, which must not be served; loading
+  // is put off, or the tenure has ended with the log's directory.
+  bool read_back(const Gained& gained, int32_t buffer_bytes, size_t& skipped, const Replay& each);
   // Appends a batch for a key's state. done: once, in the caller's thread before the return, or else on the executor,
   // whose time it brings along; not at all when the topic is gone by then. kNotLeaderOrFollower: the tenure is over.
   using Appended = std::move_only_function<void(const AppendOutcome&, Caller)>;
@@ -69,11 +73,13 @@ class StateTopic {
   struct Owned {
     TenurePtr tenure;  // null: none
     bool loading = false;
+    std::shared_ptr<Partition> put_off;  // to be read again
   };
   const std::string_view topic_;
   const int32_t partitions_;
   ReplicaManager& replicas_;
   Executor& executor_;
+  log::Logger log_{"kafka.coordinator.StateTopic"};
   Guarded<std::map<int32_t, Owned>> owned_;
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };

@@ -47,7 +47,8 @@ class GroupCoordinator {
   // Executor thread.
   void startup();
   void shutdown();
-  // This broker leads, or no longer leads, partitions; those of other topics are ignored.
+  // This broker leads, or no longer leads, partitions; those of other topics are ignored. What is still loading()
+  // afterwards could not be read for now: the next change, which may be empty, tries it again.
   void on_leadership_change(const ReplicaManager::LeadershipChange& change);
   // Topics are gone: so are their committed offsets. Executor thread.
   void on_topics_deleted(const std::vector<std::string>& topics);
@@ -150,7 +151,7 @@ class GroupCoordinator {
   void store(const SlotPtr& slot, const std::string& member, const std::optional<std::string>& instance,
              int32_t generation, std::optional<TxnProducer> producer, OffsetMap offsets, Caller from,
              Group::CommitDone done);
-  void load(Partition& partition, const TenurePtr& tenure);
+  void load(const StateTopic::Gained& gained);
   void unload(const TenurePtr& tenure);
   void give_up(const SlotPtr& slot);
   // Tombstones for the offsets and, if nothing is left, for the group.

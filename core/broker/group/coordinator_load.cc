@@ -19,18 +19,17 @@ struct GroupCoordinator::Loaded {
 
 void GroupCoordinator::on_leadership_change(const ReplicaManager::LeadershipChange& change) {
   for (const TenurePtr& ended : topic_.lose(change)) unload(ended);
-  for (const auto& [partition, tenure] : topic_.gain(change)) load(*partition, tenure);
+  for (const auto& gained : topic_.gain(change)) load(gained);
 }
 
-void GroupCoordinator::load(Partition& partition, const TenurePtr& tenure) {
+void GroupCoordinator::load(const StateTopic::Gained& gained) {
+  const TenurePtr& tenure = gained.tenure;
   // This thread has no clock; states keep the times of their records, and sessions begin on the executor.
   const Now now{};
   const int32_t index = tenure->partition;
   Loaded loaded;
   const auto replay = [&](const kafka::BatchView& batch, const kafka::RecordView& r) { loaded.replay(batch, r); };
-  if (!topic_.replay(partition.log(), config_.load_buffer_bytes, loaded.skipped, replay)) {
-    log_.error("Error loading offsets from {}-{}; what was read is served", kafka::kOffsetsTopic, index);
-  }
+  if (!topic_.read_back(gained, config_.load_buffer_bytes, loaded.skipped, replay)) return;
   if (loaded.skipped > 0) {
     log_.warn("{} records of {}-{} have a version that this broker does not know; they were skipped", loaded.skipped,
               kafka::kOffsetsTopic, index);

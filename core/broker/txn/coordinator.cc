@@ -271,10 +271,11 @@ void TransactionCoordinator::on_leadership_change(const ReplicaManager::Leadersh
     log_.info("Resigned as the coordinator of {}-{}; {} transactional ids are unloaded", kafka::kTransactionsTopic,
               ended->partition, gone.size());
   }
-  for (const auto& [partition, tenure] : topic_.gain(change)) load(*partition, tenure);
+  for (const auto& gained : topic_.gain(change)) load(gained);
 }
 
-void TransactionCoordinator::load(Partition& partition, const TenurePtr& tenure) {
+void TransactionCoordinator::load(const StateTopic::Gained& gained) {
+  const TenurePtr& tenure = gained.tenure;
   std::map<std::string, Transaction> found;
   size_t skipped = 0;
   const auto replay = [&](const kafka::BatchView& batch, const kafka::RecordView& record) {
@@ -296,10 +297,7 @@ void TransactionCoordinator::load(Partition& partition, const TenurePtr& tenure)
     }
     found.insert_or_assign(key->transactional_id, std::move(*transaction));
   };
-  if (!topic_.replay(partition.log(), config_.load_buffer_bytes, skipped, replay)) {
-    log_.error("Error loading transactions from {}-{}; what was read is served", kafka::kTransactionsTopic,
-               tenure->partition);
-  }
+  if (!topic_.read_back(gained, config_.load_buffer_bytes, skipped, replay)) return;
   if (skipped > 0) {
     log_.warn("{} records of {}-{} cannot be read by this broker; they were skipped", skipped,
               kafka::kTransactionsTopic, tenure->partition);

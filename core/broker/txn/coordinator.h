@@ -42,7 +42,8 @@ class TransactionCoordinator {
   // Executor thread.
   void startup();
   void shutdown();
-  // This broker leads, or no longer leads, partitions; those of other topics are ignored.
+  // This broker leads, or no longer leads, partitions; those of other topics are ignored. What is still loading()
+  // afterwards could not be read for now: the next change, which may be empty, tries it again.
   void on_leadership_change(const ReplicaManager::LeadershipChange& change);
 
   // ---- requests; see Transaction ----
@@ -82,7 +83,7 @@ class TransactionCoordinator {
   void append(const IdPtr& id, const kafka::TransactionLogValue& value, Caller from);
   void append_later(const IdPtr& id);
   void init_with(const std::string& id, TxnInit input, Caller from, Transaction::InitDone done);
-  void load(Partition& partition, const TenurePtr& tenure);
+  void load(const StateTopic::Gained& gained);
   void forget(const TenurePtr& tenure, std::vector<IdPtr> idle, Caller from);
   void repeat(TimerId& timer, int32_t interval_ms, void (TransactionCoordinator::*work)(Caller));
 

@@ -256,3 +256,42 @@ TEST_CASE("offsets expire by the times that old clients name, also the largest a
   CHECK(Consumer(n, "ancient").fetch() == -1);
   CHECK(Consumer(n, "for ever").fetch() == 3);
 }
+
+TEST_CASE("coordinators do not serve a log that they could not read") {
+  Node n;
+  n.create("t");
+  find_coordinator(n);
+  Consumer c(n);
+  REQUIRE(c.commit(7) == ErrorCode::kNone);
+  kafka::FindCoordinatorRequest find;
+  find.key_type = 1;
+  find.coordinator_keys = {"x"};
+  n.ask<kafka::FindCoordinatorResponse>(find);
+  kafka::InitProducerIdRequest request;
+  request.transactional_id = "x";
+  request.transaction_timeout_ms = 1000;
+  const auto init = [&] { return n.ask<kafka::InitProducerIdResponse>(request); };
+  REQUIRE(init().error_code == ErrorCode::kNone);
+  const auto fail_reads = [&](std::optional<Errc> code) {
+    for (const auto& [tp, log] : n.data.store.logs) log->read_error = code;
+  };
+
+  SUBCASE("without descriptors they go on loading") {
+    fail_reads(Errc::kNoDescriptors);
+    n.crash_and_restart();
+    n.data.reactor.advance(ms(20'000));
+    CHECK(c.commit(8) == ErrorCode::kCoordinatorLoadInProgress);
+    CHECK(init().error_code == ErrorCode::kCoordinatorLoadInProgress);
+    fail_reads(std::nullopt);
+    n.data.reactor.advance(ms(5000));
+    CHECK(c.fetch() == 7);
+    CHECK(init().producer_epoch == 1);
+  }
+  SUBCASE("an error of the disk leaves it to another broker") {
+    fail_reads(Errc::kIo);
+    n.crash_and_restart();
+    CHECK(n.data.store.log("__consumer_offsets", coordinator_partition("g", 3)).offline());
+    CHECK(c.commit(8) == ErrorCode::kNotCoordinator);
+    CHECK(init().error_code == ErrorCode::kNotCoordinator);
+  }
+}
