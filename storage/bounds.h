@@ -12,7 +12,7 @@ inline constexpr int kDiskThreadsMax = 128;  // for one purpose
 template <class T>
 T at_most(T max, std::string_view key, T configured) {
   if (configured <= max) return configured;
-  log::Logger("kafka.server.KafkaConfig")
+  log::Logger("kafka.server.KafkaServer")
       .warn("{}={}: {} is used, the most that kz takes. Lower it", key, configured, max);
   return max;
 }

@@ -79,7 +79,7 @@ class StateTopic {
   const int32_t partitions_;
   ReplicaManager& replicas_;
   Executor& executor_;
-  log::Logger log_{"kafka.coordinator.StateTopic"};
+  log::Logger log_{"state.change.logger"};
   Guarded<std::map<int32_t, Owned>> owned_;
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };
