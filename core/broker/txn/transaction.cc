@@ -144,9 +144,11 @@ void Transaction::init(const TxnInit& input, Now now, InitDone done, TxnEffects&
 }
 
 void Transaction::fence_and_abort(Now now, Done done, TxnEffects& out) {
-  KZ_ASSERT(facts_.state == TxnState::kOngoing && (fence_failed_ || facts_.producer.epoch < INT16_MAX));
+  KZ_ASSERT(facts_.state == TxnState::kOngoing);
+  // Only a record that this machine did not write has a transaction open in the last epoch.
+  const bool raise = !fence_failed_ && facts_.producer.epoch < INT16_MAX;
   // At once: the producer must not go on while the record is on its way.
-  if (!fence_failed_ && !planted_bugs.forget_fence) ++facts_.producer.epoch;
+  if (raise && !planted_bugs.forget_fence) ++facts_.producer.epoch;
   facts_.last = {};
   Facts next = facts_;
   next.state = TxnState::kPrepareAbort;
@@ -164,6 +166,7 @@ void Transaction::add(TxnProducer producer, const std::vector<TopicPartition>& p
   if (producer.id != facts_.producer.id) return answer(ErrorCode::kInvalidProducerIdMapping);
   if (producer.epoch != facts_.producer.epoch) return answer(ErrorCode::kProducerFenced);
   if (busy()) return answer(ErrorCode::kConcurrentTransactions);
+  if (producer.epoch == INT16_MAX) return answer(ErrorCode::kProducerFenced);  // a fence's: it was given to nobody
   const bool first = facts_.state != TxnState::kOngoing;
   const auto known = [&](const TopicPartition& tp) { return facts_.partitions.contains(tp); };
   if (!first && std::ranges::all_of(partitions, known)) return answer(ErrorCode::kNone);
@@ -194,7 +197,7 @@ void Transaction::end(TxnProducer producer, bool commit, Now now, Done done, Txn
 
 bool Transaction::abort_if_late(Now now, Done done, TxnEffects& out) {
   if (gone_ || busy() || facts_.state != TxnState::kOngoing) return false;
-  if (facts_.started_ms + facts_.timeout_ms >= now.wall_ms) return false;
+  if (facts_.started_ms >= now.wall_ms - facts_.timeout_ms) return false;
   fence_and_abort(now, std::move(done), out);
   return true;
 }

@@ -136,6 +136,16 @@ TEST_CASE("when the epochs of an id run out, the producer gets another id") {
     CHECK((*s.init())->code == ErrorCode::kConcurrentTransactions);
     CHECK(s.ends.back().producer == TxnProducer{5, INT16_MAX});
     CHECK((*s.init(last))->code == ErrorCode::kProducerFenced);
+    CHECK(*s.add({5, INT16_MAX}) == ErrorCode::kProducerFenced);
+    CHECK((*s.init())->producer == TxnProducer{1001, 0});
+  }
+  SUBCASE("a transaction that a record has open in the last epoch is aborted") {
+    wear(s);
+    s.add(last);
+    s.records.back().producer_epoch = INT16_MAX;
+    s.fail_over();
+    CHECK((*s.init())->code == ErrorCode::kConcurrentTransactions);
+    CHECK(s.ends.back().producer == TxnProducer{5, INT16_MAX});
     CHECK((*s.init())->producer == TxnProducer{1001, 0});
   }
 }
