@@ -9,6 +9,9 @@ using kafka::ErrorCode;
 
 namespace {
 
+// Of one request, which may have a million batches: later ones name their first invalid record alone.
+constexpr size_t kRequestRecordErrorsMax = 100'000;
+
 // Refusals of which ReplicaManager.appendToLocalLog says that nothing is wrong with the broker.
 bool usual_refusal(ErrorCode code) {
   return code == ErrorCode::kMessageTooLarge || code == ErrorCode::kRecordListTooLarge ||
@@ -60,6 +63,9 @@ void AppendOperation::on_appended(size_t index, int64_t bytes, AppendResult resu
     out.code = failure.code;
     out.message = std::move(failure.message);
     out.record_errors = std::move(failure.record_errors);
+    if (!out.record_errors.empty() && record_errors_.fetch_add(out.record_errors.size()) >= kRequestRecordErrorsMax) {
+      out.record_errors = std::vector{out.record_errors.front()};
+    }
     // ReplicaManager.appendToLocalLog tells the log start offset for refused records only.
     if (out.code == ErrorCode::kInvalidRecord || out.code == ErrorCode::kInvalidTimestamp) {
       out.log_start_offset = slot.partition->log().log_start_offset();

@@ -41,6 +41,7 @@ class AppendOperation final : public DelayedOperation {
   std::vector<Slot> slots_;
   ReplicaManager::AppendDone done_;
   std::move_only_function<void()> written_;
+  std::atomic<size_t> record_errors_{0};
   std::atomic<size_t> outstanding_{1};  // appends in flight, and one for the starter
 };
 

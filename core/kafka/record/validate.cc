@@ -13,6 +13,14 @@ namespace {
 
 // What a rewritten batch may unfold to. Java has no such bound but its heap.
 constexpr size_t kRewriteMax = size_t{256} << 20;
+// A megabyte of zstd can hold hundreds of millions of records: beyond these, invalid ones are only counted.
+constexpr size_t kRecordErrorsMax = 10'000;
+
+// The walk takes no memory, but the time of a thread that others wait for.
+size_t unfolded_bytes_max(const ValidationRules& rules) {
+  constexpr size_t kRatioMax = 256;
+  return std::max(kRewriteMax, kRatioMax * static_cast<size_t>(rules.max_message_bytes));
+}
 
 std::unexpected<ValidationFailure> refuse(ErrorCode code, std::string message) {
   return std::unexpected(ValidationFailure{code, std::move(message), {}});
@@ -63,29 +71,31 @@ struct BatchValidator::Walk {
   bool in_order = true;  // offset deltas are 0, 1, 2, ...
   bool timestamp_error = false;
   std::vector<InvalidRecord> errors;
+  size_t error_count = 0;
+
+  template <class... Args>
+  void add_error(fmt::format_string<Args...> text, Args&&... args) {
+    if (++error_count <= kRecordErrorsMax) errors.push_back({index, fmt::format(text, std::forward<Args>(args)...)});
+  }
 };
 
 void BatchValidator::note_record_error(const ValidationRules& rules, const BatchView& batch, const WalkedRecord& record,
                                        int64_t timestamp, Walk& out) const {
   if (rules.compacted && !record.has_key) {
-    out.errors.push_back({out.index, fmt::format("Compacted topic cannot accept message without key in topic "
-                                                 "partition {}.",
-                                                 rules.topic_partition)});
+    out.add_error("Compacted topic cannot accept message without key in topic partition {}.", rules.topic_partition);
   } else if (!rules.append_time && timestamp != kNoTimestamp &&
              too_far(timestamp, rules.now_ms, rules.timestamp_difference_max_ms)) {
     out.timestamp_error = true;
     const auto difference = static_cast<uint64_t>(rules.timestamp_difference_max_ms);
     const auto now = static_cast<uint64_t>(rules.now_ms);  // Java's sums wrap too
-    out.errors.push_back(
-        {out.index, fmt::format("Timestamp {} of message with offset {} is out of range. The timestamp should be "
-                                "within [{}, {}]",
-                                timestamp, batch.base_offset() + record.offset_delta,
-                                static_cast<int64_t>(now - difference), static_cast<int64_t>(now + difference))});
+    out.add_error(
+        "Timestamp {} of message with offset {} is out of range. The timestamp should be "
+        "within [{}, {}]",
+        timestamp, batch.base_offset() + record.offset_delta, static_cast<int64_t>(now - difference),
+        static_cast<int64_t>(now + difference));
   } else if (batch.log_append_time()) {
     out.timestamp_error = true;
-    out.errors.push_back({out.index,
-                          "Invalid timestamp type in message. Producer should not set timestamp type to "
-                          "LogAppendTime."});
+    out.add_error("Invalid timestamp type in message. Producer should not set timestamp type to LogAppendTime.");
   }
 }
 
@@ -197,7 +207,8 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate(Slice reco
 
 namespace {
 
-std::optional<ValidationFailure> record_failure(std::vector<InvalidRecord>& errors, bool timestamp_error) {
+std::optional<ValidationFailure> record_failure(std::vector<InvalidRecord>& errors, size_t count,
+                                                bool timestamp_error) {
   if (errors.empty()) return std::nullopt;
   if (timestamp_error)
     return ValidationFailure{ErrorCode::kInvalidTimestamp,
@@ -209,7 +220,7 @@ std::optional<ValidationFailure> record_failure(std::vector<InvalidRecord>& erro
   auto message = fmt::format(
       "One or more records have been rejected due to {} record errors in total, and only "
       "showing the first three errors at most: [{}]",
-      errors.size(), first);
+      count, first);
   return ValidationFailure{ErrorCode::kInvalidRecord, std::move(message), std::move(errors)};
 }
 
@@ -227,12 +238,18 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_v2(Slice b
     why = walk(records, view, rules, walked);
   } else if (view.count() > 0) {
     if (!decompressor_.open(codec, view.body())) return undecodable(rules);
-    StreamWalk records(decompressor_, window_);
+    StreamWalk records(decompressor_, window_, unfolded_bytes_max(rules));
     why = walk(records, view, rules, walked);
     if (records.failed()) return undecodable(rules);
+    if (records.too_large())
+      return refuse(ErrorCode::kMessageTooLarge,
+                    fmt::format("The record batch in the append to {} unpacks to more than {} bytes: send smaller "
+                                "batches, or raise max.message.bytes.",
+                                rules.topic_partition, unfolded_bytes_max(rules)));
   }
   if (why != nullptr) return invalid(why);
-  if (auto failure = record_failure(walked.errors, walked.timestamp_error)) return std::unexpected(std::move(*failure));
+  if (auto failure = record_failure(walked.errors, walked.error_count, walked.timestamp_error))
+    return std::unexpected(std::move(*failure));
 
   const Codec target = rules.target_codec.value_or(codec);
   const bool compressed_path = codec != Codec::kNone || target != Codec::kNone;
@@ -311,7 +328,8 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_legacy(Byt
                     fmt::format("{} in topic partition {}.", ok.error().what, rules.topic_partition));
     }
   }
-  if (auto failure = record_failure(walked.errors, walked.timestamp_error)) return std::unexpected(std::move(*failure));
+  if (auto failure = record_failure(walked.errors, walked.error_count, walked.timestamp_error))
+    return std::unexpected(std::move(*failure));
   const int32_t count = builder.count();
   auto batch = builder.build();
   if (!batch) return refuse(ErrorCode::kUnknownServerError, "The batch cannot be compressed.");

@@ -7,6 +7,7 @@ namespace kz::kafka {
 bool StreamWalk::fill(size_t need) {
   const auto have = static_cast<size_t>(end_ - p_);
   if (have >= need) return true;
+  if (too_large()) return false;
   std::memmove(window_.data(), p_, have);
   p_ = window_.data();
   end_ = p_ + have;
@@ -16,6 +17,7 @@ bool StreamWalk::fill(size_t need) {
     return false;
   }
   end_ += *got;
+  bytes_ += *got;
   return static_cast<size_t>(end_ - p_) >= need;
 }
 

@@ -77,7 +77,8 @@ class MemoryWalk {
 class StreamWalk {
  public:
   static constexpr size_t kWindow = 64 * 1024;
-  StreamWalk(Decompressor& source, std::vector<std::byte>& window) : source_(source), window_(window) {
+  StreamWalk(Decompressor& source, std::vector<std::byte>& window, size_t bytes_max)
+      : source_(source), window_(window), bytes_max_(bytes_max) {
     window_.resize(kWindow);
     p_ = end_ = window_.data();
   }
@@ -85,6 +86,8 @@ class StreamWalk {
   const char* finish();
   // The stream itself is damaged, not what it unpacks to.
   bool failed() const { return failed_; }
+  // It unfolds to more than bytes_max, and was not read to its end.
+  bool too_large() const { return bytes_ > bytes_max_; }
 
  private:
   bool fill(size_t need);  // at least `need` bytes in the window, or false at the end of the stream
@@ -97,6 +100,8 @@ class StreamWalk {
 
   Decompressor& source_;
   std::vector<std::byte>& window_;
+  const size_t bytes_max_;
+  size_t bytes_ = 0;
   std::byte* p_;
   std::byte* end_;
   bool failed_ = false;

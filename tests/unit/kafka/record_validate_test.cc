@@ -336,3 +336,23 @@ TEST_CASE("a batch whose offsets do not fit into an int is refused, whoever sent
     CHECK_FALSE(v.batch.has_value());
   }
 }
+
+TEST_CASE("invalid records are all counted, but not all listed") {
+  auto r = rules();
+  r.now_ms = r.timestamp_difference_max_ms = 0;
+  CHECK(run(simple(Codec::kZstd, 20'000), r).records.size() == 10'000);
+  BatchBuilder b({.codec = Codec::kZstd});
+  for (int i = 0; i < 20'000; ++i) b.append(0, std::nullopt, {});
+  r.compacted = true;
+  const auto v = run(b.finish(), r);
+  CHECK(v.records.size() == 10'000);
+  CHECK(v.message.contains("20000 record errors in total"));
+}
+
+TEST_CASE("what a batch may unpack to goes with max.message.bytes") {
+  const Slice bomb = simple(Codec::kZstd, 257, 1 << 20);
+  auto r = rules();
+  CHECK(run(bomb, r).code == ErrorCode::kMessageTooLarge);
+  r.max_message_bytes *= 2;
+  CHECK(run(bomb, r).code == ErrorCode::kNone);
+}

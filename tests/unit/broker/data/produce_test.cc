@@ -334,5 +334,18 @@ TEST_CASE("the next request of a connection may start: with sequences when these
   }
 }
 
+TEST_CASE("the refused records that one answer lists are limited") {
+  DataFixture f;
+  f.broker->set_topic_overrides("c", {{"cleanup.policy", "compact"}});
+  f.make_topic("c", 1);
+  kafka::BatchBuilder builder;
+  for (int i = 0; i < 10'000; ++i) builder.append(1, std::nullopt, {});
+  auto request = produce("c", 0, builder.finish());
+  request.topic_data.resize(11, request.topic_data[0]);
+  const auto response = f.call<ProduceResponse>(request, 8);
+  CHECK(response.responses.at(9).partition_responses.at(0).record_errors.size() == 10'000);
+  CHECK(response.responses.at(10).partition_responses.at(0).record_errors.size() == 1);
+}
+
 }  // namespace
 }  // namespace kz::broker::test
