@@ -43,8 +43,10 @@ Group Group::from_record(std::string id, const GroupConfig& config, const kafka:
   group.generation_ = value.generation;
   group.protocol_type_ = value.protocol_type;
   group.protocol_name_ = value.protocol;
-  group.leader_ = value.leader;
   for (const auto& m : value.members) {
+    // Any client that calls itself __admin_client can write such records.
+    if (group.members_.contains(m.member_id)) continue;
+    if (m.group_instance_id && group.static_members_.contains(*m.group_instance_id)) continue;
     Member member;
     member.id = m.member_id;
     member.instance_id = m.group_instance_id;
@@ -58,6 +60,10 @@ Group Group::from_record(std::string id, const GroupConfig& config, const kafka:
     if (member.instance_id) group.static_members_[*member.instance_id] = member.id;
     group.count_protocols(member, 1);
     group.members_.emplace(member.id, std::move(member));
+  }
+  if (!group.members_.empty()) {
+    const bool known = value.leader && group.members_.contains(*value.leader);
+    group.leader_ = known ? *value.leader : group.members_.begin()->first;
   }
   group.subscribed_ = group.subscribed_topics();
   return group;

@@ -18,6 +18,14 @@ std::string random_uuid(Rng& rng) {
                      low & 0xffffffffffff);
 }
 
+// Answers and records cut a string that is too long, and its end is what tells members apart.
+std::string new_member_id(const std::string& name, Rng& rng) {
+  const std::string end = "-" + random_uuid(rng);
+  size_t kept = std::min(name.size(), kafka::kStringBytesMax - end.size());
+  while (kept > 0 && (name[kept] & 0xc0) == 0x80) --kept;  // clients would not send half a character back
+  return name.substr(0, kept) + end;
+}
+
 void refuse(JoinDone done, GroupEffects& out, std::string member_id, ErrorCode code) {
   JoinResult result;
   result.error = code;
@@ -73,7 +81,7 @@ void Group::join_new(JoinInput input, Now now, Rng& rng, JoinDone done, GroupEff
   if (!supports(input.protocol_type, input.protocols)) {
     return refuse(std::move(done), out, {}, ErrorCode::kInconsistentGroupProtocol);
   }
-  std::string member_id = input.instance_id.value_or(input.client_id) + "-" + random_uuid(rng);
+  std::string member_id = new_member_id(input.instance_id.value_or(input.client_id), rng);
   if (input.instance_id) {
     const auto known = static_members_.find(*input.instance_id);
     if (known == static_members_.end()) {
@@ -281,7 +289,7 @@ void Group::complete_join(Now now, GroupEffects& out) {
 }
 
 void Group::next_generation(Now now) {
-  ++generation_;
+  generation_ = generation_ == INT32_MAX ? 1 : generation_ + 1;
   pending_sync_.clear();
   sync_deadline_ = TimePoint::max();
   if (members_.empty()) {

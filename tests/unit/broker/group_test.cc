@@ -302,3 +302,29 @@ TEST_CASE("leaving: the group rebalances, and is stored empty by the last one") 
   CHECK(t.leave(pending) == ErrorCode::kNone);
   CHECK(code(t.join(Trace::input(pending))) == ErrorCode::kUnknownMemberId);
 }
+
+TEST_CASE("the id of a member with the longest name fits a string of the protocol") {
+  Trace t;
+  JoinInput in = Trace::input("");
+  in.require_known_member_id = true;
+  in.client_id = "x";
+  while (in.client_id.size() < kafka::kStringBytesMax) in.client_id += "\u00e9";
+  CHECK((*t.join(std::move(in)))->member_id.size() == kafka::kStringBytesMax - 1);
+}
+
+TEST_CASE("a record with members twice and a leader that is none makes a group that works") {
+  Trace t;
+  const std::string id = t.stable_one();
+  kafka::GroupMetadataValue record = t.stored.back();
+  record.leader = "nobody";
+  record.members.resize(3, record.members[0]);
+  record.members[0].group_instance_id = record.members[2].group_instance_id = "one";
+  record.members[1].group_instance_id = "two";
+  record.members[2].member_id = "other";
+  t.group = Group::from_record("g", t.config, record, t.now);
+  CHECK(t.group.members().size() == 1);
+  t.join(Trace::fixed("one", id));
+  CHECK(t.group.generation() == 2);
+  CHECK(t.leave(id) == ErrorCode::kNone);
+  CHECK(t.leave("", "two") == ErrorCode::kUnknownMemberId);
+}

@@ -78,6 +78,7 @@ class LikelyValues {
   std::string_view word(kafka::test::FieldPlace place) {
     const auto [name, within] = place;
     if (rng_.chance(0.05)) return one_of({"", ".", "..", "/", "a/b", "*", "<default>", "%", "\"", "\xff\n"});
+    if (rng_.chance(0.03)) return longest_;
     if (name == "GroupInstanceId") return "instance";
     if (name.starts_with("Group") || name == "groupId") return one_of({"g", "g", "other"});
     if (name == "MemberId") return one_of<std::string_view>({member_id, member_id, ""});
@@ -115,6 +116,7 @@ class LikelyValues {
   }
 
   Rng& rng_;
+  const std::string longest_ = std::string(kafka::kStringBytesMax, 'x');
 };
 
 }  // namespace kz::broker::test
