@@ -35,7 +35,11 @@ const EVP_CIPHER* cipher_of(std::string_view name, int32_t key_bits) {
 const EVP_MD* digest_of(std::string_view key_factory) {
   constexpr std::string_view kPrefix = "PBKDF2WithHmac";
   if (!key_factory.starts_with(kPrefix)) return nullptr;
-  return EVP_get_digestbyname(std::string(key_factory.substr(kPrefix.size())).c_str());
+  // Java's. OpenSSL knows more names, also of digests with which it then derives no key.
+  for (const char* name : {"SHA1", "SHA224", "SHA256", "SHA384", "SHA512"}) {
+    if (equals_ignore_case(key_factory.substr(kPrefix.size()), name)) return EVP_get_digestbyname(name);
+  }
+  return nullptr;
 }
 
 bool has_tag(const EVP_CIPHER* cipher) { return EVP_CIPHER_get_mode(cipher) == EVP_CIPH_GCM_MODE; }

@@ -128,4 +128,12 @@ TEST_CASE("a broker that starts with a new secret stores its passwords anew") {
   CHECK(n.data.broker->configs().listener_value("PLAINTEXT", "ssl.keystore.password") == "p");
 }
 
+TEST_CASE("a stored password that names a digest which makes no keys is unreadable") {
+  for (const char* digest : {"MD4", "SHAKE128", "whirlpool"}) {
+    std::string stored = encoder_of("s").encode("p", counted_bytes);
+    stored.replace(stored.find("SHA512"), 6, digest);
+    CHECK_FALSE(encoder_of("s").decode(stored).has_value());
+  }
+}
+
 }  // namespace kz::broker::test
