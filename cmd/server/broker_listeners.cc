@@ -21,6 +21,20 @@ std::string host_name() {
   return ::gethostname(name, sizeof name - 1) == 0 && name[0] != 0 ? name : "localhost";
 }
 
+// Whoever looks into server.properties does not find listeners that were set while the broker ran. Empty: none were.
+std::string stored_listeners_remedy(broker::Broker& self, const broker::KafkaConfig& config) {
+  broker::ConfigMap stored;
+  for (const broker::ConfigEntry& entry : self.configs().describe_broker()) {
+    if (entry.source == broker::ConfigSource::kDynamicBrokerConfig) stored[entry.name] = entry.value.value_or("");
+  }
+  if (!stored.contains("listeners")) return {};
+  return fmt::format(
+      " listeners={0} comes from ZooKeeper (/config/brokers/{1}) and overrides the properties file. To take it back: "
+      "kz configs --zookeeper {2} --alter --entity-type brokers --entity-name {1} --delete-config listeners{3}",
+      stored["listeners"], self.id(), config.zookeeper_connect.value_or(""),
+      stored.contains("advertised.listeners") ? ",advertised.listeners" : "");
+}
+
 // When the files with keys were written, as text to compare.
 std::string store_times(const std::optional<tls::Settings>& settings,
                         const std::optional<broker::TokenIssuer>& issuer) {
@@ -130,7 +144,8 @@ std::expected<void, std::string> BrokerListeners::bind(const broker::Endpoint& e
 
 std::expected<void, std::string> BrokerListeners::open(const broker::KafkaConfig& config) {
   for (const broker::Endpoint& endpoint : config.bind_endpoints) {
-    if (auto bound = bind(endpoint, config); !bound) return bound;
+    if (auto bound = bind(endpoint, config); !bound)
+      return std::unexpected(bound.error() + stored_listeners_remedy(broker_, config));
   }
   return {};
 }

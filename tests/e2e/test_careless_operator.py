@@ -34,6 +34,19 @@ def test_two_brokers_with_one_address(cluster):
     assert f"Configured end points {first} in advertised listeners are already registered by broker 0: give each broker" in why
 
 
+def test_stored_listeners_that_cannot_be_bound(cluster):
+    """The running broker kept its port; the next start says where the value is, with a command that works."""
+    broker = cluster.brokers[1]
+    kzlib.run(cluster.kz, "configs", "--bootstrap-server", f"127.0.0.1:{broker.port}", "--alter", "--broker", "1",
+              "--add-config", "listeners=PLAINTEXT://192.0.2.1:9092", check=0)
+    broker.stop()
+    broker.start(wait=False)
+    assert broker.process.ends() == 1
+    said = lines(broker, "listeners=PLAINTEXT://192.0.2.1:9092 comes from ZooKeeper")[-1]
+    kzlib.run(cluster.kz, *said.split("To take it back: kz ")[1].split(), check=0)
+    broker.start()
+
+
 def test_listeners_of_other_names(cluster):
     """inter.broker.listener.name is not the same everywhere."""
     cluster.create_topic("t", 4, 2)
