@@ -6,6 +6,7 @@
 #include <array>
 #include <charconv>
 #include <memory>
+#include <set>
 
 #include "core/bytes/base64.h"
 #include "core/tls/x500_name.h"
@@ -203,21 +204,21 @@ bool Authenticator::valid_id(const Id& id) const {
   return id.scheme == "x509" && tls::valid_x500_name(id.id);
 }
 
-std::optional<AclList> Authenticator::fix_up(const AclList& acl, const Ids& ids) const {
+std::optional<AclList> Authenticator::fix_up(const AclList& acl, const Ids& ids, int64_t& room_bytes) const {
   if (acl.empty()) return std::nullopt;
   AclList out;
-  for (size_t i = 0; i < acl.size(); ++i) {
-    const Acl& entry = acl[i];
-    if (std::find(acl.begin(), acl.begin() + static_cast<std::ptrdiff_t>(i), entry) !=
-        acl.begin() + static_cast<std::ptrdiff_t>(i)) {
-      continue;
-    }
+  std::set<Acl> seen;
+  for (const Acl& entry : acl) {
+    if (acl.size() > 1 && !seen.insert(entry).second) continue;
     if (open_entry(entry.id)) {
       out.push_back(entry);
     } else if (entry.id.scheme == "auth") {
       bool any = false;
       for (const Id& id : ids) {
         if (!schemes_.contains(id.scheme) || id.scheme == "ip" || id.scheme == "ensemble") continue;
+        constexpr int64_t kPermsAndLengths = 12;
+        room_bytes -= kPermsAndLengths + std::ssize(id.scheme) + std::ssize(id.id);
+        if (room_bytes < 0) return std::nullopt;
         out.push_back({entry.perms, id});
         any = true;
       }

@@ -31,7 +31,8 @@ class Authenticator {
   // May `ids` do `perms` (any of the bits) on a node with this list?
   bool allowed(const AclList& acl, int32_t perms, const Ids& ids) const;
   // The list as it is stored: duplicates gone, auth: expanded. Null when invalid (InvalidACL).
-  std::optional<AclList> fix_up(const AclList& acl, const Ids& ids) const;
+  // What auth: expands to is taken from `room_bytes`; more than that is invalid, too.
+  std::optional<AclList> fix_up(const AclList& acl, const Ids& ids, int64_t& room_bytes) const;
   // An id as whoAmI shows it: digest without its hash.
   static ClientInfo client_info(const Id& id);
   // Ids that count when schemes are enforced (enforce.auth.*): false closes the session with -124.

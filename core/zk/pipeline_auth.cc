@@ -101,7 +101,8 @@ KeeperCode Pipeline::eager_acl_check(const Connection& c, OpCode op, const Slice
     const bool odd = slash == std::string::npos || child.find('\0') != std::string::npos || special_path(child);
     return odd ? std::string() : std::string(shown(parent_path(child)));
   };
-  const auto malformed_acl = [&](const AclList& acl) { return !auth_.fix_up(acl, c.auth).has_value(); };
+  int64_t room_bytes = config_.jute.item_max();
+  const auto malformed_acl = [&](const AclList& acl) { return !auth_.fix_up(acl, c.auth, room_bytes).has_value(); };
   if (op == OpCode::kCreate || op == OpCode::kCreate2) {
     CreateRequest q;
     if (!jute::read(r, q, config_.jute)) return KeeperCode::kOk;

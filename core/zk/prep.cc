@@ -29,6 +29,12 @@ std::expected<int32_t, KeeperCode> next_version(int32_t current, int32_t expecte
   return static_cast<int32_t>(static_cast<uint32_t>(current) + 1);
 }
 
+// Each auth: entry becomes all ids of its client, and the transaction must still fit a packet to the followers, which
+// has 64 KiB beyond item_max. Sequence numbers make a multi up to a quarter longer.
+int64_t acl_room_bytes(const JuteLimits& limits, const Slice& request) {
+  return std::max(limits.item_max() - std::ssize(request.bytes()) * 5 / 4, int64_t{32} * 1024);
+}
+
 // The parent of a node that may be deleted.
 std::expected<std::string_view, KeeperCode> parent_of_deletable(std::string_view path) {
   if (path.find('/') == std::string_view::npos || path.find('\0') != std::string_view::npos || special_path(path)) {
@@ -43,6 +49,7 @@ struct Prep::Context {
   const PrepRequest& request;
   Zxid zxid;
   int64_t wall_ms;
+  int64_t acl_room_bytes;
   bool error_digest = false;  // the error transaction carries a digest
 };
 
@@ -56,7 +63,7 @@ struct Prep::Context {
   } while (false)
 
 Proposal Prep::prepare(const PrepRequest& request, int64_t wall_ms) {
-  Context c{request, ++last_zxid_, wall_ms};
+  Context c{request, ++last_zxid_, wall_ms, acl_room_bytes(config_.jute, request.body)};
   Reader r(request.body);
   Outcome outcome = body_of(c, request.type, r);
   Proposal proposal;
@@ -144,7 +151,7 @@ Prep::Outcome Prep::create(Context& c, OpCode type, CreateTtlRequest q) {
   const size_t slash = q.path.rfind('/');
   if (slash == std::string::npos || q.path.find('\0') != std::string::npos) return refuse(KeeperCode::kBadArguments);
   const std::string parent_name = q.path.substr(0, slash);
-  std::optional<AclList> acl = auth_.fix_up(q.acl, *c.request.auth);
+  std::optional<AclList> acl = auth_.fix_up(q.acl, *c.request.auth, c.acl_room_bytes);
   if (!acl) return refuse(KeeperCode::kInvalidAcl);
   std::optional<ChangeRecord> parent = delta_.get(parent_name);
   if (!parent) return refuse(KeeperCode::kNoNode);
@@ -254,7 +261,7 @@ Prep::Outcome Prep::set_data(Context& c, SetDataRequest q) {
 
 Prep::Outcome Prep::set_acl(Context& c, SetAclRequest q) {
   if (!path_valid(q.path)) return refuse(KeeperCode::kBadArguments);
-  std::optional<AclList> acl = auth_.fix_up(q.acl, *c.request.auth);
+  std::optional<AclList> acl = auth_.fix_up(q.acl, *c.request.auth, c.acl_room_bytes);
   if (!acl) return refuse(KeeperCode::kInvalidAcl);
   std::optional<ChangeRecord> node = delta_.get(q.path);
   if (!node) return refuse(KeeperCode::kNoNode);
@@ -369,6 +376,10 @@ Prep::Outcome Prep::close_session(Context& c) {
     if (parent) delete_record(c, path, parent_name, std::move(*parent));
   }
   sessions_.set_closing(c.request.session);
+  // Followers refuse a longer packet. What the list lacks each server finds itself, as before 3.6.
+  int64_t bytes = 0;
+  for (const std::string& path : paths) bytes += 4 + std::ssize(path);
+  if (bytes > config_.jute.item_max()) paths.clear();
   if (!config_.close_session_txn_enabled) return TxnBody(std::monostate{});
   return TxnBody(CloseSessionTxn{std::move(paths)});
 }

@@ -322,7 +322,15 @@ KeeperCode Pipeline::read_acl(const Connection& c, const std::string& path) {
 KeeperCode Pipeline::read_many(Connection& c, Reader& r) {
   const auto ops = decode_multi(r, config_.jute);
   if (!ops) return KeeperCode::kMarshallingError;
+  // Twenty bytes ask for another copy of the largest node. Java's client takes no answer above its jute.maxbuffer.
+  const auto bytes_max = 4 * static_cast<size_t>(config_.jute.max_buffer);
   for (const MultiOp& op : *ops) {
+    if (scratch_.size() > bytes_max) {
+      log_.warn("The answer to a multiRead of /{} takes more than {} bytes: read less at once, or raise jute.maxbuffer",
+                c.stats.ip, bytes_max);
+      scratch_.clear();
+      return KeeperCode::kMarshallingError;
+    }
     const auto* q = std::get_if<PathRequest>(&op.request);
     if (!q) {
       jute::write(scratch_, MultiHeader{-1, true, -1});

@@ -48,8 +48,9 @@ TEST_CASE("a certificate's subject is an id of the x509 scheme; one of them may 
   CHECK_FALSE(auth.allowed(hers, kPermWrite, alice));
   CHECK(auth.allowed(hers, kPermWrite, boss));
   CHECK_FALSE(auth.allowed(hers, kPermRead, {{"x509", "CN=alice"}}));
-  CHECK(auth.fix_up({{kPermRead, {"auth", ""}}}, alice) == hers);
-  CHECK_FALSE(auth.fix_up({{kPermRead, {"x509", "no name"}}}, alice));
+  int64_t room = 1000;
+  CHECK(auth.fix_up({{kPermRead, {"auth", ""}}}, alice, room) == hers);
+  CHECK_FALSE(auth.fix_up({{kPermRead, {"x509", "no name"}}}, alice, room));
 }
 
 TEST_CASE("who may: bits, ids, super, the open entry, the empty list, skipACL") {
@@ -94,14 +95,15 @@ TEST_CASE("lists are checked and expanded as they are stored") {
   Ids bob{{"ip", "1.2.3.4"}};
   auth.authenticate("digest", bytes("bob:pw"), bob);
   const Id bob_id{"digest", Authenticator::digest_id("bob:pw")};
-  CHECK_FALSE(auth.fix_up({}, bob).has_value());
-  CHECK(auth.fix_up({{31, {"auth", "whatever"}}}, bob) == AclList{{31, bob_id}});
-  CHECK_FALSE(auth.fix_up({{31, {"auth", ""}}}, {{"ip", "1.2.3.4"}}).has_value());
-  CHECK(auth.fix_up({{1, bob_id}, {1, bob_id}, {2, bob_id}}, bob)->size() == 2);
+  int64_t room = 1000;
+  CHECK_FALSE(auth.fix_up({}, bob, room).has_value());
+  CHECK(auth.fix_up({{31, {"auth", "whatever"}}}, bob, room) == AclList{{31, bob_id}});
+  CHECK_FALSE(auth.fix_up({{31, {"auth", ""}}}, {{"ip", "1.2.3.4"}}, room).has_value());
+  CHECK(auth.fix_up({{1, bob_id}, {1, bob_id}, {2, bob_id}}, bob, room)->size() == 2);
   for (const Id& bad : {Id{"digest", "nocolon"}, Id{"digest", "user:"}, Id{"digest", "a:b:c"}, Id{"world", "someone"},
                         Id{"nope", "x"}, Id{"", ""}, Id{"ip", "x"}}) {
     CAPTURE(bad.scheme + "," + bad.id);
-    CHECK_FALSE(auth.fix_up({{31, bad}}, bob).has_value());
+    CHECK_FALSE(auth.fix_up({{31, bad}}, bob, room).has_value());
   }
 }
 

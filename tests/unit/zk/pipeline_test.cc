@@ -305,3 +305,38 @@ TEST_CASE("the log of a busy server replays to the same tree") {
   CHECK(again.sessions == s.pipeline->database().sessions);
   CHECK(again.tree.node_count() > 10);
 }
+
+TEST_CASE("a small request makes no huge answer and no huge transaction") {
+  Server s;
+  const ConnId c = s.client();
+  const auto repeat = [&](OpCode type, size_t times, const MultiOp& op) {
+    s.frame(c, std::string(jute::encode(RequestHeader{77, static_cast<int32_t>(type)}).text()) +
+                   std::string(encode_multi(std::vector(times, op)).text()));
+    return err(s.reply(c));
+  };
+  s.call(c, OpCode::kCreate, create("/large", std::string(1'000'000, 'x')));
+  const MultiOp get{OpCode::kGetData, PathRequest{"/large", false}};
+  CHECK(repeat(OpCode::kMultiRead, 4, get) == KeeperCode::kOk);
+  CHECK(repeat(OpCode::kMultiRead, 100, get) == KeeperCode::kMarshallingError);
+
+  s.call(c, OpCode::kAuth, AuthPacket{0, "digest", bytes(std::string(50'000, 'u') + ":secret")});
+  AclList own{{kPermAll, {"auth", ""}}};
+  const MultiOp make{OpCode::kCreate, create("/large/", "", 2, own)};
+  repeat(OpCode::kMulti, 100, make);
+  CHECK(s.code(c, OpCode::kExists, PathRequest{"/large/0000000000", false}) == KeeperCode::kNoNode);
+  repeat(OpCode::kMulti, 10, make);
+  CHECK(s.code(c, OpCode::kExists, PathRequest{"/large/0000000000", false}) == KeeperCode::kOk);
+  for (int i = 0; i < 100; ++i) own.push_back({kPermAll, {"auth", std::to_string(i)}});
+  CHECK(s.code(c, OpCode::kCreate, create("/own", "", 0, own)) == KeeperCode::kInvalidAcl);
+}
+
+TEST_CASE("the end of a session fits a packet to the followers, whatever its nodes are called") {
+  Server s;
+  const ConnId c = s.client();
+  const std::string path = "/" + std::string(900'000, 'x');
+  for (const char last : {'a', 'b', 'c'})
+    CHECK(s.code(c, OpCode::kCreate, create(path + last, "", 1)) == KeeperCode::kOk);
+  s.request(c, 99, OpCode::kCloseSession);
+  CHECK(std::ssize(s.log.back().bytes()) < s.config.jute.item_max());
+  CHECK(s.code(s.client(), OpCode::kExists, PathRequest{path + 'c', false}) == KeeperCode::kNoNode);
+}
