@@ -16,6 +16,10 @@ constexpr int32_t kInitialEpoch = 0;
 constexpr int32_t kFinalEpoch = -1;
 // KafkaServer.MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS.
 constexpr Duration kEvictionAge = ms(120000);
+// A million partitions. A session follows whatever it is told to, also what does not exist or may not be read.
+constexpr size_t kSessionsBytesMax = size_t{256} << 20;
+
+size_t followed_bytes(const std::string& topic) { return 200 + 2 * topic.size(); }
 
 int32_t next_epoch(int32_t epoch) { return epoch == INT32_MAX ? 1 : epoch + 1; }
 
@@ -34,6 +38,7 @@ void FetchSession::update(const FetchRequest& request) {
         known->second->asked = asked;
         continue;
       }
+      bytes_ += followed_bytes(topic.topic);
       partitions_.push_back({key, asked, -1, -1});
       by_key_.emplace(std::move(key), std::prev(partitions_.end()));
     }
@@ -42,6 +47,7 @@ void FetchSession::update(const FetchRequest& request) {
     for (const int32_t partition : topic.partitions) {
       const auto known = by_key_.find({topic.topic, topic.topic_id, partition});
       if (known == by_key_.end()) continue;
+      bytes_ -= followed_bytes(topic.topic);
       partitions_.erase(known->second);
       by_key_.erase(known);
     }
@@ -88,6 +94,12 @@ void FetchSession::told(FetchResponse& response, bool prune) {
   if (prune) std::erase_if(response.responses, [](const auto& topic) { return topic.partitions.empty(); });
 }
 
+size_t FetchSessions::Cache::bytes() const {
+  size_t sum = 0;
+  for (const auto& [id, entry] : entries) sum += entry.bytes;
+  return sum;
+}
+
 void FetchSessions::close(int32_t id) {
   cache_.with([&](Cache& cache) { cache.entries.erase(id); });
 }
@@ -105,12 +117,13 @@ std::expected<FetchSessions::Context, ErrorCode> FetchSessions::begin(FetchReque
     return entry == cache.entries.end() ? nullptr : entry->second.session;
   });
   if (!context.session) return std::unexpected(ErrorCode::kFetchSessionIdNotFound);
-  size_t partitions = 0;
+  size_t partitions = 0, bytes = 0;
   const ErrorCode code = context.session->with([&](FetchSession& session) {
     if (session.epoch != request.session_epoch) return ErrorCode::kInvalidFetchSessionEpoch;
     if (session.by_id != (version >= 13)) return ErrorCode::kFetchSessionTopicIdError;
     session.update(request);
     partitions = session.size();
+    bytes = session.bytes();
     if (partitions > 0) session.expand(request);
     session.epoch = context.epoch = next_epoch(session.epoch);
     return ErrorCode::kNone;
@@ -121,13 +134,16 @@ std::expected<FetchSessions::Context, ErrorCode> FetchSessions::begin(FetchReque
     close(id);
     return Context{};
   }
-  cache_.with([&](Cache& cache) {
+  const bool fits = cache_.with([&](Cache& cache) {
     const auto entry = cache.entries.find(id);
-    if (entry == cache.entries.end()) return;
+    if (entry == cache.entries.end()) return true;
     entry->second.used = now;
     entry->second.worth.partitions = partitions;
+    return std::exchange(entry->second.bytes, bytes) >= bytes || cache.bytes() <= kSessionsBytesMax;
   });
-  return context;
+  if (fits) return context;
+  close(id);
+  return std::unexpected(ErrorCode::kFetchSessionIdNotFound);  // as after an eviction: a full request follows
 }
 
 void FetchSessions::finish(const Context& context, const FetchRequest& request, FetchResponse& response,
@@ -143,18 +159,24 @@ void FetchSessions::finish(const Context& context, const FetchRequest& request, 
     return;
   }
   if (!context.may_create) return;
-  size_t partitions = 0;
-  for (const auto& topic : request.topics) partitions += topic.partitions.size();
+  size_t partitions = 0, bytes = 0;
+  for (const auto& topic : request.topics) {
+    partitions += topic.partitions.size();
+    bytes += topic.partitions.size() * followed_bytes(topic.topic);
+  }
+  if (bytes > kSessionsBytesMax) return;
   const Worth worth{request.replica_id >= 0, partitions};
   std::shared_ptr<Guarded<FetchSession>> session;
   cache_.with([&](Cache& cache) {
-    if (cache.entries.size() >= slots_ && !make_room(cache, worth, now)) return;
+    while (cache.entries.size() >= slots_ || cache.bytes() + bytes > kSessionsBytesMax) {
+      if (!make_room(cache, worth, now)) return;
+    }
     int32_t id = 0;
     do {
       id = static_cast<int32_t>(cache.rng.between(1, INT32_MAX));
     } while (cache.entries.contains(id));
     session = std::make_shared<Guarded<FetchSession>>(id, version >= 13);
-    cache.entries.emplace(id, Entry{session, worth, now, now});
+    cache.entries.emplace(id, Entry{session, worth, now, now, bytes});
   });
   if (!session) return;  // id 0: the reader goes on with full requests
   session->with([&](FetchSession& s) {

@@ -34,6 +34,7 @@ class FetchSession {
   bool news(const std::string& topic, const kafka::Uuid& topic_id,
             const kafka::FetchResponse::PartitionData& data) const;
   size_t size() const { return partitions_.size(); }
+  size_t bytes() const { return bytes_; }  // of memory, roughly
 
   const int32_t id;
   const bool by_id;   // topics by id (version 13) or by name
@@ -59,9 +60,10 @@ class FetchSession {
 
   std::list<Followed> partitions_;
   std::unordered_map<Key, std::list<Followed>::iterator, Hash> by_key_;
+  size_t bytes_ = 0;
 };
 
-// All sessions of a broker, in a limited number of slots. Thread-safe; a session has a guard of its own.
+// All sessions of a broker, in a limited number of slots and bytes. Thread-safe; a session has a guard of its own.
 class FetchSessions {
  public:
   FetchSessions(int32_t slots, uint64_t seed) : slots_(static_cast<size_t>(slots)), cache_(Cache{{}, Rng(seed)}) {}
@@ -97,10 +99,12 @@ class FetchSessions {
     Worth worth;
     TimePoint created;
     TimePoint used;
+    size_t bytes = 0;
   };
   struct Cache {
     std::map<int32_t, Entry> entries;
     Rng rng;
+    size_t bytes() const;
   };
   bool make_room(Cache& cache, Worth worth, TimePoint now) const;
   void close(int32_t id);

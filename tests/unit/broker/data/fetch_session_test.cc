@@ -176,5 +176,20 @@ TEST_CASE("slots are limited: idle sessions go first, then small ones; followers
   CHECK(sessions.size() == 2);
 }
 
+TEST_CASE("all sessions together hold a limited number of bytes") {
+  SessionFixture f;
+  const auto heavy = [](int32_t id, int32_t epoch, char letter) {
+    FetchRequest r = request(id, epoch, {});
+    r.topics.push_back({std::string(kafka::kStringBytesMax, letter), {}, {}});
+    for (int32_t p = 0; p < 2100; ++p) r.topics[0].partitions.push_back(asked(p, 0));
+    return r;
+  };
+  const int32_t id = f.fetch(heavy(0, 0, 'a')).session_id;
+  REQUIRE(id != 0);
+  CHECK(f.fetch(heavy(0, 0, 'a')).session_id == 0);
+  CHECK(f.fetch(heavy(id, 1, 'b')).error_code == ErrorCode::kFetchSessionIdNotFound);
+  CHECK(f.broker->fetch_sessions().size() == 0);
+}
+
 }  // namespace
 }  // namespace kz::broker::test
