@@ -83,7 +83,8 @@ Task<> Controller::reread(std::vector<TopicPartition> partitions) {
         batch_.add_leader_and_isr(replicas, partitions[i], false);
       }
     } else {
-      log_.error("The state znode of {} cannot be read: {}", show(partitions[i]), r[i].data);
+      log_.error("The state znode of {} cannot be read ({}): {}. Correct {}", show(partitions[i]), state.error().what,
+                 r[i].data, zkpath::state(partitions[i]));
     }
   }
 }

@@ -1,6 +1,7 @@
 // Topics that appear, grow or are to be led anew. Source: KafkaController.processTopicChange,
 // processPartitionModifications, processTopicIds, processReplicaLeaderElection @ 3.4.0.
 #include <algorithm>
+#include <climits>
 
 #include "core/broker/controller/controller.h"
 #include "core/broker/zk/paths.h"
@@ -44,8 +45,11 @@ Task<> Controller::take_topics(std::vector<std::string> names, Results nodes) {
   std::vector<ZkOp> ops;
   for (size_t i = 0; i < names.size(); ++i) {
     auto node = nodes[i].ok() ? decode_topic(nodes[i].data) : fail(Errc::kNotFound);
+    // No directory can have it, and it would be copied for each partition.
+    if (names[i].size() > NAME_MAX) node = fail(Errc::kMalformed, "name too long");
     if (!node) {
-      if (nodes[i].ok()) log_.error("The znode of topic {} cannot be read; the topic is ignored", names[i]);
+      if (nodes[i].ok())
+        log_.error("The znode of topic {:.255} cannot be read ({}); the topic is ignored", names[i], node.error().what);
       context_.topics.erase(names[i]);
       continue;
     }

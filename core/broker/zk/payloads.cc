@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "core/base/json_fields.h"
+#include "core/broker/metadata_image.h"
 
 namespace kz::broker {
 namespace {
@@ -163,6 +164,8 @@ Result<TopicNode> decode_topic(std::string_view data) {
       const auto index = to_int({item.key().data(), item.key().size()});
       auto brokers = broker_list(item.value());
       if (!index || !brokers) return fail(Errc::kMalformed, "topic partitions");
+      if (*index < 0 || *index >= kPartitionNumbersMax)
+        return fail(Errc::kMalformed, "partition number outside 0..999999", *index);
       out.partitions[*index].*field = std::move(*brokers);
     }
     return {};
@@ -191,6 +194,9 @@ Result<PartitionStateNode> decode_partition_state(std::string_view data, int32_t
   const auto controller = json_number(object, "controller_epoch");
   const json::value* isr = json_member(object, "isr");
   if (!leader || !epoch || !controller || !isr) return fail(Errc::kMalformed, "partition state");
+  // No cluster gets there by elections, and no controller from there to where epochs would wrap.
+  if (*epoch < INT32_MIN || *epoch > 2'000'000'000)
+    return fail(Errc::kMalformed, "leader_epoch outside 0..2000000000", *epoch);
   auto brokers = broker_list(*isr);
   if (!brokers) return fail(Errc::kMalformed, "partition state isr");
   PartitionStateNode out;

@@ -240,3 +240,21 @@ TEST_CASE("preferred leaders: by znode, by request, and by the balancer") {
   c.executor.advance(ms(300'000));
   CHECK(c.state("t", 0).leader == 2);
 }
+
+TEST_CASE("a state znode with the last leader epoch stops no controller") {
+  Cluster c;
+  c.start(1);
+  c.start(2);
+  c.start(3);
+  c.create_topic("t", {{2, 1, 3}, {2, 1, 3}});
+  PartitionStateNode forged = c.state("t", 0);
+  forged.leader_epoch = INT32_MAX;
+  c.admin.set(zkpath::state({"t", 0}), encode_partition_state(forged), -1, [](const ZkResult&) {});
+  for (const BrokerId id : {2, 1}) {
+    c.members[id]->session.abandon();
+    c.members[id]->session.close();
+    c.executor.run();
+  }
+  CHECK(c.state("t", 1).leader == 3);
+  CHECK(c.zk.data(zkpath::state({"t", 0})) == encode_partition_state(forged));
+}
