@@ -21,7 +21,6 @@ Sender sender_of(const ControlRequest& order) {
   return std::visit([](const auto& body) { return Sender{body.controller_id, body.controller_epoch}; }, order.body);
 }
 
-// Maps are indexed by partition number: one that no controller gives must not size them.
 bool numbers_plausible(const ControlRequest& order) {
   const auto plausible = [](int32_t number) { return number >= 0 && number < kPartitionNumbersMax; };
   if (const auto* metadata = std::get_if<MetadataUpdate>(&order.body)) {

@@ -21,9 +21,8 @@ std::string missing_listener(BrokerId broker, std::string_view listener, std::st
 }
 
 const PartitionInfo* TopicInfo::partition(int32_t number) const {
-  if (number < 0 || static_cast<size_t>(number) >= partitions.size()) return nullptr;
-  const PartitionInfo& info = partitions[static_cast<size_t>(number)];
-  return info.replicas.empty() ? nullptr : &info;
+  const auto it = partitions.find(number);
+  return it == partitions.end() ? nullptr : &it->second;
 }
 
 const BrokerInfo* MetadataImage::broker(BrokerId id) const {
@@ -64,15 +63,12 @@ std::shared_ptr<const MetadataImage> MetadataImage::apply(const MetadataUpdate& 
     if (!change.id.is_zero()) info->id = change.id;
     for (const auto& [number, state] : change.partitions) {
       KZ_ASSERT(number >= 0 && number < kPartitionNumbersMax);
-      const auto index = static_cast<size_t>(number);
-      if (state.leader == kLeaderDuringDelete) {
-        if (index < info->partitions.size()) info->partitions[index] = PartitionInfo{};
-        continue;
+      if (state.leader == kLeaderDuringDelete || state.replicas.empty()) {
+        info->partitions.erase(number);
+      } else {
+        info->partitions[number] = state;
       }
-      if (index >= info->partitions.size()) info->partitions.resize(index + 1);
-      info->partitions[index] = state;
     }
-    while (!info->partitions.empty() && info->partitions.back().replicas.empty()) info->partitions.pop_back();
     if (info->partitions.empty()) {
       next->by_id_.erase(info->id);
       next->topics_.erase(change.name);

@@ -22,7 +22,7 @@ namespace kz::broker {
 // Values of PartitionInfo::leader beside broker ids (LeaderAndIsr.scala).
 inline constexpr BrokerId kNoLeader = -1;
 inline constexpr BrokerId kLeaderDuringDelete = -2;
-// Above every partition number: images and hosted partitions are indexed by it.
+// Above every partition number.
 inline constexpr int32_t kPartitionNumbersMax = 1'000'000;
 
 // The endpoint of a listener, or null.
@@ -44,7 +44,7 @@ struct PartitionInfo {
   LeaderEpoch leader_epoch = -1;
   int32_t partition_epoch = -1;  // version of the state znode
   int32_t controller_epoch = -1;
-  std::vector<BrokerId> replicas;  // empty: this partition number is not known
+  std::vector<BrokerId> replicas;  // never empty in an image
   std::vector<BrokerId> isr;
   std::vector<BrokerId> offline;  // replicas on failed directories
   friend bool operator==(const PartitionInfo&, const PartitionInfo&) = default;
@@ -52,8 +52,10 @@ struct PartitionInfo {
 
 struct TopicInfo {
   std::string name;
-  kafka::Uuid id;                         // zero below inter.broker.protocol.version 2.8
-  std::vector<PartitionInfo> partitions;  // index = partition number
+  kafka::Uuid id;  // zero below inter.broker.protocol.version 2.8
+  // By number; never empty. Those of which the controller has not told yet are missing, but counted.
+  std::map<int32_t, PartitionInfo> partitions;
+  int32_t partition_count() const { return partitions.rbegin()->first + 1; }
   const PartitionInfo* partition(int32_t number) const;
 };
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <utility>
 
 #include "core/base/log_levels.h"
@@ -11,6 +12,7 @@
 #include "core/broker/admin/logger_levels.h"
 #include "core/broker/admin/topic_name.h"
 #include "core/broker/api/handlers.h"
+#include "core/broker/api/repeats.h"
 #include "core/broker/api_error.h"
 #include "core/kafka/config_resource.h"
 
@@ -45,17 +47,18 @@ std::vector<ConfigEntry> describe_loggers() {
 
 // A broker follows the configuration of the topics that it has replicas of.
 bool follows_config(const Broker& broker, const TopicInfo& topic) {
-  return std::ranges::any_of(topic.partitions, [&](const PartitionInfo& p) {
-    return std::ranges::find(p.replicas, broker.id()) != p.replicas.end();
-  });
+  return std::ranges::any_of(topic.partitions,
+                             [&](const auto& p) { return std::ranges::count(p.second.replicas, broker.id()) > 0; });
 }
 
 // Topics whose overrides only ZooKeeper knows.
 std::vector<std::string> topics_elsewhere(const Broker& broker, const DescribeConfigsRequest& request) {
+  std::set<std::string_view> seen;
   std::vector<std::string> out;
   const MetadataImagePtr image = broker.image();
   for (const auto& resource : request.resources) {
-    if (resource.resource_type != kafka::config_resource::kTopic) continue;
+    if (resource.resource_type != kafka::config_resource::kTopic || !seen.insert(resource.resource_name).second)
+      continue;
     const TopicInfo* topic = image->topic(resource.resource_name);
     if (topic && !follows_config(broker, *topic)) out.push_back(resource.resource_name);
   }
@@ -120,9 +123,10 @@ void fill_configs(ResourceResult& result, std::vector<ConfigEntry> entries, cons
   }
 }
 
-DescribeConfigsResponse config_answer(Broker& broker, const DescribeConfigsRequest& request,
-                                      const AdminManager::TopicConfigs& read) {
+void answer_configs(Broker& broker, RequestContext& context, const DescribeConfigsRequest& request,
+                    const AdminManager::TopicConfigs& read) {
   DescribeConfigsResponse response;
+  Repeats repeats(context);
   for (const auto& resource : request.resources) {
     ResourceResult& result = response.results.emplace_back();
     result.resource_type = resource.resource_type;
@@ -134,8 +138,11 @@ DescribeConfigsResponse config_answer(Broker& broker, const DescribeConfigsReque
       continue;
     }
     fill_configs(result, std::move(*entries), request, resource.configuration_keys);
+    // This broker has many names: 7, 07, 007.
+    const bool topic = resource.resource_type == kafka::config_resource::kTopic;
+    if (!repeats.allow(topic ? resource.resource_name : "", result)) return;
   }
-  return response;
+  context.respond(response);
 }
 
 }  // namespace
@@ -143,13 +150,13 @@ DescribeConfigsResponse config_answer(Broker& broker, const DescribeConfigsReque
 void handle(const Services& services, RequestContext& context, DescribeConfigsRequest&& request) {
   std::vector<std::string> elsewhere = topics_elsewhere(services.broker, request);
   if (elsewhere.empty()) {
-    context.respond(config_answer(services.broker, request, {}));
+    answer_configs(services.broker, context, request, {});
     return;
   }
   auto later = std::make_shared<RequestContext>(context.respond_later());
   services.admin->read_topic_configs(
       std::move(elsewhere), [&broker = services.broker, later, request = std::move(request)](const auto& read) {
-        later->respond(config_answer(broker, request, read));
+        answer_configs(broker, *later, request, read);
       });
 }
 

@@ -6,6 +6,7 @@
 
 #include "core/broker/admin/topic_name.h"
 #include "core/broker/api/handlers.h"
+#include "core/broker/api/repeats.h"
 
 namespace kz::broker {
 
@@ -13,6 +14,7 @@ using kafka::ErrorCode;
 
 void handle(const Services& services, RequestContext& context, kafka::DescribeProducersRequest&& request) {
   kafka::DescribeProducersResponse response;
+  Repeats repeats(context);
   for (auto& topic : request.topics) {
     auto& out = response.topics.emplace_back();
     const auto problem = topic_name_problem(topic.name);
@@ -35,6 +37,7 @@ void handle(const Services& services, RequestContext& context, kafka::DescribePr
         p.active_producers.push_back({entry.producer_id, entry.producer_epoch, entry.last_sequence,
                                       entry.last_timestamp, entry.coordinator_epoch, entry.current_txn_start_offset});
       }
+      if (!repeats.allow(topic.name + "-" + std::to_string(number), p)) return;
     }
     out.name = std::move(topic.name);
   }

@@ -28,8 +28,8 @@ Coordinator find(const MetadataImage& image, const std::string& listener, std::s
   out.port = -1;
   out.error_code = ErrorCode::kCoordinatorNotAvailable;
   const TopicInfo* topic = image.topic(topic_of(type));
-  if (topic && !topic->partitions.empty()) {
-    const int32_t index = coordinator_partition(key, static_cast<int32_t>(topic->partitions.size()));
+  if (topic) {
+    const int32_t index = coordinator_partition(key, topic->partition_count());
     const PartitionInfo* partition = topic->partition(index);
     const BrokerInfo* leader = partition ? image.broker(partition->leader) : nullptr;
     if (const Endpoint* endpoint = leader ? leader->endpoint(listener) : nullptr) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/broker/api/handlers.h"
+#include "core/broker/api/repeats.h"
 
 namespace kz::broker {
 
@@ -73,6 +74,7 @@ void handle(const Services& services, RequestContext& context, kafka::ListOffset
       if (!seen.emplace(topic.name, p.partition_index).second) duplicates.emplace(topic.name, p.partition_index);
     }
   }
+  Repeats repeats(context);
   for (auto& topic : request.topics) {
     auto& out = response.topics.emplace_back();
     for (const auto& asked : topic.partitions) {
@@ -89,6 +91,7 @@ void handle(const Services& services, RequestContext& context, kafka::ListOffset
       }
       if (context.version() == 0) {
         look_up_by_segment(**partition, request.replica_id == kConsumerReplica, asked, context.now().wall_ms, p);
+        if (!repeats.allow(topic.name + "-" + std::to_string(p.partition_index), p)) return;
       } else {
         look_up(**partition, request, asked, context.version(), p);
       }

@@ -75,9 +75,8 @@ ResponseTopic describe(const View& view, const TopicInfo& info) {
   out.topic_id = info.id;
   out.is_internal = kafka::is_internal_topic(info.name);
   out.partitions.reserve(info.partitions.size());
-  for (size_t i = 0; i < info.partitions.size(); ++i) {
-    if (info.partitions[i].replicas.empty()) continue;
-    out.partitions.push_back(describe(view, static_cast<int32_t>(i), info.partitions[i]));
+  for (const auto& [number, partition] : info.partitions) {
+    out.partitions.push_back(describe(view, number, partition));
   }
   return out;
 }
@@ -192,7 +191,7 @@ void answer_metadata(Broker& broker, TopicAdmin* admin, RequestContext& context,
   std::set<std::string> seen;
   for (auto& topic : *request.topics) {
     if (by_id) {
-      if (topic.topic_id.is_zero()) continue;
+      if (topic.topic_id.is_zero() || !seen.insert(topic.topic_id.to_string()).second) continue;
       const TopicInfo* info = image->topic(topic.topic_id);
       topics.push_back(info ? describe(view, *info)
                             : topic_error(ErrorCode::kUnknownTopicId, std::nullopt, topic.topic_id));
@@ -222,7 +221,7 @@ bool names_lost_leader(const LostLeaders& lost, const MetadataImage& image, cons
   if (lost.none()) return false;
   const auto led_by_lost = [&](const TopicInfo* topic) {
     return topic != nullptr &&
-           std::ranges::any_of(topic->partitions, [&](const PartitionInfo& p) { return lost.doubted(p.leader, now); });
+           std::ranges::any_of(topic->partitions, [&](const auto& p) { return lost.doubted(p.second.leader, now); });
   };
   if (!request.topics) {
     return std::ranges::any_of(image.topics(), [&](const auto& entry) { return led_by_lost(entry.second.get()); });

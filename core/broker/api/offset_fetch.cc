@@ -3,6 +3,7 @@
 #include "core/kafka/message/offset_fetch.h"
 
 #include "core/broker/api/handlers.h"
+#include "core/broker/api/repeats.h"
 #include "core/broker/group/coordinator.h"
 
 namespace kz::broker {
@@ -47,6 +48,7 @@ void handle(const Services& services, RequestContext& context, OffsetFetchReques
   OffsetFetchResponse response;
   const int16_t version = context.version();
   if (version >= 8) {
+    Repeats repeats(context);
     for (auto& group : request.groups) {
       Fetched fetched;
       auto& out = response.groups.emplace_back();
@@ -55,6 +57,7 @@ void handle(const Services& services, RequestContext& context, OffsetFetchReques
       if (out.error_code == ErrorCode::kNone) {
         out.topics = shape<OffsetFetchResponse::OffsetFetchResponseTopics>(fetched);
       }
+      if (!repeats.allow(out.group_id, out)) return;
     }
     context.respond(response);
     return;

@@ -5,6 +5,7 @@
 
 #include "core/broker/admin/topic_rules.h"
 #include "core/broker/api/handlers.h"
+#include "core/broker/api/repeats.h"
 #include "core/broker/group/coordinator.h"
 #include "core/broker/txn/coordinator.h"
 #include "core/kafka/internal_topics.h"
@@ -76,6 +77,7 @@ void handle(const Services& services, RequestContext& context, kafka::ListTransa
 
 void handle(const Services& services, RequestContext& context, kafka::DescribeTransactionsRequest&& request) {
   kafka::DescribeTransactionsResponse response;
+  Repeats repeats(context);
   for (std::string& id : request.transactional_ids) {
     auto& out = response.transaction_states.emplace_back();
     if (const auto found = services.transactions->describe(id)) {
@@ -92,6 +94,7 @@ void handle(const Services& services, RequestContext& context, kafka::DescribeTr
       out.error_code = found.error();
     }
     out.transactional_id = std::move(id);
+    if (!repeats.allow(out.transactional_id, out)) return;
   }
   context.respond(response);
 }

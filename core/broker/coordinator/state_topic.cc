@@ -38,8 +38,7 @@ StateTopic::StateTopic(std::string_view topic, int32_t partitions, ReplicaManage
 int32_t StateTopic::partition_of(std::string_view key) const {
   const MetadataImagePtr image = replicas_.image();
   const TopicInfo* topic = image->topic(topic_);
-  const bool known = topic && !topic->partitions.empty();
-  return coordinator_partition(key, known ? static_cast<int32_t>(topic->partitions.size()) : partitions_);
+  return coordinator_partition(key, topic ? topic->partition_count() : partitions_);
 }
 
 KafkaResult<TenurePtr> StateTopic::tenure(int32_t partition) const {

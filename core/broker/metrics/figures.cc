@@ -46,14 +46,11 @@ BrokerFigures::Cluster gather_cluster(const MetadataImage& image, std::string_vi
   }
   for (const auto& [name, topic] : image.topics()) {
     const std::string label = topic_label(name);
-    size_t known = 0;
-    for (size_t i = 0; i < topic->partitions.size(); ++i) {
-      const PartitionInfo& p = topic->partitions[i];
-      if (p.replicas.empty()) continue;
-      ++known;
+    const size_t known = topic->partitions.size();
+    for (const auto& [number, p] : topic->partitions) {
       if (!image.alive(p.leader)) {
-        out.leaderless.push_back({partition_labels(label, static_cast<int32_t>(i)),
-                                  static_cast<int32_t>(p.replicas.size()), static_cast<int32_t>(p.isr.size())});
+        out.leaderless.push_back({partition_labels(label, number), static_cast<int32_t>(p.replicas.size()),
+                                  static_cast<int32_t>(p.isr.size())});
       }
       if (p.leader != p.replicas.front()) ++out.imbalanced;
     }

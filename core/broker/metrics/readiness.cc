@@ -11,7 +11,7 @@ namespace {
 struct Missing {
   int64_t count = 0;
   std::string first;
-  void add(const std::string& topic, size_t partition) {
+  void add(const std::string& topic, int32_t partition) {
     if (count++ == 0) first = fmt::format("{}-{}", topic, partition);
   }
   void tell(const char* what, std::vector<std::string>& out) const {
@@ -27,14 +27,13 @@ std::vector<std::string> what_is_missing(const Broker& broker, const ClusterMemb
   if (!image->alive(broker.id())) return {"the controller does not know it yet"};
   Missing unloaded, failed;
   for (const auto& [name, topic] : image->topics()) {
-    for (size_t i = 0; i < topic->partitions.size(); ++i) {
-      const auto& replicas = topic->partitions[i].replicas;
-      if (std::ranges::find(replicas, broker.id()) == replicas.end()) continue;
-      const auto partition = broker.replicas().find(name, static_cast<int32_t>(i));
+    for (const auto& [number, p] : topic->partitions) {
+      if (std::ranges::find(p.replicas, broker.id()) == p.replicas.end()) continue;
+      const auto partition = broker.replicas().find(name, number);
       if (!partition) {
-        unloaded.add(name, i);
+        unloaded.add(name, number);
       } else if (partition->log().offline()) {
-        failed.add(name, i);
+        failed.add(name, number);
       }
     }
   }

@@ -32,8 +32,13 @@ ReplicaManager::~ReplicaManager() {
 std::shared_ptr<Partition> ReplicaManager::find(std::string_view topic, int32_t partition) const {
   return shard(topic).hosted.with([&](const Hosted& hosted) -> std::shared_ptr<Partition> {
     const auto it = hosted.find(topic);
-    if (it == hosted.end() || partition < 0 || static_cast<size_t>(partition) >= it->second.size()) return nullptr;
-    return it->second[static_cast<size_t>(partition)];
+    if (it == hosted.end()) return nullptr;
+    const std::vector<Numbered>& here = it->second;
+    // No search where all are here.
+    const auto index = static_cast<size_t>(partition);
+    if (index < here.size() && here[index].number == partition) return here[index].partition;
+    const auto at = std::ranges::lower_bound(here, partition, {}, &Numbered::number);
+    return at != here.end() && at->number == partition ? at->partition : nullptr;
   });
 }
 
@@ -52,9 +57,7 @@ std::vector<std::shared_ptr<Partition>> ReplicaManager::all() const {
   for (const Shard& s : shards_) {
     s.hosted.with([&](const Hosted& hosted) {
       for (const auto& [topic, partitions] : hosted) {
-        for (const auto& p : partitions) {
-          if (p) out.push_back(p);
-        }
+        for (const auto& p : partitions) out.push_back(p.partition);
       }
     });
   }
@@ -64,11 +67,12 @@ std::vector<std::shared_ptr<Partition>> ReplicaManager::all() const {
 
 void ReplicaManager::host(std::shared_ptr<Partition> partition) {
   const TopicPartition& tp = partition->topic_partition();
-  const auto index = static_cast<size_t>(tp.partition);
   shard(tp.topic).hosted.with([&](Hosted& hosted) {
     auto& partitions = hosted[tp.topic];
-    if (partitions.size() <= index) partitions.resize(index + 1);
-    partitions[index] = std::move(partition);
+    auto at = std::ranges::lower_bound(partitions, tp.partition, {}, &Numbered::number);
+    if (at == partitions.end() || at->number != tp.partition)
+      at = partitions.insert(at, Numbered{tp.partition, nullptr});
+    at->partition = std::move(partition);
   });
 }
 
@@ -79,8 +83,7 @@ std::shared_ptr<TopicTraffic> ReplicaManager::traffic_of(const std::string& topi
       shard(topic).hosted.with([&](const Hosted& hosted) -> std::shared_ptr<TopicTraffic> {
         const auto it = hosted.find(topic);
         if (it == hosted.end()) return nullptr;
-        const auto any = std::ranges::find_if(it->second, [](const auto& p) { return p != nullptr; });
-        return any == it->second.end() ? nullptr : (*any)->traffic();
+        return it->second.front().partition->traffic();
       });
   return known ? known : std::make_shared<TopicTraffic>(traffic_);
 }
@@ -206,8 +209,8 @@ LeadershipResult ReplicaManager::stop_replicas(const StopReplicaUpdate& update, 
       shard(topic).hosted.with([&](Hosted& hosted) {
         const auto it = hosted.find(topic);
         if (it == hosted.end()) return;
-        it->second[static_cast<size_t>(number)].reset();
-        if (std::ranges::none_of(it->second, [](const auto& p) { return p != nullptr; })) hosted.erase(it);
+        std::erase_if(it->second, [&](const Numbered& p) { return p.partition == partition; });
+        if (it->second.empty()) hosted.erase(it);
       });
       partition->stop();
       change.resigned.push_back(order.tp);
@@ -278,12 +281,11 @@ void ReplicaManager::wake_offline() {
 }
 
 void ReplicaManager::set_topic_config(std::string_view topic, const LogConfig& config) {
-  std::vector<std::shared_ptr<Partition>> affected;
+  std::vector<Numbered> affected;
   shard(topic).hosted.with([&](const Hosted& hosted) {
     if (const auto it = hosted.find(topic); it != hosted.end()) affected = it->second;
   });
-  for (const auto& partition : affected) {
-    if (!partition) continue;
+  for (const auto& [number, partition] : affected) {
     partition->log().set_config(config);
     if (const auto future = store_.future_of(partition->topic_partition()).log) future->set_config(config);
     partition->configure(config);

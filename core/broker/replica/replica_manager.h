@@ -117,7 +117,12 @@ class ReplicaManager {
     using is_transparent = void;
     size_t operator()(std::string_view s) const { return std::hash<std::string_view>{}(s); }
   };
-  using Hosted = std::unordered_map<std::string, std::vector<std::shared_ptr<Partition>>, Hash, std::equal_to<>>;
+  struct Numbered {
+    int32_t number = 0;
+    std::shared_ptr<Partition> partition;
+  };
+  // Of each topic at least one, sorted by number.
+  using Hosted = std::unordered_map<std::string, std::vector<Numbered>, Hash, std::equal_to<>>;
   // Sharded by topic, so that reactors rarely meet on one guard.
   struct alignas(64) Shard {
     Guarded<Hosted> hosted;

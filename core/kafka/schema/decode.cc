@@ -5,9 +5,21 @@
 namespace kz::kafka::schema {
 namespace {
 
+// Whoever acts on a message makes something of each entry of its lists, often with a copy of the names that it stands
+// under: a topic's for each partition. So an entry weighs that much, however short it is on the wire. There is room for
+// two million entries, or 700,000 partitions of topics with the longest legal names.
+constexpr size_t kEntryWeight = 128;
+constexpr size_t kMessageWeightMax = size_t{256} << 20;
+
 class Decoder {
  public:
-  Decoder(Reader& r, int16_t version, bool flexible) : r_(r), version_(version), flexible_(flexible) {}
+  Decoder(const Message& message, Reader& r, int16_t version)
+      : message_(message), r_(r), version_(version), flexible_(message.is_flexible(version)) {}
+
+  // A response is as large as what its reader has asked for.
+  bool too_heavy() const {
+    return weight_ > kMessageWeightMax && !std::string_view(message_.name).ends_with("Response");
+  }
 
   void object(const Struct& fields, std::byte* at) {
     for (const Field& f : fields.fields) {
@@ -90,22 +102,34 @@ class Decoder {
   void sized(const Type& type, std::byte* at, int64_t n, const Versions& in) {
     if (n < 0) return r_.set_failed();
     const auto count = static_cast<size_t>(n);
-    if (type.kind == Kind::kString)
+    if (type.kind == Kind::kString) {
       value_at<std::string>(at).assign(as_text(r_.raw(count)));
-    else if (type.kind == Kind::kBytes)
+      names_ = {names_.bytes + count, true};
+    } else if (type.kind == Kind::kBytes) {
       value_at<Slice>(at) = r_.slice(count);
-    else
+    } else {
       elements(type, at, count, in);
+    }
   }
   void elements(const Type& type, std::byte* at, size_t count, const Versions& in) {
     const Type& element = *type.element;
     // A count that the bytes left cannot hold is refused before memory is taken for it.
-    if (count > r_.remaining() / bytes_min(element)) {
+    if (count > r_.remaining() / bytes_min(element) || !weigh(element, count)) {
       type.renew(at, 0);
       return r_.set_failed();
     }
     std::byte* each = type.renew(at, count);
-    for (size_t i = 0; i < count && r_.ok(); ++i, each += element.size) value(element, each, in);
+    const Names outer = names_;
+    for (size_t i = 0; i < count && r_.ok(); ++i, each += element.size) {
+      names_ = {outer.bytes, false};
+      value(element, each, in);
+    }
+    names_ = outer;
+  }
+  bool weigh(const Type& element, size_t count) {
+    // Numbers beside a name are its partitions; others, such as a partition's replicas, stay numbers.
+    if (element.kind != Kind::kInt32 || names_.own) weight_ += count * (kEntryWeight + names_.bytes);
+    return !too_heavy();
   }
   void broker_ids(BrokerIds& ids, int64_t n) {
     if (n < 0 || static_cast<size_t>(n) > r_.remaining() / sizeof(BrokerId)) return r_.set_failed();
@@ -139,16 +163,28 @@ class Decoder {
     return 0;
   }
 
+  // The strings so far of the entry that is being read, and of those around it.
+  struct Names {
+    size_t bytes = 0;
+    bool own = false;  // one is the entry's own
+  };
+
+  const Message& message_;
   Reader& r_;
   int16_t version_;
   bool flexible_;
+  Names names_;
+  size_t weight_ = 0;
 };
 
 }  // namespace
 
 Status decode_body(const Message& message, std::byte* value, Reader& reader, int16_t version) {
   if (!message.has(version)) return fail(Errc::kUnsupportedVersion, message.name, version);
-  Decoder(reader, version, message.is_flexible(version)).object(*message.fields, value);
+  Decoder decoder(message, reader, version);
+  decoder.object(*message.fields, value);
+  if (decoder.too_heavy())
+    return fail(Errc::kTooLarge, "a message's entries, each with its names, take over 256 MiB: send fewer at once");
   if (!reader.ok()) return fail(Errc::kMalformed, message.name, version);
   return {};
 }

@@ -145,3 +145,34 @@ TEST_CASE("a name that no topic has makes no log") {
   }
   CHECK(n.data.store.logs.empty());
 }
+
+TEST_CASE("a partition with a high number takes no room for those below it") {
+  Node n;
+  for (const int32_t number : {999'999, 1, 500}) {
+    auto update = metadata("w", kSelf);
+    update.topic_states[0].partition_states[0].partition_index = number;
+    n.ask<kafka::UpdateMetadataResponse>(update);
+    n.ask<kafka::LeaderAndIsrResponse>(lead("w", number));
+  }
+  CHECK(n.data.broker->image()->topic("w")->partitions.size() == 3);
+  CHECK(n.data.broker->image()->topic("w")->partition_count() == 1'000'000);
+  const ReplicaManager& replicas = n.data.broker->replicas();
+  for (const int32_t number : {1, 500, 999'999})
+    CHECK(replicas.find("w", number)->topic_partition().partition == number);
+  for (const int32_t number : {-1, 0, 2, 1'000'000}) CHECK(!replicas.find("w", number));
+}
+
+TEST_CASE("znodes of topics that cannot be do not keep brokers from hearing of the others") {
+  Node n;
+  n.create("t");
+  const auto put = [&](const std::string& topic, const char* data) {
+    n.session->create(zkpath::topic(topic), data, ZkMode::kPersistent, [](const ZkResult& r) { REQUIRE(r.ok()); });
+  };
+  put("below", R"({"partitions":{"-1":[7]}})");
+  put("above", R"({"partitions":{"1000000":[7]}})");
+  put(std::string(1000, 'x'), R"({"partitions":{"0":[7]}})");
+  n.data.reactor.run();
+  n.crash_and_restart();
+  CHECK(n.data.broker->image()->topic("t"));
+  CHECK(n.data.broker->image()->topics().size() == 1);
+}

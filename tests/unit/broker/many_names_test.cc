@@ -1,4 +1,5 @@
-// Requests that name more things than a thread has room for calls.
+// Requests that name more things than a thread has room for calls, or a broker for answers.
+#include "core/kafka/storage_format/transaction_records.h"
 #include "tests/unit/broker/member_node.h"
 
 using namespace kz;
@@ -38,4 +39,70 @@ TEST_CASE("a request may name any number of things that cannot be") {
   const auto described = n.ask<kafka::DescribeUserScramCredentialsResponse>(describe);
   REQUIRE(described.results.size() == kNames);
   CHECK(described.results.back().error_code == ErrorCode::kResourceNotFound);
+}
+
+namespace {
+template <class Request>
+bool closes_connection(Node& n, const Request& request, int16_t version = Request::kMaxVersion) {
+  const auto answer = n.data.send(request, version);
+  n.data.reactor.run();
+  REQUIRE(!answer->pending());
+  return answer->closed;
+}
+}  // namespace
+
+TEST_CASE("a request is refused whose names, copied for each of its entries, would fill the memory") {
+  Node n;
+  kafka::OffsetFetchRequest fetch;
+  fetch.topics->push_back({std::string(249, 'x'), std::vector<int32_t>(10'000)});
+  CHECK(!closes_connection(n, fetch, 7));
+  fetch.topics->at(0).name.resize(kafka::kStringBytesMax, 'x');
+  CHECK(closes_connection(n, fetch, 7));
+  fetch.topics->at(0) = {"", std::vector<int32_t>(2'100'000)};
+  CHECK(closes_connection(n, fetch, 7));
+}
+
+TEST_CASE("stored records are weighed like requests; responses and lists of replicas are not") {
+  const auto readable = []<class M>(const M& message) {
+    return kafka::decode_versioned<M>(kafka::encode_versioned(message, M::kMaxVersion)).has_value();
+  };
+  const std::string name(kafka::kStringBytesMax, 'x');
+  const std::vector<int32_t> numbers(10'000);
+  kafka::TransactionLogValue stored;
+  stored.transaction_partitions->push_back({name, numbers});
+  CHECK(!readable(stored));
+  kafka::DescribeTransactionsResponse response;
+  response.transaction_states.emplace_back().topics.push_back({name, numbers});
+  CHECK(readable(response));
+  kafka::UpdateMetadataRequest order;
+  order.topic_states.emplace_back(name).partition_states.emplace_back().replicas = numbers;
+  CHECK(readable(order));
+}
+
+TEST_CASE("a request may name a thing twice, but not without end") {
+  Node n;
+  const kafka::Uuid id = n.create("t").topic_id;
+  for (const size_t times : {size_t{2}, size_t{20'000}}) {
+    const bool absurd = times > 2;
+    CHECK(closes_connection(n, kafka::DescribeGroupsRequest{.groups = {times, "g"}}) == absurd);
+    CHECK(closes_connection(n, kafka::DescribeTransactionsRequest{.transactional_ids = {times, "tx"}}) == absurd);
+    kafka::OffsetFetchRequest offsets;
+    offsets.groups.resize(times, {"g", std::nullopt});
+    CHECK(closes_connection(n, offsets) == absurd);
+    kafka::DescribeProducersRequest producers;
+    producers.topics.push_back({"t", std::vector<int32_t>(times)});
+    CHECK(closes_connection(n, producers) == absurd);
+    kafka::ListOffsetsRequest segments;
+    segments.topics.emplace_back("t").partitions.resize(times);
+    CHECK(closes_connection(n, segments, 0) == absurd);
+    kafka::MetadataRequest metadata;
+    metadata.topics.emplace().resize(times, {.topic_id = id});
+    CHECK(n.ask<kafka::MetadataResponse>(metadata).topics.size() == 1);
+  }
+  // What is large counts for more, however it is spelled.
+  kafka::DescribeConfigsRequest configs;
+  for (size_t zeros = 0; zeros < 1000; ++zeros) configs.resources.push_back({4, std::string(zeros, '0') + "7", {}});
+  CHECK(closes_connection(n, configs));
+  configs.resources.resize(2);
+  CHECK(n.ask<kafka::DescribeConfigsResponse>(configs).results.size() == 2);
 }
