@@ -75,18 +75,23 @@ void ConfigChanges::while_following(Task<> (ConfigChanges::*step)()) {
 
 // Notes are watched before all is read, so that no change falls in between.
 Task<> ConfigChanges::catch_up() {
-  co_await notes_.read();
+  std::vector<std::string> notes = co_await notes_.read();
   const auto nodes = co_await read_all();
   if (nodes) {
     take_changed(*nodes);
     notes_applied();
   } else {
     notes_.missed(nodes.error());
+    if (!session_ended(nodes.error())) co_await apply_notes(std::move(notes));  // they are not read twice
   }
 }
 
 Task<> ConfigChanges::read_noted() {
-  const std::vector<std::string> notes = co_await notes_.read();
+  std::vector<std::string> notes = co_await notes_.read();
+  co_await apply_notes(std::move(notes));
+}
+
+Task<> ConfigChanges::apply_notes(std::vector<std::string> notes) {
   Entities entities;
   for (const std::string& note : notes) {
     const auto entity = decode_config_change(note);

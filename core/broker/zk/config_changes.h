@@ -50,6 +50,7 @@ class ConfigChanges final : private ZkPort::Listener {
   Task<> load(Loaded done);
   Task<> catch_up();
   Task<> read_noted();
+  Task<> apply_notes(std::vector<std::string> notes);
   Task<> read_unreadable();
   Answer<Nodes> read(const Entities& entities);
   // Error: the read for whose failure not all is there.

@@ -140,6 +140,16 @@ TEST_CASE("unreadable: notes only delay a configuration") {
   }
 }
 
+TEST_CASE("unreadable: a list of users keeps no topic's note from being applied") {
+  HinderedNode n;
+  n.session->failing = {{"/config/changes", ZkCode::kNoAuth}, {"/config/users", ZkCode::kNoAuth}};
+  n.write(n.kOfTopic, encode_config({{"retention.ms", "6"}}));
+  n.note("topics/t");
+  n.session->failing.erase("/config/changes");
+  n.data.reactor.advance(ms(35'000));
+  CHECK(n.config().retention_ms == 6);
+}
+
 TEST_CASE("a new session finds changes whose notes are gone, but takes none from an empty ZooKeeper") {
   HinderedNode n;
   n.add_user("a");
