@@ -7,6 +7,7 @@
 
 #include "cmd/daemon.h"
 #include "cmd/dev_verbs.h"
+#include "cmd/kafka/config_providers.h"
 #include "cmd/logging.h"
 #include "cmd/server/dev.h"
 #include "core/base/error_text.h"
@@ -53,6 +54,7 @@ std::expected<broker::ServerProperties, std::string> read_config(const std::stri
   if (!parsed)
     return std::unexpected(file + ":" + std::to_string(parsed.error().detail) + ": malformed \\uxxxx escape");
   properties.add(file, *parsed);
+  if (auto ok = resolve_variables(properties.values); !ok) return std::unexpected(file + ": " + ok.error());
   return properties;
 }
 

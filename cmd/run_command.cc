@@ -8,6 +8,7 @@
 #include "cmd/config_toml.h"
 #include "cmd/help.h"
 #include "cmd/kafka/client_config.h"
+#include "cmd/kafka/config_providers.h"
 #include "cmd/kafka/properties_file.h"
 #include "cmd/logging.h"
 
@@ -27,8 +28,8 @@ std::string servers_in_files(const Parsed& parsed, const std::map<std::string, s
     const auto file = parsed.maybe(option);
     const auto context = configured.find(option);
     if (!file || (context != configured.end() && context->second == *file)) continue;
-    const auto properties = read_properties_file(*file);
-    if (!properties) continue;  // the tool tells
+    auto properties = read_properties_file(*file);
+    if (!properties || !resolve_variables(*properties)) continue;  // the tool tells
     if (const auto servers = properties->find("bootstrap.servers"); servers != properties->end()) {
       return servers->second;
     }

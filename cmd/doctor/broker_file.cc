@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "cmd/kafka/config_providers.h"
 #include "core/broker/zk/paths.h"
 #include "storage/fs.h"
 #include "storage/kafka/names.h"
@@ -88,7 +89,9 @@ BrokerFileFacts ask_broker_file(const std::string& file, broker::LoadedConfig lo
 Findings check_broker_file(const std::string& file, const std::vector<Property>& properties) {
   broker::ServerProperties given;
   given.add(file, properties);
-  auto loaded = broker::load_config(given);
+  const auto resolved = resolve_variables(given.values);
+  auto loaded =
+      resolved ? broker::load_config(given) : std::unexpected(broker::ConfigProblem{file, 0, {}, {}, resolved.error()});
   if (!loaded) {
     const broker::ConfigProblem& p = loaded.error();
     const std::string value = p.key.empty() ? "" : p.key + "=" + p.value + ": ";

@@ -5,6 +5,7 @@
 
 #include "cmd/command.h"
 #include "cmd/kafka/client_keys.h"
+#include "cmd/kafka/config_providers.h"
 #include "cmd/kafka/properties_file.h"
 #include "cmd/server/oauth_token.h"
 #include "cmd/server/random_bytes.h"
@@ -70,8 +71,10 @@ int report_trace(const Uncaught& e) {
 }
 
 std::expected<void, Uncaught> ClientConfig::load(const std::string& path) {
-  const auto properties = read_properties_file(path);
+  auto properties = read_properties_file(path);
   if (!properties) return std::unexpected(properties.error());
+  if (auto ok = resolve_variables(*properties); !ok)
+    return std::unexpected(config_exception(path + ": " + ok.error(), ""));
   for (const auto& [key, value] : *properties) values_[key] = value;
   return {};
 }

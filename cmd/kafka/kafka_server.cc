@@ -12,6 +12,7 @@
 #include "cmd/command.h"
 #include "cmd/daemon.h"
 #include "cmd/help.h"
+#include "cmd/kafka/config_providers.h"
 #include "cmd/last_will.h"
 #include "cmd/logging.h"
 #include "cmd/process_title.h"
@@ -119,6 +120,7 @@ std::expected<broker::ServerProperties, std::string> server_properties(const Sta
   }
   out.add("environment", container_variables());
   out.add("--override", arguments.overrides);
+  if (auto ok = resolve_variables(out.values); !ok) return std::unexpected("kafka-server-start: " + ok.error());
   return out;
 }
 

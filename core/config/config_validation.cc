@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/config/dynamic_config.h"
+#include "core/config/variables.h"
 
 namespace kz::broker {
 
@@ -51,6 +52,11 @@ std::expected<void, std::string> BrokerConfigs::validate_dynamic(const ConfigMap
   for (const auto& [name, value] : properties) {
     const ConfigKey* key = find_broker_or_listener_key(name);
     if (!key) continue;  // custom keys are kept for plugins
+    // Whoever may alter a configuration would read the broker's files by them.
+    if (first_variable(value)) {
+      return std::unexpected(name +
+                             " has a variable, ${...}: those are resolved in server.properties alone; give its value");
+    }
     if (auto parsed = parse_config(*key, value); !parsed) return std::unexpected(std::move(parsed.error()));
   }
   if (!per_broker && !broker_only.empty()) {

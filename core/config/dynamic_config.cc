@@ -4,6 +4,8 @@
 
 #include "core/base/text.h"
 
+#include "core/config/variables.h"
+
 namespace kz::broker {
 
 namespace {
@@ -57,7 +59,7 @@ std::vector<std::string> BrokerConfigs::set_dynamic(bool per_broker, const Confi
   ConfigMap valid;
   for (const auto& [name, value] : properties) {
     const ConfigKey* key = find_broker_or_listener_key(name);
-    if (!key || key->dynamic == ConfigDynamic::kReadOnly || !parse_config(*key, value)) {
+    if (!key || key->dynamic == ConfigDynamic::kReadOnly || !parse_config(*key, value) || first_variable(value)) {
       refused.push_back(name);
     } else {
       valid[name] = value;

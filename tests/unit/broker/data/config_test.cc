@@ -391,6 +391,16 @@ TEST_CASE("a topic's effective configuration: broker's values, then its own") {
   CHECK(configs.log_config("t").segment_bytes == 5000);
 }
 
+TEST_CASE("the text of a variable never becomes a dynamic password") {
+  const ConfigMap stored{{"listener.name.a.ssl.key.password", "${file:/secrets:key}"}};
+  CHECK(!BrokerConfigs::validate_dynamic(stored, true));
+  BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"}});
+  CHECK(configs.set_dynamic(true, stored).size() == 1);
+  for (const char* none : {"${a}:}", "${a:b", "$a:b}"}) {
+    CHECK(BrokerConfigs::validate_dynamic({{stored.begin()->first, none}}, true));
+  }
+}
+
 TEST_CASE("what may change at run time, and where") {
   const auto why = [](const ConfigMap& m, bool per_broker) {
     const auto r = BrokerConfigs::validate_dynamic(m, per_broker);
