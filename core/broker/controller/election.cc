@@ -71,6 +71,13 @@ Task<> Controller::elect() {
 }
 
 Task<> Controller::try_become(int32_t epoch, int32_t version) {
+  if (epoch == INT32_MAX) {
+    log_.error(
+        "/controller_epoch holds {}, which cannot be raised; no election is possible: stop all brokers, set it to the "
+        "highest controller_epoch in the partitions' state znodes (lower those that hold this number), and start them",
+        epoch);
+    co_return;
+  }
   ControllerNode node;
   node.broker = config_.broker_id;
   node.timestamp_ms = executor_.now().wall_ms;

@@ -258,3 +258,15 @@ TEST_CASE("a state znode with the last leader epoch stops no controller") {
   CHECK(c.state("t", 1).leader == 3);
   CHECK(c.zk.data(zkpath::state({"t", 0})) == encode_partition_state(forged));
 }
+
+TEST_CASE("the last controller epoch does not wrap") {
+  Cluster c;
+  c.start(1);
+  c.start(2);
+  c.admin.set("/controller_epoch", "2147483647", -1, [](const ZkResult&) {});
+  c.executor.run();
+  c.members[1]->session.abandon();
+  c.members[1]->session.close();
+  c.executor.run();
+  CHECK(c.zk.data("/controller_epoch") == "2147483647");
+}
