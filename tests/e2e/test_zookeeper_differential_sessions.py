@@ -1,0 +1,112 @@
+"""kz answers as Apache ZooKeeper does (tests/lib/zkdifferential.py): malformed requests, sessions, and the scripts through a follower."""
+import pytest
+
+from test_zookeeper_differential_access import SUPER, permissions, quotas
+from test_zookeeper_differential_nodes import creations, paths, versions, watches
+from zkdifferential import Three, compare, create, create_ttl, look, path_int, path_watch, same, set_acl, set_data, transcript
+from zkwire import OPEN, Closed, Connection, acls, buf, i32, i64, multi, vec
+
+
+def malformed(book):
+    """Bodies cut at every place, null and negative lengths: answered, never a crash; connections that must close do."""
+    s = book.session()
+    s("create", create("/t", b"data"))
+    bodies = {"create": create("/t/c", b"d", acls((31, "world", "anyone"))), "create2": create("/t/c"), "delete": path_int("/t/c"),
+              "exists": path_watch("/t"), "getData": path_watch("/t"), "setData": set_data("/t", b"new"), "getACL": buf("/t"),
+              "setACL": set_acl("/t", OPEN), "getChildren": path_watch("/t"), "getChildren2": path_watch("/t"), "sync": buf("/t"),
+              "multi": multi(("create", create("/t/m")), ("delete", path_int("/t/m"))), "multiRead": multi(("getData", path_watch("/t"))),
+              "createContainer": create("/t/k", flags=4), "createTTL": create_ttl("/t/ttl", 1000), "checkWatches": path_int("/t", 1),
+              "removeWatches": path_int("/t", 1), "addWatch": path_int("/t", 0), "getEphemerals": buf("/t"), "getAllChildrenNumber": buf("/t"),
+              "setWatches": i64(0) + vec([]) + vec(["/t/no"]) + vec([]), "setWatches2": i64(0) + vec([]) * 5}
+    for op, body in bodies.items():
+        for n in range(len(body)):
+            s(op, body[:n])
+        s(op, body + b"trailing")
+        s(op, b"\xff\xff\xff\xfe" + body[4:])
+        s(op, b"\x7f\xff\xff\xff" + body[4:])
+        s("delete", path_int("/t/c"))
+        s("delete", path_int("/t/k"))
+        s("delete", path_int("/t/ttl"))
+    look(s, "/t")
+    look(s, "/")
+    for op in (0, 10, 12345, 23, 108, -1, -12, 99):
+        t = book.session(f"op {op}")
+        t(op, b"", label="unknown")
+        t.expect_close()
+    # Frames of all lengths: what is too short for a header closes the connection, what is too large too.
+    for n in (0, 1, 4, 7):
+        t = book.session(f"a frame of {n} bytes")
+        t.c.frame(b"\0" * n)
+        t.expect_close()
+    for length in (-1, 0xfffff + 1, 2**31 - 1):
+        t = book.session(f"a frame that says {length}")
+        t.c.socket.sendall(i32(length))
+        t.expect_close()
+    rest = len(create("/large", b"")) + 8
+    for size in (0xfffff - rest - 1, 0xfffff - rest, 0xfffff - rest + 1):
+        t = book.session(f"data of {size}")
+        t("create", create("/large", b"x" * size), label=f"of {size}")
+        t("getChildren2", path_watch("/large"))
+        t("delete", path_int("/large"))
+    # Instead of a connect request.
+    whole = i32(0) + i64(0) + i32(10000) + i64(0) + buf(b"\0" * 16)
+    for n in (0, 4, 12, 20, 27, 30):
+        c = Connection(book.port, connect=False)
+        c.frame(whole[:n])
+        try:
+            book.note("connect request cut", n, c.read_frame())
+        except Closed:
+            book.note("connect request cut", n, "closed")
+    look(book.session("end"), "/")
+
+
+def test_malformed(kz, tmp_path):
+    compare(kz, tmp_path, malformed)
+
+
+def sessions(book):
+    for timeout in (-1, 0, 1, 3999, 4000, 5000, 40000, 40001, 2**31 - 1):
+        book.session(f"timeout {timeout}", timeout_ms=timeout)("closeSession")
+    a = book.session("old client", tail=b"")
+    a("create", create("/e", flags=1))
+    b = book.session("taken over", session=a.c.session, password=a.c.password)
+    a.expect_close()
+    b("getEphemerals", buf("/"))
+    b("getData", path_watch("/e"))
+    unknown = Connection(book.port, session=1234567, password=b"0" * 16)
+    book.note("unknown session", unknown.connect_response)
+    with pytest.raises(Closed):
+        Connection(book.port, last_zxid=1 << 40)
+    # Last: the original lets anybody close a session's connection so.
+    wrong = Connection(book.port, session=a.c.session, password=b"0" * 16)
+    book.note("wrong password", wrong.connect_response)
+    c = book.session("again", session=a.c.session, password=a.c.password)
+    c("closeSession")
+    c.expect_close()
+    gone = Connection(book.port, session=a.c.session, password=a.c.password)
+    book.note("closed session", gone.connect_response)
+    book.session("last")("exists", path_watch("/e"))
+
+
+def test_sessions(kz, tmp_path):
+    compare(kz, tmp_path, sessions, lasting="")
+
+
+def everything(book):
+    for script in (paths, creations, versions, watches, permissions, quotas, malformed, sessions):
+        script(book)
+
+
+@pytest.mark.parametrize("extra", ["", "enableEagerACLCheck=true\n"], ids=["", "eager"])
+def test_through_a_follower(kz, tmp_path, extra):
+    """The same scripts on ensembles: every write is forwarded to the leader."""
+    extra += SUPER + "extendedTypesEnabled=true\nenforceQuota=true\n"
+    mine = transcript(Three(kz, tmp_path / "kz", "kz", extra), everything)
+    for attempt in range(4):
+        # Busy servers of Apache 3.8.0 at times leave a write without an answer, until the session ends, or compare it with quotas
+        # that do not yet count the one before: what differs has to differ again.
+        try:
+            return same(transcript(Three(kz, tmp_path / f"apache{attempt}", "apache", extra), everything), mine)
+        except (TimeoutError, AssertionError):
+            if attempt == 3:
+                raise
