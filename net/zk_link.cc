@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <map>
+#include <ranges>
 #include <unordered_map>
 
 #include "core/base/log.h"
@@ -18,6 +19,9 @@ const log::Logger& zk_link_log() {
   return l;
 }
 
+// For one connection, beside a frame; and for all that are closing together.
+constexpr size_t kUnsentBytesMax = 64 << 20;
+
 class ZkConnection;
 
 }  // namespace
@@ -28,6 +32,7 @@ struct ZkLink::Impl : std::enable_shared_from_this<ZkLink::Impl> {
   void open_connection(SecuredSocket socket, const Address& peer, size_t frame_max);
   std::shared_ptr<ZkConnection> find(ConnId conn) const;
   void forget(ConnId conn);
+  void close_after_send(const std::shared_ptr<ZkConnection>& c);
   void leave(const std::string& ip);
 
   Reactor& reactor;
@@ -37,6 +42,7 @@ struct ZkLink::Impl : std::enable_shared_from_this<ZkLink::Impl> {
   MemoryGate gate;
   std::vector<std::unique_ptr<Listener>> listeners;
   std::unordered_map<ConnId, std::shared_ptr<ZkConnection>> open;
+  std::vector<std::weak_ptr<ZkConnection>> closing;
   std::map<std::string, int32_t> per_ip;  // handshakes included
   ZkLinkCounts counts;
   TlsHandshakes handshakes{reactor};
@@ -50,6 +56,14 @@ class ZkConnection final : public Connection {
                std::weak_ptr<ZkLink::Impl> link)
       : Connection(reactor, socket.fd, id, options, std::move(socket.tls)), link_(std::move(link)) {}
   ZkConnStats stats;
+
+  // Not reading its requests stops answers, but not the events of its watches.
+  void fail_if_far_behind() {
+    if (bytes_to_send() <= kUnsentBytesMax + frame_max()) return;
+    zk_link_log().warn("Closing the connection from /{}:{}: {} bytes wait for it; it has to read faster or watch less",
+                       stats.ip, stats.port, bytes_to_send());
+    fail_with({Errc::kTimeout, "a client that does not read"});
+  }
 
  private:
   void on_frame(Slice frame) override {
@@ -92,6 +106,22 @@ void ZkLink::Impl::forget(ConnId conn) {
   if (it == open.end()) return;
   leave(it->second->stats.ip);
   open.erase(it);
+}
+
+// No limit of connections counts those that are closing: the oldest make room.
+void ZkLink::Impl::close_after_send(const std::shared_ptr<ZkConnection>& c) {
+  forget(c->id());
+  c->close_after_send();
+  if (c->closed()) return;
+  size_t bytes = 0;
+  for (const auto& weak : std::views::reverse(closing)) {
+    const auto older = weak.lock();
+    if (!older) continue;
+    if (bytes > kUnsentBytesMax) older->close();
+    bytes += older->bytes_to_send();
+  }
+  std::erase_if(closing, [](const auto& weak) { return weak.expired(); });
+  closing.push_back(c);
 }
 
 // Somebody waits for memory: those who hold some for a frame that they do not send make room.
@@ -190,6 +220,7 @@ void ZkLink::send(ConnId conn, Slice body) {
   const auto c = impl_->find(conn);
   if (!c) return;
   ++c->stats.sent;
+  c->fail_if_far_behind();
   c->send_frame(Chain(std::move(body)));
 }
 
@@ -197,15 +228,15 @@ void ZkLink::send_raw(ConnId conn, Chain bytes, uint64_t frames) {
   const auto c = impl_->find(conn);
   if (!c) return;
   c->stats.sent += frames;
+  c->fail_if_far_behind();
   c->send_raw(std::move(bytes));
 }
 
 void ZkLink::send_text_and_close(ConnId conn, std::string text) {
   const auto c = impl_->find(conn);
   if (!c) return;
-  impl_->forget(conn);
   c->send_raw(Chain(Slice::copy_of(text)));
-  c->close_after_send();
+  impl_->close_after_send(c);
 }
 
 void ZkLink::close(ConnId conn) {
@@ -216,10 +247,7 @@ void ZkLink::close(ConnId conn) {
 }
 
 void ZkLink::close_after_send(ConnId conn) {
-  const auto c = impl_->find(conn);
-  if (!c) return;
-  impl_->forget(conn);
-  c->close_after_send();
+  if (const auto c = impl_->find(conn)) impl_->close_after_send(c);
 }
 
 void ZkLink::pause(ConnId conn) {

@@ -182,6 +182,11 @@ void QuorumZooKeeperServer::Impl::carry_out(zk::Send& e) {
   auto& out = outgoing_[e.conn];
   out.bytes.append(std::move(e.bytes));
   ++out.frames;
+  // The link stops reading from a client that takes no answers only when it has them.
+  constexpr size_t kGatheredBytesMax = 256 << 10;
+  if (out.bytes.size() < kGatheredBytesMax) return;
+  client_link_->send_raw(e.conn, std::move(out.bytes), out.frames);
+  outgoing_.erase(e.conn);
 }
 
 void QuorumZooKeeperServer::Impl::carry_out(zk::Close& e) {

@@ -17,6 +17,14 @@ struct Pipeline::Connection {
   Ids auth;
   std::unique_ptr<DigestMd5Server> sasl;  // once an exchange has begun
   std::deque<Entry> queue;
+  size_t held = 0;  // its requests in held_
+  bool idle() const { return queue.empty() && held == 0; }
+  // Bytes since it was idle last.
+  struct Round {
+    size_t written = 0, written_max = 0;  // by all writes, by the largest
+    size_t expected = 0;                  // of answers to the requests that had to wait
+    size_t answered = 0;                  // to reads
+  } round;
   TimePoint touched;         // last frame
   std::vector<Slice> early;  // frames that came before the session was ready
   ConnectionStats stats;

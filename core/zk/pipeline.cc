@@ -157,6 +157,7 @@ void Pipeline::on_frame(ConnId conn, Slice frame, Now now, Effects& out) {
       c->early.push_back(std::move(frame));
       return;
     case Connection::State::kOpen:
+      if (c->idle()) c->round = {};
       request(*c, frame, now, out);
       break;
     case Connection::State::kClosing:
@@ -189,7 +190,9 @@ void Pipeline::request(Connection& c, const Slice& frame, Now now, Effects& out)
     const auto body_bytes = static_cast<int32_t>(frame.size() - kRequestHeaderBytes);
     if (body_bytes > config_.large_request_threshold) held.large_bytes = body_bytes;
   }
+  weigh(c, op, r, out);
   if (hold_back()) {
+    ++c.held;
     large_bytes_ += held.large_bytes;
     metrics_.add(Counter::kRequestThrottleWaitCount);
     held_.push_back(std::move(held));
@@ -411,16 +414,13 @@ void Pipeline::answered(Connection& c, Now now, Effects& out) {
     if (ensemble_) metrics_.add(Percentile::kReadCommitprocTimeMs, (now.mono.ns - entry.received.ns) / 1'000'000);
     pop();
     reply_to_read(c, entry, now, out);
-    if (!find(conn)) return;  // that was its closeSession
+    if (!find(conn)) return;
   }
   if (ensemble_) {
     metrics_.add(Basic::kReadsAfterWriteInSessionQueue, reads);
     metrics_.add(Basic::kReadsIssuedFromSessionQueue, reads);
   }
-  if (c.paused && (c.queue.empty() || !too_many_outstanding())) {
-    c.paused = false;
-    out.emplace_back(Resume{c.id});
-  }
+  resume_if_room(c, out);
 }
 
 void Pipeline::on_synced(SessionId session, int32_t cxid, Now now, Effects& out) {

@@ -172,6 +172,12 @@ class Pipeline : private TreeEvents {
   void finished(const Entry& entry);
   bool too_many_outstanding() const;
   // throttling (pipeline_throttle.cc)
+  void pause(Connection& c, Effects& out);
+  void resume_if_room(Connection& c, Effects& out);
+  void weigh(Connection& c, OpCode op, Reader& r, Effects& out);
+  size_t expected_answer(Connection& c, OpCode op, Reader& r, Effects& out);
+  size_t expected_of_node(const Connection& c, OpCode op, std::string_view path) const;
+  bool drop_if_outgrown(Connection& c, Effects& out);
   bool hold_back() const;
   void release_held(Now now, Effects& out);
   void orphan_held(const Connection& c);

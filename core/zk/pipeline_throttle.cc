@@ -2,11 +2,20 @@
 // the order of arrival, before it is looked at. Source: RequestThrottler, ZooKeeperServer.checkRequestSize* @ 3.8.0.
 // Unlike there, a request that waited is let in as soon as there is room; the stall time bounds how late a stale one is
 // noticed.
+// Reads behind a write cannot wait for their client to take answers: its next write is applied when the order says so,
+// and they must not see it. So they are weighed as they come, and a connection that has asked for enough is not read.
+#include <algorithm>
+
 #include "core/zk/connection.h"
+#include "core/zk/multi.h"
 #include "core/zk/pipeline.h"
 
 namespace kz::zk {
 namespace {
+
+constexpr size_t kExpectedBytesMax = 4 << 20;
+constexpr size_t kAnsweredBytesMax = 8 * kExpectedBytesMax;  // other sessions may enlarge what was weighed
+constexpr size_t kBareAnswerBytes = 100;                     // a header and a Stat
 
 bool may_be_refused(OpCode op) { return op != OpCode::kPing && op != OpCode::kCloseSession; }
 
@@ -17,10 +26,80 @@ void Pipeline::enqueue(Connection& c, Entry entry, Effects& out) {
   c.queue.push_back(std::move(entry));
   ++in_process_;
   in_process_bytes_ += c.queue.back().frame_bytes;
-  if (!c.paused && too_many_outstanding()) {
-    c.paused = true;
-    out.emplace_back(Pause{c.id});
+  if (too_many_outstanding()) pause(c, out);
+}
+
+void Pipeline::pause(Connection& c, Effects& out) {
+  if (!std::exchange(c.paused, true)) out.emplace_back(Pause{c.id});
+}
+
+void Pipeline::resume_if_room(Connection& c, Effects& out) {
+  if (!c.paused || (!c.queue.empty() && too_many_outstanding())) return;
+  if (!c.idle() && c.round.expected > kExpectedBytesMax) return;
+  c.paused = false;
+  out.emplace_back(Resume{c.id});
+}
+
+void Pipeline::weigh(Connection& c, OpCode op, Reader& r, Effects& out) {
+  const size_t body_bytes = r.remaining();
+  const OpKind kind = kind_of(op);
+  if (kind == OpKind::kWrite) {
+    c.round.written += body_bytes;
+    c.round.written_max = std::max(c.round.written_max, body_bytes);
   }
+  const bool waits = hold_back() || (kind == OpKind::kRead && !c.queue.empty());
+  if (!waits) return;
+  c.round.expected += kBareAnswerBytes + body_bytes + expected_answer(c, op, r, out);
+  if (c.round.expected > kExpectedBytesMax) pause(c, out);
+}
+
+// What the tree has now, and what the connection's own writes can make of it.
+size_t Pipeline::expected_answer(Connection& c, OpCode op, Reader& r, Effects& out) {
+  switch (op) {
+    case OpCode::kGetData:
+    case OpCode::kGetChildren:
+    case OpCode::kGetChildren2: {
+      PathRequest q;
+      return jute::read(r, q, config_.jute) ? expected_of_node(c, op, q.path) : 0;
+    }
+    case OpCode::kMultiRead: {
+      const auto ops = decode_multi(r, config_.jute);
+      if (!ops) return 0;
+      size_t bytes = 0;
+      for (const MultiOp& one : *ops) {
+        const auto* q = std::get_if<PathRequest>(&one.request);
+        if (!q || bytes > kExpectedBytesMax) break;
+        bytes += kBareAnswerBytes + expected_of_node(c, one.type, q->path);
+      }
+      return bytes;
+    }
+    case OpCode::kGetAcl:
+    case OpCode::kGetEphemerals:
+    case OpCode::kWhoAmI:
+      // Rare, and they leave neither a watch nor a count: tried out.
+      scratch_.clear();
+      read(c, op, r, out);
+      return scratch_.size() + c.round.written;
+    default:
+      return 0;
+  }
+}
+
+size_t Pipeline::expected_of_node(const Connection& c, OpCode op, std::string_view path) const {
+  const DataTree& tree = database_->tree;
+  const Node* node = tree.find(path);
+  if (op == OpCode::kGetData) return std::max(node ? node->data().size() : 0, c.round.written_max);
+  size_t bytes = c.round.written;
+  if (node) tree.children_of(*node).for_each([&](const Node* child) { bytes += 4 + child->name().size(); });
+  return bytes;
+}
+
+bool Pipeline::drop_if_outgrown(Connection& c, Effects& out) {
+  if (c.round.answered <= kAnsweredBytesMax) return false;
+  log_.warn("Closing a connection from /{}: its waiting reads take more than {} bytes of answers; send fewer at once",
+            c.stats.ip, kAnsweredBytesMax);
+  drop(c, out);
+  return true;
 }
 
 void Pipeline::finished(const Entry& entry) {
@@ -70,7 +149,9 @@ void Pipeline::release_held(Now now, Effects& out) {
     const bool late = config_.throttled_op_wait_time_ms > 0 && waited > ms(config_.throttled_op_wait_time_ms);
     if (late && may_be_refused(op)) metrics_.add(Counter::kThrottledOps);
     if (c) {
+      --c->held;
       process(*c, held, late && may_be_refused(op), now, out);
+      if (find(held.conn)) resume_if_room(*c, out);
     } else if (!late || !may_be_refused(op)) {
       process_orphan(held, now, out);
     }

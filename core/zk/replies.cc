@@ -161,6 +161,7 @@ void Pipeline::reply_to_read(Connection& c, const Entry& entry, Now now, Effects
   if (static_cast<OpCode>(entry.header.type) == OpCode::kCloseSession) {
     return close_local(c, entry.header, entry.received, now, out);
   }
+  if (drop_if_outgrown(c, out)) return;
   Reader r(entry.frame);
   r.skip(8);
   scratch_.clear();
@@ -171,6 +172,7 @@ void Pipeline::reply_to_read(Connection& c, const Entry& entry, Now now, Effects
   const KeeperCode err = session == KeeperCode::kOk ? read(c, op, r, out) : session;
   // A multiRead that fails in the middle shows what came before.
   if (err != KeeperCode::kOk && op != OpCode::kMultiRead) scratch_.clear();
+  c.round.answered += scratch_.size();
   reply(c, entry.header, err, entry.received, now, out);
 }
 

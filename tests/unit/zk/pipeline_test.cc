@@ -340,3 +340,48 @@ TEST_CASE("the end of a session fits a packet to the followers, whatever its nod
   CHECK(std::ssize(s.log.back().bytes()) < s.config.jute.item_max());
   CHECK(s.code(s.client(), OpCode::kExists, PathRequest{path + 'c', false}) == KeeperCode::kNoNode);
 }
+
+TEST_CASE("a connection whose waiting reads ask for megabytes is not read until they are answered") {
+  for (const char* settings : {"", "request_throttle_max_requests=1\n"}) {
+    Server s(settings);
+    const ConnId c = s.client();
+    const std::string large(1'000'000, 'x');
+    s.call(c, OpCode::kCreate, create("/large", large));
+    s.call(c, OpCode::kCreate, create("/large/" + large, "", 1));
+    s.auto_durable = false;
+    const auto taken_behind = [&](const CreateRequest& write, OpCode op, const Slice& body) {
+      s.request(c, 0, OpCode::kCreate, write);
+      int32_t reads = 0;
+      while (reads < 200 && !s.inbox[c].paused) {
+        s.frame(c, std::string(jute::encode(RequestHeader{++reads, static_cast<int32_t>(op)}).text()) +
+                       std::string(body.text()));
+      }
+      s.sync();
+      for (int32_t xid = 0; xid <= reads; ++xid) CHECK(s.reply(c).value().header.xid == xid);
+      CHECK_FALSE(s.inbox[c].paused);
+      return reads;
+    };
+    const PathRequest get{"/large", false};
+    CHECK(taken_behind(create("/a"), OpCode::kGetData, jute::encode(get)) == 5);
+    CHECK(taken_behind(create("/b"), OpCode::kGetChildren, jute::encode(get)) == 5);
+    CHECK(taken_behind(create("/c"), OpCode::kGetEphemerals, jute::encode(PathOnly{"/"})) == 5);
+    CHECK(taken_behind(create("/d"), OpCode::kMultiRead,
+                       encode_multi(std::vector(3, MultiOp{OpCode::kGetData, get}))) == 2);
+    CHECK(taken_behind(create("/e", large), OpCode::kGetData, jute::encode(PathRequest{"/e", false})) == 5);
+    CHECK(taken_behind(create("/f"), OpCode::kGetData, jute::encode(PathRequest{"/f", false})) == 200);
+  }
+}
+
+TEST_CASE("waiting reads that another session makes huge end their connection") {
+  Server s;
+  const ConnId c = s.client(), other = s.client();
+  s.auto_durable = false;
+  s.request(other, 1, OpCode::kCreate, create("/large", std::string(1'000'000, 'x')));
+  s.request(c, 1, OpCode::kCreate, create("/before"));
+  for (int32_t xid = 2; xid < 100; ++xid) s.request(c, xid, OpCode::kGetData, PathRequest{"/large", false});
+  s.request(c, 100, OpCode::kCreate, create("/after"));
+  s.sync();
+  CHECK(s.inbox[c].closed);
+  CHECK(s.inbox[c].frames.size() < 40);
+  CHECK(s.pipeline->outstanding() == 0);
+}

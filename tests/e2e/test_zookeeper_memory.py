@@ -1,0 +1,90 @@
+"""Clients that ask ZooKeeper for gigabytes, and read them late or never: the most memory that the server ever had stays small."""
+import pathlib
+import re
+
+import pytest
+
+import zkensemble
+import zklib
+from zkwire import OPEN, OPS, Closed, Connection, buf, i32, multi
+
+LARGE = b"x" * 1_000_000
+GET = ("getData", buf("/n") + b"\0")
+GET_FOUR = ("multiRead", multi(*[GET] * 4))
+
+
+@pytest.fixture(params=["standalone", "follower"])
+def server(kz, tmp_path, request):
+    if request.param == "standalone":
+        alone = zklib.ZkServer(kz, tmp_path, "tickTime=2000\n").start()
+        yield alone
+        alone.stop()
+    else:
+        with zkensemble.Ensemble(kz, tmp_path, {1: "kz", 2: "kz"}, tick_ms=2000) as ensemble:
+            yield ensemble[2 if ensemble.start().wait_serving() == 1 else 1]
+
+
+def peak_mb(server):
+    return int(re.search(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{server.process.p.pid}/status").read_text())[1]) // 1024
+
+
+def creator(server, path, data=b""):
+    c = Connection(server.port)
+    assert c.call("create", buf(path) + buf(data) + OPEN + i32(0))[2] == 0
+    return c
+
+
+def set_data(path, data=b""):
+    return "setData", buf(path) + buf(data) + i32(-1)
+
+
+def send_together(c, requests):
+    c.socket.sendall(b"".join(buf(i32(xid) + i32(OPS[op]) + body) for xid, (op, body) in enumerate(requests)))
+
+
+def test_reads_that_nobody_takes(server):
+    other, before = creator(server, "/n", LARGE), peak_mb(server)
+    scripts = [[GET] * 300, [set_data("/")] + [GET] * 300, [set_data("/"), GET_FOUR] * 100]
+    clients = [Connection(server.port) for _ in scripts]
+    for c, script in zip(clients, scripts):
+        send_together(c, script)
+        c.reply()
+    for _ in range(50):
+        assert other.call(*set_data("/"))[2] == 0
+    assert peak_mb(server) - before < 100
+
+
+def test_reads_between_two_writes_are_all_answered(server):
+    c, before = creator(server, "/n"), peak_mb(server)
+    send_together(c, [set_data("/n", LARGE)] + [GET] * 1000 + [set_data("/n", b"later"), GET])
+    for expected, data in enumerate([b""] + [buf(LARGE)] * 1000 + [b"", buf("later")]):
+        xid, _, err, body = c.reply()
+        assert (xid, err, body.startswith(data)) == (expected, 0, True)
+    assert peak_mb(server) - before < 100
+
+
+def test_a_watcher_that_never_reads_loses_its_connection(server):
+    path = "/" + "p" * 20_000
+    writer, deaf, awake = creator(server, path), Connection(server.port), Connection(server.port)
+    before = peak_mb(server)
+    for c in (deaf, awake):
+        assert c.call("addWatch", buf("/") + i32(1))[2] == 0
+    for _ in range(1200):
+        assert writer.call("multi", multi(*[set_data(path)] * 10))[2] == 0
+        awake.ping()
+        assert len(awake.take_events()) == 10
+    assert peak_mb(server) - before < 200
+    assert "read faster or watch less" in server.process.output()
+    with pytest.raises(Closed):
+        deaf.ping()
+
+
+def test_connections_that_end_with_unread_answers(server):
+    clients, before = [creator(server, "/n", LARGE)], peak_mb(server)
+    for _ in range(80):
+        # Taking the session over closes the connection before.
+        c = Connection(server.port, session=clients[0].session, password=clients[0].password)
+        clients.append(c)
+        send_together(c, [set_data("/"), GET_FOUR, GET_FOUR])
+        c.reply()
+    assert peak_mb(server) - before < 200
