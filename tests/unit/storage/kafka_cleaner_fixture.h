@@ -39,11 +39,11 @@ struct CleanerFixture {
     manager.defaults = config;
     manager.wall_ms = [this] { return wall.load(); };
     manager.background = threads;
-    logs = std::make_unique<storage::LogManager>(disk, manager);
+    logs = std::make_unique<storage::LogManager>(*fs, manager);
     logs->on_directory_failed = [this](const std::string&, const std::string& why) { failures.push_back(why); };
     REQUIRE(logs->open());
     REQUIRE(logs->load());
-    cleaner = std::make_shared<storage::LogCleaner>(disk, *logs, options, 7, threads);
+    cleaner = std::make_shared<storage::LogCleaner>(*fs, *logs, options, 7, threads);
     cleaner->load();
     REQUIRE(logs->get_or_create(kCompacted, config, {}, true));
     log = logs->find_log(kCompacted);
@@ -108,6 +108,7 @@ struct CleanerFixture {
   std::string entry(Offset offset) const { return "0\n1\nt 0 " + std::to_string(offset) + "\n"; }
 
   sim::SimDisk disk;
+  storage::FileSystem* fs = &disk;
   const bool threads;
   std::atomic<int64_t> wall{kTime};
   LogConfig config;

@@ -9,63 +9,13 @@
 
 #include "storage/kafka/log_manager.h"
 #include "tests/unit/storage/kafka_log_fixture.h"
+#include "tests/unit/storage/watched_fs.h"
 
 using namespace kz;
 using namespace kz::test;
 using namespace kz::storage;
 
 namespace {
-
-// Passes everything on; tells of syncs before they happen and of renames after.
-class WatchedFs final : public FileSystem {
- public:
-  explicit WatchedFs(FileSystem& to) : to_(to) {}
-  std::function<void()> before_sync = [] {};
-  std::function<void()> after_rename = [] {};
-
-  Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override {
-    KZ_TRY(auto file, to_.open(path, mode));
-    return std::make_unique<WatchedFile>(*this, std::move(file));
-  }
-  Status rename(const std::string& from, const std::string& to) override {
-    const Status done = to_.rename(from, to);
-    after_rename();
-    return done;
-  }
-  Status remove(const std::string& path) override { return to_.remove(path); }
-  Status remove_tree(const std::string& path) override { return to_.remove_tree(path); }
-  Status create_directories(const std::string& path) override { return to_.create_directories(path); }
-  Status sync_directory(const std::string& path) override { return to_.sync_directory(path); }
-  Status sync_file_system(const std::string& path) override { return to_.sync_file_system(path); }
-  Result<FileInfo> stat(const std::string& path) override { return to_.stat(path); }
-  Status set_modified(const std::string& path, int64_t mtime_ms) override { return to_.set_modified(path, mtime_ms); }
-  Result<std::vector<std::string>> list(const std::string& directory) override { return to_.list(directory); }
-  Result<std::unique_ptr<FileLock>> lock(const std::string& path) override { return to_.lock(path); }
-  Result<std::pair<int64_t, int64_t>> space(const std::string& path) override { return to_.space(path); }
-
- private:
-  class WatchedFile final : public File {
-   public:
-    WatchedFile(WatchedFs& fs, std::unique_ptr<File> file) : fs_(fs), file_(std::move(file)) {}
-    Result<size_t> pread(MutableBytes into, int64_t position) override { return file_->pread(into, position); }
-    Status pwritev(std::span<const Bytes> pieces, int64_t position) override {
-      return file_->pwritev(pieces, position);
-    }
-    Status sync() override {
-      fs_.before_sync();
-      return file_->sync();
-    }
-    Status truncate(int64_t size) override { return file_->truncate(size); }
-    Result<int64_t> size() override { return file_->size(); }
-    int fd() const override { return file_->fd(); }
-    const std::string& path() const override { return file_->path(); }
-
-   private:
-    WatchedFs& fs_;
-    std::unique_ptr<File> file_;
-  };
-  FileSystem& to_;
-};
 
 struct Deletion {
   Deletion() {

@@ -2,11 +2,14 @@
 #pragma once
 #include "storage/kafka/log_manager.h"
 #include "tests/unit/storage/kafka_log_fixture.h"
+#include "tests/unit/storage/watched_fs.h"
 
 namespace kz::test {
 
 struct ManagerFixture {
   sim::SimDisk disk{3};
+  storage::FileSystem* fs = &disk;
+  bool threads = false;
   int64_t wall = kTime;
   std::vector<std::string> failed;
 
@@ -15,8 +18,8 @@ struct ManagerFixture {
     options.dirs = std::move(dirs);
     options.wall_ms = [this] { return wall; };
     options.seed = 5;
-    options.background = false;
-    auto m = std::make_unique<storage::LogManager>(disk, options);
+    options.background = threads;
+    auto m = std::make_unique<storage::LogManager>(*fs, options);
     m->on_directory_failed = [this](const std::string& dir, const std::string&) { failed.push_back(dir); };
     return m;
   }
@@ -27,6 +30,11 @@ struct ManagerFixture {
     REQUIRE(m->load());
     return m;
   }
+};
+
+struct WatchedManagerFixture : ManagerFixture {
+  WatchedManagerFixture() { fs = &watched; }
+  WatchedFs watched{disk};
 };
 
 inline const kafka::Uuid kId = *kafka::Uuid::parse("AAAAAAAAAAEAAAAAAAAAAg");
