@@ -21,6 +21,9 @@ void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_p
                 const LogStore& store, int64_t max_bytes, Now now, std::move_only_function<void(CopyRound)> done) {
   using Next = CopyRound::Next;
   PartitionLog& log = partition->log();
+  // For as long as the log has this record, it has the same ones before it.
+  const Offset end = log.log_end_offset();
+  const LeaderEpoch last_epoch = log.epoch_for_offset(end - 1);
   const Offset have = copy->log_end_offset();
   const Offset common = log_state::common_end(log, *copy);
   const Offset start = log.log_start_offset();
@@ -31,7 +34,7 @@ void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_p
     if (common < start) return copy->truncate_fully_and_start_at(start, kNoRole, std::move(cut));
     return copy->truncate_to(common, kNoRole, std::move(cut));
   }
-  const Result<LogReadInfo> read = log.read(have, max_bytes, INT64_MAX, true);
+  const Result<LogReadInfo> read = log.read(have, max_bytes, end, true);
   if (!read) {
     // Its records were deleted or cut in between.
     if (read.error().code == Errc::kOutOfRange) return done({});
@@ -42,10 +45,11 @@ void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_p
     return done({Next::kEnd, 0, ""});
   }
   Result<Slice> records = store.load(read->records);
+  // Behind records of a newer epoch, common_end() would never find those that were cut off meanwhile.
+  if (log.log_end_offset() < end || log.epoch_for_offset(end - 1) != last_epoch) return done({});
   if (!records) return done({Next::kRest, 0, "the log cannot be read"});
   const auto bytes = static_cast<int64_t>(records->size());
-  auto appended = [partition, copy, bytes, end = read->next_offset,
-                   done = std::move(done)](AppendResult result) mutable {
+  auto appended = [partition, copy, bytes, end, done = std::move(done)](AppendResult result) mutable {
     if (!result) return done({Next::kRest, 0, "the copy cannot be written"});
     follow_start(partition->log(), *copy);
     done({copy->log_end_offset() >= end ? Next::kEnd : Next::kMore, bytes, ""});

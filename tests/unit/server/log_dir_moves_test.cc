@@ -13,7 +13,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-struct Moves : ManagerFixture {
+struct Moves : WatchedManagerFixture {
   explicit Moves(broker::LogDirMovesConfig config = {}) : m(started()), replicas(0, *m, ms(30000), {}) {
     config.backoff = ms(1000);
     moves.emplace(config, replicas, executor,
@@ -92,6 +92,28 @@ TEST_CASE("wishes are answered as Apache's broker answers them") {
   CHECK(f.disk_jobs.empty());
   f.host(later);
   CHECK(f.m->directory_of(later) == "/a");
+}
+
+TEST_CASE("a copy keeps nothing of a log that is cut and filled again in the middle of a round") {
+  Moves f({.threads = 1, .round_bytes = 1});
+  const auto log = f.host(kTp, 1, 4);
+  const auto fill = [&](LeaderEpoch epoch) {
+    for (Offset o = log->log_end_offset(); o < 3; ++o)
+      REQUIRE(follow(*log, batch_of(1, kTime, {.base_offset = o, .leader_epoch = epoch}), epoch));
+  };
+  fill(4);
+  f.alter({{kTp, "/b"}});
+  f.disk();
+  f.disk();
+  REQUIRE(f.m->future_of(kTp).log->log_end_offset() == 2);
+  once(f.watched.before_read, [&] {
+    REQUIRE(truncate(*log, 1, 4));
+    fill(5);
+  });
+  f.run();
+  REQUIRE(f.m->directory_of(kTp) == "/b");
+  const std::string second = bytes_of(log->read(1, 1, INT64_MAX, true)->records);
+  CHECK(BatchView(as_bytes(second)).leader_epoch() == 5);
 }
 
 TEST_CASE("what the log loses, its copy loses: truncation, deleted records, a log that starts anew") {
