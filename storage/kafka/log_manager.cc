@@ -20,11 +20,7 @@ LogManager::LogManager(FileSystem& fs, LogManagerOptions options)
       rng_(options_.seed) {}
 
 LogManager::~LogManager() {
-  // Jobs hold their logs; the pools run what is queued before the directories go.
-  for (auto& d : directories_) {
-    d->slow_lane.reset();
-    d->pool.reset();
-  }
+  drain();  // jobs use the maps and each other's directories
 }
 
 int64_t LogManager::wall_ms() const {
@@ -52,6 +48,11 @@ void LogManager::remove_due(int64_t wall_ms) {
   }
 }
 
+bool LogManager::submit(DiskPool& pool, DiskPool::Job job) {
+  std::lock_guard lock(submit_mutex_);
+  return !draining_ && pool.submit(std::move(job));
+}
+
 void LogManager::make_environment(Directory& directory, int sync_threads) {
   if (options_.background) {
     directory.pool = std::make_unique<DiskPool>("kafka-log-sync", static_cast<size_t>(sync_threads));
@@ -62,8 +63,8 @@ void LogManager::make_environment(Directory& directory, int sync_threads) {
   if (directory.pool) {
     DiskPool* pool = directory.pool.get();
     DiskPool* lane = directory.slow_lane.get();
-    environment->slow_lane = [lane](std::move_only_function<void()> job) { return lane->submit(std::move(job)); };
-    environment->background = [pool](std::move_only_function<void()> job) { return pool->submit(std::move(job)); };
+    environment->slow_lane = [this, lane](DiskPool::Job job) { return submit(*lane, std::move(job)); };
+    environment->background = [this, pool](DiskPool::Job job) { return submit(*pool, std::move(job)); };
   }
   environment->on_failure = [this, &directory](const std::string& why) { directory_failed(directory, why); };
   environment->is_alone = [this](const TopicPartition& tp) { return is_alone && is_alone(tp); };
@@ -324,6 +325,10 @@ void LogManager::write_checkpoints(CheckpointKind kind) {
 }
 
 void LogManager::drain() {
+  {
+    std::lock_guard lock(submit_mutex_);
+    draining_ = true;
+  }
   for (auto& d : directories_) {
     if (d->slow_lane) d->slow_lane->drain();
     if (d->pool) d->pool->drain();
@@ -335,10 +340,9 @@ constexpr std::ptrdiff_t kSingleSyncsMax = 32;
 
 void LogManager::shutdown() {
   if (std::exchange(stopped_, true)) return;
+  drain();
   for (auto& d : directories_) {
     if (d->offline) continue;
-    if (d->slow_lane) d->slow_lane->drain();
-    if (d->pool) d->pool->drain();
     bool clean = true;
     const auto logs = logs_of(*d);
     const bool together =

@@ -51,7 +51,8 @@ class LogManager final : public LogStore {
   std::expected<void, std::string> load(const LogThreads& threads = {});
   // Clean stop: logs closed, checkpoints and the clean-shutdown marker written, locks released.
   void shutdown();
-  // Waits for what logs are doing on disk threads.
+  // Waits for what logs are doing on disk threads, and these take no more: what comes later runs in its caller's
+  // thread, and no log changes its directory.
   void drain();
 
   std::shared_ptr<PartitionLog> find(const TopicPartition& tp) const override;
@@ -126,6 +127,7 @@ class LogManager final : public LogStore {
   // The same, but for errors that are not the disk's.
   void failed(Directory& directory, const Error& error, const std::string& why);
   Status write_checkpoints(Directory& directory, CheckpointKind kind);
+  bool submit(DiskPool& pool, DiskPool::Job job);
   void make_environment(Directory& directory, int sync_threads);
   Entry take(Entries& from, const TopicPartition& tp);  // under mutex_; log null: it is not there
   Result<Entry> create(Directory& directory, const std::string& name, const TopicPartition& tp, const LogConfig& config,
@@ -151,6 +153,8 @@ class LogManager final : public LogStore {
   std::vector<Double> doubles_;  // second logs of a partition that load() found; guarded by mutex_
   bool was_clean_ = false;
   bool stopped_ = false;
+  std::mutex submit_mutex_;
+  std::atomic<bool> draining_{false};  // set under submit_mutex_
 
   mutable std::mutex mutex_;  // what follows; never held while a log works
   Entries logs_;

@@ -116,6 +116,8 @@ void LogManager::end_move(const TopicPartition& tp, int64_t rest_max_bytes,
 Result<std::string> LogManager::settle(const TopicPartition& tp, const Entry& now, const Entry& future) {
   {
     std::lock_guard lock(mutex_);
+    // The new directory may be closed already, and marked as clean.
+    if (draining_) return fail(Errc::kCancelled, "the broker stops");
     const auto log = logs_.find(tp);
     const auto copy = futures_.find(tp);
     if (log == logs_.end() || log->second.log != now.log || copy == futures_.end() || copy->second.log != future.log)
