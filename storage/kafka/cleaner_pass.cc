@@ -47,7 +47,10 @@ Status CleaningPass::for_each_batch(Segment& segment, int64_t position, Each eac
   const int64_t size = segment.size();
   BatchScan scan(segment.file(), position, size, limits_.io_bytes);
   while (scan.position() < size) {
-    KZ_TRY(const auto batch, scan.next(true));
+    const auto read = scan.next(true);
+    if ((!read || !*read) && !log_->has(segment)) return fail(Errc::kCancelled, "deleted segment", segment.base());
+    if (!read) return std::unexpected(read.error());
+    const auto& batch = *read;
     if (!batch) return fail(Errc::kCorrupt, "batch that is not whole", scan.position());
     KZ_CHECK(pace(batch->info.size));
     KZ_TRY(const bool go_on, each(batch->bytes));

@@ -47,7 +47,7 @@ class CleaningPass {
   // than memory: the next pass goes on.
   Offset end() const { return end_; }
   // No record was cut off since the pass began.
-  bool still_true() const { return log_->view().cuts == view_.cuts; }
+  bool still_true() const { return !log_->cut_since(view_); }
   struct Totals {
     int64_t bytes_read = 0;     // of the segments that were rewritten
     int64_t bytes_written = 0;  // and what is left of them

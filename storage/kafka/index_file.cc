@@ -51,6 +51,7 @@ Status IndexFile::read(size_t index, MutableBytes entry) const {
 
 int64_t IndexFile::floor(Key key, int64_t target, MutableBytes entry) const {
   size_t high = 0;  // entries in the file to search: [0, high)
+  uint32_t cuts = 0;
   {
     std::lock_guard lock(mutex_);
     const size_t tail_count = tail_.size() / entry_size_;
@@ -67,6 +68,7 @@ int64_t IndexFile::floor(Key key, int64_t target, MutableBytes entry) const {
     if (in_file_ == 0) return -1;
     if (const int64_t hit = floor_in_block(key, target, entry); hit >= 0) return hit;
     high = in_file_;
+    cuts = cuts_;
   }
   // Halve by single entries until one block holds the rest, then look at that block in memory.
   const size_t per_block = kBlockBytes / entry_size_;
@@ -87,7 +89,7 @@ int64_t IndexFile::floor(Key key, int64_t target, MutableBytes entry) const {
   if (found < 0) return -1;
   std::memcpy(entry.data(), block.data() + (static_cast<size_t>(found) - low) * entry_size_, entry_size_);
   std::lock_guard lock(mutex_);
-  if (high <= in_file_) {  // not truncated meanwhile
+  if (cuts == cuts_) {
     block_.assign(block.begin(), block.begin() + static_cast<std::ptrdiff_t>(bytes));
     block_first_ = low;
   }
@@ -116,6 +118,7 @@ Status IndexFile::truncate(size_t count) {
   }
   tail_.clear();
   block_.clear();
+  ++cuts_;
   KZ_CHECK(file_.truncate(static_cast<int64_t>(count * entry_size_)));
   in_file_ = count;
   unsynced_ = true;

@@ -52,6 +52,7 @@ class IndexFile {
   size_t in_file_ = 0;  // entries before the tail
   std::vector<std::byte> tail_;
   bool unsynced_ = false;
+  uint32_t cuts_ = 0;  // of the file: a block that was read before one is not kept
   // The block of the file that the last lookup ended in: sequential readers stay there.
   mutable std::vector<std::byte> block_;
   mutable size_t block_first_ = 0;  // index of its first entry

@@ -47,14 +47,14 @@ kafka::Uuid Log::topic_id() const {
   return topic_id_;
 }
 
+// The file first: a log that has its id is not given it again.
 Status Log::set_topic_id(kafka::Uuid id) {
-  {
-    std::lock_guard lock(mutex_);
-    if (topic_id_ == id || id.is_zero()) return {};
-    topic_id_ = id;
-    directory_dirty_ = true;
-  }
-  return write_partition_metadata(fs_, dir(), id);
+  if (topic_id() == id || id.is_zero()) return {};
+  KZ_CHECK(write_partition_metadata(fs_, dir(), id));
+  std::lock_guard lock(mutex_);
+  topic_id_ = id;
+  directory_dirty_ = true;
+  return {};
 }
 
 std::string Log::dir() const {
@@ -174,6 +174,10 @@ bool Log::outlives_full_disk() const {
   return dir().ends_with(kFutureDirectorySuffix) || (env().is_alone && env().is_alone(tp_));
 }
 
+void Log::storage_failed(const Error& error, const char* doing) {
+  if (error.code != Errc::kCancelled) store_failed(error, doing);
+}
+
 AppendResult Log::store_failed(const Error& error, const char* doing) {
   const auto why = fmt::format("Error while {} for {} in dir {}: {} ({}, {})", doing, tp_name_, parent_directory(dir()),
                                error_text(error), error.what, error.detail);
@@ -247,8 +251,12 @@ Status Log::flush_to(Offset offset, bool with_active) {
   }
   Status ok;
   const bool together = env().synced_together;
-  for (const auto& segment : segments)
-    if (ok) ok = together ? segment->write_out() : segment->sync();
+  for (const auto& segment : segments) {
+    ok = together ? segment->write_out() : segment->sync();
+    // Retention and the cleaner do not wait for a flush.
+    if (!ok && ok.error().code == Errc::kNotFound && !has(*segment)) ok = {};
+    if (!ok) break;
+  }
   if (ok) ok = write_epochs(false);
   if (ok && names && !together) ok = fs_.sync_directory(directory);
   if (ok && parent && !together) ok = fs_.sync_directory(parent_directory(directory));

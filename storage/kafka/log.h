@@ -108,7 +108,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   std::vector<ProducerEntry> producers() const override;
   Status flush() override;
   bool offline() const override { return offline_.load(std::memory_order_acquire); }
-  void storage_failed(const Error& error, const char* doing) override { store_failed(error, doing); }
+  void storage_failed(const Error& error, const char* doing) override;
 
   // ---- for the manager ----
   std::string dir() const;
@@ -134,6 +134,9 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
     uint64_t cuts = 0;
   };
   View view() const;
+  bool cut_since(const View& view) const;  // or being cut
+  // Otherwise its files may go at any moment.
+  bool has(const Segment& segment) const;
   log_state::LastRecords last_records() const;
   std::vector<AbortedEntry> aborted_entries(Offset from, Offset upper_bound) const;
   // `cleaned`, sealed and synced in files with kCleanedSuffix, takes the place of `old`, neighbours of which none is
@@ -172,6 +175,9 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   // from_there_on (may be null): gets the segment that was read and all later ones.
   Result<LogReadInfo> read_from(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one,
                                 std::vector<std::shared_ptr<Segment>>* from_there_on);
+  Result<TimestampOffset> search_timestamp(int64_t timestamp);
+  template <class Look>
+  auto despite_changes(Look look);
   struct Change {
     std::move_only_function<Finish()> run;  // what it returns is called when the writer's role is free again
     bool many_files = false;                // never on a reactor
@@ -213,6 +219,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   std::optional<AppendFailure> refused(LeaderEpoch epoch, bool as_leader) const;  // under mutex_
   Status may_truncate(Offset offset, LeaderEpoch epoch) const;
   Status truncate(Offset offset);
+  Status past_return(const std::function<Status()>& cut);
   Status sync_names();
   Status restart_at(Offset offset);
   Result<int> delete_by_retention(Now now);
@@ -254,7 +261,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   void note_spot(Spot spot);     // under mutex_
   std::shared_ptr<Segment> active() const { return segments_.rbegin()->second; }
   std::optional<int64_t> spot(Offset offset, Offset segment) const;  // under mutex_
-  void forget_spots();                                               // under mutex_
+  void layout_changed();                                             // under mutex_
   std::vector<std::shared_ptr<Segment>> segment_list() const;
   kafka::ValidationRules rules_for(const LogConfig& config, AppendOrigin origin, int16_t version, Now now) const;
   std::string name() const { return tp_name_; }
@@ -271,6 +278,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   std::atomic<Offset> high_watermark_;
   std::atomic<Offset> first_unstable_{-1};
   std::atomic<bool> offline_{false};
+  std::atomic<uint64_t> layout_{0};  // changes, under mutex_, when segments go or are cut
 
   std::mutex job_mutex_;      // held while a job runs, by the writer; before all others
   mutable std::mutex mutex_;  // what follows; held for short steps, never for a write of records
@@ -295,6 +303,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   bool parent_dirty_ = false;    // its own name not synced
   LeaderEpoch role_epoch_ = -1;  // of the latest order to lead or to follow: changes of older ones came too late
   bool leads_ = false;
+  bool cutting_ = false;  // the files are ahead of segments_ and the offsets
   bool closed_ = false;
   bool moved_ = false;  // renamed for deletion, or about to be
   std::array<Spot, 16> spots_;

@@ -42,7 +42,8 @@ Result<bool> Log::take_files(Log& copy, int64_t rest_max_bytes, Now now, const P
     std::swap(checkpointed_, copy.checkpointed_);
     last_snapshot_offset_ = copy.last_snapshot_offset_;
     active_size_ = active()->size();
-    forget_spots();
+    ++cuts_;  // a cleaning may have begun since before_cut()
+    layout_changed();
     epochs_dirty_ = true;
     directory_dirty_ = true;
     parent_dirty_ = false;

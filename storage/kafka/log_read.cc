@@ -2,6 +2,7 @@
 // answer ends at a batch boundary: no byte is sent that the client would throw away.
 #include <algorithm>
 
+#include "core/base/damage.h"
 #include "storage/kafka/log.h"
 
 namespace kz::storage {
@@ -18,7 +19,28 @@ void Log::note_spot(Spot spot) {
   spots_[next_spot_++ % spots_.size()] = spot;
 }
 
-void Log::forget_spots() { spots_.fill({}); }
+void Log::layout_changed() {
+  spots_.fill({});
+  ++layout_;
+}
+
+// Readers hold segments but no descriptors, and nobody waits for them. A file that went or was cut under one says
+// nothing about the disk: it looks again. kCancelled: the log is in the middle of a cut, or deleted.
+template <class Look>
+auto Log::despite_changes(Look look) {
+  uint64_t layout = layout_;
+  auto out = look();
+  while (!out && (out.error().code == Errc::kNotFound || is_damage(out.error()))) {
+    {
+      std::lock_guard lock(mutex_);
+      if (cutting_ || moved_) out = fail(Errc::kCancelled, "reading a log that is being cut or deleted");
+      if (layout == layout_) break;
+      layout = layout_;
+    }
+    out = look();
+  }
+  return out;
+}
 
 namespace {
 
@@ -41,12 +63,13 @@ std::vector<AbortedTxn> without_ends(const std::vector<AbortedEntry>& entries) {
 }  // namespace
 
 Result<LogReadInfo> Log::read(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) {
-  return read_from(from, max_bytes, upper_bound, at_least_one, nullptr);
+  return despite_changes([&] { return read_from(from, max_bytes, upper_bound, at_least_one, nullptr); });
 }
 
 Result<LogReadInfo> Log::read_committed(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) {
   Segments segments;
-  KZ_TRY(LogReadInfo out, read_from(from, max_bytes, upper_bound, at_least_one, &segments));
+  const auto look = [&] { return read_from(from, max_bytes, upper_bound, at_least_one, &segments); };
+  KZ_TRY(LogReadInfo out, despite_changes(look));
   if (out.records.empty()) return out;
   const Offset end = out.end_offset >= 0 ? std::min(out.end_offset, upper_bound) : upper_bound;
   out.aborted = without_ends(aborted_in(segments, from, end));
@@ -56,6 +79,7 @@ Result<LogReadInfo> Log::read_committed(Offset from, int64_t max_bytes, Offset u
 Result<LogReadInfo> Log::read_from(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one,
                                    Segments* from_there_on) {
   LogReadInfo out;
+  const uint64_t layout = layout_;
   for (Offset seek = from;;) {
     std::shared_ptr<Segment> segment;
     std::optional<int64_t> start;
@@ -123,21 +147,25 @@ Result<LogReadInfo> Log::read_from(Offset from, int64_t max_bytes, Offset upper_
     out.end_offset = end.offset >= 0 ? end.offset : std::min(next_base, upper);
     if (end.offset >= 0 && end.offset < next_base) {
       std::lock_guard lock(mutex_);
-      // Another one may have its place by now (log_swap.cc).
-      const auto it = segments_.find(segment->base());
-      if (it != segments_.end() && it->second == segment) note_spot({end.offset, segment->base(), end.position});
+      if (layout == layout_) note_spot({end.offset, segment->base(), end.position});
     }
     return out;
   }
 }
 
 Result<TimestampOffset> Log::find_by_timestamp(int64_t timestamp) {
+  return despite_changes([&] { return search_timestamp(timestamp); });
+}
+
+Result<TimestampOffset> Log::search_timestamp(int64_t timestamp) {
   if (offline()) return fail(Errc::kIo, "log directory is offline");
   const auto segments = segment_list();
   for (const auto& segment : segments) {
-    if (segment->largest_timestamp() < timestamp) continue;
+    const int64_t largest = segment->largest_timestamp();
+    if (largest < timestamp) continue;
     KZ_TRY(const auto found, segment->find_by_timestamp(timestamp, log_start_offset(), segment->size()));
-    return found.value_or(TimestampOffset{});
+    // As Kafka, only the first segment that is late enough counts; one whose time is not known may not be that one.
+    if (found || largest != INT64_MAX) return found.value_or(TimestampOffset{});
   }
   return TimestampOffset{};
 }

@@ -9,20 +9,13 @@
 
 namespace kz::storage {
 
-namespace {
-
-// Half a cut cannot be served or tried again, whatever has stopped it: the next start makes a log of it.
-Status past_return(const Status& step) { return step ? step : fail(Errc::kIo, step.error().what, step.error().detail); }
-
-}  // namespace
-
 Status Log::delete_segments(const std::vector<Offset>& bases, const char* reason) {
   for (const Offset base : bases) {
     std::shared_ptr<Segment> segment;
     {
       std::lock_guard lock(mutex_);
       segment = std::move(segments_.extract(base).mapped());
-      forget_spots();
+      layout_changed();
     }
     KZ_CHECK(discard(std::move(segment), reason));
   }
@@ -161,6 +154,17 @@ Status Log::sync_names() {
   return ok || is_shortage(ok.error()) ? Status{} : ok;
 }
 
+// Half a cut cannot be served or tried again, whatever has stopped it: the next start makes a log of it. A whole one is
+// followed by end_at().
+Status Log::past_return(const std::function<Status()>& cut) {
+  {
+    std::lock_guard lock(mutex_);
+    cutting_ = true;
+  }
+  const Status done = cut();
+  return done ? done : fail(Errc::kIo, done.error().what, done.error().detail);
+}
+
 // A cut is on the disk before others write in its place. A power loss could else bring the old records back, and the
 // epochs' file would say that they are the new ones.
 // What may find no descriptor comes first: the log is whole then, and whoever asked asks again. Segments, offsets and
@@ -186,7 +190,7 @@ Status Log::truncate(Offset offset) {
     KZ_CHECK(before_cut(offset));
     KZ_TRY(auto producers, producers_before(offset));
     KZ_TRY(const Segment::Held held, target.hold_files());
-    KZ_CHECK(past_return(cut()));
+    KZ_CHECK(past_return(cut));
     {
       std::lock_guard lock(mutex_);
       segments_.erase(segments_.upper_bound(offset), segments_.end());
@@ -225,7 +229,7 @@ Status Log::restart_at(Offset offset) {
     if (!stays) {
       KZ_TRY(stays, Segment::create(fs_, directory, offset, 0, preallocation_of(config())));
     }
-    KZ_CHECK(past_return(cut(snapshots)));
+    KZ_CHECK(past_return([&] { return cut(snapshots); }));
     std::lock_guard lock(mutex_);
     segments_ = {{offset, stays}};
     producers_.clear(offset);
@@ -244,7 +248,8 @@ Status Log::restart_at(Offset offset) {
 
 void Log::end_at(Offset offset) {
   ++cuts_;  // a cleaning may have begun since before_cut()
-  forget_spots();
+  cutting_ = false;
+  layout_changed();
   active_size_ = active()->size();
   log_end_.store(offset, std::memory_order_release);
   log_start_.store(std::min<Offset>(log_start_, offset), std::memory_order_release);

@@ -56,6 +56,17 @@ Log::View Log::view() const {
   return out;
 }
 
+bool Log::cut_since(const View& view) const {
+  std::lock_guard lock(mutex_);
+  return cutting_ || cuts_ != view.cuts;
+}
+
+bool Log::has(const Segment& segment) const {
+  std::lock_guard lock(mutex_);
+  const auto it = segments_.find(segment.base());
+  return it != segments_.end() && it->second.get() == &segment;
+}
+
 log_state::LastRecords Log::last_records() const {
   std::lock_guard lock(mutex_);
   return producers_.last_records();
@@ -112,7 +123,7 @@ Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std:
     std::lock_guard lock(mutex_);
     for (const auto& segment : old) segments_.erase(segment->base());
     segments_.emplace(cleaned->base(), cleaned);
-    forget_spots();
+    layout_changed();
     directory_dirty_ = true;
   }
   const auto rename = [&]() -> Status {

@@ -1,0 +1,156 @@
+// What one thread does to a log while another is between two of its file operations. The other thread is a hook.
+#include <thread>
+
+#include "storage/kafka/names.h"
+#include "tests/unit/storage/kafka_cleaner_fixture.h"
+#include "tests/unit/storage/kafka_manager_fixture.h"
+
+using namespace kz;
+using namespace kz::test;
+using namespace kz::storage;
+
+namespace {
+
+struct Raced : CleanerFixture {
+  Raced() {
+    fs = &watched;
+    start();
+    write(40);
+  }
+  ~Raced() { crash(); }  // the files go before `watched`
+  void remove_deleted() {
+    logs->remove_due(INT64_MAX);
+    watched.open_files().close_idle(SIZE_MAX);
+  }
+  void delete_sealed() {
+    REQUIRE(log->set_log_start_offset(active_base()));
+    REQUIRE(delete_old_segments(*log, kTime) > 0);
+    remove_deleted();
+  }
+  WatchedFs watched{disk};
+};
+
+}  // namespace
+
+TEST_CASE("races: retention takes segments that are being cleaned") {
+  Raced f;
+  once(f.watched.after_read, [&] { f.delete_sealed(); });
+  f.cleaner->turn();
+  REQUIRE(f.failures.empty());
+  f.write(20);
+  f.cleaner->turn();
+  CHECK(f.checkpoint() == f.entry(f.active_base()));
+}
+
+TEST_CASE("races: a file that the log has not given up is missed") {
+  Raced f;
+  REQUIRE(f.disk.remove("/a/t-0/" + segment_file_name(0, kLogSuffix)));
+  f.remove_deleted();
+  CHECK(f.log->read(0, 100, INT64_MAX, true).error().code == Errc::kNotFound);
+  f.cleaner->turn();
+  CHECK(f.failures.size() == 1);
+}
+
+TEST_CASE("races: a cleaning and a reader begin in the middle of a cut") {
+  Raced f;
+  once(f.watched.before_sync, [&] {
+    f.remove_deleted();
+    f.cleaner->turn();
+    const auto read = f.log->read(40, 100, INT64_MAX, true);
+    REQUIRE(!read);
+    f.log->storage_failed(read.error(), "reading");
+  });
+  REQUIRE(restart(*f.log, 0));
+  CHECK(f.failures.empty());
+}
+
+TEST_CASE("races: a reader of a deleted log does not fail the directory") {
+  Raced f;
+  REQUIRE(f.logs->remove(kCompacted));
+  f.remove_deleted();
+  const auto read = f.log->read(0, 100, INT64_MAX, true);
+  REQUIRE(!read);
+  f.log->storage_failed(read.error(), "reading");
+  CHECK(f.failures.empty());
+}
+
+TEST_CASE("races: a reader whose segment is replaced reads the new one") {
+  Raced f;
+  once(f.watched.after_read, [&] {
+    f.cleaner->turn();
+    f.remove_deleted();
+  });
+  SUBCASE("fetch") { CHECK(f.log->read(0, 100, INT64_MAX, true)); }
+  SUBCASE("committed") { CHECK(f.log->read_committed(0, 100, INT64_MAX, true)); }
+  SUBCASE("by time") { CHECK(f.log->find_by_timestamp(kTime)); }
+}
+
+TEST_CASE("races: retention takes segments that are being flushed") {
+  Raced f;
+  f.crash();
+  f.start();  // whose indexes are rebuilt and not synced
+  // The first sync is to be that of a log file: an index is locked during its own.
+  REQUIRE(f.log->view().segments.front()->append(batch_of(1).bytes(), 0, 0, kTime, 0, INT64_MAX));
+  once(f.watched.before_sync, [&] { f.delete_sealed(); });
+  CHECK(f.log->flush());
+  CHECK(f.failures.empty());
+}
+
+TEST_CASE("races: a reader leaves no position behind that is from before a cut") {
+  WatchedManagerFixture f;
+  const auto m = f.started();
+  const auto log = make(*m, {"t", 0});
+  for (int i = 0; i < 2; ++i) REQUIRE(append(*log, batch_of(1)));
+  once(f.watched.after_read, [&] { REQUIRE(truncate(*log, 1)); });
+  REQUIRE(log->read(0, INT64_MAX, INT64_MAX, true));
+  for (int i = 0; i < 2; ++i) REQUIRE(append(*log, batch_of(1, kTime, {}, 50)));
+  CHECK(read_bases(*log, 2) == std::vector<Offset>{2});
+}
+
+TEST_CASE("races: an index keeps no block that is from before a cut") {
+  WatchedManagerFixture f;
+  OffsetIndex index(f.watched, "/index", 0);
+  REQUIRE(index.create(true));
+  const auto fill = [&](int64_t batch_bytes) {
+    REQUIRE(index.truncate_to(0));
+    for (Offset o = 1; o < 4; ++o) REQUIRE(index.append(o, o * batch_bytes));
+    REQUIRE(index.file().flush(false));
+  };
+  fill(100);
+  once(f.watched.after_read, [&] { fill(70); });
+  (void)index.lookup(2);
+  CHECK(index.lookup(2).position == 140);
+}
+
+TEST_CASE("races: no disk thread works after a stop, not even that of a failed directory") {
+  ManagerFixture f;
+  f.threads = true;
+  std::atomic<int> answers{0};
+  const auto slowly = [&](Result<int>) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    ++answers;
+  };
+  const auto m = f.started();
+  const auto log = make(*m, {"t", 0});
+  log->storage_failed(fail(Errc::kIo).error(), "testing");
+  log->delete_old_segments(at(kTime), slowly);
+  m->shutdown();
+  CHECK(answers == 1);
+  log->delete_old_segments(at(kTime), slowly);
+  CHECK(answers == 2);
+}
+
+TEST_CASE("races: no log moves into a directory that is being closed") {
+  WatchedManagerFixture f;
+  const auto m = f.started();
+  const TopicPartition tp{"t", 1};
+  REQUIRE(append(*make(*m, {"t", 0}), batch_of(1)));
+  REQUIRE(append(*make(*m, tp), batch_of(1)));
+  const auto log = m->find_log(tp);
+  REQUIRE(m->directory_of(tp) == "/b");
+  REQUIRE(m->move_to(tp, "/a"));
+  once(f.watched.before_sync, [&] { m->end_move(tp, INT64_MAX, [](Result<bool>) {}); });
+  m->shutdown();
+  CHECK(f.disk.present("/a/.kafka_cleanshutdown"));
+  CHECK(log->gone());
+}
