@@ -164,54 +164,56 @@ class LogLoading {
 
   // Scans what was not flushed, and what is damaged. Behind the first cut nothing stays.
   Status recover_segments() {
-    bool truncated = false;
     bool producers_ready = false;  // producers stand at the end of the segment before
-    for (auto it = out_.segments.begin(); it != out_.segments.end();) {
-      const auto next = std::next(it);
-      if (truncated) {
-        loader_log().warn("Deleting segment {} behind a truncated one", it->second->file().path());
-        KZ_CHECK(remove_segment(fs_, dir_, *it->second));
-        it = out_.segments.erase(it);
-        continue;
-      }
-      const bool unflushed = !clean_ && (next == out_.segments.end() || next->first > recovery_point_);
+    for (auto it = out_.segments.begin(); it != out_.segments.end(); ++it) {
+      const bool last = std::next(it) == out_.segments.end();
+      const Offset next_base = last ? INT64_MAX : std::next(it)->first;
+      const bool unflushed = !clean_ && (last || next_base > recovery_point_);
       if (!unflushed && !damaged_.contains(it->first)) {
         producers_ready = false;
-        it = next;
         continue;
       }
       if (unflushed)
         loader_log().info("Recovering unflushed segment {} of {}", it->first, partition_directory(out_.tp));
       if (!producers_ready) KZ_CHECK(replay_until(it->first));
-      KZ_TRY(const int64_t cut, unflushed ? recover_segment(*it->second, options_, out_.epochs, out_.producers)
-                                          : rebuild_trusted(*it->second));
+      const auto drop_rest = [&] { return remove_behind(it->first); };
+      KZ_TRY(const int64_t cut, unflushed
+                                    ? recover_segment(*it->second, options_, out_.epochs, out_.producers, drop_rest)
+                                    : rebuild_trusted(*it->second));
       producers_ready = true;
       // A power failure can take whole batches and leave the next segment, which was written later. Below the
       // checkpointed recovery point there is none of that: the topic was compacted once.
-      const bool hole = unflushed && next != out_.segments.end() && next->first > options_.recovery_point &&
-                        !options_.config.compact && out_.producers.end_offset() < next->first;
-      truncated = (cut > 0 && unflushed) || hole;
+      const bool hole = unflushed && !last && next_base > options_.recovery_point && !options_.config.compact &&
+                        out_.producers.end_offset() < next_base;
+      if (hole) KZ_CHECK(drop_rest());
       if (hole && cut == 0)
         loader_log().warn("Segment {} of {} ends at offset {}, before the next one begins", it->first,
                           partition_directory(out_.tp), out_.producers.end_offset());
       if (cut > 0)
         loader_log().warn("Corruption found in segment {} of {}, truncated to offset {}", it->first,
                           partition_directory(out_.tp), out_.producers.end_offset());
-      it = next;
     }
     return {};
+  }
+
+  // On the disk before the damage is cut off: a start after that would take the gap for the cleaner's work.
+  Status remove_behind(Offset base) {
+    auto it = out_.segments.upper_bound(base);
+    if (it == out_.segments.end()) return {};
+    for (; it != out_.segments.end(); it = out_.segments.erase(it)) {
+      loader_log().warn("Deleting segment {} behind a truncated one", it->second->file().path());
+      KZ_CHECK(remove_segment(fs_, dir_, *it->second));
+    }
+    const Status synced = fs_.sync_directory(dir_);
+    return synced || is_shortage(synced.error()) ? Status{} : synced;
   }
 
   // The next start takes this segment's indexes as they are, also half of them, without their aborted transactions: so
   // it finds no offset index until all are complete.
   Result<int64_t> rebuild_trusted(Segment& segment) {
-    IndexFile& index = segment.offset_index().file();
-    const std::string path = dir_ + "/" + segment_file_name(segment.base(), kIndexSuffix);
-    if (auto ok = index.rename(path + ".tmp"); !ok && ok.error().code != Errc::kNotFound)
-      return std::unexpected(ok.error());
+    KZ_CHECK(segment.withdraw_index());
     KZ_TRY(const int64_t cut, recover_segment(segment, options_, out_.epochs, out_.producers));
-    Status done = segment.sync();
-    if (done) done = index.rename(path);
+    const Status done = segment.publish_index();
     if (!done && !is_shortage(done.error())) return std::unexpected(done.error());
     return cut;
   }

@@ -27,7 +27,7 @@ const log::Logger& loader_log() {
 }
 
 Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, log_state::EpochCache& epochs,
-                                log_state::ProducerStateTable& producers) {
+                                log_state::ProducerStateTable& producers, const std::function<Status()>& before_cut) {
   KZ_CHECK(segment.reset_indexes());
   const int64_t size = segment.size();
   BatchScan scan(segment.file(), 0, size);
@@ -72,6 +72,7 @@ Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, lo
     if (const Offset last = last_offset_behind(segment.file(), good, size); last >= next)
       loader_log().error("{} bytes are cut from {}, whole batches up to offset {} among them", size - good,
                          segment.file().path(), last);
+    if (before_cut) KZ_CHECK(before_cut());
   }
   KZ_CHECK(segment.cut_at(good));
   if (auto ok = segment.seal(); !ok && !is_shortage(ok.error())) return std::unexpected(ok.error());  // in memory, then

@@ -2,6 +2,7 @@
 // contains the recovery point on, cut at the first bad byte and rebuild indexes, epochs and producers.
 // Source: LogLoader.scala, LogSegment.recover @ 3.4.0.
 #pragma once
+#include <functional>
 #include <string>
 
 #include "storage/kafka/log.h"
@@ -28,7 +29,8 @@ Result<LogState> create_log(FileSystem& fs, const std::string& dir, const TopicP
 // Scans one segment, cuts it at the first batch that is not whole and right, and rebuilds its indexes. `producers`
 // stands at the segment's base before and at its end afterwards. Returns the bytes cut off.
 Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, log_state::EpochCache& epochs,
-                                log_state::ProducerStateTable& producers);
+                                log_state::ProducerStateTable& producers,
+                                const std::function<Status()>& before_cut = {});
 
 // What all of them tell the operator.
 const log::Logger& loader_log();

@@ -23,7 +23,8 @@ Segment::Segment(FileSystem& fs, const std::string& dir, Offset base, std::strin
       max_timestamp_{-1, base} {}
 
 std::string Segment::path(std::string_view suffix) const {
-  return dir_ + "/" + segment_file_name(base_, suffix) + file_suffix_;
+  return dir_ + "/" + segment_file_name(base_, suffix) + file_suffix_ +
+         (index_withdrawn_ && suffix == kIndexSuffix ? ".tmp" : "");
 }
 
 Result<std::shared_ptr<Segment>> Segment::create(FileSystem& fs, const std::string& dir, Offset base, int64_t now_ms,
@@ -357,6 +358,22 @@ void Segment::moved(const std::string& dir) {
   offset_index_.file().moved(path(kIndexSuffix));
   time_index_.file().moved(path(kTimeIndexSuffix));
   txn_index_.moved(path(kTxnIndexSuffix));
+}
+
+// Removed and not renamed, which takes room.
+Status Segment::withdraw_index() {
+  if (auto ok = fs_.remove(path(kIndexSuffix)); !ok && ok.error().code != Errc::kNotFound) return ok;
+  index_withdrawn_ = true;
+  offset_index_.file().drop_memory();
+  offset_index_.file().moved(path(kIndexSuffix));
+  return {};
+}
+
+Status Segment::publish_index() {
+  KZ_CHECK(sync());
+  KZ_CHECK(offset_index_.file().rename(dir_ + "/" + segment_file_name(base_, kIndexSuffix)));
+  index_withdrawn_ = false;
+  return {};
 }
 
 Status Segment::reset_indexes() {

@@ -92,6 +92,9 @@ class Segment {
   Status reset_indexes();
   Status index_batch(const BatchInfo& batch, int64_t index_interval_bytes);
   Status cut_at(int64_t size);
+  // Between these two the offset index has a name that no start accepts. The first drops it: reset_indexes() is next.
+  Status withdraw_index();
+  Status publish_index();
 
  private:
   Segment(FileSystem& fs, const std::string& dir, Offset base, std::string_view suffix = {});
@@ -103,7 +106,8 @@ class Segment {
 
   FileSystem& fs_;
   std::string dir_;
-  std::string file_suffix_;  // behind all names: ".deleted", and before their time ".cleaned" and ".swap"
+  std::string file_suffix_;       // behind all names: ".deleted", and before their time ".cleaned" and ".swap"
+  bool index_withdrawn_ = false;  // before the files, whose names depend on it
   const Offset base_;
   CachedFile file_;
   OffsetIndex offset_index_;

@@ -221,6 +221,62 @@ TEST_CASE("failed operations: records without timestamps are not old because the
   });
 }
 
+TEST_CASE("failed operations: a search by time goes on behind a segment whose time cannot be had") {
+  sweep_failures([](DiskFault& fault) {
+    LogFixture f;
+    f.config.segment_bytes = 100;
+    const auto log = f.create();
+    REQUIRE(append(*log, batch_of(1, -1)));
+    REQUIRE(append(*log, batch_of(1)));
+    const auto found = fault.during(f.disk, [&] { return log->find_by_timestamp(kTime); });
+    if (found) REQUIRE(found->offset == 1);
+  });
+}
+
+TEST_CASE("failed operations: the recovery of a compacted log leaves no gap") {
+  sweep_failures([](DiskFault& fault) {
+    LogFixture f;
+    f.config.compact = true;
+    f.config.segment_bytes = 100;
+    const auto log = f.create();
+    for (int i = 0; i < 4; ++i) REQUIRE(append(*log, batch_of(1)));
+    f.disk.flip_bit(f.dir + "/" + segment_file_name(1, kLogSuffix), 70, 0);
+    (void)fault.during(f.disk, [&] { return load_log(f.disk, f.dir, f.tp, {.config = f.config}); });
+    REQUIRE(f.load(false)->log_end_offset() == 1);
+  });
+}
+
+TEST_CASE("failed operations: a topic's id is written with the next order") {
+  sweep_failures([](DiskFault& fault) {
+    ManagerFixture f;
+    const auto m = f.started();
+    REQUIRE(m->get_or_create(kSwept, {}, {}, true));
+    const auto order = [&] { return m->get_or_create(kSwept, {}, kId, false); };
+    (void)fault.during(f.disk, order);
+    REQUIRE(order());
+    REQUIRE(f.disk.present("/a/t-0/partition.metadata"));
+  });
+}
+
+TEST_CASE("failed operations: an index that is rebuilt on a full disk serves under its temporary name") {
+  LogFixture f;
+  f.config.index_interval_bytes = 1;
+  const auto log = f.create();
+  for (int i = 0; i < 4; ++i) REQUIRE(append(*log, batch_of(1)));
+  REQUIRE(log->close());
+  f.disk.put(f.dir + "/" + segment_file_name(0, kIndexSuffix), "odd");
+  WatchedFs full(f.disk);
+  full.room_for_renames = false;
+  const auto state = load_log(full, f.dir, f.tp, {.clean_shutdown = true, .config = f.config});
+  REQUIRE(state);
+  Segment& segment = *state->segments.at(0);
+  REQUIRE(f.disk.rename(f.dir, "/data/moved"));
+  segment.moved("/data/moved");
+  full.open_files().close_idle(SIZE_MAX);
+  CHECK(segment.offset_index().lookup(2).offset == 2);
+  CHECK(!f.disk.present("/data/moved/" + segment_file_name(0, kIndexSuffix)));
+}
+
 TEST_CASE("failed operations: a meta.properties that cannot be read is neither passed over nor replaced") {
   ManagerFixture f;
   f.disk.put("/a/meta.properties", "broker.id=4\n");
