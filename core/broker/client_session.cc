@@ -43,8 +43,10 @@ BrokerSession::BrokerSession(KafkaApis& apis, ConnectionInfo connection)
 
 BrokerSession::~BrokerSession() = default;
 
+bool BrokerSession::stranger() const { return authenticator_ && !authenticator_->complete(); }
+
 size_t BrokerSession::frame_max(size_t configured) const {
-  if (!authenticator_ || authenticator_->complete()) return configured;
+  if (!stranger()) return configured;
   return std::min(configured, static_cast<size_t>(authenticator_->settings().login_bytes_max));
 }
 

@@ -37,6 +37,8 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
   ClientQuotas& quotas() const { return quotas_; }
   // It has logged in with a delegation token, which gives no others.
   bool by_token() const { return by_token_; }
+  // It has to log in, and has not: principal() is not yet who it is.
+  bool stranger() const;
   // The client's frame on its way to the handlers. False: it was part of a login, or is refused, and is answered.
   bool let_in(IncomingRequest& request);
 

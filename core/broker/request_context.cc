@@ -25,7 +25,7 @@ bool between_brokers(int16_t api_key) {
 }  // namespace
 
 std::shared_ptr<RequestCost> RequestContext::measure() {
-  if (!quotas().any(QuotaKind::kRequest) || between_brokers(header_.api_key)) return nullptr;
+  if (!quotas().any(QuotaKind::kRequest) || between_brokers(header_.api_key) || session_->stranger()) return nullptr;
   time_ = std::make_shared<RequestCost>(quotas(), *request_.reactor, std::string(session_->user()), client_id());
   return time_;
 }

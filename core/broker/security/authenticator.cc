@@ -45,6 +45,7 @@ Authenticator::Verdict Authenticator::refuse(std::string why, Chain answer) {
 
 Authenticator::Verdict Authenticator::take(const Slice& frame, Now now) {
   if (state_ == State::kFailed) return refuse("a request after a login that failed");
+  frame_ms_ = now.wall_ms;
   if (state_ == State::kAuthenticating && bare_tokens_) return token(frame, now);
   if (state_ == State::kComplete) {
     if (!expires_) return {};
@@ -53,7 +54,7 @@ Authenticator::Verdict Authenticator::take(const Slice& frame, Now now) {
     const bool renewal =
         peek.i16() == kafka::SaslHandshakeRequest::kApiKey && (!renewed_ || now.mono - *renewed_ >= kRenewalPause);
     if (!renewal) {
-      return now.mono <= *expires_ ? Verdict{} : refuse("the login has expired and was not renewed");
+      return now.mono < *expires_ ? Verdict{} : refuse("the login has expired and was not renewed");
     }
   }
   Reader reader(frame);
@@ -91,27 +92,26 @@ Authenticator::Verdict Authenticator::handshake(const kafka::RequestHeader& head
   mechanism_ = wanted;
   bare_tokens_ = header.api_version == 0;
   if (known_) renewed_ = now.mono;
-  server_ = make_server(*wanted, now);
+  server_ = make_server(*wanted);
   state_ = State::kAuthenticating;
   return {Verdict::Kind::kAnswer, answer_of(header, response), {}};
 }
 
-std::unique_ptr<sasl::Server> Authenticator::make_server(const ListenerSecurity::Mechanism& mechanism, Now now) const {
+std::unique_ptr<sasl::Server> Authenticator::make_server(const ListenerSecurity::Mechanism& mechanism) const {
   if (const auto scram = sasl::scram_mechanism(mechanism.name)) {
-    auto find = [this, scram = *scram, now_ms = now.wall_ms](const std::string& name, bool token,
-                                                             sasl::Identity& identity) {
-      return token ? credentials_.token_scram(scram, name, now_ms, identity) : credentials_.scram(scram, name);
+    auto find = [this, scram = *scram](const std::string& name, bool token, sasl::Identity& identity) {
+      return token ? credentials_.token_scram(scram, name, frame_ms_, identity) : credentials_.scram(scram, name);
     };
     return std::make_unique<sasl::ScramServer>(*scram, std::move(find), to_base64(random_(kNonceRandom)));
   }
   if (mechanism.name == kOauthBearer) {
     return std::make_unique<sasl::OauthServer>(
-        [this, now_ms = now.wall_ms](std::string_view token) -> std::expected<sasl::TokenClaims, std::string> {
+        [this](std::string_view token) -> std::expected<sasl::TokenClaims, std::string> {
           const std::string& url = settings_->issuer->keys_url;
           const auto keys = credentials_.issuer_keys(url);
           if (!keys) return std::unexpected("the keys of " + url + " could not be read yet");
           if (sasl::names_other_key(token, *keys)) credentials_.want_issuer_keys(url);
-          return sasl::check_token(token, *keys, settings_->issuer->rules, now_ms);
+          return sasl::check_token(token, *keys, settings_->issuer->rules, frame_ms_);
         });
   }
   return std::make_unique<sasl::PlainServer>(
@@ -127,6 +127,9 @@ std::string Authenticator::conclude(Now now) {
   if (known_ && (now_known.user != identity_.user || now_known.by_token != identity_.by_token)) {
     return "Cannot change principals during re-authentication from User." + identity_.user + ": User." + now_known.user;
   }
+  // SCRAM has looked at it one frame ago.
+  if (now_known.by_token && now_known.expires_ms.value_or(INT64_MAX) < now.wall_ms)
+    return "The delegation token has expired";
   // The shorter of what the listener and the credentials allow.
   int64_t lifetime = mechanism_->max_reauth_ms;
   if (now_known.expires_ms) {

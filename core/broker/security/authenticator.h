@@ -47,7 +47,7 @@ class Authenticator {
   Verdict handshake(const kafka::RequestHeader& header, Reader& body, Now now);
   Verdict authenticate(const kafka::RequestHeader& header, Reader& body, Now now);
   Verdict token(const Slice& bytes, Now now);
-  std::unique_ptr<sasl::Server> make_server(const ListenerSecurity::Mechanism& mechanism, Now now) const;
+  std::unique_ptr<sasl::Server> make_server(const ListenerSecurity::Mechanism& mechanism) const;
   // What is wrong with a login that the mechanism accepts; sets until when it holds.
   std::string conclude(Now now);
   Verdict refuse(std::string why, Chain answer = {});
@@ -62,6 +62,7 @@ class Authenticator {
   const ListenerSecurity::Mechanism* mechanism_ = nullptr;
   std::unique_ptr<sasl::Server> server_;
   sasl::Identity identity_;
+  int64_t frame_ms_ = 0;              // when the login's latest frame came: a client may wait between them
   int64_t lifetime_ms_ = 0;           // as told to the client; 0: for ever
   std::optional<TimePoint> expires_;  // then the connection is closed, at the next request
   std::optional<TimePoint> renewed_;  // when the last renewal began

@@ -153,3 +153,32 @@ TEST_CASE("a certificate's name is the user, as the rules have it") {
   principal(3, "CN=Alice,O=other");
   CHECK(f.send(kafka::MetadataRequest{}, 5, "test", 3)->closed);
 }
+
+TEST_CASE("a token that expires during its login lets nobody in") {
+  LoginFixture f;
+  const int64_t end_ms = f.reactor.now().wall_ms + 1000;
+  f.broker->security().credentials().set_token({"id", "User:alice", "User:alice", {}, 0, end_ms, end_ms}, "abc");
+  CHECK(f.handshake("SCRAM-SHA-512") == ErrorCode::kNone);
+  sasl::ScramClient client(sasl::ScramMechanism::kSha512, "id", "YWJj", true, "n");
+  std::string next = client.step("").token;
+  SUBCASE("behind the handshake") {}
+  SUBCASE("before the proof") { next = client.step(f.say(next).auth_bytes.text()).token; }
+  f.reactor.advance(ms(1001));
+  CHECK(
+      f.refused<kafka::SaslAuthenticateResponse>(kafka::SaslAuthenticateRequest{Slice::copy_of(next)}, 2).error_code ==
+      ErrorCode::kSaslAuthenticationFailed);
+}
+
+TEST_CASE("before its login a client uses nobody's quota") {
+  LoginFixture f;
+  f.broker->quotas().set("clients", "<default>", {{"request_percentage", "1"}});
+  f.reactor.work_per_look = ms(500);
+  const auto wait_ms = [&] {
+    return f.call<kafka::ApiVersionsResponse>(kafka::ApiVersionsRequest{}, 2).throttle_time_ms;
+  };
+  CHECK(wait_ms() == 0);
+  CHECK(wait_ms() == 0);
+  f.handshake("PLAIN");
+  f.say("\0bob\0builder"sv);
+  CHECK(wait_ms() > 0);
+}
