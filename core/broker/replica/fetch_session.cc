@@ -25,15 +25,10 @@ int32_t next_epoch(int32_t epoch) { return epoch == INT32_MAX ? 1 : epoch + 1; }
 
 }  // namespace
 
-size_t FetchSession::Hash::operator()(const Key& key) const {
-  const size_t topic = key.topic_id.is_zero() ? std::hash<std::string>{}(key.topic) : key.topic_id.low;
-  return topic * 31 + static_cast<size_t>(key.partition);
-}
-
 void FetchSession::update(const FetchRequest& request) {
   for (const auto& topic : request.topics) {
     for (const auto& asked : topic.partitions) {
-      Key key{topic.topic, topic.topic_id, asked.partition};
+      Key key{asked.partition, topic.topic_id, topic.topic};
       if (const auto known = by_key_.find(key); known != by_key_.end()) {
         known->second->asked = asked;
         continue;
@@ -45,7 +40,7 @@ void FetchSession::update(const FetchRequest& request) {
   }
   for (const auto& topic : request.forgotten_topics_data) {
     for (const int32_t partition : topic.partitions) {
-      const auto known = by_key_.find({topic.topic, topic.topic_id, partition});
+      const auto known = by_key_.find({partition, topic.topic_id, topic.topic});
       if (known == by_key_.end()) continue;
       bytes_ -= followed_bytes(topic.topic);
       partitions_.erase(known->second);
@@ -73,21 +68,27 @@ bool FetchSession::news(const Followed& known, const FetchResponse::PartitionDat
 
 bool FetchSession::news(const std::string& topic, const kafka::Uuid& topic_id,
                         const FetchResponse::PartitionData& data) const {
-  const auto known = by_key_.find({topic, topic_id, data.partition_index});
+  const auto known = by_key_.find({data.partition_index, topic_id, topic});
   return known == by_key_.end() || news(*known->second, data);
 }
 
 void FetchSession::told(FetchResponse& response, bool prune) {
+  auto next = partitions_.begin();  // answers are in the session's order, so that hardly any is searched for
   for (auto& topic : response.responses) {
     std::erase_if(topic.partitions, [&](const FetchResponse::PartitionData& data) {
-      const auto known = by_key_.find({topic.topic, topic.topic_id, data.partition_index});
-      if (known == by_key_.end()) return false;
-      Followed& p = *known->second;
+      if (next == partitions_.end() || next->key.partition != data.partition_index ||
+          next->key.topic_id != topic.topic_id || next->key.topic != topic.topic) {
+        const auto known = by_key_.find({data.partition_index, topic.topic_id, topic.topic});
+        if (known == by_key_.end()) return false;
+        next = known->second;
+      }
+      const auto at = next++;
+      Followed& p = *at;
       const bool is_news = news(p, data);
       // After an error the partition is told once more, whatever it has.
       p.high_watermark = data.error_code == ErrorCode::kNone ? data.high_watermark : -1;
       p.log_start_offset = data.log_start_offset;
-      if (prune && data.records.size() > 0) partitions_.splice(partitions_.end(), partitions_, known->second);
+      if (prune && data.records.size() > 0) partitions_.splice(partitions_.end(), partitions_, at);
       return prune && !is_news;
     });
   }

@@ -8,7 +8,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <unordered_map>
 
 #include "core/base/guarded.h"
 #include "core/base/ids.h"
@@ -42,13 +41,10 @@ class FetchSession {
 
  private:
   struct Key {
-    std::string topic;  // by name, or
-    kafka::Uuid topic_id;
-    int32_t partition = 0;
-    friend bool operator==(const Key&, const Key&) = default;
-  };
-  struct Hash {
-    size_t operator()(const Key& key) const;
+    int32_t partition = 0;  // first: the cheapest to compare
+    kafka::Uuid topic_id;   // by id, or
+    std::string topic;
+    friend auto operator<=>(const Key&, const Key&) = default;
   };
   struct Followed {
     Key key;
@@ -59,7 +55,7 @@ class FetchSession {
   static bool news(const Followed& known, const kafka::FetchResponse::PartitionData& data);
 
   std::list<Followed> partitions_;
-  std::unordered_map<Key, std::list<Followed>::iterator, Hash> by_key_;
+  std::map<Key, std::list<Followed>::iterator> by_key_;  // no hash: readers choose the keys, and could make all collide
   size_t bytes_ = 0;
 };
 

@@ -192,4 +192,13 @@ TEST_CASE("all sessions together hold a limited number of bytes") {
 }
 
 }  // namespace
+
+TEST_CASE("topic ids that are made to be alike cost a session no more than others" * doctest::timeout(120)) {
+  FetchRequest many;
+  for (uint64_t high = 1; high <= 400'000; ++high) many.topics.push_back({"", {high, 1}, {asked(0, 0)}});
+  FetchSession session(1, true);
+  session.update(many);
+  CHECK(session.size() == many.topics.size());
+}
+
 }  // namespace kz::broker::test
