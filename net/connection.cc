@@ -19,6 +19,7 @@ constexpr int kReadsPerEvent = 4;             // then other connections have the
 constexpr Duration kMemoryRetry = ms(5);
 constexpr Duration kMemoryRetryMax = ms(100);
 constexpr Duration kStarved = ms(500);  // a wait for memory
+constexpr size_t kProgressSteps = 8;    // of a frame: to hold more memory one has to send faster
 constexpr Duration kLinger = ms(5000);
 
 bool lower_case(Bytes b) {
@@ -110,7 +111,7 @@ bool Connection::take_place() {
     Slice whole = Slice::allocate(frame_size_);
     if (partial_have_ > 0) std::memcpy(whole.mutable_bytes().data(), partial_.data(), partial_have_);
     partial_ = std::move(whole);
-    last_activity_ = reactor_.now().mono;  // a wait for memory was not the peer's
+    last_activity_ = last_progress_ = reactor_.now().mono;  // a wait for memory was not the peer's
   } catch (const std::bad_alloc&) {
     fail_with({Errc::kTooLarge, "no memory for a frame", static_cast<int64_t>(frame_size_)});
     return false;
@@ -122,7 +123,7 @@ void Connection::leave_place() {
   if (std::exchange(has_place_, false)) options_.gate->leave(frame_size_);
 }
 
-bool Connection::stalled(TimePoint now) const { return has_place_ && now - last_activity_ >= options_.stall; }
+bool Connection::stalled(TimePoint now) const { return has_place_ && now - last_progress_ >= options_.stall; }
 
 void Connection::read_some() {
   busy_ = true;
@@ -138,6 +139,8 @@ void Connection::read_some() {
         break;
       }
       got = *n;
+      const size_t step = frame_size_ / kProgressSteps + 1;
+      if (partial_have_ % step + got >= step) last_progress_ = reactor_.now().mono;
       partial_have_ += got;
       if (got > 0) last_activity_ = reactor_.now().mono;
       if (partial_have_ == frame_size_) {

@@ -27,7 +27,7 @@ struct ConnectionOptions {
   bool detect_words = false;    // ZooKeeper's four-letter words
   bool watch_paused = false;    // a peer that closes while its request is executed ends the connection at once
   MemoryGate* gate = nullptr;   // outlives the connection
-  Duration stall = ms(10'000);  // without a byte of a frame that has begun: stalled()
+  Duration stall = ms(10'000);  // for each eighth of a frame that has begun: stalled()
 };
 
 class Connection : public std::enable_shared_from_this<Connection> {
@@ -46,7 +46,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool secure() const { return tls_ != nullptr; }
   TimePoint last_activity() const { return last_activity_; }
   size_t bytes_to_send() const { return out_.bytes(); }
-  // Holds the memory of a frame whose bytes do not come.
+  // Holds the memory of a frame whose bytes do not come, or only in drops.
   bool stalled(TimePoint now) const;
 
   // Sends at once as far as the socket takes it; inside on_frame only after the frames at hand are done, so that
@@ -119,6 +119,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool has_place_ = false;  // in the gate, for frame_size_
   Slice backlog_;           // received behind a frame that is still executing
   TimePoint last_activity_;
+  TimePoint last_progress_;  // the partial frame got its place, or another eighth of its bytes
   std::string first_bytes_;
   std::shared_ptr<Connection> keep_;  // while closing_: its link has let go already
 };

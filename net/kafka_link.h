@@ -29,7 +29,7 @@ struct KafkaListenOptions {
   int32_t backlog = -1;                   // socket.listen.backlog.size; -1 = the system's limit
   int64_t idle_ms = 600000;               // connections.max.idle.ms; negative: never
   int64_t process_bytes_max = 0;          // queued.max.request.bytes: request bytes in memory; 0 = no limit
-  int64_t stall_ms = 10000;               // who sends no more of a request makes room for others after that
+  int64_t stall_ms = 10000;               // who takes longer for an eighth of a request makes room for others
 };
 
 // start/stop calls from one thread at a time, any thread. The service and the reactors outlive the link, and the

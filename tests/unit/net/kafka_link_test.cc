@@ -253,6 +253,19 @@ TEST_CASE("who stops in the middle of a request makes room when others wait for 
   writer.join();
 }
 
+TEST_CASE("who sends a request in drops makes room when others wait for the memory") {
+  KafkaListenOptions options;
+  options.process_bytes_max = 1'000'000;
+  options.stall_ms = 400;
+  KafkaLinkFixture f(options);
+  SocketClient drips(f.port), waits(f.port);
+  drips.write(net::test::prefix(600'000));
+  REQUIRE(eventually([&] { return f.link.request_bytes_arriving() == 600'000; }));
+  waits.write(net::test::prefix(500'000));
+  CHECK(eventually([&] { return !drips.write("e") || drips.readable(5); }));
+  CHECK(eventually([&] { return f.link.request_bytes_arriving() == 500'000; }));
+}
+
 TEST_CASE("descriptors are left for files: who connects then waits until others end") {
   REQUIRE(eventually([] { return lookup_threads() == 0; }));  // they open files
   KafkaLinkFixture f;
