@@ -148,8 +148,19 @@ std::expected<void, std::string> TlsContext::set_ciphers() {
     std::string& list = ours.starts_with("TLS_") ? since_13 : before;
     list += (list.empty() ? "" : ":") + ours;
   }
-  if (before.empty() && since_13.empty()) before = kDefaultCiphers;
-  SSL_CTX_set_ciphersuites(context_, since_13.empty() ? kDefaultSuites : since_13.c_str());
+  if (settings_.cipher_suites.empty()) {
+    before = kDefaultCiphers;
+    since_13 = kDefaultSuites;
+  }
+  // As in Java, a version of which no suite is listed is not spoken.
+  if (before.empty()) SSL_CTX_set_min_proto_version(context_, TLS1_3_VERSION);
+  if (since_13.empty()) SSL_CTX_set_max_proto_version(context_, TLS1_2_VERSION);
+  if (SSL_CTX_get_min_proto_version(context_) > SSL_CTX_get_max_proto_version(context_)) {
+    return std::unexpected(fmt::format("{0}{1}: all are of {2}, which is off; add it to {0}{3}", settings_.prefix,
+                                       settings_.names.cipher_suites, before.empty() ? "TLSv1.3" : "TLSv1.2",
+                                       settings_.names.enabled_protocols));
+  }
+  SSL_CTX_set_ciphersuites(context_, since_13.c_str());
   if (!before.empty() && SSL_CTX_set_cipher_list(context_, before.c_str()) != 1) {
     return std::unexpected(settings_.prefix + settings_.names.cipher_suites + ": OpenSSL has none of them");
   }

@@ -244,6 +244,25 @@ TEST_CASE("what TLS cannot be made from is named with its key") {
           s.key_store.location = ca.trust().location;
         }).ends_with("no private key with its certificate in it"));
   CHECK(error([](auto& s) { s.protocol = "SSLv3"; }) == "ssl.protocol=SSLv3: it is TLSv1.2 or TLSv1.3");
+  CHECK(error([](auto& s) { s.cipher_suites = {"TLS_AES_256_GCM_SHA384"}; }) ==
+        "ssl.ciphersuites: all are of TLSv1.3, which is off; add it to ssl.enabledProtocols");
   CHECK(error([](auto& s) { s.cipher_suites = {"RC4"}; }) ==
         "ssl.ciphersuites: RC4 is not known; names are such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384");
+}
+
+TEST_CASE("a version of TLS of which no suite is listed is not spoken") {
+  Authority ca;
+  const std::vector<std::string> versions{"TLSv1.2", "TLSv1.3"};
+  for (const std::string& listed : versions) {
+    Port port(use_tls(ca.issue("server", kHere), ca.trust(), TlsSide::kServer, [&](tls::Settings& s) {
+      s.enabled_protocols = versions;
+      s.cipher_suites = {listed == "TLSv1.3" ? "TLS_AES_256_GCM_SHA384" : "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"};
+    }));
+    const auto gets_in = [&](const std::vector<std::string>& spoken) {
+      return !port.connect(use_tls(ca.issue("client", ""), ca.trust(), TlsSide::kClient,
+                                   [&](tls::Settings& s) { s.enabled_protocols = spoken; }));
+    };
+    CHECK_FALSE(gets_in({listed == "TLSv1.3" ? "TLSv1.2" : "TLSv1.3"}));
+    CHECK(gets_in(versions));
+  }
 }
