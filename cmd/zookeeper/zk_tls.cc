@@ -1,7 +1,6 @@
 #include "cmd/zookeeper/zk_tls.h"
 
 #include <fmt/format.h>
-#include <strings.h>
 
 #include <charconv>
 #include <cstdlib>
@@ -9,6 +8,7 @@
 #include "cmd/command.h"
 #include "core/base/error_text.h"
 #include "core/base/properties.h"
+#include "core/base/text.h"
 #include "core/zk/jvm_flags.h"
 #include "storage/fs.h"
 
@@ -65,8 +65,9 @@ void add_kafka_properties(const std::map<std::string, std::string>& kafka, ZkPro
   for (const auto& [theirs, ours] : kKafkaNames) {
     const auto it = kafka.find(theirs);
     if (it == kafka.end()) continue;
-    const bool https = ::strcasecmp(it->second.c_str(), "https") == 0;
-    properties[ours] = theirs == kKafkaHostnameVerification ? https ? "true" : "false" : it->second;
+    const std::string_view value = trim(it->second);
+    const bool https = equals_ignore_case(value, "https");
+    properties[ours] = theirs == kKafkaHostnameVerification ? https ? "true" : "false" : value;
   }
 }
 
@@ -81,7 +82,7 @@ std::expected<void, std::string> add_kafka_tls_file(const std::string& file, ZkP
 
 std::expected<net::TlsUse, std::string> zk_client_tls(const ZkProperties& properties) {
   const auto secure = properties.find("zookeeper.client.secure");
-  if (secure == properties.end() || ::strcasecmp(secure->second.c_str(), "true") != 0) return net::TlsUse{};
+  if (secure == properties.end() || !equals_ignore_case(trim(secure->second), "true")) return net::TlsUse{};
   const auto named = [](std::string problem) { return std::unexpected("zookeeper." + std::move(problem)); };
   const auto settings = tls::read_settings("ssl.", [&](const std::string& key) -> std::optional<std::string> {
     const auto it = properties.find("zookeeper." + key);

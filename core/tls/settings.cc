@@ -16,7 +16,7 @@ std::expected<Settings, std::string> read_settings(const std::string& prefix, co
   // Java's parseBoolean: "true" in any case, all else is false.
   const auto boolean = [&](const char* key, bool otherwise) {
     const auto value = lookup(prefix + key);
-    return value ? upper(*value) == "TRUE" : otherwise;
+    return value ? upper(trim(*value)) == "TRUE" : otherwise;
   };
   const auto store = [&](const std::string& name) {
     const auto part = [&](const char* key) { return text((name + key).c_str()); };

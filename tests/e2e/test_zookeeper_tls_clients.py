@@ -86,6 +86,16 @@ def test_a_certificate_of_another_host(kz, ca, tmp_path):
 
         assert "the certificate does not name the host" in ask(client_flags(ca), 1).stderr
         ask(client_flags(ca, **{"zookeeper.ssl.hostnameVerification": "false"}), 0)
+        # A blank at the end of a line turns nothing off.
+        file = tmp_path / "client.properties"
+        file.write_text("zookeeper.client.secure=true \nzookeeper.ssl.hostnameVerification=true \n"
+                        + certs.lines(certs.java_keys(ca.dir / "client.pem", ca.pem)))
+        p = run(kz, "zk-cli", "-server", f"localhost:{secure}", "-timeout", 4000, "-client-configuration", file, "ls", "/", check=1)
+        assert "the certificate does not name the host" in p.stderr
+        file.write_text("zookeeper.ssl.client.enable=true \nzookeeper.ssl.endpoint.identification.algorithm=HTTPS \n"
+                        f"zookeeper.ssl.keystore.location={ca.dir}/client.pem \nzookeeper.ssl.truststore.location={ca.pem} \n")
+        p = run(kz, "zookeeper-shell", f"localhost:{secure}", "-zk-tls-config-file", file, "-timeout", 4000, "ls", "/", check=1)
+        assert "the certificate does not name the host" in p.stderr
     finally:
         server.stop()
 
