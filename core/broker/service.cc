@@ -9,11 +9,13 @@
 namespace kz::broker {
 
 namespace {
-// Dynamic keys that a running broker does not follow: its disk threads, and its own login at the others.
+// Dynamic keys that a running broker does not follow: its disk threads, its own login at the others, and how often it
+// asks for the keys of an issuer.
 bool read_only_at_start(std::string_view key) {
   return key == "num.io.threads" || key == "num.recovery.threads.per.data.dir" ||
          key == "sasl.mechanism.inter.broker.protocol" || key.starts_with("sasl.login.") ||
-         key == "sasl.oauthbearer.token.endpoint.url";
+         key == "sasl.oauthbearer.token.endpoint.url" || key == "sasl.oauthbearer.jwks.endpoint.refresh.ms" ||
+         key.starts_with("sasl.oauthbearer.jwks.endpoint.retry.");
 }
 
 // A login module on a listener between brokers: it has their clients' accounts, and their own.

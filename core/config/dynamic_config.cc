@@ -57,7 +57,9 @@ std::vector<std::string> BrokerConfigs::set_dynamic(bool per_broker, const Confi
   ConfigMap valid;
   for (const auto& [name, value] : properties) {
     const ConfigKey* key = find_broker_or_listener_key(name);
-    if (!key || key->dynamic == ConfigDynamic::kReadOnly || !parse_config(*key, value)) {
+    // What is fixed for the broker may be set for a listener: one that is added has no other way to get it.
+    const bool of_listener = per_broker && listener_security_key(listener_config_base(name));
+    if (!key || (key->dynamic == ConfigDynamic::kReadOnly && !of_listener) || !parse_config(*key, value)) {
       refused.push_back(name);
     } else {
       valid[name] = value;
@@ -99,7 +101,7 @@ std::optional<std::string> BrokerConfigs::value(std::string_view key) const {
   return state_.with([&](const State& s) -> std::optional<std::string> {
     for (const ConfigMap* layer : {&s.per_broker, &s.cluster_default, &s.static_values}) {
       const auto it = layer->find(std::string(key));
-      if (it != layer->end()) return it->second;
+      if (it != layer->end()) return std::string(trim(it->second));  // as Kafka's parser, also of passwords
     }
     return std::nullopt;
   });

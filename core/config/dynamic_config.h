@@ -84,7 +84,7 @@ class BrokerConfigs {
   // The same of a listener: its own key, listener.name.<listener>.<key>, goes first. Null: nothing is set, the default
   // holds.
   std::optional<std::string> listener_value(std::string_view listener, std::string_view key) const;
-  // max.connections or max.connection.creation.rate of one listener, where it has one of its own.
+  // A bound such as max.connections of one listener, where it has one of its own.
   std::optional<int32_t> listener_limit(std::string_view listener, std::string_view key) const;
   // Thread counts change by at most a factor of two (validateReconfiguration of DynamicThreadPool and LogCleaner).
   // Error: Java's text.

@@ -34,6 +34,7 @@ std::string java_class_in_the_way(const BrokerConfigs& configs, const Endpoint& 
        {"principal.builder.class", "ssl.engine.factory.class", "sasl.server.callback.handler.class",
         "sasl.login.callback.handler.class", "sasl.client.callback.handler.class", "sasl.login.class"}) {
     const std::string key = mechanism + name;
+    if (endpoint.security_protocol == "PLAINTEXT" && key != "principal.builder.class") continue;
     const auto value = configs.listener_value(endpoint.listener, key);
     if (!value || value->empty() || known_class(*value)) continue;
     return key + "=" + *value + ": Java classes cannot be loaded here; remove the key to go without it";
@@ -101,9 +102,9 @@ std::expected<zk::JaasEntry, std::string> login_module(const BrokerConfigs& conf
   const std::string module = mechanism == kPlain         ? "PlainLoginModule"
                              : mechanism == kOauthBearer ? "OAuthBearerLoginModule"
                                                          : "ScramLoginModule";
-  for (const std::string& section : {listener + ".KafkaServer", std::string("KafkaServer")}) {
-    const auto entries = jaas.find(section);
-    if (entries == jaas.end()) continue;
+  auto entries = jaas.find(listener + ".KafkaServer");
+  if (entries == jaas.end()) entries = jaas.find("KafkaServer");
+  if (entries != jaas.end()) {
     for (const zk::JaasEntry& entry : entries->second) {
       if (entry.module.ends_with(module)) return entry;
     }
@@ -126,11 +127,12 @@ std::expected<ListenerSecurity, std::string> listener_security(const BrokerConfi
   ListenerSecurity out;
   out.tls = uses_tls(endpoint);
   out.sasl = uses_sasl(endpoint);
-  if (endpoint.security_protocol == "PLAINTEXT") return out;
   if (std::string why = java_class_in_the_way(configs, endpoint); !why.empty()) return std::unexpected(std::move(why));
+  if (endpoint.security_protocol == "PLAINTEXT") return out;
   const auto config = configs.current();
   out.failure_delay_ms = config->connection_failed_authentication_delay_ms;
-  out.login_bytes_max = config->sasl_server_max_receive_size;
+  out.login_bytes_max = configs.listener_limit(endpoint.listener, "sasl.server.max.receive.size")
+                            .value_or(config->sasl_server_max_receive_size);
   if (!out.sasl) {
     const auto rules = configs.listener_value(endpoint.listener, "ssl.principal.mapping.rules");
     auto mapper = PrincipalMapper::parse(rules.value_or("DEFAULT"));

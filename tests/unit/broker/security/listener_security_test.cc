@@ -1,0 +1,39 @@
+// What a listener takes from the configuration, and what it is refused for.
+#include "core/broker/security/listener_security.h"
+
+#include <doctest/doctest.h>
+
+namespace kz::broker::test {
+
+TEST_CASE("a listener's dynamic keys count also where the broker's are fixed, without blanks around them") {
+  BrokerConfigs configs(
+      ConfigMap{{"sasl.enabled.mechanisms", "OAUTHBEARER"}, {"sasl.oauthbearer.jwks.endpoint.url", "file:///keys "}});
+  const ConfigMap own{{"listener.name.in.oauthbearer.sasl.oauthbearer.expected.issuer", "us "},
+                      {"listener.name.in.connections.max.reauth.ms", "7"},
+                      {"listener.name.in.sasl.server.max.receive.size", "9000"}};
+  REQUIRE(BrokerConfigs::validate_dynamic(own, true));
+  CHECK(configs.set_dynamic(true, own).empty());
+  const ListenerSecurity in = listener_security(configs, {}, {"IN", "SASL_PLAINTEXT", "", 1}).value();
+  CHECK(in.issuer.value().keys_url == "file:///keys");
+  CHECK(in.issuer.value().rules.issuer == "us");
+  CHECK(in.mechanisms.at(0).max_reauth_ms == 7);
+  CHECK(in.login_bytes_max == 9000);
+  CHECK(configs.set_dynamic(true, {{"connections.max.reauth.ms", "7"}}).size() == 1);
+}
+
+TEST_CASE("of Java's classes only a builder of principals is in the way of a plain listener") {
+  const auto with = [](const char* key) { return unusable_listener(BrokerConfigs(ConfigMap{{key, "my.Own"}}), {}); };
+  CHECK(with("principal.builder.class").starts_with("principal.builder.class=my.Own: Java classes"));
+  CHECK(with("sasl.login.class").empty());
+}
+
+TEST_CASE("a listener with a JAAS section of its own has none of the others' users") {
+  const BrokerConfigs configs(ConfigMap{{"sasl.enabled.mechanisms", "PLAIN"}});
+  const auto jaas = zk::parse_jaas(
+      "KafkaServer { PlainLoginModule required user_a=\"b\"; }; out.KafkaServer { ScramLoginModule required; };");
+  REQUIRE(jaas);
+  CHECK(listener_security(configs, *jaas, {"IN", "SASL_PLAINTEXT", "", 1}));
+  CHECK_FALSE(listener_security(configs, *jaas, {"OUT", "SASL_PLAINTEXT", "", 2}));
+}
+
+}  // namespace kz::broker::test
