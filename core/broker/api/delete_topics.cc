@@ -5,12 +5,21 @@
 
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/api/handlers.h"
+#include "core/broker/security/access.h"
 
 namespace kz::broker {
 
 using kafka::DeleteTopicsRequest;
 using kafka::DeleteTopicsResponse;
 using kafka::ErrorCode;
+
+namespace {
+// The guard lets an id pass that it does not know, and its topic may have come since.
+bool may_delete_by_id(const Access& access, const std::string& name) {
+  return access.topic(kafka::AclOperation::kDescribe, name, Access::Audit::kFilter) &&
+         access.topic(kafka::AclOperation::kDelete, name, Access::Audit::kFilter);
+}
+}  // namespace
 
 void handle(const Services& services, RequestContext& context, DeleteTopicsRequest&& request) {
   if (context.version() < 6) {
@@ -39,7 +48,7 @@ void handle(const Services& services, RequestContext& context, DeleteTopicsReque
     }
     if (!topic.topic_id.is_zero()) {
       const TopicInfo* known = image->topic(topic.topic_id);
-      if (!known) {
+      if (!known || !may_delete_by_id(Access(services.broker, context), known->name)) {
         result.error_code = ErrorCode::kUnknownTopicId;
         continue;
       }

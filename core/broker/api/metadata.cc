@@ -12,6 +12,7 @@
 #include "core/broker/admin/topic_name.h"
 #include "core/broker/api/handlers.h"
 #include "core/broker/authorized_operations.h"
+#include "core/broker/security/access.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::broker {
@@ -155,6 +156,11 @@ void auto_create(Broker& broker, TopicAdmin& admin, RequestContext context, Meta
   });
 }
 
+bool has_right_to_create(const Access& access, const std::string& name) {
+  return access.cluster(kafka::AclOperation::kCreate, Access::Audit::kFilter) ||
+         access.topic(kafka::AclOperation::kCreate, name, Access::Audit::kFilter);
+}
+
 void answer_metadata(Broker& broker, TopicAdmin* admin, RequestContext& context, MetadataRequest&& request) {
   const int16_t version = context.version();
   const MetadataImagePtr image = broker.image();
@@ -189,12 +195,15 @@ void answer_metadata(Broker& broker, TopicAdmin* admin, RequestContext& context,
       request.allow_auto_topic_creation && broker.config().auto_create_topics_enable && !by_id && admin != nullptr;
   std::vector<std::string> missing;
   std::set<std::string> seen;
+  // The guard saw an older image: an id may have got its topic since, and a name lost it.
+  const Access access(broker, context);
   for (auto& topic : *request.topics) {
     if (by_id) {
       if (topic.topic_id.is_zero() || !seen.insert(topic.topic_id.to_string()).second) continue;
       const TopicInfo* info = image->topic(topic.topic_id);
-      topics.push_back(info ? describe(view, *info)
-                            : topic_error(ErrorCode::kUnknownTopicId, std::nullopt, topic.topic_id));
+      const bool shown = info && access.topic(kafka::AclOperation::kDescribe, info->name, Access::Audit::kFilter);
+      topics.push_back(shown ? describe(view, *info)
+                             : topic_error(ErrorCode::kUnknownTopicId, std::nullopt, topic.topic_id));
       continue;
     }
     const std::string name = topic.name.value_or("");
@@ -203,7 +212,7 @@ void answer_metadata(Broker& broker, TopicAdmin* admin, RequestContext& context,
       topics.push_back(describe(view, *info));
     } else if (!valid_topic_name(name)) {
       topics.push_back(topic_error(ErrorCode::kInvalidTopicException, name));
-    } else if (may_create) {
+    } else if (may_create && has_right_to_create(access, name)) {
       missing.push_back(name);
     } else {
       topics.push_back(topic_error(ErrorCode::kUnknownTopicOrPartition, name));

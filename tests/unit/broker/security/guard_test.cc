@@ -361,3 +361,51 @@ TEST_CASE("acks=0: a refused record ends the connection, which is all that its p
   produce.topic_data.push_back({"t", {{0, DataFixture::batch({"v"})}}});
   CHECK(walk.node.data.send(produce, 9)->closed);
 }
+
+namespace {
+// Something happens between guard and handler: when the guard's first refusal is logged.
+template <class Req, class Resp>
+Resp overtaken(DataFixture& data, const Req& request, std::function<void()> event) {
+  static std::function<void()> due;
+  due = std::move(event);
+  log::set_sink([](const log::Line&) {
+    if (due) std::exchange(due, nullptr)();
+  });
+  const auto answer = data.send(request, Req::kMaxVersion);
+  log::set_sink(nullptr);
+  REQUIRE_FALSE(static_cast<bool>(due));
+  data.reactor.run();
+  return DataFixture::decode<Resp>(*answer, Req::kMaxVersion);
+}
+}  // namespace
+
+TEST_CASE("a topic that comes or goes behind the guard's back is neither shown, deleted nor made without the right") {
+  Walk walk;
+  DataFixture& data = walk.node.data;
+  const kafka::Uuid id{5, 6};
+  const auto tell = [&](BrokerId leader) {
+    MetadataUpdate update = data.cluster();
+    update.topics.push_back({"secret", id, {{0, PartitionInfo{leader, 0, 0, 0, {7}, {7}, {}}}}});
+    data.broker->apply_metadata(update);
+    REQUIRE((data.broker->image()->topic(id) != nullptr) == (leader == 7));
+  };
+  kafka::MetadataRequest metadata;
+  SUBCASE("shown") {
+    metadata.topics = {{id, std::nullopt}, {walk.topic_id, std::nullopt}};
+    CHECK_FALSE(overtaken<API(Metadata)>(data, metadata, [&] { tell(7); }).topics.at(0).name);
+  }
+  SUBCASE("deleted") {
+    kafka::DeleteTopicsRequest request;
+    request.topics = {{std::nullopt, id}, {std::nullopt, walk.topic_id}};
+    const auto response = overtaken<API(DeleteTopics)>(data, request, [&] { tell(7); });
+    CHECK(response.responses.at(0).error_code == ErrorCode::kUnknownTopicId);
+  }
+  SUBCASE("made") {
+    tell(7);
+    walk.grant(on_topic(kDescribe, "secret"), true);
+    metadata.allow_auto_topic_creation = true;
+    metadata.topics = {{kafka::Uuid{}, "secret"}, {kafka::Uuid{}, "t"}};
+    const auto response = overtaken<API(Metadata)>(data, metadata, [&] { tell(kLeaderDuringDelete); });
+    CHECK(response.topics.at(0).error_code == ErrorCode::kUnknownTopicOrPartition);
+  }
+}
