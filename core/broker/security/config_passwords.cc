@@ -57,7 +57,8 @@ std::optional<ConfigMap> ConfigPasswords::close(ConfigMap config, const ConfigMa
 
 ConfigMap without_passwords(ConfigMap config) {
   for (auto& [name, value] : config) {
-    if (password_key(name)) value = "[hidden]";
+    const bool known = find_broker_or_listener_key(name) || find_topic_key(name);  // a plugin's may be a secret
+    if (!known || password_key(name)) value = "[hidden]";
   }
   return config;
 }

@@ -136,4 +136,9 @@ TEST_CASE("a stored password that names a digest which makes no keys is unreadab
   }
 }
 
+TEST_CASE("the log shows the values of known keys alone") {
+  CHECK(without_passwords({{"plugin.secret", "s"}, {"retention.ms", "1"}, {"num.io.threads", "2"}}) ==
+        ConfigMap{{"plugin.secret", "[hidden]"}, {"retention.ms", "1"}, {"num.io.threads", "2"}});
+}
+
 }  // namespace kz::broker::test
