@@ -234,7 +234,7 @@ std::expected<PeerAccess, std::string> BrokerServer::Impl::peer_access(const bro
 Task<Started> BrokerServer::Impl::load() {
   broker::BrokerHost around;
   around.seed = seeds_();
-  around.security = {random_bytes, options_.jaas, authorizer_};
+  around.security = {random_bytes, options_.jaas, authorizer_, unusable_store};
   around.on_directory_failed = [this] {
     control_.post([this] {
       if (member_) member_->tell_of_failed_directory();

@@ -57,33 +57,53 @@ const broker::Endpoint* listener_in(const std::vector<broker::Endpoint>& all, co
   return at == all.end() ? nullptr : &*at;
 }
 
-}  // namespace
+struct LoadedListener {
+  broker::ListenerSecurity clients;
+  net::TlsUse tls;
+  std::shared_ptr<const sasl::KeySet> issuer_keys;  // null: they are in no file
+  std::string store_times;
+};
 
-std::expected<net::TlsUse, std::string> BrokerListeners::secure(const broker::Endpoint& endpoint) {
-  broker::Security& security = broker_.security();
-  auto clients = broker::listener_security(broker_.configs(), security.jaas, endpoint);
-  if (!clients) return std::unexpected(std::move(clients.error()));
-  const auto settings = broker::listener_tls(broker_.configs(), endpoint);
-  if (!settings) return std::unexpected(settings.error());
-  net::TlsUse out;
-  if (*settings) {
-    auto context = net::TlsContext::make(**settings, net::TlsSide::kServer);
+std::expected<LoadedListener, std::string> load_listener(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                                                         const broker::Endpoint& endpoint) {
+  LoadedListener out;
+  KZ_TRY(out.clients, broker::listener_security(configs, jaas, endpoint));
+  KZ_TRY(const auto settings, broker::listener_tls(configs, endpoint));
+  const auto& issuer = out.clients.issuer;
+  out.store_times = store_times(settings, issuer);
+  if (settings) {
+    auto context = net::TlsContext::make(*settings, net::TlsSide::kServer);
     if (!context) return std::unexpected("listener " + endpoint.listener + ": " + context.error());
-    out.context = std::move(*context);
+    out.tls.context = std::move(*context);
   }
-  if (const auto file = clients->issuer ? file_of_url(clients->issuer->keys_url) : std::nullopt) {
+  if (const auto file = issuer ? file_of_url(issuer->keys_url) : std::nullopt) {
     const auto text = storage::posix_fs().read_file(*file);
     auto keys = text ? sasl::KeySet::parse(*text) : std::unexpected(error_text(text.error()));
     if (!keys) {
-      return std::unexpected(
-          fmt::format("sasl.oauthbearer.jwks.endpoint.url={}: {}", clients->issuer->keys_url, keys.error()));
+      return std::unexpected(fmt::format("sasl.oauthbearer.jwks.endpoint.url={}: {}", issuer->keys_url, keys.error()));
     }
-    security.credentials().set_issuer_keys(clients->issuer->keys_url,
-                                           std::make_shared<const sasl::KeySet>(std::move(*keys)));
+    out.issuer_keys = std::make_shared<const sasl::KeySet>(std::move(*keys));
   }
-  store_times_[endpoint.listener] = store_times(*settings, clients->issuer);
-  security.set_listener(endpoint.listener, std::move(*clients));
   return out;
+}
+
+}  // namespace
+
+std::string unusable_store(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas) {
+  const auto config = configs.current();
+  for (const broker::Endpoint& endpoint : config->bind_endpoints) {
+    if (const auto loaded = load_listener(configs, jaas, endpoint); !loaded) return loaded.error();
+  }
+  return {};
+}
+
+std::expected<net::TlsUse, std::string> BrokerListeners::secure(const broker::Endpoint& endpoint) {
+  broker::Security& security = broker_.security();
+  KZ_TRY(LoadedListener loaded, load_listener(broker_.configs(), security.jaas, endpoint));
+  if (loaded.issuer_keys) security.credentials().set_issuer_keys(loaded.clients.issuer->keys_url, loaded.issuer_keys);
+  store_times_[endpoint.listener] = loaded.store_times;
+  security.set_listener(endpoint.listener, std::move(loaded.clients));
+  return std::move(loaded.tls);
 }
 
 void BrokerListeners::secure_again(const broker::Endpoint& endpoint) {

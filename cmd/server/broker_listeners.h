@@ -25,6 +25,9 @@ struct Listening {
   uint16_t port = 0;
 };
 
+// A broker::Security::StoreCheck: loads what a start would.
+std::string unusable_store(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas);
+
 class BrokerListeners {
  public:
   // The link and the broker outlive the object. request_memory: what requests may take in all, when the configuration

@@ -224,6 +224,27 @@ def test_the_controller_speaks_on_a_listener_of_its_own(kz, tmp_path, topic):
         cluster.close()
 
 
+def test_stores_that_cannot_be_loaded_are_not_stored(kz, cluster, tmp_path):
+    def configs(*words, status=0):
+        p = kzlib.run(kz, "configs", "--bootstrap-server", f"localhost:{cluster.broker.port}", "--entity-type", "brokers",
+                      "--entity-name", cluster.broker.id, *words, check=status)
+        return p.stdout + p.stderr
+
+    key, file = "listener.name.mutual.ssl.truststore.location", tmp_path / "trust.p12"
+    assert f"{file}: No such file" in configs("--alter", "--add-config", f"{key}={file}", status=1)
+    assert "the password is wrong" in configs("--alter", "--add-config", "listener.name.ssl.ssl.keystore.password=guess", status=1)
+    assert "listener.name" not in configs("--describe")
+    usual = cluster.authority.trust("p12")
+    file.write_bytes(usual.read_bytes())
+    usual.unlink()
+    try:
+        configs("--alter", "--add-config", "log.cleaner.backoff.ms=1000")  # which needs no store
+    finally:
+        usual.write_bytes(file.read_bytes())
+    configs("--alter", "--add-config", f"{key}={file}")
+    configs("--alter", "--delete-config", f"{key},log.cleaner.backoff.ms")
+
+
 def test_a_listeners_keys_may_be_in_zookeeper_alone(kz, tmp_path):
     authority = certs.Authority(tmp_path / "certs")
     authority.issue("broker", names=certs.HERE)

@@ -46,6 +46,12 @@ std::expected<ConfigMap, ApiError> config_before(const ConfigAlteration& alterat
   return std::unexpected(ApiError{ErrorCode::kUnknownServerError, std::move(stored.error())});
 }
 
+bool touches_listeners(const ConfigAlteration& alteration, const ConfigMap& stored) {
+  const auto theirs = [](const std::string& key) { return key.starts_with("listener") || listener_security_key(key); };
+  return std::ranges::any_of(alteration.entries, theirs, &ConfigAlteration::Entry::name) ||
+         (alteration.replace_all && std::ranges::any_of(stored, theirs, &ConfigMap::value_type::first));
+}
+
 AdminManager::StoredClients clients_in(const std::vector<std::string>& entities, const std::vector<ZkResult>& nodes) {
   ClientConfigs found;
   for (size_t i = 0; i < nodes.size(); ++i) {
@@ -159,7 +165,12 @@ std::expected<ConfigMap, ApiError> AdminManager::altered(const ConfigAlteration&
     if (valid) valid = broker_.configs().check_thread_counts(out);
     if (valid && !alteration.resource_name.empty()) valid = broker_.configs().check_listeners(out);
     if (valid && !alteration.resource_name.empty()) {
-      std::string why = unusable_listener(*broker_.configs().with(out), broker_.security().jaas);
+      const Security& security = broker_.security();
+      const auto wanted = broker_.configs().with(out);
+      // A store that is just being replaced must not be in the way of a throttle.
+      const bool load = security.unusable_store && touches_listeners(alteration, stored);
+      std::string why =
+          load ? security.unusable_store(*wanted, security.jaas) : unusable_listener(*wanted, security.jaas);
       if (!why.empty()) valid = std::unexpected(std::move(why));
     }
     // Java's says InvalidRequest here, and leaves the resource's name out (KAFKA-13609).

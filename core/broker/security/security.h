@@ -1,6 +1,7 @@
 // Security: what a broker's sessions and handlers need to know of who its clients are and what they may do.
 // Thread-safe.
 #pragma once
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -17,18 +18,23 @@ namespace kz::broker {
 
 class Security {
  public:
+  // Why the keys and certificates that the listeners of a configuration name cannot be loaded; empty: they can.
+  using StoreCheck = std::function<std::string(const BrokerConfigs&, const zk::JaasFile&)>;
   struct Config {
     RandomBytes random{};
     zk::JaasFile jaas{};                             // of java.security.auth.login.config
     std::optional<Authorizer::Config> authorizer{};  // nothing: everybody may do everything
+    StoreCheck unusable_store{};                     // null: there are no files
   };
   explicit Security(Config config)
       : random(std::move(config.random)),
         jaas(std::move(config.jaas)),
+        unusable_store(std::move(config.unusable_store)),
         authorizer_(config.authorizer ? std::make_unique<Authorizer>(std::move(*config.authorizer)) : nullptr) {}
 
   const RandomBytes random;
   const zk::JaasFile jaas;
+  const StoreCheck unusable_store;
 
   // Null: everybody may do everything.
   Authorizer* authorizer() const { return authorizer_.get(); }
