@@ -56,6 +56,14 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
   auto checked = check_fetched(records);
   if (!checked) return std::unexpected(std::move(checked.error()));
   std::span<FetchedBatch> batches = *checked;
+  // An answer is sent from the leader's file, which may have been cut and filled again since it was read (KAFKA-18723).
+  // A copy for another log directory has no epoch.
+  const auto newer = std::ranges::find_if(batches, [&](const auto& batch) { return batch.info.leader_epoch > epoch; });
+  if (epoch >= 0 && newer != batches.end()) {
+    logger().info("The leader of epoch {} sent offset {} of epoch {}: waiting for the controller to tell of that epoch",
+                  epoch, newer->info.base_offset, newer->info.leader_epoch);
+    return refuse(ErrorCode::kFencedLeaderEpoch, "The leader epoch has changed.");
+  }
   LogAppendInfo out;
   if (!batches.empty()) {
     out.first_offset = batches.front().info.base_offset;

@@ -131,6 +131,18 @@ TEST_CASE("a refused fetch leaves no byte behind, so that the next one does not 
   CHECK(read_bases(*log, 0) == std::vector<Offset>{0, 2, 3});
 }
 
+TEST_CASE("a fetch that brings batches of a later epoch than its own is refused") {
+  LogFixture f;
+  auto log = f.create();
+  const Slice mixed = joined({fetched(0, 5, 6), fetched(5, 5, 7)});
+  const auto refused = follow(*log, mixed, 6);
+  REQUIRE(!refused);
+  CHECK(refused.error().code == ErrorCode::kFencedLeaderEpoch);
+  CHECK(log->log_end_offset() == 0);
+  SUBCASE("not in that epoch") { CHECK(follow(*log, mixed, 7)); }
+  SUBCASE("nor by a copy for another directory") { CHECK(follow(*log, mixed, -1)); }
+}
+
 TEST_CASE("a fetched set is one write, found batch by batch, and larger ones fill several segments") {
   LogFixture f;
   f.config.index_interval_bytes = 300;
