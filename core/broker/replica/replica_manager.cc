@@ -76,6 +76,19 @@ void ReplicaManager::host(std::shared_ptr<Partition> partition) {
   });
 }
 
+void ReplicaManager::stop_hosting(const std::string& topic, const std::set<int32_t>& numbers) {
+  std::vector<std::shared_ptr<Partition>> leaving;
+  shard(topic).hosted.with([&](Hosted& hosted) {
+    auto& partitions = hosted[topic];
+    for (Numbered& p : partitions) {
+      if (numbers.contains(p.number)) leaving.push_back(std::exchange(p.partition, nullptr));
+    }
+    std::erase_if(partitions, [](const Numbered& p) { return !p.partition; });
+    if (partitions.empty()) hosted.erase(topic);
+  });
+  for (const auto& partition : leaving) partition->stop();
+}
+
 // All partitions of a topic share it.
 std::shared_ptr<TopicTraffic> ReplicaManager::traffic_of(const std::string& topic) const {
   if (!traffic_) return nullptr;
@@ -192,6 +205,7 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& order, Leadersh
 LeadershipResult ReplicaManager::stop_replicas(const StopReplicaUpdate& update, LeadershipChange* told) {
   LeadershipResult result;
   LeadershipChange change;
+  std::map<std::string, std::set<int32_t>> leaving;
   for (const StopReplicaPartition& order : update.partitions) {
     const auto& [topic, number] = order.tp;
     const std::shared_ptr<Partition> partition = find(topic, number);
@@ -205,21 +219,14 @@ LeadershipResult ReplicaManager::stop_replicas(const StopReplicaUpdate& update, 
       result.partitions.push_back({order.tp, ErrorCode::kKafkaStorageError});
       continue;
     }
-    if (partition) {
-      shard(topic).hosted.with([&](Hosted& hosted) {
-        const auto it = hosted.find(topic);
-        if (it == hosted.end()) return;
-        std::erase_if(it->second, [&](const Numbered& p) { return p.partition == partition; });
-        if (it->second.empty()) hosted.erase(it);
-      });
-      partition->stop();
-      change.resigned.push_back(order.tp);
-    }
-    ErrorCode code = ErrorCode::kNone;
-    if (order.delete_partition && store_.find(order.tp) && !store_.remove(order.tp)) {
-      code = ErrorCode::kKafkaStorageError;
-    }
-    result.partitions.push_back({order.tp, code});
+    if (partition && leaving[topic].insert(number).second) change.resigned.push_back(order.tp);
+    result.partitions.push_back({order.tp, ErrorCode::kNone});
+  }
+  for (const auto& [topic, numbers] : leaving) stop_hosting(topic, numbers);
+  for (size_t i = 0; i < update.partitions.size(); ++i) {
+    auto& [tp, code] = result.partitions[i];
+    if (code != ErrorCode::kNone || !update.partitions[i].delete_partition) continue;
+    if (store_.find(tp) && !store_.remove(tp)) code = ErrorCode::kKafkaStorageError;
   }
   if (told != nullptr) *told = std::move(change);
   return result;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -135,6 +136,7 @@ class ReplicaManager {
   void log_refused(const LeaderAndIsrUpdate& update, const LeadershipResult& result) const;
   void log_lost(const std::vector<const LeaderAndIsrPartition*>& lost) const;
   void host(std::shared_ptr<Partition> partition);
+  void stop_hosting(const std::string& topic, const std::set<int32_t>& numbers);
   std::shared_ptr<TopicTraffic> traffic_of(const std::string& topic) const;
 
   const BrokerId self_;
