@@ -45,6 +45,7 @@ void AppendOperation::append(size_t index, std::shared_ptr<Partition> partition,
   const auto bytes = static_cast<int64_t>(records.size());
   Partition& target = *partition;
   slots_[index].partition = std::move(partition);
+  slots_[index].epoch = epoch;
   outstanding_.fetch_add(1, std::memory_order_relaxed);
   auto self = std::static_pointer_cast<AppendOperation>(shared_from_this());
   target.log().append_as_leader(std::move(records), epoch, options_.origin, options_.produce_version, now,
@@ -78,7 +79,7 @@ void AppendOperation::on_appended(size_t index, int64_t bytes, AppendResult resu
   out.log_start_offset = result->log_start_offset;
   slot.end_offset = result->last_offset + 1;
   const int64_t news = result->duplicate ? 0 : result->ended_txn ? kManyBytes : bytes;
-  const AppendProgress progress = slot.partition->after_append(slot.end_offset, news);
+  const AppendProgress progress = slot.partition->after_append(slot.epoch, slot.end_offset, news);
   if (options_.acks != -1) return;
   if (progress.high_watermark < slot.end_offset && progress.code == ErrorCode::kNone) {
     slot.waiting = true;
@@ -117,7 +118,7 @@ bool AppendOperation::try_complete(bool timed_out) {
   bool all = true;
   for (Slot& slot : slots_) {
     if (!slot.waiting) continue;
-    const auto committed = slot.partition->committed(slot.end_offset);
+    const auto committed = slot.partition->committed(slot.epoch, slot.end_offset);
     if (committed && !*committed && !timed_out) {
       all = false;
       continue;

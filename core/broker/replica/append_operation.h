@@ -29,6 +29,7 @@ class AppendOperation final : public DelayedOperation {
     std::shared_ptr<Partition> partition;  // null: refused
     AppendOutcome outcome;
     Offset end_offset = 0;
+    LeaderEpoch epoch = -1;
     bool waiting = false;
   };
   void on_appended(size_t index, int64_t bytes, AppendResult result);

@@ -129,17 +129,21 @@ void FetchOperation::note_follower() {
   const auto refuse = [&](Slot& slot, ErrorCode with_epoch) {
     slot.result = {};
     slot.result.code = slot.read.current_leader_epoch < 0 ? ErrorCode::kNotLeaderOrFollower : with_epoch;
+    slot.partition->remove_waiter(conn_, this);
     slot.partition.reset();
     must_answer_ = true;
   };
   for (Slot& slot : slots_) {
+    if (slot.noted) continue;
     if (slot.partition && slot.result.code == ErrorCode::kOffsetOutOfRange &&
         std::ranges::count(slot.partition->state().replicas, request_.replica_id) == 0) {
       refuse(slot, ErrorCode::kUnknownLeaderEpoch);
     }
     if (!slot.partition || slot.result.code != ErrorCode::kNone || slot.result.diverging_epoch) continue;
-    auto change = slot.partition->follower_fetched(request_.replica_id, slot.read.offset, slot.log_start_offset,
-                                                   executor().now().mono);
+    if (slot.result.read_in < 0) continue;
+    slot.noted = true;
+    auto change = slot.partition->follower_fetched(slot.result.read_in, request_.replica_id, slot.read.offset,
+                                                   slot.log_start_offset, executor().now().mono);
     if (!change) {
       refuse(slot, change.error());
       continue;
@@ -209,6 +213,7 @@ bool FetchOperation::try_complete(bool timed_out) {
     slot.unresolved = false;
   }
   read_all();
+  if (request_.replica_id >= 0) note_follower();
   if (!timed_out && !enough()) {
     set_wanted_bytes(options_.min_bytes - readable_bytes_);
     return false;

@@ -39,10 +39,11 @@ class FetchOperation final : public DelayedOperation {
     PartitionRead result;
     Offset log_start_offset = -1;  // a follower's
     bool unresolved = false;       // unknown to the cluster: reported, but it does not end the wait
+    bool noted = false;            // the leader knows that the follower is here
   };
   void resolve();
   void read_all();
-  // What the leader learns of a follower from its request.
+  // What the leader learns of a follower from its request: once, as soon as it has taken over.
   void note_follower();
   std::optional<BrokerId> better_replica(const Slot& slot) const;
   // A follower that has to be slow gets nothing of this partition now.

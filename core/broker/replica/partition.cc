@@ -44,19 +44,20 @@ KafkaResult<bool> Partition::make_leader(const LeaderAndIsrPartition& order) {
   const bool newer = guarded_.with([&](Inner& s) {
     if (order.leader_epoch <= s.leader_epoch) return false;
     s.leader_epoch_start_offset = INT64_MAX;
+    s.last_begun = order.leader_epoch;
+    if (!s.is_leader) {
+      s.taking_over = true;
+      s.first_led = order.leader_epoch;
+      s.hidden = {};
+    }
     return true;
   });
   if (!newer) return std::unexpected(ErrorCode::kStaleControllerEpoch);
   // Before anybody can append under the new epoch. An append that is being written ends below its start.
   log_->begin_leader_epoch(order.leader_epoch, [weak = weak_from_this(), epoch = order.leader_epoch](Offset start) {
-    if (const auto self = weak.lock()) {
-      self->guarded_.with([&](Inner& s) {
-        if (s.leader_epoch <= epoch) s.leader_epoch_start_offset = start;
-      });
-    }
+    if (const auto self = weak.lock()) self->epoch_begun(epoch, start);
   });
   const bool newly = guarded_.with([&](Inner& s) {
-    const Offset end = log_->log_end_offset();
     const bool was_leader = s.is_leader;
     s.is_leader = true;
     s.leader = self_;
@@ -68,11 +69,23 @@ KafkaResult<bool> Partition::make_leader(const LeaderAndIsrPartition& order) {
     s.reassigning = !order.adding.empty() || !order.removing.empty();
     s.behind = 0;
     s.followers.lead(self_, order.replicas, order.isr, was_leader);
-    if (s.followers.alone(self_) && log_->high_watermark() < end) log_->set_high_watermark(end);
+    advance_if_alone(s);
     return !was_leader;
   });
   wake_all();
   return newly;
+}
+
+void Partition::epoch_begun(LeaderEpoch epoch, Offset start) {
+  const bool awaited = guarded_.with([&](Inner& s) {
+    if (s.last_begun != epoch) return false;
+    s.leader_epoch_start_offset = start;
+    s.taking_over = false;
+    if (s.leader_epoch != epoch) return false;  // make_leader is yet to go on, or the role is over
+    advance_if_alone(s);
+    return true;
+  });
+  if (awaited) wake_all();
 }
 
 KafkaResult<bool> Partition::make_follower(const LeaderAndIsrPartition& order) {
@@ -118,35 +131,36 @@ KafkaResult<LeaderEpoch> Partition::check_append(int16_t acks) const {
   });
 }
 
-AppendProgress Partition::after_append(Offset end_offset, int64_t appended_bytes) {
+AppendProgress Partition::after_append(LeaderEpoch epoch, Offset end_offset, int64_t appended_bytes) {
   return guarded_.with([&](Inner& s) {
     AppendProgress progress;
     progress.high_watermark = log_->high_watermark();
-    const bool alone = s.is_leader && s.followers.alone(self_);
-    if (alone && progress.high_watermark < end_offset) {
+    const bool leads = s.has_led_since(epoch);
+    if (leads && s.followers.alone(self_) && progress.high_watermark < end_offset) {
       log_->set_high_watermark(end_offset);
       progress.high_watermark = end_offset;
     }
-    if (!s.is_leader) {
+    if (!leads) {
       progress.code = ErrorCode::kNotLeaderOrFollower;
     } else if (s.followers.largest_size() < static_cast<size_t>(s.min_insync_replicas)) {
       progress.code = ErrorCode::kNotEnoughReplicasAfterAppend;
     }
     if (appended_bytes > 0) {
       for (const auto& [key, waiter] : s.follower_waiters) waiter->wake(appended_bytes);
-      if (alone) {
+      // Followers too may have been quicker than the end of the append.
+      if (progress.high_watermark >= end_offset) {
         for (const auto& [key, waiter] : s.waiters) waiter->wake(appended_bytes);
       } else {
-        s.hidden_bytes += appended_bytes;
+        s.hidden.add(appended_bytes);
       }
     }
     return progress;
   });
 }
 
-KafkaResult<bool> Partition::committed(Offset end_offset) const {
+KafkaResult<bool> Partition::committed(LeaderEpoch epoch, Offset end_offset) const {
   return guarded_.with([&](const Inner& s) -> KafkaResult<bool> {
-    if (!s.is_leader) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
+    if (!s.has_led_since(epoch)) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
     if (log_->high_watermark() < end_offset) return false;
     if (s.followers.largest_size() < static_cast<size_t>(s.min_insync_replicas)) {
       return std::unexpected(ErrorCode::kNotEnoughReplicasAfterAppend);
@@ -196,20 +210,26 @@ std::optional<IsrChange> Partition::change_of(const Inner& s) const {
 }
 
 void Partition::advance(Inner& s, TimePoint now) const {
+  if (s.taking_over) return;
   const Offset end = log_->log_end_offset();
-  const Offset replicated = planted_bugs.commit_before_isr ? end : s.followers.replicated(end, now, lag_max_);
+  const bool alone = s.followers.alone(self_) || planted_bugs.commit_before_isr;
+  const Offset replicated = alone ? end : s.followers.replicated(end, now, lag_max_);
   KZ_ASSERT(s.is_leader && replicated <= end);
   if (replicated <= log_->high_watermark()) return;
   log_->set_high_watermark(replicated);
   // How much of it can be seen now is not known; who finds too little goes on waiting.
-  const int64_t bytes = std::max<int64_t>(1, std::exchange(s.hidden_bytes, 0));
+  const int64_t bytes = std::max<int64_t>(1, s.hidden.reveal(replicated, end));
   for (const auto& [key, waiter] : s.waiters) waiter->wake(bytes);
 }
 
-KafkaResult<std::optional<IsrChange>> Partition::follower_fetched(BrokerId follower, Offset offset, Offset log_start,
-                                                                  TimePoint now) {
+void Partition::advance_if_alone(Inner& s) const {
+  if (s.followers.alone(self_)) advance(s, TimePoint{});
+}
+
+KafkaResult<std::optional<IsrChange>> Partition::follower_fetched(LeaderEpoch read_in, BrokerId follower, Offset offset,
+                                                                  Offset log_start, TimePoint now) {
   return guarded_.with([&](Inner& s) -> KafkaResult<std::optional<IsrChange>> {
-    if (!s.is_leader) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
+    if (!s.has_led_since(read_in)) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
     const auto fetched = s.followers.fetched(follower, offset, log_start, log_->log_end_offset(), now);
     if (!fetched) return std::unexpected(ErrorCode::kUnknownLeaderEpoch);
     if (fetched->start_moved) {  // DeleteRecords waits for that
@@ -255,7 +275,9 @@ void Partition::isr_recorded(LeaderEpoch leader_epoch, int32_t partition_epoch, 
 
 void Partition::isr_refused(LeaderEpoch leader_epoch, int32_t partition_epoch) {
   guarded_.with([&](Inner& s) {
-    if (s.leader_epoch == leader_epoch && s.partition_epoch == partition_epoch) s.followers.give_up();
+    if (s.leader_epoch != leader_epoch || s.partition_epoch != partition_epoch) return;
+    s.followers.give_up();
+    advance_if_alone(s);
   });
 }
 
@@ -273,7 +295,7 @@ void Partition::follow_high_watermark(LeaderEpoch epoch, Offset leaders) {
     const Offset known = std::min(leaders, log_->log_end_offset());
     if (known <= log_->high_watermark()) return;
     log_->set_high_watermark(known);
-    for (const auto& [key, waiter] : s.waiters) waiter->wake(1);
+    for (const auto& [key, waiter] : s.waiters) waiter->wake(0);
   });
 }
 

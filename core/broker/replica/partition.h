@@ -14,6 +14,7 @@
 #include "core/broker/metrics/partition_figures.h"
 #include "core/broker/metrics/traffic.h"
 #include "core/broker/replica/delayed.h"
+#include "core/broker/replica/hidden_bytes.h"
 #include "core/broker/replica/isr.h"
 #include "core/broker/replica/leadership.h"
 #include "core/kafka/error.h"
@@ -36,6 +37,7 @@ struct PartitionRead {
   std::vector<AbortedTxn> aborted;          // read_committed only
   std::optional<EpochEnd> diverging_epoch;  // KIP-595: the reader must truncate
   BrokerId preferred_replica = -1;          // KIP-392: nothing was read, the reader should go there
+  LeaderEpoch read_in = -1;                 // -1 without an error: a follower came while the leader takes over
 };
 
 struct PartitionReadRequest {
@@ -72,6 +74,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
  public:
   struct State {
     bool is_leader = false;
+    bool taking_over = false;  // a cut or an append of its time as a follower may still move the log's end
     BrokerId leader = -1;
     LeaderEpoch leader_epoch = -1;
     Offset leader_epoch_start_offset = 0;  // INT64_MAX: not known yet
@@ -102,18 +105,19 @@ class Partition : public std::enable_shared_from_this<Partition> {
 
   // The leader epoch under which an append may start, or why not. acks: -1 asks for min.insync.replicas.
   KafkaResult<LeaderEpoch> check_append(int16_t acks) const;
-  // After the log took an append that ends before `end_offset`: moves the high watermark where nobody else is in sync,
-  // wakes those for whom there is news. appended_bytes is 0 for a duplicate.
-  AppendProgress after_append(Offset end_offset, int64_t appended_bytes);
+  // After the log took an append of `epoch` that ends before `end_offset`: moves the high watermark where nobody else
+  // is in sync, wakes those for whom there is news. appended_bytes is 0 for a duplicate.
+  AppendProgress after_append(LeaderEpoch epoch, Offset end_offset, int64_t appended_bytes);
   // For acks=all: true when end_offset is committed; an error ends the wait.
-  KafkaResult<bool> committed(Offset end_offset) const;
+  KafkaResult<bool> committed(LeaderEpoch epoch, Offset end_offset) const;
 
   // ---- replication; source: Partition.fetchRecords, AbstractFetcherThread @ 3.4.0
 
   // A follower asks for `offset`, having everything before: moves the high watermark. The change that this makes the
   // leader want, if any. kUnknownLeaderEpoch, kNotLeaderOrFollower: it is no replica of ours (KIP-903's older rule).
-  KafkaResult<std::optional<IsrChange>> follower_fetched(BrokerId follower, Offset offset, Offset log_start,
-                                                         TimePoint now);
+  // read_in: of the read that found its log to agree with ours.
+  KafkaResult<std::optional<IsrChange>> follower_fetched(LeaderEpoch read_in, BrokerId follower, Offset offset,
+                                                         Offset log_start, TimePoint now);
   // The controller says that this broker has left the cluster. If it fetched to the last, as brokers do that shut down,
   // the high watermark would wait for it as for one about to join.
   void broker_left(BrokerId id);
@@ -160,18 +164,26 @@ class Partition : public std::enable_shared_from_this<Partition> {
  private:
   using Waiters = std::vector<std::pair<uint64_t, std::shared_ptr<DelayedOperation>>>;
   struct Inner : State {
+    // Otherwise the offsets of that epoch may be those of other records by now.
+    bool has_led_since(LeaderEpoch epoch) const { return is_leader && first_led <= epoch; }
+
+    LeaderEpoch first_led = -1;   // without following in between
+    LeaderEpoch last_begun = -1;  // in the log, which hears of it before leader_epoch changes
     int32_t min_insync_replicas = 1;
     Isr followers;
     Waiters waiters;           // for the high watermark
     Waiters follower_waiters;  // for the log's end
-    int64_t hidden_bytes = 0;  // appended, but not below the high watermark yet
-    size_t adding = 0;         // replicas of a reassignment in flight
+    HiddenBytes hidden;
+    size_t adding = 0;  // replicas of a reassignment in flight
     bool reassigning = false;
     Offset behind = 0;  // a follower: records that it lacks
   };
+  void epoch_begun(LeaderEpoch epoch, Offset start);
   std::optional<IsrChange> change_of(const Inner& s) const;
   // Where the followers are: moves the high watermark and wakes who waits for it.
   void advance(Inner& s, TimePoint now) const;
+  // No fetch of a follower will do it then.
+  void advance_if_alone(Inner& s) const;
   static void add(Waiters& waiters, uint64_t key, std::shared_ptr<DelayedOperation>& waiter);
   kafka::ErrorCode check_leader(const Inner& s, LeaderEpoch current_leader_epoch, bool any_replica = false) const;
 

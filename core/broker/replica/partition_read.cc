@@ -28,8 +28,13 @@ ErrorCode read_error(const Error& error) {
 
 PartitionRead Partition::read(const PartitionReadRequest& request) const {
   PartitionRead out;
-  out.code =
-      guarded_.with([&](const Inner& s) { return check_leader(s, request.current_leader_epoch, request.any_replica); });
+  // Such a follower is told nothing that depends on the log's end, and no error, after which Apache's rests a second.
+  bool too_early = false;
+  out.code = guarded_.with([&](const Inner& s) {
+    too_early = s.taking_over && request.isolation == FetchIsolation::kLogEnd;
+    if (!too_early) out.read_in = s.leader_epoch;
+    return check_leader(s, request.current_leader_epoch, request.any_replica);
+  });
   if (out.code != ErrorCode::kNone) return out;
   if (log_->offline()) {
     out.code = ErrorCode::kKafkaStorageError;
@@ -40,7 +45,7 @@ PartitionRead Partition::read(const PartitionReadRequest& request) const {
   const Offset start = log_->log_start_offset();
   const auto refuse = [&](ErrorCode code) {
     out = PartitionRead{};
-    out.code = code;
+    if (!too_early) out.code = code;
   };
 
   if (request.last_fetched_epoch >= 0) {
@@ -51,6 +56,7 @@ PartitionRead Partition::read(const PartitionReadRequest& request) const {
     }
     if (end.epoch < request.last_fetched_epoch || end.end_offset < request.offset) out.diverging_epoch = end;
   }
+  if (too_early && out.diverging_epoch) return {};
   out.high_watermark = high_watermark;
   out.last_stable_offset = last_stable;
   out.log_start_offset = start;
@@ -63,7 +69,7 @@ PartitionRead Partition::read(const PartitionReadRequest& request) const {
     refuse(ErrorCode::kOffsetOutOfRange);
     return out;
   }
-  if (request.offset >= upper || (request.max_bytes <= 0 && !request.at_least_one)) return out;
+  if (too_early || request.offset >= upper || (request.max_bytes <= 0 && !request.at_least_one)) return out;
 
   const int64_t max_bytes = std::max<int64_t>(request.max_bytes, 0);
   const bool committed = request.isolation == FetchIsolation::kCommitted;
@@ -111,6 +117,7 @@ KafkaResult<std::optional<TimestampOffset>> Partition::offset_for_timestamp(int6
 KafkaResult<EpochEnd> Partition::end_offset_for_epoch(LeaderEpoch current_leader_epoch, LeaderEpoch epoch) const {
   if (const ErrorCode code = check_leader(current_leader_epoch); code != ErrorCode::kNone) return std::unexpected(code);
   if (log_->offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
+  if (state().taking_over) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
   return log_->end_offset_for_epoch(epoch);
 }
 

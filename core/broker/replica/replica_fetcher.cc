@@ -52,11 +52,25 @@ void ReplicaFetcher::follow(const std::shared_ptr<Partition>& partition, LeaderE
   f.partition = partition;
   f.epoch = epoch;
   f.turn = ++turns_;
-  f.busy = false;
+  f.busy = true;
   f.slowed = false;
   f.not_yet = 0;
   if (planted_bugs.truncate_to_high_watermark) return cut(tp, f, partition->log().high_watermark());
-  want(tp, f);
+  // A cut or an append of the role before may still be running, and the leader believes the offset that it is asked
+  // for.
+  asker_.drop(tp);
+  ++fencing_;
+  auto done = [tp, turn = f.turn, alive = alive_, &executor = executor_](Offset) {
+    executor.post([=] {
+      if (*alive != nullptr) (*alive)->fenced(tp, turn);
+    });
+  };
+  partition->log().fence(planted_bugs.append_after_resigning ? -1 : epoch, std::move(done));
+}
+
+void ReplicaFetcher::fenced(const TopicPartition& tp, uint64_t turn) {
+  go_on(tp, turn, {});
+  --fencing_;
   send();
 }
 
@@ -93,7 +107,7 @@ void ReplicaFetcher::want(const TopicPartition& tp, const Followed& f) {
 }
 
 void ReplicaFetcher::send() {
-  if (under_way_ || retry_ != 0 || !asker_.wants_any()) return;
+  if (under_way_ || fencing_ > 0 || retry_ != 0 || !asker_.wants_any()) return;
   under_way_ = true;
   asked_.clear();
   const bool ids = std::ranges::all_of(
@@ -217,10 +231,6 @@ void ReplicaFetcher::appended(const TopicPartition& tp, uint64_t turn, const App
   Followed* f = current(tp, turn);
   if (f == nullptr || f->busy) return;
   if (!result) {
-    // An append from this broker's time as the leader was still being written when the offset was asked for.
-    if (result.error().code == ErrorCode::kOffsetOutOfRange && !std::exchange(f->overlapped, true)) {
-      return want(tp, *f);
-    }
     const bool role_is_over = result.error().code == ErrorCode::kFencedLeaderEpoch;
     if (!role_is_over) {
       log_.error("Cannot append what broker {} sent for {}-{}: {} {}", leader_, tp.topic, tp.partition,
@@ -228,7 +238,6 @@ void ReplicaFetcher::appended(const TopicPartition& tp, uint64_t turn, const App
     }
     return rest(tp, *f);
   }
-  f->overlapped = false;
   f->partition->follow_high_watermark(f->epoch, leaders_watermark);
   PartitionLog& log = f->partition->log();
   if (leaders_start > log.log_start_offset()) static_cast<void>(log.set_log_start_offset(leaders_start));

@@ -58,15 +58,15 @@ class ReplicaFetcher {
     std::shared_ptr<Partition> partition;
     LeaderEpoch epoch = -1;
     uint64_t turn = 0;  // changes with each follow(): answers to an earlier one do not count
-    bool busy = false;  // being cut, or asking the leader for its offsets: not part of a request
+    bool busy = false;  // being fenced or cut, or asking the leader for its offsets: not part of a request
     TimerId rest = 0;
-    bool overlapped = false;  // the last answer began before the log's end
-    bool slowed = false;      // rests because of the quota
-    int not_yet = 0;          // answers in a row from a leader that does not know its role, or knows a newer one
+    bool slowed = false;  // rests because of the quota
+    int not_yet = 0;      // answers in a row from a leader that does not know its role, or knows a newer one
   };
   // The appends of one answer. Shared with the logs that are still writing.
   struct Round;
 
+  void fenced(const TopicPartition& tp, uint64_t turn);
   void want(const TopicPartition& tp, const Followed& f);
   void send();
   void answered(Result<kafka::FetchResponse> response, int16_t version);
@@ -100,6 +100,8 @@ class ReplicaFetcher {
   bool under_way_ = false;  // a request, or the writing of its answer
   int failures_ = 0;        // of the connection, in a row
   TimerId retry_ = 0;
+  // Logs that are yet to say where they end. A request without them would keep them waiting for a whole long poll.
+  size_t fencing_ = 0;
   // Which turn of a partition the request under way speaks of.
   std::map<TopicPartition, uint64_t> asked_;
   std::shared_ptr<ReplicaFetcher*> alive_;

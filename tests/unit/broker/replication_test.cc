@@ -185,5 +185,28 @@ TEST_CASE("a throttled follower that is behind keeps its rate by itself, with a 
   CHECK(copy.log_end_offset() == kBatches);
 }
 
+TEST_CASE("a follower asks for nothing until the cut of the epoch before has ended, then for all at once") {
+  ReplicationFixture f;
+  client::test::FakeCluster leaders(f.connector);
+  std::vector<Offset> offsets;
+  leaders.on<kafka::FetchRequest, kafka::FetchResponse>([&](const kafka::FetchRequest& request, int16_t) {
+    for (const auto& p : request.topics.at(0).partitions) offsets.push_back(p.fetch_offset);
+    return std::optional<kafka::FetchResponse>{};
+  });
+  f.order(0, -1, 6);
+  FakeLog& copy = f.store.log("t", 0);
+  kafka::BatchBuilder builder;
+  builder.append(1, std::nullopt, as_bytes(std::string_view("record")));
+  const Slice batch = builder.finish();
+  for (int i = 0; i < 3; ++i) copy.append_as_follower(batch, 6, {}, [](const AppendResult&) {});
+  copy.busy = true;
+  f.order(0, 1, 7);
+  f.order(1, 1, 7);
+  copy.truncate_to(2, 6, [](Status) {});
+  copy.work_off();
+  f.executor.advance(ms(10));
+  CHECK(offsets == std::vector<Offset>{2, 0});
+}
+
 }  // namespace
 }  // namespace kz::broker::test

@@ -23,6 +23,7 @@ class FakeLog final : public PartitionLog {
       : tp_(std::move(tp)), id_(id), config_(std::move(config)) {}
 
   bool hold_appends = false;
+  bool busy = false;  // with a job, behind which changes of the role are held
   std::function<void()> before_append;
   std::vector<std::move_only_function<void()>> held;
   bool is_offline = false;
@@ -103,11 +104,19 @@ class FakeLog final : public PartitionLog {
   std::vector<SegmentTime> segment_times() const override { return segments; }
   size_t segment_count() const override { return segments.size(); }
   void begin_leader_epoch(LeaderEpoch epoch, OffsetDone done) override {
-    epochs_.emplace_back(epoch, end_);
-    if (done) done(end_);
+    fence(epoch, [this, epoch, done = std::move(done)](Offset end) mutable {
+      epochs_.emplace_back(epoch, end);
+      if (done) done(end);
+    });
   }
   void fence(LeaderEpoch, OffsetDone done) override {
-    if (done) done(end_);
+    if (!done) return;
+    if (!busy) return done(end_);
+    held.emplace_back([this, done = std::move(done)]() mutable { done(end_); });
+  }
+  void work_off() {
+    busy = false;
+    for (auto& job : std::exchange(held, {})) job();
   }
   LeaderEpoch latest_epoch() const override { return epochs_.empty() ? -1 : epochs_.back().first; }
   EpochEnd end_offset_for_epoch(LeaderEpoch epoch) const override {
@@ -125,7 +134,11 @@ class FakeLog final : public PartitionLog {
     }
     return out;
   }
-  void truncate_to(Offset, LeaderEpoch, ChangeDone done) override { done({}); }
+  void truncate_to(Offset offset, LeaderEpoch, ChangeDone done) override {
+    std::erase_if(batches_, [&](const Slice& b) { return kafka::BatchView(b.bytes()).last_offset() >= offset; });
+    end_ = std::min(end_.load(), offset);
+    done({});
+  }
   void truncate_fully_and_start_at(Offset, LeaderEpoch, ChangeDone done) override { done({}); }
   Status set_log_start_offset(Offset offset) override {
     start_ = offset;

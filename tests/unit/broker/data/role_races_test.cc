@@ -1,0 +1,193 @@
+// What other threads may do between two steps of a replica. The log holds its jobs back, and the test is those threads.
+#include "core/kafka/message/fetch.h"
+#include "tests/unit/broker/data/data_fixture.h"
+
+namespace kz::broker::test {
+namespace {
+
+using kafka::ErrorCode;
+
+constexpr BrokerId kHere = DataFixture::kSelf;
+constexpr BrokerId kPeer = 8;
+
+struct RacingReplica : DataFixture {
+  RacingReplica() { make_topic("t", 2, {1, 2}, {kHere, kPeer}); }
+  FakeLog& log() { return store.log("t", 0); }
+  Partition& partition() { return *broker->replicas().find("t", 0); }
+  void order(BrokerId leader, LeaderEpoch epoch, const std::vector<BrokerId>& isr = {kHere, kPeer}) {
+    LeaderAndIsrUpdate update;
+    update.partitions.push_back({{"t", 0}, {1, 2}, 0, leader, epoch, isr, 0, {kHere, kPeer}, false});
+    REQUIRE(broker->become_leader_or_follower(update).partitions.at(0).code == ErrorCode::kNone);
+  }
+  // A record of which the partition is not told.
+  void land() {
+    log().append_as_follower(batch({"a"}), 0, reactor.now(), [](const AppendResult&) {});
+  }
+  void cut(Offset offset) {
+    log().truncate_to(offset, 1, [](Status) {});
+  }
+  // With acks=all, to the first partitions.
+  void produce(size_t partitions = 1) {
+    std::vector<AppendEntry> entries(partitions);
+    for (size_t p = 0; p < partitions; ++p) entries[p] = {"t", static_cast<int32_t>(p), batch({"a"})};
+    broker->replicas().append(reactor, {}, std::move(entries), reactor.now(),
+                              [this](const std::vector<AppendOutcome>& all) { produced = all.at(0).code; });
+  }
+  std::shared_ptr<Answer> fetch(BrokerId replica, Offset offset, size_t min_bytes = 1, int8_t isolation = 0) {
+    kafka::FetchRequest request;
+    request.replica_id = replica;
+    request.max_wait_ms = 500;
+    request.min_bytes = static_cast<int32_t>(min_bytes);
+    request.isolation_level = isolation;
+    kafka::FetchRequest::FetchPartition p;
+    p.fetch_offset = offset;
+    p.last_fetched_epoch = replica >= 0 ? 0 : -1;
+    p.partition_max_bytes = 1 << 20;
+    request.topics.push_back({"t", {1, 2}, {p}});
+    auto answer = send(request, 12, "test", ++connections);
+    reactor.run();
+    return answer;
+  }
+  static auto data(const Answer& answer) {
+    return decode<kafka::FetchResponse>(answer, 12).responses.at(0).partitions.at(0);
+  }
+
+  std::optional<ErrorCode> produced;
+  ConnId connections = 0;
+};
+
+TEST_CASE("a follower's fetch waits until the new leader's log has ended its last job") {
+  RacingReplica f;
+  f.order(kPeer, 1);
+  f.land();
+  f.land();
+  f.log().busy = true;
+  f.order(kHere, 2);
+  CHECK(!f.partition().end_offset_for_epoch(2, 0));
+  SUBCASE("a cut: the follower does not count for what takes the place") {
+    const auto answer = f.fetch(kPeer, 2);
+    f.cut(1);
+    f.log().work_off();
+    f.produce();
+    f.reactor.run();
+    CHECK(!f.produced);
+    CHECK(RacingReplica::data(*answer).diverging_epoch.end_offset == 1);
+  }
+  SUBCASE("an append: the follower counts without asking again") {
+    const auto answer = f.fetch(kPeer, 3);
+    CHECK(answer->pending());
+    f.land();
+    f.log().work_off();
+    f.reactor.run();
+    CHECK(f.log().high_watermark() == 3);
+  }
+  SUBCASE("a long one: neither records nor an error") {
+    const auto answer = f.fetch(kPeer, 1);
+    f.reactor.advance(ms(500));
+    CHECK(RacingReplica::data(*answer).error_code == ErrorCode::kNone);
+    CHECK(RacingReplica::data(*answer).records.size() == 0);
+  }
+}
+
+TEST_CASE("a new leader that is alone in sync commits the append that was still landing") {
+  RacingReplica f;
+  f.order(kPeer, 1);
+  f.log().busy = true;
+  f.order(kHere, 2, {kHere});
+  f.land();
+  f.log().work_off();
+  CHECK(f.log().high_watermark() == 1);
+}
+
+TEST_CASE("an append is acknowledged in a later epoch only if the replica has led all the time") {
+  RacingReplica f;
+  FakeLog& slow = f.store.log("t", 1);
+  slow.hold_appends = true;
+  f.produce(2);
+  ErrorCode expected = ErrorCode::kNone;
+  SUBCASE("it has") {}
+  SUBCASE("another record has the offset") {
+    f.order(kPeer, 1);
+    f.cut(0);
+    f.land();
+    expected = ErrorCode::kNotLeaderOrFollower;
+  }
+  f.order(kHere, 2, {kHere});
+  slow.work_off();
+  f.reactor.advance(ms(30000));
+  CHECK(f.produced == expected);
+  CHECK(f.partition().after_append(0, 1, 0).code == expected);
+  CHECK(f.partition().follower_fetched(0, kPeer, 1, 0, {}).has_value() == (expected == ErrorCode::kNone));
+}
+
+TEST_CASE("a reader of committed records is woken by a marker that was replicated before its append ended") {
+  RacingReplica f;
+  f.log().set_last_stable(0);
+  const auto answer = f.fetch(-1, 0, 1, 1);
+  f.land();
+  f.fetch(kPeer, 1);
+  REQUIRE(answer->pending());
+  f.log().set_last_stable(1);
+  f.partition().after_append(0, 1, kManyBytes);
+  f.reactor.run();
+  CHECK(!answer->pending());
+}
+
+TEST_CASE("a leader whose only follower may not join acknowledges what waited for it") {
+  RacingReplica f;
+  f.order(kHere, 1, {kHere});
+  f.fetch(kPeer, 0);
+  f.produce();
+  REQUIRE(!f.produced);
+  f.partition().isr_refused(1, 0);
+  f.reactor.run();
+  CHECK(f.produced == ErrorCode::kNone);
+}
+
+TEST_CASE("a reader is woken when its bytes are committed in several steps") {
+  RacingReplica f;
+  for (int i = 0; i < 3; ++i) f.produce();
+  const auto answer = f.fetch(-1, 0, 3 * RacingReplica::batch({"a"}).size());
+  f.fetch(kPeer, 1);
+  f.fetch(kPeer, 2);
+  REQUIRE(answer->pending());
+  SUBCASE("on the leader") { f.fetch(kPeer, 3); }
+  SUBCASE("on a follower") {
+    f.order(kPeer, 1);
+    f.reactor.run();
+    REQUIRE(answer->pending());
+    f.partition().follow_high_watermark(1, 3);
+    f.reactor.run();
+  }
+  CHECK(!answer->pending());
+}
+
+TEST_CASE("hidden bytes do not pile up while followers stay one step behind") {
+  HiddenBytes hidden;
+  for (Offset end = 2; end < 10; ++end) {
+    hidden.add(100);
+    CHECK(hidden.reveal(end - 1, end) <= 200);
+  }
+}
+
+TEST_CASE("replicas that are stopped together are each judged by themselves") {
+  DataFixture f;
+  f.make_topic("t", 4, {1, 2}, {kHere}, 5);
+  StopReplicaUpdate update;
+  for (const int32_t number : {3, 1, 0, 3}) {
+    auto& order = update.partitions.emplace_back();
+    order.tp = {"t", number};
+    order.leader_epoch = number == 1 ? 4 : 5;
+    order.delete_partition = number != 0;
+  }
+  ReplicaManager::LeadershipChange change;
+  CHECK(f.broker->stop_replicas(update, &change).partitions.at(1).code == ErrorCode::kFencedLeaderEpoch);
+  CHECK(change.resigned.size() == 2);
+  for (const int32_t number : {0, 1, 2, 3}) {
+    CHECK((f.broker->replicas().find("t", number) != nullptr) == (number == 1 || number == 2));
+    CHECK(f.store.logs.contains({"t", number}) == (number != 3));
+  }
+}
+
+}  // namespace
+}  // namespace kz::broker::test
