@@ -252,7 +252,7 @@ Task<Started> BrokerServer::Impl::load() {
     broker::ClusterMember::Host host = peers_->host();
     host.run = [this](std::move_only_function<void()> order) {
       const bool taken = orders_->submit(std::move(order));
-      KZ_ASSERT_MSG(taken, "one order is carried out at a time");
+      KZ_ASSERT_MSG(taken, "one order and the reminders of coordinators do not fill the queue");
     };
     host.on_config = [this] {
       if (follower_) follower_->follow();

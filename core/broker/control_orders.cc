@@ -12,7 +12,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr Duration kReminderPauseMin = ms(100);
+constexpr Duration kReminderPauseMin = ms(5);  // mostly a single write is waited for
 constexpr Duration kReminderPauseMax = ms(5000);
 
 struct Sender {

@@ -59,9 +59,9 @@ bool StateTopic::loading() const {
 
 std::vector<StateTopic::Gained> StateTopic::gain(const ReplicaManager::LeadershipChange& change) {
   std::vector<Gained> out;
-  owned_.with([&](const auto& all) {
-    for (const auto& [number, owned] : all) {
-      if (owned.put_off) out.push_back({owned.put_off, owned.tenure});
+  owned_.with([&](auto& all) {
+    for (auto& [number, owned] : all) {
+      if (owned.put_off) out.push_back({std::exchange(owned.put_off, nullptr), owned.tenure});
     }
   });
   for (const auto& partition : change.leaders) {
@@ -71,7 +71,7 @@ std::vector<StateTopic::Gained> StateTopic::gain(const ReplicaManager::Leadershi
     const TenurePtr tenure = owned_.with([&](auto& all) -> TenurePtr {
       Owned& owned = all[tp.partition];
       if (owned.tenure) return nullptr;  // it goes on leading, in a later epoch
-      owned = {std::make_shared<Tenure>(tp.partition, epoch), true, nullptr};
+      owned = {std::make_shared<Tenure>(tp.partition, epoch), true};
       return owned.tenure;
     });
     if (tenure) out.push_back({partition, tenure});
@@ -82,8 +82,20 @@ std::vector<StateTopic::Gained> StateTopic::gain(const ReplicaManager::Leadershi
 void StateTopic::loaded(const Tenure& tenure) {
   owned_.with([&](auto& all) {
     Owned& owned = all[tenure.partition];
-    if (owned.tenure.get() == &tenure) owned = {owned.tenure, false, nullptr};
+    if (owned.tenure.get() == &tenure) owned = {owned.tenure, false};
   });
+}
+
+void StateTopic::note_deleted(const std::vector<std::string>& topics) {
+  owned_.with([&](auto& all) {
+    for (auto& [number, owned] : all) {
+      if (owned.loading) owned.deleted_topics.insert(owned.deleted_topics.end(), topics.begin(), topics.end());
+    }
+  });
+}
+
+std::vector<std::string> StateTopic::deleted_while_loading(const Tenure& tenure) const {
+  return owned_.with([&](const auto& all) { return all.at(tenure.partition).deleted_topics; });
 }
 
 std::vector<TenurePtr> StateTopic::lose(const ReplicaManager::LeadershipChange& change) {
@@ -98,7 +110,15 @@ std::vector<TenurePtr> StateTopic::lose(const ReplicaManager::LeadershipChange& 
   return out;
 }
 
+void StateTopic::put_off(const Gained& gained) {
+  owned_.with([&](auto& all) { all[gained.tenure->partition].put_off = gained.partition; });
+}
+
 bool StateTopic::read_back(const Gained& gained, int32_t buffer_bytes, size_t& skipped, const Replay& each) {
+  if (gained.partition->state().taking_over) {
+    put_off(gained);
+    return false;
+  }
   PartitionLog& log = gained.partition->log();
   const Status read = replay(log, buffer_bytes, skipped, each);
   if (read) return true;
@@ -115,7 +135,8 @@ bool StateTopic::read_back(const Gained& gained, int32_t buffer_bytes, size_t& s
     owned_.with([&](auto& all) { all.erase(number); });
     return false;
   }
-  const bool first = owned_.with([&](auto& all) { return !std::exchange(all[number].put_off, gained.partition); });
+  put_off(gained);
+  const bool first = owned_.with([&](auto& all) { return !std::exchange(all[number].warned, true); });
   if (first) log_.warn("{}; it will be tried again", why);
   return false;
 }

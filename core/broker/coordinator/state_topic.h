@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -54,15 +55,17 @@ class StateTopic {
   // Those that read_back() has put off are among them again, whatever the change.
   std::vector<Gained> gain(const ReplicaManager::LeadershipChange& change);
   void loaded(const Tenure& tenure);
+  // Partitions that are loading keep the names, for states that are not there yet to hear of them.
+  void note_deleted(const std::vector<std::string>& topics);
+  std::vector<std::string> deleted_while_loading(const Tenure& tenure) const;
   // Tenures that ended: they are over, and nothing of theirs is appended any more.
   std::vector<TenurePtr> lose(const ReplicaManager::LeadershipChange& change);
 
   // ---- records ----
-  // Every record of the log in order, control records included. skipped counts batches that cannot be decoded.
   using Replay = std::function<void(const kafka::BatchView&, const kafka::RecordView&)>;
-  Status replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipped, const Replay& each) const;
-  // The same for a partition that was gained. False: the log has more than was read, which must not be served; loading
-  // is put off, or the tenure has ended with the log's directory.
+  // Every record of the log in order, control records included. skipped counts batches that cannot be decoded.
+  // False: the log has, or may get, more than was read, which must not be served; loading is put off, or the tenure has
+  // ended with the log's directory.
   bool read_back(const Gained& gained, int32_t buffer_bytes, size_t& skipped, const Replay& each);
   // Appends a batch for a key's state. done: once, in the caller's thread before the return, or else on the executor,
   // whose time it brings along; not at all when the topic is gone by then. kNotLeaderOrFollower: the tenure is over.
@@ -73,8 +76,13 @@ class StateTopic {
   struct Owned {
     TenurePtr tenure;  // null: none
     bool loading = false;
-    std::shared_ptr<Partition> put_off;  // to be read again
+    std::shared_ptr<Partition> put_off{};  // to be read again
+    bool warned = false;
+    std::vector<std::string> deleted_topics{};
   };
+  Status replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipped, const Replay& each) const;
+  void put_off(const Gained& gained);
+
   const std::string_view topic_;
   const int32_t partitions_;
   ReplicaManager& replicas_;

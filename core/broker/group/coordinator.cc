@@ -226,17 +226,20 @@ void GroupCoordinator::expire_offsets(Caller from) {
 }
 
 void GroupCoordinator::on_topics_deleted(const std::vector<std::string>& topics) {
-  const Caller from{executor_.now(), &executor_};
-  for (const SlotPtr& slot : groups_.all()) {
-    const auto removed = slot->with([&](Slot& s) {
-      std::vector<TopicPartition> gone;
-      for (const auto& [tp, value] : s.group.offsets()) {
-        if (std::ranges::find(topics, tp.topic) != topics.end()) gone.push_back(tp);
-      }
-      return s.group.remove_offsets(gone);
-    });
-    if (!removed.empty()) tombstones(slot, removed, from);
-  }
+  // First: a load on another thread then finds the note, or has put its groups where they are found here.
+  topic_.note_deleted(topics);
+  for (const SlotPtr& slot : groups_.all()) forget_topics(slot, topics);
+}
+
+void GroupCoordinator::forget_topics(const SlotPtr& slot, const std::vector<std::string>& topics) {
+  const auto removed = slot->with([&](Slot& s) {
+    std::vector<TopicPartition> gone;
+    for (const auto& [tp, value] : s.group.offsets()) {
+      if (std::ranges::find(topics, tp.topic) != topics.end()) gone.push_back(tp);
+    }
+    return s.group.remove_offsets(gone);
+  });
+  if (!removed.empty()) tombstones(slot, removed, {executor_.now(), &executor_});
 }
 
 }  // namespace kz::broker

@@ -152,6 +152,8 @@ class GroupCoordinator {
              int32_t generation, std::optional<TxnProducer> producer, OffsetMap offsets, Caller from,
              Group::CommitDone done);
   void load(const StateTopic::Gained& gained);
+  void begin_serving(const TenurePtr& tenure);
+  void forget_topics(const SlotPtr& slot, const std::vector<std::string>& topics);
   void unload(const TenurePtr& tenure);
   void give_up(const SlotPtr& slot);
   // Tombstones for the offsets and, if nothing is left, for the group.

@@ -75,7 +75,20 @@ void GroupCoordinator::load(const StateTopic::Gained& gained) {
     log_.info("Finished loading offsets and group metadata from {}-{}: {} groups", kafka::kOffsetsTopic, index,
               groups.size());
   }
-  topic_.loaded(*tenure);
+  begin_serving(tenure);
+}
+
+void GroupCoordinator::begin_serving(const TenurePtr& tenure) {
+  std::vector<std::string> deleted = topic_.deleted_while_loading(*tenure);
+  if (deleted.empty()) return topic_.loaded(*tenure);
+  // Tombstones need the executor's clock. Clients wait for them: there may be a new topic of the same name.
+  executor_.post([this, tenure, deleted = std::move(deleted), w = std::weak_ptr<int>(alive_)] {
+    if (w.expired()) return;
+    for (const SlotPtr& slot : groups_.all()) {
+      if (slot->tenure == tenure) forget_topics(slot, deleted);
+    }
+    topic_.loaded(*tenure);
+  });
 }
 
 void GroupCoordinator::Loaded::end_txn(int64_t producer_id, const kafka::RecordView& marker) {

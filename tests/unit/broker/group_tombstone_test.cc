@@ -74,5 +74,37 @@ TEST_CASE("a commit in the middle of the group's death is refused or survives th
   CHECK(c.committed() == 11);
 }
 
+TEST_CASE("a coordinator loads behind the last append of its time as a follower") {
+  CoordinatorFixture c;
+  REQUIRE(c.commit(7, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
+  FakeLog& log = c.f.store.log(kTopic, 0);
+  const Slice last = *c.f.store.load(log.read(0, 1000, 1, true)->records);
+  log.truncate_to(0, 0, [](Status) {});
+  c.f.broker->replicas().find(kTopic, 0)->stop();
+  log.busy = true;
+  c.f.make_topic(kTopic, 1, {1, 2}, {DataFixture::kSelf}, 2);
+  c.boot();
+  CHECK(c.groups->loading());
+  log.append_as_follower(last, 1, c.f.reactor.now(), [](const AppendResult&) {});
+  log.work_off();
+  c.groups->on_leadership_change({});
+  CHECK(c.committed() == 7);
+}
+
+TEST_CASE("offsets of a topic that was deleted while their load was put off are never served") {
+  CoordinatorFixture c;
+  REQUIRE(c.commit(7, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
+  c.f.store.log(kTopic, 0).read_error = Errc::kNoDescriptors;
+  c.boot();
+  c.groups->on_topics_deleted({kTp.topic});
+  c.f.store.log(kTopic, 0).read_error.reset();
+  c.groups->on_leadership_change({});
+  CHECK(c.groups->loading());
+  c.f.reactor.run();
+  CHECK(c.committed() == -1);
+  c.boot();
+  CHECK(c.committed() == -1);
+}
+
 }  // namespace
 }  // namespace kz::broker::test
