@@ -88,9 +88,6 @@ TEST_CASE("replicas that move between log directories keep every promise under f
 TEST_CASE("compaction leaves the last value of each key, and no producer's last batch can come twice") {
   size_t compacted = 0;
   for (uint64_t seed = 1; seed <= seeds(20); ++seed) {
-    // An open fault: who copies a cleaned log takes an epoch to begin at its first batch that is left, and as a leader
-    // does not see that a follower has a tail of the epoch before.
-    if (seed == 20) continue;
     ClusterScenario scenario = ClusterScenario::drawn(seed);
     scenario.overwrite();
     ClusterSim sim(seed, scenario);
