@@ -58,6 +58,7 @@ struct ClusterKind {
   bool overwrites = false;
   bool groups = false;
   bool cut_links = false;
+  bool moves = false;  // between two log directories
 };
 Outcome run_cluster(uint64_t seed, const Trace& trace, bool logs, ClusterKind kind, const kz::sim::ClusterBug* bug) {
   using Scenario = kz::sim::ClusterScenario;
@@ -67,6 +68,7 @@ Outcome run_cluster(uint64_t seed, const Trace& trace, bool logs, ClusterKind ki
   if (kind.groups) scenario.groups = 2;
   scenario.cut_links = kind.cut_links;
   if (bug != nullptr) bug->plant(scenario);
+  if (kind.moves) scenario.log_dirs = 2;
   kz::sim::ClusterSim sim(seed, scenario);
   sim.on_trace(trace, logs);
   auto broken = sim.run();
@@ -119,6 +121,8 @@ int main(int argc, char** argv) {
       cluster = kind.groups = true;
     } else if (arg == "--cut-links") {
       cluster = kind.cut_links = true;
+    } else if (arg == "--moves") {
+      cluster = kind.moves = true;
     } else if (arg == "--plant" && i + 1 < argc) {
       bug = argv[++i];
     } else if (arg == "--seed" && i + 1 < argc) {
@@ -128,7 +132,7 @@ int main(int argc, char** argv) {
     } else {
       std::fprintf(stderr,
                    "kz_sim: unknown argument '%s' (--seed N, --runs M, --quiet, --zab, --cluster, --transactions, "
-                   "--groups, --isr-races, --overwrites, --cut-links, --logs, --plant BUG)\n",
+                   "--groups, --isr-races, --overwrites, --cut-links, --moves, --logs, --plant BUG)\n",
                    arg.c_str());
       return 2;
     }

@@ -53,6 +53,7 @@ void ReplicaFetcher::follow(const std::shared_ptr<Partition>& partition, LeaderE
   f.epoch = epoch;
   f.turn = ++turns_;
   f.busy = true;
+  f.tail_checked = false;
   f.slowed = false;
   f.not_yet = 0;
   if (planted_bugs.truncate_to_high_watermark) return cut(tp, f, partition->log().high_watermark());
@@ -188,7 +189,12 @@ void ReplicaFetcher::take(const TopicPartition& tp, Followed& f, const kafka::Fe
     const Offset offset = truncation_offset(log, {data.diverging_epoch.epoch, data.diverging_epoch.end_offset});
     return cut(tp, f, offset);
   }
-  if (data.records.size() == 0) {
+  const bool empty = data.records.size() == 0;
+  if (!f.tail_checked && tail_may_be_stale(log, empty ? Bytes() : data.records.slice().bytes(), data.high_watermark)) {
+    if (!empty) cut(tp, f, log.high_watermark());
+    return;
+  }
+  if (empty) {
     f.partition->follow_high_watermark(f.epoch, data.high_watermark);
     if (data.log_start_offset > log.log_start_offset()) {
       // Above our high watermark when much was deleted at once: it comes again with the next answer.
@@ -238,6 +244,7 @@ void ReplicaFetcher::appended(const TopicPartition& tp, uint64_t turn, const App
     }
     return rest(tp, *f);
   }
+  f->tail_checked = true;
   f->partition->follow_high_watermark(f->epoch, leaders_watermark);
   PartitionLog& log = f->partition->log();
   if (leaders_start > log.log_start_offset()) static_cast<void>(log.set_log_start_offset(leaders_start));

@@ -57,8 +57,9 @@ class ReplicaFetcher {
   struct Followed {
     std::shared_ptr<Partition> partition;
     LeaderEpoch epoch = -1;
-    uint64_t turn = 0;  // changes with each follow(): answers to an earlier one do not count
-    bool busy = false;  // being fenced or cut, or asking the leader for its offsets: not part of a request
+    uint64_t turn = 0;          // changes with each follow(): answers to an earlier one do not count
+    bool busy = false;          // being fenced or cut, or asking the leader for its offsets: not part of a request
+    bool tail_checked = false;  // what the log had before this role is the leader's too
     TimerId rest = 0;
     bool slowed = false;  // rests because of the quota
     int not_yet = 0;      // answers in a row from a leader that does not know its role, or knows a newer one

@@ -98,15 +98,18 @@ void SimBroker::check(broker::Partition& partition) {
   const auto wish = partition.still_wanted({tp, {}, state.leader_epoch, state.partition_epoch, {}});
   if (std::exchange(seen.wishes, wish.has_value()) != wish.has_value() && wish && on_isr_wish)
     on_isr_wish(*this, *wish);
+  // Aborted records go, also where no key is old; of committed offsets the last one is left.
+  const bool cleaned =
+      scenario_.overwrites || (scenario_.compact && tp.topic == kTxnTopic) || tp.topic == kafka::kOffsetsTopic;
+  // Who lags in an epoch that was cleaned away before the leader copied its log goes back to where that epoch began.
+  if (cleaned && !state.is_leader && end < seen.high_watermark && seen.high_watermark < committed_.end(tp))
+    seen.high_watermark = seen.checked = end;
   if (end < seen.high_watermark) {
     return committed_.fail(fmt::format("{}-{}: broker {} has cut its log to {}, below its high watermark {}", tp.topic,
                                        tp.partition, id_, end, seen.high_watermark));
   }
   seen.high_watermark = std::max(seen.high_watermark, high_watermark);
   const Offset upper = std::min(high_watermark, end);
-  // Aborted records go, also where no key is old; of committed offsets the last one is left.
-  const bool cleaned =
-      scenario_.overwrites || (scenario_.compact && tp.topic == kTxnTopic) || tp.topic == kafka::kOffsetsTopic;
   while (seen.checked < upper) {  // a read ends with its segment
     const Offset from = seen.checked;
     const auto read = log.read(from, INT32_MAX, upper, true);

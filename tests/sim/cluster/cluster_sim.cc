@@ -18,6 +18,18 @@ EnsembleScenario one_zookeeper() {
   return s;
 }
 
+std::string first_difference(std::string_view one, std::string_view other) {
+  const auto shown = [](const std::optional<Bytes>& batch) {
+    return batch ? fmt::format("offset {} of epoch {}", kafka::BatchView(*batch).base_offset(),
+                               kafka::BatchView(*batch).leader_epoch())
+                 : "the end";
+  };
+  for (kafka::BatchIterator ones(as_bytes(one)), others(as_bytes(other));;) {
+    const auto a = ones.next(), b = others.next();
+    if (!a || !b || as_text(*a) != as_text(*b)) return shown(a) + " beside " + shown(b);
+  }
+}
+
 }  // namespace
 
 ClusterSim::ClusterSim(uint64_t seed, ClusterScenario scenario)
@@ -208,8 +220,10 @@ void ClusterSim::check_end() {
   for (int32_t p = 0; p < scenario_.partitions; ++p) {
     const std::string log = brokers_.at(0)->contents(p);
     for (const auto& [id, broker] : brokers_) {
-      if (broker->contents(p) != log)
-        return committed_.fail(fmt::format("{}-{}: the logs of brokers 0 and {} differ", kTopic, p, id));
+      if (const std::string other = broker->contents(p); other != log) {
+        return committed_.fail(
+            fmt::format("{}-{}: the logs of brokers 0 and {} differ: {}", kTopic, p, id, first_difference(log, other)));
+      }
     }
     std::map<std::string, int64_t> next;  // of each producer
     kafka::BatchIterator batches(as_bytes(log));

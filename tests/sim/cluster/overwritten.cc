@@ -28,14 +28,17 @@ void Overwritten::committed(const TopicPartition& tp, Bytes batch) {
 
 std::optional<std::string> Overwritten::check(const TopicPartition& tp, std::string_view log) const {
   std::map<std::string, Value> values;
-  std::map<std::string, int64_t> numbers;  // the last one of each producer
+  // The last one of each producer and epoch. A batch that is cleaned away before its producer has an answer is unknown
+  // to a leader that was restarted or filled since, and comes again in a new epoch, as with Apache's brokers.
+  std::map<std::pair<std::string, int16_t>, int64_t> numbers;
   std::optional<std::string> wrong;
   kafka::BatchIterator batches(as_bytes(log));
   while (const auto batch = batches.next()) {
     each_record(*batch, [&](std::string key, Offset offset, std::string value) {
       const size_t at = value.find('-') + 1;
       const int64_t number = std::stoll(value.substr(at));
-      const auto [last, first] = numbers.try_emplace(value.substr(0, at), number);
+      const auto [last, first] =
+          numbers.try_emplace({value.substr(0, at), kafka::BatchView(*batch).producer_epoch()}, number);
       if (!first && last->second >= number) {
         wrong = fmt::format("{}-{}: offset {} has {} behind number {}", tp.topic, tp.partition, offset, value,
                             last->second);

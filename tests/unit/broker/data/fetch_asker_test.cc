@@ -119,3 +119,27 @@ TEST_CASE("truncation: up to where the epochs part, never above either log's end
   log.force_high_watermark(6);
   CHECK(truncation_offset(log, {-1, -1}) == 6);
 }
+
+TEST_CASE("a tail that may stand in a gap of the leader's log is fetched again, but never by a member of the ISR") {
+  LogConfig config;
+  SUBCASE("compacted") { config.compact = true; }
+  SUBCASE("not, or no longer") {}
+  test::FakeLog log({"t", 0}, {}, config);
+  log.begin_leader_epoch(1, {});
+  const auto batch = [](Offset base, LeaderEpoch epoch) {
+    kafka::BatchBuilder out({.base_offset = base, .leader_epoch = epoch});
+    for (const int32_t i : {0, 1}) out.append_at(i, 0, as_bytes("key"), std::nullopt);
+    return *out.build();
+  };
+  log.append_as_leader(batch(0, -1), 1, AppendOrigin::kClient, 9, Now{}, [](const AppendResult& r) { REQUIRE(r); });
+  const auto stale = [&](Offset base, LeaderEpoch epoch, Offset leaders_high_watermark) {
+    return tail_may_be_stale(log, batch(base, epoch).bytes(), leaders_high_watermark);
+  };
+  CHECK(stale(5, 2, 0));
+  CHECK(stale(2, 2, 3) == config.compact);
+  CHECK(tail_may_be_stale(log, {}, 3) == config.compact);
+  CHECK_FALSE(stale(2, 2, 2));  // it has all that is committed
+  CHECK_FALSE(stale(5, 1, 9));  // its own epoch goes on
+  log.force_high_watermark(2);
+  CHECK_FALSE(stale(5, 2, 9));
+}
