@@ -18,6 +18,12 @@ Status remove_if_there(FileSystem& fs, const std::string& path) {
   return !ok && ok.error().code == Errc::kNotFound ? Status{} : ok;
 }
 
+// A disk that is full must not keep a log from being loaded.
+Status sync_if_possible(FileSystem& fs, const std::string& dir) {
+  const Status synced = fs.sync_directory(dir);
+  return synced || is_shortage(synced.error()) ? Status{} : synced;
+}
+
 // Leftovers of deletion and of an interrupted compaction. Returns the names that stay.
 Result<std::set<std::string>> clear_leftovers(FileSystem& fs, const std::string& dir) {
   KZ_TRY(const auto listed, fs.list(dir));
@@ -26,6 +32,9 @@ Result<std::set<std::string>> clear_leftovers(FileSystem& fs, const std::string&
     names.erase(name);
     return remove_if_there(fs, dir + "/" + name);
   };
+  // Segments go because of this name, which a killed process may not have brought to the disk.
+  if (std::ranges::any_of(listed, [](const auto& name) { return name.ends_with(kSwapSuffix); }))
+    KZ_CHECK(sync_if_possible(fs, dir));
   Offset min_cleaned = INT64_MAX;
   for (const auto& name : listed)
     if (name.ends_with(kCleanedSuffix)) min_cleaned = std::min(min_cleaned, offset_of_file(name).value_or(INT64_MAX));
@@ -98,6 +107,7 @@ class LogLoading {
     KZ_CHECK(read_epochs());
     KZ_CHECK(open_segments());
     KZ_CHECK(recover_segments());
+    KZ_CHECK(drop_gap_at_end());
     KZ_CHECK(find_end());
     settle();
     KZ_CHECK(load_producers());
@@ -204,8 +214,20 @@ class LogLoading {
       loader_log().warn("Deleting segment {} behind a truncated one", it->second->file().path());
       KZ_CHECK(remove_segment(fs_, dir_, *it->second));
     }
-    const Status synced = fs_.sync_directory(dir_);
-    return synced || is_shortage(synced.error()) ? Status{} : synced;
+    return sync_if_possible(fs_, dir_);
+  }
+
+  // A gap in a compacted log is the cleaner's work only if records follow: the last one is never superseded.
+  Status drop_gap_at_end() {
+    while (!clean_ && options_.config.compact && out_.segments.size() > 1) {
+      const Segment& last = *out_.segments.rbegin()->second;
+      if (last.size() > 0 || last.base() <= std::max(options_.recovery_point, start_)) break;
+      Segment& before = *std::next(out_.segments.rbegin())->second;
+      KZ_TRY(const Offset end, before.read_next_offset());
+      if (end >= last.base()) break;
+      KZ_CHECK(remove_behind(before.base()));
+    }
+    return {};
   }
 
   // The next start takes this segment's indexes as they are, also half of them, without their aborted transactions: so

@@ -136,9 +136,9 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
   if (!unmarked && unmarked.error().code != Errc::kNotFound)
     return failed(unmarked.error(), "removing the clean shutdown marker");
   d.clean = unmarked.has_value();
-  if (d.clean) {
-    if (auto ok = fs_.sync_directory(d.path); !ok) return failed(ok.error(), "removing the clean shutdown marker");
-  }
+  // Also without a marker: names that a killed process made or removed here count from now on.
+  if (auto ok = fs_.sync_directory(d.path); !ok && (d.clean || !is_shortage(ok.error())))
+    return failed(ok.error(), "removing the clean shutdown marker");
   auto names = fs_.list(d.path);
   if (!names) return failed(names.error(), "listing");
   const auto recovery_points = read_checkpoint(fs_, d.path, kRecoveryPointCheckpoint);

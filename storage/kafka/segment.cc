@@ -323,9 +323,10 @@ Status Segment::cut_at(int64_t size) {
     std::lock_guard lock(mutex_);
     recent_count_ = 0;
   }
+  // Also where recovery cuts nothing: what a killed process wrote may be in the page cache alone.
+  if (size_ > 0) unsynced_ = true;
   if (size >= size_) return {};
   const int64_t before = size_.exchange(size);
-  unsynced_ = true;
   auto ok = file_.truncate(size);
   if (!ok) size_ = before;  // there may have been no descriptor for it
   return ok;

@@ -49,6 +49,16 @@ Status make_durable(FileSystem& fs, const std::string& path) {
   return fs.sync_directory(parent_directory(path));
 }
 
+// A process that was killed right behind a cut left it in the page cache: the transactions would come back.
+Status make_cut_durable(FileSystem& fs, const std::string& dir) {
+  KZ_TRY(const auto logs, list_by_zxid(fs, dir, kLogPrefix));
+  if (!logs.empty()) {
+    KZ_TRY(auto file, fs.open(dir + "/" + logs.back().name, OpenMode::kRead));
+    KZ_CHECK(file->sync());
+  }
+  return fs.sync_directory(dir);
+}
+
 // last: the last transaction before the damage, when the file has one.
 std::string remedy(const Error& damage, const std::string& file, Zxid last) {
   if (damage.what == std::string_view(kWrongEndMark))
@@ -144,6 +154,12 @@ DataDirResult<DataDir::Recovery> DataDir::recover(kz::zk::Database& database) {
   }
   recovery.last_zxid = database.last_zxid();
   if (initialize) recovery.missing_after.reset();
+  if (found && options_.log.force_sync) {
+    Status done = fs_.sync_directory(snapshot_dir_);  // a killed process may just have named the snapshot
+    if (done && recovery.txns == 0) done = make_cut_durable(fs_, log_dir_);
+    if (!done)
+      return failure(done.error(), "Cannot sync {} and {}: {}", snapshot_dir_, log_dir_, error_text(done.error()));
+  }
   if (found) return recovery;
   if (recovery.txns == 0 && !initialize && !options_.create_database) {
     logger_.warn("Unexpected empty data tree, setting zxid to -1");

@@ -59,6 +59,35 @@ TEST_CASE("power loss at any operation loses only what was not flushed") {
   FAIL("the run never finished untouched");
 }
 
+TEST_CASE("a flush brings to the disk what a killed process wrote") {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    LogFixture f(seed);
+    {
+      const auto log = f.create();
+      f.disk.sync_all();
+      for (int i = 0; i < 8; ++i) REQUIRE(append(*log, batch_of(1)));
+    }
+    REQUIRE(f.load(false)->flush());
+    f.disk.power_loss();
+    REQUIRE(f.load(false, 8)->log_end_offset() == 8);
+  }
+}
+
+TEST_CASE("a compacted log does not end behind records that a power failure took") {
+  LogFixture f;
+  f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size()) * 2;
+  {
+    const auto log = f.create();
+    for (int i = 0; i < 5; ++i) REQUIRE(append(*log, batch_of(1)));
+  }
+  f.config.compact = true;
+  f.disk.put(f.dir + "/00000000000000000002.log", "");
+  CHECK(f.load(false)->log_end_offset() == 5);  // as the cleaner leaves it
+  f.disk.put(f.dir + "/00000000000000000004.log", "");
+  CHECK(f.load(false, 4)->log_end_offset() == 4);
+  CHECK(f.load(false)->log_end_offset() == 2);
+}
+
 TEST_CASE("what was cut off does not come back with a power failure") {
   for (uint64_t seed = 1; seed <= 60; ++seed) {
     LogFixture f(seed);

@@ -204,3 +204,14 @@ TEST_CASE("failed operations: a data dir with a leader's snapshot from the begin
     take_snapshot(disk, work);
   });
 }
+
+TEST_CASE("data dir: what a start finds of a killed process's cut holds after a power loss") {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    SimDisk disk(seed);
+    REQUIRE(commit(*open(disk).value()->dir, test::ZkWorkload(3).next()));
+    REQUIRE(disk.open(kV2 + "/log.1", OpenMode::kReadWrite).value()->truncate(kLogHeaderSize));
+    REQUIRE(open(disk).value()->recovery.last_zxid == 0);
+    disk.power_loss();
+    REQUIRE(open(disk).value()->recovery.last_zxid == 0);
+  }
+}
