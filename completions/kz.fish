@@ -492,7 +492,7 @@ complete -c kz -n '__fish_seen_subcommand_from producer-perf-test' -l topic -x -
 complete -c kz -n '__fish_seen_subcommand_from producer-perf-test' -l num-records -x -a '(__kz_values)' -d 'How many records to send'
 complete -c kz -n '__fish_seen_subcommand_from producer-perf-test' -l payload-delimiter -r -a '(__kz_values)' -d 'What separates the records of --payload-file: a regular expression'
 complete -c kz -n '__fish_seen_subcommand_from producer-perf-test' -l throughput -x -a '(__kz_values)' -d 'Records a second at most'
-complete -c kz -n '__fish_seen_subcommand_from producer-perf-test' -l producer-props -r -a '(__kz_values)' -d 'Properties of the producer, bootstrap.servers=HOST:PORT among them'
+complete -c kz -n '__fish_seen_subcommand_from producer-perf-test' -l producer-props -r -a '(__kz_values)' -d 'Properties of the producer, such as bootstrap.servers=HOST:PORT'
 complete -c kz -n '__fish_seen_subcommand_from producer-perf-test' -l producer.config -r -a '(__kz_values)' -d 'A file of properties of the producer'
 complete -c kz -n '__fish_seen_subcommand_from producer-perf-test' -l print-metrics -d 'Print what the client counted, at the end'
 complete -c kz -n '__fish_seen_subcommand_from producer-perf-test' -l transactional-id -r -a '(__kz_values)' -d 'The transactional id, with --transaction-duration-ms'

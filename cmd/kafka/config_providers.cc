@@ -16,9 +16,11 @@ namespace kz::cmd {
 namespace {
 
 using Provided = std::expected<std::string, std::string>;
+constexpr const char* kProviderPackage = "org.apache.kafka.common.config.provider.";
 
 struct ConfigProvider {
-  Provided (ConfigProvider::*read)(const std::string& path, const std::string& key) const = nullptr;
+  Provided (ConfigProvider::*read)(const std::string& path, const std::string& key) const;
+  std::string class_line;
   std::vector<std::string> allowed_paths;  // empty: all
   std::string allowed_names;               // empty: all
 
@@ -50,28 +52,31 @@ struct ConfigProvider {
     if (value == nullptr) return std::unexpected(key + " is not set in the environment");
     return value;
   }
+  Provided from_foreign_class(const std::string&, const std::string&) const {
+    return std::unexpected(
+        fmt::format("{}: Java classes cannot be loaded here; {}FileConfigProvider, "
+                    "DirectoryConfigProvider and EnvVarConfigProvider are built in",
+                    class_line, kProviderPackage));
+  }
 };
 using ConfigProviders = std::map<std::string, ConfigProvider, std::less<>>;
 
-std::expected<ConfigProviders, std::string> take_providers(std::map<std::string, std::string>& properties) {
+ConfigProviders take_providers(std::map<std::string, std::string>& properties) {
   const auto take = [&](const std::string& key) {
     const auto given = properties.extract(key);
     return given ? std::string(trim(given.mapped())) : "";
   };
-  const std::string package = "org.apache.kafka.common.config.provider.";
+  const std::string package = kProviderPackage;
   ConfigProviders out;
   for (const std::string& name : comma_list(take("config.providers"))) {
     const std::string prefix = "config.providers." + name, java_class = take(prefix + ".class");
-    ConfigProvider provider{nullptr, comma_list(take(prefix + ".param.allowed.paths")),
+    ConfigProvider provider{&ConfigProvider::from_foreign_class, prefix + ".class=" + java_class,
+                            comma_list(take(prefix + ".param.allowed.paths")),
                             take(prefix + ".param.allowlist.pattern")};
     if (java_class == package + "FileConfigProvider") provider.read = &ConfigProvider::from_file;
     if (java_class == package + "DirectoryConfigProvider") provider.read = &ConfigProvider::from_directory;
     if (java_class == package + "EnvVarConfigProvider") provider.read = &ConfigProvider::from_environment;
-    if (out.try_emplace(name, std::move(provider)).first->second.read != nullptr) continue;
-    return std::unexpected(
-        fmt::format("{}.class={}: Java classes cannot be loaded here; {}FileConfigProvider, "
-                    "DirectoryConfigProvider and EnvVarConfigProvider are built in",
-                    prefix, java_class, package));
+    out.try_emplace(name, std::move(provider));
   }
   return out;
 }
@@ -95,9 +100,8 @@ Provided with_variables(std::string_view rest, const ConfigProviders& providers)
 
 std::expected<void, std::string> resolve_variables(std::map<std::string, std::string>& properties) {
   const auto providers = take_providers(properties);
-  if (!providers) return std::unexpected(providers.error());
   for (auto& [key, value] : properties) {
-    Provided resolved = with_variables(value, *providers);
+    Provided resolved = with_variables(value, providers);
     if (!resolved) return std::unexpected(key + ": " + resolved.error());
     value = std::move(*resolved);
   }

@@ -89,12 +89,10 @@ std::expected<LoadedListener, std::string> load_listener(const broker::BrokerCon
 
 }  // namespace
 
-std::string unusable_store(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas) {
-  const auto config = configs.current();
-  for (const broker::Endpoint& endpoint : config->bind_endpoints) {
-    if (const auto loaded = load_listener(configs, jaas, endpoint); !loaded) return loaded.error();
-  }
-  return {};
+std::string unusable_store(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                           const broker::Endpoint& endpoint) {
+  const auto loaded = load_listener(configs, jaas, endpoint);
+  return loaded ? std::string() : loaded.error();
 }
 
 std::expected<net::TlsUse, std::string> BrokerListeners::secure(const broker::Endpoint& endpoint) {

@@ -26,7 +26,8 @@ struct Listening {
 };
 
 // A broker::Security::StoreCheck: loads what a start would.
-std::string unusable_store(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas);
+std::string unusable_store(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                           const broker::Endpoint& endpoint);
 
 class BrokerListeners {
  public:

@@ -275,6 +275,7 @@ void ClusterMember::register_again(std::move_only_function<void(Outcome<void>)> 
     if (!found->empty() && *found != broker_.cluster_id()) {
       return d(std::unexpected(other_cluster_in_zookeeper(*found, broker_.cluster_id())));
     }
+    if (!found->empty()) changes_.follow();  // a user who is deleted stays out, also if this broker's id is taken
     register_now(std::move(d));
   });
 }

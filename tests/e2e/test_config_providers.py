@@ -5,7 +5,7 @@ import kzlib
 from kafka_cluster import Cluster
 
 CLASSES = {"file": "File", "dir": "Directory", "env": "EnvVar"}
-PROVIDERS = "config.providers=file, dir,env\n" + "".join(
+PROVIDERS = "config.providers=file, dir,env,unused\n" + "".join(
     f"config.providers.{name}.class=org.apache.kafka.common.config.provider.{kind}ConfigProvider\n" for name, kind in CLASSES.items())
 MODULE = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 
@@ -42,7 +42,7 @@ def test_the_secret_is_the_password_and_not_its_name(kz, tmp_path):
     ("a=${env:PATH}\nconfig.providers.env.param.allowlist.pattern=KAFKA_.*", "allowlist.pattern does not match PATH"),
     ("a=${dir:/tmp:../etc/passwd}\nconfig.providers.dir.param.allowed.paths=/tmp", "allowed.paths does not have"),
     ("a=${file:/etc/passwd:root}\nconfig.providers.file.param.allowed.paths=/et", "allowed.paths does not have"),
-    ("config.providers.env.class=com.example.Vault", "config.providers.env.class=com.example.Vault: Java classes cannot be loaded"),
+    ("a=${env:A}\nconfig.providers.env.class=com.example.Vault", "config.providers.env.class=com.example.Vault: Java classes cannot be loaded"),
 ], ids=["no file", "no key", "not in directory", "not set", "not listed", "outside", "beside", "foreign class"])
 def test_a_variable_without_a_value_is_an_error(kz, tmp_path, lines, told):
     file = tmp_path / "server.properties"
@@ -50,3 +50,16 @@ def test_a_variable_without_a_value_is_an_error(kz, tmp_path, lines, told):
     assert told in kzlib.run(kz, "kafka-server-start", file, check=1).stderr
     assert told in kzlib.run(kz, "topics", "--list", "--bootstrap-server", "localhost:1", "--command-config", file, check=1).stderr
     assert told in " ".join(kzlib.run(kz, "doctor", file, check=1).stdout.split())
+
+
+def test_a_variable_that_apache_stored_is_not_in_the_way_of_other_keys(kz, tmp_path):
+    cluster = Cluster(kz, tmp_path, makes=("kz",))
+    alter = "configs", "--alter", "--broker", 0, "--add-config"
+    try:
+        cluster.tool(*alter, "log.cleaner.backoff.ms=1000", check=0)
+        kzlib.run(kz, "zk-cli", "-server", cluster.zookeeper, "set", "/config/brokers/0",
+                  '{"version":1,"config":{"listener.name.a.ssl.keystore.location":"${env:STORE}"}}', check=0)
+        cluster.tool(*alter, "log.cleaner.backoff.ms=2000", check=0)
+        assert "has a variable" in cluster.tool(*alter, "listener.name.a.ssl.keystore.location=${env:OTHER}", check=1).stderr
+    finally:
+        cluster.close()

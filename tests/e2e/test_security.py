@@ -239,9 +239,9 @@ def test_stores_that_cannot_be_loaded_are_not_stored(kz, cluster, tmp_path):
     usual.unlink()
     try:
         configs("--alter", "--add-config", "log.cleaner.backoff.ms=1000")  # which needs no store
+        configs("--alter", "--add-config", f"{key}={file}")  # nor those of the other listeners
     finally:
         usual.write_bytes(file.read_bytes())
-    configs("--alter", "--add-config", f"{key}={file}")
     configs("--alter", "--delete-config", f"{key},log.cleaner.backoff.ms")
 
 

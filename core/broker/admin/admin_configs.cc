@@ -8,12 +8,14 @@
 #include <map>
 #include <string_view>
 
+#include "core/base/text.h"
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/admin/logger_levels.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/config/config_table.h"
+#include "core/config/variables.h"
 #include "core/kafka/config_resource.h"
 
 namespace kz::broker {
@@ -46,10 +48,22 @@ std::expected<ConfigMap, ApiError> config_before(const ConfigAlteration& alterat
   return std::unexpected(ApiError{ErrorCode::kUnknownServerError, std::move(stored.error())});
 }
 
-bool touches_listeners(const ConfigAlteration& alteration, const ConfigMap& stored) {
-  const auto theirs = [](const std::string& key) { return key.starts_with("listener") || listener_security_key(key); };
+bool touches_security(const ConfigAlteration& alteration, const ConfigMap& stored, const Endpoint& endpoint) {
+  const auto theirs = [own = "listener.name." + lower(endpoint.listener) + "."](const std::string& key) {
+    if (key.starts_with("listener.name.")) return key.starts_with(own) && !key.starts_with(own + "max.connection");
+    return key.starts_with("listener") || listener_security_key(key);
+  };
   return std::ranges::any_of(alteration.entries, theirs, &ConfigAlteration::Entry::name) ||
          (alteration.replace_all && std::ranges::any_of(stored, theirs, &ConfigMap::value_type::first));
+}
+
+// Those that Apache's broker has stored count for nothing here, and are no reason to refuse another key.
+ConfigMap without_stored_variables(ConfigMap config, const ConfigAlteration& alteration) {
+  std::erase_if(config, [&](const auto& entry) {
+    return first_variable(entry.second) &&
+           std::ranges::count(alteration.entries, entry.first, &ConfigAlteration::Entry::name) == 0;
+  });
+  return config;
 }
 
 AdminManager::StoredClients clients_in(const std::vector<std::string>& entities, const std::vector<ZkResult>& nodes) {
@@ -161,16 +175,19 @@ std::expected<ConfigMap, ApiError> AdminManager::altered(const ConfigAlteration&
     out[e.name] = fmt::format("{}", fmt::join(values, ","));
   }
   if (!topic) {
-    std::expected<void, std::string> valid = BrokerConfigs::validate_dynamic(out, !alteration.resource_name.empty());
+    std::expected<void, std::string> valid =
+        BrokerConfigs::validate_dynamic(without_stored_variables(out, alteration), !alteration.resource_name.empty());
     if (valid) valid = broker_.configs().check_thread_counts(out);
     if (valid && !alteration.resource_name.empty()) valid = broker_.configs().check_listeners(out);
     if (valid && !alteration.resource_name.empty()) {
       const Security& security = broker_.security();
       const auto wanted = broker_.configs().with(out);
-      // A store that is just being replaced must not be in the way of a throttle.
-      const bool load = security.unusable_store && touches_listeners(alteration, stored);
-      std::string why =
-          load ? security.unusable_store(*wanted, security.jaas) : unusable_listener(*wanted, security.jaas);
+      std::string why = unusable_listener(*wanted, security.jaas);
+      // A store that is just being replaced must not be in the way of a throttle, or of another listener's store.
+      for (const auto config = wanted->current(); const Endpoint& endpoint : config->bind_endpoints) {
+        if (!why.empty() || !security.unusable_store || !touches_security(alteration, stored, endpoint)) continue;
+        why = security.unusable_store(*wanted, security.jaas, endpoint);
+      }
       if (!why.empty()) valid = std::unexpected(std::move(why));
     }
     // Java's says InvalidRequest here, and leaves the resource's name out (KAFKA-13609).

@@ -18,8 +18,8 @@ namespace kz::broker {
 
 class Security {
  public:
-  // Why the keys and certificates that the listeners of a configuration name cannot be loaded; empty: they can.
-  using StoreCheck = std::function<std::string(const BrokerConfigs&, const zk::JaasFile&)>;
+  // Why the keys and certificates of a listener cannot be loaded; empty: they can.
+  using StoreCheck = std::function<std::string(const BrokerConfigs&, const zk::JaasFile&, const Endpoint&)>;
   struct Config {
     RandomBytes random{};
     zk::JaasFile jaas{};                             // of java.security.auth.login.config

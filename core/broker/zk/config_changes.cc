@@ -1,6 +1,7 @@
 #include "core/broker/zk/config_changes.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_reads.h"
@@ -61,8 +62,12 @@ Task<> ConfigChanges::load(Loaded done) {
 }
 
 void ConfigChanges::follow() {
-  following_ = true;
-  while_following(&ConfigChanges::catch_up);
+  if (!std::exchange(following_, true)) while_following(&ConfigChanges::catch_up);
+}
+
+void ConfigChanges::on_session_expired() {
+  following_ = false;
+  for (auto& [sequence, done] : std::exchange(waiting_, {})) done();
 }
 
 void ConfigChanges::on_watch(ZkWatch what, const std::string& path) {
@@ -192,7 +197,7 @@ void ConfigChanges::apply(const std::string& entity, const ConfigMap& config) {
 }
 
 void ConfigChanges::when_applied(int64_t sequence, std::move_only_function<void()> done) {
-  if (sequence <= applied_) {
+  if (!following_ || sequence <= applied_) {
     done();
     return;
   }

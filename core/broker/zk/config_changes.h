@@ -31,10 +31,10 @@ class ConfigChanges final : private ZkPort::Listener {
   // Applies every stored configuration: before logs load. After an error the broker must not start.
   using Loaded = std::move_only_function<void(std::expected<void, std::string>)>;
   void load_all(Loaded done);
-  // Applies what has changed since, and watches until the session ends. For a registered broker only: a new session
-  // may be with a ZooKeeper that is empty or another cluster's.
+  // Applies what has changed since, and watches until the session ends. Only once the cluster is known: a new
+  // session may be with a ZooKeeper that is empty or another cluster's.
   void follow();
-  // Runs done when the notification with this sequence number, or a later one, was applied.
+  // Runs done when the notification with this sequence number, or a later one, was applied, or none is followed.
   void when_applied(int64_t sequence, std::move_only_function<void()> done);
   // For logs that are about to be created. False: the session has ended.
   Task<bool> reload_topics(const std::set<std::string>& topics);
@@ -45,7 +45,7 @@ class ConfigChanges final : private ZkPort::Listener {
   using Entities = std::set<std::string>;  // paths below /config
   using Nodes = std::vector<ZkResult>;
   void on_watch(ZkWatch what, const std::string& path) override;
-  void on_session_expired() override { following_ = false; }
+  void on_session_expired() override;
   void while_following(Task<> (ConfigChanges::*step)());
   Task<> load(Loaded done);
   Task<> catch_up();

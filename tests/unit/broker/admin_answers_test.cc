@@ -51,6 +51,28 @@ TEST_CASE("a topic's configuration is known to brokers without a replica of it")
   CHECK(described(n, 2, "far", "retention.ms") == "1000");
 }
 
+TEST_CASE("a broker that cannot register again answers a change, and follows it if the cluster is its own") {
+  Node n;
+  n.create("t");
+  std::string expected = "1000", cluster = n.data.broker->cluster_id();
+  SUBCASE("its own") {
+    n.session->remove(zkpath::broker(7), -1, [](const ZkResult&) {});
+    n.session->create(zkpath::broker(7), "{}", ZkMode::kPersistent, [](const ZkResult&) {});
+  }
+  SUBCASE("another") {
+    cluster = "another";
+    expected = "604800000";
+  }
+  n.session->create("/cluster", "", ZkMode::kPersistent, [](const ZkResult&) {});
+  n.session->create("/cluster/id", R"({"version":"1","id":")" + cluster + "\"}", ZkMode::kPersistent,
+                    [](const ZkResult&) {});
+  n.data.reactor.run();
+  n.session->expire();
+  n.data.reactor.run();
+  n.ask<kafka::IncrementalAlterConfigsResponse>(alteration(2, "t", "retention.ms", "1000"));
+  CHECK(described(n, 2, "t", "retention.ms") == expected);
+}
+
 TEST_CASE("a topic does not inherit the configuration of an earlier one of its name") {
   Node n;
   n.create("t", 1, 1, {{"retention.ms", "1000"}});
