@@ -1,4 +1,5 @@
 // A data directory after power losses, failed operations and killed processes: whatever was acknowledged is there.
+#include "storage/zk/txn_log_reader.h"
 #include "tests/unit/storage/failure_sweep.h"
 #include "tests/unit/storage/zk_data_dir_fixture.h"
 
