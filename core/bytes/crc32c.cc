@@ -1,11 +1,11 @@
 // CRC-32C by the processor's own instruction, eight bytes a step: it takes three cycles and a new one can begin in
 // each, so long input is read in three places at once, and on x86 in a fourth by the carry-less multiplier, which is
-// idle otherwise; where that takes 64 bytes at once it is quicker alone. Processors without either go by tables.
+// idle otherwise. Processors without it go by tables.
 #include <array>
 #include <cstring>
 
 #if defined(__x86_64__)
-#include <immintrin.h>
+#include <wmmintrin.h>
 #elif defined(__aarch64__)
 #include <arm_acle.h>
 #include <sys/auxv.h>
@@ -123,38 +123,13 @@ KZ_CRC_TARGET uint64_t by_threes(uint64_t crc, const std::byte*& p, size_t& size
 }
 
 #if defined(__x86_64__)
-// The factors that fold each half of 16 bytes into those kBytes further on (Gopal et al., "Fast CRC Computation for
-// Generic Polynomials Using PCLMULQDQ Instruction", 2009). A product of reflected numbers stands one bit off.
-template <size_t kBytes>
-constexpr __m128i kFold{zero_bits(8 * kBytes + 32 - 1), zero_bits(8 * kBytes - 32 - 1)};
-
-// All whole blocks of 256 bytes, at least one, are folded into the last.
-[[gnu::target("avx512f,vpclmulqdq")]] uint64_t by_wide_folds(uint64_t crc, const std::byte*& p, size_t& size) {
-  constexpr size_t kBlock = 256;
-  const __m512i ahead = _mm512_maskz_broadcast_i32x4(0xffff, kFold<kBlock>);
-  __m512i folded[4];
-  std::memcpy(folded, p, kBlock);
-  folded[0] ^= __m512i{static_cast<long long>(crc)};
-  const size_t whole = size - size % kBlock;
-  for (size_t at = kBlock; at < whole; at += kBlock) {
-#pragma GCC unroll 4
-    for (size_t n = 0; n < 4; ++n) {
-      folded[n] = _mm512_clmulepi64_epi128(folded[n], ahead, 0x00) ^ _mm512_clmulepi64_epi128(folded[n], ahead, 0x11) ^
-                  _mm512_loadu_si512(p + at + 64 * n);
-    }
-  }
-  p += whole;
-  size -= whole;
-  crc = 0;
-  for (size_t n = 0; n < kBlock / 8; ++n) crc = crc_step(crc, static_cast<uint64_t>(folded[n / 8][n % 8]));
-  return crc;
-}
-
-// Blocks of seven parts: the first four are folded into their last 64 bytes while the instruction reads the other
-// three.
+// Blocks of seven parts: the first four are folded into their last 64 bytes (Gopal et al., "Fast CRC Computation for
+// Generic Polynomials Using PCLMULQDQ Instruction", 2009) while the instruction reads the other three.
 template <size_t kBytes>
 [[gnu::target("sse4.2,pclmul")]] uint64_t by_sevens(uint64_t crc, const std::byte*& p, size_t& size) {
-  const __m128i ahead = kFold<64>;
+  // Each half of 16 bytes goes on by 512 bits; a product of reflected numbers stands one bit off.
+  constexpr long long kLow = zero_bits(512 + 32 - 1), kHigh = zero_bits(512 - 32 - 1);
+  const __m128i ahead{kLow, kHigh};
   for (; size >= 7 * kBytes; p += 7 * kBytes, size -= 7 * kBytes) {
     __m128i folded[4];
     std::memcpy(folded, p, sizeof folded);
@@ -184,10 +159,6 @@ template <size_t kBytes>
 KZ_CRC_TARGET uint32_t by_instruction(uint32_t previous, const std::byte* p, size_t size) {
   uint64_t crc = previous;
 #if defined(__x86_64__)
-  constexpr size_t kWideFrom = 32 << 10;  // the wide units sleep when they are not used
-  if (size >= kWideFrom && __builtin_cpu_supports("vpclmulqdq") && __builtin_cpu_supports("avx512f")) {
-    crc = by_wide_folds(crc, p, size);
-  }
   if (size >= 7 * 2048 && __builtin_cpu_supports("pclmul")) crc = by_sevens<2048>(crc, p, size);
 #endif
   crc = by_threes<2048>(crc, p, size);
