@@ -22,6 +22,7 @@ import confluent_kafka.admin  # noqa: E402
 import kzlib  # noqa: E402
 from delay import Relay  # noqa: E402
 from kafka_cluster import Cluster  # noqa: E402
+from loads import written_mb_s  # noqa: E402
 from machine import cpu_seconds, rss_mb, warm_page_cache  # noqa: E402
 
 DEFAULTS = "zookeeper.session.timeout.ms=18000\n"  # as everywhere else but in the tests' clusters
@@ -121,13 +122,14 @@ def far_apart(make, kz, tools, delay=0.005):
         try:
             cluster.create_topic("far")
             cluster.wait_in_sync("far")
-            out = {}
-            for name, idempotent in (("", "false"), (", idempotent", "true")):
-                options = ("acks=all", f"enable.idempotence={idempotent}", "batch.size=16384", "linger.ms=5")  # Java's batches
-                load(tools, "produce", cluster.bootstrap, "far", 5_000, 1024, *options)
-                out[f"one connection, brokers {delay * 1000:.0f} ms apart{name}, MB/s"] = load(
-                    tools, "produce", cluster.bootstrap, "far", 30_000, 1024, *options)["mb_s"]
-            return out
+            options = ("acks=all", "batch.size=16384", "linger.ms=5")  # Java's batches
+            load(tools, "produce", cluster.bootstrap, "far", 5_000, 1024, *options)
+            plain = load(tools, "produce", cluster.bootstrap, "far", 30_000, 1024, *options)["mb_s"]
+            # librdkafka's idempotent producer does not fill its five requests for one partition: 1.4 MB/s with any broker.
+            wrote = kzlib.run(kz, "producer-perf-test", "--topic", "far", "--num-records", 30_000, "--record-size", 1024, "--throughput", -1,
+                              "--producer-props", f"bootstrap.servers={cluster.bootstrap}", "enable.idempotence=true", *options, timeout=300, check=0)
+            row = f"one connection, brokers {delay * 1000:.0f} ms apart"
+            return {f"{row}, MB/s": plain, f"{row}, idempotent, MB/s": written_mb_s(wrote.stdout)}
         finally:
             cluster.close()
             for r in relays:

@@ -11,6 +11,11 @@ RECORDS, SIZE = 800_000, 1024
 MIB = 1.048576  # what Apache's tools, and so kz's, call a MB
 
 
+def written_mb_s(printed):
+    """Of what a producer-perf-test has printed."""
+    return float(re.findall(r"\(([\d.]+) MB/sec\)", printed)[-1]) * MIB
+
+
 def by_perf_tools(producer, consumer, servers, topic, authority):
     with tempfile.NamedTemporaryFile("w") as config:
         if authority:
@@ -19,7 +24,7 @@ def by_perf_tools(producer, consumer, servers, topic, authority):
                           config.name, "--producer-props", f"bootstrap.servers={servers}", "batch.size=262144", "linger.ms=5", timeout=300, check=0)
         read = kzlib.run(*consumer, "--bootstrap-server", servers, "--topic", topic, "--messages", RECORDS, "--timeout", 60000, "--hide-header",
                          "--consumer.config", config.name, timeout=300, check=0)
-    return float(re.findall(r"\(([\d.]+) MB/sec\)", wrote.stdout)[-1]) * MIB, float(read.stdout.split(",")[-2]) * MIB
+    return written_mb_s(wrote.stdout), float(read.stdout.split(",")[-2]) * MIB
 
 
 def by_kz(build, servers, topic, authority=None):
