@@ -80,8 +80,10 @@ void Reactor::Impl::fire_timers() noexcept {
   now = read_clocks();
   armed = TimePoint::max();
   const TimePoint until = now.mono;
+  const TimerId newest = last_timer;
   while (!heap.empty() && heap.front().when <= until && !stopping.load(std::memory_order_relaxed)) {
     const TimerId id = heap.front().id;
+    if (id > newest) break;  // sockets and posts first: a timer with a period of 0 would be all that runs
     std::pop_heap(heap.begin(), heap.end());
     heap.pop_back();
     if (auto node = timers.extract(id)) node.mapped()();

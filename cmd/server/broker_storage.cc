@@ -72,8 +72,7 @@ class BrokerStorage::Impl {
 
   // A task that repeats: armed on the executor, run on the disk thread, one at a time.
   void every(int64_t first_ms, int64_t period_ms, std::function<void(Now)> task) {
-    // Long.MaxValue means never; anything near it would overflow the clock.
-    if (period_ms <= 0 || period_ms > INT64_MAX / 2'000'000) return;
+    if (period_ms <= 0) return;
     executor_->after(
         ms(first_ms), [this, period_ms, task = std::move(task), alive = std::weak_ptr<int>(alive_)]() mutable {
           if (alive.expired()) return;
@@ -86,8 +85,7 @@ class BrokerStorage::Impl {
   // Like every(), but the pause may change.
   void clean_again() {
     constexpr int64_t kPauseMin = 10;
-    constexpr int64_t kPauseMax = 86'400'000;
-    const int64_t pause_ms = std::clamp(cleaner_backoff_ms_.load(), kPauseMin, kPauseMax);
+    const int64_t pause_ms = std::max(cleaner_backoff_ms_.load(), kPauseMin);
     cleaner_timer_ = executor_->after(ms(pause_ms), [this, alive = std::weak_ptr<int>(alive_)] {
       if (alive.expired()) return;
       [[maybe_unused]] const bool taken = housekeeping_->submit([this] { cleaner_->turn(); });

@@ -171,7 +171,7 @@ void Snapshots::purge() {
     purge_logger_.info("Purge task completed.");
   });
   if (!taken) purge_logger_.warn("Too busy to purge, skipping");
-  purge_timer_ = reactor_.after(std::chrono::hours(purge_interval_h_), [this, alive = alive_] {
+  purge_timer_ = reactor_.after(ms(int64_t{3'600'000} * purge_interval_h_), [this, alive = alive_] {
     if (*alive) purge();
   });
 }

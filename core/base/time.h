@@ -17,7 +17,11 @@ struct TimePoint {
   static constexpr TimePoint max() { return {INT64_MAX}; }
 };
 
-constexpr Duration ms(int64_t n) { return std::chrono::milliseconds{n}; }
+// People write Long.MaxValue for "never". Twenty years are as good, and a dozen of them can be added without overflow.
+constexpr Duration ms(int64_t n) {
+  constexpr int64_t kNever = int64_t{20} * 365 * 24 * 3600 * 1000;
+  return std::chrono::milliseconds{n > kNever ? kNever : n < -kNever ? -kNever : n};
+}
 
 // Both clocks, read once per event by a driver.
 struct Now {

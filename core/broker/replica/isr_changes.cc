@@ -17,6 +17,8 @@ std::string list(const std::vector<BrokerId>& ids) {
   for (const BrokerId id : ids) out += (out.empty() ? "" : ",") + std::to_string(id);
   return out;
 }
+constexpr Duration kLookPauseMin = ms(10);
+
 }  // namespace
 
 IsrChanges::IsrChanges(ReplicaManager& replicas, Executor& executor, Duration lag_max, Send send)
@@ -26,7 +28,7 @@ IsrChanges::IsrChanges(ReplicaManager& replicas, Executor& executor, Duration la
       send_(std::move(send)),
       log_("kafka.cluster.Partition", "Partition broker=" + std::to_string(replicas.self())),
       alive_(std::make_shared<IsrChanges*>(this)) {
-  look_ = executor_.after(lag_max_ / 2, [this] { look_for_laggards(); });
+  look_ = executor_.after(std::max(lag_max_ / 2, kLookPauseMin), [this] { look_for_laggards(); });
 }
 
 IsrChanges::~IsrChanges() {
@@ -45,7 +47,7 @@ void IsrChanges::want(IsrChange change) {
 }
 
 void IsrChanges::look_for_laggards() {
-  look_ = executor_.after(lag_max_ / 2, [this] { look_for_laggards(); });
+  look_ = executor_.after(std::max(lag_max_ / 2, kLookPauseMin), [this] { look_for_laggards(); });
   for (const auto& partition : replicas_.all()) {
     if (auto change = partition->lagging(executor_.now().mono)) {
       log_.info("Replicas of {}-{} fell behind: in sync are {}", change->tp.topic, change->tp.partition,

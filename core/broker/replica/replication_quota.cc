@@ -5,7 +5,8 @@
 namespace kz::broker {
 
 ReplicationQuota::ReplicationQuota(int32_t samples, Duration length) : length_(length) {
-  window_.with([&](Window& w) { w.samples.resize(static_cast<size_t>(std::max(samples, 1))); });
+  constexpr int32_t kSamplesMax = 1 << 16;  // 18 hours at least
+  window_.with([&](Window& w) { w.samples.resize(static_cast<size_t>(std::clamp(samples, 1, kSamplesMax))); });
 }
 
 void ReplicationQuota::record(int64_t bytes, TimePoint now) {
@@ -22,11 +23,11 @@ bool ReplicationQuota::exceeded(TimePoint now) const {
   const int64_t rate = rate_.load(std::memory_order_relaxed);
   if (rate == INT64_MAX) return false;
   return window_.with([&](const Window& w) {
-    const Duration whole{length_.count() * static_cast<int64_t>(w.samples.size())};
+    const auto count = static_cast<int64_t>(w.samples.size());
     int64_t bytes = 0;
     TimePoint oldest = now;
     for (const Sample& s : w.samples) {
-      if (s.bytes == 0 || now - s.begin >= whole) continue;
+      if (s.bytes == 0 || (now - s.begin) / count >= length_) continue;
       bytes += s.bytes;
       oldest = std::min(oldest, s.begin);
     }

@@ -86,6 +86,35 @@ TEST_CASE("a timer in the past fires; one armed by another in its callback too; 
   CHECK(eventually([&] { return fired.load() == 2; }));
 }
 
+TEST_CASE("a timer that arms itself without a pause leaves others their turn") {
+  std::atomic<int> turns{0};
+  std::atomic<bool> posted{false};
+  std::function<void()> again;
+  Reactor reactor("test");
+  again = [&] {
+    ++turns;
+    reactor.after(ms(0), again);
+  };
+  reactor.start_thread();
+  reactor.post(again);
+  REQUIRE(eventually([&] { return turns > 10; }));
+  reactor.post([&] { posted = true; });
+  CHECK(eventually([&] { return posted.load(); }));
+}
+
+TEST_CASE("a timer for Long.MaxValue milliseconds does not fire") {
+  bool fired = false;
+  std::atomic<bool> later{false};
+  Reactor reactor("test");
+  reactor.start_thread();
+  reactor.run_sync([&] {
+    reactor.after(ms(INT64_MAX), [&] { fired = true; });
+    reactor.after(ms(1), [&] { later = true; });
+  });
+  REQUIRE(eventually([&] { return later.load(); }));
+  CHECK_FALSE(fired);
+}
+
 TEST_CASE("stop ends the loop and drops what was not run; the work's captures are destroyed") {
   auto token = std::make_shared<int>(0);
   {
