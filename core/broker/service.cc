@@ -93,8 +93,12 @@ void Broker::set_dynamic_broker_config(bool per_broker, const ConfigMap& stored)
         "it was stored?",
         key);
   }
-  for (const std::string& key : configs_.set_dynamic(per_broker, properties)) {
-    log_.warn("Dynamic configuration {} is not valid and is left out", key);
+  const BrokerConfigs::LeftOut told = std::exchange(left_out_, configs_.set_dynamic(per_broker, properties));
+  for (const auto& [key, why] : left_out_) {
+    if (told.contains(key) && told.at(key) == why) continue;
+    log_.warn(
+        "Dynamic configuration {} is not valid and is left out: {}. `kz configs --alter --delete-config {}` removes it",
+        key, why, key);
   }
   name_unfollowed(std::exchange(per_broker ? own_dynamic_ : default_dynamic_, properties), properties);
   const auto current = configs_.current();

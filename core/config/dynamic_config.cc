@@ -1,9 +1,10 @@
 #include "core/config/dynamic_config.h"
 
+#include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "core/base/text.h"
-
 #include "core/config/variables.h"
 
 namespace kz::broker {
@@ -21,6 +22,25 @@ std::string listener_key(std::string_view listener, std::string_view key) {
   return "listener.name." + lower(listener) + "." + std::string(key);
 }
 
+constexpr std::string_view kNotDynamic = "it is no dynamic key of brokers, or its value is none that the key takes";
+
+// The values that are right by themselves.
+ConfigMap usable_alone(const ConfigMap& stored, bool per_broker, BrokerConfigs::LeftOut& left_out) {
+  ConfigMap out;
+  for (const auto& [name, value] : stored) {
+    const ConfigKey* key = find_broker_or_listener_key(name);
+    // What is fixed for the broker may be set for a listener: one that is added has no other way to get it.
+    const bool of_listener = per_broker && listener_security_key(listener_config_base(name));
+    if (!key || (key->dynamic == ConfigDynamic::kReadOnly && !of_listener) || !parse_config(*key, value) ||
+        first_variable(value)) {
+      left_out[name] = kNotDynamic;
+    } else {
+      out[name] = value;
+    }
+  }
+  return out;
+}
+
 }  // namespace
 
 BrokerConfigs::BrokerConfigs(ConfigMap static_values) {
@@ -33,11 +53,17 @@ BrokerConfigs::BrokerConfigs(ConfigMap static_values) {
   });
 }
 
-std::unique_ptr<BrokerConfigs> BrokerConfigs::with(const ConfigMap& per_broker) const {
-  const auto [fixed, of_all] =
-      state_.with([](const State& s) { return std::pair(s.static_values, s.cluster_default); });
+std::unique_ptr<BrokerConfigs> BrokerConfigs::copy_of_layers() const {
+  const auto [fixed, of_all, own] =
+      state_.with([](const State& s) { return std::tuple(s.static_values, s.stored_default, s.stored_per_broker); });
   auto out = std::make_unique<BrokerConfigs>(fixed);
   out->set_dynamic(false, of_all);
+  out->set_dynamic(true, own);
+  return out;
+}
+
+std::unique_ptr<BrokerConfigs> BrokerConfigs::with(const ConfigMap& per_broker) const {
+  auto out = copy_of_layers();
   out->set_dynamic(true, per_broker);
   return out;
 }
@@ -54,25 +80,53 @@ ConfigMap BrokerConfigs::merged(const State& state) {
   return out;
 }
 
-std::vector<std::string> BrokerConfigs::set_dynamic(bool per_broker, const ConfigMap& properties) {
-  std::vector<std::string> refused;
-  ConfigMap valid;
-  for (const auto& [name, value] : properties) {
-    const ConfigKey* key = find_broker_or_listener_key(name);
-    // What is fixed for the broker may be set for a listener: one that is added has no other way to get it.
-    const bool of_listener = per_broker && listener_security_key(listener_config_base(name));
-    if (!key || (key->dynamic == ConfigDynamic::kReadOnly && !of_listener) || !parse_config(*key, value) ||
-        first_variable(value)) {
-      refused.push_back(name);
-    } else {
-      valid[name] = value;
-    }
+// The dynamic key that the problem names, or else one without which it is gone.
+std::string BrokerConfigs::key_to_blame(const State& state, const ConfigProblem& problem) {
+  ConfigMap dynamic = state.per_broker;
+  dynamic.insert(state.cluster_default.begin(), state.cluster_default.end());
+  if (dynamic.contains(problem.key)) return problem.key;
+  for (const auto& [key, value] : dynamic) {
+    ConfigMap without = merged(state);
+    without.erase(key);
+    without.insert(state.static_values.begin(), state.static_values.end());
+    if (const auto config = KafkaConfig::from(without); config || config.error().message != problem.message) return key;
   }
-  state_.with([&](State& s) {
-    (per_broker ? s.per_broker : s.cluster_default) = std::move(valid);
-    if (auto config = KafkaConfig::from(merged(s))) s.current = std::make_shared<const KafkaConfig>(std::move(*config));
+  return dynamic.empty() ? "" : dynamic.begin()->first;
+}
+
+// What counts, of what is stored.
+void BrokerConfigs::settle(State& state) {
+  state.left_out.clear();
+  state.per_broker = usable_alone(state.stored_per_broker, true, state.left_out);
+  state.cluster_default = usable_alone(state.stored_default, false, state.left_out);
+  for (;;) {
+    auto config = KafkaConfig::from(merged(state));
+    if (config) {
+      state.current = std::make_shared<const KafkaConfig>(std::move(*config));
+      return;
+    }
+    const std::string key = key_to_blame(state, config.error());
+    if (state.per_broker.erase(key) == 0 && state.cluster_default.erase(key) == 0) return;  // the file's own
+    state.left_out[key] = config.error().message;
+  }
+}
+
+BrokerConfigs::LeftOut BrokerConfigs::set_dynamic(bool per_broker, const ConfigMap& properties) {
+  return state_.with([&](State& s) {
+    (per_broker ? s.stored_per_broker : s.stored_default) = properties;
+    settle(s);
+    return s.left_out;
   });
-  return refused;
+}
+
+std::expected<void, std::string> BrokerConfigs::check_together(bool per_broker, const ConfigMap& properties) const {
+  const LeftOut before = state_.with([](const State& s) { return s.left_out; });
+  for (const auto& [key, why] : copy_of_layers()->set_dynamic(per_broker, properties)) {
+    if (why == kNotDynamic) continue;  // a plugin's, which Apache's brokers store too
+    if (before.contains(key) && before.at(key) == why) continue;
+    return std::unexpected(why.find(key) == std::string::npos ? key + ": " + why : why);
+  }
+  return {};
 }
 
 void BrokerConfigs::set_topic(const std::string& topic, ConfigMap overrides) {

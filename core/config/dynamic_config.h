@@ -61,6 +61,8 @@ struct ConfigEntry {
 // Thread-safe.
 class BrokerConfigs {
  public:
+  using LeftOut = std::map<std::string, std::string>;  // keys, and why
+
   // static_values: server.properties as loaded (valid).
   explicit BrokerConfigs(ConfigMap static_values);
 
@@ -69,8 +71,9 @@ class BrokerConfigs {
   std::unique_ptr<BrokerConfigs> with(const ConfigMap& per_broker) const;
 
   // The stored properties of /config/brokers/<id> and <default>, and of /config/topics/<topic>. Values that do not
-  // parse are left out (an older or newer broker may have written them); returns their names.
-  std::vector<std::string> set_dynamic(bool per_broker, const ConfigMap& properties);
+  // parse, or with which no broker would start, are left out (another broker or a tool may have written them), and the
+  // others count. Returns all that are left out now, of either kind.
+  LeftOut set_dynamic(bool per_broker, const ConfigMap& properties);
   void set_topic(const std::string& topic, ConfigMap overrides);
 
   ConfigMap topic_overrides(std::string_view topic) const;
@@ -89,6 +92,8 @@ class BrokerConfigs {
   // Thread counts change by at most a factor of two (validateReconfiguration of DynamicThreadPool and LogCleaner).
   // Error: Java's text.
   std::expected<void, std::string> check_thread_counts(const ConfigMap& properties) const;
+  // Whether these values go with each other and with the rest of the configuration. Error: why one would be left out.
+  std::expected<void, std::string> check_together(bool per_broker, const ConfigMap& properties) const;
   // Listeners that this broker would have with these values of its own (DynamicListenerConfig.validateReconfiguration).
   std::expected<void, std::string> check_listeners(const ConfigMap& per_broker) const;
 
@@ -99,12 +104,16 @@ class BrokerConfigs {
  private:
   struct State {
     ConfigMap static_values;
-    ConfigMap per_broker;
-    ConfigMap cluster_default;
+    ConfigMap stored_per_broker, stored_default;
+    ConfigMap per_broker, cluster_default;  // what counts of them
+    LeftOut left_out;
     std::map<std::string, ConfigMap, std::less<>> topics;
     std::shared_ptr<const KafkaConfig> current;
   };
+  std::unique_ptr<BrokerConfigs> copy_of_layers() const;  // without topics
   static ConfigMap merged(const State& state);
+  static void settle(State& state);
+  static std::string key_to_blame(const State& state, const ConfigProblem& problem);
   static std::vector<ConfigSynonym> synonyms_of(const State& state, std::string_view name, bool sensitive);
 
   Guarded<State> state_;

@@ -380,15 +380,42 @@ TEST_CASE("a topic's effective configuration: broker's values, then its own") {
   const LogConfig other = configs.log_config("other");
   CHECK(other.segment_bytes == 2000);
   CHECK(other.del);
-  CHECK(configs.set_dynamic(false, {{"log.segment.bytes", "5000"}, {"broker.id", "9"}, {"log.segment.bytes.x", "1"}}) ==
-        std::vector<std::string>{"broker.id", "log.segment.bytes.x"});
+  const auto left_out =
+      configs.set_dynamic(false, {{"log.segment.bytes", "5000"}, {"broker.id", "9"}, {"log.segment.bytes.x", "1"}});
+  CHECK((left_out.size() == 2 && left_out.contains("broker.id") && left_out.contains("log.segment.bytes.x")));
   CHECK(configs.log_config("other").segment_bytes == 5000);
-  CHECK(configs.set_dynamic(true, {{"log.segment.bytes", "6000"}}).empty());
+  CHECK(configs.set_dynamic(true, {{"log.segment.bytes", "6000"}}) == left_out);
   CHECK(configs.log_config("other").segment_bytes == 6000);
-  CHECK(configs.set_dynamic(true, {}).empty());
+  CHECK(configs.set_dynamic(true, {}) == left_out);
   CHECK(configs.log_config("other").segment_bytes == 5000);
   configs.set_topic("t", {});
   CHECK(configs.log_config("t").segment_bytes == 5000);
+}
+
+TEST_CASE("a dynamic value with which no broker would start is refused; one that is stored takes no other with it") {
+  for (const auto& [key, value] : ConfigMap{{"max.connections.per.ip.overrides", "10.0.0.5"},
+                                            {"max.connections.per.ip", "0"},
+                                            {"log.roll.ms", "0"},
+                                            {"log.cleaner.threads", "1000"}}) {  // the error names another key
+    for (const bool own : {false, true}) {
+      BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"}});
+      ConfigMap stored{{key, value}, {"log.retention.ms", "-1"}};
+      CHECK(configs.check_together(own, stored).error().find(key) != std::string::npos);
+      const auto left_out = configs.set_dynamic(own, stored);
+      CHECK((left_out.size() == 1 && left_out.contains(key)));
+      CHECK(configs.log_config("t").retention_ms == -1);
+      stored["message.max.bytes"] = "100";
+      CHECK(configs.check_together(own, stored));
+    }
+  }
+}
+
+TEST_CASE("a default that needs a value of the broker's own counts while that is there") {
+  BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"}});
+  configs.set_dynamic(false, {{"max.connections.per.ip", "0"}});
+  CHECK(configs.set_dynamic(true, {{"max.connections.per.ip.overrides", "10.0.0.5:1"}}).empty());
+  CHECK(configs.current()->max_connections_per_ip == 0);
+  CHECK_FALSE(configs.check_together(true, {}));
 }
 
 TEST_CASE("the text of a variable never becomes a dynamic password") {
