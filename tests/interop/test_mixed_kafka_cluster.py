@@ -128,9 +128,11 @@ def test_either_goes_and_comes_back(cluster, topic, how):
     equal_logs(cluster, topic, 3)
 
 
-def test_isr_before_alter_partition(kz, tmp_path, topic):
-    """inter.broker.protocol.version=2.6: leaders record in ZooKeeper who is in sync, and the controller tells the others."""
-    c = Cluster(kz, tmp_path, ("kz", "2.7.1", "kz"), "inter.broker.protocol.version=2.6\n")
+@pytest.mark.parametrize("protocol", ["2.6", "2.8", "3.0", "3.1", "3.2", "3.3"])
+def test_older_protocols_between_brokers(kz, tmp_path, topic, protocol):
+    """With 2.6 leaders record in ZooKeeper who is in sync, and the controller tells the others; 2.8 has topics' ids in orders, 3.1 in
+    fetches, 3.3 in AlterPartition."""
+    c = Cluster(kz, tmp_path, ("kz", "2.7.1" if protocol == "2.6" else "3.4.0", "kz"), f"inter.broker.protocol.version={protocol}\n")
     try:
         c.create_topic(topic, 3)
         c.wait_in_sync(topic)
@@ -144,7 +146,8 @@ def test_isr_before_alter_partition(kz, tmp_path, topic):
             kzlib.run("kcat", "-b", c.bootstrap, "-P", "-t", topic, "-X", "acks=all", input="x\n" * 100, check=0)
             follower.start()
             c.wait_in_sync(topic)
-        assert kzlib.run(c.kz, "zk-cli", "-server", c.zookeeper, "stat", "/isr_change_notification").stdout.count("cversion = 0") == 0
+        untouched = "cversion = 0" in kzlib.run(c.kz, "zk-cli", "-server", c.zookeeper, "stat", "/isr_change_notification").stdout
+        assert untouched == (protocol != "2.6")
         equal_logs(c, topic, 3)
     finally:
         c.close()
@@ -191,16 +194,17 @@ class Reader:
         assert not self.thread.is_alive()
 
 
-def test_rolling_replacement(kz, tmp_path, topic):
+@pytest.mark.parametrize("release", CLUSTERS)
+def test_rolling_replacement(kz, tmp_path, topic, release):
     """Three Apache brokers become kz, one at a time on their own data directories, and Apache again, while they are in use."""
-    c = Cluster(kz, tmp_path, ("3.4.0",) * 3)
+    c = Cluster(kz, tmp_path, (release,) * 3, CLUSTERS[release][1])
     try:
         c.create_topic(topic, 3, 3, "--config", "min.insync.replicas=2")
         c.wait_in_sync(topic)
         writer = Writer(c.bootstrap, topic, 3, may_end_it=c.apache)
         reader = Reader(c.bootstrap, topic, 3)
         kzlib.wait_for("a group that reads", lambda: reader.count() > 200 and any(reader.committed.values()))
-        for make in "kz", "3.4.0":
+        for make in "kz", release:
             for broker in c.brokers:
                 broker.stop()
                 broker.make = make

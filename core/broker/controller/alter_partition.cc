@@ -44,7 +44,8 @@ std::vector<IsrProposal> proposals_of(const ControllerContext& context, const Al
                      p.leader_epoch,
                      p.new_isr,
                      p.leader_recovery_state != 0,
-                     p.partition_epoch});
+                     p.partition_epoch,
+                     version > 0});
     }
   }
   return out;

@@ -40,6 +40,10 @@ ErrorCode check(const ControllerContext& context, const IsrProposal& wanted) {
   return ErrorCode::kNone;
 }
 
+bool eligible(const ControllerContext& context, BrokerId id) {
+  return context.live.contains(id) && !context.shutting_down.contains(id);
+}
+
 // After the epochs: whether the change itself may be made.
 ErrorCode check_isr(const ControllerContext& context, const IsrProposal& wanted, const PartitionStateNode& now) {
   if (wanted.partition_epoch < now.partition_epoch && !planted_bugs.ignore_isr_version)
@@ -47,8 +51,8 @@ ErrorCode check_isr(const ControllerContext& context, const IsrProposal& wanted,
   if (wanted.isr.empty() || !contains(wanted.isr, wanted.leader) || now.leader != wanted.leader)
     return ErrorCode::kInvalidRequest;
   if (wanted.recovering && (wanted.isr.size() > 1 || !now.recovering)) return ErrorCode::kInvalidRequest;
-  const auto fit = [&](BrokerId id) { return context.live.contains(id) && !context.shutting_down.contains(id); };
-  return std::ranges::all_of(wanted.isr, fit) ? ErrorCode::kNone : ErrorCode::kIneligibleReplica;
+  const bool fit = std::ranges::all_of(wanted.isr, [&](BrokerId id) { return eligible(context, id); });
+  return fit || !wanted.takes_refusal ? ErrorCode::kNone : ErrorCode::kIneligibleReplica;
 }
 
 }  // namespace
@@ -178,6 +182,7 @@ IsrPlan plan_alter_partitions(const ControllerContext& context, const std::vecto
     }
     StateChange change{wanted.tp, now, {}};
     change.state.isr = wanted.isr;
+    std::erase_if(change.state.isr, [&](BrokerId id) { return id != wanted.leader && !eligible(context, id); });
     change.state.recovering = wanted.recovering;
     change.state.controller_epoch = context.epoch;
     plan.changes.push_back(std::move(change));

@@ -58,6 +58,9 @@ struct IsrProposal {
   std::vector<BrokerId> isr;
   bool recovering = false;
   int32_t partition_epoch = 0;
+  // A leader of Kafka 2.7 whose wish is refused waits for ever, with the unfit replica holding its high watermark back.
+  // It gets a new version instead, without that replica.
+  bool takes_refusal = true;
 };
 struct IsrPlan {
   std::vector<StateChange> changes;

@@ -203,4 +203,8 @@ TEST_CASE("AlterPartition: what a leader may ask for") {
   add(c, kPlanned, {1, 2, 3}, state(1, {1, 2}));
   CHECK(plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2}, false, 2}}).as_they_are ==
         std::vector<TopicPartition>{kPlanned});
+  // A leader of Kafka 2.7 wants a dead broker back.
+  const IsrPlan of_old = plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2, 9}, false, 3, false}});
+  REQUIRE(of_old.changes.size() == 1);
+  CHECK(of_old.changes[0].state.isr == std::vector<BrokerId>{1, 2});
 }
