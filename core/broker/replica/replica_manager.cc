@@ -167,6 +167,10 @@ void ReplicaManager::log_lost(const std::vector<const LeaderAndIsrPartition*>& l
 ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& order, LeadershipChange& change,
                                     std::vector<const LeaderAndIsrPartition*>& lost) {
   if (std::ranges::find(order.replicas, self_) == order.replicas.end()) return ErrorCode::kUnknownTopicOrPartition;
+  if (order.leader_epoch < 0) return ErrorCode::kStaleControllerEpoch;
+  if (std::ranges::count(order.replicas, self_) > 1 ||
+      (order.leader == self_ && std::ranges::count(order.isr, self_) != 1))
+    return ErrorCode::kInvalidRequest;
   std::shared_ptr<Partition> partition = find(order.tp.topic, order.tp.partition);
   if (partition) {
     if (partition->log().offline()) return ErrorCode::kKafkaStorageError;
