@@ -31,8 +31,10 @@ TOPIC, GROUP, CLUSTER, TRANSACTION, TOKEN, USER = KINDS = range(2, 8)
 # In the order of their turns: each finds what those before it have left.
 OPERATIONS = dict(Write=4, Read=3, Create=5, Alter=7, ClusterAction=9, DescribeConfigs=10, AlterConfigs=11, IdempotentWrite=12, CreateTokens=13,
                   DescribeTokens=14, Describe=8, Delete=6, All=2)
-# What each user may do, on all resources of the kind: nothing, what leads past the first refusals, and one operation on everything.
+# What each user may do, on all resources of the kind: nothing, what leads past the first refusals, everything on one kind, and one
+# operation on everything.
 RIGHTS = {"stranger": [], "reader": [(GROUP, "Read"), (TOPIC, "Describe"), (TRANSACTION, "Write")],
+          "groups": [(GROUP, "All")], "transactions": [(TRANSACTION, "All")], "topics": [(TOPIC, "All")], "cluster": [(CLUSTER, "All")],
           **{operation: [(kind, operation) for kind in KINDS] for operation in OPERATIONS}}
 UNANSWERED = [("None", "DescribeUserScramCredentials")]  # by Apache's, when it refuses
 SETTINGS = """listeners=PLAINTEXT://127.0.0.1:{port},LOGIN://127.0.0.1:{login}

@@ -232,14 +232,16 @@ void GroupCoordinator::on_topics_deleted(const std::vector<std::string>& topics)
 }
 
 void GroupCoordinator::forget_topics(const SlotPtr& slot, const std::vector<std::string>& topics) {
+  bool unused = false;  // goes with any topic, as in GroupMetadataManager.cleanupGroupMetadata
   const auto removed = slot->with([&](Slot& s) {
+    unused = s.group.is(GroupState::kEmpty) && !s.group.has_offsets();
     std::vector<TopicPartition> gone;
     for (const auto& [tp, value] : s.group.offsets()) {
       if (std::ranges::find(topics, tp.topic) != topics.end()) gone.push_back(tp);
     }
     return s.group.remove_offsets(gone);
   });
-  if (!removed.empty()) tombstones(slot, removed, {executor_.now(), &executor_});
+  if (!removed.empty() || unused) tombstones(slot, removed, {executor_.now(), &executor_});
 }
 
 }  // namespace kz::broker
