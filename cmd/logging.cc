@@ -34,12 +34,23 @@ struct OwnFile {
 std::vector<OwnFile> g_own_files;
 LogLayout g_layout = LogLayout::kKafka;
 std::string g_myid;
+bool g_of_tool = false;  // whose lines are the original's, stack traces and all
 
 // The last `count` parts of a dotted name.
 std::string_view short_name(std::string_view name, int count) {
   size_t dot = name.size();
   while (count-- > 0 && dot != std::string_view::npos && dot != 0) dot = name.rfind('.', dot - 1);
   return dot == std::string_view::npos ? name : name.substr(dot + 1);
+}
+
+// Messages hold names that clients chose. None of them may begin what looks like an entry, or steer a terminal.
+std::string as_one_entry(std::string_view text) {
+  std::string out;
+  for (const char c : text) {
+    if (out.ends_with('\n') && c != '\t' && c != ' ') out += '\t';
+    out += static_cast<unsigned char>(c) < ' ' && c != '\n' && c != '\t' ? '?' : c;
+  }
+  return out;
 }
 
 std::string line_text(const log::Line& line, LogLayout layout) {
@@ -68,7 +79,8 @@ void sink(const log::Line& line) {
     layout = own.layout;
   }
   if (!logger) return;
-  logger->log(line.level >= log::Level::kError ? spdlog::level::err : spdlog::level::info, line_text(line, layout));
+  const std::string text = g_of_tool ? line_text(line, layout) : as_one_entry(line_text(line, layout));
+  logger->log(line.level >= log::Level::kError ? spdlog::level::err : spdlog::level::info, text);
 }
 
 // log4j's DailyRollingFileAppender with the pattern of an hour.
@@ -241,6 +253,7 @@ bool start_audit_logging(const std::string& logger, const std::string& file) {
 
 void start_tool_logging(LogLayout layout, log::Level level) {
   auto logger = std::make_shared<spdlog::logger>("kz", std::make_shared<spdlog::sinks::stderr_sink_mt>());
+  g_of_tool = true;
   install(std::move(logger), layout, level);
 }
 

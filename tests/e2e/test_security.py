@@ -127,6 +127,17 @@ def test_rights_change_while_clients_run(cluster, topic):
     assert round_trip(cluster.at("SASL_PLAINTEXT"), topic, alice) == "hello"
 
 
+def test_a_name_forges_no_line_of_the_log(kz, tmp_path):
+    dev = kzlib.Dev(kz, tmp_path, ["--verbose"], "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\n").start()
+    try:
+        with secured.connect(dev.port) as stranger:
+            stranger.ask("Metadata", 1, Topics=[{"Name": "x\r\n[2026] INFO forged"}])
+        kzlib.wait_for("the refusal's line", lambda: "forged" in dev.log())
+        assert "x?\n\t[2026] INFO forged" in dev.log()
+    finally:
+        dev.stop()
+
+
 def test_our_tools(cluster, tmp_path, topic):
     file = tmp_path / "client.properties"
     server = ["--bootstrap-server", cluster.at("SASL_SSL")]

@@ -25,10 +25,11 @@ class Authority {
   Authority& operator=(const Authority&) = delete;
 
   const tls::StoreSettings& trust() const { return trust_; }
-  // names: "DNS:localhost,IP:127.0.0.1". seconds: from now; negative: expired.
-  tls::StoreSettings issue(const std::string& common_name, const std::string& names, long seconds = 3600) {
+  // names: "DNS:localhost,IP:127.0.0.1". It holds from `since` until `seconds`, both counted from now.
+  tls::StoreSettings issue(const std::string& common_name, const std::string& names, long seconds = 3600,
+                           long since = -7200) {
     const tls::PrivateKey key(EVP_EC_gen("P-256"));
-    const tls::Certificate c = certify(common_name, names, key.get(), seconds);
+    const tls::Certificate c = certify(common_name, names, key.get(), seconds, since);
     tls::StoreSettings out;
     out.location = folder_.path + "/" + std::to_string(++files_) + ".pem";
     write(out.location, key.get(), {c.get(), certificate_.get()});
@@ -36,11 +37,12 @@ class Authority {
   }
 
  private:
-  tls::Certificate certify(const std::string& common_name, const std::string& names, EVP_PKEY* key, long seconds) {
+  tls::Certificate certify(const std::string& common_name, const std::string& names, EVP_PKEY* key, long seconds,
+                           long since = -7200) {
     tls::Certificate c(X509_new());
     X509_set_version(c.get(), 2);
     ASN1_INTEGER_set(X509_get_serialNumber(c.get()), ++serial_);
-    X509_gmtime_adj(X509_getm_notBefore(c.get()), -7200);
+    X509_gmtime_adj(X509_getm_notBefore(c.get()), since);
     X509_gmtime_adj(X509_getm_notAfter(c.get()), seconds);
     X509_set_pubkey(c.get(), key);
     X509_NAME* const subject = X509_get_subject_name(c.get());

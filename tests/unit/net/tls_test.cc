@@ -158,6 +158,7 @@ TEST_CASE("a port lets in whom it trusts, and says why it does not") {
   CHECK(port.refusal_of(client(other.issue("stranger", ""))) ==
         std::string("self-signed certificate in certificate chain"));
   CHECK(port.refusal_of(client(ca.issue("late", "", -60))) == std::string("certificate has expired"));
+  CHECK(port.refusal_of(client(ca.issue("early", "", 3600, 600))) == std::string("certificate is not yet valid"));
   CHECK(port.refusal_of(client({})) == std::string("peer did not return a certificate"));
   port.refused.clear();
   SocketClient plain(port.port);
