@@ -6,8 +6,8 @@
 namespace kz::log_state {
 
 namespace {
-constexpr size_t kBlockShift = 15;
-constexpr size_t kBlockSlots = size_t{1} << kBlockShift;  // 768 KiB
+constexpr size_t kBlockShift = 11;
+constexpr size_t kBlockSlots = size_t{1} << kBlockShift;  // 48 KiB: new pages take their time, without a pause
 constexpr size_t kFirstSlots = 4096;
 __extension__ typedef unsigned __int128 Wide;
 }  // namespace

@@ -69,7 +69,15 @@ Result<Bytes> BatchScan::window(size_t need) {
   const size_t want = std::min(left, std::max(need, read_ahead_));
   if (buffer_.size() < want) buffer_.resize(want);
   buffer_at_ = position_;
-  KZ_TRY(buffer_size_, file_.pread(MutableBytes(buffer_).first(want), position_));
+  constexpr size_t kPiece = 32 << 10;
+  for (buffer_size_ = 0; buffer_size_ < want;) {
+    const size_t piece = pause_ ? std::min(kPiece, want - buffer_size_) : want;
+    KZ_TRY(const size_t got, file_.pread(MutableBytes(buffer_).subspan(buffer_size_, piece),
+                                         position_ + static_cast<int64_t>(buffer_size_)));
+    buffer_size_ += got;
+    if (got < piece) break;
+    if (pause_) pause_();
+  }
   return Bytes(buffer_).first(buffer_size_);
 }
 

@@ -2,6 +2,7 @@
 // Source: FileLogInputStream.java, FileRecords.java @ 3.4.0.
 #pragma once
 #include <array>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -52,9 +53,10 @@ class HeaderScan {
 // Whole batches one after another, through one growing buffer.
 class BatchScan {
  public:
-  // read_ahead: bytes read at once; a batch that is larger comes whole.
-  BatchScan(File& file, int64_t position, int64_t end, size_t read_ahead = kReadAhead)
-      : file_(file), position_(position), end_(end), read_ahead_(read_ahead) {}
+  // read_ahead: bytes read at once; a batch that is larger comes whole. pause: for who must not keep a processor
+  // for long; they are then read in small pieces, with a call after each.
+  BatchScan(File& file, int64_t position, int64_t end, size_t read_ahead = kReadAhead, std::function<void()> pause = {})
+      : file_(file), position_(position), end_(end), read_ahead_(read_ahead), pause_(std::move(pause)) {}
   struct Batch {
     BatchInfo info;
     Bytes bytes;  // until the next call
@@ -70,6 +72,7 @@ class BatchScan {
   int64_t position_;
   int64_t end_;
   const size_t read_ahead_;
+  const std::function<void()> pause_;
   std::vector<std::byte> buffer_;
   int64_t buffer_at_ = 0;
   size_t buffer_size_ = 0;

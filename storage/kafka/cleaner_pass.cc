@@ -10,7 +10,8 @@ namespace kz::storage {
 
 namespace {
 constexpr int64_t kSyncBytes = 32 << 20;
-}
+constexpr size_t kWriteBytes = 32 << 10;  // the cleaner cannot make way inside a call
+}  // namespace
 
 CleaningPass::CleaningPass(FileSystem& fs, std::shared_ptr<Log> log, const log_state::CleaningRange& range,
                            const CleaningLimits& limits, std::array<uint64_t, 2> secret, int64_t now_ms, Pace pace)
@@ -45,7 +46,7 @@ Status CleaningPass::pace(int64_t bytes) {
 template <class Each>
 Status CleaningPass::for_each_batch(Segment& segment, int64_t position, Each each) {
   const int64_t size = segment.size();
-  BatchScan scan(segment.file(), position, size, limits_.io_bytes);
+  BatchScan scan(segment.file(), position, size, limits_.io_bytes, [this] { make_way(); });
   while (scan.position() < size) {
     const auto read = scan.next(true);
     if ((!read || !*read) && !log_->has(segment)) return fail(Errc::kCancelled, "deleted segment", segment.base());
@@ -111,7 +112,7 @@ Status CleaningPass::clean_into(Segment& cleaned, std::span<const std::shared_pt
   Buffer out;
   const auto clean = [&](Bytes batch) -> Result<bool> {
     KZ_CHECK(batches_->clean(batch, out));
-    if (out.size() >= limits_.io_bytes) KZ_CHECK(write(cleaned, out));
+    if (out.size() >= std::min(limits_.io_bytes, kWriteBytes)) KZ_CHECK(write(cleaned, out));
     return true;
   };
   for (const auto& source : sources) {
