@@ -72,7 +72,10 @@ std::vector<std::string> synopsis_words(const Command& command) {
 
 std::vector<std::string> all_words(const Command& command) {
   std::vector<std::string> out = synopsis_words(command);
-  for (const Option& o : command.options) out.push_back(o.spelled());
+  for (const Option& o : command.options) {
+    out.push_back(o.spelled());
+    if (o.also[0] != '\0') out.push_back("--" + std::string(o.also));
+  }
   out.emplace_back("--help");
   return out;
 }
@@ -202,7 +205,7 @@ complete -c kz -n 'not __fish_use_subcommand' -a '(__kz_values)'
         c->grammar == Grammar::kRaw || std::string_view(c->synopsis).find("FILE") != std::string_view::npos;
     if (!words_are_files) out += within + " -f\n";  // options may take files all the same
     for (const Option& o : c->options) {
-      out += within + (o.one_dash ? " -o " : " -l ") + o.name +
+      out += within + (o.one_dash ? " -o " : " -l ") + o.name + (o.also[0] != '\0' ? " -l " : "") + o.also +
              (o.kind == ArgKind::kFlag ? ""
               : takes_no_file(*c, o)   ? " -x -a '(__kz_values)'"
                                        : " -r -a '(__kz_values)'") +

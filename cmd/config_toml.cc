@@ -19,12 +19,17 @@ namespace {
 
 constexpr std::string_view kContextKeys[] = {"bootstrap-server", "zookeeper", "command-config"};
 
+// Empty where it is not set.
+std::string environment_value(const char* name) {
+  const char* value = std::getenv(name);
+  return value != nullptr ? value : "";
+}
+
 std::string config_path() {
-  if (const char* named = std::getenv("KZ_CONFIG"); named != nullptr && *named != '\0') return named;
-  if (const char* xdg = std::getenv("XDG_CONFIG_HOME"); xdg != nullptr && *xdg != '\0')
-    return std::string(xdg) + "/kz/kz.toml";
-  const char* home = std::getenv("HOME");
-  return home != nullptr ? std::string(home) + "/.config/kz/kz.toml" : std::string();
+  if (std::string named = environment_value("KZ_CONFIG"); !named.empty()) return named;
+  if (const std::string xdg = environment_value("XDG_CONFIG_HOME"); !xdg.empty()) return xdg + "/kz/kz.toml";
+  const std::string home = environment_value("HOME");
+  return home.empty() ? home : home + "/.config/kz/kz.toml";
 }
 
 std::string at(const std::string& path, const toml::node& node) {
@@ -83,7 +88,7 @@ std::expected<toml::table, std::string> read_toml(const std::string& path) {
 
 // $KZ_CONTEXT, the one that the file names, or its only one; empty: none.
 std::string chosen_context(const toml::table& root) {
-  if (const char* chosen = std::getenv("KZ_CONTEXT"); chosen != nullptr && *chosen != '\0') return chosen;
+  if (std::string chosen = environment_value("KZ_CONTEXT"); !chosen.empty()) return chosen;
   const toml::table* all = root["contexts"].as_table();
   const std::string only = all != nullptr && all->size() == 1 ? std::string(all->begin()->first.str()) : "";
   return root["context"].value_or(only);
@@ -111,8 +116,12 @@ std::expected<std::map<std::string, std::string>, std::string> configured_defaul
   const bool zk_cli = has_option(command, "server");
   const std::string path = config_path();
   if (path.empty() || access(path.c_str(), F_OK) != 0) {
-    if (std::getenv("KZ_CONFIG") != nullptr && !path.empty())
+    if (!environment_value("KZ_CONFIG").empty())
       return std::unexpected("KZ_CONFIG names " + path + ", which is not there");
+    if (const std::string context = environment_value("KZ_CONTEXT"); !context.empty() && !dev) {
+      return std::unexpected("KZ_CONTEXT names '" + context + "', but there is no " +
+                             (path.empty() ? "kz.toml" : path) + " with a [contexts." + context + "]");
+    }
     return out;
   }
   const auto config = read_toml(path);

@@ -81,7 +81,7 @@ void ask_groups(AdminSession& session, ClusterStatus& status) {
   if (!lags) return note_unanswered(status, "the groups' lag", lags.error());
   auto& out = status.groups;
   lags->each([&](const GroupLag& g) { out.push_back({g.group, g.description.state, g.total()}); });
-  std::stable_sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.lag > b.lag; });
+  std::ranges::stable_sort(out, std::greater{}, [](const GroupStatus& g) { return g.lag.value_or(INT64_MAX); });
 }
 
 void ask_min_isr(AdminSession& session, const std::vector<std::string>& topics, ClusterStatus& status) {
@@ -134,10 +134,11 @@ std::string named(const std::vector<TopicPartition>& partitions, const std::stri
          (partitions.size() > shown ? ", ..." : "");
 }
 
-std::string start_advice(const std::set<BrokerId>& gone) {
-  return gone.empty() ? "see the brokers' logs: a replica that does not catch up says why there"
-                      : (gone.size() == 1 ? "start broker " : "start brokers ") + joined(gone, ", ") +
-                            ", or move its replicas with `kz reassign-partitions`";
+std::string start_advice(const std::set<BrokerId>& gone,
+                         const char* otherwise = "move its replicas with `kz reassign-partitions`") {
+  return gone.empty()
+             ? "see the brokers' logs: a replica that does not catch up says why there"
+             : (gone.size() == 1 ? "start broker " : "start brokers ") + joined(gone, ", ") + ", or " + otherwise;
 }
 
 }  // namespace
@@ -225,7 +226,7 @@ std::optional<Problem> missing_rights(const Unseen& unseen) {
 
 std::vector<Problem> problems_of(const ClusterStatus& s) {
   std::vector<TopicPartition> leaderless, never, below_min, behind;
-  std::set<BrokerId> gone;
+  std::set<BrokerId> gone, could_lead;
   for (const auto& [name, topic] : s.topics) {
     const auto min_isr = s.min_isr.find(name);
     for (const auto& [index, p] : topic.partitions) {
@@ -235,6 +236,9 @@ std::vector<Problem> problems_of(const ClusterStatus& s) {
       const TopicPartition tp{name, index};
       if (p.leader < 0) {
         leaderless.push_back(tp);
+        for (const BrokerId id : p.isr.empty() ? p.replicas : p.isr) {
+          if (!s.brokers.contains(id)) could_lead.insert(id);
+        }
       } else if (min_isr != s.min_isr.end() && p.replicas.size() < min_isr->second) {
         never.push_back(tp);
       } else if (min_isr != s.min_isr.end() && p.isr.size() < min_isr->second) {
@@ -258,7 +262,10 @@ std::vector<Problem> problems_of(const ClusterStatus& s) {
   }
   if (s.controller < 0)
     out.push_back({"there is no controller", "see whether ZooKeeper has a leader: `kz zk-server status`"});
-  if (!leaderless.empty()) out.push_back({named(leaderless, "has no leader", "have no leader"), start_advice(gone)});
+  if (!leaderless.empty()) {
+    out.push_back({named(leaderless, "has no leader", "have no leader"),
+                   start_advice(could_lead, "give up what others lack: `kz leader-election --election-type unclean`")});
+  }
   for (const auto& dir : s.log_dirs) {
     const std::string where = dir.path + " of broker " + std::to_string(dir.broker);
     if (dir.offline) {

@@ -25,7 +25,7 @@ struct ZooKeeperStatus {
 struct GroupStatus {
   std::string group;
   std::string state;
-  int64_t lag = 0;
+  std::optional<int64_t> lag;  // as GroupLag::total()
 };
 // What the user may not describe. Lists leave it out without a word, so that a cluster looks empty.
 struct Unseen {

@@ -36,6 +36,10 @@ constexpr OptionValue kOptionValues[] = {{"topic", Value::kTopic},
                                          {"include", Value::kTopic},
                                          {"whitelist", Value::kTopic},
                                          {"topic-list", Value::kTopic},
+                                         {"input-topics", Value::kTopic},
+                                         {"intermediate-topics", Value::kTopic},
+                                         {"internal-topics", Value::kTopic},
+                                         {"application-id", Value::kGroup},
                                          {"group", Value::kGroup},
                                          {"group-id", Value::kGroup},
                                          {"broker", Value::kBroker},
@@ -141,7 +145,8 @@ const Option* option_before(const Command& command, const std::vector<std::strin
   if (!name.starts_with('-')) return nullptr;
   name.erase(0, name.find_first_not_of('-'));
   for (const Option& o : command.options) {
-    const bool known = name == o.name || (name.size() == 1 && name[0] == o.short_name);
+    const bool known =
+        name == o.name || (!name.empty() && name == o.also) || (name.size() == 1 && name[0] == o.short_name);
     if (known && o.kind != ArgKind::kFlag) return &o;
   }
   return nullptr;
@@ -175,7 +180,7 @@ Wanted wanted(const Command& command, const std::vector<std::string>& words) {
     }
     if (w.value == Value::kTopicKey && name == "configs") w.value = keys_of_entity(entity_type(words), w.choices);
     if ((before == "broker-list" && w.value == Value::kBroker) || before.ends_with("-config") ||
-        before == "topic-list") {
+        before == "topic-list" || before.ends_with("-topics")) {
       const size_t comma = w.typed.rfind(',');
       if (comma != std::string::npos) {
         w.before = w.typed.substr(0, comma + 1);
@@ -186,7 +191,7 @@ Wanted wanted(const Command& command, const std::vector<std::string>& words) {
              !subs.front().empty() && !w.typed.starts_with('-') &&
              std::find_first_of(words.begin() + 1, words.end() - 1, subs.begin(), subs.end()) == words.end() - 1) {
     w.choices = all_subs;
-  } else if (name == "lag" && words.size() == 2) {
+  } else if (name == "lag") {
     w.value = Value::kGroup;
   } else if (name == "config") {
     if (words.size() == 2) w.choices = "explain";

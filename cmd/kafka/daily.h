@@ -14,7 +14,7 @@ extern const Command kConfigCommand;
 // What `kz config explain` knows of a key, once for each place that has it.
 struct ExplainedKey {
   std::string key;
-  std::string of;  // "broker", "topic", "client" or "zookeeper"
+  std::string of;  // "broker", "topic", "client", "quota" or "zookeeper"
   std::string meaning;
   std::string allowed;  // "an integer of 32 bits, at least 1"
   std::string default_value;

@@ -2,6 +2,7 @@
 // Source: TransactionsCommand.FindHangingTransactionsCommand @ 3.4.0.
 #include <algorithm>
 
+#include "cmd/command_line.h"
 #include "cmd/kafka/transactions.h"
 #include "cmd/wall_clock.h"
 
@@ -97,6 +98,15 @@ std::expected<std::map<int64_t, std::set<TopicPartition>>, ToolError> known_part
 std::expected<int, ToolError> find_hanging_transactions(Tool& tool) {
   const auto partitions = partitions_to_search(tool);
   if (!partitions) return std::unexpected(partitions.error());
+  if (tool.options.has("broker-id")) {
+    const auto broker = static_cast<BrokerId>(tool.options.number("broker-id"));
+    if (!partitions->empty()) {
+      tool.tell_of_waiting_for(broker);
+    } else if (const auto missing = tool.missing_broker(broker)) {  // or the empty table would say that all is well
+      if (tool.strict()) return std::unexpected(transactions_error(*missing));
+      hint(*missing);
+    }
+  }
   auto open = old_transactions(tool, *partitions);
   if (!open) return std::unexpected(open.error());
   const auto known = known_partitions(tool, *open);

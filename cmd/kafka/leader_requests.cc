@@ -35,6 +35,24 @@ client::AdminResult<Topics> find_topics(AdminSession& session, const std::set<st
   return client::topics_from(std::move(answer->body.topics));
 }
 
+Done verify_partitions(AdminSession& session, const std::vector<TopicPartition>& partitions) {
+  std::set<std::string> names;
+  for (const TopicPartition& tp : partitions) names.insert(tp.topic);
+  KZ_TRY(Topics topics, find_topics(session, names));
+  for (const TopicPartition& tp : partitions) {
+    const client::TopicInfo& topic = topics[tp.topic];
+    if (topic.error == ErrorCode::kTopicAuthorizationFailed)
+      return std::unexpected(client::AdminError::of(topic.error));
+    if (!topic.partitions.contains(tp.partition)) return std::unexpected(no_such_partition(tp));
+  }
+  return {};
+}
+
+ToolError no_such_partition(const TopicPartition& tp) {
+  return {client::AdminError::of(ErrorCode::kUnknownTopicOrPartition).exception, "There is no partition " + tp.text(),
+          "`kz topics --describe` shows those that there are"};
+}
+
 LeaderSearch::LeaderSearch(AdminSession& session, std::vector<TopicPartition> partitions, Topics known)
     : session_(session),
       open_(std::move(partitions)),

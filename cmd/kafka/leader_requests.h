@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "cmd/kafka/client_session.h"
+#include "cmd/kafka/tool.h"
 #include "core/base/topic_partition.h"
 #include "core/client/cluster.h"
 
@@ -19,6 +19,10 @@ namespace kz::cmd {
 using Topics = std::map<std::string, client::TopicInfo>;
 // Metadata of these topics; what is wrong with one is in its entry.
 client::AdminResult<Topics> find_topics(AdminSession& session, const std::set<std::string>& names);
+
+// For dry runs, which have no broker's refusal to tell: the first of them that is not there.
+Done verify_partitions(AdminSession& session, const std::vector<TopicPartition>& partitions);
+ToolError no_such_partition(const TopicPartition& tp);
 
 // Finds leaders, again where need be.
 class LeaderSearch {

@@ -51,7 +51,8 @@ json::value status_document(const ClusterStatus& s, const std::vector<Problem>& 
     zookeeper.push_back(
         {{"address", server.address}, {"mode", server.mode.empty() ? json::value() : json::value(server.mode)}});
   }
-  for (const auto& g : s.groups) groups.push_back({{"group", g.group}, {"state", g.state}, {"lag", g.lag}});
+  for (const auto& g : s.groups)
+    groups.push_back({{"group", g.group}, {"state", g.state}, {"lag", json::value_from(g.lag)}});
   for (const auto& dir : s.log_dirs) {
     log_dirs.push_back({{"broker", dir.broker},
                         {"log_dir", dir.path},
@@ -101,7 +102,7 @@ void print_status(Tool& tool, const ClusterStatus& s, const std::vector<Problem>
   Rows groups(tool.format, kGroups);
   size_t shown = 0;
   for (const auto& g : s.groups) {
-    if (g.lag > 0 && ++shown <= kGroupsShown) groups.add(g.group, g.state, g.lag);
+    if ((!g.lag || *g.lag > 0) && ++shown <= kGroupsShown) groups.add(g.group, g.state, g.lag);
   }
   if (shown > 0) {
     tool.out.line("");

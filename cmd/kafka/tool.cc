@@ -13,6 +13,7 @@
 #include "cmd/kafka/java_text.h"
 #include "cmd/kafka/plain_error.h"
 #include "cmd/screen.h"
+#include "core/base/text.h"
 
 namespace kz::cmd {
 namespace {
@@ -44,6 +45,14 @@ std::string peer_hint(const Command& command, AdminSession& session) {
 
 }  // namespace
 
+ToolError::ToolError(std::string exception_, std::string message_, std::string hint_)
+    : exception(std::move(exception_)), message(std::move(message_)), hint(std::move(hint_)) {}
+
+ToolError::ToolError(const client::AdminError& e)
+    : ToolError(e.exception, e.message, release_hint(e) + rights_hint(e) + unknown_hint(e)) {  // never two
+  if (!e.parts.empty()) hint = e.parts + (hint.empty() ? "" : "; " + hint);
+}
+
 void Dialogue::remark(std::string_view line) {
   if (format == Format::kClassic) return out.line(line);
   Output(STDERR_FILENO).line(line);
@@ -54,15 +63,30 @@ std::optional<int> Dialogue::held_back(const std::string& action) {
     remark("Would " + action + ".");
     return 0;
   }
-  const bool told = options.has("yes") || options.has("force");
-  if (!invocation.by_own_name() || told || isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) return std::nullopt;
+  if (!invocation.by_own_name() || options.has("yes") || isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0)
+    return std::nullopt;
   out.flush();
   std::string question = action;
   question[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(question[0])));
   std::fprintf(stderr, "%s? [y/N] ", question.c_str());
   std::string answer;
-  if (std::getline(std::cin, answer) && (answer == "y" || answer == "Y" || answer == "yes")) return std::nullopt;
+  if (std::getline(std::cin, answer) && means_yes(answer)) return std::nullopt;
   return 1;
+}
+
+bool means_yes(std::string_view answer) { return lower(answer) == "y" || lower(answer) == "yes"; }
+
+std::optional<std::string> Tool::missing_broker(BrokerId id) {
+  const auto cluster = session.call(&client::Admin::describe_cluster);
+  if (!cluster) return std::nullopt;  // the next call says why
+  std::vector<int64_t> ids;
+  for (const auto& node : cluster->nodes) ids.push_back(node.id);
+  if (std::ranges::find(ids, id) != ids.end()) return std::nullopt;
+  return "no broker " + std::to_string(id) + " is registered (there are: " + joined(ids, ", ") + ")";
+}
+
+void Tool::tell_of_waiting_for(BrokerId id) {
+  if (const auto missing = missing_broker(id)) hint(*missing + "; waiting for it");
 }
 
 bool Dialogue::strict() const { return format != Format::kClassic || strict_exit(invocation); }
@@ -70,8 +94,9 @@ bool Dialogue::strict() const { return format != Format::kClassic || strict_exit
 bool strict_exit(const Invocation& invocation) { return invocation.by_own_name() || strict_exit_wanted(); }
 
 bool strict_exit_wanted() {
-  const char* wanted = std::getenv("KZ_STRICT_EXIT");
-  return wanted != nullptr && *wanted != '\0';
+  const char* given = std::getenv("KZ_STRICT_EXIT");
+  const std::string wanted = lower(given != nullptr ? given : "");
+  return !wanted.empty() && wanted != "0" && wanted != "false" && wanted != "no" && wanted != "off";
 }
 
 namespace {

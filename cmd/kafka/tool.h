@@ -22,13 +22,8 @@ struct ToolError {
   std::string hint;
   std::string trace;  // what its stack trace has beside the frames: lines such as "Caused by: ...\n"
 
-  ToolError(std::string exception_, std::string message_, std::string hint_ = {})
-      : exception(std::move(exception_)), message(std::move(message_)), hint(std::move(hint_)) {}
-  ToolError(
-      const client::AdminError& e)  // NOLINT(google-explicit-constructor): `return std::unexpected(answer.error())`
-      : exception(e.exception),
-        message(e.message),
-        hint(release_hint(e) + rights_hint(e) + unknown_hint(e)) {}  // never two
+  ToolError(std::string exception_, std::string message_, std::string hint_ = {});
+  ToolError(const client::AdminError& e);  // NOLINT(google-explicit-constructor): `std::unexpected(answer.error())`
   // Throwable.toString().
   std::string to_string() const { return message.empty() ? exception : exception + ": " + message; }
 };
@@ -99,7 +94,14 @@ struct Dialogue {
 // A tool while it asks brokers.
 struct Tool : Dialogue {
   AdminSession& session;
+
+  // A sentence that says so, if the cluster has no such broker.
+  std::optional<std::string> missing_broker(BrokerId id);
+  // Before a request to one broker. It may be about to start, and is waited for as the original does: a minute long.
+  void tell_of_waiting_for(BrokerId id);
 };
+// Of what somebody typed after a question.
+bool means_yes(std::string_view answer);
 // By kz's own name, and by the original's where KZ_STRICT_EXIT is set.
 bool strict_exit(const Invocation& invocation);
 bool strict_exit_wanted();  // the second alone

@@ -298,8 +298,10 @@ int run_topics(const Invocation& invocation, const Parsed& parsed) {
     return usage_and_die(invocation, problem,
                          configs ? "`kz configs --alter --topic NAME --add-config KEY=VALUE` does that" : "");
   }
-  if (brokers.empty()) return run_zk(invocation, parsed, connect, action);
-  return run_tool(invocation, parsed, brokers, [&](Tool& tool) { return api_steps(tool, action); }, print_error);
+  Parsed options = parsed;
+  if (parsed.has("force")) options.values_["yes"];
+  if (brokers.empty()) return run_zk(invocation, options, connect, action);
+  return run_tool(invocation, options, brokers, [&](Tool& tool) { return api_steps(tool, action); }, print_error);
 }
 
 }  // namespace

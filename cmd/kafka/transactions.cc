@@ -200,6 +200,7 @@ std::expected<int, ToolError> show_producers(Tool& tool) {
   const TopicPartition tp = named_partition(tool.options);
   std::optional<BrokerId> broker;
   if (tool.options.has("broker-id")) broker = static_cast<BrokerId>(tool.options.number("broker-id"));
+  if (broker) tool.tell_of_waiting_for(*broker);
   const auto states = describe_producers(tool.session, {tp}, broker).at(tp);
   if (!states) {
     return std::unexpected(transactions_error("Failed to describe producers for partition " + tp.text() + " on " +

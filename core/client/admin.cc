@@ -1,7 +1,5 @@
 #include "core/client/admin.h"
 
-#include <algorithm>
-
 #include "core/kafka/config_resource.h"
 #include "core/kafka/message/create_partitions.h"
 #include "core/kafka/message/create_topics.h"
@@ -23,23 +21,24 @@ std::unexpected<AdminError> failure(const Part& part) {
   return std::unexpected(AdminError::of(part.error_code, part.error_message));
 }
 
-// The first error of a change's parts.
+// The first error of a change's topics. in_earnest: the others were changed, not only looked at. already: what the
+// broker says where the change was made before. When that may have been an earlier try of this call, all that is known
+// is that its answer did not come in time.
 template <class Parts>
-AdminResult<void> outcome(const Parts& parts) {
-  const auto bad =
-      std::find_if(parts.begin(), parts.end(), [](const auto& p) { return p.error_code != ErrorCode::kNone; });
-  if (bad == parts.end()) return {};
-  return failure(*bad);
-}
-
-// already: what the broker says where the change was made before. When that may have been an earlier try of this call,
-// all that is known is that its answer did not come in time.
-template <class Parts>
-AdminResult<void> outcome(const Parts& parts, bool repeated, ErrorCode already) {
-  auto result = outcome(parts);
-  if (!result && repeated && result.error().code == already)
-    result.error() = AdminError::of(ErrorCode::kRequestTimedOut);
-  return result;
+AdminResult<void> outcome(const Parts& parts, bool in_earnest, bool repeated, ErrorCode already) {
+  AdminResult<void> out;
+  std::string failed, done;
+  for (const auto& part : parts) {
+    const bool ok = part.error_code == ErrorCode::kNone;
+    std::string& names = ok ? done : failed;
+    names += (names.empty() ? "" : ", ") + std::optional<std::string>(part.name).value_or("?");
+    if (ok || !out) continue;
+    out = repeated && part.error_code == already ? std::unexpected(AdminError::of(ErrorCode::kRequestTimedOut))
+                                                 : failure(part);
+  }
+  if (!out && parts.size() > 1)
+    out.error().parts = "it failed for " + failed + (in_earnest && !done.empty() ? " and was done for " + done : "");
+  return out;
 }
 
 }  // namespace
@@ -104,7 +103,7 @@ void Admin::create_topic(NewTopic topic, AdminDone<void> done) {
       },
       [done = std::move(done)](const auto& answer) mutable {
         if (!answer) return done(std::unexpected(answer.error()));
-        done(outcome(answer->body.topics, answer->repeated, ErrorCode::kTopicAlreadyExists));
+        done(outcome(answer->body.topics, true, answer->repeated, ErrorCode::kTopicAlreadyExists));
       });
 }
 
@@ -123,11 +122,11 @@ void Admin::delete_topics(std::vector<std::string> names, AdminDone<void> done) 
       [done = std::move(done)](const auto& answer) mutable {
         if (!answer) return done(std::unexpected(answer.error()));
         auto parts = answer->body.responses;
-        // What an earlier try may have deleted is deleted.
-        if (answer->repeated) {
-          std::erase_if(parts, [](const auto& p) { return p.error_code == ErrorCode::kUnknownTopicOrPartition; });
+        for (auto& part : parts) {  // what an earlier try may have deleted is deleted
+          if (answer->repeated && part.error_code == ErrorCode::kUnknownTopicOrPartition)
+            part.error_code = ErrorCode::kNone;
         }
-        done(outcome(parts));
+        done(outcome(parts, true, false, ErrorCode::kNone));
       });
 }
 
@@ -157,9 +156,9 @@ void Admin::ask_partitions(std::vector<NewPartitions> topics, bool validate_only
         }
         return request;
       },
-      [done = std::move(done)](const auto& answer) mutable {
+      [done = std::move(done), validate_only](const auto& answer) mutable {
         if (!answer) return done(std::unexpected(answer.error()));
-        done(outcome(answer->body.results, answer->repeated, ErrorCode::kInvalidPartitions));
+        done(outcome(answer->body.results, !validate_only, answer->repeated, ErrorCode::kInvalidPartitions));
       });
 }
 

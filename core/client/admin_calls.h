@@ -25,6 +25,7 @@ struct AdminError {
   std::string exception;
   std::string message;
   std::string broker_release{};  // of a broker that lacks the request
+  std::string parts{};           // of a change of several topics: which it failed for, and which it stands for
   static AdminError of(kafka::ErrorCode code, std::optional<std::string> message = std::nullopt);
 };
 template <class T>

@@ -57,6 +57,7 @@ def test_values_of_a_running_cluster(dev, shells):
         for line, offered in (("kz topics --describe --topic orders-", ["orders-in", "orders-out"]),
                               ("kafka-topics.sh --describe --topic orders-i", ["orders-in"]),
                               ("kz consumer-groups --describe --group b", ["billing"]), ("kz lag b", ["billing"]),
+                              ("kz lag --watch b", ["billing"]), ("kz streams-application-reset --input-topics orders-i", ["orders-in"]),
                               ("kz configs --describe --broker ", ["0"]), ("kz log-dirs --describe --broker-list ", ["0"]),
                               ("kz zk-cli ls /brokers/t", ["/brokers/topics"])):
             # Nobody waits long for Tab: a busy cluster may offer nothing at first.
@@ -66,6 +67,7 @@ def test_values_of_a_running_cluster(dev, shells):
 def test_commands_options_and_configuration_keys(shells):
     for shell in shells:
         for line, offered in (("kz console-", ["console-consumer", "console-producer"]), ("kafka-topics.sh --desc", ["--describe"]),
+                              ("kz console-producer --reader-p", ["--reader-property"]),
                               ("kz configs --alter --topic t --add-config retention.", ["retention.bytes", "retention.ms"]),
                               ("kz configs --alter --broker 0 --add-config log.cleaner.th", ["log.cleaner.threads"]),
                               ("kz configs --alter --user ann --add-config prod", ["producer_byte_rate"]),

@@ -1,5 +1,7 @@
 """Tools take care: they ask before what is for good, keep prose out of JSON, and say what they could not see or did by half."""
+import contextlib
 import json
+import re
 import signal
 
 import pytest
@@ -97,16 +99,135 @@ def test_a_reassignment_says_which_half_stands(dev, topic, tmp_path):
     assert [(row["state"], row["log_dirs_pending"]) for row in json.loads(p.stdout)] == [("not active", [0])]
 
 
-def test_a_reset_says_which_groups_it_has_changed(kz, tmp_path):
-    dev = kzlib.Dev(kz, tmp_path, properties="authorizer.class.name=kafka.security.authorizer.AclAuthorizer\n"
-                                             "allow.everyone.if.no.acl.found=true\n").start()
+@pytest.fixture(scope="module")
+def guarded(kz, tmp_path_factory):
+    dev = kzlib.Dev(kz, tmp_path_factory.mktemp("guarded"), properties="authorizer.class.name=kafka.security.authorizer.AclAuthorizer\n"
+                                                                       "allow.everyone.if.no.acl.found=true\n").start()
+    yield dev
+    dev.stop()
+
+
+def may_only_describe(dev, *resource):
+    dev.tool("acls", "--add", "--allow-principal", "User:ANONYMOUS", "--operation", "Describe", *resource, check=0)
+
+
+def test_a_reset_says_which_groups_it_has_changed(guarded):
+    guarded.create_topic("t")
+    may_only_describe(guarded, "--group", "b")
+    p = guarded.tool("consumer-groups", "--reset-offsets", "--group", "a", "--group", "b", "--topic", "t", "--to-earliest", "--execute", check=1)
+    assert "it ended at group 'b'; reset before that: a" in p.stderr
+
+
+def test_a_change_of_several_topics_says_which_it_stands_for(guarded):
+    for name in "a1", "a2", "a3":
+        guarded.create_topic(name)
+    may_only_describe(guarded, "--topic", "a2")
+    grow = "--alter", "--partitions", 2
+    assert "hint: it failed for a2; this user" in guarded.tool("topics", *grow, "--topic", "a[123]", "--dry-run", check=1).stderr
+    for change in grow, ("--delete",):
+        p = guarded.tool("topics", *change, "--topic", "a[123]", check=1)
+        assert re.search("hint: it failed for a2 and was done for (a1, a3|a3, a1); this user lacks", p.stderr), p.stderr
+
+
+def test_yes_is_an_answer_to_acls(guarded):
+    may_only_describe(guarded, "--topic", "asked")
+    guarded.tool("acls", "--remove", "--topic", "asked", input="yes\n", check=0)
+    assert "asked" not in guarded.tool("acls", "--list", check=0).stdout
+
+
+@contextlib.contextmanager
+def member_of(dev, group, topic, directory):
+    """A consumer that stands still: it does not come back by itself when it is taken out of its group."""
+    def members():
+        return json.loads(dev.tool("consumer-groups", "--describe", "--members", "--group", group, "-o", "json").stdout or "[]")
+
+    consumer = kzlib.Process([dev.kz, "console-consumer", "--bootstrap-server", dev.bootstrap, "--topic", topic, "--group", group],
+                             directory / "member.log")
     try:
-        dev.create_topic("t")
-        dev.tool("acls", "--add", "--allow-principal", "User:ANONYMOUS", "--operation", "Describe", "--group", "b", check=0)
-        p = dev.tool("consumer-groups", "--reset-offsets", "--group", "a", "--group", "b", "--topic", "t", "--to-earliest", "--execute", check=1)
-        assert "it ended at group 'b'; reset before that: a" in p.stderr
+        kzlib.wait_for("its partitions", lambda: any(m["partitions"] for m in members()))
+        consumer.p.send_signal(signal.SIGSTOP)
+        yield members
     finally:
-        dev.stop()
+        consumer.kill()
+
+
+def test_a_dry_run_leaves_a_group_its_members(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    with member_of(dev, topic, topic, tmp_path) as members:
+        dev.tool("streams-application-reset", "--application-id", topic, "--force", "--dry-run", check=0)
+        assert len(members()) == 1
+        assert "has members" in dev.tool("consumer-groups", "--delete", "--group", topic, "--dry-run", check=1).stderr
+        p = dev.tool("consumer-groups", "--reset-offsets", "--group", topic, "--topic", topic, "--to-latest", "--execute", "-o", "json", check=1)
+        assert json.loads(p.stdout) == [] and "is inactive" in p.stderr
+
+
+def test_dry_runs_look_for_what_they_name(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    dev.tool("consumer-groups", "--reset-offsets", "--group", topic, "--topic", topic, "--to-earliest", "--execute", check=0)
+    for partition, offset, said in (7, 0, f"There is no partition {topic}-7"), (0, 5, f"Offset 5 is outside of {topic}-0, which ends at 0"):
+        plan = plan_file(tmp_path, topic, partition, offset=offset)
+        assert said in dev.tool("delete-records", "--offset-json-file", plan, "--dry-run", check=1).stderr
+    for line, said in (("leader-election --election-type preferred --topic nope --partition 0", "There is no partition nope-0"),
+                       ("consumer-groups --delete --group nope", "There is no group 'nope'"),
+                       (f"consumer-groups --delete-offsets --group nope --topic {topic}", "There is no group 'nope'"),
+                       (f"consumer-groups --delete-offsets --group {topic} --topic nope", "There is no partition nope-0"),
+                       (f"consumer-groups --delete-offsets --group {topic} --topic {topic}:3", f"There is no partition {topic}-3")):
+        assert said in dev.tool(*line.split(), "--dry-run", check=1).stderr, line
+    assert dev.tool("consumer-groups", "--delete", "--group", topic, "--dry-run", check=0).stdout.startswith("Would delete")
+
+
+def test_a_reset_that_leaves_a_group_out_fails(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    reset = "consumer-groups", "--reset-offsets", "--group", "typo", "--execute"
+    assert "there is no group 'typo'" in dev.tool(*reset, "--all-topics", "--to-earliest", check=1).stderr
+    (tmp_path / "plan.csv").write_text(f"other,{topic},0,0\n")
+    p = dev.tool(*reset, "--from-file", tmp_path / "plan.csv", "-o", "json", check=1)
+    assert json.loads(p.stdout) == [] and "No reset plan" in p.stderr
+    for strict, status in ("1", 1), ("0", 0):
+        kzlib.run(dev.kz, "kafka-consumer-groups.sh", "--bootstrap-server", dev.bootstrap, *reset[1:], "--from-file", tmp_path / "plan.csv",
+                  env={"KZ_STRICT_EXIT": strict}, check=status)
+    p = dev.tool(*reset, "--topic", topic, "--to-datetime", "2999-01-01T00:00:00.000", "-o", "json", check=0)
+    assert [row["new_offset"] for row in json.loads(p.stdout)] == [0] and "is empty" in p.stderr
+
+
+def test_a_lag_that_is_not_known_is_not_nought(kz, tmp_path):
+    cluster = Cluster(kz, tmp_path, makes=("kz", "kz"), extra="offsets.topic.replication.factor=2\n")
+    try:
+        def lags(tool):
+            found = json.loads(kzlib.run(kz, tool, "--bootstrap-server", f"127.0.0.1:{cluster.brokers[0].port}", "-o", "json").stdout)
+            return [g["lag"] for g in (found["groups"] if tool == "status" else found)]
+
+        cluster.tool("topics", "--create", "--topic", "t", "--replica-assignment", 1, check=0)
+        cluster.tool("console-producer", "--topic", "t", input="a\nb\n", check=0)
+        cluster.tool("consumer-groups", "--reset-offsets", "--group", "g", "--topic", "t", "--to-earliest", "--execute", check=0)
+        assert lags("lag") == [2]
+        cluster.brokers[1].stop()
+        kzlib.wait_for("the partition to have no leader", lambda: lags("lag") == lags("status") == [None])
+    finally:
+        cluster.close()
+
+
+def test_a_broker_that_is_not_there_is_named(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    (tmp_path / "hurry").write_text("default.api.timeout.ms=300\n")
+    for line in f"describe-producers --topic {topic} --partition 0", "find-hanging":
+        p = dev.tool("transactions", "--command-config", tmp_path / "hurry", *line.split(), "--broker-id", 9, check=1)
+        assert "no broker 9 is registered (there are: 0)" in p.stderr
+
+
+def test_a_context_is_gone_by_or_refused(dev, topic, tmp_path):
+    env = {"KZ_CONFIG": "", "XDG_CONFIG_HOME": str(tmp_path)}
+    kzlib.run(dev.kz, "lag", "--bootstrap-server", dev.bootstrap, env=env, check=0)
+    env["KZ_CONTEXT"] = "production"
+    assert f"'production', but there is no {tmp_path}/kz/kz.toml" in kzlib.run(dev.kz, "lag", env=env, check=1).stderr
+    (tmp_path / "kz").mkdir()
+    (tmp_path / "kz/kz.toml").write_text(f'[contexts.production]\nbootstrap-server = "{dev.bootstrap}"\n')
+    kzlib.run(dev.kz, "preferred-replica-election", env=env, check=0)
+
+
+def test_keys_are_explained_as_what_they_are(kz):
+    for key, of in ("group.id", ["client"]), ("group.1", ["zookeeper"]), ("server.N", ["zookeeper"]), ("producer_byte_rate", ["quota"]):
+        assert [row["of"] for row in json.loads(kzlib.run(kz, "config", "explain", key, "-o", "json", check=0).stdout)] == of
 
 
 def test_watch_outlasts_an_error(dev, topic, tmp_path):

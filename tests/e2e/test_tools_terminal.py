@@ -31,6 +31,13 @@ def test_deletion_asks_first(groups, tmp_path):
     assert "two" not in groups.tool("consumer-groups", "--list").stdout
 
 
+def test_offsets_are_overwritten_after_a_question(groups, tmp_path):
+    t = on_terminal(groups, tmp_path, "consumer-groups", "--reset-offsets", "--group", "one", "--all-topics", "--to-latest", "--execute")
+    t.expect(r"Overwrite 1 offset of 'one'\? \[y/N\] ")
+    t.type("n\r")
+    assert t.end() == 1 and '"current_offset":0' in groups.tool("lag", "one", "-o", "jsonl", check=0).stdout
+
+
 def test_colours_are_for_terminals(groups, tmp_path):
     t = on_terminal(groups, tmp_path, "lag")
     assert t.end() == 0 and "\x1b[33m2\x1b[0m" in t.text
@@ -71,7 +78,7 @@ def test_topics_are_deleted_after_a_question(groups, tmp_path):
 def test_an_application_is_reset_after_a_question(groups, tmp_path):
     groups.create_topic("app-store-changelog")
     for answer, status, kept in (("n", 1, True), ("y", 0, False)):
-        t = on_terminal(groups, tmp_path, "streams-application-reset", "--application-id", "app", "--input-topics", "t")
+        t = on_terminal(groups, tmp_path, "streams-application-reset", "--application-id", "app", "--input-topics", "t", "--force")
         t.expect(r"Reset the offsets of 'app' and delete its internal topics\? \[y/N\] ")
         t.type(answer + "\r")
         assert t.end() == status

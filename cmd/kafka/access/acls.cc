@@ -191,7 +191,7 @@ class AclSteps {
                               : "Are you sure you want to remove ACLs:" + entry_lines(entries) + " from " + where);
     asks.flush();
     std::string answer;
-    return std::getline(std::cin, answer) && (answer == "y" || answer == "Y");
+    return std::getline(std::cin, answer) && means_yes(answer);
   }
 
   Done list() {

@@ -87,8 +87,35 @@ void explain_kafka(const std::string& name, std::vector<ExplainedKey>& out) {
                  client->key.honoured ? "" : "no effect on kz's own tools"});
 }
 
+// Source: QuotaConfigs.java @ 3.4.0.
+struct QuotaKey {
+  const char *name, *meaning, *whose;
+};
+constexpr const char* kUserOrClient = "--user NAME, --client ID or both";
+constexpr QuotaKey kQuotaKeys[] = {
+    {"producer_byte_rate", "Bytes a second that a client may write to each broker.", kUserOrClient},
+    {"consumer_byte_rate", "Bytes a second that a client may read from each broker.", kUserOrClient},
+    {"request_percentage", "Percent of one thread's time that a client's requests may take on each broker.",
+     kUserOrClient},
+    {"controller_mutation_rate", "Partitions a second that a client may create or delete.", kUserOrClient},
+    {"connection_creation_rate", "Connections a second that each broker takes from an address.", "--ip ADDRESS"}};
+
+void explain_quota(const std::string& name, std::vector<ExplainedKey>& out) {
+  for (const QuotaKey& key : kQuotaKeys) {
+    if (name != key.name) continue;
+    out.push_back({name, "quota", key.meaning, "a number above 0", "no limit",
+                   "`kz configs --alter --add-config " + name + "=...` with " + key.whose, "yes", ""});
+  }
+}
+
 bool names_zoo_key(std::string_view pattern, std::string_view name) {
-  return pattern.ends_with('*') ? name.starts_with(pattern.substr(0, pattern.size() - 1)) : pattern == name;
+  if (!pattern.ends_with('*')) return pattern == name;
+  pattern.remove_suffix(1);
+  if (!name.starts_with(pattern)) return false;
+  if (pattern != "server." && pattern != "group." && pattern != "weight.") return true;
+  // A number follows, or what people write for one: group.id is Kafka's.
+  const std::string_view rest = name.substr(pattern.size());
+  return rest.size() == 1 || rest.find_first_not_of("0123456789") == std::string_view::npos;
 }
 
 // Properties of the JVM that Apache's server reads under this name alone.
@@ -186,6 +213,7 @@ int run_config(const Invocation& invocation, const Parsed& parsed) {
 std::vector<ExplainedKey> explain_config_key(const std::string& key) {
   std::vector<ExplainedKey> out;
   explain_kafka(key, out);
+  explain_quota(key, out);
   explain_zoo(key, out);
   for (const auto& removed : broker::removed_config_keys()) {
     if (out.empty() && removed.name == key) {
@@ -201,6 +229,7 @@ std::vector<std::string> config_key_names() {
   for (const auto& k : broker::broker_config_keys()) names.emplace_back(k.name);
   for (const auto& k : broker::topic_config_keys()) names.emplace_back(k.name);
   for (const auto& k : client_keys()) names.emplace_back(k.key.name);
+  for (const auto& k : kQuotaKeys) names.emplace_back(k.name);
   for (const auto& k : zk::config_keys()) {
     if (!k.name.ends_with('*')) names.emplace_back(k.name);
   }

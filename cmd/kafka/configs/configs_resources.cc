@@ -122,16 +122,8 @@ Described describe_resources(AdminSession& session, const std::string& type, con
   return out;
 }
 
-// A broker that is not there may be about to start, and is waited for as the original does: a minute long.
 void tell_missing_broker(Tool& tool, const ConfigRequest& r) {
-  if (!is_of_brokers(r.type()) || r.name().empty()) return;
-  const auto cluster = tool.session.call(&client::Admin::describe_cluster);
-  if (!cluster) return;  // the next call says why
-  const BrokerId wanted = route_to(r.type(), r.name()).broker;
-  std::vector<int64_t> ids;
-  for (const auto& node : cluster->nodes) ids.push_back(node.id);
-  if (std::ranges::find(ids, wanted) != ids.end()) return;
-  hint("no broker " + r.name() + " is registered (there are: " + joined(ids, ", ") + "); waiting for it");
+  if (is_of_brokers(r.type()) && !r.name().empty()) tool.tell_of_waiting_for(route_to(r.type(), r.name()).broker);
 }
 
 std::expected<std::vector<std::string>, ToolError> entities(Tool& tool, const ConfigRequest& r) {

@@ -39,7 +39,7 @@ struct GroupLag {
   const std::string& group;
   const GroupDescription& description;
   std::vector<PartitionLag> partitions;  // of members with most partitions first, then those that nobody has
-  int64_t total() const;                 // of what is known
+  std::optional<int64_t> total() const;  // none: it has read in a partition whose end is not known
 };
 // Of many groups. They may have some 100,000 offsets together, which take little more than their eight bytes each.
 class GroupLags {

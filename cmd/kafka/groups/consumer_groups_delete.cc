@@ -68,11 +68,26 @@ std::string deletion_problem(ErrorCode code, const std::string& group) {
 
 std::string quoted(const std::vector<std::string>& groups) { return "'" + joined(groups, "', '") + "'"; }
 
+// For dry runs: what the coordinators would refuse.
+Done verify_groups(GroupTool& t, const std::vector<std::string>& groups, bool without_members) {
+  for (const auto& [group, description] : t.requests.describe(groups)) {
+    if (!description) return std::unexpected(description.error());
+    if (description->state == "Dead")
+      return std::unexpected(client::AdminError::of(ErrorCode::kGroupIdNotFound, "There is no group '" + group + "'"));
+    if (!without_members || description->members.empty()) continue;
+    ToolError error = client::AdminError::of(ErrorCode::kNonEmptyGroup, "Group '" + group + "' has members");
+    error.hint = "stop its consumers first; `kz lag " + group + "` shows them";
+    return std::unexpected(std::move(error));
+  }
+  return {};
+}
+
 }  // namespace
 
 std::expected<int, ToolError> delete_groups(GroupTool& t) {
   const auto groups = t.groups();
   if (!groups) return std::unexpected(groups.error());
+  if (t.options().has("dry-run")) KZ_CHECK(verify_groups(t, *groups, true));
   if (const auto status = t.tool.held_back("delete " + std::to_string(groups->size()) +
                                            (groups->size() == 1 ? " group with its" : " groups with their") +
                                            " offsets: " + quoted(*groups))) {
@@ -123,6 +138,11 @@ std::expected<int, ToolError> delete_group_offsets(GroupTool& t) {
     if (info) {
       for (const auto& [index, p] : info->at(topic).partitions) wanted.insert({topic, index});
     }
+  }
+  if (t.options().has("dry-run")) {
+    KZ_CHECK(verify_groups(t, {group}, false));
+    if (!results.empty()) return std::unexpected(no_such_partition({results.begin()->first.topic, 0}));
+    KZ_CHECK(verify_partitions(t.tool.session, {wanted.begin(), wanted.end()}));
   }
   if (const auto status = t.tool.held_back("delete the offsets of group '" + group + "' for " + joined(named, ", "))) {
     return *status;

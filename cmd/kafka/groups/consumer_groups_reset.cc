@@ -46,22 +46,31 @@ class OffsetReset {
     for (const auto& [group, description] : t_.requests.describe(groups)) {
       if (!description) return std::unexpected(execution_exception(description.error()));
       if (description->state != "Empty" && description->state != "Dead") {
-        put_error(t_.tool.out, "Assignments can only be reset if the group '" + group +
-                                   "' is inactive, but the current state is " + description->state + ".");
+        refuse("Assignments can only be reset if the group '" + group + "' is inactive, but the current state is " +
+               description->state + ".");
         out[group] = {};
-        refused_ = true;
         continue;
       }
       auto offsets = plan_of(group);
       if (!offsets) return std::unexpected(offsets.error());
+      if (description->state == "Dead" && t_.options().has("all-topics") && offsets->empty()) {
+        hint("there is no group '" + group + "', so --all-topics names no topic; " + kShowGroups);
+        refused_ = true;
+      }
       out[group] = std::move(*offsets);
     }
     return out;
   }
-  // Whether a group was left out because it has members.
+  // Whether a group was left out.
   bool refused() const { return refused_; }
 
  private:
+  void refuse(const std::string& why) {
+    remark("Error: " + why);
+    refused_ = true;
+  }
+  void remark(const std::string& line) { t_.tool.remark(t_.classic() ? "\n" + line : line); }
+
   std::expected<CommittedOffsets, ToolError> committed(const std::string& group) {
     auto answer = t_.requests.committed({group}).at(group);
     if (!answer) return std::unexpected(execution_exception(answer.error()));
@@ -96,7 +105,7 @@ class OffsetReset {
     if (o.has("from-file")) {
       const auto found = from_file_.find(group);
       if (found != from_file_.end()) return within_log(found->second);
-      put_error(t_.tool.out, "No reset plan for group " + group + " found");
+      refuse("No reset plan for group " + group + " found");
       return NewOffsets{};
     }
     const auto partitions = scope(group);
@@ -166,8 +175,8 @@ class OffsetReset {
     for (const auto& [tp, offset] : *out) {
       if (offset >= 0) continue;
       late.push_back(tp);
-      t_.tool.out.line("\nWarn: Partition " + std::to_string(tp.partition) + " from topic " + tp.topic +
-                       " is empty. Falling back to latest known offset.");
+      remark("Warn: Partition " + std::to_string(tp.partition) + " from topic " + tp.topic +
+             " is empty. Falling back to latest known offset.");
     }
     const auto ends = offsets_at(late, kafka::ListOffsetsRequest::kLatest);
     if (!ends) return ends;
@@ -223,6 +232,18 @@ void print_plan(GroupTool& t, const ResetPlan& plan) {
   }
 }
 
+// An action for Dialogue::held_back; empty where nothing changes.
+std::string reset_action(const ResetPlan& plan) {
+  std::vector<std::string> groups;
+  size_t count = 0;
+  for (const auto& [group, offsets] : plan) {
+    if (!offsets.empty()) groups.push_back(group);
+    count += offsets.size();
+  }
+  if (count == 0) return {};
+  return fmt::format("overwrite {} offset{} of '{}'", count, count == 1 ? "" : "s", joined(groups, "', '"));
+}
+
 }  // namespace
 
 Done commit_group_offsets(AdminSession& session, const std::string& group, const NewOffsets& offsets) {
@@ -269,7 +290,8 @@ std::expected<int, ToolError> reset_group_offsets(GroupTool& t) {
     }
     return std::unexpected(plan.error());
   }
-  if (t.options().has("execute")) {
+  if (const std::string action = reset_action(*plan); t.options().has("execute") && !action.empty()) {
+    if (const auto status = t.tool.held_back(action)) return *status;
     std::vector<std::string> changed;
     for (const auto& [group, offsets] : *plan) {
       if (offsets.empty()) continue;

@@ -42,9 +42,12 @@ std::vector<PartitionLag> partitions_of(const GroupDescription& group, const Com
 
 }  // namespace
 
-int64_t GroupLag::total() const {
+std::optional<int64_t> GroupLag::total() const {
   int64_t sum = 0;
-  for (const PartitionLag& p : partitions) sum += p.lag().value_or(0);
+  for (const PartitionLag& p : partitions) {
+    if (p.committed && !p.end) return std::nullopt;
+    sum += p.lag().value_or(0);
+  }
   return sum;
 }
 

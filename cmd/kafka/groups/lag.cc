@@ -16,13 +16,14 @@ constexpr Option kLagOptions[] = {kLocalServerOption, kCommandConfigOption, kOut
 constexpr std::chrono::milliseconds kLagTimeout{5000};
 
 Tone behind_tone(const boost::json::value& lag) {
+  if (lag.is_null()) return Tone::kPlain;
   return lag.is_int64() && lag.get_int64() > 0 ? Tone::kWarning : Tone::kGood;
 }
 
 struct GroupSum {
   std::string group, state;
   size_t members = 0, topics = 0, partitions = 0;
-  int64_t lag = 0;
+  std::optional<int64_t> lag;
 };
 
 GroupSum sum_of(const GroupLag& g) {
@@ -34,10 +35,13 @@ GroupSum sum_of(const GroupLag& g) {
 void print_group_sums(Tool& tool, std::vector<GroupSum> groups) {
   static constexpr Column kColumns[] = {{"group"},  {"state"},      {"members"},
                                         {"topics"}, {"partitions"}, {"lag", false, behind_tone}};
-  std::ranges::stable_sort(groups, std::greater{}, &GroupSum::lag);
+  std::ranges::stable_sort(groups, std::greater{}, [](const GroupSum& g) { return g.lag.value_or(INT64_MAX); });
   Rows rows(tool.format, kColumns);
   for (const GroupSum& g : groups) rows.add(g.group, g.state, g.members, g.topics, g.partitions, g.lag);
   rows.print(tool.out);
+  if (groups.empty() || groups.front().lag || tool.options.has("watch")) return;
+  tool.out.flush();
+  hint("a lag is not known while a partition has no leader; `kz lag " + groups.front().group + "` shows which");
 }
 
 void print_partitions(Tool& tool, const GroupLag& g) {

@@ -154,6 +154,7 @@ class StreamsReset {
               "'--force' to remove active members from the group."});
     }
     out_.line("Force deleting all active members in the group: " + group_);
+    if (o_.has("dry-run")) return {};
     kafka::LeaveGroupRequest request;
     request.group_id = group_;
     for (const GroupMember& m : described->members) {

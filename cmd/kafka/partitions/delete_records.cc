@@ -1,11 +1,13 @@
 #include "cmd/kafka/partitions/delete_records.h"
 
 #include "cmd/command_line.h"
+#include "cmd/kafka/get_offsets.h"
 #include "cmd/kafka/java_text.h"
 #include "cmd/kafka/leader_requests.h"
 #include "cmd/kafka/option_rules.h"
 #include "cmd/logging.h"
 #include "core/kafka/message/delete_records.h"
+#include "core/kafka/message/list_offsets.h"
 
 namespace kz::cmd {
 namespace {
@@ -26,6 +28,21 @@ constexpr Option kDeleteRecordsOptions[] = {
     kYesOption,
 };
 
+// What the leaders would refuse.
+Done verify_offsets(AdminSession& session, const std::vector<TopicPartition>& partitions,
+                    const std::map<TopicPartition, int64_t>& offsets) {
+  KZ_CHECK(verify_partitions(session, partitions));
+  for (const auto& [tp, end] : ask_offsets(session, {session, partitions, {}}, kafka::ListOffsetsRequest::kLatest)) {
+    if (!end) return std::unexpected(end.error());
+    const int64_t offset = offsets.at(tp);
+    if (offset >= -1 && offset <= *end) continue;
+    return std::unexpected(illegal_argument(
+        "Offset " + std::to_string(offset) + " is outside of " + tp.text() + ", which ends at " + std::to_string(*end),
+        "-1 stands for the end"));
+  }
+  return {};
+}
+
 std::expected<int, ToolError> delete_records(Tool& tool) {
   auto file =
       UserJson::read(tool.options.get("offset-json-file"), admin_operation("The input string is not a valid JSON"));
@@ -33,16 +50,17 @@ std::expected<int, ToolError> delete_records(Tool& tool) {
   const auto offsets = parse_offset_file(*file);
   if (!offsets) return std::unexpected(offsets.error());
   std::string what;
+  std::vector<TopicPartition> partitions;
   for (const auto& [tp, offset] : *offsets) {
+    partitions.push_back(tp);
     what += (what.empty() ? "" : ", ") + tp.text() +
             (offset == -1 ? std::string(" (all)") : " (before " + std::to_string(offset) + ")");
   }
+  if (tool.options.has("dry-run")) KZ_CHECK(verify_offsets(tool.session, partitions, *offsets));
   if (const auto status = tool.held_back("delete records of " + what)) return *status;
   const bool classic = tool.format == Format::kClassic;
   if (classic) tool.out.line("Executing records delete operation");
   tool.out.flush();
-  std::vector<TopicPartition> partitions;
-  for (const auto& [tp, offset] : *offsets) partitions.push_back(tp);
   const auto results = ask_leaders<int64_t, DeleteRecordsRequest, DeleteRecordsResponse>(
       tool.session, "deleteRecords", 0, {tool.session, std::move(partitions), {}},
       [&](DeleteRecordsRequest& request, const TopicPartition& tp) {

@@ -163,6 +163,8 @@ std::expected<int, ToolError> elect(Tool& tool, ElectionType type) {
   } else if (tool.options.has("topic")) {
     partitions = {{tool.options.get("topic"), static_cast<int32_t>(tool.options.number("partition"))}};
   }
+  if (partitions && tool.options.has("dry-run"))
+    KZ_CHECK(verify_partitions(tool.session, {partitions->begin(), partitions->end()}));
   const std::string which = partitions ? joined(*partitions, ", ") : "all partitions that need it";
   if (type == ElectionType::kUnclean || tool.options.has("dry-run")) {
     const std::string cost =
@@ -282,7 +284,7 @@ int run_preferred_election(const Invocation& invocation, const Parsed& parsed) {
     out.line("This tool is deprecated. Please use kafka-leader-election tool. Tracking issue: KAFKA-8405");
     out.flush();
   }
-  if (invocation.args.empty()) {
+  if (invocation.args.empty() && !(invocation.by_own_name() && parsed.has("bootstrap-server"))) {
     return usage_and_die(invocation,
                          "This tool helps to causes leadership for each partition to be transferred back to the "
                          "'preferred replica', it can be used to balance leadership among the servers.");

@@ -75,10 +75,7 @@ class Reassignments {
       }
     }
     for (const auto& [tp, replicas] : proposed) {  // in earnest, the controller is the one to say so
-      if (o_.has("dry-run") && !current->contains(tp)) {
-        return std::unexpected(
-            terse_failure("There is no partition " + tp.text(), "`kz topics --describe` shows those that there are"));
-      }
+      if (o_.has("dry-run") && !current->contains(tp)) return std::unexpected(no_such_partition(tp));
     }
     put_current_assignment(out_, *current);
     if (o_.has("dry-run")) {

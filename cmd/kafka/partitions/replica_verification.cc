@@ -189,10 +189,10 @@ class ReplicaVerification {
 
 int run_replica_verification(const Invocation& invocation, const Parsed& parsed) {
   start_tool_logging();
-  if (invocation.args.empty()) {
+  const std::string servers = parsed.get(parsed.has("broker-list") ? "broker-list" : "bootstrap-server");
+  if (invocation.args.empty() && (servers.empty() || !invocation.by_own_name())) {
     return usage_and_die(invocation, "Validate that all replicas for a set of topics have the same data.");
   }
-  const std::string servers = parsed.get(parsed.has("broker-list") ? "broker-list" : "bootstrap-server");
   if (servers.empty()) return usage_and_die(invocation, missing_argument(parsed, {"broker-list"}));
   if (const std::string bad = bad_servers(servers); !bad.empty()) return usage_and_die(invocation, bad);
   return run_tool(

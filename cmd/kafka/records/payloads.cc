@@ -33,7 +33,11 @@ std::expected<Payloads, Uncaught> Payloads::of_file(const std::string& path, con
         Uncaught{"java.lang.IllegalArgumentException", std::move(message), {}, std::move(hint_text)});
   };
   auto text = storage::posix_fs().read_file(path);
-  if (!text || text->empty()) return refuse("File does not exist or empty file provided.", path);
+  if (!text || text->empty()) {
+    return refuse(
+        "File does not exist or empty file provided.",
+        path + (text ? " is empty" : " cannot be read") + "; --payload-file takes a text file with a record a line");
+  }
   const auto regex = JavaRegex::compile(delimiter);
   if (!regex) return refuse(delimiter + ": " + regex.error(), "--payload-delimiter is a regular expression");
   std::string repaired;
