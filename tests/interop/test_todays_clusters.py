@@ -1,5 +1,6 @@
 """The daily tools on Apache Kafka 3.9 and 4.4 without ZooKeeper, in the spellings of today."""
 import json
+import re
 
 import pytest
 
@@ -164,3 +165,33 @@ def test_a_day(kz, clusters, release, tmp_path):
     assert rows("transactions", "list") == []
     tool("consumer-groups", "--delete", "--group", "billing")
     tool("topics", "--delete", "--topic", "orders")
+
+
+# Of `features` and `metadata-quorum`, which 3.4 has too, kz keeps that release's layout: the words are the same, as far as it had them.
+TODAYS_TOOLS = {
+    "GroupsCommand": ["--list", "--list --consumer", "--list --group-type share"],
+    "ClientMetricsCommand": ["--list", "--describe --name compared", "--describe --name nope"],
+    "MetadataQuorumCommand": ["describe --status"],
+    "FeatureCommand": ["describe"],
+    "ClusterTool": ["cluster-id", "list-endpoints"],
+}
+
+
+def test_same_as_todays_tools(kz, clusters):
+    cluster = clusters[RELEASES[-1]].wait_ready()
+    at = ["--bootstrap-server", cluster.bootstrap]
+    kzlib.run(kz, "topics", *at, "--create", "--topic", "compared", check=0)
+    kzlib.run(kz, "consumer-groups", *at, "--reset-offsets", "--group", "compared", "--topic", "compared", "--to-earliest", "--execute", check=0)
+    kzlib.run(kz, "client-metrics", *at, "--alter", "--name", "compared", "--interval", 60000, check=0)
+    kzlib.wait_for("the subscription", lambda: "compared" in kzlib.run(kz, "client-metrics", *at, "--list").stdout)
+    java = [*kzlib.Jvm.command("128M"), "-cp", f"{cluster.classpath}:{kzlib.PEERS}/kafka-tools-{RELEASES[-1]}/libs/*"]
+    wrong = []
+    for tool, lines in TODAYS_TOOLS.items():
+        for line in lines:
+            words = ["org.apache.kafka.tools." + tool, *(line.split() + at if tool == "ClusterTool" else at + line.split())]
+            said = [kzlib.run(*program, *words) for program in (java, [kz, "run-class"])]
+            older = tool in ("MetadataQuorumCommand", "FeatureCommand")
+            theirs, ours = ((p.returncode, re.sub(r"\b(Epoch|HighWatermark|CurrentVoters):.*", "", p.stdout).split() if older else p.stdout) for p in said)
+            if theirs != ours:
+                wrong.append(f"{tool} {line}\n  Apache {theirs}\n  kz     {ours}")
+    assert not wrong, "\n".join(wrong)

@@ -41,6 +41,7 @@ maven curator org.apache.curator:curator-recipes:5.5.0 org.apache.curator:curato
 for release in 3.9.1 4.4.0; do
   exclude=slf4j-reload4j,slf4j-log4j12,rocksdbjni maven kraft-$release org.apache.kafka:kafka_2.13:$release org.slf4j:slf4j-simple:1.7.36
 done
+exclude=slf4j-reload4j,slf4j-log4j12,rocksdbjni,log4j-slf4j-impl,log4j-slf4j2-impl maven kafka-tools-4.4.0 org.apache.kafka:kafka-tools:4.4.0
 
 if [ ! -e $peers/npm/node_modules/node-zookeeper-client ]; then
   echo "fetching kafkajs and node-zookeeper-client"
