@@ -134,15 +134,20 @@ ErrorCode GroupCoordinator::fetch(const std::string& group,
   (*slot)->with([&](Slot& s) {
     if (s.group.is(GroupState::kDead)) return;
     const OffsetMap& offsets = s.group.offsets();
-    if (!partitions) {
-      for (const auto& [tp, value] : offsets) out[tp] = {};
-    }
-    for (auto& [tp, fetched] : out) {
+    const auto fill = [&](const TopicPartition& tp, FetchedOffset& fetched, const auto* stored) {
       if (require_stable && s.group.has_pending_offset(tp)) {
         fetched.error = ErrorCode::kUnstableOffsetCommit;
-      } else if (const auto it = offsets.find(tp); it != offsets.end()) {
-        fetched.value = it->second;
+      } else if (stored != nullptr) {
+        fetched.value = *stored;
       }
+    };
+    if (!partitions) {  // in their order, so that none is searched for
+      for (const auto& [tp, value] : offsets) fill(tp, out.try_emplace(out.end(), tp)->second, &value);
+      return;
+    }
+    for (auto& [tp, fetched] : out) {
+      const auto it = offsets.find(tp);
+      fill(tp, fetched, it == offsets.end() ? nullptr : &it->second);
     }
   });
   return unless_given_up(*slot, ErrorCode::kNone);
