@@ -79,8 +79,8 @@ def many_partitions(make, kz, count=2000):
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
         cluster = Cluster(kz, directory, makes=[make] * 3, extra=DEFAULTS)
         try:
-            cluster.create_topic("many", count)
-            cluster.wait_in_sync("many", 120)
+            cluster.tool("topics", "--create", "--topic", "many", "--partitions", count, "--replication-factor", 3)  # Apache's outlasts the tool
+            cluster.wait_in_sync("many", 300)
             for what in ("the controller", "another broker"):
                 controller = json.loads(kzlib.run(kz, "zk-cli", "-server", cluster.zookeeper, "get", "/controller").stdout.split("\n")[-2])["brokerid"]
                 victim = next(b for b in cluster.brokers if (b.id == controller) == (what == "the controller"))
@@ -197,7 +197,11 @@ def main():
     for name, make in (("kz", "kz"), ("apache", "3.4.0")):
         if args.only in (None, name):
             kz, tools = args.kz.resolve(), args.build.resolve() / "tests/bench"
-            columns[name] = {**measure(make, kz, tools, args.rounds), **far_apart(make, kz, tools), **many_partitions(make, kz)}
+            columns[name] = {}
+            for part in lambda: measure(make, kz, tools, args.rounds), lambda: far_apart(make, kz, tools), lambda: many_partitions(make, kz):
+                found = part()
+                print(name, json.dumps(found), file=sys.stderr, flush=True)  # a quarter of an hour is not lost with the last part
+                columns[name] |= found
     print(f"{'three brokers, replication 3':70}" + "".join(f"{name:>12}" for name in columns))
     for row in next(iter(columns.values())):
         print(f"{row:70}" + "".join(f"{c[row]:>12.2f}" for c in columns.values()))
