@@ -72,7 +72,7 @@ class BrokerStorage::Impl {
 
   // A task that repeats: armed on the executor, run on the disk thread, one at a time.
   void every(int64_t first_ms, int64_t period_ms, std::function<void(Now)> task) {
-    if (period_ms <= 0) return;
+    if (period_ms <= 0 || ms(period_ms) == ms(INT64_MAX)) return;  // never, not even for a first time
     executor_->after(
         ms(first_ms), [this, period_ms, task = std::move(task), alive = std::weak_ptr<int>(alive_)]() mutable {
           if (alive.expired()) return;

@@ -80,25 +80,30 @@ ConfigMap BrokerConfigs::merged(const State& state) {
   return out;
 }
 
-// The dynamic key that the problem names, or else one without which it is gone.
+// A dynamic key without which all is well, else one without which this problem is gone; the one that it names first.
 std::string BrokerConfigs::key_to_blame(const State& state, const ConfigProblem& problem) {
-  ConfigMap dynamic = state.per_broker;
-  dynamic.insert(state.cluster_default.begin(), state.cluster_default.end());
-  if (dynamic.contains(problem.key)) return problem.key;
-  for (const auto& [key, value] : dynamic) {
+  std::vector<std::string> keys;
+  for (const ConfigMap* layer : {&state.per_broker, &state.cluster_default}) {
+    for (const auto& [key, value] : *layer) keys.insert(key == problem.key ? keys.begin() : keys.end(), key);
+  }
+  std::string helps;
+  for (const std::string& key : keys) {
     ConfigMap without = merged(state);
     without.erase(key);
     without.insert(state.static_values.begin(), state.static_values.end());
-    if (const auto config = KafkaConfig::from(without); config || config.error().message != problem.message) return key;
+    const auto config = KafkaConfig::from(without);
+    if (config) return key;
+    if (helps.empty() && config.error().message != problem.message) helps = key;
   }
-  return dynamic.empty() ? "" : dynamic.begin()->first;
+  return helps.empty() && !keys.empty() ? keys.front() : helps;
 }
 
-// What counts, of what is stored.
+// What counts, of what is stored. A key that was right before keeps that value while the broker runs.
 void BrokerConfigs::settle(State& state) {
   state.left_out.clear();
-  state.per_broker = usable_alone(state.stored_per_broker, true, state.left_out);
-  state.cluster_default = usable_alone(state.stored_default, false, state.left_out);
+  ConfigMap own_before = std::exchange(state.per_broker, usable_alone(state.stored_per_broker, true, state.left_out));
+  ConfigMap default_before =
+      std::exchange(state.cluster_default, usable_alone(state.stored_default, false, state.left_out));
   for (;;) {
     auto config = KafkaConfig::from(merged(state));
     if (config) {
@@ -106,7 +111,10 @@ void BrokerConfigs::settle(State& state) {
       return;
     }
     const std::string key = key_to_blame(state, config.error());
-    if (state.per_broker.erase(key) == 0 && state.cluster_default.erase(key) == 0) return;  // the file's own
+    const bool own = state.per_broker.contains(key);
+    ConfigMap& layer = own ? state.per_broker : state.cluster_default;
+    if (layer.erase(key) == 0) return;  // the file's own
+    layer.insert((own ? own_before : default_before).extract(key));
     state.left_out[key] = config.error().message;
   }
 }
@@ -120,10 +128,12 @@ BrokerConfigs::LeftOut BrokerConfigs::set_dynamic(bool per_broker, const ConfigM
 }
 
 std::expected<void, std::string> BrokerConfigs::check_together(bool per_broker, const ConfigMap& properties) const {
-  const LeftOut before = state_.with([](const State& s) { return s.left_out; });
+  const auto [before, stored] = state_.with(
+      [&](const State& s) { return std::pair(s.left_out, per_broker ? s.stored_per_broker : s.stored_default); });
   for (const auto& [key, why] : copy_of_layers()->set_dynamic(per_broker, properties)) {
     if (why == kNotDynamic) continue;  // a plugin's, which Apache's brokers store too
-    if (before.contains(key) && before.at(key) == why) continue;
+    const bool set_now = properties.contains(key) && (!stored.contains(key) || stored.at(key) != properties.at(key));
+    if (!set_now && before.contains(key)) continue;
     return std::unexpected(why.find(key) == std::string::npos ? key + ": " + why : why);
   }
   return {};

@@ -44,6 +44,14 @@ bool eligible(const ControllerContext& context, BrokerId id) {
   return context.live.contains(id) && !context.shutting_down.contains(id);
 }
 
+bool granted_already(const IsrProposal& wanted, const PartitionStateNode& now) {
+  if (wanted.leader != now.leader || wanted.recovering != now.recovering) return false;
+  if (wanted.isr == now.isr) return true;
+  // Who takes no refusal may have been given less than it asked for.
+  return !wanted.takes_refusal && wanted.partition_epoch < now.partition_epoch &&
+         std::ranges::all_of(now.isr, [&](BrokerId id) { return contains(wanted.isr, id); });
+}
+
 // After the epochs: whether the change itself may be made.
 ErrorCode check_isr(const ControllerContext& context, const IsrProposal& wanted, const PartitionStateNode& now) {
   if (wanted.partition_epoch < now.partition_epoch && !planted_bugs.ignore_isr_version)
@@ -172,7 +180,7 @@ IsrPlan plan_alter_partitions(const ControllerContext& context, const std::vecto
     }
     const PartitionStateNode& now = *context.partition(wanted.tp)->leadership;
     // Before the check of versions: the answer to the same request may have been lost.
-    if (wanted.leader == now.leader && wanted.isr == now.isr && wanted.recovering == now.recovering) {
+    if (granted_already(wanted, now)) {
       plan.as_they_are.push_back(wanted.tp);
       continue;
     }

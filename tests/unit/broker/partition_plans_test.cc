@@ -207,4 +207,7 @@ TEST_CASE("AlterPartition: what a leader may ask for") {
   const IsrPlan of_old = plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2, 9}, false, 3, false}});
   REQUIRE(of_old.changes.size() == 1);
   CHECK(of_old.changes[0].state.isr == std::vector<BrokerId>{1, 2});
+  // That answer was lost as well; but a wish from an old state that lacks a member stays refused.
+  CHECK(plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2, 9}, false, 2, false}}).as_they_are.size() == 1);
+  CHECK(plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 3}, false, 2, false}}).refused.size() == 1);
 }

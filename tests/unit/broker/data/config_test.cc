@@ -410,6 +410,20 @@ TEST_CASE("a dynamic value with which no broker would start is refused; one that
   }
 }
 
+TEST_CASE("a running broker keeps a key's last right value, and blames no key that is right") {
+  BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"}});
+  ConfigMap stored{{"log.retention.ms", "-1"}, {"log.cleaner.dedupe.buffer.size", "268435456"}};
+  configs.set_dynamic(false, stored);
+  stored["log.retention.ms"] = "0";
+  CHECK(configs.set_dynamic(false, stored).contains("log.retention.ms"));
+  CHECK(configs.log_config("t").retention_ms == -1);
+  CHECK_FALSE(configs.check_together(true, {{"log.retention.ms", "0"}}));
+  stored["log.retention.ms"] = "5";
+  stored["log.cleaner.threads"] = "1000";
+  const auto left_out = configs.set_dynamic(false, stored);
+  CHECK((left_out.size() == 1 && left_out.contains("log.cleaner.threads")));
+}
+
 TEST_CASE("a default that needs a value of the broker's own counts while that is there") {
   BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"}});
   configs.set_dynamic(false, {{"max.connections.per.ip", "0"}});
