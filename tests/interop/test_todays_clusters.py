@@ -191,7 +191,8 @@ def test_same_as_todays_tools(kz, clusters):
             words = ["org.apache.kafka.tools." + tool, *(line.split() + at if tool == "ClusterTool" else at + line.split())]
             said = [kzlib.run(*program, *words) for program in (java, [kz, "run-class"])]
             older = tool in ("MetadataQuorumCommand", "FeatureCommand")
-            theirs, ours = ((p.returncode, re.sub(r"\b(Epoch|HighWatermark|CurrentVoters):.*", "", p.stdout).split() if older else p.stdout) for p in said)
+            theirs, ours = ((p.returncode, re.sub(r"\b(Epoch|HighWatermark|CurrentVoters):.*", "", p.stdout).split() if older else sorted(p.stdout.split("\n")))
+                            for p in said)  # the order of groups is chance
             if theirs != ours:
                 wrong.append(f"{tool} {line}\n  Apache {theirs}\n  kz     {ours}")
     assert not wrong, "\n".join(wrong)

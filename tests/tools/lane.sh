@@ -25,7 +25,7 @@ pytest_beside() {
   local log=build/logs/pytest.log failed
   mkdir -p build/logs
   pytest_run "$1" -n $((jobs + 1)) --dist loadgroup "${@:2}" 2>&1 | tee "$log" && return
-  mapfile -t failed < <(sed -nE 's/^(FAILED|ERROR) ([^@]+)@.*/\2/p' "$log" | sort -u)
+  mapfile -t failed < <(sed -nE '/^(FAILED|ERROR) tests/ { s/^[A-Z]+ //; s/(@| - ).*//; p }' "$log" | sort -u)
   if ((${#failed[@]} == 0 || ${#failed[@]} > 3)) || grep -qE '^E .*(records lost|doubled|out of order|Sanitizer|runtime error)' "$log"; then return 1; fi
   step "again, alone: ${failed[*]}"
   pytest_run "$1" "${failed[@]}"

@@ -184,7 +184,7 @@ public class CuratorRecipes {
       t.start();
       for (int i = 0; i < 100; i++) while (!n.increment().succeeded()) { }
       t.join();
-      check(n.get().postValue() == 200, "200: " + n.get().postValue());
+      await("200", () -> n.get().postValue() == 200);  // the other's server may be ahead of ours
       SharedCount one = new SharedCount(a, "/shared", 0), two = new SharedCount(other, "/shared", 0);
       one.start();
       two.start();
