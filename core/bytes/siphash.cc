@@ -10,6 +10,7 @@ namespace {
 struct SipState {
   uint64_t v0, v1, v2, v3;
   void rounds(int n) {
+#pragma GCC unroll 4
     for (; n > 0; --n) {
       v0 += v1;
       v2 += v3;
@@ -45,7 +46,7 @@ Hash128 siphash(const std::array<uint64_t, 2>& key, Bytes data) {
     s.take(word);
   }
   uint64_t last = 0;
-  if (left > 0) std::memcpy(&last, p, left);
+  for (size_t i = 0; i < left; ++i) last |= static_cast<uint64_t>(p[i]) << (8 * i);
   s.take(last | (uint64_t{data.size()} << 56));
   s.v2 ^= 0xee;
   s.rounds(4);

@@ -79,7 +79,9 @@ bool BatchCleaner::last_of_producer(const BatchView& batch) const {
 
 bool BatchCleaner::keeps(const BatchView& batch, const Record& record) const {
   if (batch.control() || record.offset >= rules_.mapped_end) return true;
-  if (!record.key || record.offset < rules_.map->find(*record.key)) return false;
+  if (!record.has_key) return false;
+  if (record.hash ? record.offset < rules_.map->find(*record.hash) : rules_.map->superseded(record.offset))
+    return false;
   return record.has_value || !batch.has_delete_horizon() || rules_.now_ms < batch.base_timestamp();
 }
 
@@ -108,10 +110,14 @@ Status BatchCleaner::clean_current(const BatchView& batch, Buffer& out) {
     kafka::RecordIterator records(batch, body);
     RecordView view;
     batch_.clear();
-    for (const std::byte* begin = records.position(); records.next(view); begin = records.position())
+    const Offset base = batch.base_offset();
+    for (const std::byte* begin = records.position(); records.next(view); begin = records.position()) {
+      // A record that claims an offset before its batch may not be the one that the scan saw there.
+      const bool known = base >= rules_.map->superseded_from() && view.offset >= base;
       batch_.push_back({Bytes(begin, records.position()), view.offset, view.timestamp,
-                        view.has_key && !control ? std::optional(rules_.map->hash(view.key)) : std::nullopt,
-                        view.has_value});
+                        view.has_key && !control && !known ? std::optional(rules_.map->hash(view.key)) : std::nullopt,
+                        view.has_key, view.has_value});
+    }
     KZ_CHECK(records.status());
     bool tombstones = control && needless;
     for (const Record& record : batch_) {

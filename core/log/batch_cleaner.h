@@ -92,7 +92,8 @@ class BatchCleaner {
     Bytes bytes;
     Offset offset;
     int64_t timestamp;
-    std::optional<Hash128> key;
+    std::optional<Hash128> hash;  // of the key, where the map has to be searched for it
+    bool has_key;
     bool has_value;
   };
   bool last_of_producer(const kafka::BatchView& batch) const;

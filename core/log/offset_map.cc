@@ -18,11 +18,6 @@ size_t OffsetMap::Table::home(const Hash128& key) const {
   return static_cast<size_t>((static_cast<Wide>(key.first) * slots) >> 64);
 }
 
-void OffsetMap::Table::prefetch(const Hash128& key) const {
-  const size_t i = home(key);
-  if (const auto& block = blocks[i >> kBlockShift]) __builtin_prefetch(&block[i & (kBlockSlots - 1)]);
-}
-
 const OffsetMap::Entry* OffsetMap::Table::find(const Hash128& key) const {
   for (size_t i = home(key);;) {
     const auto& block = blocks[i >> kBlockShift];
@@ -65,6 +60,7 @@ size_t OffsetMap::room() const {
 bool OffsetMap::grow() {
   if (table_.slots == slots_max_) return false;
   Table larger(std::min(slots_max_, table_.slots * 2));
+  if (!bits_fit(superseded_.size(), larger.slots)) forget_superseded();
   for (size_t b = 0; b < table_.blocks.size(); ++b) {
     const auto block = std::exchange(table_.blocks[b], nullptr);
     if (!block) continue;
@@ -78,10 +74,40 @@ bool OffsetMap::grow() {
   return true;
 }
 
+// A vector that grows is there three times for a moment.
+bool OffsetMap::bits_fit(uint64_t words, size_t slots) const {
+  return words < (slots_max_ - slots) * sizeof(Entry) / (3 * sizeof(uint64_t));
+}
+
+void OffsetMap::forget_superseded() {
+  superseded_from_ = INT64_MAX;
+  superseded_ = std::vector<uint64_t>();
+}
+
+void OffsetMap::supersede(Offset earlier, Offset by) {
+  if (last_ < 0) superseded_from_ = by;
+  // An offset that two records have would stand for both.
+  if (by <= std::exchange(last_, std::max<Offset>(by, 0))) forget_superseded();
+  if (earlier < superseded_from_) return;
+  const auto bit = static_cast<uint64_t>(earlier - superseded_from_);
+  if (bit / 64 >= superseded_.size()) {
+    if (!bits_fit(bit / 64 + 1, table_.slots)) return forget_superseded();
+    superseded_.resize(bit / 64 + 1);
+  }
+  superseded_[bit / 64] |= uint64_t{1} << (bit % 64);
+}
+
 Hash128 OffsetMap::hash(Bytes key) const {
   step();
   const Hash128 hash = siphash(secret_, key);
-  table_.prefetch(hash);
+  // Here, and not in a function of its own: g++ takes one that only prefetches for idle, and drops its calls.
+  const size_t i = table_.home(hash);
+  if (const auto& block = table_.blocks[i >> kBlockShift]) {
+    const size_t at = i & (kBlockSlots - 1);
+    __builtin_prefetch(&block[at]);
+    // A search looks at two or three slots, which mostly reach into the next line of the cache.
+    __builtin_prefetch(&block[at + std::min({size_t{2}, kBlockSlots - 1 - at, table_.slots - 1 - i})].next);
+  }
   return hash;
 }
 
@@ -96,7 +122,7 @@ bool OffsetMap::put(const Hash128& key, Offset offset) {
     entry->key = key;
     ++size_;
   }
-  entry->next = offset + 1;
+  supersede(std::exchange(entry->next, offset + 1) - 1, offset);
   return true;
 }
 

@@ -26,6 +26,14 @@ class OffsetMap {
   Offset find(const Hash128& key) const;  // -1: not there
   size_t size() const { return size_; }
 
+  // Beside the keys, while they leave room for it and offsets ascend, a bit for each offset says whether a later put()
+  // had its key: that spares hash() and find(), half of a cleaning. Known from this offset on; INT64_MAX: of none.
+  Offset superseded_from() const { return superseded_from_; }
+  bool superseded(Offset offset) const {
+    const auto bit = static_cast<uint64_t>(offset - superseded_from_);
+    return bit / 64 < superseded_.size() && ((superseded_[bit / 64] >> (bit % 64)) & 1) != 0;
+  }
+
  private:
   struct Entry {
     Hash128 key;
@@ -38,19 +46,24 @@ class OffsetMap {
     const Entry* find(const Hash128& key) const;
     Entry& claim(const Hash128& key);  // its own or a free one; there must be one
     size_t home(const Hash128& key) const;
-    void prefetch(const Hash128& key) const;
     size_t slots;
     std::vector<std::unique_ptr<Entry[]>> blocks;
   };
   bool grow();
   size_t room() const;
   void step() const;
+  void supersede(Offset earlier, Offset by);  // earlier: -1 for a new key
+  bool bits_fit(uint64_t words, size_t slots) const;
+  void forget_superseded();
 
   const std::array<uint64_t, 2> secret_;
   const size_t slots_max_;
   const size_t size_max_;
   size_t size_ = 0;
   Table table_;
+  Offset last_ = -1;
+  Offset superseded_from_ = INT64_MAX;
+  std::vector<uint64_t> superseded_;
   const std::function<void()> pause_;
   mutable uint32_t steps_ = 0;
 };

@@ -3,6 +3,7 @@
 //   kz_kafka_load single   BROKERS TOPIC RECORDS SIZE [KEY=VALUE]...   one record a request, pipelined
 //   kz_kafka_load fetch    BROKERS TOPIC RECORDS [KEY=VALUE]...        partition 0 from its start
 //   kz_kafka_load latency  BROKERS TOPIC RATE SECONDS [KEY=VALUE]...   produce to consume at RATE records/s of 100 B
+//     SECONDS 0: says "ready", and goes on from the first byte of standard input to its end
 // KEY=VALUE: librdkafka configuration. Payloads are random bytes, so that no codec flatters anybody.
 #include <librdkafka/rdkafka.h>
 #include <sys/resource.h>
@@ -167,7 +168,9 @@ int fetch(const Options& options, int64_t records) {
 }
 
 int latency(const Options& options, int64_t rate, int64_t seconds) {
-  const int64_t records = rate * seconds;
+  constexpr int64_t kSecondsMax = 300;  // of a run that standard input ends
+  const int64_t longest = seconds > 0 ? seconds : kSecondsMax;
+  std::atomic<int64_t> records = rate * longest;
   std::vector<int64_t> latencies;
   latencies.reserve(static_cast<size_t>(records) + 10);
   rd_kafka_t* producer = make_client(RD_KAFKA_PRODUCER, options, {{"linger.ms", "0"}, {"acks", "1"}}, on_delivery);
@@ -192,7 +195,7 @@ int latency(const Options& options, int64_t rate, int64_t seconds) {
     if (rd_kafka_consume_start(from, 0, RD_KAFKA_OFFSET_BEGINNING) != 0) die("cannot start consuming");
     const int64_t start = now_ns();
     while (f.records < records + 1) {
-      if (now_ns() - start > (seconds + 60) * 1'000'000'000) die("records are missing");
+      if (now_ns() - start > (longest + 60) * 1'000'000'000) die("records are missing");
       rd_kafka_consume_callback(from, 0, 1000, on_message, &f);
       if (f.records > 0) {
         f.latencies = &latencies;
@@ -201,11 +204,23 @@ int latency(const Options& options, int64_t rate, int64_t seconds) {
     }
   });
   while (!reading) std::this_thread::yield();
+  std::atomic<bool> ended{false};
+  std::jthread input;
+  if (seconds == 0) {
+    std::puts("ready");
+    std::fflush(stdout);
+    std::getchar();
+    input = std::jthread([&] {
+      while (std::getchar() != EOF) continue;
+      ended = true;
+    });
+  }
   const double cpu = cpu_seconds();
   const auto begin = Clock::now();
   for (int64_t i = 0; i < records; ++i) {
     const auto due = begin + std::chrono::nanoseconds(i * 1'000'000'000 / rate);
     if (Clock::now() < due) std::this_thread::sleep_until(due);
+    if (ended) records = i + 1;
     send();
     rd_kafka_poll(producer, 0);
   }

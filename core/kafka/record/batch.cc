@@ -54,7 +54,7 @@ RecordIterator::RecordIterator(const BatchView& batch, Bytes body)
 namespace {
 
 // A nullable length-prefixed field inside [p, end).
-bool read_field(const std::byte*& p, const std::byte* end, bool& present, Bytes& out) {
+[[gnu::always_inline]] inline bool read_field(const std::byte*& p, const std::byte* end, bool& present, Bytes& out) {
   int32_t size = 0;
   if (!detail::read_varint(p, end, size)) return false;
   present = size >= 0;

@@ -12,7 +12,8 @@ constexpr int64_t wrapping_add(int64_t a, int64_t b) {
 }
 
 // Both move p behind the number; false when the bytes end inside it or it is longer than its type allows.
-inline bool read_varint(const std::byte*& p, const std::byte* end, int32_t& out) {
+// Left to itself g++ makes calls of them, six a record.
+[[gnu::always_inline]] inline bool read_varint(const std::byte*& p, const std::byte* end, int32_t& out) {
   uint32_t value = 0;
   for (unsigned shift = 0; shift <= 28; shift += 7) {
     if (p == end) return false;
@@ -26,7 +27,7 @@ inline bool read_varint(const std::byte*& p, const std::byte* end, int32_t& out)
   return false;
 }
 
-inline bool read_varlong(const std::byte*& p, const std::byte* end, int64_t& out) {
+[[gnu::always_inline]] inline bool read_varlong(const std::byte*& p, const std::byte* end, int64_t& out) {
   uint64_t value = 0;
   for (unsigned shift = 0; shift <= 63; shift += 7) {
     if (p == end) return false;

@@ -118,6 +118,12 @@ TEST_CASE("the last record of each key stays, with its offset and time") {
   }
 }
 
+TEST_CASE("a record is not taken for another that has its offset") {
+  Cleaning clean;
+  const auto left = clean({records({}, "a=1 b=1"), records({.base_offset = 1}, "c=1 b=2")});
+  CHECK(show(left) == Lines{"0-1: a=1@-500", "1-2: c=1@-500 b=2@-499"});
+}
+
 TEST_CASE("what nobody supersedes is copied byte by byte") {
   const Slice batch =
       records({.leader_epoch = 7, .producer_id = 3, .producer_epoch = 1, .base_sequence = 5}, "a=1 b=2");

@@ -48,3 +48,30 @@ TEST_CASE("long work has pauses, a growing table too") {
   CHECK(pauses > 100);
   CHECK(most_in_one_put > 10);
 }
+
+TEST_CASE("which offsets are superseded is known without their keys") {
+  OffsetMap map(int64_t{4} << 20, 0.9, kSecret);
+  CHECK(map.superseded_from() == INT64_MAX);
+  constexpr Offset kFirst = 70;
+  for (int64_t i = 0; i < 30'000; ++i) REQUIRE(map.put(key_of(map, i % 20'000), kFirst + 2 * i));
+  REQUIRE(map.superseded_from() == kFirst);
+  for (int64_t i = 0; i < 30'100; ++i) {
+    REQUIRE(map.superseded(kFirst + 2 * i) == (i < 10'000));
+    REQUIRE_FALSE(map.superseded(kFirst + 2 * i + 1));
+  }
+}
+
+TEST_CASE("it is not known where it would take the keys' memory, or an offset is not one record's") {
+  OffsetMap map(int64_t{1} << 20, 0.9, kSecret);
+  REQUIRE((map.put(key_of(map, 0), 0) && map.put(key_of(map, 0), 1)));
+  REQUIRE(map.superseded_from() == 0);
+  Offset last = 1;
+  SUBCASE("keys") {
+    while (map.put(key_of(map, last), last + 1)) ++last;
+    CHECK(map.size() == (1 << 20) / 24 * 9 / 10);
+  }
+  SUBCASE("a gap") { REQUIRE((map.put(key_of(map, 1), Offset{1} << 40) && map.put(key_of(map, 1), Offset{1} << 41))); }
+  SUBCASE("an offset twice") { REQUIRE(map.put(key_of(map, 1), 1)); }
+  CHECK(map.superseded_from() == INT64_MAX);
+  CHECK(map.find(key_of(map, 0)) == 1);
+}
