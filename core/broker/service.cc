@@ -4,11 +4,17 @@
 #include <iterator>
 #include <utility>
 
+#include "core/base/at_most.h"
 #include "core/base/text.h"
 
 namespace kz::broker {
-
 namespace {
+
+QuotaWindow replication_window(std::string_view key, int32_t samples, int32_t seconds) {
+  constexpr int32_t kSamplesMax = 1 << 16;  // 18 hours at least
+  return {at_most(kSamplesMax, key, samples), std::chrono::seconds(seconds)};
+}
+
 // Dynamic keys that a running broker does not follow: its disk threads, its own login at the others, and how often it
 // asks for the keys of an issuer.
 bool read_only_at_start(std::string_view key) {
@@ -33,10 +39,11 @@ Broker::Broker(BrokerConfigs& configs, LogStore& store, BrokerId id, std::string
       id_(id),
       cluster_id_(std::move(cluster_id)),
       replicas_(id, store, ms(configs.current()->replica_lag_time_max_ms),
-                {configs.current()->replication_quota_window_num,
-                 ms(int64_t{1000} * configs.current()->replication_quota_window_size_seconds)},
-                {configs.current()->alter_log_dirs_replication_quota_window_num,
-                 ms(int64_t{1000} * configs.current()->alter_log_dirs_replication_quota_window_size_seconds)}),
+                replication_window("replication.quota.window.num", configs.current()->replication_quota_window_num,
+                                   configs.current()->replication_quota_window_size_seconds),
+                replication_window("alter.log.dirs.replication.quota.window.num",
+                                   configs.current()->alter_log_dirs_replication_quota_window_num,
+                                   configs.current()->alter_log_dirs_replication_quota_window_size_seconds)),
       fetch_sessions_(static_config_.max_incremental_fetch_session_cache_slots, host.seed),
       security_(std::move(host.security)),
       quotas_(static_config_),

@@ -24,6 +24,7 @@ def test_a_broker_serves_and_stops(kz, tmp_path, settings):
         cluster.tool("console-producer", "--topic", "t", "--max-block-ms", LONG_MAX, input="a\n", check=0)
         assert cluster.tool("console-consumer", "--topic", "t", "--from-beginning", "--max-messages", 1, "--group", "g", check=0).stdout == "a\n"
         assert cluster.brokers[0].stop() == 143
+        assert ("replication.quota.window.num=2147483647: 65536 is used" in cluster.brokers[0].process.output()) == ("window" in settings)
     finally:
         cluster.close()
 

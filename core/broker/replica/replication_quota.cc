@@ -5,8 +5,7 @@
 namespace kz::broker {
 
 ReplicationQuota::ReplicationQuota(int32_t samples, Duration length) : length_(length) {
-  constexpr int32_t kSamplesMax = 1 << 16;  // 18 hours at least
-  window_.with([&](Window& w) { w.samples.resize(static_cast<size_t>(std::clamp(samples, 1, kSamplesMax))); });
+  window_.with([&](Window& w) { w.samples.resize(static_cast<size_t>(std::max(samples, 1))); });
 }
 
 void ReplicationQuota::record(int64_t bytes, TimePoint now) {
