@@ -9,6 +9,7 @@
 #include "cmd/dev_verbs.h"
 #include "cmd/kafka/config_providers.h"
 #include "cmd/logging.h"
+#include "cmd/rows.h"
 #include "cmd/server/dev.h"
 #include "core/base/error_text.h"
 #include "storage/fs.h"
@@ -38,6 +39,12 @@ constexpr Option kOptions[] = {
      "of several brokers."},
     {"fresh", ArgKind::kFlag, "", "Begin with no data. Only on a directory that kz dev made."},
     {"verbose", ArgKind::kFlag, "", "Log to standard output instead of kz-dev.log in the data directory."},
+    {.name = "output",
+     .kind = ArgKind::kString,
+     .metavar = kFormatNames,
+     .help = "With status: print the servers in this form, with keys that stay.",
+     .short_name = 'o',
+     .choices = kFormatNames},
 };
 
 int complain(const std::string& why) {
@@ -150,6 +157,9 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   const int64_t brokers = parsed.number("brokers");
   if (brokers < 1 || brokers > kBrokersMax) {
     return complain("--brokers " + std::to_string(brokers) + ": 1 to " + std::to_string(kBrokersMax) + " are possible");
+  }
+  if (parsed.has("output") && (parsed.words().empty() || parsed.words()[0] != "status")) {
+    return complain("--output goes with status: `kz dev status -o " + parsed.get("output") + "`");
   }
   if (!parsed.words().empty()) return run_dev_verb(kDevCommand, parsed);
   auto read = dev_options(parsed, brokers);

@@ -4,10 +4,13 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <cstdio>
 #include <cstdlib>
 
 #include "cmd/daemon.h"
+#include "cmd/rows.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
@@ -36,6 +39,27 @@ std::string status_of(const DevServer& dev, const std::string& host) {
     out += fmt::format("broker {}   {}:{}  {}\n", b.id, host, b.port, b.running ? "running" : "stopped");
   }
   return out;
+}
+
+// The same as a list of rows in JSON, for print_servers().
+std::string servers_of(const DevServer& dev, const std::string& host) {
+  using boost::json::array;
+  array rows;
+  rows.push_back(array{"zookeeper", nullptr, host, dev.zookeeper_port(), "running"});
+  for (const DevServer::Broker& b : dev.brokers()) {
+    rows.push_back(array{"broker", b.id, host, b.port, b.running ? "running" : "stopped"});
+  }
+  return boost::json::serialize(rows);
+}
+
+int print_servers(const std::string& answer, Format format) {
+  static constexpr Column kColumns[] = {{"server"}, {"id"}, {"host"}, {"port"}, {"state"}};
+  Rows rows(format, kColumns);
+  const boost::json::value servers = boost::json::parse(answer);
+  for (const boost::json::value& row : servers.as_array()) rows.add_values(row.as_array());
+  Output out;
+  rows.print(out);
+  return finish_output(out, 0);
 }
 
 // Where a kz dev runs now, of the directories that it takes by itself.
@@ -90,15 +114,16 @@ int run_dev_verb(const Command& command, const Parsed& parsed) {
   if (words.size() > (verb == "status" ? 1 : 2)) return refuse_verb("'" + words.back() + "' is one word too many");
   for (const Option& o : command.options) {
     const std::string_view name = o.name;
-    if (name != "data-dir" && name != "brokers" && parsed.has(name)) {
+    if (name != "data-dir" && name != "brokers" && name != "output" && parsed.has(name)) {
       return refuse_verb(o.spelled() + " is for the start of a kz dev, not for " + verb);
     }
   }
   const auto directory = find_running(parsed);
   if (!directory) return refuse_verb(directory.error());
-  const auto answer = ask_dev(*directory, words);
+  const auto answer = ask_dev(*directory, parsed.has("output") ? std::vector<std::string>{"servers"} : words);
   if (!answer) return refuse_verb("none runs on " + *directory);
   if (!*answer) return refuse_verb(answer->error());
+  if (parsed.has("output")) return print_servers(**answer, format_of(parsed.get("output")));
   std::fputs((*answer)->c_str(), stdout);
   return 0;
 }
@@ -106,6 +131,7 @@ int run_dev_verb(const Command& command, const Parsed& parsed) {
 std::optional<DevAnswer> obey_dev_verb(DevServer& dev, const std::string& host, const std::vector<std::string>& words) {
   const std::string verb = words.empty() ? "" : words[0];
   if (verb == "status") return status_of(dev, host);
+  if (verb == "servers") return servers_of(dev, host);
   if (verb == "stop" && words.size() == 1) {
     request_stop();
     return std::nullopt;

@@ -19,6 +19,7 @@ namespace {
 namespace json = boost::json;
 
 bool is_number(const json::value& v) { return v.is_int64() || v.is_uint64() || v.is_double(); }
+bool is_control(char c) { return static_cast<unsigned char>(c) < ' '; }
 bool is_scalar(const json::value& v) { return !v.is_object() && !v.is_array(); }
 
 // In one line. Boost's own text of 12.5 is 1.25E1.
@@ -195,7 +196,7 @@ std::string& Rows::text() {
   return text_.back();
 }
 
-void Rows::keep(json::array row) {
+void Rows::add_values(json::array row) {
   KZ_ASSERT(row.size() == columns_.size());
   ++count_;
   std::string& text = this->text();
@@ -221,6 +222,8 @@ void Rows::keep_cells(std::string& cells, const json::array& row) {
     const bool bar = terminal_ && column.bar && value.is_int64();
     std::string text = bar ? progress_bar(value.get_int64()) : cell_text(value);
     if (text.empty()) text = "-";  // awk counts the columns of each line alike
+    // A line a row, and nothing that a terminal would obey: names and records are anybody's text.
+    if (std::ranges::any_of(text, is_control)) text = json::serialize(json::string(text));
     s.width = std::max(s.width, width_of(text));
     s.right = s.right && (is_number(value) || value.is_null());
     put_cell(cells, {column.tone == nullptr ? Tone::kPlain : column.tone(value), text});
@@ -241,12 +244,14 @@ void Rows::print(Output& out) {
 
 void Rows::print_table(Output& out) const {
   const bool coloured = colours();
+  std::string line;
   const auto print_line = [&](const std::vector<Cell>& cells) {
-    std::string line;
+    line.clear();
     for (size_t i = 0; i < shown_.size(); ++i) {
-      const std::string padding(shown_[i].width - width_of(cells[i].text), ' ');
-      const std::string cell = coloured ? toned(cells[i].tone, cells[i].text) : std::string(cells[i].text);
-      line += (i == 0 ? "" : "  ") + (shown_[i].right ? padding + cell : cell + padding);
+      const size_t padding = shown_[i].width - width_of(cells[i].text);
+      line.append((i == 0 ? 0 : 2) + (shown_[i].right ? padding : 0), ' ');
+      line += coloured ? std::string_view(toned(cells[i].tone, cells[i].text)) : cells[i].text;
+      if (!shown_[i].right) line.append(padding, ' ');
     }
     line.erase(line.find_last_not_of(' ') + 1);
     out.line(line);

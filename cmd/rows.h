@@ -53,8 +53,9 @@ class Rows {
     boost::json::array row;
     row.reserve(sizeof...(values));
     (row.push_back(boost::json::value_from(values)), ...);
-    keep(std::move(row));
+    add_values(std::move(row));
   }
+  void add_values(boost::json::array row);
   // For long lists, once nothing can fail any more: rows leave as they come, but for a table's, whose columns may still
   // get wider. print() is to have the same out.
   void print_early(Output& out) { early_ = &out; }
@@ -66,7 +67,6 @@ class Rows {
     size_t width;
     bool right = true;  // only numbers
   };
-  void keep(boost::json::array row);
   std::string& text();
   void keep_cells(std::string& cells, const boost::json::array& row);
   void pass_on(Output& out);

@@ -1,5 +1,6 @@
 """`kz dev --brokers 3`: a cluster in one process, whose brokers stop, die and start while the others serve."""
 import contextlib
+import json
 import re
 import socket
 import stat
@@ -58,6 +59,16 @@ def three(kz, tmp_path):
     cluster = DevCluster(kz, tmp_path).start()
     yield cluster
     cluster.stop()
+
+
+def test_status_for_programs(three):
+    three.verb("stop", 1)
+    servers = json.loads(three.verb("status", "-o", "json").stdout)
+    assert [f"{s['host']}:{s['port']}" for s in servers] == [three.zk, *three.addresses.split(",")]
+    assert [(s["server"], s["id"], s["state"]) for s in servers] == [
+        ("zookeeper", None, "running"), ("broker", 0, "running"), ("broker", 1, "stopped"), ("broker", 2, "running")]
+    assert three.verb("status", "-o", "table").stdout.split()[:5] == ["SERVER", "ID", "HOST", "PORT", "STATE"]
+    assert "--output goes with status" in three.verb("start", 1, "-o", "json", check=1).stderr
 
 
 def test_brokers_come_and_go_under_a_writer(three):

@@ -119,3 +119,19 @@ def test_replicas_are_the_same(kz, cluster, topic, tmp_path):
         assert "unmatched" not in p.output()
     finally:
         p.kill()
+
+
+def test_replicas_are_reported_by_partition(kz, cluster, topic, tmp_path):
+    cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0:1:2,1:2:0", check=0)
+    cluster.tool("console-producer", "--topic", topic, "--sync", "--property", "parse.key=true", input="k\ta\nk\tb\n", check=0)
+    words = [kz, "replica-verification", "--broker-list", cluster.bootstrap, "--time", "-2", "--report-interval-ms", 100, "--max-wait-ms", 50,
+             "-o", "jsonl", "--topics-include"]
+    p = kzlib.Process([*words, topic], tmp_path / "log")
+    try:
+        kzlib.wait_for("a report", lambda: '"offset":2,"lag":0,"problems":[]}\n' in p.output())
+    finally:
+        p.kill()
+    first = [json.loads(line) for line in p.output().splitlines()[:2]]
+    assert [(row["topic"], row["partition"]) for row in first] == [(topic, 0), (topic, 1)]
+    refused = kzlib.run(*words, "no-such", check=1)
+    assert refused.stdout == "" and "no topic matches --topics-include" in refused.stderr

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "cmd/command_line.h"
 #include "cmd/kafka/get_offsets.h"
@@ -41,6 +42,7 @@ constexpr Option kReplicaVerificationOptions[] = {
      .metavar = "Integer: ms",
      .help = "How long a broker may wait for new records.",
      .default_value = "1000"},
+    kOutputOption,
     {.name = "report-interval-ms",
      .kind = ArgKind::kLong,
      .metavar = "Long: ms",
@@ -95,7 +97,11 @@ class ReplicaVerification {
         for (const BrokerId id : p.replicas) held_[id].push_back({name, index});
       }
     }
-    if (partitions.empty()) {
+    if (held_.empty()) {
+      if (!classic()) {
+        return std::unexpected(
+            illegal_argument("no topic matches --topics-include", "`kz topics --list` shows those that there are"));
+      }
       log::Logger("kafka.tools.ReplicaVerificationTool$")
           .error(
               "No topics found. [topics-include] if specified, is either filtering out all topics or there is no "
@@ -107,19 +113,43 @@ class ReplicaVerification {
       if (!offset) return std::unexpected(ToolError(offset.error()));
       next_[tp] = std::max<Offset>(*offset, 0);
     }
-    say("verification process is started.");
+    if (classic()) say("verification process is started.");
     for (auto reported = std::chrono::steady_clock::now(); !tool_.out.reader_gone();) {
-      if (!round()) return 1;
+      if (!round()) {
+        if (!classic()) report_rows();
+        return 1;
+      }
       const auto now = std::chrono::steady_clock::now();
       if (now - reported < std::chrono::milliseconds(o_.number("report-interval-ms"))) continue;
       reported = now;
-      say("max lag is " + std::to_string(lag_) + " for partition " + behind_.text() + " at offset " +
-          std::to_string(next_[behind_]) + " among " + std::to_string(next_.size()) + " partitions");
+      classic() ? report_most_behind() : report_rows();
     }
     return 0;
   }
 
  private:
+  struct Found {
+    int64_t lag = 0;
+    std::vector<std::string> problems;  // since the last report
+  };
+  bool classic() const { return tool_.format == Format::kClassic; }
+
+  void report_most_behind() {
+    const auto most = std::ranges::max_element(found_, {}, [](const auto& one) { return one.second.lag; });
+    say("max lag is " + std::to_string(most->second.lag) + " for partition " + most->first.text() + " at offset " +
+        std::to_string(next_[most->first]) + " among " + std::to_string(next_.size()) + " partitions");
+  }
+
+  void report_rows() {
+    static constexpr Column kColumns[] = {{"topic"}, {"partition"}, {"offset"}, {"lag"}, {"problems"}};
+    Rows rows(tool_.format, kColumns);
+    for (auto& [tp, found] : found_) {
+      rows.add(tp.topic, tp.partition, next_[tp], found.lag, std::exchange(found.problems, {}));
+    }
+    rows.print(tool_.out);
+    tool_.out.flush();
+  }
+
   void say(const std::string& text) {
     tool_.out.line(log_timestamp() + ": " + text);
     tool_.out.flush();
@@ -164,16 +194,13 @@ class ReplicaVerification {
         }
       }
     }
-    lag_ = -1;
     for (const auto& [tp, replicas] : fetched) {
       const ReplicaComparison result = compare_replicas(tp, next_[tp], replicas);
-      for (const std::string& problem : result.problems) say(problem);
+      Found& found = found_[tp];
+      for (const std::string& problem : result.problems) classic() ? say(problem) : found.problems.push_back(problem);
       if (result.shifted) return false;
       next_[tp] = result.next;
-      if (result.lag > lag_) {
-        lag_ = result.lag;
-        behind_ = tp;
-      }
+      found.lag = result.lag;
     }
     return true;
   }
@@ -183,8 +210,7 @@ class ReplicaVerification {
   std::map<std::string, kafka::Uuid> ids_;
   std::map<BrokerId, std::vector<TopicPartition>> held_;
   std::map<TopicPartition, Offset> next_;
-  int64_t lag_ = -1;
-  TopicPartition behind_;
+  std::map<TopicPartition, Found> found_;
 };
 
 int run_replica_verification(const Invocation& invocation, const Parsed& parsed) {
@@ -247,7 +273,9 @@ const Command kReplicaVerificationCommand{
     .synopsis = "--broker-list HOSTS [--topics-include REGEX] [--time TIME]",
     .description =
         "Reads all replicas side by side until interrupted and tells where they differ, and every "
-        "--report-interval-ms how far behind the last one is, as Apache's kafka-replica-verification.sh does.",
+        "--report-interval-ms how far behind the last one is, as Apache's kafka-replica-verification.sh does. With "
+        "--output each report has all partitions: the offset up to which they were compared, the lag, and the "
+        "differences found since the report before.",
     .options = kReplicaVerificationOptions,
     .grammar = Grammar::kJoptUncaught,
     .run = run_replica_verification};

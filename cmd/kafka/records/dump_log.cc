@@ -5,6 +5,8 @@
 
 #include "cmd/command_line.h"
 #include "cmd/kafka/plain_error.h"
+#include "cmd/kafka/records/dump_printer.h"
+#include "cmd/kafka/tool.h"
 #include "cmd/kafka/value_errors.h"
 #include "cmd/logging.h"
 #include "cmd/output.h"
@@ -54,13 +56,7 @@ constexpr Option kDumpLogOptions[] = {
      .help = "How values are shown; as --key-decoder-class.",
      .default_value = kStringDecoder},
     {.name = "verify-index-only", .help = "Compare indexes with their logs without printing their entries."},
-    {.name = "output",
-     .kind = ArgKind::kString,
-     .metavar = "String: jsonl",
-     .help = "Print an object of JSON in each line; status 1 when indexes and logs disagree.",
-     .short_name = 'o',
-     .choices = "jsonl",
-     .own = true},
+    kOutputOption,
 };
 
 storage::DumpOptions read_dump_options(const Parsed& parsed) {
@@ -117,7 +113,8 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
   const storage::DumpOptions options = read_dump_options(parsed);
   storage::FileSystem& fs = storage::posix_fs();
   Output out;
-  const auto print = [&](std::string_view text) { out.put(text); };
+  DumpPrinter printer(format_of(parsed.get("output")), out);
+  const auto print = [&](std::string_view text) { printer.put(text); };
   const auto complain = [&](std::string_view text) {
     out.flush();
     std::fwrite(text.data(), 1, text.size(), stderr);
@@ -129,6 +126,7 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
     for (const std::string& file : files_of(fs, files.substr(from, comma - from))) {
       if (const auto done = storage::dump_file(fs, file, options, print, complain, findings); !done) {
         const storage::Thrown& e = done.error();
+        printer.finish();
         const int status = finish_output(out, 1);
         // Java's words for a name without a dot.
         const bool other_file = e.exception == "java.lang.StringIndexOutOfBoundsException" && invocation.by_own_name();
@@ -139,6 +137,7 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
     }
     from = comma + 1;
   }
+  printer.finish();
   const std::string found = findings.text();
   const int status = finish_output(out, options.batches.json && !found.empty() ? 1 : 0);
   complain(found);
@@ -156,11 +155,15 @@ const Command kDumpLogCommand{
     .description =
         "Shows batches, records, index entries, aborted transactions and producers of the files of a partition's "
         "directory, of Apache's brokers or kz's, running or not. What an index and its log disagree on comes last, on "
-        "standard error.",
+        "standard error, with --output also as status 1. Tables are printed at the end of each file, one for each kind "
+        "of "
+        "thing in it; the other forms as they come.",
     .options = kDumpLogOptions,
     .grammar = Grammar::kJoptUncaught,
     .run = run_dump_log,
     .value_error = report_value_error,
-    .examples = "kz dump-log --files /var/lib/kafka/orders-0/00000000000000000000.log --print-data-log\n"};
+    .examples =
+        "kz dump-log --files /var/lib/kafka/orders-0/00000000000000000000.log --print-data-log\n"
+        "kz dump-log --files /var/lib/kafka/orders-0 -o table\n"};
 
 }  // namespace kz::cmd

@@ -45,6 +45,12 @@ TEST_CASE("rows in every form") {
         "  configs: {}\n");
 }
 
+TEST_CASE("a cell neither breaks its line nor speaks to the terminal") {
+  Rows rows(Format::kTable, std::span(kColumns).first(1));
+  rows.add("a\nb\x1b[2J");
+  CHECK(printed([&](Output& out) { rows.print(out); }) == "TOPIC\n\"a\\nb\\u001b[2J\"\n");
+}
+
 TEST_CASE("rows that leave one by one make the same text") {
   for (const char* format : {"table", "json", "jsonl", "yaml"}) {
     CAPTURE(format);

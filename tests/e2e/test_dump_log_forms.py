@@ -1,0 +1,43 @@
+"""dump-log's --output: all forms tell the same as its lines of JSON, which tests/interop compares with Apache's text."""
+import json
+import shutil
+
+import kzlib
+
+PARTITION = kzlib.REPO / "tests/golden/kafka_files/3.4.0/x-0"
+LOG = PARTITION / "00000000000000000002.log"
+
+
+def dumped(kz, form, files, *options, check=0):
+    return kzlib.run(kz, "dump-log", "--files", files, "-o", form, *options, check=check).stdout
+
+
+def objects(kz, files, *options):
+    return [json.loads(line) for line in dumped(kz, "jsonl", files, *options).splitlines()]
+
+
+def test_json_and_yaml(kz):
+    expected = objects(kz, PARTITION, "--print-data-log")
+    assert json.loads(dumped(kz, "json", PARTITION, "--print-data-log")) == expected
+    items = ("\n" + dumped(kz, "yaml", PARTITION, "--print-data-log")).split("\n- ")[1:]
+    assert [item.splitlines()[0] for item in items] == [f"kind: {row['kind']}" for row in expected]
+    assert [line.split(": ")[0].strip() for line in items[-1].splitlines()] == list(expected[-1])
+
+
+def test_a_table_for_each_kind(kz):
+    expected = objects(kz, LOG, "--deep-iteration")
+    for form in "table", "wide":
+        name, rest = dumped(kz, form, LOG, "--deep-iteration").split("\n", 1)
+        assert name == f"{LOG}:"
+        tables = [[line.split() for line in table.splitlines()] for table in rest.split("\n\n")]
+        for kind, (titles, *rows) in zip(("batch", "control", "record"), tables, strict=True):
+            key = "last_offset" if kind == "batch" else "offset"
+            column = titles.index(key.upper().replace("_", "-"))
+            assert [int(row[column]) for row in rows] == [row[key] for row in expected if row["kind"] == kind]
+        assert ("CRC" in tables[0][0]) == (form == "wide")
+
+
+def test_a_document_is_whole_when_a_file_fails(kz, tmp_path):
+    shutil.copy(LOG, tmp_path)
+    found = json.loads(dumped(kz, "json", f"{tmp_path / LOG.name},{tmp_path / '00000000000000000009.log'}", check=1))
+    assert found[1]["kind"] == "batch"
