@@ -45,8 +45,8 @@ endif()
 # Where requests, records and transactions pass is optimised whole: these folders, but for the files that serve operators and the start.
 # The rest, three quarters of the program, is built in half the time with -Og, and is no larger. Regular expressions, without ".cc".
 set(KZ_HOT "core/(base|bytes|broker/replica|client|kafka|kafka/record|kafka/schema|log|zab|zk)/[^/]+"
-    "(net|storage|storage/kafka|storage/zk)/[^/]+" "core/broker/api/(fetch|list_offsets|metadata|offset_commit|offset_fetch|produce|table)"
-    "storage/kafka/dump/batch_text" "cmd/kafka/groups/group_lag")
+    "(net|storage|storage/kafka|storage/zk)/[^/]+" "core/broker/api/(fetch|list_groups|list_offsets|metadata|offset_commit|offset_fetch|produce|table)"
+    "core/broker/group/coordinator_overview" "storage/kafka/dump/batch_text" "cmd/kafka/groups/(group_lag|offset_table)")
 set(KZ_HOT_BUT "core/base/(java_regex|json_fields|properties)"
     "core/client/(admin.*|broker_release|consumer_positions|controllers|find_coordinator|group_member.*|peer_.*|sasl_login|transactions|zk_.*)"
     "core/zk/(admin_commands|.*config.*|digest_md5|four_letter|jaas|jackson|jvm_flags|monitor|pipeline_info)"

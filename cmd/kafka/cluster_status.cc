@@ -73,11 +73,9 @@ void ask_log_dirs(AdminSession& session, ClusterStatus& cluster) {
 
 void ask_groups(AdminSession& session, ClusterStatus& status) {
   GroupRequests requests(session, kStatusTimeout);
-  const auto listed = requests.list();
-  if (!listed) return note_unanswered(status, "the groups", listed.error());
-  std::vector<std::string> names;
-  for (const auto& group : *listed) names.push_back(group.id);
-  const auto lags = GroupLags::find(session, requests, names);
+  const auto names = requests.names();
+  if (!names) return note_unanswered(status, "the groups", names.error());
+  const auto lags = GroupLags::find(session, requests, *names);
   if (!lags) return note_unanswered(status, "the groups' lag", lags.error());
   auto& out = status.groups;
   lags->each([&](const GroupLag& g) { out.push_back({g.group, g.description.state, g.total()}); });

@@ -3,8 +3,6 @@
 #include <charconv>
 #include <cstdio>
 
-#include "core/base/utf8.h"
-
 namespace kz::cmd {
 
 std::vector<std::string> java_split(const std::string& text) {
@@ -52,12 +50,6 @@ ToolError admin_operation(std::string message, std::string hint_text) {
 
 ToolError admin_command_failed(std::string message, std::string hint_text) {
   return {"kafka.common.AdminCommandFailedException", std::move(message), std::move(hint_text)};
-}
-
-void put_cell(std::string& line, std::string_view text, size_t width) {
-  const size_t length = utf16_length(text);
-  line += text;
-  line.append(length < width ? width - length + 1 : 1, ' ');
 }
 
 ToolError caused_by(ToolError error, const ToolError& cause) {

@@ -9,6 +9,7 @@
 
 #include "cmd/kafka/tool.h"
 #include "core/base/topic_partition.h"
+#include "core/base/utf8.h"
 
 namespace kz::cmd {
 
@@ -50,7 +51,11 @@ ToolError admin_operation(std::string message, std::string hint_text = {});     
 ToolError admin_command_failed(std::string message, std::string hint_text = {});  // AdminCommandFailedException
 ToolError caused_by(ToolError error, const ToolError& cause);
 // Appends "%-20s", and a space behind it.
-void put_cell(std::string& line, std::string_view text, size_t width);
+inline void put_cell(std::string& line, std::string_view text, size_t width) {
+  const size_t length = utf16_length(text);
+  line += text;
+  line.append(length < width ? width - length + 1 : 1, ' ');
+}
 
 // What Future.get() throws for a call that failed.
 ToolError execution_exception(const ToolError& cause);

@@ -37,23 +37,30 @@ def seconds(argv, runs, stdout=subprocess.PIPE):
 
 
 def listings(dev, apache):
-    def row(line, goal):
+    def row(line, among, goal):
         name, *words = line.split()
         words = ["--bootstrap-server", dev.bootstrap, *words]
         ours = seconds([dev.kz, name, *words], 20)
-        theirs = apache and name in CLASSES and seconds(kzlib.java_command("3.4.0", CLASSES[name], *words), 1)
-        return line, f"{ours * 1000:.1f} ms", f"Apache {theirs * 1000:,.0f} ms" if theirs else "", goal
+        theirs = apache and goal and name in CLASSES and seconds(kzlib.java_command("3.4.0", CLASSES[name], *words), 1)
+        return f"{line}, {among}", f"{ours * 1000:.1f} ms", f"Apache {theirs * 1000:,.0f} ms" if theirs else "", goal
 
+    def commit(count):
+        groups = [f"group-{i}" for i in range(count)]
+        (dev.dir / "plan").write_text("".join(f"{g},t,{p},0\n" for g in groups for p in range(100)))
+        dev.tool("consumer-groups", "--reset-offsets", "--execute", "--from-file", dev.dir / "plan",
+                 *(word for g in groups for word in ("--group", g)), check=0)
+
+    yield "/bin/true: what starting any program costs here", f"{seconds(['/bin/true'], 20) * 1000:.1f} ms", "", ""
     dev.create_topic("t", 100)
-    groups = [f"group-{i}" for i in range(1000)]
-    (dev.dir / "plan").write_text("".join(f"{g},t,{p},0\n" for g in groups for p in range(100)))
-    dev.tool("consumer-groups", "--reset-offsets", "--execute", "--from-file", dev.dir / "plan",
-             *(word for g in groups for word in ("--group", g)), check=0)
+    commit(10)
     for line in LISTINGS:
-        yield row(line, "10 ms")
-    yield row("consumer-groups --describe --all-groups", "300 ms")
+        yield row(line, "10 groups", "10 ms")
+    commit(1000)
+    for line in "consumer-groups --list", "groups --list":
+        yield row(line, "1,000 groups", "")
+    yield row("consumer-groups --describe --all-groups", "1,000 groups", "300 ms")
     dev.create_topic("of-10000", 10000)
-    yield row("topics --describe --topic of-10000", "300 ms")
+    yield row("topics --describe --topic of-10000", "10,000 partitions", "300 ms")
 
 
 def dump_log(dev):
@@ -88,7 +95,7 @@ def main():
     args = parser.parse_args()
     kzlib.Jvm.as_shipped = True
     build = args.build.resolve()
-    print("| among 1,000 groups of 100 partitions | kz | beside | to reach |\n|---|---|---|---|")
+    print("| groups read a topic of 100 partitions | kz | beside | to reach |\n|---|---|---|---|")
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
         dev = kzlib.Dev(build / "kz", directory, properties=AUTHORIZER).start()
         try:

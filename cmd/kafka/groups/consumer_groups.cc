@@ -163,11 +163,7 @@ int run_consumer_groups(const Invocation& invocation, const Parsed& parsed) {
 
 std::expected<std::vector<std::string>, ToolError> GroupTool::groups() {
   if (!options().has("all-groups")) return options().all("group");
-  const auto listed = requests.list();
-  if (!listed) return std::unexpected(listed.error());
-  std::vector<std::string> out;
-  for (const auto& group : *listed) out.push_back(group.id);
-  return out;
+  return requests.names();
 }
 
 void GroupTool::hint_at_groups() {

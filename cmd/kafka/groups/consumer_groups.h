@@ -71,6 +71,9 @@ class GroupLags {
   ByPartition<int64_t> ends_;
 };
 
+// In the original's layout, behind an empty line.
+void print_offset_table(Output& out, const GroupLag& group);
+
 // Of a group without members.
 Done commit_group_offsets(AdminSession& session, const std::string& group, const NewOffsets& offsets);
 

@@ -11,8 +11,6 @@
 namespace kz::cmd {
 namespace {
 
-std::string number_or_dash(const std::optional<int64_t>& value) { return value ? std::to_string(*value) : "-"; }
-
 // What comes before a group's table, and whether there is one.
 bool announce(Output& out, const std::string& group, const std::string& state, size_t rows) {
   if (state == "Dead") {
@@ -27,41 +25,6 @@ bool announce(Output& out, const std::string& group, const std::string& state, s
                  group.c_str());
   }
   return rows > 0;
-}
-
-void print_offset_table(Output& out, const GroupLag& g) {
-  static const GroupMember kNobody{"-", "", "-", "-", {}};
-  const auto member_of = [&](const PartitionLag& p) -> const GroupMember& {
-    return p.member ? g.description.members[*p.member] : kNobody;
-  };
-  const size_t group_width = std::max<size_t>(15, g.group.size());
-  size_t topic_width = 15, id_width = 15, host_width = 15;
-  for (const auto& p : g.partitions) {
-    topic_width = std::max(topic_width, p.partition.topic.size());
-    id_width = std::max(id_width, member_of(p).id.size());
-    host_width = std::max(host_width, member_of(p).host.size());
-  }
-  std::string line;
-  const auto row = [&](std::string_view group, std::string_view topic, std::string_view partition,
-                       std::string_view committed, std::string_view end, std::string_view lag,
-                       const GroupMember& member) {
-    line.clear();
-    put_cell(line, group, group_width);
-    put_cell(line, topic, topic_width);
-    put_cell(line, partition, 10);
-    for (const std::string_view number : {committed, end, lag}) put_cell(line, number, 15);
-    put_cell(line, member.id, id_width);
-    put_cell(line, member.host, host_width);
-    line += member.client_id;
-    out.line(line);
-  };
-  out.put("\n");
-  row("GROUP", "TOPIC", "PARTITION", "CURRENT-OFFSET", "LOG-END-OFFSET", "LAG",
-      {"CONSUMER-ID", "", "CLIENT-ID", "HOST", {}});
-  for (const auto& p : g.partitions) {
-    row(g.group, p.partition.topic, std::to_string(p.partition.partition), number_or_dash(p.committed),
-        number_or_dash(p.end), number_or_dash(p.lag()), member_of(p));
-  }
 }
 
 std::string assignment_text(const std::vector<TopicPartition>& assignment) {

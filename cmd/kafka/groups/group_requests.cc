@@ -1,7 +1,9 @@
 #include "cmd/kafka/groups/group_requests.h"
 
 #include <algorithm>
+#include <functional>
 #include <thread>
+#include <utility>
 
 #include "cmd/kafka/java_text.h"
 #include "core/base/text.h"
@@ -66,15 +68,27 @@ GroupDescription newer_description_of(const kafka::ConsumerGroupDescribeResponse
 template <class Topics>
 CommittedOffsets offsets_of(const Topics& topics) {
   CommittedOffsets out;
+  bool sorted = true;  // as kz's brokers answer
   for (const auto& topic : topics) {
+    sorted = sorted && (out.empty() || out.back().first.topic < topic.name);
+    int32_t before = -1;
     for (const auto& p : topic.partitions) {
-      if (p.error_code == ErrorCode::kNone && p.committed_offset >= 0) {
-        out.push_back({{topic.name, p.partition_index}, p.committed_offset});
-      }
+      if (p.error_code != ErrorCode::kNone || p.committed_offset < 0) continue;
+      sorted = sorted && std::exchange(before, p.partition_index) < p.partition_index;
+      out.emplace_back(TopicPartition{topic.name, p.partition_index}, p.committed_offset);
     }
   }
-  std::sort(out.begin(), out.end());
+  if (!sorted) std::sort(out.begin(), out.end());
   return out;
+}
+
+// Each once: one that moves meanwhile may be seen twice.
+void sort_by_name(std::vector<ListedGroup>& groups) {
+  const auto not_before = [](const ListedGroup& a, const ListedGroup& b) { return a.id.compare(b.id) >= 0; };
+  if (std::adjacent_find(groups.begin(), groups.end(), not_before) == groups.end()) return;
+  std::sort(groups.begin(), groups.end(), std::not_fn(not_before));
+  groups.erase(std::unique(groups.begin(), groups.end(), [](const auto& a, const auto& b) { return a.id == b.id; }),
+               groups.end());
 }
 
 // The coordinator of each group, or why it is not known. Brokers before 3.0 tell one at a time.
@@ -114,8 +128,9 @@ std::map<std::string, AdminResult<BrokerId>> find_coordinators(AdminSession& ses
 }  // namespace
 
 std::string ListedGroup::type_name() const {
+  if (type.empty()) return type;
   for (const char* name : {"Classic", "Consumer", "Share", "Streams"}) {
-    if (lower(name) == lower(type)) return name;
+    if (equals_ignore_case(name, type)) return name;
   }
   return type;
 }
@@ -127,22 +142,31 @@ std::expected<std::vector<ListedGroup>, ToolError> GroupRequests::list_by(int16_
     return std::unexpected(
         execution_exception({"org.apache.kafka.common.KafkaException", "Failed to find brokers to send ListGroups"}));
   }
-  std::map<std::string, ListedGroup> groups;  // one that moves meanwhile may be seen twice
-  for (const auto& [broker, answer] : *answers) {
+  std::vector<ListedGroup> out;
+  for (auto& [broker, answer] : *answers) {
     if (!answer) return std::unexpected(execution_exception(answer.error()));
     if (answer->body.error_code != ErrorCode::kNone) {
       return std::unexpected(execution_exception(AdminError::of(answer->body.error_code)));
     }
-    for (const auto& group : answer->body.groups) {
-      coordinators_.insert_or_assign(coordinators_.end(), group.group_id, broker);
-      ListedGroup& listed = groups.try_emplace(groups.end(), group.group_id)->second;
-      listed = {group.group_id, group.group_state, {}, group.protocol_type};
-      if constexpr (requires { group.group_type; }) listed.type = group.group_type;
+    if (out.empty()) out.reserve(answer->body.groups.size() * answers->size());
+    for (auto& group : answer->body.groups) {
+      ListedGroup& listed = out.emplace_back(std::move(group.group_id), std::move(group.group_state), std::string(),
+                                             std::move(group.protocol_type), broker);
+      if constexpr (requires { group.group_type; }) listed.type = std::move(group.group_type);
     }
   }
-  std::vector<ListedGroup> out;
-  out.reserve(groups.size());
-  for (auto& [id, group] : groups) out.push_back(std::move(group));
+  sort_by_name(out);
+  return out;
+}
+
+std::expected<std::vector<std::string>, ToolError> GroupRequests::names() {
+  auto groups = list();
+  if (!groups) return std::unexpected(groups.error());
+  std::vector<std::string> out;
+  for (ListedGroup& group : *groups) {
+    coordinators_.insert_or_assign(coordinators_.end(), group.id, group.coordinator);
+    out.push_back(std::move(group.id));
+  }
   return out;
 }
 

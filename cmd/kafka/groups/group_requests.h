@@ -18,6 +18,7 @@ struct ListedGroup {
   std::string state;     // "" where the broker does not tell (before 2.6)
   std::string type;      // "classic", "consumer", "share", "streams"; "" likewise (before 3.7)
   std::string protocol;  // "consumer"; "" for groups that only commit offsets
+  BrokerId coordinator = -1;
 
   std::string type_name() const;  // as the original's tools write it: "Classic"
 };
@@ -51,6 +52,8 @@ class GroupRequests {
 
   // The consumer groups of all brokers, by name. states: only groups in one of them; none = all.
   std::expected<std::vector<ListedGroup>, ToolError> list(const std::vector<std::string>& states = {});
+  // The names alone, to ask more about them.
+  std::expected<std::vector<std::string>, ToolError> names();
   // Groups of every kind, with their types where brokers know them.
   std::expected<std::vector<ListedGroup>, ToolError> list_all();
   // Consumer groups of these types, "classic" and "consumer"; none = both. Brokers that know no types have classic ones

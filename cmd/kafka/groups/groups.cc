@@ -39,21 +39,23 @@ constexpr Option kGroupsOptions[] = {
     kWatchOption,
 };
 
-bool is_asked_for(const ListedGroup& group, const Parsed& o) {
-  const std::string type = lower(group.type);
-  if (o.has("group-type")) {
-    return type == lower(o.get("group-type")) && (!o.has("protocol") || group.protocol == o.get("protocol"));
+void keep_asked_for(std::vector<ListedGroup>& groups, const Parsed& o) {
+  const std::string type = o.has("share") ? "share" : o.has("streams") ? "streams" : o.get("group-type");
+  if (!type.empty()) std::erase_if(groups, [&](const ListedGroup& g) { return !equals_ignore_case(g.type, type); });
+  if (const auto protocol = o.maybe("protocol")) {
+    std::erase_if(groups, [&](const ListedGroup& g) { return g.protocol != *protocol; });
   }
-  if (o.has("protocol")) return group.protocol == o.get("protocol");
-  if (o.has("consumer")) return group.protocol == "consumer" || group.protocol.empty() || type == "consumer";
-  return (!o.has("share") || type == "share") && (!o.has("streams") || type == "streams");
+  if (!o.has("consumer")) return;
+  std::erase_if(groups, [](const ListedGroup& g) {
+    return g.protocol != "consumer" && !g.protocol.empty() && !equals_ignore_case(g.type, "consumer");
+  });
 }
 
 std::expected<int, ToolError> list_all_groups(Tool& tool) {
   tool.session.set_timeout(static_cast<int32_t>(kGroupsTimeout.count()));
   auto groups = GroupRequests(tool.session, kGroupsTimeout).list_all();
   if (!groups) return std::unexpected(groups.error());
-  std::erase_if(*groups, [&](const ListedGroup& g) { return !is_asked_for(g, tool.options); });
+  keep_asked_for(*groups, tool.options);
   if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"group"}, {"type"}, {"protocol"}, {"state"}};
     Rows rows(tool.format, kColumns);
@@ -63,8 +65,9 @@ std::expected<int, ToolError> list_all_groups(Tool& tool) {
   }
   size_t width = 20;
   for (const auto& g : *groups) width = std::max({width, utf16_length(g.id), utf16_length(g.protocol)});
+  std::string line;
   const auto row = [&](std::string_view id, std::string_view type, std::string_view protocol, bool title) {
-    std::string line;
+    line.clear();
     for (const std::string_view cell : {id, type, protocol}) put_cell(line, cell, width);
     if (title) line.pop_back();  // no space behind the last title
     tool.out.line(line);

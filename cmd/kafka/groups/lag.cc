@@ -74,13 +74,9 @@ std::expected<int, ToolError> show_lag(Tool& tool) {
   const auto& words = tool.options.words();
   tool.session.set_timeout(static_cast<int32_t>(kLagTimeout.count()));
   GroupRequests requests(tool.session, kLagTimeout);
-  std::vector<std::string> names = words;
-  if (words.empty()) {
-    const auto listed = requests.list();
-    if (!listed) return std::unexpected(listed.error());
-    for (const auto& group : *listed) names.push_back(group.id);
-  }
-  const auto groups = GroupLags::find(tool.session, requests, names);
+  const auto names = words.empty() ? requests.names() : words;
+  if (!names) return std::unexpected(names.error());
+  const auto groups = GroupLags::find(tool.session, requests, *names);
   if (!groups) return std::unexpected(groups.error());
   std::vector<GroupSum> sums;
   groups->each([&](const GroupLag& g) { sums.push_back(sum_of(g)); });

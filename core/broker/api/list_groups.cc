@@ -10,6 +10,7 @@ void handle(const Services& services, RequestContext& context, kafka::ListGroups
   std::vector<GroupCoordinator::Overview> all;
   kafka::ListGroupsResponse response;
   response.error_code = services.groups->list(request.states_filter, all);
+  response.groups.reserve(all.size());
   for (GroupCoordinator::Overview& one : all) {
     response.groups.push_back(
         {std::move(one.id), std::move(one.protocol_type), std::string(group_state_name(one.state))});

@@ -153,32 +153,6 @@ ErrorCode GroupCoordinator::fetch(const std::string& group,
   return unless_given_up(*slot, ErrorCode::kNone);
 }
 
-ErrorCode GroupCoordinator::list(const std::vector<std::string>& states, std::vector<Overview>& out) {
-  if (!active_) return ErrorCode::kCoordinatorNotAvailable;
-  const bool loading = topic_.loading();
-  for (const SlotPtr& slot : groups_.all()) {
-    Overview one = slot->with([](Slot& s) { return Overview{s.group.id(), s.group.protocol_type(), s.group.state()}; });
-    const std::string_view name = group_state_name(one.state);
-    if (states.empty() || std::ranges::find(states, name) != states.end()) out.push_back(std::move(one));
-  }
-  std::ranges::sort(out, {}, &Overview::id);
-  return loading ? ErrorCode::kCoordinatorLoadInProgress : ErrorCode::kNone;
-}
-
-std::vector<GroupCoordinator::Figures> GroupCoordinator::figures() const {
-  std::vector<Figures> out;
-  for (const SlotPtr& slot : groups_.all()) {
-    out.push_back(slot->with([](const Slot& s) {
-      Figures one{s.group.id(), s.group.state(), s.group.members().size(), {}};
-      one.committed.reserve(s.group.offsets().size());
-      for (const auto& [tp, committed] : s.group.offsets()) one.committed.emplace_back(tp, committed.offset);
-      return one;
-    }));
-  }
-  std::ranges::sort(out, {}, &Figures::id);
-  return out;
-}
-
 GroupCoordinator::Description GroupCoordinator::describe(const std::string& group) {
   Description out;
   const auto slot = find(group, EmptyId::kAllowed);
