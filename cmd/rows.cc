@@ -12,6 +12,7 @@
 
 #include "core/base/check.h"
 #include "core/base/text.h"
+#include "core/base/utf8.h"
 
 namespace kz::cmd {
 namespace {
@@ -19,7 +20,6 @@ namespace {
 namespace json = boost::json;
 
 bool is_number(const json::value& v) { return v.is_int64() || v.is_uint64() || v.is_double(); }
-bool is_control(char c) { return static_cast<unsigned char>(c) < ' '; }
 bool is_scalar(const json::value& v) { return !v.is_object() && !v.is_array(); }
 
 // In one line. Boost's own text of 12.5 is 1.25E1.
@@ -36,6 +36,25 @@ std::string compact(const json::value& v) {
     return "{" + out + "}";
   }
   return v.is_double() ? fmt::format("{}", v.get_double()) : json::serialize(v);
+}
+
+// Of what JSON may leave as it is, YAML's parsers refuse DEL, the C1 controls, U+FFFE and U+FFFF; terminals obey C1.
+// Their size in bytes where the text begins with one, else 0.
+size_t unprintable_size(std::string_view text) {
+  if (text[0] == '\x7f') return 1;
+  if (text[0] == '\xc2') return text.size() > 1 && (text[1] & 0xE0) == 0x80 ? 2 : 0;
+  return text[0] == '\xef' && (text.starts_with("\xef\xbf\xbe") || text.starts_with("\xef\xbf\xbf")) ? 3 : 0;
+}
+
+std::string printable(std::string_view json_text) {
+  std::string out;
+  while (!json_text.empty()) {
+    const size_t size = unprintable_size(json_text);
+    if (size == 0) out += json_text[0];
+    if (size > 0) each_utf16(json_text.substr(0, size), [&](char16_t c) { out += fmt::format("\\u{:04x}", int{c}); });
+    json_text.remove_prefix(std::max<size_t>(size, 1));
+  }
+  return out;
 }
 
 std::string scalar_text(const json::value& v) {
@@ -100,7 +119,7 @@ std::string yaml_string(std::string_view text) {
       std::all_of(small.begin(), small.end(), [&](char c) {
         return letter(c) || (c >= '0' && c <= '9') || std::string_view("._-/").find(c) != std::string_view::npos;
       });
-  return plain ? std::string(text) : json::serialize(json::string(text));
+  return plain ? std::string(text) : printable(json::serialize(json::string(text)));
 }
 
 // Lists of scalars and what is empty stay on their line, as in JSON.
@@ -125,7 +144,7 @@ void yaml_text(std::string& out, const json::value& v, size_t indent) {
       yaml_text(out, item, indent + 2);
     }
   } else {
-    out += (v.is_string() ? yaml_string(v.get_string()) : compact(v)) + "\n";
+    out += (v.is_string() ? yaml_string(v.get_string()) : printable(compact(v))) + "\n";
   }
 }
 
@@ -176,6 +195,15 @@ std::string toned(Tone tone, std::string_view text) {
   return kCodes[static_cast<size_t>(tone)] + std::string(text) + "\x1b[0m";
 }
 
+std::string on_one_line(std::string text) {
+  const char* const end = text.data() + text.size();
+  for (const char* p = text.data(); p != end; ++p) {
+    const auto c = static_cast<unsigned char>(*p);
+    if (c < ' ' || (c >= 0x7f && unprintable_size({p, end}) > 0)) return printable(json::serialize(json::string(text)));
+  }
+  return text;
+}
+
 std::string progress_bar(int64_t percent) {
   constexpr int64_t kWidth = 10;
   const auto done = static_cast<size_t>(std::clamp<int64_t>(percent, 0, 100) * kWidth / 100);
@@ -220,11 +248,10 @@ void Rows::keep_cells(std::string& cells, const json::array& row) {
     const Column& column = columns_[s.index];
     const json::value& value = row[s.index];
     const bool bar = terminal_ && column.bar && value.is_int64();
-    std::string text = bar ? progress_bar(value.get_int64()) : cell_text(value);
-    if (text.empty()) text = "-";  // awk counts the columns of each line alike
-    // A line a row, and nothing that a terminal would obey: names and records are anybody's text.
-    if (std::ranges::any_of(text, is_control)) text = json::serialize(json::string(text));
-    s.width = std::max(s.width, width_of(text));
+    std::string text = bar ? progress_bar(value.get_int64()) : on_one_line(cell_text(value));
+    if (text.empty()) text = "-";      // awk counts the columns of each line alike
+    constexpr size_t kWidthMax = 512;  // one long record must not make every line as long
+    if (const size_t width = width_of(text); width <= kWidthMax) s.width = std::max(s.width, width);
     s.right = s.right && (is_number(value) || value.is_null());
     put_cell(cells, {column.tone == nullptr ? Tone::kPlain : column.tone(value), text});
   }
@@ -248,10 +275,10 @@ void Rows::print_table(Output& out) const {
   const auto print_line = [&](const std::vector<Cell>& cells) {
     line.clear();
     for (size_t i = 0; i < shown_.size(); ++i) {
-      const size_t padding = shown_[i].width - width_of(cells[i].text);
+      const size_t padding = shown_[i].width - std::min(shown_[i].width, width_of(cells[i].text));
       line.append((i == 0 ? 0 : 2) + (shown_[i].right ? padding : 0), ' ');
       line += coloured ? std::string_view(toned(cells[i].tone, cells[i].text)) : cells[i].text;
-      if (!shown_[i].right) line.append(padding, ' ');
+      if (!shown_[i].right && i + 1 < shown_.size()) line.append(padding, ' ');
     }
     line.erase(line.find_last_not_of(' ') + 1);
     out.line(line);

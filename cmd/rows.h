@@ -31,6 +31,8 @@ enum class Tone : uint8_t { kPlain, kGood, kWarning, kBad, kDim };
 // Whether text for this descriptor is to be coloured: terminals only, and never with NO_COLOR (https://no-color.org).
 bool colours(int fd = 1);
 std::string toned(Tone tone, std::string_view text);
+// Names and records are anybody's text: one with line breaks or a terminal's controls is quoted as in JSON.
+std::string on_one_line(std::string text);
 
 struct Column {
   const char* key;    // "log_end_offset": for good, programs read it; tables have LOG-END-OFFSET

@@ -112,6 +112,7 @@ class ReplicaVerification {
          ask_offsets(tool_.session, {tool_.session, partitions, *topics}, o_.number("time"))) {
       if (!offset) return std::unexpected(ToolError(offset.error()));
       next_[tp] = std::max<Offset>(*offset, 0);
+      found_[tp] = {};
     }
     if (classic()) say("verification process is started.");
     for (auto reported = std::chrono::steady_clock::now(); !tool_.out.reader_gone();) {
@@ -129,15 +130,15 @@ class ReplicaVerification {
 
  private:
   struct Found {
-    int64_t lag = 0;
+    std::optional<int64_t> lag;         // none: no replica has answered, or they cannot be compared
     std::vector<std::string> problems;  // since the last report
   };
   bool classic() const { return tool_.format == Format::kClassic; }
 
   void report_most_behind() {
     const auto most = std::ranges::max_element(found_, {}, [](const auto& one) { return one.second.lag; });
-    say("max lag is " + std::to_string(most->second.lag) + " for partition " + most->first.text() + " at offset " +
-        std::to_string(next_[most->first]) + " among " + std::to_string(next_.size()) + " partitions");
+    say("max lag is " + std::to_string(most->second.lag.value_or(-1)) + " for partition " + most->first.text() +
+        " at offset " + std::to_string(next_[most->first]) + " among " + std::to_string(next_.size()) + " partitions");
   }
 
   void report_rows() {
@@ -198,9 +199,9 @@ class ReplicaVerification {
       const ReplicaComparison result = compare_replicas(tp, next_[tp], replicas);
       Found& found = found_[tp];
       for (const std::string& problem : result.problems) classic() ? say(problem) : found.problems.push_back(problem);
+      found.lag = result.shifted || result.lag < 0 ? std::nullopt : std::optional(result.lag);
       if (result.shifted) return false;
       next_[tp] = result.next;
-      found.lag = result.lag;
     }
     return true;
   }

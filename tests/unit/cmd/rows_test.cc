@@ -51,6 +51,21 @@ TEST_CASE("a cell neither breaks its line nor speaks to the terminal") {
   CHECK(printed([&](Output& out) { rows.print(out); }) == "TOPIC\n\"a\\nb\\u001b[2J\"\n");
 }
 
+TEST_CASE("what YAML's parsers refuse is escaped") {
+  Rows rows(Format::kYaml, std::span(kColumns).first(2));
+  rows.add("\x7f\xc2\x9b\xef\xbf\xbf\xc2\xa7", std::vector<std::string>{"\x7f"});
+  CHECK(printed([&](Output& out) { rows.print(out); }) ==
+        "- topic: \"\\u007f\\u009b\\uffff\xc2\xa7\"\n  log_end: [\"\\u007f\"]\n");
+  CHECK(on_one_line("\xc2\x9b") == "\"\\u009b\"");
+}
+
+TEST_CASE("a very long cell does not widen the other rows") {
+  Rows rows(Format::kTable, std::span(kColumns).first(2));
+  rows.add(std::string(1000, 'x'), "a");
+  rows.add("t", "b");
+  CHECK(printed([&](Output& out) { rows.print(out); }).ends_with("x  a\nt      b\n"));
+}
+
 TEST_CASE("rows that leave one by one make the same text") {
   for (const char* format : {"table", "json", "jsonl", "yaml"}) {
     CAPTURE(format);
