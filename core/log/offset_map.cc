@@ -97,6 +97,12 @@ void OffsetMap::supersede(Offset earlier, Offset by) {
   superseded_[bit / 64] |= uint64_t{1} << (bit % 64);
 }
 
+bool OffsetMap::superseded(Offset offset) const {
+  step();
+  const auto bit = static_cast<uint64_t>(offset - superseded_from_);
+  return bit / 64 < superseded_.size() && ((superseded_[bit / 64] >> (bit % 64)) & 1) != 0;
+}
+
 Hash128 OffsetMap::hash(Bytes key) const {
   step();
   const Hash128 hash = siphash(secret_, key);

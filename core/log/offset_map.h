@@ -29,10 +29,7 @@ class OffsetMap {
   // Beside the keys, while they leave room for it and offsets ascend, a bit for each offset says whether a later put()
   // had its key: that spares hash() and find(), half of a cleaning. Known from this offset on; INT64_MAX: of none.
   Offset superseded_from() const { return superseded_from_; }
-  bool superseded(Offset offset) const {
-    const auto bit = static_cast<uint64_t>(offset - superseded_from_);
-    return bit / 64 < superseded_.size() && ((superseded_[bit / 64] >> (bit % 64)) & 1) != 0;
-  }
+  bool superseded(Offset offset) const;
 
  private:
   struct Entry {
