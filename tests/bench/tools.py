@@ -27,22 +27,23 @@ LISTINGS = ("topics --list", "consumer-groups --list", "configs --describe --top
 AUTHORIZER = "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nallow.everyone.if.no.acl.found=true\n"
 
 
-def seconds(argv, runs, stdout=subprocess.PIPE):
-    times = []
+def seconds(commands, runs, stdout=subprocess.PIPE):
+    """The median of each. They take turns: a machine that is slow for a moment is so for all."""
+    times = [[] for _ in commands]
     for _ in range(runs):
-        began = time.monotonic()
-        subprocess.run(argv, check=True, stdout=stdout, stderr=subprocess.PIPE)
-        times.append(time.monotonic() - began)
-    return statistics.median(times)
+        for argv, taken in zip(commands, times):
+            began = time.monotonic()
+            subprocess.run(argv, check=True, stdout=stdout, stderr=subprocess.PIPE)
+            taken.append(time.monotonic() - began)
+    return [statistics.median(taken) for taken in times]
 
 
 def listings(dev, apache):
-    def row(line, among, goal):
-        name, *words = line.split()
-        words = ["--bootstrap-server", dev.bootstrap, *words]
-        ours = seconds([dev.kz, name, *words], 20)
-        theirs = apache and goal and name in CLASSES and seconds(kzlib.java_command("3.4.0", CLASSES[name], *words), 1)
-        return f"{line}, {among}", f"{ours * 1000:.1f} ms", f"Apache {theirs * 1000:,.0f} ms" if theirs else "", goal
+    def rows(lines, among, goal):
+        commands = [[name, "--bootstrap-server", dev.bootstrap, *words] for name, *words in map(str.split, lines)]
+        for line, (name, *words), ours in zip(lines, commands, seconds([[dev.kz, *words] for words in commands], 20)):
+            theirs = apache and goal and name in CLASSES and seconds([kzlib.java_command("3.4.0", CLASSES[name], *words)], 1)[0]
+            yield f"{line}, {among}", f"{ours * 1000:.1f} ms", f"Apache {theirs * 1000:,.0f} ms" if theirs else "", goal
 
     def commit(count):
         groups = [f"group-{i}" for i in range(count)]
@@ -50,17 +51,15 @@ def listings(dev, apache):
         dev.tool("consumer-groups", "--reset-offsets", "--execute", "--from-file", dev.dir / "plan",
                  *(word for g in groups for word in ("--group", g)), check=0)
 
-    yield "/bin/true: what starting any program costs here", f"{seconds(['/bin/true'], 20) * 1000:.1f} ms", "", ""
+    yield "/bin/true: what starting any program costs here", f"{seconds([['/bin/true']], 20)[0] * 1000:.1f} ms", "", ""
     dev.create_topic("t", 100)
     commit(10)
-    for line in LISTINGS:
-        yield row(line, "10 groups", "10 ms")
+    yield from rows(LISTINGS, "10 groups", "10 ms")
     commit(1000)
-    for line in "consumer-groups --list", "groups --list":
-        yield row(line, "1,000 groups", "")
-    yield row("consumer-groups --describe --all-groups", "1,000 groups", "300 ms")
+    yield from rows(["consumer-groups --list", "groups --list"], "1,000 groups", "")
+    yield from rows(["consumer-groups --describe --all-groups"], "1,000 groups", "300 ms")
     dev.create_topic("of-10000", 10000)
-    yield row("topics --describe --topic of-10000", "10,000 partitions", "300 ms")
+    yield from rows(["topics --describe --topic of-10000"], "10,000 partitions", "300 ms")
 
 
 def dump_log(dev):
@@ -73,7 +72,7 @@ def dump_log(dev):
     dev.tool("producer-perf-test", "--topic", "packed", "--num-records", count, "--payload-file", dev.dir / "events", "--throughput", -1,
              "--producer-props", "compression.type=lz4", "linger.ms=5", check=0)
     log = next(dev.data.glob("**/packed-0/*.log"))
-    took = seconds([dev.kz, "dump-log", "--deep-iteration", "--files", log], 5, subprocess.DEVNULL)
+    took, = seconds([[dev.kz, "dump-log", "--deep-iteration", "--files", log]], 5, subprocess.DEVNULL)
     yield ("dump-log --deep-iteration, lz4, records of 1 KB", f"{log.stat().st_size / took / 1e6:.0f} MB/s of the file",
            f"{count * statistics.mean(map(len, lines)) / took / 1e6:.0f} MB/s of records", "500 MB/s")
 
