@@ -71,7 +71,7 @@ struct AnyRequest {
   int16_t api_key = 0;
   VersionRange versions;
   bool timed = false;  // it tells the broker how long it may take
-  std::function<Result<Slice>(int16_t version, int32_t correlation_id, const std::string& client_id,
+  std::function<Result<Chain>(int16_t version, int32_t correlation_id, const std::string& client_id,
                               int32_t timeout_ms)>
       encode;
   Result<std::shared_ptr<void>> (*decode)(const Slice& body, int16_t version) = nullptr;
@@ -86,12 +86,12 @@ struct AnyRequest {
             {Req::kMinVersion, Req::kMaxVersion},
             kTimed,
             [make = std::move(make)](int16_t version, int32_t correlation_id, const std::string& client_id,
-                                     [[maybe_unused]] int32_t timeout_ms) -> Result<Slice> {
+                                     [[maybe_unused]] int32_t timeout_ms) -> Result<Chain> {
               Req request = make(version);
               if constexpr (kTimed) request.timeout_ms = timeout_ms;
               KZ_CHECK(kafka::check(request, version));
-              return kafka::encode_request(version, correlation_id, std::optional<std::string_view>(client_id),
-                                           request);
+              return kafka::encode_linked_request(version, correlation_id, std::optional<std::string_view>(client_id),
+                                                  request);
             },
             [](const Slice& body, int16_t version) -> Result<std::shared_ptr<void>> {
               if (body.empty()) return std::make_shared<Resp>();

@@ -180,7 +180,7 @@ void BrokerConnections::transmit(Node& n, Request request) {
   request.encode = nullptr;
   request.sent = now();
   n.traffic.count_request(frame->size());
-  connector_.send(n.conn, Chain(std::move(*frame)));
+  connector_.send(n.conn, std::move(*frame));
   if (request.options.expect_response) {
     n.in_flight.push_back(std::move(request));
   } else {

@@ -86,7 +86,7 @@ class BrokerConnections final : private ConnectionHandler {
   template <class Resp>
   using Done = std::move_only_function<void(Result<Resp>, int16_t version)>;
   // Makes the whole request frame for the version chosen.
-  using EncodeFn = std::move_only_function<Result<Slice>(int16_t version, int32_t correlation_id)>;
+  using EncodeFn = std::move_only_function<Result<Chain>(int16_t version, int32_t correlation_id)>;
 
   BrokerConnections(ConnectionsConfig config, Connector& connector, Executor& executor, Rng& rng);
   ~BrokerConnections() override;
@@ -111,10 +111,10 @@ class BrokerConnections final : private ConnectionHandler {
   // The same, the request made once the version is known.
   template <class Req, class Resp, class Make>
   void send_made(BrokerId node, Make make, SendOptions options, Done<Resp> done) {
-    EncodeFn encode = [this, make = std::move(make)](int16_t version, int32_t id) mutable -> Result<Slice> {
+    EncodeFn encode = [this, make = std::move(make)](int16_t version, int32_t id) mutable -> Result<Chain> {
       Req request = make(version);
       KZ_CHECK(kafka::check(request, version));
-      return kafka::encode_request(version, id, std::optional<std::string_view>(config_.client_id), request);
+      return kafka::encode_linked_request(version, id, std::optional<std::string_view>(config_.client_id), request);
     };
     send_raw(node, Req::kApiKey, {Req::kMinVersion, Req::kMaxVersion}, std::move(encode), options,
              [done = std::move(done)](Result<Slice> body, int16_t version) mutable {

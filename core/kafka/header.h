@@ -36,6 +36,8 @@ namespace schema {
 
 Slice encode_request(const Message& message, const std::byte* value, int16_t api_version, int32_t correlation_id,
                      std::optional<std::string_view> client_id);
+Chain encode_linked_request(const Message& message, const std::byte* value, int16_t api_version, int32_t correlation_id,
+                            std::optional<std::string_view> client_id);
 Chain encode_response(const Message& message, const std::byte* value, int16_t api_version, int32_t correlation_id);
 
 }  // namespace schema
@@ -48,7 +50,16 @@ Slice encode_request(int16_t api_version, int32_t correlation_id, std::optional<
                                 correlation_id, client_id);
 }
 
-// A whole response. Memory is one block, except that record data of a fetch response is linked in, not copied.
+// The same with the records of a produce request linked in, not copied.
+template <class M>
+Chain encode_linked_request(int16_t api_version, int32_t correlation_id, std::optional<std::string_view> client_id,
+                            const M& message) {
+  return schema::encode_linked_request(schema_of<M>(), reinterpret_cast<const std::byte*>(&message), api_version,
+                                       correlation_id, client_id);
+}
+
+// A whole response. Memory is one block, except that record data of a fetch response and other long bytes are linked
+// in, not copied.
 template <class M>
 Chain encode_response(int32_t correlation_id, int16_t api_version, const M& message) {
   return schema::encode_response(schema_of<M>(), reinterpret_cast<const std::byte*>(&message), api_version,

@@ -1,5 +1,7 @@
 #include "cmd/kafka/records/producer_perf.h"
 
+#include <malloc.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <future>
@@ -16,6 +18,12 @@
 
 namespace kz::cmd {
 namespace {
+
+// Batches come and go all the time: given back to the system, their pages would be cleared anew for each.
+void keep_freed_memory() {
+  ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
+  ::mallopt(M_TRIM_THRESHOLD, 256 << 20);
+}
 
 constexpr Option kProducerPerfOptions[] = {
     {.name = "topic", .kind = ArgKind::kString, .metavar = "TOPIC", .help = "The topic to write to.", .required = true},
@@ -188,6 +196,7 @@ LoadPlan load_plan(const Parsed& parsed, const ClientConfig& config) {
 
 int run_producer_perf(const Invocation& invocation, const Parsed& parsed) {
   start_tool_logging();
+  keep_freed_memory();
   if (!parsed.has("producer-props") && !parsed.has("producer.config") && !parsed.has("bootstrap-server")) {
     return usage_and_die(invocation, "Either --producer-props or --producer.config must be specified.");
   }

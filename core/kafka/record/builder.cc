@@ -21,6 +21,13 @@ size_t headers_size(std::span<const HeaderField> headers) {
 
 }  // namespace
 
+void BatchBuilder::Records::reserve(size_t bytes) {
+  if (bytes <= std::max(block.size(), kBatchHeaderSize)) return;
+  Slice larger = Slice::allocate(bytes);
+  std::ranges::copy(body(), larger.mutable_bytes().begin() + kBatchHeaderSize);
+  block = std::move(larger);
+}
+
 void BatchBuilder::begin_record(int32_t offset_delta, int64_t timestamp, size_t body_after_offsets) {
   KZ_ASSERT(offset_delta > last_delta_);
   if (count_ == 0) base_timestamp_ = timestamp;
@@ -73,12 +80,15 @@ void BatchBuilder::append_view(int32_t offset_delta, const RecordView& record) {
 
 Result<Slice> BatchBuilder::build() {
   out_.clear();
-  Bytes body = records_.bytes();
+  Bytes body = records_.body();
   if (options_.codec != Codec::kNone) {
     KZ_CHECK(compress(options_.codec, body, out_));
     body = out_.bytes();
   }
-  Slice batch = Slice::allocate(kBatchHeaderSize + body.size());
+  const size_t room = records_.block.size();
+  const bool in_place = options_.codec == Codec::kNone && count_ > 0 && room - records_.size <= room / 8;
+  Slice batch = in_place ? std::exchange(records_.block, {}).sub(0, records_.size)
+                         : Slice::allocate(kBatchHeaderSize + body.size());
   const auto& o = options_;
   Writer w(batch.mutable_bytes());
   w.i64(o.base_offset);
@@ -96,9 +106,9 @@ Result<Slice> BatchBuilder::build() {
   w.i16(o.producer_epoch);
   w.i32(o.base_sequence);
   w.i32(count_);
-  w.raw(body);
+  if (!in_place) w.raw(body);
   MutableBatch(batch.mutable_bytes()).update_crc();
-  records_.clear();
+  records_.size = kBatchHeaderSize;
   count_ = 0;
   last_delta_ = -1;
   max_timestamp_ = kNoTimestamp;

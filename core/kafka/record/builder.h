@@ -1,9 +1,11 @@
 // BatchBuilder: makes one v2 batch, as a producer or a coordinator does. Source: MemoryRecordsBuilder.java @ 3.4.0.
 #pragma once
+#include <algorithm>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/bytes/slab.h"
 #include "core/bytes/writer.h"
@@ -45,9 +47,9 @@ class BatchBuilder {
   int32_t count() const { return count_; }
   bool empty() const { return count_ == 0; }
   // Of the batch so far if it were not compressed, in bytes.
-  size_t uncompressed_size() const { return kBatchHeaderSize + records_.size(); }
-  // Room for so many bytes of records, which are copied at each doubling otherwise.
-  void reserve(size_t bytes) { records_.text().reserve(bytes); }
+  size_t uncompressed_size() const { return records_.size; }
+  // Room for a batch of so many bytes, which is copied at each doubling otherwise.
+  void reserve(size_t bytes) { records_.reserve(bytes); }
   int64_t max_timestamp() const { return max_timestamp_; }
   BatchOptions& options() { return options_; }
 
@@ -61,11 +63,24 @@ class BatchBuilder {
                                  std::span<const HeaderField> headers);
 
  private:
+  // The records behind room for the header: a block that is full becomes the batch without a copy.
+  struct Records : WriterOps<Records> {
+    Records() = default;
+    Records(Records&& o) noexcept : block(std::move(o.block)), size(std::exchange(o.size, kBatchHeaderSize)) {}
+    void reserve(size_t bytes);
+    std::byte* claim(size_t n) {
+      if (size + n > block.size()) reserve(std::max(size + n, 2 * block.size()));
+      return block.mutable_bytes().data() + std::exchange(size, size + n);
+    }
+    Bytes body() const { return block.empty() ? Bytes() : block.bytes().first(size).subspan(kBatchHeaderSize); }
+    Slice block;
+    size_t size = kBatchHeaderSize;
+  };
   void begin_record(int32_t offset_delta, int64_t timestamp, size_t body_after_offsets);
   void put_field(const std::optional<Bytes>& field);
 
   BatchOptions options_;
-  Buffer records_;
+  Records records_;
   Buffer out_;
   int32_t count_ = 0;
   int32_t last_delta_ = -1;

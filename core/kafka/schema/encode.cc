@@ -17,16 +17,20 @@ class CountSink {
   void uvarint(uint64_t v) { size_ += uvarint_size(v); }
   void raw(Bytes b) { size_ += b.size(); }
   void link(const Chain&) {}
-  size_t size() const { return size_; }
+  void link(const Slice& bytes) { linked_ += bytes.size(); }
+  size_t size() const { return size_ + linked_; }
+  size_t block_size() const { return size_; }
 
  private:
   size_t size_ = 0;
+  size_t linked_ = 0;
 };
 
 // Where linked record data goes: after `at` bytes of the block.
 struct Link {
   size_t at;
-  const Chain* chain;
+  const Chain* chain;  // null: the slice
+  const Slice* slice;
 };
 
 class WriteSink {
@@ -40,7 +44,8 @@ class WriteSink {
   void number(double v) { w_.f64(v); }
   void uvarint(uint64_t v) { w_.uvarint(v); }
   void raw(Bytes b) { w_.raw(b); }
-  void link(const Chain& chain) { links_.push_back({w_.position(), &chain}); }
+  void link(const Chain& chain) { links_.push_back({w_.position(), &chain, nullptr}); }
+  void link(const Slice& bytes) { links_.push_back({w_.position(), nullptr, &bytes}); }
   size_t remaining() const { return w_.remaining(); }
   const std::vector<Link>& links() const { return links_; }
 
@@ -101,9 +106,12 @@ class Encoder {
         return sink_.number(value_at<Uuid>(at).low);
       case Kind::kString:
         return string(value_at<std::string>(at));
-      case Kind::kBytes:
-        length(value_at<Slice>(at).size());
-        return sink_.raw(value_at<Slice>(at).bytes());
+      case Kind::kBytes: {
+        constexpr size_t kWorthLinking = 8 << 10;
+        const Slice& bytes = value_at<Slice>(at);
+        length(bytes.size());
+        return bytes.size() < kWorthLinking ? sink_.raw(bytes.bytes()) : sink_.link(bytes);
+      }
       case Kind::kRecords:
         return records(value_at<RecordsOut>(at));
       case Kind::kBrokerIds: {
@@ -200,7 +208,7 @@ Chain assemble(Slice block, const std::vector<Link>& links) {
   for (const Link& link : links) {
     out.append(block.sub(from, link.at - from));
     from = link.at;
-    out.append(*link.chain);
+    link.chain != nullptr ? out.append(*link.chain) : out.append(*link.slice);
   }
   out.append(block.sub(from));
   return out;
@@ -229,7 +237,9 @@ Encoded encode(const Message& message, const std::byte* value, int16_t version, 
                const WriteFront& write_front) {
   KZ_ASSERT(message.has(version));
   const bool flexible = message.is_flexible(version);
-  Slice block = Slice::allocate(front + size_of(*message.fields, value, version, flexible));
+  CountSink count;
+  Encoder<CountSink>(count, version, flexible).object(*message.fields, value);
+  Slice block = Slice::allocate(front + count.block_size());
   WriteSink sink(block.mutable_bytes());
   write_front(sink);
   Encoder<WriteSink>(sink, version, flexible).object(*message.fields, value);
@@ -258,13 +268,25 @@ Slice encode_versioned(const Message& message, const std::byte* value, int16_t v
   return in_one_block(encode(message, value, version, sizeof version, [&](WriteSink& sink) { sink.number(version); }));
 }
 
+namespace {
+Encoded encoded_request(const Message& message, const std::byte* value, int16_t api_version, int32_t correlation_id,
+                        std::optional<std::string_view> client_id) {
+  const int16_t header_version = request_header_version(message.api_key, api_version);
+  return encode(message, value, api_version, request_header_size(header_version, client_id), [&](WriteSink& sink) {
+    write_request_header(sink, header_version, {message.api_key, api_version, correlation_id, {}}, client_id);
+  });
+}
+}  // namespace
+
 Slice encode_request(const Message& message, const std::byte* value, int16_t api_version, int32_t correlation_id,
                      std::optional<std::string_view> client_id) {
-  const int16_t header_version = request_header_version(message.api_key, api_version);
-  return in_one_block(
-      encode(message, value, api_version, request_header_size(header_version, client_id), [&](WriteSink& sink) {
-        write_request_header(sink, header_version, {message.api_key, api_version, correlation_id, {}}, client_id);
-      }));
+  return in_one_block(encoded_request(message, value, api_version, correlation_id, client_id));
+}
+
+Chain encode_linked_request(const Message& message, const std::byte* value, int16_t api_version, int32_t correlation_id,
+                            std::optional<std::string_view> client_id) {
+  Encoded encoded = encoded_request(message, value, api_version, correlation_id, client_id);
+  return assemble(std::move(encoded.block), encoded.links);
 }
 
 Chain encode_response(const Message& message, const std::byte* value, int16_t api_version, int32_t correlation_id) {

@@ -104,6 +104,22 @@ TEST_CASE("our builder gives Java's bytes without compression, and reads back wi
   }
 }
 
+TEST_CASE(
+    "a batch is the same whether its builder's block becomes it or is copied, and stays so while the next is built") {
+  const std::string value(1000, 'v');
+  const auto build = [&](BatchBuilder& b, size_t room, const char* key) {
+    b.reserve(room);
+    for (int i = 0; i < 15; ++i) b.append(5, as_bytes(std::string_view(key)), as_bytes(value));
+    return b.finish();
+  };
+  BatchBuilder tight, roomy;
+  const Slice first = build(tight, 16 << 10, "a");
+  CHECK(build(tight, 0, "b").text() == build(roomy, 1 << 20, "b").text());
+  CHECK(first.text() == build(roomy, 0, "a").text());
+  CHECK(BatchView(first.bytes()).crc_ok());
+  CHECK(tight.finish().size() == kBatchHeaderSize);
+}
+
 TEST_CASE("kafka-python's batches are read") {
   for (const auto& [name, bytes] : golden_records("kafka_python.txt")) {
     if (!name.starts_with("v2_")) continue;
