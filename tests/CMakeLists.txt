@@ -117,6 +117,6 @@ else()
   endforeach()
 endif()
 
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/bench/CMakeLists.txt)
+if(NOT KZ_SANITIZE)
   add_subdirectory(bench)
 endif()

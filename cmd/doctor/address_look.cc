@@ -11,8 +11,8 @@
 namespace kz::cmd {
 namespace {
 
-constexpr Duration kPatience = ms(3000);    // for a connection
-constexpr Duration kAnswerTime = ms(1000);  // of a Kafka broker, before it is taken for something else
+constexpr Duration kAddressPatience = ms(3000);  // for a connection
+constexpr Duration kAnswerTime = ms(1000);       // of a Kafka broker, before it is taken for something else
 constexpr int16_t kApiVersions = 18;
 constexpr int32_t kCorrelation = 1803;
 
@@ -114,7 +114,7 @@ std::vector<AddressFacts> look_at(const std::vector<client::HostPort>& addresses
   std::vector<AddressFacts> out(addresses.size());
   if (addresses.empty()) return out;
   net::ConnectorOptions options;
-  options.connect_timeout = kPatience;
+  options.connect_timeout = kAddressPatience;
   ToolRuntime runtime(std::move(options));
   std::vector<std::unique_ptr<AddressLook>> looks;
   size_t open = addresses.size();

@@ -13,7 +13,7 @@
 namespace kz::cmd {
 namespace {
 
-constexpr std::chrono::milliseconds kPatience{900};
+constexpr std::chrono::milliseconds kCompletionPatience{900};
 
 enum class Value : uint8_t {
   kNone,
@@ -231,7 +231,7 @@ std::vector<std::string> ask_brokers(const Command& command, const std::vector<s
   }
   auto session = AdminSession::open(servers.empty() ? "localhost:9092" : servers, config);
   if (!session) return {};
-  (*session)->set_timeout(static_cast<int32_t>(kPatience.count()));
+  (*session)->set_timeout(static_cast<int32_t>(kCompletionPatience.count()));
   std::vector<std::string> out;
   if (value == Value::kTopic) {
     const auto topics = (*session)->call(&client::Admin::list_topics);
@@ -244,7 +244,7 @@ std::vector<std::string> ask_brokers(const Command& command, const std::vector<s
       for (const auto& node : cluster->nodes) out.push_back(std::to_string(node.id));
     }
   } else {
-    const auto groups = GroupRequests(**session, kPatience).list();
+    const auto groups = GroupRequests(**session, kCompletionPatience).list();
     if (groups) {
       for (const auto& group : *groups) out.push_back(group.id);
     }

@@ -9,7 +9,7 @@ namespace kz::cmd {
 namespace {
 
 // By name: also the order of the usage text.
-constexpr ZkCommand kCommands[] = {
+constexpr ZkCommand kZkCommands[] = {
     {"addWatch",
      "[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE",
      zk_add_watch},
@@ -59,12 +59,12 @@ Outcome visit_below(CliSession& session, const std::string& path, bool watch,
 
 }  // namespace
 
-std::span<const ZkCommand> zk_commands() { return kCommands; }
+std::span<const ZkCommand> zk_commands() { return kZkCommands; }
 
 const ZkCommand* find_zk_command(std::string_view name) {
   const auto it =
-      std::find_if(std::begin(kCommands), std::end(kCommands), [&](const auto& c) { return name == c.name; });
-  return it == std::end(kCommands) ? nullptr : it;
+      std::find_if(std::begin(kZkCommands), std::end(kZkCommands), [&](const auto& c) { return name == c.name; });
+  return it == std::end(kZkCommands) ? nullptr : it;
 }
 
 std::expected<ZkArgs, CliError> parse_command(const ZkCommand& command, const Words& words,

@@ -10,11 +10,11 @@ using kafka::detail::load_be;
 using kafka::detail::store_be;
 
 namespace {
-using OffsetEntry = std::array<std::byte, OffsetIndex::kEntrySize>;
+using OffsetIndexEntry = std::array<std::byte, OffsetIndex::kEntrySize>;
 int64_t offset_of(const std::byte* p) { return load_be<int32_t>(p); }
 int64_t position_key(const std::byte* p) { return load_be<int32_t>(p + 4); }
 // A damaged entry must not lead before the file: a scan from its beginning finds the same.
-OffsetPosition place_of(const OffsetEntry& e, Offset base) {
+OffsetPosition place_of(const OffsetIndexEntry& e, Offset base) {
   const int64_t position = position_key(e.data());
   return position < 0 ? OffsetPosition{base, 0} : OffsetPosition{base + offset_of(e.data()), position};
 }
@@ -36,7 +36,7 @@ Status OffsetIndex::create(bool fresh) {
 Status OffsetIndex::reload_last() {
   last_offset_ = base_;
   if (count() == 0) return {};
-  OffsetEntry e;
+  OffsetIndexEntry e;
   KZ_CHECK(file_.read(count() - 1, e));
   last_offset_ = base_ + offset_of(e.data());
   return {};
@@ -44,7 +44,7 @@ Status OffsetIndex::reload_last() {
 
 Status OffsetIndex::append(Offset offset, int64_t position) {
   if (count() > 0 && offset <= last_offset_) return fail(Errc::kInvalidArgument, "offset index order", offset);
-  OffsetEntry e;
+  OffsetIndexEntry e;
   store_be<int32_t>(e.data(), static_cast<int32_t>(offset - base_));
   store_be<int32_t>(e.data() + 4, static_cast<int32_t>(position));
   file_.append(e);
@@ -53,17 +53,17 @@ Status OffsetIndex::append(Offset offset, int64_t position) {
 }
 
 OffsetPosition OffsetIndex::lookup(Offset target) const {
-  OffsetEntry e;
+  OffsetIndexEntry e;
   return file_.floor(offset_of, target - base_, e) < 0 ? OffsetPosition{base_, 0} : place_of(e, base_);
 }
 
 OffsetPosition OffsetIndex::lookup_position(int64_t position) const {
-  OffsetEntry e;
+  OffsetIndexEntry e;
   return file_.floor(position_key, position, e) < 0 ? OffsetPosition{base_, 0} : place_of(e, base_);
 }
 
 Status OffsetIndex::truncate_to(Offset offset) {
-  OffsetEntry e;
+  OffsetIndexEntry e;
   const int64_t slot = file_.floor(offset_of, offset - base_ - 1, e);
   KZ_CHECK(file_.truncate(static_cast<size_t>(slot + 1)));
   return reload_last();

@@ -5,6 +5,12 @@ cd "$(dirname "$0")/../.."
 jobs=${JOBS:-$(nproc)}
 step() { printf '\n== %s (%s)\n' "$*" "$(date +%T)"; }
 
+built() {  # log command...: ends the lane with the errors or warnings of a build
+  "${@:2}" >> "$1" 2>&1 || { grep -E 'error|FAILED' -A3 "$1" | head -60; exit 1; }
+  # Not -Werror: `make` shares these objects, and must build with compilers that know more warnings.
+  if grep -A3 'warning: .*\[-W' "$1"; then exit 1; fi
+}
+
 configure_and_build() {  # preset [target...]
   local preset=$1 dir=build
   shift
@@ -12,9 +18,7 @@ configure_and_build() {  # preset [target...]
   mkdir -p build/logs
   local log=build/logs/build-$preset.log
   cmake --preset "$preset" -DBUILD_TESTING=ON > "$log" 2>&1 || { cat "$log"; exit 1; }
-  cmake --build "$dir" -j "$jobs" ${1:+--target "$@"} > "$log" 2>&1 || { grep -E 'error|FAILED' -A3 "$log" | head -60; exit 1; }
-  # Not -Werror: `make` shares these objects, and must build with compilers that know more warnings.
-  if grep -A3 'warning: .*\[-W' "$log"; then exit 1; fi
+  built "$log" cmake --build "$dir" -j "$jobs" ${1:+--target "$@"}
 }
 
 pytest_run() { KZ=$1 timeout "${PYTEST_LIMIT:-2700}" /usr/bin/python3 -m pytest -q -p no:cacheprovider "${@:2}"; }
@@ -40,13 +44,17 @@ format_check() { git ls-files '*.h' '*.cc' | xargs clang-format-19 --dry-run -We
 case ${1:?lane} in
   test)
     step build
-    configure_and_build release
-    step unit tests
-    ctest --test-dir build --output-on-failure -j "$jobs"
+    configure_and_build release kz
     step man pages and completions
     tests/tools/docs.sh build/kz --check
-    step end to end
+    # These need the program alone and wait half of their time: the compiler takes what they leave of the processors.
+    step "end to end, while the unit tests are built"
+    nice -n 19 ninja -C build -j "$jobs" > build/logs/build-tests.log 2>&1 &
+    trap 'jobs -p | xargs -r kill' EXIT
     pytest_beside "$PWD/build/kz" tests/e2e tests/cli
+    built build/logs/build-tests.log wait $!
+    step unit tests
+    ctest --test-dir build --output-on-failure -j "$jobs"
     ;;
   interop)
     step build

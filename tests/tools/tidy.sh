@@ -16,19 +16,20 @@ look_at() {
 }
 export -f look_at
 
-# Thirty files of a folder at once, as they are compiled: most of the time is their headers. One that is named is looked at alone.
+# Sixty files of a layer at once: every check walks through all of the libraries' headers, once for them all.
+# One that is named is looked at alone.
 if [ $# -gt 0 ]; then
   files=("$@")
   looks=("$@")
 else
-  mapfile -t files < <(git ls-files 'core/*.cc' 'net/*.cc' 'storage/*.cc' 'cmd/*.cc' | grep -vE '/(fmt|json|spdlog)[.]cc$')  # not ours
+  mapfile -t files < <(git ls-files 'core/*.cc' 'net/*.cc' 'storage/*.cc' 'cmd/*.cc' | grep -vE '/(fmt|json|spdlog|openssl)[.]cc$')  # libraries
   together=$(mktemp -d)
   trap 'rm -rf "$together"' EXIT
   looks=()
   for f in "${files[@]}"; do
-    folder=${f%/*}
-    if [ "$folder" != "${last:-}" ] || [ "$count" = 30 ]; then
-      last=$folder count=0
+    [[ $f =~ ^(core/[a-z]+|cmd/server|[a-z]+)/ ]]
+    if [ "${BASH_REMATCH[1]}" != "${last:-}" ] || [ "$count" = 60 ]; then
+      last=${BASH_REMATCH[1]} count=0
       looks+=("$together/${#looks[@]}.cc")
     fi
     echo "#include \"$f\"  // NOLINT(bugprone-suspicious-include)" >> "${looks[-1]}"
