@@ -50,9 +50,10 @@ case ${1:?lane} in
     # These need the program alone and wait half of their time: the compiler takes what they leave of the processors.
     step "end to end, while the unit tests are built"
     nice -n 19 ninja -C build -j "$jobs" > build/logs/build-tests.log 2>&1 &
+    compiler=$!
     trap 'jobs -p | xargs -r kill' EXIT
     pytest_beside "$PWD/build/kz" tests/e2e tests/cli
-    built build/logs/build-tests.log wait $!
+    built build/logs/build-tests.log wait $compiler
     step unit tests
     ctest --test-dir build --output-on-failure -j "$jobs"
     ;;
