@@ -38,11 +38,12 @@ std::string compact(const json::value& v) {
   return v.is_double() ? fmt::format("{}", v.get_double()) : json::serialize(v);
 }
 
-// Of what JSON may leave as it is, YAML's parsers refuse DEL, the C1 controls, U+FFFE and U+FFFF; terminals obey C1.
-// Their size in bytes where the text begins with one, else 0.
+// Of what JSON may leave as it is, YAML's parsers refuse DEL, the C1 controls, U+FFFE and U+FFFF, and take
+// U+2028 and U+2029 for line breaks; terminals obey C1. Their size in bytes where the text begins with one, else 0.
 size_t unprintable_size(std::string_view text) {
   if (text[0] == '\x7f') return 1;
   if (text[0] == '\xc2') return text.size() > 1 && (text[1] & 0xE0) == 0x80 ? 2 : 0;
+  if (text[0] == '\xe2') return text.starts_with("\xe2\x80\xa8") || text.starts_with("\xe2\x80\xa9") ? 3 : 0;
   return text[0] == '\xef' && (text.starts_with("\xef\xbf\xbe") || text.starts_with("\xef\xbf\xbf")) ? 3 : 0;
 }
 

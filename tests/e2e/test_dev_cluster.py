@@ -71,6 +71,18 @@ def test_status_for_programs(three):
     assert "--output goes with status" in three.verb("start", 1, "-o", "json", check=1).stderr
 
 
+def test_replica_verification_goes_on_without_a_broker(three, tmp_path):
+    three.tool("topics", "--create", "--topic", "t", check=0)
+    three.verb("stop", 2)
+    p = kzlib.Process([three.kz, "replica-verification", "--broker-list", three.bootstrap, "--report-interval-ms", 100, "--max-wait-ms", 50],
+                      tmp_path / "verified")
+    try:
+        kzlib.wait_for("reports", lambda: p.output().count("max lag is") > 2, 30)
+        assert p.output().count("broker 2 does not answer") == 1
+    finally:
+        p.kill()
+
+
 def test_brokers_come_and_go_under_a_writer(three):
     """Each broker stops or dies in turn: nothing acknowledged is lost, groups go on."""
     three.tool("topics", "--create", "--topic", "t", "--partitions", 3, check=0)

@@ -41,3 +41,22 @@ def test_a_document_is_whole_when_a_file_fails(kz, tmp_path):
     shutil.copy(LOG, tmp_path)
     found = json.loads(dumped(kz, "json", f"{tmp_path / LOG.name},{tmp_path / '00000000000000000009.log'}", check=1))
     assert found[1]["kind"] == "batch"
+
+
+def test_damage_is_status_1(kz, tmp_path):
+    whole = LOG.read_bytes()
+    for name, content in (LOG.name, whole[:-1] + bytes([whole[-1] ^ 1])), (LOG.name, whole[:-5]), ("00000000000000000002.snapshot", b"x" * 60):
+        (tmp_path / name).write_bytes(content)
+        dumped(kz, "json", tmp_path / name, check=1)
+        kzlib.run(kz, "dump-log", "--files", tmp_path / name, check=0)  # as the original
+
+
+def test_gaps_are_no_damage(kz, tmp_path):
+    first, _, third, *_ = objects(kz, LOG)[1:]
+    whole = LOG.read_bytes()
+    (tmp_path / LOG.name).write_bytes(whole[:first["size"]] + whole[third["position"]:])
+    assert "Non-consecutive offsets" in kzlib.run(kz, "dump-log", "--files", tmp_path, "--deep-iteration", "-o", "json", check=0).stderr
+
+
+def test_a_directory_without_a_log_is_named(kz):
+    assert "has no files of a log" in kzlib.run(kz, "dump-log", "--files", PARTITION.parent, check=1).stderr

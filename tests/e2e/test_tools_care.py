@@ -207,6 +207,18 @@ def test_a_lag_that_is_not_known_is_not_nought(kz, tmp_path):
         cluster.close()
 
 
+def test_a_group_that_has_committed_nothing_is_not_taken_for_caught_up(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    dev.tool("console-producer", "--topic", topic, input="a\n", check=0)
+    reader = kzlib.Process([dev.kz, "console-consumer", "--bootstrap-server", dev.bootstrap, "--topic", topic, "--group", topic, "--from-beginning",
+                            "--consumer-property", "enable.auto.commit=false"], tmp_path / "read")
+    try:
+        kzlib.wait_for("the record", lambda: "a\n" in reader.output())
+        assert [g["lag"] for g in json.loads(dev.tool("lag", "-o", "json", check=0).stdout) if g["group"] == topic] == [None]
+    finally:
+        reader.kill()
+
+
 def test_a_broker_that_is_not_there_is_named(dev, topic, tmp_path):
     dev.create_topic(topic)
     (tmp_path / "hurry").write_text("default.api.timeout.ms=300\n")

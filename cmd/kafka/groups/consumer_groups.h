@@ -39,7 +39,8 @@ struct GroupLag {
   const std::string& group;
   const GroupDescription& description;
   std::vector<PartitionLag> partitions;  // of members with most partitions first, then those that nobody has
-  std::optional<int64_t> total() const;  // none: it has read in a partition whose end is not known
+  // None: it has read in a partition whose end is not known, or has records to read and committed nothing yet.
+  std::optional<int64_t> total() const;
 };
 // Of many groups. They may have some 100,000 offsets together, which take little more than their eight bytes each.
 class GroupLags {

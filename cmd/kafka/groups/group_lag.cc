@@ -48,6 +48,10 @@ std::optional<int64_t> GroupLag::total() const {
     if (p.committed && !p.end) return std::nullopt;
     sum += p.lag().value_or(0);
   }
+  const auto committed = [](const PartitionLag& p) { return p.committed.has_value(); };
+  const auto never_written = [](const PartitionLag& p) { return p.end == 0; };
+  if (std::ranges::none_of(partitions, committed) && !std::ranges::all_of(partitions, never_written))
+    return std::nullopt;
   return sum;
 }
 

@@ -41,7 +41,8 @@ void print_group_sums(Tool& tool, std::vector<GroupSum> groups) {
   rows.print(tool.out);
   if (groups.empty() || groups.front().lag || tool.options.has("watch")) return;
   tool.out.flush();
-  hint("a lag is not known while a partition has no leader; `kz lag " + groups.front().group + "` shows which");
+  hint("a lag is not known while a partition has no leader, or before a group's first commit; `kz lag " +
+       groups.front().group + "` shows which");
 }
 
 void print_partitions(Tool& tool, const GroupLag& g) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
+#include <thread>
 #include <utility>
 
 #include "cmd/command_line.h"
@@ -115,6 +117,9 @@ class ReplicaVerification {
       found_[tp] = {};
     }
     if (classic()) say("verification process is started.");
+    // A broker that goes in the middle of a round holds it up that long.
+    tool_.session.set_timeout(
+        static_cast<int32_t>(std::clamp<int64_t>(o_.number("max-wait-ms") + 10'000, 10'000, INT32_MAX)));
     for (auto reported = std::chrono::steady_clock::now(); !tool_.out.reader_gone();) {
       if (!round()) {
         if (!classic()) report_rows();
@@ -158,7 +163,9 @@ class ReplicaVerification {
 
   std::map<BrokerId, kafka::FetchRequest> requests() {
     std::map<BrokerId, kafka::FetchRequest> out;
+    const auto cluster = tool_.session.call(&client::Admin::describe_cluster);
     for (const auto& [broker, partitions] : held_) {
+      if (!cluster || std::ranges::count(cluster->nodes, broker, &client::ClusterNode::id) == 0) continue;
       kafka::FetchRequest& request = out[broker];
       request.replica_id = kDebuggingConsumer;
       request.max_wait_ms = static_cast<int32_t>(o_.number("max-wait-ms"));
@@ -175,6 +182,19 @@ class ReplicaVerification {
     return out;
   }
 
+  // Nothing is compared in their partitions, so the others would answer the next round at once.
+  void note_silent(const client::AllAnswers<kafka::FetchResponse>& answers) {
+    for (const auto& [broker, partitions] : held_) {
+      if (const auto answer = answers.find(broker); answer != answers.end() && answer->second) {
+        silent_.erase(broker);
+      } else if (silent_.insert(broker).second) {
+        hint("broker " + std::to_string(broker) +
+             " does not answer; its partitions are compared further when it is back");
+      }
+    }
+    if (!silent_.empty()) std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+
   // Reads on from where all agree. False: batches are not where they should be.
   bool round() {
     std::map<TopicPartition, std::map<BrokerId, FetchedReplica>> fetched;
@@ -183,8 +203,9 @@ class ReplicaVerification {
     }
     std::map<kafka::Uuid, std::string> names;
     for (const auto& [name, id] : ids_) names[id] = name;
-    for (const auto& [broker, answer] :
-         tool_.session.ask_each<kafka::FetchRequest, kafka::FetchResponse>("fetch", 4, requests())) {
+    const auto answers = tool_.session.ask_each<kafka::FetchRequest, kafka::FetchResponse>("fetch", 4, requests());
+    note_silent(answers);
+    for (const auto& [broker, answer] : answers) {
       if (!answer) continue;
       for (const auto& t : answer->body.responses) {
         const std::string& name = t.topic.empty() ? names[t.topic_id] : t.topic;
@@ -212,6 +233,7 @@ class ReplicaVerification {
   std::map<BrokerId, std::vector<TopicPartition>> held_;
   std::map<TopicPartition, Offset> next_;
   std::map<TopicPartition, Found> found_;
+  std::set<BrokerId> silent_;
 };
 
 int run_replica_verification(const Invocation& invocation, const Parsed& parsed) {

@@ -115,7 +115,9 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
   Output out;
   DumpPrinter printer(format_of(parsed.get("output")), out);
   const auto print = [&](std::string_view text) { printer.put(text); };
+  bool complained = false;
   const auto complain = [&](std::string_view text) {
+    complained = true;
     out.flush();
     std::fwrite(text.data(), 1, text.size(), stderr);
   };
@@ -123,7 +125,18 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
   const std::string files = parsed.get("files");
   for (size_t from = 0; from <= files.size();) {
     const size_t comma = std::min(files.find(',', from), files.size());
-    for (const std::string& file : files_of(fs, files.substr(from, comma - from))) {
+    const std::string path = files.substr(from, comma - from);
+    const std::vector<std::string> named = files_of(fs, path);
+    if (named.empty()) {
+      printer.finish();
+      const int status = finish_output(out, 1);
+      report(invocation, {"java.io.FileNotFoundException",
+                          path + " has no files of a log",
+                          {},
+                          "--files takes a partition's directory, TOPIC-NUMBER in one of log.dirs, or files in it"});
+      return status;
+    }
+    for (const std::string& file : named) {
       if (const auto done = storage::dump_file(fs, file, options, print, complain, findings); !done) {
         const storage::Thrown& e = done.error();
         printer.finish();
@@ -138,9 +151,8 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
     from = comma + 1;
   }
   printer.finish();
-  const std::string found = findings.text();
-  const int status = finish_output(out, options.batches.json && !found.empty() ? 1 : 0);
-  complain(found);
+  const int status = finish_output(out, options.batches.json && (complained || findings.damage()) ? 1 : 0);
+  complain(findings.text());
   return status;
 }
 
@@ -155,9 +167,10 @@ const Command kDumpLogCommand{
     .description =
         "Shows batches, records, index entries, aborted transactions and producers of the files of a partition's "
         "directory, of Apache's brokers or kz's, running or not. What an index and its log disagree on comes last, on "
-        "standard error, with --output also as status 1. Tables are printed at the end of each file, one for each kind "
-        "of "
-        "thing in it; the other forms as they come.",
+        "standard error.\n\nWith --output the status is 1 when a file is damaged or cannot be shown. Keys and values "
+        "are text there too: bytes "
+        "that are no UTF-8 become U+FFFD. Tables are printed at the end of each file, one for each kind of thing in "
+        "it; the other forms as they come.",
     .options = kDumpLogOptions,
     .grammar = Grammar::kJoptUncaught,
     .run = run_dump_log,

@@ -78,7 +78,7 @@ void DumpPrinter::print_tables() {
 
 void DumpPrinter::finish() {
   print_tables();
-  if (format_ == Format::kJson) out_.put(lines_ == 0 ? "[]\n" : "\n]\n");
+  if (format_ == Format::kJson && lines_ > 0) out_.put("\n]\n");
 }
 
 }  // namespace kz::cmd

@@ -19,6 +19,8 @@ void json_field(std::string& out, const char* name, const std::optional<std::str
 }  // namespace
 
 void BatchText::add_json(const kafka::BatchView& b, int64_t position) {
+  const bool valid = b.crc_ok();
+  wrong_checksum_ |= !valid;
   out_.put("{\"kind\":\"batch\",\"position\":", position, ",\"size\":", b.size(), ",\"magic\":", int{b.magic()},
            ",\"base_offset\":", b.base_offset(),
            ",\"last_offset\":", kafka::detail::wrapping_add(b.base_offset(), b.last_offset_delta()),
@@ -27,14 +29,16 @@ void BatchText::add_json(const kafka::BatchView& b, int64_t position) {
            ",\"leader_epoch\":", b.leader_epoch(), ",\"producer_id\":", b.producer_id(),
            ",\"producer_epoch\":", b.producer_epoch(), ",\"base_sequence\":", b.base_sequence(),
            ",\"transactional\":", truth(b.transactional()), ",\"control\":", truth(b.control()), ",\"crc\":", b.crc(),
-           ",\"valid\":", truth(b.crc_ok()), "}\n");
+           ",\"valid\":", truth(valid), "}\n");
 }
 
 void BatchText::add_json(const kafka::LegacyRecord& wrapper, Bytes batch, int64_t position) {
+  const bool valid = kafka::legacy_crc_ok(batch);
+  wrong_checksum_ |= !valid;
   out_.put("{\"kind\":\"batch\",\"position\":", position, ",\"size\":", batch.size(), ",\"magic\":", int{wrapper.magic},
            ",\"last_offset\":", wrapper.offset, ",\"codec\":\"", kafka::codec_name(wrapper.codec),
            "\",\"max_timestamp\":", wrapper.timestamp, ",\"log_append_time\":", truth(wrapper.append_time),
-           ",\"valid\":", truth(kafka::legacy_crc_ok(batch)), "}\n");
+           ",\"valid\":", truth(valid), "}\n");
 }
 
 std::expected<void, Thrown> BatchText::add_json(const kafka::RecordView& r, bool control) {

@@ -58,6 +58,7 @@ class BatchText {
   // original's output does.
   std::expected<void, Thrown> add(Bytes batch, int64_t position);
   std::string_view text() const { return out_.text(); }
+  bool wrong_checksum() const { return wrong_checksum_; }  // of any batch that was added as JSON
   const OffsetRun& offsets() const { return offsets_; }
   void clear() {
     out_.clear();
@@ -83,6 +84,7 @@ class BatchText {
   kafka::Decompressor decompressor_;
   std::vector<std::byte> unpacked_;
   std::string json_;
+  bool wrong_checksum_ = false;
 };
 
 }  // namespace kz::storage

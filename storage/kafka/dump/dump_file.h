@@ -33,12 +33,20 @@ class DumpFindings {
   void time_mismatch(const std::string& file, int64_t in_index, int64_t in_log);
   void time_out_of_order(const std::string& file, int64_t timestamp, int64_t before);
   void offset_not_found(const std::string& file, Offset in_index, Offset in_log);
+  // What the dump has shown where it lies: a wrong checksum, bytes that are no batch.
+  void damage_shown() { damage_shown_ = true; }
   std::string text() const;
+  // Something is wrong with the files. Gaps are not: compaction leaves them.
+  bool damage() const {
+    return damage_shown_ || !index_mismatches_.empty() || !time_mismatches_.empty() || !out_of_order_.empty() ||
+           !not_found_.empty();
+  }
 
  private:
   using ByFile = std::vector<std::pair<std::string, Pairs>>;
   static Pairs& of(ByFile& files, const std::string& file);
   ByFile index_mismatches_, gaps_, time_mismatches_, out_of_order_, not_found_;
+  bool damage_shown_ = false;
 };
 
 using TextSink = std::function<void(std::string_view)>;

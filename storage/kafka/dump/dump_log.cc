@@ -137,6 +137,7 @@ std::expected<void, Thrown> dump_log(FileSystem& fs, const std::string& file, co
     lane.done.get();
     out(lane.text.text());
     offsets.join(lane.text.offsets());
+    if (lane.text.wrong_checksum()) findings.damage_shown();
     return lane.result.has_value();
   };
   int64_t position = 0;
@@ -159,6 +160,7 @@ std::expected<void, Thrown> dump_log(FileSystem& fs, const std::string& file, co
   if (!result) return result;
   findings.gaps(absolute_path(file), offsets.gaps());
   if (end > position && options.bytes_max == INT32_MAX) {
+    findings.damage_shown();
     out(options.batches.json ? json_line("invalid_bytes", {{"position", position}, {"size", end - position}})
                              : fmt::format("Found {} invalid bytes at the end of {}\n", end - position,
                                            file.substr(file.rfind('/') + 1)));
