@@ -212,6 +212,9 @@ void answer_metadata(Broker& broker, TopicAdmin* admin, RequestContext& context,
       topics.push_back(describe(view, *info));
     } else if (!valid_topic_name(name)) {
       topics.push_back(topic_error(ErrorCode::kInvalidTopicException, name));
+    } else if (image->brokers().empty()) {
+      // No controller has reached this broker yet. Clients ask again; for an unknown topic they would drop its records.
+      topics.push_back(topic_error(ErrorCode::kLeaderNotAvailable, name));
     } else if (may_create && has_right_to_create(access, name)) {
       missing.push_back(name);
     } else {

@@ -216,7 +216,9 @@ TEST_CASE("a broker that no controller has told of the cluster yet calls no topi
   f.reactor.advance(ms(4000));
   CHECK(second->pending());
   f.reactor.advance(ms(1000));
-  CHECK(f.decode<MetadataResponse>(*second, 9).brokers.empty());
+  const auto untold = f.decode<MetadataResponse>(*second, 9);
+  CHECK(untold.brokers.empty());
+  CHECK(untold.topics[0].error_code == ErrorCode::kLeaderNotAvailable);
 }
 
 TEST_CASE("auto.create.topics.enable=false wins over the client's wish") {
