@@ -212,6 +212,7 @@ TEST_CASE("a broker that no controller has told of the cluster yet calls no topi
   CHECK(f.decode<MetadataResponse>(*answer, 9).topics[0].partitions.size() == 1);
   // Without a controller nobody waits for ever.
   f.broker->apply_metadata({});
+  request.topics->front().name = "untold";
   const auto second = f.send(request, 9);
   f.reactor.advance(ms(4000));
   CHECK(second->pending());
