@@ -288,12 +288,18 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
   }
   const TxnLogReader::Tail& tail = reader->tail();
   for (const auto& file : tail.unwritten) {
-    logger_.warn("Removing transaction log {}: it has no header, so nothing was ever committed to it", file);
+    logger_.warn("Removing transaction log {}: it has no header, as after a crash before its first sync", file);
     KZ_CHECK(mend(file, kLogHeaderSize, Keep::kAlways));
     KZ_CHECK(remove_file(file));
   }
   if (tail.torn.empty()) return {};
   logger_.warn("Transaction log {} ends in an interrupted write: cut at byte {}", tail.torn, tail.torn_at);
+  if (tail.torn_txns) {
+    logger_.warn(
+        "Sectors of zeros lie before its last transactions. If this machine has not lost power, the disk has lost them "
+        "and these transactions were acknowledged: stop this server, and take the data from another member or a "
+        "backup");
+  }
   return mend(tail.torn, tail.torn_at, tail.torn_txns ? Keep::kAlways : Keep::kIfSpace);
 }
 

@@ -153,7 +153,22 @@ Result<LogFileReader::Behind> LogFileReader::behind() {
   if (!next) return Behind::kNothing;
   // The sector in which it begins was written.
   const int64_t unsure = std::max<int64_t>(*next - (from + *next) % kSector, 0);
-  return misses_sectors(rest.bytes().first(static_cast<size_t>(unsure)), from) ? Behind::kInterrupted : Behind::kTxns;
+  if (!misses_sectors(rest.bytes().first(static_cast<size_t>(unsure)), from)) return Behind::kTxns;
+  KZ_TRY(const bool finished, closed());
+  return finished ? Behind::kTxns : Behind::kInterrupted;
+}
+
+Result<bool> LogFileReader::closed() {
+  KZ_TRY(const Slice last, bytes(size_ - 1, 1));
+  if (last.bytes().back() != kTrailer) return false;
+  const int64_t from = std::max<int64_t>(size_ - kSearchMax, 0);
+  KZ_TRY(const Slice end, bytes(from, size_ - from));
+  Bytes rest = end.bytes();
+  while (const auto at = find_txn(rest)) {
+    const auto length = static_cast<size_t>(Reader(rest.subspan(static_cast<size_t>(*at) + 8)).i32());
+    rest = rest.subspan(static_cast<size_t>(*at + kEntryOverhead) + length - 1);  // from its end mark
+  }
+  return rest.size() == 1;
 }
 
 Result<TxnLogReader> TxnLogReader::open(FileSystem& fs, const std::string& dir, Zxid from) {
@@ -200,11 +215,13 @@ Result<std::optional<TxnLogReader::Txn>> TxnLogReader::next() {
         return fail(Errc::kChecksum, kWrongEndMark, entry.position);
       case LogEntry::Kind::kBadChecksum:
         return fail(Errc::kChecksum, "wrong checksum", entry.position);
-      case LogEntry::Kind::kSectorsLost:
-        if (!last_file) return fail(Errc::kChecksum, "wrong checksum", entry.position);
+      case LogEntry::Kind::kSectorsLost: {
+        KZ_TRY(const bool closed, current_->closed());
+        if (!last_file || closed || current_->at_end()) return fail(Errc::kChecksum, "wrong checksum", entry.position);
         tail_ = {std::move(tail_.unwritten), path_, entry.position, true};
         current_.reset();
         continue;
+      }
       case LogEntry::Kind::kTorn:
       case LogEntry::Kind::kEnd:
         KZ_CHECK(end_file(entry));

@@ -54,7 +54,8 @@ class LogFileReader {
   const std::string& path() const { return path_; }
   // The next entry; after kEnd or kTorn the same again. Entries with a wrong checksum or end mark may be read past.
   Result<LogEntry> next();
-  int64_t position() const { return position_; }  // of the next entry
+  int64_t position() const { return position_; }      // of the next entry
+  bool at_end() const { return position_ == size_; }  // not even preallocated space follows
   // What lies behind the end that next() found. Not for a file that is being written.
   enum class Behind : uint8_t {
     kNothing,      // no whole transaction
@@ -62,6 +63,9 @@ class LogFileReader {
     kTxns,         // transactions behind an entry that is damaged
   };
   Result<Behind> behind();
+  // It ends with a whole transaction and no preallocated space: it was cut to that behind its last sync, so no write of
+  // it was interrupted. Not for an empty file.
+  Result<bool> closed();
 
  private:
   LogFileReader(std::unique_ptr<File> file, std::string path, int64_t size)

@@ -165,6 +165,24 @@ def test_a_wrong_checksum_is_refused_by_name(kz, tmp_path):
     assert re.search(rf"{log} is damaged at byte \d+: wrong checksum .*zkTxnLogToolkit.sh", process.output())
 
 
+def test_a_sector_of_zeros_after_a_clean_stop_is_refused(kz, tmp_path):
+    server = zklib.ZkServer(kz, tmp_path).start()
+    c = zklib.client(server.address)
+    for i in range(10):
+        c.create(f"/n{i}", b"x" * 600)
+    c.create("/last", b"x" * 2000)
+    server.stop()
+    c.stop()
+    log = server.logs()[-1]
+    whole = log.read_bytes()
+    for at in *range(0, 4096, 512), len(whole) // 512 * 512 - 1024:
+        log.write_bytes(whole[:at] + bytes(512) + whole[at + 512:])
+        process = server.launch().process
+        assert process.ends() == 1, at
+        assert f"{log} is damaged at byte" in process.output()
+        assert log.stat().st_size == len(whole)
+
+
 def test_a_damaged_end_mark_is_refused_and_mended_without_loss(kz, tmp_path):
     server = zklib.ZkServer(kz, tmp_path).start()
     c = zklib.client(server.address)

@@ -7,6 +7,7 @@
 
 #include "core/bytes/checksum.h"
 #include "storage/zk/txn_log_reader.h"
+#include "tests/sim/lib/effort.h"
 #include "tests/sim/lib/sim_disk.h"
 
 using namespace kz;
@@ -223,11 +224,12 @@ TEST_CASE("txn log: an incomplete entry in an earlier file ends that file only; 
   CHECK(got.zxids == range(1, 5));
   CHECK(got.tail.torn.empty());
 
-  std::string holed = first + std::string(1000, '\0');
   write_log(disk, 9, 9, {.preallocate_bytes = 0}, 2000);
   std::string wide = disk.contents(kZkTxnLogDir + "/log.9");
   std::fill_n(wide.begin() + 512, 512, '\0');
   disk.put(kZkTxnLogDir + "/log.9", wide);
+  CHECK(read(disk).error.has_value());  // it was closed
+  disk.put(kZkTxnLogDir + "/log.9", wide + std::string(4096, '\0'));
   got = read(disk);
   CHECK(got.zxids == range(1, 5));  // the last file: an interrupted write
   CHECK(got.tail.torn == kZkTxnLogDir + "/log.9");
@@ -279,7 +281,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("txn log: a first sector that was zeroed in part is damage, one that was lost whole is not") {
+TEST_CASE("txn log: a first sector that was zeroed in part is damage, one that was lost whole if the log was closed") {
   SimDisk disk(1);
   prepare_log(disk);
   write_log(disk, 1, 30);
@@ -289,6 +291,8 @@ TEST_CASE("txn log: a first sector that was zeroed in part is damage, one that w
   REQUIRE(got.error.has_value());
   CHECK(got.error->code == Errc::kChecksum);
   disk.put(kZkTxnLogDir + "/log.1", std::string(512, '\0') + bytes.substr(512));
+  CHECK(read(disk).error.has_value());
+  disk.put(kZkTxnLogDir + "/log.1", std::string(512, '\0') + bytes.substr(512) + std::string(4096, '\0'));
   got = read(disk);
   CHECK_FALSE(got.error.has_value());
   CHECK(got.tail.unwritten == std::vector<std::string>{kZkTxnLogDir + "/log.1"});
@@ -346,7 +350,7 @@ TEST_CASE("txn log: after a failure nothing is taken any more") {
 }
 
 TEST_CASE("txn log: power loss at every operation keeps what was acknowledged, with nothing foreign or out of order") {
-  for (uint64_t seed = 1; seed <= 40; ++seed) {
+  for (uint64_t seed = 1; seed <= sim::seeds(40); ++seed) {
     for (int64_t n = 1;; ++n) {
       CAPTURE(seed);
       CAPTURE(n);
