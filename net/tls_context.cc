@@ -198,13 +198,12 @@ std::expected<void, std::string> TlsContext::set_trust() {
     if (!store) return std::unexpected(store.error());
     X509_STORE* const trusted = SSL_CTX_get_cert_store(context_);
     size_t count = 0;
-    for (const auto* list : {&store->others, &store->chain}) {
-      // A certificate file with a key in it trusts its certificates; in the other formats a key's chain is not trusted.
-      if (list == &store->chain && settings_.trust_store.type != "PEM" &&
-          tls::store_type(settings_.trust_store.location) != "PEM") {
-        continue;
-      }
-      for (const auto& certificate : *list) {
+    // A certificate file with a key in it trusts all its certificates; of a key in its own formats Java trusts the
+    // first.
+    const bool pem = settings_.trust_store.type == "PEM" || tls::store_type(settings_.trust_store.location) == "PEM";
+    const std::span chain(store->chain);
+    for (const auto list : {std::span(store->others), pem || chain.empty() ? chain : chain.first(1)}) {
+      for (const auto& certificate : list) {
         X509_STORE_add_cert(trusted, certificate.get());
         ++count;
         if (side_ == TlsSide::kServer) SSL_CTX_add_client_CA(context_, certificate.get());

@@ -10,6 +10,7 @@
 #include "cmd/server/issuer_keys.h"
 #include "core/base/error_text.h"
 #include "core/broker/security/listener_security.h"
+#include "net/tls_trial.h"
 #include "storage/fs.h"
 
 namespace kz::server {
@@ -57,6 +58,16 @@ const broker::Endpoint* listener_in(const std::vector<broker::Endpoint>& all, co
   return at == all.end() ? nullptr : &*at;
 }
 
+bool between_brokers(const broker::BrokerConfigs& configs, const broker::Endpoint& endpoint) {
+  const auto config = configs.current();
+  return endpoint.listener == config->inter_broker_listener || endpoint.listener == config->control_listener;
+}
+
+std::string cuts_off(const broker::Endpoint& endpoint, const std::string& why, const char* remedy) {
+  return fmt::format("listener {}: with these ssl.* settings brokers would not let each other in: {}. {}",
+                     endpoint.listener, why, remedy);
+}
+
 struct LoadedListener {
   broker::ListenerSecurity clients;
   net::TlsUse tls;
@@ -76,6 +87,12 @@ std::expected<LoadedListener, std::string> load_listener(const broker::BrokerCon
     if (!context) return std::unexpected("listener " + endpoint.listener + ": " + context.error());
     out.tls.context = std::move(*context);
   }
+  if (settings && between_brokers(configs, endpoint)) {
+    if (const auto tried = net::try_handshake(*settings, *settings); !tried) {
+      return std::unexpected(cuts_off(endpoint, tried.error(),
+                                      "The key store needs a valid certificate of an authority in the trust store"));
+    }
+  }
   if (const auto file = issuer ? file_of_url(issuer->keys_url) : std::nullopt) {
     const auto text = storage::posix_fs().read_file(*file);
     auto keys = text ? sasl::KeySet::parse(*text) : std::unexpected(error_text(text.error()));
@@ -89,10 +106,18 @@ std::expected<LoadedListener, std::string> load_listener(const broker::BrokerCon
 
 }  // namespace
 
-std::string unusable_store(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
-                           const broker::Endpoint& endpoint) {
-  const auto loaded = load_listener(configs, jaas, endpoint);
-  return loaded ? std::string() : loaded.error();
+std::string unusable_store(const broker::BrokerConfigs& now, const broker::BrokerConfigs& wanted,
+                           const zk::JaasFile& jaas, const broker::Endpoint& endpoint) {
+  if (const auto loaded = load_listener(wanted, jaas, endpoint); !loaded) return loaded.error();
+  if (!between_brokers(wanted, endpoint)) return {};
+  const auto before = broker::listener_tls(now, endpoint).value_or(std::nullopt);
+  const auto after = broker::listener_tls(wanted, endpoint).value_or(std::nullopt);
+  // What does not work any more is in nobody's way.
+  if (!before || !after || !net::try_handshake(*before, *before)) return {};
+  auto tried = net::try_handshake(*before, *after);
+  if (tried) tried = net::try_handshake(*after, *before);
+  if (tried) return {};
+  return cuts_off(endpoint, tried.error(), "Add the new authority to the trust stores first, then change the keys");
 }
 
 std::expected<net::TlsUse, std::string> BrokerListeners::secure(const broker::Endpoint& endpoint) {

@@ -25,9 +25,10 @@ struct Listening {
   uint16_t port = 0;
 };
 
-// A broker::Security::StoreCheck: loads what a start would.
-std::string unusable_store(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
-                           const broker::Endpoint& endpoint);
+// A broker::Security::StoreCheck: loads what a start would. Where brokers speak to each other, those that have made the
+// change and those that have not must accept each other.
+std::string unusable_store(const broker::BrokerConfigs& now, const broker::BrokerConfigs& wanted,
+                           const zk::JaasFile& jaas, const broker::Endpoint& endpoint);
 
 class BrokerListeners {
  public:

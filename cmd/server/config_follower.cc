@@ -4,6 +4,7 @@
 
 #include "core/broker/security/listener_security.h"
 #include "core/config/network_threads.h"
+#include "net/tls_trial.h"
 
 namespace kz::server {
 namespace {
@@ -56,7 +57,7 @@ void ConfigFollower::watch_certificates() {
 void ConfigFollower::renew_peer_tls() {
   const auto tls_of = [this](const std::string& listener) -> std::optional<net::TlsUse> {
     const auto login = broker::peer_login(parts_.broker.configs(), parts_.broker.security().jaas, listener);
-    if (!login || !login->tls) return std::nullopt;
+    if (!login || !login->tls || !net::try_handshake(*login->tls, *login->tls)) return std::nullopt;
     const auto access = PeerAccess::make(*login);
     return access ? std::optional(access->tls) : std::nullopt;
   };

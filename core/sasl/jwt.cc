@@ -215,6 +215,8 @@ std::expected<TokenClaims, std::string> check_token(std::string_view token, cons
     return std::unexpected("the token of " + claims->subject +
                            " is for another audience than sasl.oauthbearer.expected.audience");
   }
+  // A login lasts as long as its token: this one would be over before its first request.
+  if (claims->expires_ms <= now_ms) claims->expires_ms += rules.clock_skew_ms;
   return claims;
 }
 

@@ -138,7 +138,12 @@ std::expected<KeyStore, std::string> read_key_store(Bytes file, std::string_view
   if (type == "PEM" || (!is_jks(file) && as_text(file).find("-----BEGIN CERTIFICATE-----") != std::string_view::npos)) {
     return read_pem(file, of_key);
   }
-  return is_jks(file) ? read_jks_store(file, password, of_key) : read_pkcs12(file, password);
+  if (is_jks(file)) return read_jks_store(file, password, of_key);
+  auto store = read_pkcs12(file, password);
+  if (store && store->key && of_key != password) {
+    return std::unexpected("PKCS12 key store: the key's password is wrong; it is that of the store");
+  }
+  return store;
 }
 
 }  // namespace kz::tls

@@ -302,3 +302,43 @@ def test_brokers_show_renewed_certificates_to_each_other(kz, tmp_path):
         assert "CN=broker" not in other.process.output()
     finally:
         cluster.close()
+
+
+def test_no_store_cuts_a_broker_off_from_the_others(kz, tmp_path):
+    authority, stores = secured.stores(tmp_path / "certs", "pem")
+    other = certs.Authority(tmp_path / "other", "another authority")
+    key, both = other.issue("broker", names=certs.HERE), tmp_path / "both.pem"
+    both.write_text(authority.pem.read_text() + other.pem.read_text())
+    cluster = Cluster(kz, tmp_path, makes=("kz",), extra_of=lambda b: (
+        f"listeners=SSL://localhost:{b.port}\nsecurity.inter.broker.protocol=SSL\nssl.client.auth=required\n{stores}"))
+    broker = cluster.brokers[0]
+    file = secured.client_file(tmp_path / "admin.properties", "SSL", authority, key=authority.issue("admin"))
+
+    def change(status, **stores):
+        p = kzlib.run(kz, "configs", "--bootstrap-server", f"localhost:{broker.port}", "--command-config", file, "--alter", "--broker", 0,
+                      "--add-config", ",".join(f"listener.name.ssl.ssl.{name}.location={path}" for name, path in stores.items()), check=status)
+        return p.stdout + p.stderr
+
+    try:
+        assert "brokers would not let each other in" in change(1, keystore=key)
+        assert "brokers would not let each other in" in change(1, truststore=other.pem)
+        assert "to the trust stores first" in change(1, keystore=key, truststore=both)
+        broker.stop()
+        usual, broker.extra = broker.extra, f"{broker.extra}ssl.keystore.location={key}\n"
+        assert broker.start(wait=False).process.ends() == 1
+        assert "brokers would not let each other in" in broker.process.output()
+        broker.extra = usual
+        broker.start()
+        change(0, truststore=both)
+        change(0, keystore=key)
+    finally:
+        cluster.close()
+
+
+def test_one_store_for_the_key_and_for_trust(kz, tmp_path):
+    authority = certs.Authority(tmp_path / "certs")
+    authority.issue("broker", names=certs.HERE)
+    store = authority.store("broker", "jks")  # with nothing but the key's entry
+    stores = "".join(f"ssl.{name}.location={store}\nssl.{name}.password={certs.STORE_PASSWORD}\n" for name in ("keystore", "truststore"))
+    Cluster(kz, tmp_path, makes=("kz",), extra_of=lambda b: (
+        f"listeners=SSL://localhost:{b.port}\nsecurity.inter.broker.protocol=SSL\nssl.client.auth=required\n{stores}")).close()

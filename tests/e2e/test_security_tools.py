@@ -26,6 +26,7 @@ class Guarded(Cluster):
             "listener.name.client.scram-sha-256.connections.max.reauth.ms=16000\n"
             f"listener.name.client.plain.sasl.jaas.config={secured.PLAIN}\noffsets.topic.replication.factor=1\n"
             f"listener.name.client.sasl.oauthbearer.jwks.endpoint.url=file://{self.provider.file}\nsasl.oauthbearer.expected.audience=kafka\n"
+            "sasl.oauthbearer.clock.skew.seconds=600\nconnection.failed.authentication.delay.ms=400\n"
             "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:admin\ndelegation.token.secret.key=master-secret\n"))
         self.admin = self.login("admin", "PLAIN", "plain.Plain", 'username="admin" password="admin-secret"')
 
@@ -165,15 +166,24 @@ def test_tokens_of_an_identity_provider(cluster, topic):
     carol = c.login("carol", "OAUTHBEARER", "oauthbearer.OAuthBearer", "", f"sasl.oauthbearer.token.endpoint.url=file://{file}\n")
     file.write_text(c.provider.token("carol"))
     assert topic in c.as_(carol, "topics", "--list", check=0).stdout
+    file.write_text(c.provider.token("carol", -100))  # within the skew that clocks may have here
+    assert topic in c.as_(carol, "topics", "--list", check=0).stdout
     fetched = c.login("fetched", "OAUTHBEARER", "oauthbearer.OAuthBearer", 'clientId="kz" clientSecret="client-secret"',
                       f"sasl.oauthbearer.token.endpoint.url={c.provider.url}\n")
     assert topic in c.as_(fetched, "topics", "--list", check=0).stdout
-    for token, reason in ((c.provider.token("carol", -100), "the token of carol expired"), (c.provider.token("carol", aud="x"), "is for another audience"),
+    for token, reason in ((c.provider.token("carol", -700), "the token of carol expired"), (c.provider.token("carol", aud="x"), "is for another audience"),
                           (c.provider.token("carol")[:-9] + "AAAAAAAAA", "no known key has signed it")):
         file.write_text(token)
         refused = c.as_(carol, "topics", "--list", check=1)
         assert "kz topics: " in refused.stderr and "Exception" not in refused.stderr, refused.stderr
         secured.wait_for_log(c.brokers[0], reason)
+
+
+def test_who_guesses_a_password_has_to_wait(cluster):
+    guess = cluster.login("guess", "PLAIN", "plain.Plain", 'username="admin" password="guess"')
+    began = time.monotonic()
+    cluster.as_(guess, "topics", "--list", check=1)
+    assert time.monotonic() - began >= 0.4  # no machine is too slow for this
 
 
 def test_brokers_log_in_to_each_other_by_tokens(kz, tmp_path):

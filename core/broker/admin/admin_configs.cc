@@ -187,7 +187,7 @@ std::expected<ConfigMap, ApiError> AdminManager::altered(const ConfigAlteration&
       // A store that is just being replaced must not be in the way of a throttle, or of another listener's store.
       for (const auto config = wanted->current(); const Endpoint& endpoint : config->bind_endpoints) {
         if (!why.empty() || !security.unusable_store || !touches_security(alteration, stored, endpoint)) continue;
-        why = security.unusable_store(*wanted, security.jaas, endpoint);
+        why = security.unusable_store(broker_.configs(), *wanted, security.jaas, endpoint);
       }
       if (!why.empty()) valid = std::unexpected(std::move(why));
     }

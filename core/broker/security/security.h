@@ -18,8 +18,9 @@ namespace kz::broker {
 
 class Security {
  public:
-  // Why the keys and certificates of a listener cannot be loaded; empty: they can.
-  using StoreCheck = std::function<std::string(const BrokerConfigs&, const zk::JaasFile&, const Endpoint&)>;
+  // Why a listener cannot change over to the keys and certificates that are wanted; empty: it can.
+  using StoreCheck = std::function<std::string(const BrokerConfigs& now, const BrokerConfigs& wanted,
+                                               const zk::JaasFile&, const Endpoint&)>;
   struct Config {
     RandomBytes random{};
     zk::JaasFile jaas{};                             // of java.security.auth.login.config

@@ -73,6 +73,7 @@ TEST_CASE("Java's key stores open: JKS, PKCS12 of today and of Java 8") {
 TEST_CASE("A wrong password and a damaged store are told from each other") {
   CHECK(read("key.jks", "changeit").error() == "JKS key store: the password is wrong or the file was changed");
   CHECK(read("key.p12", "").error() == "PKCS12 key store: the password is wrong");
+  CHECK(read_key_store(as_bytes(golden("key.p12")), "PKCS12", "changeit", "guess").error().contains("key's password"));
   CHECK(read_key_store(as_bytes("no store"), "JKS", "").error() == "neither a PKCS12 nor a JKS key store");
   CHECK(read_key_store(as_bytes("no store"), "PEM", "").error() == "no PEM certificate in it");
   const std::string whole = golden("key.jks");
