@@ -86,6 +86,8 @@ class ClientSession {
   virtual bool may_overlap(Bytes frame) const { return frame.empty(); }
   // How long a frame the client may send now; configured: socket.request.max.bytes.
   virtual size_t frame_max(size_t configured) const { return configured; }
+  // The client has closed its side, and requests of it are still to come: none of them is to wait for news.
+  virtual void on_hung_up() {}
   // Nothing can be answered any more: what the client waited for ends here. The last call.
   virtual void on_closed() = 0;
 };

@@ -22,6 +22,8 @@ constexpr Duration kStarved = ms(500);  // a wait for memory
 constexpr size_t kProgressSteps = 8;    // of a frame: to hold more memory one has to send faster
 constexpr Duration kLinger = ms(5000);
 
+constexpr Duration kHangUpLook = ms(1000);
+
 bool lower_case(Bytes b) {
   return std::all_of(b.begin(), b.end(), [](std::byte c) { return c >= std::byte{'a'} && c <= std::byte{'z'}; });
 }
@@ -61,12 +63,26 @@ void Connection::readable() {
 // Nothing is read now. What the peer sent before it closed still counts, and what it has not taken yet: only one that
 // has nothing more to say and only waits is gone.
 void Connection::look_at_peer() {
-  if (!backlog_.empty() || !out_.empty() || closing_ || (tls_ && tls_->holds_received())) return;
+  if (!out_.empty() || closing_) return;
+  if (!backlog_.empty() || (tls_ && tls_->holds_received())) return await_hang_up();
   std::byte next{};
   const ssize_t n = ::recv(watch_->fd(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
-  if (n > 0) return;
+  if (n > 0) return await_hang_up();
   if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return watch_->arm_read();
   fail_with({Errc::kDisconnected, "closed while its request was executed", n < 0 ? errno : 0});
+}
+
+// Behind bytes that are not read no event tells of the stream's end.
+void Connection::await_hang_up() {
+  if (std::exchange(hang_up_wait_, true)) return;
+  reactor_.after(kHangUpLook, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->hang_up_wait_ = false;
+    if (!self->watch_ || (self->paused_ & kExecuting) == 0) return;
+    self->await_hang_up();
+    if (self->plain_.hung_up()) self->on_hung_up();
+  });
 }
 
 void Connection::writable() {
@@ -249,11 +265,8 @@ void Connection::await_peer() {
 void Connection::resume(Pause reason) {
   if ((paused_ & reason) == 0) return;
   paused_ = static_cast<uint8_t>(paused_ & ~reason);
-  if (paused_ != 0 || busy_ || !watch_) return;
-  if (backlog_.empty()) {
-    arm_read();
-    return;
-  }
+  if (busy_ || !watch_) return;
+  if (paused_ != 0 || backlog_.empty()) return await_peer();
   // Not from here: the caller may be in the middle of another connection's frames.
   reactor_.post([self = shared_from_this()] {
     if (self->paused_ != 0 || self->busy_ || !self->watch_) return;

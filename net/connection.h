@@ -71,6 +71,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   virtual void on_closed(Error why, std::string first_bytes) = 0;
   // This connection has been waiting for memory for a while: the owner may end those that are stalled.
   virtual void on_starved() {}
+  // With watch_paused: the peer has closed its side behind frames that wait for the one that is executed.
+  virtual void on_hung_up() {}
   // Bytes of frames not yet given back to the gate; the owner calls release_frames() when requests are done.
   void release_frames(size_t bytes = SIZE_MAX);
   size_t frame_bytes() const { return charged_; }
@@ -87,6 +89,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void leave_place();
   void await_peer();
   void look_at_peer();
+  void await_hang_up();
   void deliver(Slice frame);
   void finish_events();
   void flush();
@@ -110,6 +113,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool closing_ = false;
   bool large_frames_ = false;  // the last frame did not fit the scratch: read less ahead, copy less
   bool memory_wait_ = false;
+  bool hang_up_wait_ = false;
   TimePoint memory_wait_since_;
   size_t frame_size_ = 0;  // of the partial frame
   size_t partial_have_ = 0;

@@ -47,6 +47,7 @@ class KafkaConnection final : public Connection {
   void on_frame(Slice frame) override;
   size_t frame_max() const override { return session_->frame_max(frame_max_); }
   void on_starved() override;
+  void on_hung_up() override { session_->on_hung_up(); }
   void on_closed(Error why, std::string first_bytes) override;
   void execute(Slice frame);
   void end_after_send();

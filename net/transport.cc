@@ -1,5 +1,6 @@
 #include "net/transport.h"
 
+#include <poll.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 
@@ -42,6 +43,11 @@ Result<size_t> PlainTransport::send_file(int fd, int64_t position, size_t size) 
   const ssize_t n = ::sendfile(fd_, fd, &at, size);
   if (n == 0 && size > 0) return fail(Errc::kIo, "file ends before the slice");
   return outcome(n, "sendfile");
+}
+
+bool PlainTransport::hung_up() const {
+  pollfd asked{fd_, POLLRDHUP, 0};
+  return ::poll(&asked, 1, 0) > 0 && (asked.revents & POLLRDHUP) != 0;
 }
 
 }  // namespace kz::net

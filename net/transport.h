@@ -33,6 +33,8 @@ class PlainTransport final : public Transport {
   Result<size_t> send(std::span<const iovec> pieces, bool more) override;
   Result<size_t> send_file(int fd, int64_t position, size_t size) override;
   bool sends_file(int64_t bytes) const override;
+  // The peer has closed its side, whatever is still to be read.
+  bool hung_up() const;
 
  private:
   int fd_;

@@ -12,6 +12,7 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <climits>
 #include <cstddef>
 #include <cstdio>
@@ -286,6 +287,7 @@ class PosixFs final : public FileSystem {
  private:
   static constexpr size_t kRoom = 8;  // files closed at a time
   std::atomic<bool> told_{false};
+  std::atomic<std::chrono::steady_clock::time_point> no_waits_until_{};
   std::once_flag shared_;
 
   // Whoever locks a directory is a server: sockets and files share what the process may have. Half is for files that
@@ -299,7 +301,8 @@ class PosixFs final : public FileSystem {
   }
 
   // Being out of descriptors is no failure of the disk: files that nobody uses are closed, then the reserve is used,
-  // then others get time to close theirs, 127 ms in all.
+  // then others get time to close theirs, 127 ms in all. Where that was in vain nobody waits for a while: a request may
+  // want thousands of files, on a thread that serves others too.
   int retry_open(const std::string& path, int flags) {
     constexpr useconds_t kWaitMax = 64'000;
     for (useconds_t wait = 1000;;) {
@@ -312,7 +315,9 @@ class PosixFs final : public FileSystem {
             .warn("{}: idle files are closed to make room. A higher limit of open files (ulimit -n) avoids that.",
                   std::strerror(error));
       if (open_files().close_idle(kRoom) > 0 || descriptor_reserve().lend()) continue;
-      if (wait > kWaitMax) {
+      const auto now = std::chrono::steady_clock::now();
+      if (wait > kWaitMax) no_waits_until_ = now + std::chrono::seconds(1);
+      if (now < no_waits_until_.load()) {
         errno = error;
         return -1;
       }

@@ -18,6 +18,8 @@ class DescriptorBudget {
   int64_t for_clients() const { return limit() - limit() / 8; }
   // The same for servers of one ensemble among themselves, which clients must not keep apart.
   int64_t for_servers() const { return limit() - limit() / 16; }
+  // Whether so many were open when the kernel, which takes the lowest free number, gave this one.
+  bool scarce(int fd) const { return fd >= for_clients(); }
 
  private:
   std::atomic<int64_t> limit_{kNoLimit};

@@ -59,6 +59,11 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
   void on_request(IncomingRequest request) override;
   bool may_overlap(Bytes frame) const override;
   size_t frame_max(size_t configured) const override;
+  void on_hung_up() override {
+    for (const auto& waiting : std::vector(pending_)) {
+      if (const auto operation = waiting.lock()) operation->hurry();
+    }
+  }
   void on_closed() override {
     for (const auto& waiting : std::exchange(pending_, {})) {
       if (const auto operation = waiting.lock()) operation->cancel();

@@ -37,11 +37,12 @@ class HeaderScan {
   Bytes header() const { return Bytes(chunk_).subspan(header_at_, chunk_size_ - header_at_); }
   // Base offset of the batch that was seen last, whole or cut off by `end`; -1 when none.
   Offset last_seen_base() const { return last_seen_base_; }
+  int64_t position() const { return position_; }  // of the next batch
 
  private:
   static constexpr size_t kChunk = 4096;
   File& file_;
-  int64_t position_;  // of the next batch
+  int64_t position_;
   int64_t end_;
   int64_t chunk_at_ = 0;
   size_t chunk_size_ = 0;

@@ -172,10 +172,12 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
     AppendDone done;
   };
   using Finish = std::move_only_function<void()>;
-  // from_there_on (may be null): gets the segment that was read and all later ones.
+  // segment gets the one that was read, from_there_on (may be null) that and all later ones.
   Result<LogReadInfo> read_from(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one,
+                                std::shared_ptr<Segment>& segment,
                                 std::vector<std::shared_ptr<Segment>>* from_there_on);
-  Result<TimestampOffset> search_timestamp(int64_t timestamp);
+  Result<TimestampOffset> search_timestamp(int64_t timestamp, std::shared_ptr<Segment>& in);
+  void tell_damage(Segment& segment, const Error& error, uint64_t layout);
   template <class Look>
   auto despite_changes(Look look);
   struct Change {
@@ -305,7 +307,8 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   bool leads_ = false;
   bool cutting_ = false;  // the files are ahead of segments_ and the offsets
   bool closed_ = false;
-  bool moved_ = false;  // renamed for deletion, or about to be
+  bool moved_ = false;               // renamed for deletion, or about to be
+  std::vector<Offset> damage_told_;  // bases of segments
   std::array<Spot, 16> spots_;
   size_t next_spot_ = 0;
   std::mutex flush_mutex_;        // one flush at a time; after job_mutex_, before mutex_

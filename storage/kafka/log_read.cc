@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/damage.h"
+#include "core/base/descriptors.h"
 #include "storage/kafka/log.h"
 
 namespace kz::storage {
@@ -29,7 +30,8 @@ void Log::layout_changed() {
 template <class Look>
 auto Log::despite_changes(Look look) {
   uint64_t layout = layout_;
-  auto out = look();
+  std::shared_ptr<Segment> segment;  // the last one that was looked into
+  auto out = look(segment);
   while (!out && (out.error().code == Errc::kNotFound || is_damage(out.error()))) {
     {
       std::lock_guard lock(mutex_);
@@ -37,9 +39,25 @@ auto Log::despite_changes(Look look) {
       if (layout == layout_) break;
       layout = layout_;
     }
-    out = look();
+    out = look(segment);
   }
+  if (!out && is_damage(out.error()) && segment) tell_damage(*segment, out.error(), layout);
   return out;
+}
+
+// Once: readers come again at once. Not what looked so because the log was cut since `layout`.
+void Log::tell_damage(Segment& segment, const Error& error, uint64_t layout) {
+  {
+    std::lock_guard lock(mutex_);
+    if (cutting_ || moved_ || layout != layout_ || std::ranges::count(damage_told_, segment.base()) > 0) return;
+    damage_told_.push_back(segment.base());
+  }
+  const std::string file = segment.file().path_now();
+  logger().error(
+      "{} is damaged: {} at {}. `kz dump-log --files {}` shows what is whole. Where another replica is in sync, stop "
+      "this "
+      "broker and remove {}: it is fetched anew. Else `kz delete-records` takes readers past the damage",
+      file, error.what, error.detail, file, parent_directory(file));
 }
 
 namespace {
@@ -60,15 +78,24 @@ std::vector<AbortedTxn> without_ends(const std::vector<AbortedEntry>& entries) {
   return out;
 }
 
+// An answer keeps its files open until it is sent. Of the last descriptors it gets one, for its first records: the
+// other partitions have their turn in the next fetches.
+bool holds_scarce_descriptor(Chain& records) {
+  return std::ranges::any_of(records.pieces(), [](const Chain::Piece& piece) {
+    const auto* file = std::get_if<FileSlice>(&piece);
+    return file != nullptr && descriptors().scarce(file->fd);
+  });
+}
+
 }  // namespace
 
 Result<LogReadInfo> Log::read(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) {
-  return despite_changes([&] { return read_from(from, max_bytes, upper_bound, at_least_one, nullptr); });
+  return despite_changes([&](auto& in) { return read_from(from, max_bytes, upper_bound, at_least_one, in, nullptr); });
 }
 
 Result<LogReadInfo> Log::read_committed(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) {
   Segments segments;
-  const auto look = [&] { return read_from(from, max_bytes, upper_bound, at_least_one, &segments); };
+  const auto look = [&](auto& in) { return read_from(from, max_bytes, upper_bound, at_least_one, in, &segments); };
   KZ_TRY(LogReadInfo out, despite_changes(look));
   if (out.records.empty()) return out;
   const Offset end = out.end_offset >= 0 ? std::min(out.end_offset, upper_bound) : upper_bound;
@@ -77,11 +104,10 @@ Result<LogReadInfo> Log::read_committed(Offset from, int64_t max_bytes, Offset u
 }
 
 Result<LogReadInfo> Log::read_from(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one,
-                                   Segments* from_there_on) {
+                                   std::shared_ptr<Segment>& segment, Segments* from_there_on) {
   LogReadInfo out;
   const uint64_t layout = layout_;
   for (Offset seek = from;;) {
-    std::shared_ptr<Segment> segment;
     std::optional<int64_t> start;
     std::optional<int64_t> limit;
     bool last = false;
@@ -118,7 +144,10 @@ Result<LogReadInfo> Log::read_from(Offset from, int64_t max_bytes, Offset upper_
     }
     int64_t first_size = -1;
     if (!start) {
-      KZ_TRY(const auto first, segment->find(seek, *limit));
+      int64_t whole_to = *limit;
+      KZ_TRY(const auto first, segment->find(seek, *limit, &whole_to));
+      // As with Kafka, readers go on with the next segment.
+      if (whole_to < *limit) tell_damage(*segment, {Errc::kTruncated, "batch that is not whole", whole_to}, layout);
       if (first) {
         start = first->position;
         first_size = first->size;
@@ -143,7 +172,12 @@ Result<LogReadInfo> Log::read_from(Offset from, int64_t max_bytes, Offset upper_
         end = {-1, *start + first_size};
       }
     }
-    KZ_TRY(out.records, segment->slice(*start, end.position - *start));
+    KZ_TRY(Chain records, segment->slice(*start, end.position - *start));
+    if (!at_least_one && holds_scarce_descriptor(records)) {
+      segment->file().close();  // the number of its next descriptor tells whether they are scarce still
+      return out;
+    }
+    out.records = std::move(records);
     out.end_offset = end.offset >= 0 ? end.offset : std::min(next_base, upper);
     if (end.offset >= 0 && end.offset < next_base) {
       std::lock_guard lock(mutex_);
@@ -154,15 +188,16 @@ Result<LogReadInfo> Log::read_from(Offset from, int64_t max_bytes, Offset upper_
 }
 
 Result<TimestampOffset> Log::find_by_timestamp(int64_t timestamp) {
-  return despite_changes([&] { return search_timestamp(timestamp); });
+  return despite_changes([&](auto& in) { return search_timestamp(timestamp, in); });
 }
 
-Result<TimestampOffset> Log::search_timestamp(int64_t timestamp) {
+Result<TimestampOffset> Log::search_timestamp(int64_t timestamp, std::shared_ptr<Segment>& in) {
   if (offline()) return fail(Errc::kIo, "log directory is offline");
   const auto segments = segment_list();
   for (const auto& segment : segments) {
     const int64_t largest = segment->largest_timestamp();
     if (largest < timestamp) continue;
+    in = segment;
     KZ_TRY(const auto found, segment->find_by_timestamp(timestamp, log_start_offset(), segment->size()));
     // As Kafka, only the first segment that is late enough counts; one whose time is not known may not be that one.
     if (found || largest != INT64_MAX) return found.value_or(TimestampOffset{});

@@ -135,12 +135,13 @@ std::optional<BatchInfo> Segment::recent(Offset target, int64_t limit) const {
   return std::nullopt;
 }
 
-Result<std::optional<BatchInfo>> Segment::find(Offset target, int64_t limit) {
+Result<std::optional<BatchInfo>> Segment::find(Offset target, int64_t limit, int64_t* whole_to) {
   if (auto hit = recent(target, limit)) return hit;
   const OffsetPosition start = offset_index_.lookup(target);
   HeaderScan scan(file_, start.position < limit ? start.position : 0, limit);
   for (;;) {
     KZ_TRY(const auto batch, scan.next());
+    if (!batch && whole_to != nullptr) *whole_to = scan.position();
     if (!batch || batch->last_offset >= target) return batch;
   }
 }

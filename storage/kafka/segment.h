@@ -37,7 +37,7 @@ class Segment {
 
   Offset base() const { return base_; }
   int64_t size() const { return size_.load(std::memory_order_acquire); }
-  File& file() { return file_; }
+  CachedFile& file() { return file_; }
 
   // Batches with offsets given. `first`/`last`: of the whole set; max_timestamp at offset_of_max.
   Status append(Bytes records, Offset first, Offset last, int64_t max_timestamp, Offset offset_of_max,
@@ -46,7 +46,8 @@ class Segment {
   Status append(Bytes records, std::span<const BatchInfo> batches, int64_t index_interval_bytes);
 
   // The first batch in [.., limit) whose last offset is >= target; nullopt when there is none.
-  Result<std::optional<BatchInfo>> find(Offset target, int64_t limit);
+  // whole_to (may be null) gets, with nullopt, where whole batches end: before the limit in a damaged file.
+  Result<std::optional<BatchInfo>> find(Offset target, int64_t limit, int64_t* whole_to = nullptr);
   // End of the last whole batch that ends at or before `position`, searching from `from` (a batch boundary), with the
   // offset that follows it (-1 when that is not known). `from` itself and -1 when not one batch fits.
   Result<OffsetPosition> last_boundary(int64_t from, int64_t position);

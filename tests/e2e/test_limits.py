@@ -10,6 +10,7 @@ import time
 import kafka.admin
 import pytest
 
+import kafkawire
 import kzlib
 
 
@@ -84,8 +85,31 @@ def test_more_idle_connections_than_descriptors(kz, tmp_path, topic):
         dev.stop()
 
 
-def test_announced_requests_do_not_exhaust_memory(kz, tmp_path):
-    dev = kzlib.Dev(kz, tmp_path, properties="queued.max.request.bytes=104857600\n").start()
+@pytest.mark.parametrize("idle", [0, 500])
+def test_a_fetch_of_more_partitions_than_descriptors(kz, tmp_path, topic, idle):
+    dev = kzlib.Dev(wrapped(kz, tmp_path, "-n 400"), tmp_path).start()
+    wanted = set(range(500))
+    try:
+        dev.create_topic(topic, len(wanted))
+        with contextlib.ExitStack() as stack:
+            client = stack.enter_context(contextlib.closing(kafkawire.Connection(dev.port)))
+            written = client.ask("Produce", 8, Acks=1, TimeoutMs=5000, TopicData=[{"Name": topic, "PartitionData": [
+                {"Index": i, "Records": kafkawire.batch((None, b"value", 1))} for i in wanted]}])
+            assert {p["ErrorCode"] for p in written["Responses"][0]["PartitionResponses"]} == {0}
+            for _ in range(idle):
+                connect(dev.port, stack)
+            while wanted:
+                read = client.ask("Fetch", 4, ReplicaId=-1, MaxBytes=1 << 20, Topics=[{"Topic": topic, "Partitions": [
+                    {"Partition": i, "PartitionMaxBytes": 1000} for i in wanted]}])["Responses"][0]["Partitions"]
+                assert {p["ErrorCode"] for p in read} == {0} and read[0]["Records"]
+                wanted -= {p["PartitionIndex"] for p in read if p["Records"]}
+    finally:
+        dev.stop()
+
+
+@pytest.mark.parametrize("limits, properties", [("-v unlimited", "queued.max.request.bytes=104857600\n"), ("-d 800000", None)])
+def test_announced_requests_do_not_exhaust_memory(kz, tmp_path, limits, properties):
+    dev = kzlib.Dev(wrapped(kz, tmp_path, limits), tmp_path, properties=properties).start()
     try:
         with contextlib.ExitStack() as stack:
             senders = [connect(dev.port, stack) for _ in range(11)]
@@ -124,7 +148,8 @@ def test_memory_of_large_requests_goes_back_to_the_system(kz, tmp_path):
         dev.stop()
 
 
-def test_clients_that_vanish_end_their_fetches(own_dev, topic):
+@pytest.mark.parametrize("behind", ["nothing", "another fetch", "the same later"])
+def test_clients_that_vanish_end_their_fetches(own_dev, topic, behind):
     dev = own_dev
     dev.create_topic(topic)
     name = topic.encode()
@@ -132,9 +157,12 @@ def test_clients_that_vanish_end_their_fetches(own_dev, topic):
                   struct.pack(">iiqi", 1, 0, 0, 1 << 20))
     kzlib.wait_for("the end of the tool's connections", lambda: connections(dev.port) <= 1)  # the broker's own, to itself
     with contextlib.ExitStack() as stack:
-        for _ in range(100):
-            connect(dev.port, stack).sendall(fetch)
+        clients = [connect(dev.port, stack) for _ in range(100)]
+        for client in clients:
+            client.sendall(fetch * (2 if behind == "another fetch" else 1))
         kzlib.wait_for("the fetches", lambda: connections(dev.port) >= 100)
+        for client in clients if behind == "the same later" else ():
+            client.sendall(fetch)
     kzlib.wait_for("their end", lambda: connections(dev.port) <= 1)
 
 

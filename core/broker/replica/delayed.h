@@ -27,6 +27,8 @@ class DelayedOperation : public std::enable_shared_from_this<DelayedOperation> {
   void start(Duration timeout);
   // Executor thread. Drops the operation without completing it (its connection is gone).
   void cancel();
+  // Executor thread. Ends a wait that is only for more to tell; one for what was promised goes on.
+  virtual void hurry() {}
   bool finished() const { return finished_; }
   Executor& executor() const { return executor_; }
 
@@ -37,10 +39,9 @@ class DelayedOperation : public std::enable_shared_from_this<DelayedOperation> {
   virtual void unregister() = 0;
   // Bytes that must be appended before a wake is worth a check; try_complete updates it.
   void set_wanted_bytes(int64_t bytes) { wanted_bytes_.store(bytes < 1 ? 1 : bytes); }
-
- private:
   void check(bool timed_out);
 
+ private:
   Executor& executor_;
   std::atomic<bool> posted_{false};
   std::atomic<int64_t> wanted_bytes_{1};

@@ -30,6 +30,7 @@ class FetchOperation final : public DelayedOperation {
 
   // Answers now if it can (or must); else waits. The operation keeps itself alive through its partitions and timer.
   static void run(std::shared_ptr<FetchOperation> operation);
+  void hurry() override { check(true); }
 
  private:
   // One partition of the request, in its order.
