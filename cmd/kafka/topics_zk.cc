@@ -76,6 +76,7 @@ class ZkTopics {
     }
     broker::Assignments assignment;
     if (o_.assignment.empty()) {
+      if (auto e = broker::check_new_partitions(*o_.partitions, 0); !e.ok()) return api_error(e);
       auto brokers = zk_.live_brokers(o_.rack_aware);
       if (!brokers) return std::unexpected(brokers.error());
       auto assigned = broker::assign_replicas(*brokers, *o_.partitions, *o_.replication_factor, zk_.rng());
@@ -266,6 +267,7 @@ class ZkTopics {
                                            std::to_string(*o_.partitions) + " would not be an increase.",
                                        {}});
     }
+    if (auto e = broker::check_new_partitions(*o_.partitions - count, 0); !e.ok()) return api_error(e);
     auto brokers = zk_.live_brokers(true);
     if (!brokers) return std::unexpected(brokers.error());
     const auto& first = node->partitions.begin()->second.replicas;

@@ -99,7 +99,7 @@ class BrokerServer::Impl {
   Task<> task_;  // the start or the stop
   BrokerId id_ = -1;
   std::string cluster_id_;
-  bool serving_ = false, service_ended_ = false, gone_ = false;
+  bool logs_read_ = false, serving_ = false, service_ended_ = false, gone_ = false;
 
   std::unique_ptr<BrokerPages> pages_;  // null: nobody has asked for them
 
@@ -267,7 +267,9 @@ Task<Started> BrokerServer::Impl::load() {
   Started configs = co_await loading;
   if (!configs) co_return configs;
   say_waiting("the logs to be read");
-  co_return storage_->load(*configs_, cores());
+  Started read = storage_->load(*configs_, cores());
+  logs_read_ = read.has_value();
+  co_return read;
 }
 
 Started BrokerServer::Impl::bind() {
@@ -408,7 +410,7 @@ Task<> BrokerServer::Impl::stop_all(bool clean, std::move_only_function<void()> 
     });
     co_await leaving;
   }
-  end_service(clean && serving_);
+  end_service(clean && logs_read_);  // also where a start fails behind them: the next one has nothing to recover
   if (zookeeper_) {
     auto closing = zookeeper_->close(*home_, clean);
     co_await closing;

@@ -298,17 +298,14 @@ void ClusterMember::register_now(std::move_only_function<void(Outcome<void>)> do
 
 void ClusterMember::watch_registration() {
   zk_.exists(zkpath::broker(node_.id), true, [this, w = std::weak_ptr<int>(alive_)](const ZkResult& r) {
-    if (!w.expired() && r.code == ZkCode::kNoNode) registration_deleted();
+    if (w.expired()) return;
+    if (r.code == ZkCode::kNoNode || (r.ok() && r.stat.ephemeral_owner != zk_.session_id())) registration_deleted();
   });
 }
 
-void ClusterMember::on_watch(ZkWatch what, const std::string& path) {
-  if (!registered_ || path != zkpath::broker(node_.id)) return;
-  if (what == ZkWatch::kDeleted) {
-    registration_deleted();
-  } else {
-    watch_registration();  // a watch tells once
-  }
+// Also a deletion is looked at: it is the last that a session hears when it expires, and that one gets no answer.
+void ClusterMember::on_watch(ZkWatch, const std::string& path) {
+  if (registered_ && path == zkpath::broker(node_.id)) watch_registration();
 }
 
 // With zkCli.sh, say. The others elect leaders in this broker's place, and it would go on as one without their

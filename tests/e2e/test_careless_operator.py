@@ -1,9 +1,13 @@
 """What operators of a cluster get wrong: each is one line that names the thing and the remedy, and nothing is lost by it."""
+import contextlib
 import re
 import shutil
+import signal
+import socket
 
 import pytest
 
+import kafkawire
 import kzlib
 from kafka_cluster import Cluster
 
@@ -133,3 +137,54 @@ def test_a_start_on_an_empty_zookeeper(cluster):
     restart_zookeeper(put_back)
     first.start()
     cluster.wait_in_sync("t")
+
+
+def test_a_start_that_fails_leaves_nothing_to_recover(cluster):
+    cluster.create_topic("t", 2, 2)
+    broker = cluster.brokers[1]
+    broker.stop()
+    with socket.create_server(("127.0.0.1", broker.port)):
+        assert broker.start(wait=False).process.ends() == 1
+    assert lines(broker, "Loading 1 logs") and lines(broker, "failed to bind")
+    broker.start()
+    assert len(lines(broker, "after clean shutdown")) == 2
+
+
+@pytest.mark.parametrize("length, code, what", [(-1, 2, "batch header"), (1 << 30, 0, "batch that is not whole")])
+def test_damage_that_a_reader_meets_is_named_once(own_dev, length, code, what):
+    dev, batch = own_dev, kafkawire.batch((None, b"v" * 900, 1))
+    dev.create_topic("t")
+    with contextlib.closing(kafkawire.Connection(dev.port)) as client:
+        for _ in range(30):
+            client.ask("Produce", 8, Acks=1, TimeoutMs=5000, TopicData=[{"Name": "t", "PartitionData": [{"Index": 0, "Records": batch}]}])
+    dev.stop()
+    segment = dev.data / "kafka/t-0/00000000000000000000.log"
+    with segment.open("r+b") as file:
+        file.seek(2 * len(batch) + 8)
+        file.write(length.to_bytes(4, "big", signed=True))
+    dev.start()
+    with contextlib.closing(kafkawire.Connection(dev.port)) as client:
+        def read(offset):
+            return client.ask("Fetch", 4, ReplicaId=-1, MaxBytes=1 << 20, Topics=[{"Topic": "t", "Partitions": [
+                {"Partition": 0, "FetchOffset": offset, "PartitionMaxBytes": 1 << 20}]}])["Responses"][0]["Partitions"][0]
+
+        kzlib.wait_for("what lies behind the damage", lambda: read(20)["Records"])
+        assert [read(2)["ErrorCode"] for _ in range(3)] == [code] * 3
+    dev.stop()
+    assert (dev.data / "kz-dev.log").read_text().count(f"{segment} is damaged: {what} at {2 * len(batch)}.") == 1
+
+
+def test_a_session_that_expires_is_one_line(kz, tmp_path):
+    c = Cluster(kz, tmp_path, makes=("kz",), extra="zookeeper.session.timeout.ms=2000\n")
+    try:
+        c.create_topic("t", 440, 1)
+        broker = c.brokers[0]
+        before = len(broker.process.output())
+        broker.process.kill(signal.SIGSTOP)
+        kzlib.wait_for("its end in ZooKeeper", lambda: "[]" in kzlib.run(kz, "zk-cli", "-server", c.zookeeper, "ls", "/brokers/ids").stdout)
+        broker.process.kill(signal.SIGCONT)
+        kzlib.wait_for("a new topic", lambda: c.tool("topics", "--create", "--if-not-exists", "--topic", "after", check=0))
+        said = [line for line in broker.process.output()[before:].splitlines() if " INFO " not in line and "replication.factor" not in line]
+        assert len(said) <= 1 and all("session" in line.lower() and "WARN" in line for line in said), said
+    finally:
+        c.close()

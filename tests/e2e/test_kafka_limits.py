@@ -12,6 +12,9 @@ def test_too_many_partitions(dev, topic):
     assert "jute.maxbuffer" in refused.stdout + refused.stderr
     assert (dev.data / "kz-dev.log").read_text().count("closes the connection whenever a request of") == 1
     dev.create_topic(topic)
+    for words in ("--create", "--topic", "other", "--replication-factor", 1), ("--alter", "--topic", topic):
+        refused = dev.tool("topics", "--zookeeper", dev.zookeeper, *words, "--partitions", 2147483647, check=1)
+        assert "Number of partitions must not be larger than 100000" in refused.stdout + refused.stderr
     assert dev.process.alive()
 
 

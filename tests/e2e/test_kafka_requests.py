@@ -1,5 +1,7 @@
 """Requests as bytes, where clients' libraries would hide what a broker answers."""
+import contextlib
 import socket
+import time
 
 import kafkawire
 import kzlib
@@ -67,3 +69,32 @@ def test_listeners_come_and_go_while_the_broker_runs(own_dev):
     with socket.socket() as s:
         assert s.connect_ex(("127.0.0.1", extra)) != 0
     c.close()
+
+
+def test_a_logger_passes_its_level_down(own_dev):
+    def configs(*words):
+        return own_dev.tool("configs", "--entity-type", "broker-loggers", "--entity-name", 0, *words, check=0).stdout
+
+    configs("--alter", "--add-config", "kafka=WARN,kafka.controller=DEBUG,org.apache.kafka=ERROR")
+    levels = configs("--describe")
+    for logger in "kafka.log.LogCleaner=WARN", "KafkaController=DEBUG", "AppInfoParser=ERROR", "state.change.logger=INFO":
+        assert logger in levels
+
+
+def test_a_producer_that_is_silent_for_long_is_forgotten(kz, tmp_path):
+    dev = kzlib.Dev(kz, tmp_path, properties="producer.id.expiration.check.interval.ms=50\n").start()
+    try:
+        dev.create_topic("t")
+        with contextlib.closing(kafkawire.Connection(dev.port)) as client:
+            def known():
+                answer = client.ask("DescribeProducers", 0, Topics=[{"Name": "t", "PartitionIndexes": [0]}])
+                return sorted(p["ProducerId"] for p in answer["Topics"][0]["Partitions"][0]["ActiveProducers"])
+
+            for producer, hours_ago in enumerate((0, 2, 25)):
+                batch = kafkawire.batch((None, b"v", int(time.time() - 3600 * hours_ago) * 1000), producer=producer, epoch=0, sequence=0)
+                client.ask("Produce", 8, Acks=1, TimeoutMs=5000, TopicData=[{"Name": "t", "PartitionData": [{"Index": 0, "Records": batch}]}])
+            kzlib.wait_for("those of the last day", lambda: known() == [0, 1])
+            dev.tool("configs", "--alter", "--broker-defaults", "--add-config", "producer.id.expiration.ms=3600000", check=0)
+            kzlib.wait_for("those of the last hour", lambda: known() == [0])
+    finally:
+        dev.stop()

@@ -24,8 +24,8 @@ ApiError leaderless(const NewTopic& topic, const ControllerContext& known) {
   for (const auto& [index, replicas] : topic.assignments) {
     if (std::ranges::any_of(replicas, [&](BrokerId id) { return known.live.contains(id); })) continue;
     return {ErrorCode::kRequestTimedOut,
-            fmt::format("The topic is made, but nobody leads partition {} until one of its brokers runs: {}", index,
-                        fmt::join(replicas, ","))};
+            fmt::format("{} The topic is made, but nobody leads partition {} until one of its brokers runs: {}",
+                        kafka::error_message(ErrorCode::kRequestTimedOut), index, fmt::join(replicas, ","))};
   }
   return {ErrorCode::kRequestTimedOut, {}};
 }

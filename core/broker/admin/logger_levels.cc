@@ -10,10 +10,13 @@ using kafka::ErrorCode;
 
 namespace {
 
+// With those of Kafka's log4j.properties that only pass their level down.
 constexpr std::string_view kLoggers[] = {
+    "kafka",
     "kafka.authorizer.logger",
     "kafka.cluster.Partition",
     "kafka.common.ZkNodeChangeNotificationListener",
+    "kafka.controller",
     "kafka.controller.ControllerChannelManager",
     "kafka.controller.KafkaController",
     "kafka.controller.RequestSendThread",
@@ -40,6 +43,7 @@ constexpr std::string_view kLoggers[] = {
     "kafka.utils.CoreUtils",
     "kafka.zk.KafkaZkClient",
     "kafka.zookeeper.ZooKeeperClient",
+    "org.apache.kafka",
     "org.apache.kafka.common.utils.AppInfoParser",
     "state.change.logger",
 };

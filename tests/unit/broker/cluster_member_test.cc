@@ -124,7 +124,8 @@ TEST_CASE("without a time-out nobody waits, and a topic that gets no leader is a
   n.data.reactor.advance(ms(500));
   const auto late = DataFixture::decode<kafka::CreateTopicsResponse>(*answer, 7).topics[0];
   CHECK(late.error_code == ErrorCode::kRequestTimedOut);
-  CHECK(text(late.error_message) == "The topic is made, but nobody leads partition 0 until one of its brokers runs: 9");
+  CHECK(text(late.error_message) ==
+        "The request timed out. The topic is made, but nobody leads partition 0 until one of its brokers runs: 9");
 }
 
 TEST_CASE("a controller makes topics before its own orders have told it who there is") {

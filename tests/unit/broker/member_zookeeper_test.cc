@@ -58,6 +58,16 @@ TEST_CASE("a registration that somebody deletes comes back, however often, also 
   CHECK(n.create("t").error_code == ErrorCode::kNone);
 }
 
+TEST_CASE("a registration that somebody replaces at once is not this broker's") {
+  Node n;
+  FakeZkSession somebody(n.zk);
+  const std::string path = zkpath::broker(DataFixture::kSelf);
+  somebody.remove(path, -1, [](const ZkResult& r) { REQUIRE(r.ok()); });
+  somebody.create(path, "{}", ZkMode::kEphemeral, [](const ZkResult& r) { REQUIRE(r.ok()); });
+  n.data.reactor.run();
+  CHECK_FALSE(n.member->registered());
+}
+
 TEST_CASE("a topic whose znodes were removed by hand is named as that when it is made again") {
   Node n;
   n.create("t");
