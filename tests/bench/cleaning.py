@@ -2,7 +2,8 @@
 """The log cleaner beside clients: how fast a large topic is compacted while records are produced and consumed one by one, and how long
 they take then and while nothing else happens.
 
-cleaning.py BUILD_DIR [--rounds N] [--records N] [--rates N...]: a table; 150 MB/s are to be reached, and p99 may double."""
+cleaning.py BUILD_DIR [--rounds N] [--records N] [--rates N...]: a table; 150 MB/s are to be reached, and p99 may double. The
+first round at each rate also compares what is left with what was written."""
 import argparse
 import contextlib
 import json
@@ -41,15 +42,29 @@ def cleaned(cluster, topic):
     return checkpoint.exists() and f"{topic} 0 " in checkpoint.read_text()
 
 
-def turn(build, cluster, topic, records, rate):
-    """p50 and p99 while it cleans, the same for as long afterwards, and MB/s of the cleaning."""
+def records_of(cluster, topic):
+    """Offset, key and the rest, as kcat reads them."""
+    with subprocess.Popen(["kcat", "-b", cluster.bootstrap, "-C", "-t", topic, "-e", "-q", "-f", "%o %k %T %s\\n"], stdout=subprocess.PIPE) as p:
+        for line in p.stdout:
+            offset, key, rest = line.split(b" ", 2)
+            yield int(offset), key, rest
+
+
+def survivors(records, end):
+    """The last record of each key before the offset `end`, and all from there on."""
+    return sorted({(key if offset < end else offset): (offset, key, rest) for offset, key, rest in records}.values())
+
+
+def turn(build, cluster, topic, records, rate, check):
+    """p50 and p99 while it cleans, the same for as long afterwards, and MB/s of the cleaning. check: what is left, record by record."""
     cluster.create_topic(topic, 1, 1, "--config", "cleanup.policy=delete")
     kzlib.run(cluster.kz, "producer-perf-test", "--topic", topic, "--num-records", records, "--record-size", SIZE, "--throughput", -1,
               "--key-distribution", "random", "--record-key-range", 1_000_000, "--producer-props", f"bootstrap.servers={cluster.bootstrap}",
               "batch.size=65536", "linger.ms=5", timeout=600, check=0)
     subprocess.run(["sync"], check=True)
-    *closed, _active = sorted((cluster.brokers[0].data / f"{topic}-0").glob("*.log"))
+    *closed, active = sorted((cluster.brokers[0].data / f"{topic}-0").glob("*.log"))
     size = sum(segment.stat().st_size for segment in closed)
+    expected = check and survivors(records_of(cluster, topic), int(active.stem))
     found = []
     with clients(build, cluster, f"{topic}-busy", rate, found):
         cluster.tool("configs", "--alter", "--topic", topic, "--add-config", "cleanup.policy=compact", check=0)
@@ -59,6 +74,7 @@ def turn(build, cluster, topic, records, rate):
     with clients(build, cluster, f"{topic}-quiet", rate, found):
         began = time.monotonic()
         kzlib.wait_for("as long", lambda: cleaned(cluster, topic) and time.monotonic() - began > took, 300)  # with the same looks
+    assert not check or list(records_of(cluster, topic)) == expected, "what is left is not the last value of each key"
     return *found, size / took / 1e6
 
 
@@ -77,7 +93,7 @@ def main():
             with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
                 cluster = Cluster(build / "kz", directory, makes=("kz",), extra=EXTRA)
                 try:
-                    runs.append(turn(build, cluster, "keyed", args.records, rate))
+                    runs.append(turn(build, cluster, "keyed", args.records, rate, check=not runs))
                 finally:
                     cluster.close()
         p50, p99, quiet_p50, quiet_p99, speed = map(statistics.median, zip(*runs))
