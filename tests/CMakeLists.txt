@@ -47,7 +47,7 @@ function(kz_unit name)
   target_link_libraries(kz_test_${name} PRIVATE kz_test_main ${ARGN})
   # Run from the top of the repository: no path of one checkout in the objects, so that the compiler cache serves them all.
   target_compile_definitions(kz_test_${name} PRIVATE KZ_SOURCE_DIR=".")
-  add_test(NAME unit_${name} COMMAND kz_test_${name} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  add_test(NAME unit_${name} COMMAND kz_test_${name} ${KZ_ARGUMENTS_${name}} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 endfunction()
 
 kz_unit(base kz_bytes)
@@ -60,13 +60,19 @@ kz_unit(election kz_election)
 kz_unit(zab kz_zab kz_simlib)
 kz_unit(ensemble kz_ensemble)
 kz_unit(cluster kz_cluster kz_ensemble)
+if(KZ_SANITIZE STREQUAL thread)  # these take minutes, and have one thread
+  set(KZ_ARGUMENTS_storage "--source-file-exclude=*failed_operations*,*power_loss*,*losses*,*zk_snapshot*")
+endif()
 kz_unit(storage kz_storage kz_simlib)
 kz_unit(net kz_net)
 kz_unit(client kz_client)
 kz_unit(broker kz_broker kz_simlib)
 kz_unit(server kz_server kz_simlib)
 kz_unit(cmd kz_cmd)
-kz_unit(tidy kz_base)
+if(NOT KZ_SANITIZE)  # it reads the sources, and runs nothing of them
+  kz_unit(tidy kz_base)
+endif()
+set_tests_properties(unit_cluster PROPERTIES COST 100)  # the longest begins first
 
 file(GLOB KZ_SIM_MAIN CONFIGURE_DEPENDS sim/*.cc)
 if(KZ_SIM_MAIN)

@@ -9,6 +9,7 @@
 #include "core/client/producer.h"
 #include "core/kafka/message/init_producer_id.h"
 #include "core/kafka/record/compress.h"
+#include "tests/sim/lib/effort.h"
 #include "tests/unit/client/fake_broker.h"
 
 namespace kz::client {
@@ -170,7 +171,7 @@ TEST_CASE("what is under way to a former leader goes to the new one at once, in 
 
 TEST_CASE("leaders change and stand still at any time, and every record arrives once and in order") {
   for (const bool patient : {true, false}) {
-    for (uint64_t seed = 1; seed <= 300; ++seed) {
+    for (uint64_t seed = 1; seed <= sim::seeds(300); ++seed) {
       CAPTURE(patient);
       CAPTURE(seed);
       MovingLeaders f(3, {.delivery_timeout_ms = patient ? 3'600'000 : 1500, .request_timeout_ms = 700}, seed);

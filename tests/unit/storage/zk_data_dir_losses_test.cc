@@ -1,5 +1,6 @@
 // A data directory after power losses, failed operations and killed processes: whatever was acknowledged is there.
 #include "storage/zk/txn_log_reader.h"
+#include "tests/sim/lib/effort.h"
 #include "tests/unit/storage/failure_sweep.h"
 #include "tests/unit/storage/zk_data_dir_fixture.h"
 
@@ -16,7 +17,7 @@ static void check_kept(SimDisk& disk, test::ZkWorkload& work, Zxid acknowledged)
 }
 
 TEST_CASE("data dir: power loss at every operation loses nothing that was acknowledged") {
-  for (uint64_t seed = 1; seed <= 10; ++seed) {
+  for (uint64_t seed = 1; seed <= sim::seeds(10); ++seed) {
     bool untouched = false;
     for (int64_t n = 1; !untouched; ++n) {
       CAPTURE(seed);
