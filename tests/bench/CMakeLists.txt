@@ -3,7 +3,7 @@ add_executable(kz_null_broker null_broker.cc)
 target_link_libraries(kz_null_broker PRIVATE kz_bytes)
 
 add_executable(kz_ceilings ceilings.cc)
-target_link_libraries(kz_ceilings PRIVATE kz_flags Threads::Threads)
+target_link_libraries(kz_ceilings PRIVATE kz_flags Threads::Threads crypto)
 
 add_executable(kz_log_cleaner log_cleaner.cc)
 target_link_libraries(kz_log_cleaner PRIVATE kz_storage)

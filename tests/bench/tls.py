@@ -4,6 +4,7 @@
 tls.py BUILD_DIR [--rounds N] [--apache]: a table; the ratios count, for the broker shares the cores with its client."""
 import argparse
 import itertools
+import json
 import pathlib
 import statistics
 import sys
@@ -57,6 +58,9 @@ def main():
         for client, what in itertools.product(CLIENTS, ("produce", "fetch")):
             plain, tls = found[client, what, "plain"], found[client, what, "TLS"]
             print(f"| {make} | {client} | {what} | {plain:.0f} | {tls:.0f} | {tls / plain:.2f} |", flush=True)
+        if make == "kz":
+            most = json.loads(kzlib.run(args.build / "tests/bench/kz_ceilings", tempfile.gettempdir(), "cipher", check=0).stdout)["mb_s"]
+            print(f"| ceiling: file, cipher and socket alone | | fetch | | {most} | {most / found['kz', 'fetch', 'plain']:.2f} |", flush=True)
 
 
 if __name__ == "__main__":
