@@ -20,8 +20,8 @@ class Load:
     def __init__(self, bootstrap, topic):
         self.acknowledged, self.errors = [], []
         self.done = threading.Event()
-        self.producer = confluent_kafka.Producer({"bootstrap.servers": bootstrap, "acks": "all", "linger.ms": 1,
-                                                  "enable.idempotence": True, "message.timeout.ms": 60000})
+        # Not idempotent: Apache's leader of a new topic may refuse the first batch and take the second, and the first is lost then.
+        self.producer = confluent_kafka.Producer({"bootstrap.servers": bootstrap, "acks": "all", "linger.ms": 1, "message.timeout.ms": 60000})
         self.thread = threading.Thread(target=self.run, args=(topic,), daemon=True)
         self.thread.start()
 

@@ -88,7 +88,7 @@ def test_an_apache_follower_joins_a_kz_leader_under_load(kz, tmp_path):
     """Apache's 3.8.0 ends a follower's role over a COMMIT between NEWLEADER and UPTODATE (ZOOKEEPER-4394): kz sends none."""
     with Ensemble(kz, tmp_path, {1: "apache", 2: "kz", 3: "kz"}, tick_ms=1000) as e:
         assert e.start(2, 3).wait_serving() == 3
-        load = Load(f"{e[2].address},{e[3].address}", writers=8)
+        load = Load(f"{e[2].address},{e[3].address}", writers=8, pause=0.02)  # quicker ones starve a JVM that starts
         try:
             for _ in range(5):
                 load.wait_more(200)

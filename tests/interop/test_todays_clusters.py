@@ -181,7 +181,8 @@ def test_same_as_todays_tools(kz, clusters):
     cluster = clusters[RELEASES[-1]].wait_ready()
     at = ["--bootstrap-server", cluster.bootstrap]
     kzlib.run(kz, "topics", *at, "--create", "--topic", "compared", check=0)
-    kzlib.run(kz, "consumer-groups", *at, "--reset-offsets", "--group", "compared", "--topic", "compared", "--to-earliest", "--execute", check=0)
+    kzlib.wait_for("the broker to hear of it", lambda: kzlib.run(
+        kz, "consumer-groups", *at, "--reset-offsets", "--group", "compared", "--topic", "compared", "--to-earliest", "--execute", check=0))
     kzlib.run(kz, "client-metrics", *at, "--alter", "--name", "compared", "--interval", 60000, check=0)
     kzlib.wait_for("the subscription", lambda: "compared" in kzlib.run(kz, "client-metrics", *at, "--list").stdout)
     java = [*kzlib.Jvm.command("128M"), "-cp", f"{cluster.classpath}:{kzlib.PEERS}/kafka-tools-{RELEASES[-1]}/libs/*"]

@@ -9,7 +9,8 @@ import zklib
 class Load:
     """Writers that never stop: each creates numbered nodes, sets a counter with its version, and deletes some of its nodes."""
 
-    def __init__(self, addresses, writers=3):
+    def __init__(self, addresses, writers=3, pause=0.002):
+        self.pause = pause
         self.stopping = threading.Event()
         self.created, self.deleted, self.counter, self.errors = [], [], [], []
         self.threads = [threading.Thread(target=self.write, args=(addresses, n), daemon=True) for n in range(writers)]
@@ -44,7 +45,7 @@ class Load:
             except KazooException as e:
                 self.errors.append(f"{path}: {e!r}")
                 return
-            time.sleep(0.002)
+            time.sleep(self.pause)
         c.stop()
         c.close()
 
