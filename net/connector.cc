@@ -121,7 +121,7 @@ void TcpConnector::Impl::connect_next(ConnId id) {
       attempt.last = {Errc::kIo, "socket", errno};
       continue;
     }
-    configure_stream(fd, options.send_buffer_bytes, options.receive_buffer_bytes);
+    configure_stream(fd, address, options.send_buffer_bytes, options.receive_buffer_bytes);
     if (::connect(fd, address.get(), address.size) == 0) return secure(id, fd, address);
     if (errno != EINPROGRESS) {
       attempt.last = error_of_connect(errno);

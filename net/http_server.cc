@@ -323,7 +323,7 @@ Result<uint16_t> HttpServer::listen(const std::string& host, uint16_t port, TlsU
   impl_->tls = std::move(tls);
   impl_->listener =
       std::make_unique<Listener>(impl_->reactor, fd, [impl = impl_.get()](int peer, const Address& address) {
-        configure_stream(peer, -1, -1);
+        configure_stream(peer, address);
         impl->handshakes.start(peer, impl->tls, {address, ""}, [impl, address](Result<SecuredSocket> socket) {
           if (socket) impl->accepted(std::move(*socket), address.loopback());
         });

@@ -38,7 +38,7 @@ void KafkaLink::Impl::accepted(int fd, const Address& peer, const PortPtr& port)
     return;
   }
   count.fetch_add(1);
-  configure_stream(fd, options.send_buffer_bytes, -1);
+  configure_stream(fd, peer, options.send_buffer_bytes);
   KafkaWorker& worker = *workers[next_worker++ % in_use.load(std::memory_order_relaxed)];
   if (&worker.reactor == reactors[0]) {
     secure(worker, fd, peer, options, port);

@@ -75,7 +75,7 @@ void QuorumTls::look_again() {
 }
 
 void QuorumAcceptor::accept(int fd, const Address& from) {
-  configure_stream(fd, -1, -1);
+  configure_stream(fd, from);
   handshakes_.start(fd, tls_->accepting(), {from, ""}, [this, from](Result<SecuredSocket> socket) {
     if (!socket) return;
     // Whoever changes an ensemble over wants to know who still has to follow.

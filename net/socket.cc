@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <climits>
 #include <cstring>
+#include <string_view>
 
 namespace kz::net {
 namespace {
@@ -140,11 +141,15 @@ Result<uint16_t> local_port(int fd) {
   return a.port();
 }
 
-void configure_stream(int fd, int send_buffer_bytes, int receive_buffer_bytes) {
+void configure_stream(int fd, const Address& peer, int send_buffer_bytes, int receive_buffer_bytes) {
   set_int(fd, IPPROTO_TCP, TCP_NODELAY, 1);
   set_int(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
   if (send_buffer_bytes > 0) set_int(fd, SOL_SOCKET, SO_SNDBUF, send_buffer_bytes);
   if (receive_buffer_bytes > 0) set_int(fd, SOL_SOCKET, SO_RCVBUF, receive_buffer_bytes);
+  // Nothing is congested on loopback, but where BBR is the system's choice it sets a timer for each packet there too:
+  // two thirds of a broker's time in a fetch. Reno is in every kernel, and anybody may ask for it.
+  constexpr std::string_view kUnpaced = "reno";
+  if (peer.loopback()) ::setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, kUnpaced.data(), kUnpaced.size());
 }
 
 void set_keep_alive(int fd, bool on) { set_int(fd, SOL_SOCKET, SO_KEEPALIVE, on ? 1 : 0); }

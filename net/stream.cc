@@ -184,7 +184,7 @@ void Dial::Attempt::next_address() {
       last = {Errc::kIo, "socket", errno};
       continue;
     }
-    configure_stream(fd, -1, -1);
+    configure_stream(fd, a);
     if (::connect(fd, a.get(), a.size) != 0 && errno != EINPROGRESS) {
       last = error_of_connect(errno);
       ::close(fd);

@@ -165,7 +165,7 @@ void ZkLink::Impl::accepted(int fd, const Address& peer, const ZkListenOptions& 
     return;
   }
   ++count;
-  configure_stream(fd, -1, -1);
+  configure_stream(fd, peer);
   set_keep_alive(fd, options.keep_alive);
   // The port may be gone when the handshake ends; the link is not.
   handshakes.start(fd, options.tls, {peer, ""},

@@ -1,9 +1,9 @@
 # Programs of `make bench`: the null broker and the load clients. Left out where the clients' libraries are missing.
 add_executable(kz_null_broker null_broker.cc)
-target_link_libraries(kz_null_broker PRIVATE kz_bytes)
+target_link_libraries(kz_null_broker PRIVATE kz_net)
 
 add_executable(kz_ceilings ceilings.cc)
-target_link_libraries(kz_ceilings PRIVATE kz_flags Threads::Threads crypto)
+target_link_libraries(kz_ceilings PRIVATE kz_net)
 
 add_executable(kz_log_cleaner log_cleaner.cc)
 target_link_libraries(kz_log_cleaner PRIVATE kz_storage)

@@ -1,9 +1,7 @@
 // What the machine allows: kz_ceilings DIRECTORY prints fdatasync after a small append and a loopback round trip
 // between two threads, as one line of JSON (medians, microseconds). kz_ceilings DIRECTORY cipher: the MB/s of a file
 // that is sent through loopback with AES-128-GCM on both sides and nothing else, which no fetch over TLS can pass.
-#include <arpa/inet.h>
 #include <fcntl.h>
-#include <netinet/tcp.h>
 #include <openssl/evp.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -15,6 +13,8 @@
 #include <string>
 #include <thread>
 #include <vector>
+
+#include "net/socket.h"
 
 namespace {
 
@@ -51,18 +51,14 @@ double sync_us(const std::string& directory) {
 // Both ends of a TCP connection.
 std::pair<int, int> loopback() {
   const int listener = ::socket(AF_INET, SOCK_STREAM, 0), near = ::socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof address;
-  auto* const named = reinterpret_cast<sockaddr*>(&address);
-  if (::bind(listener, named, size) != 0 || ::listen(listener, 1) != 0 || ::getsockname(listener, named, &size) != 0 ||
-      ::connect(near, named, size) != 0) {
+  kz::net::Address at = kz::net::parse_numeric("127.0.0.1", 0)[0];
+  if (::bind(listener, at.get(), at.size) != 0 || ::listen(listener, 1) != 0 ||
+      ::getsockname(listener, at.get(), &at.size) != 0 || ::connect(near, at.get(), at.size) != 0) {
     die("kz_ceilings: connect");
   }
-  const int far = ::accept(listener, nullptr, nullptr), on = 1;
+  const int far = ::accept(listener, nullptr, nullptr);
   ::close(listener);
-  for (const int fd : {near, far}) ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  for (const int fd : {near, far}) kz::net::configure_stream(fd, at);
   return {near, far};
 }
 

@@ -3,7 +3,6 @@
 // kz_null_broker PORT DIRECTORY. SIGTERM ends it. For measurement only.
 #include <arpa/inet.h>
 #include <fcntl.h>
-#include <netinet/tcp.h>
 #include <nmmintrin.h>
 #include <poll.h>
 #include <sys/epoll.h>
@@ -23,6 +22,7 @@
 
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
+#include "net/socket.h"
 
 namespace {
 
@@ -102,10 +102,10 @@ class NullBroker {
   }
 
   void accept_one(int listener) {
-    const int fd = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK);
+    kz::net::Address peer{.size = sizeof peer.storage};
+    const int fd = ::accept4(listener, peer.get(), &peer.size, SOCK_NONBLOCK);
     if (fd < 0) return;
-    const int on = 1;
-    ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    kz::net::configure_stream(fd, peer);
     auto* c = new Connection;
     c->fd = fd;
     watch(fd, c);
