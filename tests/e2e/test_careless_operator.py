@@ -153,15 +153,16 @@ def test_a_start_that_fails_leaves_nothing_to_recover(cluster):
 @pytest.mark.parametrize("length, code, what", [(-1, 2, "batch header"), (1 << 30, 0, "batch that is not whole")])
 def test_damage_that_a_reader_meets_is_named_once(own_dev, length, code, what):
     dev, batch = own_dev, kafkawire.batch((None, b"v" * 900, 1))
-    dev.create_topic("t")
+    dev.create_topic("t", 1, "--config", f"segment.bytes={30 * len(batch)}", "--config", "retention.ms=-1")
     with contextlib.closing(kafkawire.Connection(dev.port)) as client:
-        for _ in range(30):
+        for _ in range(60):
             client.ask("Produce", 8, Acks=1, TimeoutMs=5000, TopicData=[{"Name": "t", "PartitionData": [{"Index": 0, "Records": batch}]}])
     dev.stop()
-    segment = dev.data / "kafka/t-0/00000000000000000000.log"
-    with segment.open("r+b") as file:
-        file.seek(2 * len(batch) + 8)
-        file.write(length.to_bytes(4, "big", signed=True))
+    segments = [dev.data / f"kafka/t-0/{base:020}.log" for base in (0, 30)]
+    for segment in segments:
+        with segment.open("r+b") as file:
+            file.seek(2 * len(batch) + 8)
+            file.write(length.to_bytes(4, "big", signed=True))
     dev.start()
     with contextlib.closing(kafkawire.Connection(dev.port)) as client:
         def read(offset):
@@ -169,9 +170,10 @@ def test_damage_that_a_reader_meets_is_named_once(own_dev, length, code, what):
                 {"Partition": 0, "FetchOffset": offset, "PartitionMaxBytes": 1 << 20}]}])["Responses"][0]["Partitions"][0]
 
         kzlib.wait_for("what lies behind the damage", lambda: read(20)["Records"])
-        assert [read(2)["ErrorCode"] for _ in range(3)] == [code] * 3
+        assert [read(offset)["ErrorCode"] for offset in (2, 32) * 3] == [code] * 6
     dev.stop()
-    assert (dev.data / "kz-dev.log").read_text().count(f"{segment} is damaged: {what} at {2 * len(batch)}.") == 1
+    for segment in segments:
+        assert (dev.data / "kz-dev.log").read_text().count(f"{segment} is damaged: {what} at {2 * len(batch)}.") == 1
 
 
 def test_a_session_that_expires_is_one_line(kz, tmp_path):

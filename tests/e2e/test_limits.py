@@ -148,20 +148,24 @@ def test_memory_of_large_requests_goes_back_to_the_system(kz, tmp_path):
         dev.stop()
 
 
-@pytest.mark.parametrize("behind", ["nothing", "another fetch", "the same later"])
-def test_clients_that_vanish_end_their_fetches(own_dev, topic, behind):
+@pytest.mark.parametrize("beside", ["nothing", "another fetch", "the same later", "a write before"])
+def test_clients_that_vanish_end_their_fetches(own_dev, topic, beside):
     dev = own_dev
-    dev.create_topic(topic)
+    dev.create_topic(topic, 2, "--config", "flush.messages=1")  # a write waits for the disk, and the fetch for its turn
     name = topic.encode()
     fetch = frame(1, 4, struct.pack(">iiiibi", -1, 3_600_000, 1, 1 << 20, 0, 1) + struct.pack(">h", len(name)) + name +
                   struct.pack(">iiqi", 1, 0, 0, 1 << 20))
+    write = frame(0, 8, kafkawire.encode("ProduceRequest", 8, {"Acks": -1, "TimeoutMs": 5000, "TopicData": [
+        {"Name": topic, "PartitionData": [{"Index": 1, "Records": kafkawire.batch((None, b"value", 1))}]}]}))
     kzlib.wait_for("the end of the tool's connections", lambda: connections(dev.port) <= 1)  # the broker's own, to itself
     with contextlib.ExitStack() as stack:
         clients = [connect(dev.port, stack) for _ in range(100)]
         for client in clients:
-            client.sendall(fetch * (2 if behind == "another fetch" else 1))
+            client.sendall({"another fetch": fetch, "a write before": write}.get(beside, b"") + fetch)
+        for client in clients if beside == "a write before" else ():
+            read_frame(client)
         kzlib.wait_for("the fetches", lambda: connections(dev.port) >= 100)
-        for client in clients if behind == "the same later" else ():
+        for client in clients if beside == "the same later" else ():
             client.sendall(fetch)
     kzlib.wait_for("their end", lambda: connections(dev.port) <= 1)
 

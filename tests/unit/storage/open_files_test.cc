@@ -5,6 +5,7 @@
 
 #include <filesystem>
 
+#include "core/base/descriptors.h"
 #include "storage/descriptor_reserve.h"
 #include "storage/kafka/log_manager.h"
 #include "storage/kafka/names.h"
@@ -18,7 +19,7 @@ using namespace kz::storage;
 
 namespace {
 
-size_t descriptors() {
+size_t open_descriptors() {
   const auto all = std::filesystem::directory_iterator("/proc/self/fd");
   return static_cast<size_t>(std::distance(begin(all), end(all)));
 }
@@ -91,9 +92,9 @@ TEST_CASE("beyond the limit the files that are not used are closed, and open aga
 TEST_CASE("partitions that nobody uses take no descriptors") {
   const Directory dir;
   auto m = dir.manager(posix_fs());
-  const size_t before = descriptors();
+  const size_t before = open_descriptors();
   for (int32_t p = 0; p < 100; ++p) REQUIRE(m->get_or_create({"t", p}, {}, kafka::Uuid{}, true));
-  CHECK(descriptors() <= before + 2);
+  CHECK(open_descriptors() <= before + 2);
   REQUIRE(append(*m->find_log({"t", 7}), batch_of(1)));
   m->shutdown();
 }
@@ -123,6 +124,45 @@ TEST_CASE("with every descriptor taken files are still written, and no directory
   m.reset();
   CHECK(descriptor_reserve().held() == 8);
   descriptor_reserve().fill(0);
+}
+
+TEST_CASE("a partition that was passed over for want of descriptors is read when there are some again") {
+  const Directory dir;
+  auto m = dir.manager(posix_fs());
+  REQUIRE(m->get_or_create({"t", 0}, {}, kafka::Uuid{}, true));
+  const auto log = m->find_log({"t", 0});
+  REQUIRE(append(*log, batch_of(1)));
+  const int64_t limit = descriptors().limit();
+  posix_fs().open_files().close_idle(SIZE_MAX);
+  {
+    NoDescriptors none;
+    ::close(none.taken.back());
+    descriptors().set_limit(none.taken.back());
+    none.taken.pop_back();
+    CHECK(log->read(0, 1000, 1, false).value().records.empty());
+  }
+  CHECK_FALSE(log->read(0, 1000, 1, false).value().records.empty());
+  descriptors().set_limit(limit);
+  m->shutdown();
+}
+
+TEST_CASE("a thread that has waited for a descriptor in vain does not wait again for each further file") {
+  const Directory dir;
+  const auto waits = [] {
+    rusage used{};
+    ::getrusage(RUSAGE_THREAD, &used);
+    return used.ru_nvcsw;
+  };
+  posix_fs().open_files().close_idle(SIZE_MAX);
+  constexpr int kFiles = 100;
+  int opened = 0;
+  const auto before = waits();
+  {
+    const NoDescriptors none;
+    for (int i = 0; i < kFiles; ++i) opened += posix_fs().open(dir.path + "/f", OpenMode::kCreate).has_value();
+  }
+  CHECK(opened == 0);
+  CHECK(waits() - before < kFiles);
 }
 
 TEST_CASE("a write for which no descriptor is left is refused and may be repeated") {
