@@ -211,8 +211,7 @@ constexpr KnownError kKnownErrors[] = {
     {"Unable to load database on disk", "", Level::kProblem,
      "the ZooKeeper server cannot read its snapshots and logs: a file is damaged or missing, or the disk is full",
      "the next lines name the file; where the others of the ensemble run, move version-2 aside: it is filled from them "
-     "(keep "
-     "myid)"},
+     "(keep myid)"},
     {"SecurityDisabledException|SECURITY_DISABLED|No Authorizer is configured", "", Level::kProblem,
      "the brokers keep no access lists: everybody may do everything",
      "`kz config explain authorizer.class.name` says how they begin to"},

@@ -371,8 +371,7 @@ const Command kZkServerCommand{
         "start runs it in the background; the process id goes to zookeeper_server.pid in dataDir (or $ZOOPIDFILE), its "
         "log to zookeeper-$USER-server-$HOSTNAME.out in $ZOO_LOG_DIR, the audit log (audit.enable) to "
         "zookeeper_audit.log there. stop waits until the server has ended. status "
-        "asks "
-        "it for its mode over the client port.\n\n"
+        "asks it for its mode over the client port.\n\n"
         "Exit status of the server: 143 after SIGTERM and 130 after SIGINT, as a JVM's, 2 for a wrong configuration, 3 "
         "when the data directory cannot be "
         "used, 14 when the election port cannot be bound, 1 otherwise.",

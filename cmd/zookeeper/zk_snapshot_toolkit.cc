@@ -171,8 +171,7 @@ const Command kZkSnapshotToolkitCommand{
     .description =
         "Prints every node of a snapshot file with its stat and the length of its data, then the sessions and the "
         "newest zxid. Plain, gzip and snappy files are told apart by their names. The file is not changed, and a "
-        "server "
-        "may run meanwhile.",
+        "server may run meanwhile.",
     .options = kSnapshotOptions,
     .grammar = Grammar::kRaw,
     .run = run_snapshot_toolkit,

@@ -199,8 +199,7 @@ void ZkClient::lost(const char* why, bool answer_too_long) {
   if (const size_t bytes = session_.take_refused_bytes()) {
     log_.error(
         "ZooKeeper at {} closes the connection whenever a request of {} bytes is sent; it is given up. What a request "
-        "or "
-        "a znode may hold is set by jute.maxbuffer of the servers (1048575 bytes by default)",
+        "or a znode may hold is set by jute.maxbuffer of the servers (1048575 bytes by default)",
         server(), bytes);
   }
   if (closing_ && was_connected) {

@@ -142,8 +142,7 @@ std::string derive_listeners(KafkaConfig& c, bool inter_broker_protocol_given, s
       c.inter_broker_listener_name ? upper(*c.inter_broker_listener_name) : c.security_inter_broker_protocol;
   if (!has(c.advertised, c.inter_broker_listener)) {
     return "inter.broker.listener.name must be a listener name defined in advertised.listeners. The valid options "
-           "based "
-           "on currently configured listeners are " +
+           "based on currently configured listeners are " +
            names(c.advertised);
   }
   c.control_listener = c.inter_broker_listener;

@@ -55,8 +55,7 @@ void Log::tell_damage(Segment& segment, const Error& error, uint64_t layout) {
   const std::string file = segment.file().path_now();
   logger().error(
       "{} is damaged: {} at {}. `kz dump-log --files {}` shows what is whole. Where another replica is in sync, stop "
-      "this "
-      "broker and remove {}: it is fetched anew. Else `kz delete-records` takes readers past the damage",
+      "this broker and remove {}: it is fetched anew. Else `kz delete-records` takes readers past the damage",
       file, error.what, error.detail, file, parent_directory(file));
 }
 

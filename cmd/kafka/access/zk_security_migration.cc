@@ -19,8 +19,7 @@ using zk::KeeperCode;
 
 constexpr const char* kMigrationHelp =
     "ZooKeeper Migration Tool Help. This tool updates the ACLs of znodes as part of the process of setting up "
-    "ZooKeeper "
-    "authentication.";
+    "ZooKeeper authentication.";
 
 // ZkData.SecureRootPaths.
 constexpr const char* kSecureRoots[] = {"/admin",

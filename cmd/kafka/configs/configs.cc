@@ -105,8 +105,7 @@ const Command kConfigsCommand{
         "--entity-default] [--add-config KEY=VALUE,...] [--delete-config KEY,...]",
     .description =
         "Prints what Apache's kafka-configs.sh prints; status 1 after any error. --topic NAME, --broker ID, --user "
-        "NAME "
-        "and the like stand for --entity-type and --entity-name together.",
+        "NAME and the like stand for --entity-type and --entity-name together.",
     .options = configs_option_table(),
     .grammar = Grammar::kJoptCaught,
     .run = run_configs,

@@ -167,8 +167,7 @@ std::string config_request_problem(const Parsed& p, const ConfigRequest& r) {
   if (has("zk-tls-config-file") && has("bootstrap-server")) {
     return "--bootstrap-server doesn't support --zk-tls-config-file option. If you intend the command to communicate "
            "directly with ZooKeeper, please use the option --zookeeper instead of --bootstrap-server. Otherwise, "
-           "remove "
-           "the --zk-tls-config-file option.";
+           "remove the --zk-tls-config-file option.";
   }
   if (named && (types.contains("brokers") || types.contains("broker-loggers")) && !java_int(r.name())) {
     return "The entity name for " + r.type() + " must be a valid integer broker id, but it is: " + r.name();

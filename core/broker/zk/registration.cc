@@ -28,8 +28,7 @@ std::string taken(const BrokerNode& own, const BrokerNode* there, SessionId owne
   }
   return fmt::format(
       "Broker id {} is taken by the broker at {}: give this one another broker.id in its server.properties (and its "
-      "own "
-      "log.dirs), or stop the other",
+      "own log.dirs), or stop the other",
       own.id, addresses.empty() ? "an address that its registration does not tell" : addresses);
 }
 

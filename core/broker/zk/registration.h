@@ -24,8 +24,7 @@ using Outcome = std::expected<T, std::string>;  // the error is one line for the
 inline constexpr std::string_view kEmptyZooKeeper =
     "ZooKeeper holds nothing of this Kafka cluster any more: it has come back with an empty dataDir, or another server "
     "answers at its address. Put ZooKeeper's old dataDir back and restart it: the brokers join again by themselves. "
-    "Until "
-    "then they serve what they have, and no topic can be created or changed";
+    "Until then they serve what they have, and no topic can be created or changed";
 
 // The same when others have begun a new cluster there meanwhile.
 std::string other_cluster_in_zookeeper(std::string_view theirs, std::string_view own);

@@ -35,8 +35,7 @@ TEST_CASE("errors of the logs lead to their causes") {
   };
   const Known known[] = {
       {"[2023-04-10 20:01:57,373] WARN [Producer clientId=console-producer] Bootstrap broker 192.168.30.18:2181 (id: "
-       "-1 "
-       "rack: null) disconnected (org.apache.kafka.clients.NetworkClient)",
+       "-1 rack: null) disconnected (org.apache.kafka.clients.NetworkClient)",
        "port 2181 is ZooKeeper's", "9092"},
       {"ERROR org.apache.kafka.common.errors.InvalidReplicationFactorException: Replication factor: 2 larger than "
        "available brokers: 1(kafka.admin.TopicCommand$)",
@@ -45,8 +44,7 @@ TEST_CASE("errors of the logs lead to their causes") {
       {"Bootstrap broker localhost:9093 (id: -1 rack: null) disconnected", "SSL", "kz doctor"},
       {"java.lang.OutOfMemoryError: Java heap space", "TLS port", "security.protocol=SSL"},
       {"WARN [Controller id=2, targetBrokerId=1] Connection to node 1 (kafka-1/10.0.0.1:9092) could not be "
-       "established. "
-       "Broker may not be available.",
+       "established. Broker may not be available.",
        "another broker did not answer", "kz status"},
       {"WARN Connection to node 1 (kafka-1/10.0.0.1:9092) could not be established. Broker may not be available.",
        "advertised.listeners", "advertised.listeners"},

@@ -54,8 +54,7 @@ TEST_CASE("the lines of kafka-producer-perf-test") {
         "1000 records sent, 500.0 records/sec (0.50 MB/sec), 4.4 ms avg latency, 40.0 ms max latency.");
   CHECK(total_line(part) ==
         "1000 records sent, 500.000000 records/sec (0.50 MB/sec), 4.38 ms avg latency, 40.00 ms max latency, 2 ms "
-        "50th, 40 "
-        "ms 95th, 40 ms 99th, 40 ms 99.9th.");
+        "50th, 40 ms 95th, 40 ms 99th, 40 ms 99.9th.");
 }
 
 TEST_CASE("dates by the patterns of SimpleDateFormat") {
