@@ -69,7 +69,7 @@ def one_round(kz, order, batch, count):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("kz")
-    parser.add_argument("--rounds", type=int, default=16)
+    parser.add_argument("--rounds", type=int, default=48)
     parser.add_argument("--batch", type=int, default=16384, help="Java's batch.size")
     args = parser.parse_args()
     os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})

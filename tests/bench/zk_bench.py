@@ -99,7 +99,7 @@ class Bench:
         return json.loads(p.stdout)
 
     def ensemble(self, kind, extra="", tick_ms=2000):
-        return Ensemble(self.kz, pathlib.Path(tempfile.mkdtemp(dir=self.dir)) / "e", {1: kind, 2: kind, 3: kind}, tick_ms=tick_ms,
+        return Ensemble(self.kz, pathlib.Path(tempfile.mkdtemp(prefix=f"{kind}.", dir=self.dir)) / "e", {1: kind, 2: kind, 3: kind}, tick_ms=tick_ms,
                         extra="maxClientCnxns=0\n" + extra)
 
     # ---- rates and latencies ----
@@ -116,7 +116,7 @@ class Bench:
                 else:
                     with self.ensemble(kind) as e:
                         e.start()
-                        results[kind] = self.measure(e[e.wait_serving(60)].address, kind)
+                        results[kind] = self.measure(e[e.wait_serving()].address, kind)
             for operation in ("create", "set", "get"):
                 for outstanding in (1, 200):
                     kz = results["kz"][operation, outstanding]
@@ -153,7 +153,7 @@ class Bench:
             for kind in self.kinds:
                 with self.ensemble(kind) as e:
                     e.start()
-                    leader = e.wait_serving(60)
+                    leader = e.wait_serving()
                     if nodes:
                         self.pump(e[leader].address, "fill", count=nodes)
                     rounds = self.rounds if kind == "kz" else max(self.rounds // 4, 3)
@@ -170,7 +170,7 @@ class Bench:
         for kind in self.kinds:
             with self.ensemble(kind) as e:
                 e.start()
-                leader = e.wait_serving(60)
+                leader = e.wait_serving()
                 follower = next(sid for sid in e.members if sid != leader)
                 self.pump(e[leader].address, "fill", count=nodes)
                 e.wait_equal()
@@ -297,8 +297,12 @@ def main():
     try:
         for name in arguments.only.split(","):
             getattr(bench, name)()
-    finally:
+    except Exception:
+        print(f"zk_bench.py: the ensembles' logs stay in {bench.dir}", file=sys.stderr)
+        raise
+    else:
         shutil.rmtree(bench.dir, ignore_errors=True)
+    finally:
         bench.table()
 
 

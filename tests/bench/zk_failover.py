@@ -21,7 +21,7 @@ from zkensemble import Ensemble  # noqa: E402
 def one_round(ensemble):
     from kazoo.exceptions import KazooException
     from kazoo.retry import KazooRetry
-    leader = ensemble.wait_serving(60)
+    leader = ensemble.wait_serving()
     survivors = ",".join(m.address for sid, m in ensemble.members.items() if sid != leader)
     retry = KazooRetry(max_tries=-1, delay=0.002, backoff=1, max_jitter=0)
     c = zklib.client(survivors, timeout=20, connection_retry=retry, randomize_hosts=False)
