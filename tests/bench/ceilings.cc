@@ -1,8 +1,8 @@
 // What the machine allows: kz_ceilings DIRECTORY prints fdatasync after a small append and a loopback round trip
-// between two threads, as one line of JSON (medians, microseconds). kz_ceilings DIRECTORY cipher: the MB/s of a file
-// that is sent through loopback with AES-128-GCM on both sides and nothing else, which no fetch over TLS can pass.
+// between two threads, as one line of JSON (medians, microseconds). kz_ceilings DIRECTORY tls: the MB/s of a file
+// that the system's OpenSSL streams through loopback, without requests or records: what a fetch over TLS could be.
 #include <fcntl.h>
-#include <openssl/evp.h>
+#include <openssl/ssl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -10,6 +10,7 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <future>
 #include <string>
 #include <thread>
 #include <vector>
@@ -81,43 +82,59 @@ double loopback_us() {
   return us;
 }
 
-double cipher_mb_s(const std::string& directory) {
-  constexpr int kRecord = 16 << 10;
-  constexpr ssize_t kPiece = 16 * kRecord, kFile = 1024 * kPiece;
-  const int file = ::open(directory.c_str(), O_TMPFILE | O_RDWR, 0600);
-  const std::string filler(kPiece, 'x');
-  for (ssize_t at = 0; at < kFile; at += kPiece) {
-    if (::write(file, filler.data(), kPiece) != kPiece) die("kz_ceilings: write");
+// One end of a TLS 1.3 connection that nobody has to believe. What the server writes gathers in a buffer, and the
+// client reads ahead into one, as kz's do.
+SSL* tls_end(int fd, bool server) {
+  SSL_CTX* const context = SSL_CTX_new(TLS_method());
+  SSL_CTX_set_ciphersuites(context, "TLS_AES_128_GCM_SHA256");
+  if (server) {
+    EVP_PKEY* const key = EVP_EC_gen("P-256");
+    X509* const certificate = X509_new();
+    X509_set_pubkey(certificate, key);
+    X509_gmtime_adj(X509_getm_notBefore(certificate), 0);
+    X509_gmtime_adj(X509_getm_notAfter(certificate), 3600);
+    X509_sign(certificate, key, EVP_sha256());
+    SSL_CTX_use_cert_and_key(context, certificate, key, nullptr, 1);
   }
-  const auto side = [file](int fd, bool sends) {
-    std::vector<unsigned char> piece(kPiece);
-    const unsigned char key[16] = {};
-    EVP_CIPHER_CTX* const cipher = EVP_CIPHER_CTX_new();
-    EVP_CipherInit_ex(cipher, EVP_aes_128_gcm(), nullptr, key, nullptr, sends);
-    for (ssize_t at = 0; at < kFile; at += kPiece) {
-      const ssize_t got =
-          sends ? ::pread(file, piece.data(), kPiece, at) : ::recv(fd, piece.data(), kPiece, MSG_WAITALL);
-      for (unsigned char* record = piece.data(); record < piece.data() + kPiece; record += kRecord) {
-        int size = 0;
-        EVP_CipherInit_ex(cipher, nullptr, nullptr, nullptr, key, sends);
-        EVP_CipherUpdate(cipher, record, &size, record, kRecord);
-      }
-      if (got != kPiece || (sends && ::send(fd, piece.data(), kPiece, 0) != kPiece)) die("kz_ceilings: stream");
-    }
-    EVP_CIPHER_CTX_free(cipher);
-  };
+  SSL* const ssl = SSL_new(context);
+  BIO* const buffer = BIO_new(BIO_f_buffer());
+  BIO_set_buffer_size(buffer, 128 << 10);
+  BIO_push(buffer, BIO_new_socket(fd, BIO_NOCLOSE));
+  SSL_set_bio(ssl, buffer, buffer);
+  if ((server ? SSL_accept(ssl) : SSL_connect(ssl)) != 1) die("kz_ceilings: handshake");
+  return ssl;
+}
+
+double tls_mb_s(const std::string& directory) {
+  constexpr int kPiece = 256 << 10;
+  constexpr off_t kFile = 3200 * off_t{kPiece};  // as much as tls.py fetches
+  const int file = ::open(directory.c_str(), O_TMPFILE | O_RDWR, 0600);
+  std::string out(kPiece, 'x'), in = out;
+  for (off_t at = 0; at < kFile; at += kPiece) {
+    if (::write(file, out.data(), kPiece) != kPiece) die("kz_ceilings: write");
+  }
   const auto ends = loopback();
+  auto accepted = std::async(std::launch::async, tls_end, ends.first, true);
+  SSL *const client = tls_end(ends.second, false), *const server = accepted.get();
   return kFile / median_us(7, [&] {
-           const std::jthread sender(side, ends.first, true);
-           side(ends.second, false);
+           const std::jthread sender([&] {
+             for (off_t at = 0; at < kFile; at += kPiece) {
+               if (::pread(file, out.data(), kPiece, at) != kPiece) die("kz_ceilings: read");
+               if (SSL_write(server, out.data(), kPiece) != kPiece) die("kz_ceilings: send");
+             }
+             (void)BIO_flush(SSL_get_wbio(server));
+           });
+           for (off_t at = 0, got = 0; at < kFile; at += got) {
+             if ((got = SSL_read(client, in.data(), kPiece)) <= 0) die("kz_ceilings: receive");
+           }
          });
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc > 2 && std::string(argv[2]) == "cipher") {
-    std::printf("{\"mb_s\":%.0f}\n", cipher_mb_s(argv[1]));
+  if (argc > 2 && std::string(argv[2]) == "tls") {
+    std::printf("{\"mb_s\":%.0f}\n", tls_mb_s(argv[1]));
     return 0;
   }
   const double sync = sync_us(argc > 1 ? argv[1] : ".");

@@ -2,6 +2,7 @@
 
 authority: the file of the certificate to trust; None: without TLS."""
 import json
+import random
 import re
 import tempfile
 
@@ -17,11 +18,14 @@ def written_mb_s(printed):
 
 
 def by_perf_tools(producer, consumer, servers, topic, authority):
-    with tempfile.NamedTemporaryFile("w") as config:
+    with tempfile.NamedTemporaryFile("w") as config, tempfile.NamedTemporaryFile("w") as payloads:
+        # With --record-size Java's tool draws each byte anew, which takes longer than all that is to be measured.
+        print(*(random.randbytes(SIZE // 2).hex() for _ in range(1000)), sep="\n", file=payloads, flush=True)
         if authority:
             print(f"security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location={authority}", file=config, flush=True)
-        wrote = kzlib.run(*producer, "--topic", topic, "--num-records", RECORDS, "--record-size", SIZE, "--throughput", -1, "--producer.config",
-                          config.name, "--producer-props", f"bootstrap.servers={servers}", "batch.size=262144", "linger.ms=5", timeout=300, check=0)
+        wrote = kzlib.run(*producer, "--topic", topic, "--num-records", RECORDS, "--payload-file", payloads.name, "--throughput", -1,
+                          "--producer.config", config.name, "--producer-props", f"bootstrap.servers={servers}", "batch.size=262144", "linger.ms=5",
+                          timeout=300, check=0)
         read = kzlib.run(*consumer, "--bootstrap-server", servers, "--topic", topic, "--messages", RECORDS, "--timeout", 60000, "--hide-header",
                          "--consumer.config", config.name, timeout=300, check=0)
     return written_mb_s(wrote.stdout), float(read.stdout.split(",")[-2]) * MIB

@@ -98,6 +98,13 @@ class Bench:
             raise RuntimeError(f"{mode} {words}: {p.stderr}")
         return json.loads(p.stdout)
 
+    def pump_apache(self, *arguments, **words):
+        """An ensemble of Apache's 3.8.0 closes the connection of a writer now and then."""
+        try:
+            return self.pump(*arguments, **words)
+        except RuntimeError:
+            return self.pump(*arguments, **words)
+
     def ensemble(self, kind, extra="", tick_ms=2000):
         return Ensemble(self.kz, pathlib.Path(tempfile.mkdtemp(prefix=f"{kind}.", dir=self.dir)) / "e", {1: kind, 2: kind, 3: kind}, tick_ms=tick_ms,
                         extra="maxClientCnxns=0\n" + extra)
@@ -138,8 +145,9 @@ class Bench:
             for outstanding in (1, 200):
                 count = 1500 if outstanding == 1 else 30000 if operation != "get" else 60000
                 if kind == "apache":
-                    self.pump(address, operation, count=count // 2, outstanding=outstanding)
-                runs = [self.pump(address, operation, count=count, outstanding=outstanding) for _ in range(3 if kind == "kz" else 1)]
+                    runs = [self.pump_apache(address, operation, count=n, outstanding=outstanding) for n in (count // 2, count)][1:]
+                else:
+                    runs = [self.pump(address, operation, count=count, outstanding=outstanding) for _ in range(3)]
                 out[operation, outstanding] = sorted(runs, key=lambda r: r["ops_s"])[len(runs) // 2]
         return out
 
