@@ -37,7 +37,8 @@ def by_kz(build, servers, topic, authority=None):
 
 def by_java(_build, servers, topic, authority=None):
     classes = "org.apache.kafka.tools.ProducerPerformance", "kafka.tools.ConsumerPerformance"
-    return by_perf_tools(*(kzlib.java_command("3.4.0", name) for name in classes), servers, topic, authority)
+    heap = "-Xms0", "-Xmx512M"  # as their scripts say: in a broker's heap much of so short a run is the first touch of its pages
+    return by_perf_tools(*(kzlib.java_command("3.4.0", name, jvm=heap) for name in classes), servers, topic, authority)
 
 
 def by_librdkafka(build, servers, topic, authority=None):
