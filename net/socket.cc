@@ -27,12 +27,21 @@ Error error_of_bind(int e) {
 
 void set_int(int fd, int level, int option, int value) { ::setsockopt(fd, level, option, &value, sizeof value); }
 
+// Nothing is congested on loopback, but where BBR is the system's choice it sets a timer for each packet there too:
+// two thirds of a broker's time in a fetch. Reno is in every kernel, and anybody may ask for it. A socket that was
+// accepted under BBR keeps some of the timers; one whose listener has left it has none.
+void leave_bbr(int fd) {
+  constexpr std::string_view kUnpaced = "reno";
+  ::setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, kUnpaced.data(), kUnpaced.size());
+}
+
 Result<int> listen_at(const Address& address, int backlog, int receive_buffer_bytes) {
   const int fd = ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return fail(Errc::kIo, "socket", errno);
   set_int(fd, SOL_SOCKET, SO_REUSEADDR, 1);
   if (address.storage.ss_family == AF_INET6) set_int(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
   if (receive_buffer_bytes > 0) set_int(fd, SOL_SOCKET, SO_RCVBUF, receive_buffer_bytes);
+  if (address.loopback()) leave_bbr(fd);
   if (::bind(fd, address.get(), address.size) != 0 || ::listen(fd, backlog < 0 ? INT_MAX : backlog) != 0) {
     const int e = errno;
     ::close(fd);
@@ -146,10 +155,7 @@ void configure_stream(int fd, const Address& peer, int send_buffer_bytes, int re
   set_int(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
   if (send_buffer_bytes > 0) set_int(fd, SOL_SOCKET, SO_SNDBUF, send_buffer_bytes);
   if (receive_buffer_bytes > 0) set_int(fd, SOL_SOCKET, SO_RCVBUF, receive_buffer_bytes);
-  // Nothing is congested on loopback, but where BBR is the system's choice it sets a timer for each packet there too:
-  // two thirds of a broker's time in a fetch. Reno is in every kernel, and anybody may ask for it.
-  constexpr std::string_view kUnpaced = "reno";
-  if (peer.loopback()) ::setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, kUnpaced.data(), kUnpaced.size());
+  if (peer.loopback()) leave_bbr(fd);
 }
 
 void set_keep_alive(int fd, bool on) { set_int(fd, SOL_SOCKET, SO_KEEPALIVE, on ? 1 : 0); }

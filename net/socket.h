@@ -36,7 +36,7 @@ Result<int> listen_socket(const std::string& host, uint16_t port, int backlog, i
 const char* listen_error_text(const Error& error);
 Result<uint16_t> local_port(int fd);
 
-// TCP_NODELAY, keep-alive, buffer sizes (-1 = the kernel's choice); no pacing towards a peer on loopback.
+// TCP_NODELAY, keep-alive, buffer sizes (-1 = the kernel's choice); Reno towards a peer on loopback.
 void configure_stream(int fd, const Address& peer, int send_buffer_bytes = -1, int receive_buffer_bytes = -1);
 
 void set_keep_alive(int fd, bool on);

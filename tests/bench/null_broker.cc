@@ -1,7 +1,6 @@
 // The ceiling: a Kafka broker that decides nothing. One epoll thread; per batch a header read, a CRC check and an
 // append to the topic's file; one partition a topic, no indexes, no configuration, no recovery.
 // kz_null_broker PORT DIRECTORY. SIGTERM ends it. For measurement only.
-#include <arpa/inet.h>
 #include <fcntl.h>
 #include <nmmintrin.h>
 #include <poll.h>
@@ -65,14 +64,8 @@ class NullBroker {
   NullBroker(uint16_t port, std::string directory) : port_(port), directory_(std::move(directory)) {}
 
   [[noreturn]] void run() {
-    const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
-    const int on = 1;
-    ::setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(port_);
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    if (::bind(listener, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 || ::listen(listener, 64) != 0) {
+    const int listener = kz::net::listen_socket("127.0.0.1", port_, -1, -1).value_or(-1);
+    if (listener < 0) {
       std::perror("kz_null_broker: bind");
       std::exit(1);
     }
