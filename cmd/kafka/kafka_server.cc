@@ -251,9 +251,10 @@ int start(const Invocation& invocation, const Parsed&) {
     case Daemon::State::kGone:
       break;
   }
+  constexpr size_t kShown = 2000;  // bytes, and the rest of the line in which they begin
   const std::string said = daemon->output();
   std::fprintf(stderr, "kafka-server-start: the broker did not start; %s ends with:\n%s", out.c_str(),
-               said.substr(said.size() > 2000 ? said.size() - 2000 : 0).c_str());
+               said.substr(said.size() > kShown ? said.rfind('\n', said.size() - kShown) + 1 : 0).c_str());
   return 1;
 }
 

@@ -125,6 +125,19 @@ def test_apaches_scripts_are_moved_aside_and_come_back(kz, tmp_path):
     assert tree() == before
 
 
+def test_no_script_is_lost_where_apache_is_upgraded_under_kz(kz, tmp_path):
+    where = ["", tmp_path, tmp_path / "kafka", tmp_path / "zookeeper"]
+    script = tmp_path / "kafka/bin/kafka-topics.sh"
+    script.parent.mkdir(parents=True)
+    for release, step in ("2.7", kz), ("3.4", kz), ("3.9", "--remove"):
+        script.unlink(missing_ok=True)
+        script.write_text(release)
+        said = kzlib.run(kzlib.REPO / "tests/tools/install.sh", step, *where, check=0).stdout
+    assert f"kept: {script}.before-kz" in said
+    assert {p.name: p.read_text() for p in script.parent.iterdir()} == {
+        "kafka-topics.sh": "3.9", "kafka-topics.sh.before-kz": "3.4", "kafka-topics.sh.before-kz.~1~": "2.7"}
+
+
 def test_uninstall_leaves_what_was_edited(kz, tmp_path):
     where = ["", tmp_path, tmp_path / "kafka", tmp_path / "zookeeper"]
     install = kzlib.REPO / "tests/tools/install.sh"
@@ -196,3 +209,14 @@ def test_a_broker_in_the_background_says_what_keeps_it(home, tmp_path, alone):
         assert "nowhere.properties: not found" in missing and "Connecting to zookeeper" not in missing, missing
     finally:
         kzlib.end_processes(str(tmp_path))
+
+
+def test_a_broker_that_does_not_start_in_the_background_shows_whole_lines(home, tmp_path, alone, dev):
+    shutil.copytree(home / "kafka", tmp_path / "kafka", symlinks=True)
+    (tmp_path / "server.properties").write_text(
+        f"broker.id=0\nlisteners=PLAINTEXT://127.0.0.1:{kzlib.free_port()}\nlog.dirs={tmp_path}/data\nzookeeper.connect={dev.zookeeper}\n" +
+        "".join(f"no.such.key.{i}=1\n" for i in range(20)))
+    said = alone.run(tmp_path / "kafka/bin/kafka-server-start.sh", "-daemon", tmp_path / "server.properties", check=1).stderr
+    shown, written = said.splitlines()[1:], (tmp_path / "kafka/logs/kafkaServer.out").read_text().splitlines()
+    assert "Broker id 0 is taken" in said
+    assert len(shown) < len(written) and shown == written[-len(shown):]

@@ -12,6 +12,8 @@ zsh=$dest$prefix/share/zsh/site-functions
 fish=$dest$prefix/share/fish/vendor_completions.d
 aside=before-kz
 
+there() { [ -e "$1" ] || [ -L "$1" ]; }
+
 # What install.sh linked, here or from another prefix: links to a kz, or to the completions for one.
 ours() { case $(readlink "$1") in kz | */kz | kz.fish) true ;; *) false ;; esac; }
 
@@ -28,9 +30,13 @@ remove() {
     if [ -L "$link" ] && ours "$link"; then rm "$link"; fi
   done
   for old in "$dest$kafka/bin"/*."$aside" "$dest$zookeeper/bin"/*."$aside"; do
-    if [ -e "$old" ] || [ -L "$old" ]; then
-      mv "$old" "${old%."$aside"}"
-      echo "brought back: ${old%."$aside"}"
+    there "$old" || continue
+    name=${old%."$aside"}
+    if there "$name"; then
+      echo "kept: $old, for a newer $name is there"
+    else
+      mv "$old" "$name"
+      echo "brought back: $name"
     fi
   done
   echo "$samples" | while read -r name directory; do
@@ -70,8 +76,9 @@ link() {  # DIRECTORY NAME
   at=$dest$1/$2
   if [ -L "$at" ] && ours "$at"; then
     :
-  elif [ -e "$at" ] || [ -L "$at" ]; then
-    mv -f "$at" "$at.$aside"
+  elif there "$at"; then
+    # Apache's home may have been upgraded since the last time: what was moved aside then stays, as NAME.before-kz.~1~.
+    mv --backup=numbered "$at" "$at.$aside"
     echo "moved aside: $at.$aside"
   fi
   ln -sf kz "$at"
@@ -90,7 +97,7 @@ echo "$samples" | while read -r name directory; do
   [ -e "$dest$directory/$name" ] || install -D -m "$mode" "$here/cmd/config/$name" "$dest$directory/$name"
 done
 for old in "$dest$kafka/bin"/*."$aside" "$dest$zookeeper/bin"/*."$aside"; do
-  if [ -e "$old" ] || [ -L "$old" ]; then
+  if there "$old"; then
     echo "The scripts that were moved aside were not kz's. They work as before under their new names, and \`make uninstall\` brings them back."
     break
   fi
