@@ -307,12 +307,10 @@ const Command kKafkaServerStartCommand{
     "file. --version after the file prints the version.\n\n"
     "KAFKA_LISTENERS, KAFKA_BROKER_ID and so on in the environment (the key in capitals, dots as underscores; "
     "KAFKA_CFG_ too) go over the file and below --override; with KAFKA_ZOOKEEPER_CONNECT no file is needed. "
-    "KAFKA_LOG4J_OPTS has "
-    "no effect and is named at start.\n\n"
+    "KAFKA_LOG4J_OPTS has no effect and is named at start.\n\n"
     "kz.metrics.port=9404 in the file, or by --override, opens a port for monitors on loopback (kz.metrics.host gives "
     "it another address): /metrics for Prometheus, /live, and /ready, which says what is missing. Metrics have the "
-    "names "
-    "that dashboards of the JMX exporter and of kafka_exporter use.\n\n"
+    "names that dashboards of the JMX exporter and of kafka_exporter use.\n\n"
     "A second, tiny process ends the broker's ZooKeeper session at once if the broker is killed, so that other brokers "
     "take over its partitions without waiting for zookeeper.session.timeout.ms. KZ_LAST_WILL=off goes without it.",
     {},
