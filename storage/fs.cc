@@ -8,8 +8,8 @@
 namespace kz::storage {
 namespace {
 
-Status write_whole(FileSystem& fs, const std::string& path, std::string_view contents, bool sync) {
-  KZ_TRY(auto file, fs.open(path, OpenMode::kTruncate));
+Status write_whole(FileSystem& fs, const std::string& path, std::string_view contents, bool sync, OpenMode mode) {
+  KZ_TRY(auto file, fs.open(path, mode));
   KZ_CHECK(file->pwrite(as_bytes(contents), 0));
   return sync ? file->sync() : Status{};
 }
@@ -28,9 +28,10 @@ Result<std::string> FileSystem::read_file(const std::string& path) {
   return text;
 }
 
-Status FileSystem::write_and_rename(const std::string& path, std::string_view contents, bool sync) {
+Status FileSystem::write_and_rename(const std::string& path, std::string_view contents, bool sync, OpenMode mode) {
   const std::string tmp = path + ".tmp";
-  Status done = write_whole(*this, tmp, contents, sync);
+  if (mode == OpenMode::kCreatePrivate) (void)remove(tmp);  // a leftover would keep its permissions
+  Status done = write_whole(*this, tmp, contents, sync, mode);
   if (done) done = rename(tmp, path);
   if (!done) (void)remove(tmp);  // on a full disk; a directory that holds nothing else stays empty
   return done;
@@ -43,6 +44,23 @@ Status FileSystem::write_atomically(const std::string& path, std::string_view co
 
 Status FileSystem::replace_file(const std::string& path, std::string_view contents) {
   return write_and_rename(path, contents, false);
+}
+
+Status FileSystem::write_private(const std::string& path, std::string_view contents) {
+  KZ_CHECK(write_and_rename(path, contents, true, OpenMode::kCreatePrivate));
+  return sync_directory(parent_directory(path));
+}
+
+Status FileSystem::copy_file(const std::string& from, const std::string& to) {
+  KZ_TRY(auto source, open(from, OpenMode::kRead));
+  KZ_TRY(auto target, open(to, OpenMode::kCreateNew));
+  std::vector<std::byte> buffer(256 * 1024);
+  for (int64_t position = 0;;) {
+    KZ_TRY(const size_t got, source->pread(buffer, position));
+    if (got == 0) return target->sync();
+    KZ_CHECK(target->pwrite(std::span(buffer).first(got), position));
+    position += static_cast<int64_t>(got);
+  }
 }
 
 std::string absolute_path(const std::string& path) {

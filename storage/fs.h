@@ -38,6 +38,10 @@ class File {
 class FileLock {
  public:
   virtual ~FileLock() = default;
+  // Identifies the locked file and the current boot of this machine; a copy of the file has another identity. If an
+  // earlier holder recorded the same identity, it no longer holds the lock, and everything it wrote is still readable.
+  // Empty if the system does not say.
+  virtual std::string identity() const { return {}; }
 };
 
 struct FileInfo {
@@ -51,6 +55,7 @@ enum class OpenMode : uint8_t {
   kReadWrite,
   kCreate /* create if absent */,
   kCreateNew,
+  kCreatePrivate /* like kCreateNew, readable by the owner only */,
   kTruncate /* create or empty */
 };
 
@@ -76,6 +81,8 @@ class FileSystem {
   virtual Result<std::unique_ptr<FileLock>> lock(const std::string& path) = 0;      // kLocked when held elsewhere
   virtual Result<std::pair<int64_t, int64_t>> space(const std::string& path) = 0;   // total, usable bytes
   virtual Status set_modified(const std::string& path, int64_t mtime_ms) = 0;       // no more durable than a write
+  // Gives the file a second name, `to`; copies it where hard links are not available. Syncs the data, not the name.
+  virtual Status link_or_copy(const std::string& from, const std::string& to) { return copy_file(from, to); }
 
   // The files that stay open while there is room (open_files.h).
   OpenFiles& open_files() { return *open_files_; }
@@ -87,9 +94,14 @@ class FileSystem {
   Status write_atomically(const std::string& path, std::string_view contents, bool sync_dir = true);
   // The same, no more durable than a write.
   Status replace_file(const std::string& path, std::string_view contents);
+  // Like write_atomically(), for secrets: the file is readable by its owner only.
+  Status write_private(const std::string& path, std::string_view contents);
+  // Creates `to` (kExists if it is there). Syncs the data, not the name.
+  Status copy_file(const std::string& from, const std::string& to);
 
  private:
-  Status write_and_rename(const std::string& path, std::string_view contents, bool sync);
+  Status write_and_rename(const std::string& path, std::string_view contents, bool sync,
+                          OpenMode mode = OpenMode::kTruncate);
   const std::unique_ptr<OpenFiles> open_files_;
 };
 

@@ -17,6 +17,7 @@
 #include <cstddef>
 #include <cstdio>
 #include <cstring>
+#include <fstream>
 #include <mutex>
 #include <utility>
 
@@ -158,6 +159,14 @@ class PosixLock final : public FileLock {
  public:
   explicit PosixLock(Descriptor fd) : fd_(std::move(fd)) {}
 
+  std::string identity() const override {
+    std::string boot_id;
+    std::ifstream("/proc/sys/kernel/random/boot_id") >> boot_id;
+    struct stat st{};
+    if (boot_id.empty() || ::fstat(fd_.get(), &st) != 0) return {};
+    return fmt::format("{}/{}/{}", boot_id, st.st_dev, st.st_ino);
+  }
+
  private:
   Descriptor fd_;
 };
@@ -177,13 +186,14 @@ class PosixFs final : public FileSystem {
         flags |= O_RDWR | O_CREAT;
         break;
       case OpenMode::kCreateNew:
+      case OpenMode::kCreatePrivate:
         flags |= O_RDWR | O_CREAT | O_EXCL;
         break;
       case OpenMode::kTruncate:
         flags |= O_RDWR | O_CREAT | O_TRUNC;
         break;
     }
-    Descriptor fd(retry_open(path, flags));
+    Descriptor fd(retry_open(path, flags, mode == OpenMode::kCreatePrivate ? 0600 : 0666));
     if (fd.get() < 0) return fail_errno("open");
     return std::make_unique<PosixFile>(std::move(fd), path);
   }
@@ -191,6 +201,12 @@ class PosixFs final : public FileSystem {
   Status rename(const std::string& from, const std::string& to) override {
     if (::rename(from.c_str(), to.c_str()) != 0) return fail_errno("rename");
     return {};
+  }
+
+  Status link_or_copy(const std::string& from, const std::string& to) override {
+    if (::link(from.c_str(), to.c_str()) != 0) return copy_file(from, to);
+    KZ_TRY(auto file, open(to, OpenMode::kReadWrite));
+    return file->sync();
   }
 
   Status remove(const std::string& path) override {
@@ -303,10 +319,10 @@ class PosixFs final : public FileSystem {
   // Being out of descriptors is no failure of the disk: files that nobody uses are closed, then the reserve is used,
   // then others get time to close theirs, 127 ms in all. Where that was in vain nobody waits for a while: a request may
   // want thousands of files, on a thread that serves others too.
-  int retry_open(const std::string& path, int flags) {
+  int retry_open(const std::string& path, int flags, mode_t permissions = 0666) {
     constexpr useconds_t kWaitMax = 64'000;
     for (useconds_t wait = 1000;;) {
-      const int fd = ::open(path.c_str(), flags, 0666);
+      const int fd = ::open(path.c_str(), flags, permissions);
       if (fd >= 0 || (errno != EINTR && errno != EMFILE && errno != ENFILE)) return fd;
       if (errno == EINTR) continue;
       const int error = errno;

@@ -34,7 +34,9 @@ std::vector<std::string> split(const std::string& path) {
 
 class SimLock final : public FileLock {
  public:
-  SimLock(SimDisk& disk, std::string path) : disk_(disk), path_(std::move(path)), boot_(disk.boot_) {}
+  SimLock(SimDisk& disk, std::string path, std::string identity)
+      : disk_(disk), path_(std::move(path)), identity_(std::move(identity)), boot_(disk.boot_) {}
+  std::string identity() const override { return identity_; }
   ~SimLock() override {
     const std::lock_guard lock(disk_.mutex_);
     if (boot_ == disk_.boot_) disk_.locks_.erase(path_);
@@ -43,6 +45,7 @@ class SimLock final : public FileLock {
  private:
   SimDisk& disk_;
   std::string path_;
+  std::string identity_;
   uint64_t boot_;
 };
 
@@ -130,7 +133,8 @@ Result<std::unique_ptr<File>> SimDisk::open(const std::string& path, OpenMode mo
   KZ_CHECK(charge(path, true));
   Inode inode = find(path);
   if (inode && inode->directory) return fail(Errc::kIsDirectory, "open", EISDIR);
-  if (inode && mode == OpenMode::kCreateNew) return fail(Errc::kExists, "open", EEXIST);
+  if (inode && (mode == OpenMode::kCreateNew || mode == OpenMode::kCreatePrivate))
+    return fail(Errc::kExists, "open", EEXIST);
   if (!inode) {
     if (mode == OpenMode::kRead || mode == OpenMode::kReadWrite) return fail(Errc::kNotFound, "open", ENOENT);
     KZ_TRY(const Place at, place(path));
@@ -255,7 +259,9 @@ Result<std::unique_ptr<FileLock>> SimDisk::lock(const std::string& path) {
   const std::lock_guard guard(mutex_);
   KZ_TRY(auto file, open(path, OpenMode::kCreate));
   if (!locks_.emplace(path, boot_).second) return fail(Errc::kLocked, "lock file", EWOULDBLOCK);
-  return std::make_unique<SimLock>(*this, path);
+  SimInode& inode = *find(path);
+  if (inode.number == 0) inode.number = ++inode_numbers_;
+  return std::make_unique<SimLock>(*this, path, std::to_string(power_losses_) + "/" + std::to_string(inode.number));
 }
 
 Result<std::pair<int64_t, int64_t>> SimDisk::space(const std::string& path) {
@@ -318,6 +324,7 @@ void SimDisk::revive(SimInode& inode) {
 void SimDisk::power_loss() {
   const std::lock_guard lock(mutex_);
   ++boot_;
+  ++power_losses_;
   dark_ = false;
   cut_at_ = fail_at_ = 0;
   locks_.clear();

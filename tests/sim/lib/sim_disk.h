@@ -114,6 +114,8 @@ class SimDisk final : public storage::FileSystem {
   bool dark_ = false;         // power is off
   bool interrupted_ = false;  // the operation being charged is the one that failed: it may leave half of its effect
   uint64_t boot_ = 0;         // handles of an earlier boot are dead
+  uint64_t power_losses_ = 0;
+  uint64_t inode_numbers_ = 0;
   std::string fail_part_;
   Errc fail_code_ = Errc::kIo;
   int fail_errno_ = 0;

@@ -33,6 +33,7 @@ struct SimInode {
   std::vector<Edit> edits;
   std::vector<bool> blocks;  // allocated, so that holes cost nothing
   int64_t mtime_ms = 0;
+  uint64_t number = 0;  // assigned when the file is first locked
 };
 
 // Writes into a byte string, with zeros in the gap that a write beyond the end leaves.
