@@ -86,6 +86,7 @@ std::unique_ptr<LastWill> LastWill::make(const broker::ZkClientPort::Config& zoo
 
 LastWill::~LastWill() {
   tell(socket_, {});
+  ::kill(pid_, SIGKILL);  // it may be stopped, and would never read that
   ::close(socket_);
   ::waitpid(pid_, nullptr, 0);
 }
