@@ -36,6 +36,8 @@ class ControllerContext {
   struct Partition {
     ReplicaAssignment assignment;
     std::optional<PartitionStateNode> leadership;  // as last read or written
+    // mzxid of the state znode. A broker with a higher epoch has registered since the state was written.
+    Zxid leadership_zxid = INT64_MAX;
     PartitionState state = PartitionState::kNonExistent;
     std::map<BrokerId, ReplicaState> replicas;
   };

@@ -47,9 +47,18 @@ bool eligible(const ControllerContext& context, BrokerId id) {
 bool granted_already(const IsrProposal& wanted, const PartitionStateNode& now) {
   if (wanted.leader != now.leader || wanted.recovering != now.recovering) return false;
   if (wanted.isr == now.isr) return true;
-  // Who takes no refusal may have been given less than it asked for.
-  return !wanted.takes_refusal && wanted.partition_epoch < now.partition_epoch &&
-         std::ranges::all_of(now.isr, [&](BrokerId id) { return contains(wanted.isr, id); });
+  // The first attempt may have been recorded without some of the proposed replicas.
+  const bool retry = wanted.takes_refusal ? wanted.partition_epoch == now.partition_epoch - 1
+                                          : wanted.partition_epoch < now.partition_epoch;
+  return retry && std::ranges::all_of(now.isr, [&](BrokerId id) { return contains(wanted.isr, id); });
+}
+
+// A leader may propose a replica for what it fetched before it restarted with a shorter log (KAFKA-14139). KIP-903 puts
+// broker epochs into the request; these versions have none. So a broker is not added to a state that is older than its
+// registration. The state is written without it, which fences the proposal, and its next fetch makes a new one.
+bool may_have_restarted_since(const ControllerContext& context, const TopicPartition& tp, BrokerId id) {
+  const ControllerContext::Partition& p = *context.partition(tp);
+  return !contains(p.leadership->isr, id) && context.live.at(id).epoch > p.leadership_zxid;
 }
 
 // After the epochs: whether the change itself may be made.
@@ -190,7 +199,9 @@ IsrPlan plan_alter_partitions(const ControllerContext& context, const std::vecto
     }
     StateChange change{wanted.tp, now, {}};
     change.state.isr = wanted.isr;
-    std::erase_if(change.state.isr, [&](BrokerId id) { return id != wanted.leader && !eligible(context, id); });
+    std::erase_if(change.state.isr, [&](BrokerId id) {
+      return id != wanted.leader && (!eligible(context, id) || may_have_restarted_since(context, wanted.tp, id));
+    });
     change.state.recovering = wanted.recovering;
     change.state.controller_epoch = context.epoch;
     plan.changes.push_back(std::move(change));

@@ -32,6 +32,8 @@ Task<> Controller::initialize_partitions(std::vector<TopicPartition> partitions)
   std::vector<ZkOp> ops = creations(plan);
   const size_t states = ops.size() - plan.changes.size();
   const OpResults results = co_await write(std::move(ops));
+  Zxid newest_registration = 0;  // a create returns no zxid; this lower bound serves as well
+  for (const auto& [id, node] : context_.live) newest_registration = std::max(newest_registration, node.epoch);
   std::vector<TopicPartition> existing;
   for (size_t i = 0; i < plan.changes.size(); ++i) {
     auto& [tp, state, recipients] = plan.changes[i];
@@ -45,6 +47,7 @@ Task<> Controller::initialize_partitions(std::vector<TopicPartition> partitions)
     } else {
       ControllerContext::Partition& p = *context_.partition(tp);
       p.leadership = std::move(state);
+      p.leadership_zxid = newest_registration;
       p.state = PartitionState::kOnline;
       state_log_.debug("Changed partition {} from New to Online with state {}", show(tp), show(*p.leadership));
       batch_.add_leader_and_isr(recipients, tp, true);
@@ -77,6 +80,7 @@ Task<> Controller::reread(std::vector<TopicPartition> partitions) {
     if (!r[i].ok()) continue;
     if (auto state = decode_partition_state(r[i].data, r[i].stat.version)) {
       p->leadership = std::move(*state);
+      p->leadership_zxid = r[i].stat.mzxid;
       // Perhaps a change of our own, of which ZooKeeper's answer was lost: nobody has been told of it yet.
       if (before && before->leader_epoch < p->leadership->leader_epoch) {
         std::vector<BrokerId> replicas = p->assignment.replicas;
@@ -110,6 +114,7 @@ Task<std::vector<TopicPartition>> Controller::carry_out(std::vector<StateChange>
     KZ_ASSERT_MSG(!p->leadership || state.leader_epoch >= p->leadership->leader_epoch, "leader epochs never fall");
     state.partition_epoch = written[i].stat.version;
     p->leadership = std::move(state);
+    p->leadership_zxid = written[i].stat.mzxid;
     p->state = p->leadership->leader == kNoLeader ? PartitionState::kOffline : PartitionState::kOnline;
     state_log_.debug("Changed partition {} to state {}", show(tp), show(*p->leadership));
     results[tp] = kafka::ErrorCode::kNone;

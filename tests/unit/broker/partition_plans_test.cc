@@ -211,3 +211,21 @@ TEST_CASE("AlterPartition: what a leader may ask for") {
   CHECK(plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2, 9}, false, 2, false}}).as_they_are.size() == 1);
   CHECK(plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 3}, false, 2, false}}).refused.size() == 1);
 }
+
+TEST_CASE("AlterPartition: a replica does not join the ISR for what it fetched before it restarted (KAFKA-14139)") {
+  ControllerContext c = known();
+  add(c, kPlanned, {1, 2, 3}, state(1, {1, 2}));
+  c.partition(kPlanned)->leadership_zxid = 15;  // before brokers 2 and 3 registered
+  const IsrProposal proposal{kPlanned, 1, 7, {1, 2, 3}, false, 3};
+  const IsrPlan first = plan_alter_partitions(c, {proposal});
+  REQUIRE(first.changes.size() == 1);
+  CHECK(first.changes[0].state.isr == Ids{1, 2});
+
+  // The new version is written. A retry of the old proposal gets the same response; a new proposal succeeds.
+  c.partition(kPlanned)->leadership->partition_epoch = 4;
+  c.partition(kPlanned)->leadership_zxid = 31;
+  CHECK(plan_alter_partitions(c, {proposal}).as_they_are == std::vector<TopicPartition>{kPlanned});
+  const IsrPlan next = plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2, 3}, false, 4}});
+  REQUIRE(next.changes.size() == 1);
+  CHECK(next.changes[0].state.isr == Ids{1, 2, 3});
+}
