@@ -154,7 +154,8 @@ class PartitionLog {
   // kFencedLeaderEpoch, kCorruptMessage, kOffsetOutOfRange (they overlap with the log).
   virtual void append_as_follower(Slice records, LeaderEpoch epoch, Now now, AppendDone done) = 0;
   // Follower, by order of the leader of `epoch`: records from `offset` on go, or all, and the log goes on at `offset`.
-  // kCancelled: fenced.
+  // kCancelled: fenced. Records below the high watermark are set aside first, unless the topic allows unclean leader
+  // election; if that fails, the log stays as it is.
   virtual void truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) = 0;
   virtual void truncate_fully_and_start_at(Offset offset, LeaderEpoch epoch, ChangeDone done) = 0;
   // DeleteRecords, or a follower's leader did it. Takes effect at once: it moves a number, files follow with retention.
@@ -175,6 +176,8 @@ class PartitionLog {
   virtual void set_high_watermark(Offset offset) = 0;
   virtual int64_t size_bytes() const = 0;
   virtual size_t segment_count() const = 0;
+  // Whether records that a truncation below the high watermark set aside are still on disk.
+  virtual bool has_set_aside_records() const = 0;
 
   // First record with timestamp >= the given one; -1/-1 when none. kMaxTimestamp (-3) is find_max_timestamp.
   virtual Result<TimestampOffset> find_by_timestamp(int64_t timestamp) = 0;
@@ -207,6 +210,9 @@ class LogStore {
                                                               kafka::Uuid topic_id, bool is_new) = 0;
   // Renames to ...-delete and removes after file.delete.delay.ms.
   virtual Status remove(const TopicPartition& tp) = 0;
+  // Replaces the log of a deleted topic, which nobody may be using, by an empty one for the topic of the same name with
+  // `topic_id`. The old files are set aside. kNotFound: there is no such log.
+  virtual Result<std::shared_ptr<PartitionLog>> replace_stale(const TopicPartition& tp, kafka::Uuid topic_id) = 0;
   virtual std::vector<std::shared_ptr<PartitionLog>> all() const = 0;
   virtual std::string directory_of(const TopicPartition& tp) const = 0;
 

@@ -103,6 +103,7 @@ class LogLoading {
     KZ_TRY(names_, clear_leftovers(fs_, dir_));
     // Before a rebuild removes those beyond a damaged segment: only a directory without any may skip the replay.
     had_snapshots_ = std::ranges::any_of(names_, [](const auto& n) { return n.ends_with(kSnapshotSuffix); });
+    for (const std::string& name : names_) out_.set_aside.add(name);
     KZ_CHECK(read_topic_id());
     KZ_CHECK(read_epochs());
     KZ_CHECK(open_segments());

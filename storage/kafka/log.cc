@@ -32,7 +32,8 @@ Log::Log(LogState state, std::shared_ptr<const LogEnvironment> environment, cons
       checkpointed_(state.checkpointed),
       last_snapshot_offset_(state.last_snapshot_offset),
       directory_dirty_(!state.names_synced),
-      parent_dirty_(state.created) {
+      parent_dirty_(state.created),
+      set_aside_(state.set_aside) {
   KZ_ASSERT(!segments_.empty());
   KZ_ASSERT(segments_.begin()->first <= log_start_ && log_start_ <= log_end_ && recovery_point_ <= log_end_);
   active_size_ = active()->size();

@@ -21,6 +21,7 @@
 #include "core/log/producer_state.h"
 #include "core/ports_log.h"
 #include "storage/kafka/segment.h"
+#include "storage/kafka/set_aside.h"
 
 namespace kz::storage {
 
@@ -64,6 +65,7 @@ struct LogState {
   bool epochs_changed = false;  // they are not as their file says
   log_state::ProducerStateTable producers;
   Offset last_snapshot_offset = 0;
+  SetAsideCounts set_aside;
   bool created = false;       // the directory is new
   bool names_synced = false;  // the files are those that a clean stop has left
 };
@@ -93,6 +95,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   void set_high_watermark(Offset offset) override;
   int64_t size_bytes() const override;
   size_t segment_count() const override;
+  bool has_set_aside_records() const override;
 
   Result<TimestampOffset> find_by_timestamp(int64_t timestamp) override;
   Result<TimestampOffset> find_max_timestamp() override;
@@ -121,6 +124,9 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   void delete_old_segments(Now now, std::move_only_function<void(Result<int>)> done = {});
   void remove_expired_producers(int64_t now_ms);
   void set_producer_expiration(int64_t expiration_ms);
+  // Moves `path`, the directory of a deleted topic's log, into this log's directory (set_aside.h). Returns its new
+  // path.
+  Result<std::string> adopt_stale(const std::string& path, kafka::Uuid stale_id);
   // Epoch file, if it changed.
   Status write_epochs(bool sync);
   // ---- for the log cleaner (log_swap.cc) ----
@@ -220,6 +226,8 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   bool hand_over();
   std::optional<AppendFailure> refused(LeaderEpoch epoch, bool as_leader) const;  // under mutex_
   Status may_truncate(Offset offset, LeaderEpoch epoch) const;
+  Status set_aside_from(Offset offset);
+  void review_set_aside(Now now);
   Status truncate(Offset offset);
   Status past_return(const std::function<Status()>& cut);
   Status sync_names();
@@ -307,7 +315,8 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   bool leads_ = false;
   bool cutting_ = false;  // the files are ahead of segments_ and the offsets
   bool closed_ = false;
-  bool moved_ = false;               // renamed for deletion, or about to be
+  bool moved_ = false;  // renamed for deletion, or about to be
+  SetAsideCounts set_aside_;
   std::vector<Offset> damage_told_;  // bases of segments
   std::array<Spot, 16> spots_;
   size_t next_spot_ = 0;

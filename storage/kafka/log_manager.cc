@@ -152,8 +152,7 @@ LogManager::Entry LogManager::take(Entries& from, const TopicPartition& tp) {
   return std::move(node.mapped());
 }
 
-Status LogManager::remove(const TopicPartition& tp) {
-  std::lock_guard one_at_a_time(create_mutex_);
+LogManager::Entry LogManager::unlist(const TopicPartition& tp) {
   Entry entry;
   Entry future;
   {
@@ -167,18 +166,47 @@ Status LogManager::remove(const TopicPartition& tp) {
   if (entry.log && entry.log->log_start_offset() > entry.log->first_segment_base())
     checkpoint(*entry.directory, CheckpointKind::kLogStarts);
   if (future.log) (void)retire(future);  // first: alone it would take the place of the other at the next start
+  return entry;
+}
+
+Status LogManager::remove(const TopicPartition& tp) {
+  std::lock_guard one_at_a_time(create_mutex_);
+  const Entry entry = unlist(tp);
   return entry.log ? retire(entry) : fail(Errc::kNotFound, "log");
+}
+
+// A crash between the two renames deletes the old log instead of keeping it; its topic was deleted anyway.
+Result<std::shared_ptr<PartitionLog>> LogManager::replace_stale(const TopicPartition& tp, kafka::Uuid topic_id) {
+  std::lock_guard one_at_a_time(create_mutex_);
+  const Entry stale = unlist(tp);
+  if (!stale.log) return fail(Errc::kNotFound, "log");
+  KZ_TRY(const std::string renamed, rename_for_deletion(stale));
+  checkpoint(*stale.directory);  // the old log's offsets must not be applied to the new one after a crash
+  KZ_TRY(Entry created, create(*stale.directory, partition_directory(tp), tp, config_for(tp.topic), topic_id));
+  {
+    std::lock_guard lock(mutex_);
+    logs_.emplace(tp, created);
+  }
+  (void)fs_.set_modified(renamed, wall_ms());  // its retention starts now
+  const auto saved = created.log->adopt_stale(renamed, stale.log->topic_id());
+  log_.warn("The log of {} belonged to a deleted topic of the same name (topic id {}, now {}). It was moved to {}",
+            partition_directory(tp), stale.log->topic_id().to_string(), topic_id.to_string(), saved.value_or(renamed));
+  return created.log;
+}
+
+Result<std::string> LogManager::rename_for_deletion(const Entry& entry) {
+  std::string name;
+  {
+    std::lock_guard lock(mutex_);
+    name = delete_directory(entry.log->topic_partition(), rng_);
+  }
+  return entry.log->retire(name);
 }
 
 Status LogManager::retire(const Entry& entry) {
   if (entry.directory->offline) return {};
   const TopicPartition& tp = entry.log->topic_partition();
-  std::string name;
-  {
-    std::lock_guard lock(mutex_);
-    name = delete_directory(tp, rng_);
-  }
-  KZ_TRY(const std::string to, entry.log->retire(name));
+  KZ_TRY(const std::string to, rename_for_deletion(entry));
   log_.info("Log for partition {} is renamed to {} and is scheduled for deletion", partition_directory(tp), to);
   later(entry.log->config().file_delete_delay_ms, [this, to] {
     if (auto ok = fs_.remove_tree(to); !ok) log_.warn("Cannot remove {}: {}", to, ok.error().what);

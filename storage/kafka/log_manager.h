@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -60,6 +61,7 @@ class LogManager final : public LogStore {
   Result<std::shared_ptr<PartitionLog>> get_or_create(const TopicPartition& tp, const LogConfig& config,
                                                       kafka::Uuid topic_id, bool is_new) override;
   Status remove(const TopicPartition& tp) override;
+  Result<std::shared_ptr<PartitionLog>> replace_stale(const TopicPartition& tp, kafka::Uuid topic_id) override;
   std::vector<std::shared_ptr<PartitionLog>> all() const override;
   std::string directory_of(const TopicPartition& tp) const override;
   FutureLog future_of(const TopicPartition& tp) const override;
@@ -78,6 +80,10 @@ class LogManager final : public LogStore {
   void remove_due(int64_t wall_ms);
   // How the directory was left: true only when every directory had the clean-shutdown marker.
   bool was_clean() const { return was_clean_; }
+  // Partitions that the checkpoint files listed at load() but that had no directory.
+  const std::set<TopicPartition>& vanished() const { return vanished_; }
+  // FileLock::identity() of the first log directory; empty if it is not locked.
+  std::string lock_identity() const;
   std::vector<std::shared_ptr<Log>> current_logs() const;
   int64_t wall_ms() const;
   // LogEnvironment::before_cut of all directories; set before the logs are used, by the cleaner, which is made on them.
@@ -134,6 +140,8 @@ class LogManager final : public LogStore {
                        kafka::Uuid topic_id);
   Directory* online(const std::string& path) const;
   bool all_online() const;
+  Entry unlist(const TopicPartition& tp);  // under create_mutex_; log null: it is not there
+  Result<std::string> rename_for_deletion(const Entry& entry);
   // Renames a log that is not in the maps any more, and has it removed after file.delete.delay.ms.
   Status retire(const Entry& entry);
   Result<std::string> settle(const TopicPartition& tp, const Entry& now, const Entry& future);
@@ -151,6 +159,7 @@ class LogManager final : public LogStore {
     bool is_future;
   };
   std::vector<Double> doubles_;  // second logs of a partition that load() found; guarded by mutex_
+  std::set<TopicPartition> vanished_;
   bool was_clean_ = false;
   bool stopped_ = false;
   std::mutex submit_mutex_;

@@ -79,6 +79,11 @@ std::expected<void, std::string> LogManager::open() {
   return {};
 }
 
+std::string LogManager::lock_identity() const {
+  const auto& lock = directories_.front()->lock;
+  return lock ? lock->identity() : std::string();
+}
+
 LogConfig LogManager::config_for(const std::string& topic) const {
   return config_of ? config_of(topic) : options_.defaults;
 }
@@ -94,6 +99,7 @@ std::expected<void, std::string> LogManager::load(const LogThreads& threads) {
   }
   if (std::all_of(directories_.begin(), directories_.end(), [](const auto& d) { return d->offline.load(); }))
     return std::unexpected(std::string("Shutdown broker because all log dirs have failed"));
+  std::erase_if(vanished_, [this](const TopicPartition& tp) { return logs_.contains(tp); });
   return settle_doubles();
 }
 
@@ -150,6 +156,9 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
 
   const auto found = logs_among(d, std::move(*names));
   if (!found) return failed(found.error(), "listing");
+  for (const auto* checkpoint : {&*recovery_points, &*high_watermarks}) {
+    for (const auto& [tp, offset] : *checkpoint) vanished_.insert(tp);  // load() removes those that are found
+  }
   const std::vector<FoundLog>& jobs = *found;
   if (jobs.empty()) {
     log_.info("Loading logs from log dir {}: none found", d.path);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "core/base/error_text.h"
 #include "storage/kafka/log.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/producer_snapshot.h"
@@ -72,6 +73,7 @@ void Log::delete_old_segments(Now now, std::move_only_function<void(Result<int>)
 
 Result<int> Log::delete_by_retention(Now now) {
   if (gone()) return 0;
+  review_set_aside(now);
   const LogConfig config = this->config();
   struct Item {
     Offset base;
@@ -128,9 +130,60 @@ Result<int> Log::delete_by_retention(Now now) {
 void Log::truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) {
   const auto work = [this, offset, epoch]() -> Status {
     KZ_CHECK(may_truncate(offset, epoch));
+    // A copy for another log directory has no epoch, and the original still has the records.
+    const bool committed = std::max(offset, log_start_offset()) < high_watermark();
+    if (committed && epoch >= 0 && !config().unclean_leader_election) KZ_CHECK(set_aside_from(offset));
     return offset < first_segment_base() ? restart_at(offset) : truncate(offset);
   };
   enqueue(change(work, std::move(done), true));
+}
+
+Status Log::set_aside_from(Offset offset) {
+  const auto segments = segment_list();
+  auto first = std::ranges::upper_bound(segments, offset, {}, &Segment::base);
+  if (first != segments.begin()) --first;
+  KZ_TRY(const std::string path, set_aside_segments(fs_, dir(), {first, segments.end()}, offset, log_end_offset()));
+  logger().error(
+      "Possible data loss: the leader does not have offsets {} to {}, which were committed (the leader lost part of "
+      "its log, or was elected uncleanly). This replica's copy is saved in {}. Read it with `kz dump-log "
+      "--print-data-log --files`, produce what you need again, then delete that directory",
+      offset, high_watermark() - 1, path);
+  std::lock_guard lock(mutex_);
+  ++set_aside_.truncations;
+  return {};
+}
+
+Result<std::string> Log::adopt_stale(const std::string& path, kafka::Uuid stale_id) {
+  const std::string target = fmt::format("{}/{}{}", dir(), kSetAsideTopicPrefix, stale_id.to_string());
+  KZ_CHECK(fs_.rename(path, target));
+  std::lock_guard lock(mutex_);
+  ++set_aside_.topics;
+  directory_dirty_ = true;
+  return target;
+}
+
+bool Log::has_set_aside_records() const {
+  std::lock_guard lock(mutex_);
+  return set_aside_.truncations > 0;
+}
+
+// Applies retention to set-aside data, notices what the operator deleted, and reminds of the rest.
+void Log::review_set_aside(Now now) {
+  {
+    std::lock_guard lock(mutex_);
+    if (set_aside_.truncations + set_aside_.topics == 0) return;
+  }
+  const LogConfig config = this->config();
+  std::optional<int64_t> expire_before_ms;
+  if (config.del && config.retention_ms >= 0) expire_before_ms = now.wall_ms - config.retention_ms;
+  const auto left = expire_set_aside(fs_, dir(), expire_before_ms);
+  if (!left) return logger().warn("Cannot check the set-aside data in {}: {}", dir(), error_text(left.error()));
+  if (left->truncations > 0) {
+    logger().warn("Committed records that the leader lost are saved in {}/{}*: recover what you need, then delete them",
+                  dir(), kSetAsideOffsetsPrefix);
+  }
+  std::lock_guard lock(mutex_);
+  set_aside_ = *left;
 }
 
 void Log::truncate_fully_and_start_at(Offset offset, LeaderEpoch epoch, ChangeDone done) {

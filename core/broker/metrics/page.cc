@@ -210,6 +210,8 @@ void BrokerPage::add_replicas() {
         [](const Replica& r) { return r.leads; });
   count("kafka_server_replicamanager_offlinereplicacount", "Replicas on failed log directories.",
         [](const Replica& r) { return r.offline; });
+  count("kz_replicas_with_set_aside_records", "Replicas that saved committed records which their leader had lost.",
+        [](const Replica& r) { return r.has_set_aside_records; });
   count("kafka_server_replicamanager_underreplicatedpartitions", "Partitions led here with followers out of sync.",
         [](const Replica& r) { return r.under_replicated(); });
   count("kafka_server_replicamanager_underminisrpartitioncount",

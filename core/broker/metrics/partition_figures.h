@@ -15,7 +15,8 @@ struct PartitionFigures {
   int32_t in_sync = 0;
   int32_t min_in_sync = 1;  // min.insync.replicas
 
-  bool offline = false;  // its directory failed
+  bool offline = false;                // its directory failed
+  bool has_set_aside_records = false;  // committed records that its leader lost
   Offset log_start = 0, log_end = 0, high_watermark = 0, last_stable = 0;
   Offset behind = 0;  // records of the leader that this follower lacks, as of its last answer
   int64_t bytes = 0, segments = 0;

@@ -102,6 +102,7 @@ class FakeLog final : public PartitionLog {
     return best;
   }
   std::vector<SegmentTime> segment_times() const override { return segments; }
+  bool has_set_aside_records() const override { return false; }
   size_t segment_count() const override { return segments.size(); }
   void begin_leader_epoch(LeaderEpoch epoch, OffsetDone done) override {
     fence(epoch, [this, epoch, done = std::move(done)](Offset end) mutable {
@@ -224,6 +225,10 @@ class FakeStore final : public LogStore {
   Status remove(const TopicPartition& tp) override {
     logs.erase(tp);
     return {};
+  }
+  Result<std::shared_ptr<PartitionLog>> replace_stale(const TopicPartition& tp, kafka::Uuid id) override {
+    logs.erase(tp);
+    return get_or_create(tp, {}, id, true);
   }
   std::vector<std::shared_ptr<PartitionLog>> all() const override {
     std::vector<std::shared_ptr<PartitionLog>> out;

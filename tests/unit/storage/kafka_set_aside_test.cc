@@ -1,0 +1,90 @@
+// Committed records that a follower must truncate, and logs of deleted topics, are kept for the operator.
+#include <doctest/doctest.h>
+
+#include "storage/kafka/names.h"
+#include "tests/unit/storage/kafka_manager_fixture.h"
+
+using namespace kz;
+using namespace kz::test;
+
+namespace {
+
+// Offsets 0 to 9 in segments of their own; 0 to 7 are committed.
+struct CommittedLogFixture : LogFixture {
+  CommittedLogFixture() {
+    config.segment_bytes = 100;
+    log = create();
+    for (int i = 0; i < 10; ++i) REQUIRE(append(*log, batch_of(1)));
+    log->set_high_watermark(8);
+    REQUIRE(log->segment_count() == 10);
+  }
+  std::string segments_in(const std::string& directory, Offset from) const {
+    std::string bytes;
+    for (Offset base = from; base < 10; ++base)
+      bytes += disk.contents(directory + "/" + storage::segment_file_name(base, storage::kLogSuffix));
+    return bytes;
+  }
+  std::shared_ptr<Log> log;
+  const std::string saved = dir + "/set-aside-offsets-3-10";
+};
+
+}  // namespace
+
+TEST_CASE("a truncation below the high watermark saves the records until retention deletes them") {
+  CommittedLogFixture f;
+  const std::string before = f.segments_in(f.dir, 3);
+  REQUIRE(f.log->flush());
+  REQUIRE(truncate(*f.log, 3));
+  CHECK(f.log->log_end_offset() == 3);
+  CHECK(f.log->has_set_aside_records());
+
+  f.log.reset();
+  f.disk.power_loss();
+  f.log = f.load(false);
+  CHECK(f.segments_in(f.saved, 3) == before);
+  REQUIRE(f.disk.set_modified(f.saved, kTime));
+  delete_old_segments(*f.log, kTime + f.config.retention_ms);
+  CHECK(f.log->has_set_aside_records());
+  delete_old_segments(*f.log, kTime + f.config.retention_ms + 1);
+  CHECK_FALSE(f.log->has_set_aside_records());
+  CHECK_FALSE(f.disk.present(f.saved));
+}
+
+TEST_CASE("nothing is saved above the high watermark, or where the topic allows unclean elections") {
+  CommittedLogFixture f;
+  REQUIRE(truncate(*f.log, 8));
+  f.config.unclean_leader_election = true;
+  f.log->set_config(f.config);
+  REQUIRE(truncate(*f.log, 3));
+  CHECK_FALSE(f.log->has_set_aside_records());
+}
+
+TEST_CASE("a log is not truncated while its committed records cannot be saved") {
+  CommittedLogFixture f;
+  f.disk.fail_paths("00000000000000000007.log", Errc::kDiskFull);
+  CHECK_FALSE(truncate(*f.log, 3));
+  CHECK(f.log->log_end_offset() == 10);
+  CHECK_FALSE(f.disk.present(f.saved));
+  f.disk.fail_paths("");
+  CHECK(truncate(*f.log, 3));
+  CHECK(f.disk.present(f.saved));
+}
+
+TEST_CASE("the log of a deleted topic is moved into the directory of the new topic's log") {
+  ManagerFixture f;
+  const TopicPartition tp{"t", 0};
+  const kafka::Uuid new_id{7, 7};
+  auto manager = f.started({"/a"});
+  REQUIRE(append(*make(*manager, tp), batch_of(5)));
+  const std::string first = "/00000000000000000000.log";
+  const std::string records = f.disk.contents("/a/t-0" + first);
+  REQUIRE(manager->replace_stale(tp, new_id));
+  manager->shutdown();
+  manager.reset();
+
+  manager = f.started({"/a"});
+  CHECK(manager->find(tp)->topic_id() == new_id);
+  CHECK(manager->find(tp)->log_end_offset() == 0);
+  CHECK_FALSE(manager->find(tp)->has_set_aside_records());  // no loss to report
+  CHECK(f.disk.contents("/a/t-0/set-aside-topic-" + kId.to_string() + first) == records);
+}
