@@ -193,8 +193,8 @@ Task<Started> BrokerServer::Impl::connect_zookeeper() {
   log_.info("Connecting to zookeeper on {}", config.zookeeper_connect.value_or(""));
   say_waiting("ZooKeeper at " + config.zookeeper_connect.value_or(""));
   control_.run_sync([&] {
-    zookeeper_ =
-        std::make_unique<BrokerZooKeeper>(fs_, options_, config, storage_->session_file(), *home_, control_, rng_);
+    zookeeper_ = std::make_unique<BrokerZooKeeper>(fs_, options_, config, storage_->session_file(),
+                                                   storage_->lock_identity(), *home_, control_, rng_);
   });
   auto connecting = zookeeper_->connect();
   Started connected = co_await connecting;
@@ -307,10 +307,19 @@ broker::Services BrokerServer::Impl::services() {
 
 Task<Started> BrokerServer::Impl::join() {
   say_waiting(fmt::format("the registration of broker {} in ZooKeeper", id_));
-  auto joining = zookeeper_->ask<void>(
-      "registration", [&](auto done) { member_->join(listeners_->advertised(*configs_->current()), std::move(done)); });
+  if (Started closed = co_await zookeeper_->take_over(); !closed) co_return closed;
+  broker::PreviousRun previous;
+  // After a crash, a start that fails leaves the clean shutdown marker, but also the old session file.
+  previous.writes_survived = zookeeper_->predecessor() ? zookeeper_->predecessor_died_here() : storage_->was_clean();
+  if (const auto& crashed = zookeeper_->predecessor()) previous.crashed_session_ms = crashed->opened_ms;
+  previous.vanished = storage_->vanished_logs();
+  const auto begin = [this, previous](auto done) {
+    member_->join(listeners_->advertised(*configs_->current()), previous, std::move(done));
+  };
+  auto joining = zookeeper_->ask<void>("registration", begin, member_->join_wait_max());
   Started joined = co_await joining;
   if (!joined) co_return joined;
+  zookeeper_->claim_session_file();
   co_return storage_->write_identity(cluster_id_, id_);
 }
 

@@ -199,6 +199,9 @@ BrokerStorage::~BrokerStorage() = default;
 
 LogStore& BrokerStorage::logs() { return impl_->logs_; }
 std::string BrokerStorage::session_file() const { return impl_->config_.data_dirs.front() + "/" + kSessionFile; }
+std::string BrokerStorage::lock_identity() const { return impl_->logs_.lock_identity(); }
+bool BrokerStorage::was_clean() const { return impl_->logs_.was_clean(); }
+const std::set<TopicPartition>& BrokerStorage::vanished_logs() const { return impl_->logs_.vanished(); }
 
 std::expected<BrokerId, std::string> BrokerStorage::check_identity(const std::string& cluster_id, BrokerId configured) {
   const auto stored = storage::read_meta_properties(impl_->fs_, impl_->online());

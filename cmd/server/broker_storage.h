@@ -4,6 +4,7 @@
 #include <expected>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "core/base/executor.h"
@@ -24,6 +25,11 @@ class BrokerStorage {
 
   LogStore& logs();
   std::string session_file() const;
+  // FileLock::identity() of the directory that holds the session file.
+  std::string lock_identity() const;
+  // After load(): whether every directory was shut down cleanly, and which logs the checkpoints list but are gone.
+  bool was_clean() const;
+  const std::set<TopicPartition>& vanished_logs() const;
 
   // What meta.properties says against ZooKeeper and the configuration; the stored broker id, -1 when there is none.
   std::expected<BrokerId, std::string> check_identity(const std::string& cluster_id, BrokerId configured);

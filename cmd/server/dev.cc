@@ -133,6 +133,7 @@ std::expected<void, std::string> DevServer::Impl::start(Member& member) {
   broker.properties = options.config;
   apply_defaults(broker.properties, options, member, zookeeper->port());
   broker.brokers_here = options.brokers;
+  broker.zookeeper_in_process = true;
   broker.on_fatal = options.on_fatal;
   broker.give_up = options.give_up;
   auto started = BrokerServer::start(*fs, std::move(broker));

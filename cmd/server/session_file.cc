@@ -18,14 +18,15 @@ bool from_hex(std::string_view text, T& out) {
 
 }  // namespace
 
-std::optional<broker::ZkClientPort::SavedSession> read_session(storage::FileSystem& fs, const std::string& file) {
+std::optional<SessionRecord> read_session(storage::FileSystem& fs, const std::string& file) {
   const auto text = fs.read_file(file);
   if (!text) return std::nullopt;
   const auto properties = parse_properties(*text);
   if (!properties) return std::nullopt;
   auto values = to_map(*properties);
   uint64_t id = 0;
-  broker::ZkClientPort::SavedSession session;
+  SessionRecord record;
+  broker::ZkClientPort::SavedSession& session = record.session;
   if (!from_hex(values["id"], id) || id == 0) return std::nullopt;
   session.id = static_cast<SessionId>(id);
   const std::string& password = values["password"];
@@ -34,14 +35,18 @@ std::optional<broker::ZkClientPort::SavedSession> read_session(storage::FileSyst
     if (!from_hex(std::string_view(password).substr(i, 2), byte)) return std::nullopt;
     session.password += static_cast<char>(byte);
   }
-  return session;
+  record.lock = values["lock"];
+  const std::string& opened = values["opened.ms"];
+  // Older versions did not write it. The maximum claims nothing about any partition.
+  if (std::from_chars(opened.data(), opened.data() + opened.size(), record.opened_ms).ec != std::errc{})
+    record.opened_ms = INT64_MAX;
+  return record;
 }
 
-Status write_session(storage::FileSystem& fs, const std::string& file,
-                     const broker::ZkClientPort::SavedSession& session) {
-  const std::string text =
-      fmt::format("id={:x}\npassword={}\n", static_cast<uint64_t>(session.id), hex_text(session.password));
-  return fs.write_atomically(file, text, false);
+Status write_session(storage::FileSystem& fs, const std::string& file, const SessionRecord& record) {
+  return fs.write_private(
+      file, fmt::format("id={:x}\npassword={}\nlock={}\nopened.ms={}\n", static_cast<uint64_t>(record.session.id),
+                        hex_text(record.session.password), record.lock, record.opened_ms));
 }
 
 void remove_session(storage::FileSystem& fs, const std::string& file) {

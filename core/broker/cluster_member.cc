@@ -73,6 +73,7 @@ ClusterMember::ClusterMember(Broker& broker, ZkPort& zk, Executor& executor, Rng
                  apply_config(type, entity, config);
                }),
       registration_(zk, executor, rng),
+      restart_fence_(broker.id(), broker.replicas().store(), zk, executor),
       producer_ids_(broker.id(), zk, executor),
       groups_(coordinator_config(broker.config()), broker.replicas(), executor, rng()),
       markers_(marker_host(std::move(host.ask_for_markers)), broker.replicas(), executor),
@@ -84,6 +85,8 @@ ClusterMember::ClusterMember(Broker& broker, ZkPort& zk, Executor& executor, Rng
                [this](const std::vector<std::string>& topics) { groups_.on_topics_deleted(topics); },
                [this, told = host.on_metadata] {
                  admin_.on_metadata();
+                 // The controller considers such a replica offline until a notification makes it try again.
+                 if (broker_.replicas().missing_log_has_leader()) tell_of_failed_directory();
                  if (told) told();
                }}),
       controller_(controller_config(broker.config(), broker.id()), zk, executor, rng,
@@ -135,7 +138,7 @@ Controller::Host ClusterMember::controller_host(BrokerChannelFactory channels) {
     return others ? others(node) : nullptr;
   };
   out.reregister = [this](std::move_only_function<void(bool)> done) {
-    if (node_.id < 0) return done(false);  // it still reads its logs: join() is yet to come
+    if (!joined_) return done(false);  // the first registration is join()'s, behind the restart fence
     register_again([this, d = std::move(done)](Outcome<void> registered) mutable {
       tell_registered(registered);
       d(registered.has_value());
@@ -204,20 +207,29 @@ void ClusterMember::load_tokens(Done done) {
   });
 }
 
-void ClusterMember::join(std::vector<Endpoint> endpoints, Done done) {
+void ClusterMember::join(std::vector<Endpoint> endpoints, PreviousRun previous, Done done) {
   broker_.mark_configured();
   node_.id = broker_.id();
   node_.endpoints = std::move(endpoints);
   node_.rack = broker_.config().broker_rack;
-  register_now([this, d = std::move(done)](Outcome<void> registered) mutable {
+  const auto fence = [this, previous = std::move(previous)](Done fenced) {
+    restart_fence_.run(previous, expiry_wait(), [this, d = std::move(fenced)](RestartFence::Outcome missing) mutable {
+      if (!missing) return d(std::unexpected(std::move(missing.error())));
+      broker_.replicas().set_missing_logs(std::move(*missing));
+      d({});
+    });
+  };
+  auto start = [this, d = std::move(done)](Outcome<void> registered) mutable {
     if (registered) {
+      joined_ = true;
       groups_.startup();
       transactions_.startup();
       renew_passwords();
       controller_.startup();
     }
     d(std::move(registered));
-  });
+  };
+  register_now(std::move(start), fence);
 }
 
 // An alteration that changes nothing: what is stored is written again, with password.encoder.secret.
@@ -280,10 +292,11 @@ void ClusterMember::register_again(std::move_only_function<void(Outcome<void>)> 
   });
 }
 
-void ClusterMember::register_now(std::move_only_function<void(Outcome<void>)> done) {
-  // Twice the session's timeout: the server checks expiry in steps of its tick.
-  const int64_t wait_ms = 2 * static_cast<int64_t>(broker_.config().zookeeper_session_timeout_ms);
-  registration_.register_broker(node_, wait_ms, [this, d = std::move(done)](const Outcome<int64_t>& epoch) mutable {
+// Twice the session's timeout: the server checks expiry in steps of its tick.
+Duration ClusterMember::expiry_wait() const { return 2 * ms(broker_.config().zookeeper_session_timeout_ms); }
+
+void ClusterMember::register_now(std::move_only_function<void(Outcome<void>)> done, Registration::Prepare prepare) {
+  auto registered = [this, d = std::move(done)](const Outcome<int64_t>& epoch) mutable {
     if (!epoch) {
       d(std::unexpected(epoch.error()));
       return;
@@ -293,7 +306,8 @@ void ClusterMember::register_now(std::move_only_function<void(Outcome<void>)> do
     changes_.follow();
     watch_registration();
     d({});
-  });
+  };
+  registration_.register_broker(node_, expiry_wait() / ms(1), std::move(registered), std::move(prepare));
 }
 
 void ClusterMember::watch_registration() {

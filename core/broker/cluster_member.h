@@ -13,6 +13,7 @@
 #include "core/broker/controller/controller.h"
 #include "core/broker/group/coordinator.h"
 #include "core/broker/producer_ids.h"
+#include "core/broker/restart_fence.h"
 #include "core/broker/security/acl_store.h"
 #include "core/broker/security/token_store.h"
 #include "core/broker/service.h"
@@ -51,9 +52,11 @@ class ClusterMember : private ZkPort::Listener {
   // Topic overrides, dynamic broker configuration, users' credentials and access control lists, before the logs are
   // loaded.
   void load_configs(Done done);
-  // Registers, then follows /config/changes, then stands for controller. endpoints: as advertised, with the ports
-  // that are really bound. done: registered; the election goes on by itself.
-  void join(std::vector<Endpoint> endpoints, Done done);
+  // Records the restart (RestartFence), registers, follows /config/changes, then stands for controller. endpoints: as
+  // advertised, with the ports that are really bound. done: registered; the election goes on by itself.
+  void join(std::vector<Endpoint> endpoints, PreviousRun previous, Done done);
+  // The longest time that join() spends waiting for sessions to expire.
+  Duration join_wait_max() const { return 2 * expiry_wait(); }
   // The listeners have changed: clients and other brokers learn of it through the registration.
   void set_endpoints(std::vector<Endpoint> endpoints);
   // Asks the controller to move leaders away; done when it has, or cannot.
@@ -96,7 +99,8 @@ class ClusterMember : private ZkPort::Listener {
   void watch_registration();
   void registration_deleted();
   void tell_registered(const Outcome<void>& registered);
-  void register_now(std::move_only_function<void(Outcome<void>)> done);
+  void register_now(std::move_only_function<void(Outcome<void>)> done, Registration::Prepare prepare = {});
+  Duration expiry_wait() const;
 
   Broker& broker_;
   ZkPort& zk_;
@@ -104,6 +108,7 @@ class ClusterMember : private ZkPort::Listener {
   log::Logger log_;
   ConfigChanges changes_;
   Registration registration_;
+  RestartFence restart_fence_;
   ProducerIds producer_ids_;
   GroupCoordinator groups_;
   MarkerSender markers_;
@@ -117,6 +122,7 @@ class ClusterMember : private ZkPort::Listener {
   const std::function<void(std::vector<TopicPartition>)> on_roles_;
   const std::function<void()> on_config_;
   const std::function<void()> on_address_rates_;
+  bool joined_ = false;
   bool old_passwords_ = false;  // some dynamic ones are still encrypted with password.encoder.old.secret
   std::atomic<bool> registered_{false};
   std::function<void(int64_t, Controller::ShutdownDone)> ask_to_leave_;

@@ -15,6 +15,7 @@ struct PlantedBugs {
   bool expose_undecided = false;            // readers of committed records get those of open transactions
   bool forget_producers = false;            // the cleaner takes a live producer's last batch away
   bool load_to_high_watermark = false;      // a new coordinator does not read the newest records of its topic
+  bool skip_restart_fence = false;          // a restarted broker keeps the roles that no controller took from it
 };
 inline constinit PlantedBugs planted_bugs;
 

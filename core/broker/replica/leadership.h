@@ -13,6 +13,11 @@
 
 namespace kz::broker {
 
+// Whether two ids show that topics of one name are different topics (KIP-516). A zero id is unknown and shows nothing.
+inline bool is_other_topic(kafka::Uuid one, kafka::Uuid other) {
+  return !one.is_zero() && !other.is_zero() && one != other;
+}
+
 struct LeaderAndIsrPartition {
   TopicPartition tp;
   kafka::Uuid topic_id;  // zero below inter.broker.protocol.version 2.8

@@ -164,6 +164,50 @@ void ReplicaManager::log_lost(const std::vector<const LeaderAndIsrPartition*>& l
   }
 }
 
+void ReplicaManager::set_missing_logs(std::set<TopicPartition> partitions) {
+  missing_logs_.with([&](auto& missing) { missing = std::move(partitions); });
+}
+
+bool ReplicaManager::missing_log_has_leader() const {
+  const MetadataImagePtr metadata = image();
+  return missing_logs_.with([&](const auto& missing) {
+    return std::ranges::any_of(missing, [&](const TopicPartition& tp) {
+      const PartitionInfo* info = metadata->partition(tp.topic, tp.partition);
+      return info != nullptr && info->leader >= 0 && info->leader != self_;
+    });
+  });
+}
+
+// For a partition that is not hosted yet.
+KafkaResult<std::shared_ptr<PartitionLog>> ReplicaManager::open_log(const LeaderAndIsrPartition& order) {
+  const TopicPartition& tp = order.tp;
+  const bool safe_to_start_empty = order.is_new || (order.leader >= 0 && order.leader != self_);
+  const bool blocked = missing_logs_.with([&](auto& missing) {
+    if (safe_to_start_empty) missing.erase(tp);
+    return missing.contains(tp);
+  });
+  if (blocked) return std::unexpected(ErrorCode::kKafkaStorageError);
+
+  const std::shared_ptr<PartitionLog> found = store_.find(tp);
+  const bool stale = found && is_other_topic(found->topic_id(), order.topic_id);
+  // Without another leader this may be the only copy, and it may be the id in ZooKeeper that is wrong (KAFKA-14190).
+  if (stale && !safe_to_start_empty) {
+    if (order.leader == self_) {
+      log_.error(
+          "Cannot lead {}-{}: its log in {} has topic id {}, but the topic's id is {}. If the topic was deleted and "
+          "created again, stop this broker, move the partition's directory away and start the broker again",
+          tp.topic, tp.partition, store_.directory_of(tp), found->topic_id().to_string(), order.topic_id.to_string());
+    }
+    return std::unexpected(ErrorCode::kInconsistentTopicId);
+  }
+  const LogConfig config = store_.config_of ? store_.config_of(tp.topic) : LogConfig{};
+  auto log =
+      stale ? store_.replace_stale(tp, order.topic_id) : store_.get_or_create(tp, config, order.topic_id, order.is_new);
+  if (log) return std::move(*log);
+  log_.error("Cannot open the log of {}-{}: {} {}", tp.topic, tp.partition, log.error().what, error_text(log.error()));
+  return std::unexpected(ErrorCode::kKafkaStorageError);
+}
+
 ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& order, LeadershipChange& change,
                                     std::vector<const LeaderAndIsrPartition*>& lost) {
   if (std::ranges::find(order.replicas, self_) == order.replicas.end()) return ErrorCode::kUnknownTopicOrPartition;
@@ -179,20 +223,12 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& order, Leadersh
     // It becomes a directory's name: "../x" would leave log.dirs, and one that cannot be made takes them offline.
     if (!valid_topic_name(order.tp.topic)) return ErrorCode::kInvalidTopicException;
     const bool missing = !order.is_new && store_.find(order.tp) == nullptr;
-    const LogConfig config = store_.config_of ? store_.config_of(order.tp.topic) : LogConfig{};
-    auto log = store_.get_or_create(order.tp, config, order.topic_id, order.is_new);
-    if (!log) {
-      log_.error("Cannot open the log of {}-{}: {} {}", order.tp.topic, order.tp.partition, log.error().what,
-                 error_text(log.error()));
-      return ErrorCode::kKafkaStorageError;
-    }
+    auto log = open_log(order);
+    if (!log) return log.error();
     if (missing) lost.push_back(&order);
     partition = std::make_shared<Partition>(self_, order.tp, std::move(*log), lag_max_, traffic_of(order.tp.topic));
   }
-  const kafka::Uuid known_id = partition->topic_id();
-  if (!known_id.is_zero() && !order.topic_id.is_zero() && known_id != order.topic_id) {
-    return ErrorCode::kInconsistentTopicId;
-  }
+  if (is_other_topic(partition->topic_id(), order.topic_id)) return ErrorCode::kInconsistentTopicId;
   if (order.leader == self_) {
     const auto newly = partition->make_leader(order);
     if (!newly) return newly.error();
@@ -230,6 +266,7 @@ LeadershipResult ReplicaManager::stop_replicas(const StopReplicaUpdate& update, 
   for (size_t i = 0; i < update.partitions.size(); ++i) {
     auto& [tp, code] = result.partitions[i];
     if (code != ErrorCode::kNone || !update.partitions[i].delete_partition) continue;
+    missing_logs_.with([&tp = tp](auto& missing) { missing.erase(tp); });
     if (store_.find(tp) && !store_.remove(tp)) code = ErrorCode::kKafkaStorageError;
   }
   if (told != nullptr) *told = std::move(change);

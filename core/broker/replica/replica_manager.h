@@ -76,6 +76,13 @@ class ReplicaManager {
   LeadershipResult become_leader_or_follower(const LeaderAndIsrUpdate& update, LeadershipChange* change = nullptr);
   LeadershipResult stop_replicas(const StopReplicaUpdate& update, LeadershipChange* change = nullptr);
 
+  // Partitions of which this broker is the last ISR member but has no log (RestartFence). LeaderAndIsr requests for
+  // them fail with kKafkaStorageError, which makes the controller treat the replica as offline, until another broker
+  // leads.
+  void set_missing_logs(std::set<TopicPartition> partitions);
+  // Whether the metadata shows another leader for one of them, so that it could be replicated again.
+  bool missing_log_has_leader() const;
+
   // Before the first partition is hosted: what comes in and goes out is counted from now on.
   void count_traffic() { traffic_ = std::make_shared<BrokerTraffic>(); }
   const BrokerTraffic* traffic() const { return traffic_.get(); }  // null: nobody counts
@@ -133,6 +140,7 @@ class ReplicaManager {
   // lost: gets the partitions that are not new and whose logs were nowhere.
   kafka::ErrorCode apply_one(const LeaderAndIsrPartition& order, LeadershipChange& change,
                              std::vector<const LeaderAndIsrPartition*>& lost);
+  KafkaResult<std::shared_ptr<PartitionLog>> open_log(const LeaderAndIsrPartition& order);
   void log_refused(const LeaderAndIsrUpdate& update, const LeadershipResult& result) const;
   void log_lost(const std::vector<const LeaderAndIsrPartition*>& lost) const;
   void host(std::shared_ptr<Partition> partition);
@@ -149,6 +157,7 @@ class ReplicaManager {
   ReplicationQuota alter_log_dirs_quota_;
   mutable std::array<Shard, kShards> shards_;
   Guarded<MetadataImagePtr> image_;
+  Guarded<std::set<TopicPartition>> missing_logs_;
   log::Logger log_;
 };
 

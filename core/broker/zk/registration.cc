@@ -126,12 +126,13 @@ void Registration::generate_broker_id(int32_t reserved_max, std::move_only_funct
           }));
 }
 
-void Registration::register_broker(BrokerNode node, int64_t wait_ms, Registered done) {
+void Registration::register_broker(BrokerNode node, int64_t wait_ms, Registered done, Prepare prepare) {
   auto attempt = std::make_shared<Attempt>();
   attempt->node = std::move(node);
   attempt->give_up = executor_.now().mono + ms(wait_ms);
   attempt->next_line = executor_.now().mono;
   attempt->done = std::move(done);
+  attempt->prepare = std::move(prepare);
   // A session that was lost is replaced under the addresses that were found free before.
   if (last_session_ != 0) return try_register(std::move(attempt));
   look_at_others(std::move(attempt));
@@ -164,6 +165,11 @@ void Registration::look_at_others(std::shared_ptr<Attempt> attempt) {
 }
 
 void Registration::try_register(std::shared_ptr<Attempt> attempt) {
+  if (attempt->prepare) return inspect(std::move(attempt));
+  create_node(std::move(attempt));
+}
+
+void Registration::create_node(std::shared_ptr<Attempt> attempt) {
   attempt->node.timestamp_ms = executor_.now().wall_ms;
   const std::string path = zkpath::broker(attempt->node.id);
   std::vector<ZkOp> ops;
@@ -193,7 +199,11 @@ void Registration::inspect(std::shared_ptr<Attempt> attempt) {
   const std::string path = zkpath::broker(attempt->node.id);
   zk_.get(path, false, alive([this, attempt, path](const ZkResult& r) mutable {
             if (r.code == ZkCode::kNoNode) {
-              try_register(std::move(attempt));
+              if (!attempt->prepare) return create_node(std::move(attempt));
+              attempt->prepare(alive([this, attempt](Outcome<void> prepared) {
+                if (!prepared) return attempt->done(std::unexpected(std::move(prepared.error())));
+                create_node(attempt);
+              }));
               return;
             }
             if (!r.ok()) {

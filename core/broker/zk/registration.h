@@ -46,7 +46,11 @@ class Registration {
   // Creates /brokers/ids/<id>; the value is the broker epoch. A node left by a crashed process of the same address is
   // waited for, at most wait_ms, with a countdown in the log; any other owner is refused at once. So is, when a process
   // registers first, an address that a broker of another id has told clients (KafkaServer.createBrokerInfo).
-  void register_broker(BrokerNode node, int64_t wait_ms, std::move_only_function<void(Outcome<int64_t>)> done);
+  // prepare (may be empty) runs once the id is known to be free, before the node is created; its error ends the
+  // attempt.
+  using Prepare = std::function<void(std::move_only_function<void(Outcome<void>)> done)>;
+  void register_broker(BrokerNode node, int64_t wait_ms, std::move_only_function<void(Outcome<int64_t>)> done,
+                       Prepare prepare = {});
 
  private:
   using Registered = std::move_only_function<void(Outcome<int64_t>)>;
@@ -55,9 +59,11 @@ class Registration {
     TimePoint give_up;
     TimePoint next_line;
     Registered done;
+    Prepare prepare;
   };
   void look_at_others(std::shared_ptr<Attempt> attempt);
   void try_register(std::shared_ptr<Attempt> attempt);
+  void create_node(std::shared_ptr<Attempt> attempt);
   void inspect(std::shared_ptr<Attempt> attempt);
   void wait(std::shared_ptr<Attempt> attempt, SessionId owner);
   template <class F>

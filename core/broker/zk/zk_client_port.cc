@@ -50,34 +50,27 @@ client::ZkClientConfig ZkClientPort::client_config(const Config& config, bool re
   return out;
 }
 
-void ZkClientPort::start(std::optional<SavedSession> predecessor,
-                         std::move_only_function<void(std::expected<void, std::string>)> done) {
+void ZkClientPort::start(std::move_only_function<void(std::expected<void, std::string>)> done) {
   started_ = std::move(done);
   start_timer_ = executor_.after(ms(config_.connection_timeout_ms), [this, w = std::weak_ptr<int>(alive_)] {
     if (!w.expired()) fail_start("Timed out waiting for connection while in state: CONNECTING");
   });
   log_.info("Waiting until connected.");
-  if (predecessor && predecessor->id != 0) {
-    take_over(*predecessor);
-  } else {
-    connect();
-  }
+  client_.start();
 }
 
-void ZkClientPort::take_over(const SavedSession& old) {
+void ZkClientPort::take_over(const SavedSession& old, std::function<void()> done) {
   log_.info("Closing session 0x{:x} of the process that ran here before", static_cast<uint64_t>(old.id));
   predecessor_ = std::make_unique<ZkClient>(client_config(config_, false), connector_, executor_, rng_);
-  predecessor_->end_session(old.id, old.password, [this] {
+  predecessor_->end_session(old.id, old.password, [this, done = std::move(done)] {
     // Not from inside its own callback.
-    executor_.post([this, w = std::weak_ptr<int>(alive_)] {
+    executor_.post([this, w = std::weak_ptr<int>(alive_), done] {
       if (w.expired() || !predecessor_) return;
       predecessor_.reset();
-      connect();
+      done();
     });
   });
 }
-
-void ZkClientPort::connect() { client_.start(); }
 
 void ZkClientPort::on_event(client::ZkEvent event) {
   switch (event) {

@@ -1,5 +1,5 @@
 // ZkPort over client::ZkClient: one session that is made anew after its expiry, each watch set once, the chroot
-// created, and at start the session of a crashed predecessor closed, so that its ephemerals go at once. Source:
+// created. It can also close the session of a crashed predecessor, so that its ephemerals go at once. Source:
 // kafka/zookeeper/ZooKeeperClient.scala @ 3.4.0; docs of the take-over in core/client/zk_client.h. Thread rule: one
 // executor.
 #pragma once
@@ -41,9 +41,10 @@ class ZkClientPort final : public ZkPort {
   ZkClientPort(Config config, Connector& connector, Executor& executor, Rng& rng, NewSession on_new_session);
   ~ZkClientPort() override;
 
-  // Connects; closes `predecessor` first. Fails after connection_timeout_ms with Kafka's text.
-  void start(std::optional<SavedSession> predecessor,
-             std::move_only_function<void(std::expected<void, std::string>)> done);
+  // Connects. Fails after connection_timeout_ms with Kafka's text.
+  void start(std::move_only_function<void(std::expected<void, std::string>)> done);
+  // Closes the session of a process that is known to be dead. done: it is closed, or ZooKeeper did not know it.
+  void take_over(const SavedSession& old, std::function<void()> done);
   // Ends the session; done when the server knows or the deadline has passed.
   void close(std::move_only_function<void()> done);
   const client::ZkClient& client() const { return client_; }
@@ -60,8 +61,6 @@ class ZkClientPort final : public ZkPort {
   void remove_listener(Listener* listener) override { std::erase(listeners_, listener); }
 
  private:
-  void take_over(const SavedSession& old);
-  void connect();
   // A server that has lost its data refuses those who have seen more, without a word and for ever. Whoever has seen
   // nothing is let in, and can look.
   void suspect_empty_server();

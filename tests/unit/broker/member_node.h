@@ -59,7 +59,7 @@ struct Node {
     bool joined = false;
     member->load_configs([&](Outcome<void> loaded) {
       REQUIRE(loaded.has_value());
-      member->join({{"PLAINTEXT", "PLAINTEXT", "broker.example", 9092}},
+      member->join({{"PLAINTEXT", "PLAINTEXT", "broker.example", 9092}}, {},
                    [&](Outcome<void> r) { joined = r.has_value(); });
     });
     data.reactor.run();

@@ -1,0 +1,201 @@
+#include "core/broker/restart_fence.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/broker/planted_bugs.h"
+#include "core/broker/replica/leadership.h"
+#include "core/broker/zk/paths.h"
+#include "core/broker/zk/zk_reads.h"
+
+namespace kz::broker {
+namespace {
+
+constexpr Duration kFencePauseMin = ms(5);  // a controller usually needs no longer
+constexpr Duration kFencePauseMax = ms(250);
+constexpr Duration kFenceReportEvery = ms(5000);
+
+std::string list_some(const std::set<TopicPartition>& partitions) {
+  constexpr size_t kNamedMax = 10;
+  std::string out;
+  size_t named = 0;
+  for (const TopicPartition& tp : partitions) {
+    if (named++ == kNamedMax) return fmt::format("{} and {} more", out, partitions.size() - kNamedMax);
+    out += fmt::format("{}{}-{}", out.empty() ? "" : ", ", tp.topic, tp.partition);
+  }
+  return out;
+}
+
+bool lists_broker(const ZkResult& ids, BrokerId id) {
+  return std::ranges::find(ids.children, std::to_string(id)) != ids.children.end();
+}
+
+}  // namespace
+
+RestartFence::RestartFence(BrokerId self, const LogStore& logs, ZkPort& zk, Executor& executor)
+    : self_(self),
+      logs_(logs),
+      zk_(zk),
+      executor_(executor),
+      log_("kafka.server.KafkaServer", fmt::format("KafkaServer id={}", self)) {}
+
+void RestartFence::run(PreviousRun previous, Duration wait_max, std::move_only_function<void(Outcome)> done) {
+  if (planted_bugs.skip_restart_fence) return done({});
+  previous_ = std::move(previous);
+  task_ = run_steps(wait_max, std::move(done));
+  task_.start();
+}
+
+Task<> RestartFence::run_steps(Duration wait_max, std::move_only_function<void(Outcome)> done) {
+  const TimePoint deadline = executor_.now().mono + wait_max;
+  TimePoint next_report = executor_.now().mono + ms(1000);
+  Step step = co_await find_replicas();
+  for (Duration pause = kFencePauseMin; step && !pending_.empty(); pause = std::min(2 * pause, kFencePauseMax)) {
+    step = co_await settle_pending(executor_.now().mono < deadline);
+    if (!step || pending_.empty()) break;
+    if (executor_.now().mono >= next_report) {
+      next_report = executor_.now().mono + kFenceReportEvery;
+      const TopicPartition& first = pending_.begin()->first;
+      log_.info(
+          "Waiting until a controller has handled this broker's restart, or the sessions of dead brokers have expired "
+          "({} partitions, such as {}-{})",
+          pending_.size(), first.topic, first.partition);
+    }
+    Answer<bool> paused;
+    executor_.after(pause, [resume = paused.callback()] { resume(true); });
+    co_await paused;
+  }
+  if (!step) co_return done(std::unexpected(std::move(step.error())));
+  report();
+  done(must_not_lead_);
+}
+
+// A znode that brokers may not read stops only its own topic, as it does in the controller.
+RestartFence::Step RestartFence::check_read(const ZkResult& result) const {
+  if (session_ended(result)) return std::unexpected(read_failure(result));
+  if (read_failed(result)) log_.warn("Cannot check whether this broker is still in sync: {}", read_failure(result));
+  return {};
+}
+
+// The replicas of this broker that have others beside them. No controller maintains the ISRs of topics being deleted.
+Task<RestartFence::Step> RestartFence::find_replicas() {
+  std::vector<ZkRequest> listings;
+  listings.push_back(ZkRequest::children(zkpath::kTopics));
+  listings.push_back(ZkRequest::children(zkpath::kDeleteTopics));
+  const std::vector<ZkResult> listed = co_await zk_ask(zk_, std::move(listings));
+  for (const ZkResult& listing : listed) {
+    if (Step read = check_read(listing); !read) co_return read;
+  }
+  const std::set<std::string> deleting(listed[1].children.begin(), listed[1].children.end());
+  std::vector<ZkRequest> reads;
+  for (const std::string& topic : listed[0].children) {
+    if (!deleting.contains(topic)) reads.push_back(ZkRequest::get(zkpath::topic(topic)));
+  }
+  const std::vector<ZkResult> topics = co_await zk_ask(zk_, std::move(reads));
+  for (const ZkResult& result : topics) {
+    if (Step read = check_read(result); !read) co_return read;
+    const auto topic = result.ok() ? decode_topic(result.data) : fail(Errc::kNotFound);
+    if (!topic) continue;
+    for (const auto& [partition, assignment] : topic->partitions) {
+      const std::vector<BrokerId>& replicas = assignment.replicas;
+      if (replicas.size() < 2 || std::ranges::find(replicas, self_) == replicas.end()) continue;
+      pending_[{std::string(zkpath::base_name(result.path)), partition}] = topic->topic_id;
+    }
+  }
+  co_return Step();
+}
+
+LogCondition RestartFence::condition_of(const TopicPartition& tp, const ZkStat& state) const {
+  const LogCondition present = previous_.writes_survived ? LogCondition::kIntact : LogCondition::kUncertain;
+  if (const auto log = logs_.find(tp)) {
+    return is_other_topic(log->topic_id(), pending_.at(tp)) ? LogCondition::kMissing : present;
+  }
+  const bool never_created =
+      previous_.crashed_session_ms && state.ctime >= *previous_.crashed_session_ms && !previous_.vanished.contains(tp);
+  return never_created ? LogCondition::kUncertain : LogCondition::kMissing;
+}
+
+// One round of reading, planning and writing. Partitions that have to wait, or that were changed meanwhile, stay
+// pending.
+Task<RestartFence::Step> RestartFence::settle_pending(bool may_wait) {
+  std::vector<TopicPartition> partitions;
+  std::vector<ZkRequest> reads;
+  for (const auto& [tp, topic_id] : pending_) {
+    partitions.push_back(tp);
+    reads.push_back(ZkRequest::get(zkpath::state(tp)));
+  }
+  reads.push_back(ZkRequest::children(zkpath::kBrokerIds));
+  const std::vector<ZkResult> states = co_await zk_ask(zk_, std::move(reads));
+  const ZkResult& ids = states.back();
+  if (read_failed(ids)) co_return std::unexpected(read_failure(ids));
+  if (lists_broker(ids, self_)) {
+    co_return std::unexpected(fmt::format(
+        "Another process has just registered broker id {}: stop it, or give this one another broker.id", self_));
+  }
+
+  std::vector<std::pair<TopicPartition, bool>> written_for;  // and whether the partition stays offline for it
+  std::vector<ZkRequest> writes;
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    const TopicPartition& tp = partitions[i];
+    if (Step read = check_read(states[i]); !read) co_return read;
+    const auto state =
+        states[i].ok() ? decode_partition_state(states[i].data, states[i].stat.version) : fail(Errc::kNotFound);
+    if (!state) {
+      pending_.erase(tp);
+      continue;
+    }
+    const bool others =
+        std::ranges::any_of(state->isr, [&](BrokerId id) { return id != self_ && lists_broker(ids, id); });
+    const RestartPlan plan = plan_restart({self_, *state, condition_of(tp, states[i].stat), others, may_wait});
+    if (plan.must_not_lead) must_not_lead_.insert(tp);
+    if (plan.state) {
+      written_for.emplace_back(tp, !others && plan.state->isr != state->isr);
+      writes.push_back(ZkRequest::set(zkpath::state(tp), encode_partition_state(*plan.state), state->partition_epoch));
+    } else if (!plan.wait) {
+      pending_.erase(tp);
+    }
+  }
+
+  const std::vector<ZkResult> results = co_await zk_ask(zk_, std::move(writes));
+  for (size_t i = 0; i < results.size(); ++i) {
+    const auto& [tp, offline] = written_for[i];
+    if (results[i].code == ZkCode::kBadVersion) continue;
+    if (!results[i].ok() && results[i].code != ZkCode::kNoNode) {
+      co_return std::unexpected(
+          fmt::format("Cannot record this broker's restart in {}: ZooKeeper returned {}. Check the znode's ACL, or "
+                      "start the broker again if its session expired",
+                      zkpath::state(tp), zk_code_name(results[i].code)));
+    }
+    pending_.erase(tp);
+    changed_.insert(tp);
+    if (offline) left_offline_.insert(tp);
+  }
+  co_return Step();
+}
+
+void RestartFence::report() const {
+  if (!changed_.empty()) {
+    log_.info("No controller has handled this broker's restart: it gave up its old leadership or ISR membership of {}",
+              list_some(changed_));
+  }
+  if (!left_offline_.empty()) {
+    log_.warn(
+        "This broker may have lost records of {}, and the other in-sync replicas are down. These partitions stay "
+        "offline until those brokers are back. To continue without them and accept the possible loss, run `kz "
+        "leader-election --bootstrap-server HOST:PORT --election-type unclean --all-topic-partitions`",
+        list_some(left_offline_));
+  }
+  if (must_not_lead_.empty()) return;
+  std::vector<std::string> directories;
+  for (const LogStore::DirInfo& directory : logs_.directories()) directories.push_back(directory.path);
+  log_.error(
+      "This broker is the last in-sync replica of {}, but their logs are missing from {}. It will not lead them, "
+      "because the other replicas would truncate their copies. Either stop this broker, restore or mount its data and "
+      "start it again, or elect another replica, which may lack the newest records: `kz leader-election "
+      "--bootstrap-server HOST:PORT --election-type unclean --all-topic-partitions`",
+      list_some(must_not_lead_), fmt::join(directories, ", "));
+}
+
+}  // namespace kz::broker

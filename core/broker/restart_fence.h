@@ -1,0 +1,71 @@
+// RestartFence: records in ZooKeeper that a broker has restarted, before the broker registers.
+//
+// A controller removes a failed broker from its ISRs only if it sees the registration disappear. kz can be back before
+// any controller has looked, for example when the broker was the controller itself. A new controller, kz's or Apache's,
+// would then find the broker registered and in sync, and let it lead with whatever is left of its log. So the broker
+// makes the changes itself that the controller missed (restart_plan.h). Each write is conditional on the znode's
+// version, and controllers read the state again after a conflict.
+//
+// Thread rule: the executor of the ZooKeeper session.
+#pragma once
+#include <expected>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "core/base/executor.h"
+#include "core/base/log.h"
+#include "core/base/task.h"
+#include "core/broker/restart_plan.h"
+#include "core/broker/zk/zk_batch.h"
+#include "core/ports_log.h"
+
+namespace kz::broker {
+
+// What the log directories say about how the broker's previous process ended.
+struct PreviousRun {
+  bool writes_survived = false;  // it shut down cleanly, or it died on this machine since the last boot
+  // When it opened its last ZooKeeper session (wall clock, ms), if it crashed. It may have died before it created the
+  // logs of newer partitions.
+  std::optional<int64_t> crashed_session_ms{};
+  std::set<TopicPartition> vanished{};  // logs that it is known to have created and that are gone
+};
+
+class RestartFence {
+ public:
+  // The partitions that this broker must not lead, or an error for the user.
+  using Outcome = std::expected<std::set<TopicPartition>, std::string>;
+
+  // `logs` is loaded. All references outlive the object; destroying it cancels run().
+  RestartFence(BrokerId self, const LogStore& logs, ZkPort& zk, Executor& executor);
+
+  // Call only while no broker is registered with this id. Waits at most `wait_max` for a controller. Calls `done` once.
+  void run(PreviousRun previous, Duration wait_max, std::move_only_function<void(Outcome)> done);
+
+ private:
+  using Replicas = std::map<TopicPartition, kafka::Uuid>;  // with their topic ids
+  using Step = std::expected<void, std::string>;
+
+  Task<> run_steps(Duration wait_max, std::move_only_function<void(Outcome)> done);
+  Task<Step> find_replicas();
+  Task<Step> settle_pending(bool may_wait);
+  LogCondition condition_of(const TopicPartition& tp, const ZkStat& state) const;
+  Step check_read(const ZkResult& result) const;
+  void report() const;
+
+  const BrokerId self_;
+  const LogStore& logs_;
+  ZkPort& zk_;
+  Executor& executor_;
+  log::Logger log_;
+  PreviousRun previous_;
+  Replicas pending_;  // not decided yet
+  std::set<TopicPartition> changed_;
+  std::set<TopicPartition> left_offline_;  // this broker left an ISR whose other members are down
+  std::set<TopicPartition> must_not_lead_;
+  Task<> task_;
+};
+
+}  // namespace kz::broker

@@ -1,0 +1,168 @@
+"""Brokers that come back with less data than they had, and copies of a running broker's directory."""
+import os
+import shutil
+import signal
+import urllib.request
+
+import pytest
+
+import kafka_cluster
+import kzlib
+import lossy_restart
+from lossy_restart import create, produce
+
+# Frozen brokers must keep their sessions, also on a slow machine.
+CONFIG = "zookeeper.session.timeout.ms=20000\ncontrolled.shutdown.max.retries=0\n"
+
+
+@pytest.fixture
+def cluster(kz, tmp_path):
+    ports = {}
+    made = kafka_cluster.Cluster(kz, tmp_path, extra=CONFIG,
+                                 extra_of=lambda b: f"kz.metrics.port={ports.setdefault(b.id, kzlib.free_port())}\n")
+    made.metrics = lambda b: urllib.request.urlopen(f"http://127.0.0.1:{ports[b.id]}/metrics").read().decode()
+    yield made
+    made.close()
+
+
+@pytest.fixture
+def single(kz, tmp_path):
+    made = kafka_cluster.Cluster(kz, tmp_path, makes=["kz"], extra=CONFIG)
+    yield made
+    made.close()
+
+
+def stop_leader_last(cluster):
+    """Broker 0 ends as the only ISR member of t-0. Returns the log that all three have."""
+    create(cluster, cluster.brokers)
+    produce(cluster)
+    first, second, third = cluster.brokers
+    produce(cluster, 1, "last")  # with it, the followers learn that the others are committed
+    for b, isr in ((third, [0, 1]), (second, [0])):
+        b.stop()
+        kzlib.wait_for("the ISR to shrink", lambda: cluster.partitions("t", first)[0][2] == isr)  # noqa: B023
+    first.stop()
+    return cluster.logs("t", 0)[0]
+
+
+def wait_equal_logs(cluster):
+    cluster.wait_in_sync("t")
+    kzlib.wait_for("equal logs", lambda: len(logs := cluster.logs("t", 0)) == 3 and len(set(logs.values())) == 1)
+    return cluster.logs("t", 0)[0]
+
+
+@pytest.mark.parametrize("loss", ["tail", "disk", "old copy"])
+def test_a_controller_that_restarts_unseen_loses_no_acknowledged_record(cluster, loss):
+    lossy_restart.restart_unseen(cluster, loss)
+
+
+@pytest.mark.parametrize("remedy", ["unclean election", "restored disk"])
+def test_the_last_isr_member_does_not_lead_with_an_empty_disk(cluster, remedy):
+    whole = stop_leader_last(cluster)
+    last = cluster.brokers[0]
+    last.data.rename(cluster.dir / "unmounted")
+    for b in cluster.brokers[::-1]:
+        b.start()
+    last.kill()  # the verdict must survive a crash, after which the directory is no longer new
+    last.start()
+    assert "It will not lead them" in last.process.output() and "--election-type unclean" in last.process.output()
+    kzlib.wait_for("the controller to mark the replica offline",
+                   lambda: any("replicas on broker 0 as offline" in b.process.output() for b in cluster.brokers))
+    cluster.wait_everywhere("no leader", "t", lambda found: found[0][0] == -1)
+    assert cluster.logs("t", 0) == {1: whole, 2: whole}
+
+    if remedy == "unclean election":
+        cluster.tool("leader-election", "--election-type", "unclean", "--all-topic-partitions", check=0)
+    else:
+        last.stop()
+        shutil.rmtree(last.data)
+        (cluster.dir / "unmounted").rename(last.data)
+        last.start()
+    assert wait_equal_logs(cluster) == whole
+
+
+def test_followers_save_the_committed_records_that_the_last_isr_member_lost(cluster):
+    whole = stop_leader_last(cluster)
+    last = cluster.brokers[0]
+    os.truncate(last.data / "t-0" / f"{0:020}.log", len(whole) // 2)
+    (last.data / ".kafka_cleanshutdown").unlink()
+    for b in cluster.brokers:
+        b.start()
+    assert len(wait_equal_logs(cluster)) < len(whole)
+    for follower in cluster.brokers[1:]:
+        saved, = follower.data.glob("t-0/set-aside-offsets-*/*.log")
+        assert saved.read_bytes() == whole
+        assert "Possible data loss" in follower.process.output() and str(saved.parent) in follower.process.output()
+        assert "\nkz_replicas_with_set_aside_records 1\n" in cluster.metrics(follower)
+    assert "payload: r99" in kzlib.run(cluster.kz, "dump-log", "--print-data-log", "--files", saved, check=0).stdout
+
+
+def test_brokers_that_were_all_killed_serve_again_without_the_one_that_stays_down(cluster):
+    create(cluster, cluster.brokers)
+    produce(cluster)
+    for b in cluster.brokers:
+        b.process.kill(signal.SIGSTOP)  # no controller sees a failure
+    for b in cluster.brokers:
+        b.kill()
+    for b in cluster.brokers[1:]:
+        b.start()
+    produce(cluster, 1, "after")
+    assert cluster.tool("get-offsets", "--topic", "t", check=0).stdout == f"t:0:{lossy_restart.RECORDS + 1}\n"
+
+
+def test_an_old_copy_of_a_recreated_topic_is_set_aside_and_replicated_again(cluster):
+    create(cluster, cluster.brokers)
+    produce(cluster, 5, "old")
+    victim = cluster.brokers[2]
+    victim.stop()
+    shutil.copytree(victim.data, cluster.dir / "backup")
+    victim.start()
+    cluster.tool("topics", "--delete", "--topic", "t", check=0)
+    kzlib.wait_for("the deletion", lambda: "t" not in kzlib.run(
+        cluster.kz, "zk-cli", "-server", cluster.zookeeper, "ls", "/brokers/topics", check=0).stdout.splitlines()[-1])
+    create(cluster, cluster.brokers)
+    produce(cluster, 5, "new")
+    victim.stop()
+    shutil.rmtree(victim.data)
+    (cluster.dir / "backup").rename(victim.data)
+    victim.start()
+    log = wait_equal_logs(cluster)
+    assert b"new4" in log and b"old" not in log
+    saved, = victim.data.glob("t-0/set-aside-topic-*/*.log")
+    assert b"old4" in saved.read_bytes()
+
+
+@pytest.mark.parametrize("broker_id, error", [(0, "Broker id 0 is taken"), (9, "doesn't match stored broker.id")])
+def test_a_broker_on_a_copied_directory_leaves_the_running_one_alone(single, broker_id, error):
+    def registration():
+        return kzlib.run(single.kz, "zk-cli", "-server", single.zookeeper, "stat", "/brokers/ids/0", check=0).stdout.partition("cZxid")[2]
+
+    before = registration()
+    copy = kafka_cluster.Broker(single, broker_id)
+    copy.dirs, copy.starts = [single.dir / "copy"], 100
+    shutil.copytree(single.brokers[0].data, copy.dirs[0])
+    copy.start(wait=False)
+    assert copy.process.p.wait(kzlib.LIMIT) == 1
+    assert error in copy.process.output()
+    assert registration() == before != ""
+
+
+def test_a_killed_broker_closes_its_old_session_even_after_a_failed_start(single):
+    broker, = single.brokers
+    assert (broker.data / ".kz_zookeeper_session").stat().st_mode & 0o777 == 0o600
+    os.kill(lossy_restart.watchdog(broker), signal.SIGKILL)
+    broker.kill()
+    extra, broker.extra = broker.extra, f"listeners=PLAINTEXT://{single.zookeeper}\n"  # the port is taken
+    broker.start(wait=False)
+    assert broker.process.p.wait(kzlib.LIMIT) == 1
+    assert "Closing session" not in broker.process.output()
+    broker.extra = extra
+    broker.start()
+    assert "Closing session" in broker.process.output() and "waiting for its expiry" not in broker.process.output()
+
+
+def test_a_stopped_watchdog_does_not_delay_the_shutdown(single):
+    broker, = single.brokers
+    os.kill(lossy_restart.watchdog(broker), signal.SIGSTOP)
+    broker.process.p.terminate()
+    broker.process.p.wait(kzlib.LIMIT)

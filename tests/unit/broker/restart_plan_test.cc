@@ -1,0 +1,47 @@
+// What a restarted broker does about a partition state that no controller has updated, as a table.
+#include "core/broker/restart_plan.h"
+
+#include <doctest/doctest.h>
+
+using namespace kz;
+using namespace kz::broker;
+
+TEST_CASE("a restarted broker gives up its old leadership, and leaves the ISR unless it is the best replica left") {
+  using enum LogCondition;
+  using Isr = std::vector<BrokerId>;
+  enum Outcome { kUnchanged, kWrite, kWait };
+  struct Row {
+    const char* what;
+    BrokerId leader;
+    Isr isr;
+    LogCondition log;
+    bool others_registered;
+    bool may_wait;
+    Outcome outcome;
+    BrokerId new_leader = kNoLeader;
+    Isr new_isr{};
+    bool must_not_lead = false;
+  };
+  const Row rows[] = {
+      {"a controller saw the failure", 2, {2, 3}, kMissing, true, true, kUnchanged},
+      {"leader after a power loss", 1, {1, 2, 3}, kUncertain, true, true, kWrite, kNoLeader, {2, 3}},
+      {"follower with an empty disk", 2, {1, 2, 3}, kMissing, true, true, kWrite, 2, {2, 3}},
+      {"power loss, the others are down", 1, {1, 2}, kUncertain, false, true, kWrite, kNoLeader, {2}},
+      {"killed, a controller may still act", 1, {1, 2, 3}, kIntact, true, true, kWait},
+      {"killed, no controller has acted", 1, {1, 2, 3}, kIntact, true, false, kWrite, kNoLeader, {2, 3}},
+      {"all were killed, this was the leader", 1, {1, 2, 3}, kIntact, false, true, kWrite, kNoLeader, {1, 2, 3}},
+      {"all were killed, this was a follower", 2, {1, 2, 3}, kIntact, false, true, kUnchanged},
+      {"last in sync after a power loss", 1, {1}, kUncertain, false, true, kWrite, kNoLeader, {1}},
+      {"last in sync with an empty disk", 1, {1}, kMissing, false, true, kWrite, kNoLeader, {1}, true},
+      {"the same, seen by a controller", kNoLeader, {1}, kMissing, false, true, kUnchanged, kNoLeader, {}, true},
+  };
+  for (const Row& row : rows) {
+    CAPTURE(row.what);
+    const PartitionStateNode state{row.leader, 7, row.isr, 4, false, 3};
+    const RestartPlan plan = plan_restart({1, state, row.log, row.others_registered, row.may_wait});
+    CHECK(plan.wait == (row.outcome == kWait));
+    CHECK(plan.must_not_lead == row.must_not_lead);
+    REQUIRE(plan.state.has_value() == (row.outcome == kWrite));
+    if (plan.state) CHECK(*plan.state == PartitionStateNode{row.new_leader, 8, row.new_isr, 4, false, 3});
+  }
+}
