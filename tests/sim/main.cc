@@ -2,9 +2,9 @@
 // broadcast machines alone. --cluster: a Kafka cluster; with --transactions also producers of transactions, with
 // --groups members of groups that commit offsets, with --isr-races its changes of who is in sync are disturbed, with
 // --overwrites keys are written again and their old values cleaned away, with --cut-links brokers are also cut off from
-// each other alone. --logs: the trace has what the servers log and each transaction. --plant NAME: with a known bug
-// (ensemble/planted_bugs.cc, cluster/planted_bugs.cc). The trace is one line per event: milliseconds, server (0 = the
-// world), what happened. See README.md beside this file.
+// each other alone, with --lossy-restarts most faults are restarts that lose data. --logs: the trace has what the
+// servers log and each transaction. --plant NAME: with a known bug (ensemble/planted_bugs.cc, cluster/planted_bugs.cc).
+// The trace is one line per event: milliseconds, server (0 = the world), what happened. See README.md beside this file.
 #include <fmt/format.h>
 
 #include <cstdio>
@@ -29,6 +29,8 @@ using Trace = std::function<void(const std::string&)>;
 struct Outcome {
   std::optional<std::string> broken;
   std::string summary;
+  bool beyond_guarantee = false;  // of a cluster: ended early, without a verdict
+  size_t lossy_restarts = 0;
 };
 
 // The broadcast machines alone, on logs that are lists.
@@ -58,6 +60,7 @@ struct ClusterKind {
   bool overwrites = false;
   bool groups = false;
   bool cut_links = false;
+  bool lossy_restarts = false;
   bool moves = false;  // between two log directories
 };
 Outcome run_cluster(uint64_t seed, const Trace& trace, bool logs, ClusterKind kind, const kz::sim::ClusterBug* bug) {
@@ -67,6 +70,7 @@ Outcome run_cluster(uint64_t seed, const Trace& trace, bool logs, ClusterKind ki
   if (kind.overwrites) scenario.overwrite();
   if (kind.groups) scenario.groups = 2;
   scenario.cut_links = kind.cut_links;
+  scenario.lossy_restarts = kind.lossy_restarts;
   if (bug != nullptr) bug->plant(scenario);
   if (kind.moves) scenario.log_dirs = 2;
   kz::sim::ClusterSim sim(seed, scenario);
@@ -74,7 +78,8 @@ Outcome run_cluster(uint64_t seed, const Trace& trace, bool logs, ClusterKind ki
   auto broken = sim.run();
   return {std::move(broken),
           fmt::format("{} committed, {} acknowledged, {} elections, {} transactions, {} offsets", sim.committed(),
-                      sim.acknowledged(), sim.elections(), sim.transactions(), sim.committed_offsets())};
+                      sim.acknowledged(), sim.elections(), sim.transactions(), sim.committed_offsets()),
+          sim.beyond_guarantee(), sim.lossy_restarts()};
 }
 
 // Null: none is asked for.
@@ -121,6 +126,8 @@ int main(int argc, char** argv) {
       cluster = kind.groups = true;
     } else if (arg == "--cut-links") {
       cluster = kind.cut_links = true;
+    } else if (arg == "--lossy-restarts") {
+      cluster = kind.lossy_restarts = true;
     } else if (arg == "--moves") {
       cluster = kind.moves = true;
     } else if (arg == "--plant" && i + 1 < argc) {
@@ -130,30 +137,38 @@ int main(int argc, char** argv) {
     } else if (arg == "--runs" && i + 1 < argc) {
       runs = std::strtoull(argv[++i], nullptr, 10);
     } else {
-      std::fprintf(stderr,
-                   "kz_sim: unknown argument '%s' (--seed N, --runs M, --quiet, --zab, --cluster, --transactions, "
-                   "--groups, --isr-races, --overwrites, --cut-links, --moves, --logs, --plant BUG)\n",
-                   arg.c_str());
+      std::fprintf(
+          stderr,
+          "kz_sim: unknown argument '%s' (--seed N, --runs M, --quiet, --zab, --cluster, --transactions, "
+          "--groups, --isr-races, --overwrites, --cut-links, --lossy-restarts, --moves, --logs, --plant BUG)\n",
+          arg.c_str());
       return 2;
     }
   }
   const auto* cluster_bug = find_bug(kz::sim::cluster_bugs(), cluster ? bug : "");
   const auto* ensemble_bug = find_bug(kz::sim::planted_bugs(), cluster ? "" : bug);
   uint64_t failed = 0;
+  uint64_t skipped = 0;
+  size_t lossy_restarts = 0;
   for (uint64_t s = seed; s < seed + runs; ++s) {
     Trace trace;
     if (!quiet && runs == 1) trace = [](const std::string& line) { std::puts(line.c_str()); };
     const Outcome outcome = zab       ? run_zab(s, trace)
                             : cluster ? run_cluster(s, trace, logs, kind, cluster_bug)
                                       : run_ensemble(s, trace, logs, ensemble_bug);
+    lossy_restarts += outcome.lossy_restarts;
     if (outcome.broken) {
       ++failed;
       fmt::print("seed {}: {}\n", s, *outcome.broken);
       std::fflush(stdout);
+    } else if (outcome.beyond_guarantee) {
+      ++skipped;
+      if (!quiet) fmt::print("seed {}: no verdict, the last in-sync replica lost data\n", s);
     } else if (!quiet) {
       fmt::print("seed {}: fine, {}\n", s, outcome.summary);
     }
   }
-  fmt::print("{} passed, {} failed\n", runs - failed, failed);
+  if (cluster) fmt::print("{} restarts with lost data\n", lossy_restarts);
+  fmt::print("{} passed, {} failed, {} skipped\n", runs - failed - skipped, failed, skipped);
   return failed == 0 ? 0 : 1;
 }

@@ -18,6 +18,7 @@ SimBroker::~SimBroker() {
 void SimBroker::boot() {
   note("BOOT");
   disk_.begin();
+  if (next_disk_) swap_disk(*std::exchange(next_disk_, std::nullopt));
   network_.power_on(party());
   process_ = std::make_shared<Process>(world_, network_, party());
   process_->after_step = [this] { after_step(); };
@@ -165,12 +166,39 @@ void SimBroker::kill() {
   end(false);
 }
 
-void SimBroker::replace_disk() {
-  note("NEW DISK");
-  if (up()) end(false);
-  disk_.begin();
-  KZ_ASSERT(disk_.remove_tree("/kafka").has_value());
-  disk_.end();
+void SimBroker::kill_with_watchdog() {
+  if (!serving() || paused()) return kill();
+  note("KILL with watchdog");
+  stopping_ = true;
+  process_->step([this] { broker_->stop(*home_, server::BrokerServer::End::kKilled, [this] { ended_ = "DEAD"; }); });
+}
+
+void SimBroker::back_up_disk() {
+  note("BACKUP");
+  backup_.clear();
+  copy_tree("");
+}
+
+void SimBroker::copy_tree(const std::string& path) {
+  const auto names = disk_.list(path.empty() ? "/" : path);
+  for (const std::string& name : names.value()) {
+    const std::string child = path + "/" + name;
+    if (disk_.stat(child)->directory) {
+      copy_tree(child);
+    } else {
+      backup_[child] = disk_.contents(child);
+    }
+  }
+}
+
+void SimBroker::swap_disk(Disk disk) {
+  note(disk == Disk::kEmpty ? "NEW DISK" : "OLD DISK");
+  const auto names = disk_.list("/");
+  for (const std::string& name : names.value()) KZ_ASSERT(disk_.remove_tree("/" + name).has_value());
+  if (disk == Disk::kBackup) {
+    for (const auto& [path, contents] : backup_) disk_.put(path, contents);
+  }
+  disk_.sync_all();
 }
 
 void SimBroker::repeat(int32_t partition, const std::string& batch) {

@@ -25,12 +25,15 @@ class SimBroker {
   ~SimBroker();
 
   void boot();
-  void stop();       // as its operator does: controlled shutdown
-  void kill();       // SIGKILL
-  void power_off();  // the rest of the world hears nothing
+  void stop();                // as its operator does: controlled shutdown
+  void kill();                // SIGKILL
+  void kill_with_watchdog();  // the same, and its ZooKeeper session is closed; up() until then
+  void power_off();           // the rest of the world hears nothing
   void pause();
   void resume();
-  void replace_disk();  // killed, and nothing of its logs is left when it boots
+  void back_up_disk();                            // copies its log directories while it runs
+  enum class Disk : uint8_t { kEmpty, kBackup };  // without a backup, both are empty
+  void swap_disk_at_boot(Disk disk) { next_disk_ = disk; }
   // A client that heard no answer sends this batch again. It must lead.
   void repeat(int32_t partition, const std::string& batch);
   // The replica is to live in the next log directory.
@@ -63,6 +66,8 @@ class SimBroker {
     bool wishes = false;    // for another ISR
     std::string directory;
   };
+  void copy_tree(const std::string& path);
+  void swap_disk(Disk disk);
   void start();
   void after_step();
   void check(broker::Partition& partition);
@@ -75,6 +80,8 @@ class SimBroker {
   const ClusterScenario& scenario_;
   const BrokerId id_;
   SimDisk disk_;
+  std::map<std::string, std::string> backup_;  // contents by path
+  std::optional<Disk> next_disk_;
 
   std::shared_ptr<Process> process_;
   std::unique_ptr<net::Reactor> home_;

@@ -11,9 +11,9 @@ namespace {
 
 constexpr Duration kProgressBound = ms(120000);  // after healing
 
-EnsembleScenario one_zookeeper() {
+EnsembleScenario ensemble_of(int voters) {
   EnsembleScenario s;
-  s.voters = 1;
+  s.voters = voters;
   s.snap_count = 1000;
   return s;
 }
@@ -34,12 +34,13 @@ std::string first_difference(std::string_view one, std::string_view other) {
 
 ClusterSim::ClusterSim(uint64_t seed, ClusterScenario scenario)
     : scenario_(scenario),
-      ensemble_(one_zookeeper()),
+      ensemble_(ensemble_of(scenario.zookeepers)),
       world_(seed),
       network_(world_),
-      zookeeper_(world_, network_, order_, ensemble_, 1),
-      faults_(world_, network_, brokers_, zookeeper_, scenario_) {
+      faults_(world_, network_, brokers_, zookeepers_, order_, scenario_) {
   broker::planted_bugs = scenario_.bugs;
+  for (ServerId id = 1; id <= scenario_.zookeepers; ++id)
+    zookeepers_.push_back(std::make_unique<SimServer>(world_, network_, order_, ensemble_, id));
   for (BrokerId id = 0; id < scenario_.brokers; ++id) {
     brokers_[id] = std::make_unique<SimBroker>(world_, network_, committed_, scenario_, id);
     if (!scenario_.isr_races) continue;
@@ -97,9 +98,10 @@ size_t ClusterSim::transactions() const {
 }
 
 bool ClusterSim::turn_until(TimePoint end, const std::function<bool()>& done) {
-  while (!committed_.broken() && !order_.broken() && !done()) {
+  while (!committed_.broken() && !order_.broken() && !faults_.beyond_guarantee() && !done()) {
     if (world_.next() >= end) return false;
     world_.turn();
+    faults_.follow_isrs();
   }
   return true;
 }
@@ -109,7 +111,7 @@ void ClusterSim::supervise() {
     for (auto& [id, broker] : brokers_) {
       if (!broker->up()) faults_.boot_later(id, ms(1));
     }
-    if (!zookeeper_.up()) zookeeper_.boot();
+    faults_.boot_zookeepers();
     supervise();
   });
 }
@@ -252,7 +254,7 @@ void ClusterSim::check_end() {
 }
 
 std::optional<std::string> ClusterSim::run() {
-  zookeeper_.boot();
+  faults_.boot_zookeepers();
   for (auto& [id, broker] : brokers_) faults_.boot_later(id, ms(world_.rng.between(0, 1000)));
   for (auto& producer : producers_) producer->start();
   for (auto& transactor : transactors_) transactor->start();
@@ -263,7 +265,7 @@ std::optional<std::string> ClusterSim::run() {
   faults_.start(ms(5000));
   if (scenario_.log_dirs > 1) faults_.move_replicas();
   turn_until(world_.now + ms(5000) + scenario_.duration, [] { return false; });
-  if (!committed_.broken() && !order_.broken()) {
+  if (!committed_.broken() && !order_.broken() && !faults_.beyond_guarantee()) {
     faults_.heal();
     const size_t before = acknowledged();
     if (!turn_until(world_.now + kProgressBound, [&] { return acknowledged() > before + 10; }))
@@ -294,9 +296,11 @@ std::optional<std::string> ClusterSim::run() {
       committed_.fail(faults_.whole() ? "logs differ, or a transaction is open, 120 s after healing"
                                       : "not every replica is in sync 120 s after healing");
     }
+    if (faults_.beyond_guarantee() && !order_.broken()) return std::nullopt;
     if (!committed_.broken() && !order_.broken()) check_end();
     if (!committed_.broken() && !order_.broken() && !transactors_.empty()) check_transactions();
   }
+  if (faults_.beyond_guarantee() && !order_.broken()) return std::nullopt;
   const auto& broken = committed_.broken() ? committed_.broken() : order_.broken();
   if (broken) world_.note(0, "BROKEN " + *broken);
   return broken;

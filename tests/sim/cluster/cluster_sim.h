@@ -1,4 +1,4 @@
-// ClusterSim: three brokers, the ZooKeeper server that they need, producers and faults of one seed. At the end
+// ClusterSim: three brokers, one or three ZooKeeper servers, producers and faults of one seed. At the end
 // everything is mended: all records must be acknowledged within a bound, every replica must have the same log, and in
 // it each producer's records once and in order; of transactions every partition has the same, and a reader got no
 // more and no less; groups find their committed offsets.
@@ -33,6 +33,9 @@ class ClusterSim {
   size_t acknowledged() const;
   size_t transactions() const;                                                // whose end somebody was told
   size_t committed_offsets() const { return group_offsets_.acknowledged(); }  // by members of groups
+  size_t lossy_restarts() const { return faults_.lossy_restarts(); }
+  // The run ended early, see ClusterFaults::beyond_guarantee().
+  bool beyond_guarantee() const { return faults_.beyond_guarantee(); }
   size_t links_cut() const { return faults_.links_cut(); }
   size_t moved() const;                            // replicas, between log directories
   size_t compacted() const { return compacted_; }  // records that one broker no longer has at the end
@@ -58,7 +61,7 @@ class ClusterSim {
   Committed committed_;
   Overwritten overwritten_;
   size_t compacted_ = 0;
-  SimServer zookeeper_;
+  SimZooKeepers zookeepers_;
   SimBrokers brokers_;
   std::vector<std::unique_ptr<SimProducer>> producers_;
   std::vector<std::unique_ptr<SimTransactor>> transactors_;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/broker/zk/paths.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::sim {
@@ -15,16 +16,24 @@ const std::vector<ClusterFaults::Fault> ClusterFaults::kFaults = {
     {12, &ClusterFaults::pause},
     {20, &ClusterFaults::partition},
     {10, &ClusterFaults::break_connection},
-    {4, &ClusterFaults::zookeeper_restarts},
-    {10, &ClusterFaults::power_off},
+    {8, &ClusterFaults::zookeeper_restarts},
+    {6, &ClusterFaults::kill_controller},
+    {4, &ClusterFaults::pause_others},
+    {6, &ClusterFaults::back_up},
+    {16, &ClusterFaults::lossy_restart},
 };
 
 void ClusterFaults::start(Duration begin) {
   if (scenario_.fault_per_second <= 0) return;
   world_.after(begin, [this] {
     if (over_) return;
-    if (forgetful_ && whole()) forgetful_.reset();
-    if (!forgetful_ && !race_) strike();
+    if (loss_ && whole()) loss_.reset();
+    if (scenario_.lossy_restarts && !race_ && world_.rng.chance(0.7)) {
+      if (world_.rng.chance(0.3)) back_up(any_broker());
+      if (!loss_ && whole()) lossy_restart(any_broker());
+    } else if (!race_) {
+      strike();
+    }
     const double share = 0.2 + 1.6 * static_cast<double>(world_.rng.below(1000)) / 1000;
     start(std::chrono::microseconds{static_cast<int64_t>(1e6 / scenario_.fault_per_second * share)});
   });
@@ -39,8 +48,17 @@ void ClusterFaults::move_replicas() {
   });
 }
 
+SimBroker& ClusterFaults::any_broker() { return *brokers_[static_cast<BrokerId>(world_.rng.below(brokers_.size()))]; }
+
+SimBroker* ClusterFaults::controller() {
+  for (const auto& [id, broker] : brokers_) {
+    if (broker->serving() && broker->controller() >= 0) return brokers_[broker->controller()].get();
+  }
+  return nullptr;
+}
+
 void ClusterFaults::strike() {
-  SimBroker& broker = *brokers_[static_cast<BrokerId>(world_.rng.below(brokers_.size()))];
+  SimBroker& broker = any_broker();
   if (scenario_.cut_links && world_.rng.chance(0.4)) return cut_link(broker);
   int all = 0;
   for (const Fault& fault : kFaults) all += fault.weight;
@@ -50,27 +68,32 @@ void ClusterFaults::strike() {
   }
 }
 
-std::vector<TopicPartition> ClusterFaults::precious() const {
+std::vector<TopicPartition> ClusterFaults::possible_partitions() const {
   std::vector<TopicPartition> out;
-  for (int32_t p = 0; p < scenario_.partitions; ++p) out.push_back({kTopic, p});
-  for (int32_t p = 0; scenario_.groups > 0 && p < kCoordinatorPartitions; ++p) {
-    const TopicPartition tp{std::string(kafka::kOffsetsTopic), p};
-    const auto hosts = [&](const auto& entry) { return entry.second->partition(p, tp.topic) != nullptr; };
-    if (std::ranges::any_of(brokers_, hosts)) out.push_back(tp);  // it is created when the first group asks
+  for (int32_t p = 0; p < scenario_.partitions; ++p) {
+    for (const char* topic : {kTopic, kTxnTopic}) out.push_back({topic, p});
+  }
+  for (int32_t p = 0; p < kCoordinatorPartitions; ++p) {
+    for (const auto topic : {kafka::kOffsetsTopic, kafka::kTransactionsTopic}) out.push_back({std::string(topic), p});
   }
   return out;
 }
 
 bool ClusterFaults::whole() const {
-  if (!zookeeper_.up()) return false;
+  if (!std::ranges::all_of(zookeepers_, &SimServer::up)) return false;
   for (const auto& [id, broker] : brokers_) {
     for (const auto& [other, peer] : brokers_) {
       if (!network_.reachable(broker->party(), peer->party())) return false;
     }
-    if (!network_.reachable(broker->party(), zookeeper_.id()) || !network_.reachable(zookeeper_.id(), broker->party()))
-      return false;
+    for (const auto& zookeeper : zookeepers_) {
+      if (!network_.reachable(broker->party(), zookeeper->id()) ||
+          !network_.reachable(zookeeper->id(), broker->party()))
+        return false;
+    }
   }
-  for (const TopicPartition& tp : precious()) {
+  for (const TopicPartition& tp : possible_partitions()) {
+    const auto hosts = [&](const auto& entry) { return entry.second->partition(tp.partition, tp.topic) != nullptr; };
+    if (tp.topic != kTopic && std::ranges::none_of(brokers_, hosts)) continue;
     // A former leader that was cut off still believes what it knew: the latest one counts.
     LeaderEpoch latest = -1;
     size_t in_sync = 0;
@@ -93,27 +116,28 @@ void ClusterFaults::boot_later(BrokerId id, Duration delay) {
 }
 
 void ClusterFaults::boot(BrokerId id) {
-  if (brokers_[id]->up() || (forgetful_ == id && !replaced(id))) return;
-  brokers_[id]->boot();
+  if (!brokers_[id]->up()) brokers_[id]->boot();
 }
 
-bool ClusterFaults::replaced(BrokerId id) const {
-  for (const TopicPartition& tp : precious()) {
-    const bool led = std::ranges::any_of(brokers_, [&](const auto& entry) {
-      const auto replica = entry.first == id ? nullptr : entry.second->partition(tp.partition, tp.topic);
-      if (!replica) return false;
-      const broker::Partition::State state = replica->state();
-      return state.is_leader && std::ranges::find(state.isr, id) == state.isr.end();
-    });
-    if (!led) return false;
+void ClusterFaults::boot_when_down(BrokerId id, Duration delay) {
+  if (!brokers_[id]->up()) return boot_later(id, delay);
+  if (!brokers_[id]->serving()) world_.after(ms(2), [this, id, delay] { boot_when_down(id, delay); });
+}
+
+void ClusterFaults::boot_zookeepers() {
+  for (const auto& zookeeper : zookeepers_) {
+    if (!zookeeper->up()) zookeeper->boot();
   }
-  return true;
 }
 
 void ClusterFaults::kill(SimBroker& broker) {
   if (!broker.up()) return;
-  broker.kill();
-  boot_later(broker.id(), ms(world_.rng.between(1, 6000)));
+  world_.rng.chance(0.5) ? broker.kill() : broker.kill_with_watchdog();
+  boot_when_down(broker.id(), ms(world_.rng.between(1, world_.rng.chance(0.3) ? 30 : 6000)));
+}
+
+void ClusterFaults::kill_controller(SimBroker&) {
+  if (SimBroker* broker = controller()) kill(*broker);
 }
 
 void ClusterFaults::kill_leader(SimBroker&) {
@@ -128,14 +152,24 @@ void ClusterFaults::restart(SimBroker& broker) {
   broker.stop();
 }
 
-void ClusterFaults::pause(SimBroker& broker) {
+void ClusterFaults::pause(SimBroker& broker) { pause_for(broker, ms(world_.rng.between(10, 6000))); }
+
+// Mostly too short for their sessions to expire: they are late, but stay in sync.
+void ClusterFaults::pause_others(SimBroker& broker) {
+  for (const auto& [id, other] : brokers_) {
+    if (id != broker.id()) pause_for(*other, ms(world_.rng.between(50, 1500)));
+  }
+}
+
+void ClusterFaults::pause_for(SimBroker& broker, Duration time) {
   if (!broker.up() || broker.paused()) return;
   broker.pause();
-  world_.after(ms(world_.rng.between(10, 6000)), [this, id = broker.id()] { brokers_[id]->resume(); });
+  world_.after(time, [this, id = broker.id()] { brokers_[id]->resume(); });
 }
 
 void ClusterFaults::partition(SimBroker&) {
-  std::vector<Party> all = {zookeeper_.id()};
+  std::vector<Party> all;
+  for (const auto& zookeeper : zookeepers_) all.push_back(zookeeper->id());
   for (const auto& [id, broker] : brokers_) all.push_back(broker->party());
   for (Party i = 0; i < scenario_.clients(); ++i) all.push_back(kFirstClient + i);
   std::set<Party> side;
@@ -182,31 +216,68 @@ void ClusterFaults::break_connection(SimBroker&) {
   if (network_.reset_one()) world_.note(0, "CONNECTION RESET");
 }
 
+// In an ensemble this causes an election.
 void ClusterFaults::zookeeper_restarts(SimBroker&) {
-  if (!zookeeper_.up()) return;
-  zookeeper_.kill();
-  world_.after(ms(world_.rng.between(1, 3000)), [this] {
-    if (!zookeeper_.up()) zookeeper_.boot();
+  const auto leader = std::ranges::find_if(zookeepers_, &SimServer::leads);
+  if (leader == zookeepers_.end()) return;
+  (*leader)->kill();
+  world_.after(ms(world_.rng.between(1, 3000)), [this] { boot_zookeepers(); });
+}
+
+void ClusterFaults::back_up(SimBroker& broker) {
+  if (broker.serving()) broker.back_up_disk();
+}
+
+// The victim, often the controller, loses its unsynced writes, its disk, or everything since a backup. Up to three more
+// faults follow at once, so that they overlap with its restart.
+void ClusterFaults::lossy_restart(SimBroker& broker) {
+  if (loss_ || brokers_.size() == 1 || !whole()) return kill(broker);
+  SimBroker& victim = world_.rng.chance(0.5) && controller() != nullptr ? *controller() : broker;
+  begin_loss(victim.id());
+  const uint64_t kind = world_.rng.below(3);
+  if (kind > 0) victim.swap_disk_at_boot(kind == 1 ? SimBroker::Disk::kEmpty : SimBroker::Disk::kBackup);
+  kind == 0 || world_.rng.chance(0.2) ? victim.power_off() : victim.kill_with_watchdog();
+  boot_when_down(victim.id(), ms(world_.rng.between(1, world_.rng.chance(0.7) ? 30 : 6000)));
+  if (world_.rng.chance(0.3)) pause_others(victim);
+  for (uint64_t more = world_.rng.below(3); more > 0; --more) {
+    world_.after(ms(world_.rng.between(0, world_.rng.chance(0.5) ? 20 : 2500)), [this] {
+      if (!over_) strike();
+    });
+  }
+}
+
+void ClusterFaults::begin_loss(BrokerId id) {
+  ++lossy_restarts_;
+  const std::vector<TopicPartition> partitions = possible_partitions();
+  loss_ = {id, {partitions.begin(), partitions.end()}};
+}
+
+void ClusterFaults::follow_isrs() {
+  if (!loss_ || std::exchange(loss_->checked, order_.last()) == order_.last()) return;
+  std::erase_if(loss_->exposed, [this](const TopicPartition& tp) {
+    const zk::Node* node = order_.model().tree.find(broker::zkpath::state(tp));
+    if (node == nullptr) return false;
+    const std::vector<BrokerId> isr = broker::decode_partition_state(as_text(node->data()), 0)->isr;
+    if (isr == std::vector{loss_->broker}) {
+      world_.note(0, fmt::format("BEYOND GUARANTEE: only broker {} is in sync for {}-{}", loss_->broker, tp.topic,
+                                 tp.partition));
+      beyond_guarantee_ = true;
+    }
+    return std::ranges::find(isr, loss_->broker) == isr.end();
   });
 }
 
-void ClusterFaults::power_off(SimBroker& broker) {
-  if (!whole()) return kill(broker);
-  forgetful_ = broker.id();
-  broker.power_off();
-  boot_later(broker.id(), ms(world_.rng.between(1, 6000)));
-}
-
 void ClusterFaults::replace_disk(BrokerId id) {
-  forgetful_ = id;
-  brokers_[id]->replace_disk();
+  begin_loss(id);
+  brokers_[id]->swap_disk_at_boot(SimBroker::Disk::kEmpty);
+  brokers_[id]->kill();
 }
 
 void ClusterFaults::heal() {
   world_.note(0, "HEAL");
   over_ = true;
   network_.mend();
-  if (!zookeeper_.up()) zookeeper_.boot();
+  boot_zookeepers();
   for (auto& [id, broker] : brokers_) {
     broker->resume();
     boot(id);

@@ -18,7 +18,7 @@ void ClusterFaults::in_race(Duration delay, std::move_only_function<void()> step
 }
 
 void ClusterFaults::on_isr_wish(SimBroker& leader, const broker::IsrChange& wish) {
-  if (over_ || race_ || forgetful_ || wish.tp.topic != kTopic) return;
+  if (over_ || race_ || loss_ || wish.tp.topic != kTopic) return;
   const broker::Partition::State state = leader.partition(wish.tp.partition)->state();
   // The one who would be elected next, were the leader gone.
   const auto next = std::ranges::find_if(state.replicas, [&](BrokerId id) { return id != leader.id(); });
@@ -47,7 +47,7 @@ void ClusterFaults::on_isr_wish(SimBroker& leader, const broker::IsrChange& wish
 // before it misses anybody.
 void ClusterFaults::lose_record() {
   world_.note(0, fmt::format("ISR RECORD of {} UNHEARD, {} leaves", race_->leader, race_->follower));
-  network_.cut(zookeeper_.id(), race_->leader);
+  for (const auto& zookeeper : zookeepers_) network_.cut(zookeeper->id(), race_->leader);
   part_from_follower();
   in_race(ms(world_.rng.between(4000, 8000)), [this] { end_race(); });
 }

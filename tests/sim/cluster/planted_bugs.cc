@@ -52,6 +52,11 @@ constexpr ClusterBug kClusterBugs[] = {
        s.groups = 3;
        s.bugs.load_to_high_watermark = true;
      }},
+    {"skip-restart-fence", 30,
+     [](ClusterScenario& s) {
+       s.lossy_restarts = true;
+       s.bugs.skip_restart_fence = true;
+     }},
 };
 
 }  // namespace

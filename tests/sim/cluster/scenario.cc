@@ -33,6 +33,7 @@ ClusterScenario ClusterScenario::drawn(uint64_t seed) {
   if (rng.chance(0.4)) s.segment_bytes = rng.between(500, 20000);
   if (rng.chance(0.5)) s.checkpoint_ms = rng.between(50, 5000);
   s.compact = rng.chance(0.3);
+  if (rng.chance(0.3)) s.zookeepers = 3;
   return s;
 }
 
@@ -50,9 +51,11 @@ ClusterScenario ClusterScenario::drawn_with_transactions(uint64_t seed) {
 broker::ConfigMap ClusterScenario::properties(BrokerId id) const {
   std::string directories = "/kafka";
   for (int i = 1; i < log_dirs; ++i) directories += fmt::format(",/kafka-{}", i);
+  std::string ensemble = ip_of(1) + ":2181";
+  for (int i = 2; i <= zookeepers; ++i) ensemble += fmt::format(",{}:2181", ip_of(i));
   broker::ConfigMap out = {
       {"broker.id", std::to_string(id)},
-      {"zookeeper.connect", ip_of(1) + ":2181"},
+      {"zookeeper.connect", ensemble},
       {"zookeeper.session.timeout.ms", "2000"},
       {"listeners", fmt::format("PLAINTEXT://{}:{}", ip_of(kFirstBroker + id), kBrokerPort)},
       {"log.dirs", directories},

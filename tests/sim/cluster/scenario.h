@@ -17,6 +17,7 @@ constexpr int kGroupMembers = 2;
 
 struct ClusterScenario {
   int brokers = 3;
+  int zookeepers = 1;
   int producers = 2;
   int partitions = 2;
   int min_insync = 1;
@@ -27,13 +28,14 @@ struct ClusterScenario {
   int64_t checkpoint_ms = 1000;  // of high watermarks
   bool isr_races = false;        // changes of the ISR are disturbed, see isr_faults.cc
   int transactors = 0;
-  bool rivals = false;      // the transactors have one transactional id
-  bool copies = false;      // they commit how far they have read with what they write
-  int log_dirs = 1;         // of a broker; with more, its replicas move between them all the time
-  bool compact = false;     // the log cleaner works all the time; every key is new, so it may take nothing away
-  bool overwrites = false;  // with `compact`: the producers share a few keys, and one of them falls silent early
-  int groups = 0;           // whose members commit offsets
-  bool cut_links = false;   // brokers are also cut off from each other alone
+  bool rivals = false;          // the transactors have one transactional id
+  bool copies = false;          // they commit how far they have read with what they write
+  int log_dirs = 1;             // of a broker; with more, its replicas move between them all the time
+  bool compact = false;         // the log cleaner works all the time; every key is new, so it may take nothing away
+  bool overwrites = false;      // with `compact`: the producers share a few keys, and one of them falls silent early
+  int groups = 0;               // whose members commit offsets
+  bool cut_links = false;       // brokers are also cut off from each other alone
+  bool lossy_restarts = false;  // most faults are restarts with a lost tail, an empty disk or an old one
   broker::PlantedBugs bugs;
 
   // Their machines from kFirstClient on: the producers, the transactors, the groups' members and, where there are

@@ -72,6 +72,22 @@ TEST_CASE("brokers that are cut off from each other alone keep every promise") {
   CHECK((cut > 20 || kSanitized));  // its few seeds have few faults
 }
 
+TEST_CASE("brokers that restart with a lost tail, an empty disk or an old one lose nothing that is committed") {
+  size_t restarts = 0;
+  size_t without_verdict = 0;
+  for (uint64_t seed = 1; seed <= seeds(40); ++seed) {
+    ClusterScenario scenario = seed % 4 ? ClusterScenario::drawn(seed) : ClusterScenario::drawn_with_transactions(seed);
+    scenario.lossy_restarts = true;
+    ClusterSim sim(seed, scenario);
+    const auto broken = sim.run();
+    CHECK_MESSAGE(!broken, "seed " << seed << ": " << broken.value_or(""));
+    restarts += sim.lossy_restarts();
+    without_verdict += sim.beyond_guarantee() ? 1 : 0;
+  }
+  CHECK((restarts > 40 || kSanitized));
+  CHECK(without_verdict < 10);
+}
+
 TEST_CASE("replicas that move between log directories keep every promise under faults") {
   size_t moved = 0;
   for (uint64_t seed = 1; seed <= seeds(25); ++seed) {
