@@ -1,17 +1,19 @@
 #!/usr/bin/env python3
-"""`make soak`: three brokers on hosts of their own lose processes, links, time and disk space at random, while an idempotent producer
-writes with acks=all and a group reads. Whatever was acknowledged must be there, once and in order. Whenever the cluster is whole again, replicas
+"""`make soak`: three brokers on hosts of their own lose processes, links, time, disk space and data at random, and ZooKeeper its leader,
+while an idempotent producer writes with acks=all and a group reads. Whatever was acknowledged must be there, once and in order. Whenever the cluster is whole again, replicas
 agree below the high watermark, and neither leader epochs nor committed offsets have gone back; in the end the logs are equal.
 
 kafka.py KZ [--minutes N] [--seed N]. Needs root (network namespaces). The faults are printed as they happen; the same seed brings the same
 faults, though not the same timing."""
 import argparse
+import collections
 import contextlib
 import os
 import pathlib
 import random
 import shutil
 import signal
+import socket
 import struct
 import subprocess
 import sys
@@ -26,10 +28,12 @@ import confluent_kafka  # noqa: E402
 
 import kafkawire  # noqa: E402
 import kzlib  # noqa: E402
+import lossy_restart  # noqa: E402
 from kafka_cluster import Writer  # noqa: E402
 
 PARTITIONS = 6
 DISK = "600M"
+ZOOKEEPER = ",".join(f"10.77.0.254:{2181 + i}" for i in range(3))
 
 
 def ip(*argv):
@@ -50,10 +54,11 @@ class Host:
             kzlib.run(*self.inside("ip", *argv), check=0)
         self.disk = soak.dir / f"disk-{number}"
         self.disk.mkdir()
+        self.backup = soak.dir / f"backup-{number}"
         kzlib.run("mount", "-t", "tmpfs", "-o", f"size={DISK}", "none", self.disk, check=0)
         self.properties = soak.dir / f"broker-{number}.properties"
         self.properties.write_text(
-            f"broker.id={number}\nlisteners=PLAINTEXT://{self.address}:9092\nlog.dirs={self.disk}/kafka\nzookeeper.connect=10.77.0.254:2181\n"
+            f"broker.id={number}\nlisteners=PLAINTEXT://{self.address}:9092\nlog.dirs={self.disk}/kafka\nzookeeper.connect={ZOOKEEPER}\n"
             "offsets.topic.num.partitions=5\noffsets.topic.replication.factor=3\ngroup.initial.rebalance.delay.ms=0\n"
             "zookeeper.session.timeout.ms=4000\nreplica.lag.time.max.ms=4000\nmin.insync.replicas=2\ndefault.replication.factor=3\n")
         self.process = None
@@ -80,6 +85,20 @@ class Host:
     def log(self, partition):
         return b"".join(f.read_bytes() for f in sorted((self.disk / "kafka" / f"t-{partition}").glob("*.log")))
 
+    def crash(self, watchdog):
+        """SIGKILL; the session watchdog survives it or not."""
+        if not watchdog:
+            os.kill(lossy_restart.watchdog(self), signal.SIGKILL)
+        self.process.kill()
+        self.process.p.wait()
+
+    def back_up(self):
+        """A crash-consistent copy of the log directory."""
+        self.process.p.send_signal(signal.SIGSTOP)
+        shutil.rmtree(self.backup, ignore_errors=True)
+        subprocess.run(["cp", "-a", self.disk / "kafka", self.backup], capture_output=True, check=False)
+        self.process.p.send_signal(signal.SIGCONT)
+
     def ensure(self):
         """A broker that lost its only disk has ended, as it should."""
         if not self.process.alive():
@@ -95,20 +114,34 @@ class Soak:
         ip("link", "add", "soak", "type", "bridge")
         ip("addr", "add", "10.77.0.254/24", "dev", "soak")
         ip("link", "set", "soak", "up")
-        config = self.dir / "zoo.cfg"
-        config.write_text(f"tickTime=500\ndataDir={self.dir}/zookeeper\nclientPort=2181\nadmin.enableServer=false\n")
-        self.zk = kzlib.Process([kz, "zk-server", "start-foreground", config], self.dir / "zookeeper.log")
+        self.zookeepers = [self.start_zookeeper(i) for i in range(3)]
         self.hosts = [Host(self, i) for i in range(3)]
         self.bootstrap = ",".join(f"{h.address}:9092" for h in self.hosts)
 
-    def topics(self, *args):
-        return kzlib.run(self.kz, "topics", "--bootstrap-server", self.bootstrap, *args)
+    def start_zookeeper(self, i):
+        data, config = self.dir / f"zookeeper-{i}", self.dir / f"zoo-{i}.cfg"
+        data.mkdir(exist_ok=True)
+        (data / "myid").write_text(str(i + 1))
+        config.write_text(f"tickTime=500\ninitLimit=10\nsyncLimit=5\ndataDir={data}\nclientPort={2181 + i}\nadmin.enableServer=false\n"
+                          + "".join(f"server.{j + 1}=127.0.0.1:{2888 + j}:{3888 + j}\n" for j in range(3)))
+        return kzlib.Process([self.kz, "zk-server", "start-foreground", config], self.dir / f"zookeeper-{i}.log")
 
-    def whole(self):
+    def zookeeper_leader(self):
+        def leads(i):
+            with socket.create_connection(("127.0.0.1", 2181 + i), 5) as s:
+                s.sendall(b"srvr")
+                return "Mode: leader" in s.makefile().read()
+
+        return kzlib.wait_for("a ZooKeeper leader", lambda: [i for i in range(3) if leads(i)])[0]
+
+    def topics(self, *args, server=None):
+        return kzlib.run(self.kz, "topics", "--bootstrap-server", server or self.bootstrap, *args)
+
+    def whole(self, server=None):
         """Every partition has a leader and all its replicas in sync."""
-        lines = [line.split("\t") for line in self.topics("--describe", "--topic", "t").stdout.splitlines() if "Partition: " in line]
+        lines = [line.split("\t") for line in self.topics("--describe", server=server).stdout.splitlines() if "Partition: " in line]
         fields = [dict(f.strip().partition(": ")[::2] for f in line if ": " in f) for line in lines]
-        return len(fields) == PARTITIONS and all(f["Leader"] not in ("none", "-1") and len(f["Isr"].split(",")) == 3 for f in fields)
+        return len(fields) >= PARTITIONS and all(f["Leader"] not in ("none", "-1") and len(f["Isr"].split(",")) == 3 for f in fields)
 
     # ---- faults: each takes some time and heals
 
@@ -116,10 +149,71 @@ class Soak:
         time.sleep(self.rng.uniform(shortest, longest))  # the fault's length is the subject
 
     def fault_kill(self, host):
-        host.process.kill()
-        host.process.p.wait()
-        self.pause(0, 3)
+        host.crash(watchdog=self.rng.random() < 0.7)
+        self.pause(0, self.rng.choice([0, 3]))
         host.start()
+
+    def fault_zookeeper(self, _):
+        self.restart_zookeeper(self.kill_zookeeper_leader())
+
+    def kill_zookeeper_leader(self):
+        leader = self.zookeeper_leader()
+        self.zookeepers[leader].kill()
+        self.zookeepers[leader].p.wait()
+        return leader
+
+    def restart_zookeeper(self, i):
+        self.pause(0, 2)
+        self.zookeepers[i] = self.start_zookeeper(i)
+
+    def fault_lost_tail(self, host):
+        def cut(victim):
+            for segment in (victim.disk / "kafka").glob("*/*.log"):
+                os.truncate(segment, int(segment.stat().st_size * self.rng.uniform(0.9, 1)))
+
+        self.lose_data(host, cut)
+
+    def fault_empty_disk(self, host):
+        self.lose_data(host, lambda victim: shutil.rmtree(victim.disk / "kafka"))
+
+    def fault_old_disk(self, host):
+        def restore(victim):
+            shutil.rmtree(victim.disk / "kafka")
+            if victim.backup.exists():
+                shutil.move(victim.backup, victim.disk / "kafka")
+
+        self.lose_data(host, restore)
+
+    def lose_data(self, host, damage):
+        """A broker, mostly the controller, is back at once with less data, perhaps while the others are frozen or ZooKeeper elects a
+        leader. Replication promises nothing if it was the last ISR member, so this begins and ends with a whole cluster."""
+        self.settle()
+        if self.rng.random() < 0.7:
+            host = self.hosts[kzlib.wait_for("a controller", lambda: host.ask("Metadata", 1, Topics=[])["ControllerId"] + 1) - 1]
+        frozen = [h for h in self.hosts if h is not host] if self.rng.random() < 0.5 else []
+        election = self.kill_zookeeper_leader() if self.rng.random() < 0.4 else None
+        for h in frozen:
+            h.process.p.send_signal(signal.SIGSTOP)
+        host.crash(watchdog=self.rng.random() < 0.7)
+        damage(host)
+        host.start()
+        self.pause(0.1, 1)
+        for h in frozen:
+            h.process.p.send_signal(signal.SIGCONT)
+        if election is not None:
+            self.restart_zookeeper(election)
+        self.settle()
+        self.rng.choice(self.hosts).back_up()
+
+    def settle(self):
+        """Until every broker has joined the cluster since its last start and the cluster is whole."""
+        def settled():
+            for h in self.hosts:
+                h.ensure()
+                h.ask("ApiVersions", 0)
+            return all(self.whole(f"{h.address}:9092") for h in self.hosts)
+
+        kzlib.wait_for("the cluster to be whole on every broker", settled, 90)
 
     def fault_stop(self, host):
         host.process.p.send_signal(signal.SIGTERM)
@@ -169,7 +263,8 @@ class Soak:
             h.process.kill(signal.SIGKILL)
             h.holder.kill()
             subprocess.run(["umount", "-l", h.disk], check=False)
-        self.zk.kill()
+        for zookeeper in self.zookeepers:
+            zookeeper.kill()
 
 
 class Group:
@@ -288,12 +383,12 @@ def run(args):
         history = History(soak, writer, group)
         faults = {name[6:]: getattr(soak, name) for name in dir(soak) if name.startswith("fault_")}
         end = time.monotonic() + args.minutes * 60
-        count = 0
+        counts = collections.Counter()
         while time.monotonic() < end:
             name, host = rng.choice(sorted(faults)), rng.choice(soak.hosts)
             print(f"{time.strftime('%T')} {name} {host.id}, {writer.count()} acknowledged", flush=True)
             faults[name](host)
-            count += 1
+            counts[name] += 1
             for h in soak.hosts:
                 h.ensure()
             if rng.random() < 0.7:  # else the next fault meets a cluster that is not whole
@@ -312,7 +407,9 @@ def run(args):
         history.check()
         kzlib.wait_for("equal logs", lambda: all(len({h.log(p) for h in soak.hosts}) == 1 for p in range(PARTITIONS)))
         print(f"{history.looks} looks at replicas, committed offsets and leader epochs (up to {max(history.epochs.values())}): nothing went back")
-        print(f"{count} faults, {writer.count()} records acknowledged: none lost, doubled or out of order")
+        assert not list(soak.dir.glob("disk-*/kafka/*/set-aside-*")), "a follower had to truncate committed records"
+        print(", ".join(f"{n} {name}" for name, n in sorted(counts.items())))
+        print(f"{counts.total()} faults, {writer.count()} records acknowledged: none lost, doubled or out of order")
         failed = False
     finally:
         soak.close()
