@@ -76,6 +76,7 @@ ClusterMember::ClusterMember(Broker& broker, ZkPort& zk, Executor& executor, Rng
       restart_fence_(broker.id(), broker.replicas().store(), zk, executor),
       producer_ids_(broker.id(), zk, executor),
       groups_(coordinator_config(broker.config()), broker.replicas(), executor, rng()),
+      zk_offsets_(zk, executor),
       markers_(marker_host(std::move(host.ask_for_markers)), broker.replicas(), executor),
       transactions_(
           txn_config(broker.config()), broker.replicas(), [this](auto done) { producer_ids_.next(std::move(done)); },
@@ -115,6 +116,7 @@ Services ClusterMember::services() {
           .controller = &controller_,
           .orders = &orders_,
           .groups = &groups_,
+          .zk_offsets = &zk_offsets_,
           .transactions = &transactions_,
           .producer_ids = &producer_ids_,
           .acls = acls_.get(),

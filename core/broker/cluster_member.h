@@ -12,6 +12,7 @@
 #include "core/broker/control_orders.h"
 #include "core/broker/controller/controller.h"
 #include "core/broker/group/coordinator.h"
+#include "core/broker/group/zk_offset_store.h"
 #include "core/broker/producer_ids.h"
 #include "core/broker/restart_fence.h"
 #include "core/broker/security/acl_store.h"
@@ -111,6 +112,7 @@ class ClusterMember : private ZkPort::Listener {
   RestartFence restart_fence_;
   ProducerIds producer_ids_;
   GroupCoordinator groups_;
+  ZkOffsetStore zk_offsets_;
   MarkerSender markers_;
   TransactionCoordinator transactions_;
   ControlOrders orders_;

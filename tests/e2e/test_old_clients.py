@@ -1,4 +1,6 @@
 """Clients from before record format 2: messages of magic 0 and 1 in both directions, offsets by segment."""
+import contextlib
+
 import kafka
 import pytest
 
@@ -75,3 +77,15 @@ def test_librdkafka_as_of_old(dev, topic, release):
     kzlib.run(*kcat, "-P", "-z", "lz4", input="\n".join(lines), check=0)
     assert kzlib.run(*kcat, "-C", "-o", "beginning", "-e", "-q", check=0).stdout.splitlines() == lines
     assert kzlib.run(*kcat, "-C", "-o", "-3", "-e", "-q", check=0).stdout.splitlines() == lines[-3:]
+
+
+def test_a_consumer_of_0_8_1_keeps_its_offsets_in_zookeeper(dev, topic):
+    dev.create_topic(topic)
+    partition = kafka.TopicPartition(topic, 0)
+    options = dict(bootstrap_servers=dev.bootstrap, api_version=(0, 8, 1), group_id="old", enable_auto_commit=False)
+    with contextlib.closing(kafka.KafkaConsumer(**options)) as consumer:
+        consumer.commit({partition: kafka.OffsetAndMetadata(3, "")})
+    znode = kzlib.run(dev.kz, "zk-cli", "-server", dev.zookeeper, "get", f"/consumers/old/offsets/{topic}/0", check=0)
+    assert znode.stdout.split()[-1] == "3"
+    with contextlib.closing(kafka.KafkaConsumer(**options)) as consumer:
+        assert consumer.committed(partition) == 3

@@ -25,8 +25,6 @@ ALLOWED = {
     r"produce: internal topic \| Produce \| .*ErrorCode": "the topic is refused before anybody looks whether it exists",
     r"produce: garbage \| Produce \| .*ErrorMessage": "clients show their own text for the code, as for all others",
     r"fetch: no bytes \| Fetch \| .*Records": "a client whose limit is below the size of a message gets one and not nothing for ever",
-    r"group, protocol 0: .* \| (OffsetCommit|OffsetFetch|DeleteGroups|ListGroups) \| .*":
-        "version 0 kept offsets in ZooKeeper, apart from groups; ours keeps them where all others are",
     r"between_brokers: no broker \| ControlledShutdown \| \.ErrorCode": "Apache's fails inside when there is an epoch; ours says the same as without",
     r"administration: .* \| DescribeLogDirs \| .*Topics": "Apache's adds the names of all topics that were not asked for",
     r"deletion: both \| DeleteTopics \| .*ErrorMessage": "ours says what is wrong",

@@ -1,17 +1,53 @@
-// OffsetCommit. Source: KafkaApis.handleOffsetCommitRequest @ 3.4.0; KIP-211. Version 0, which old brokers took to
-// ZooKeeper, stores in __consumer_offsets like the others.
+// OffsetCommit. Source: KafkaApis.handleOffsetCommitRequest @ 3.4.0; KIP-211. Version 0 stores in ZooKeeper, the others
+// in
+// __consumer_offsets.
 #include "core/kafka/message/offset_commit.h"
 
 #include "core/base/later_by.h"
+#include "core/base/utf8.h"
 #include "core/broker/api/handlers.h"
 #include "core/broker/api/take_offsets.h"
 #include "core/broker/group/coordinator.h"
+#include "core/broker/group/zk_offset_store.h"
 
 namespace kz::broker {
 
 using kafka::ErrorCode;
 using kafka::OffsetCommitRequest;
 using kafka::OffsetCommitResponse;
+
+namespace {
+
+void set_commit_errors(const OffsetCodes& codes, OffsetCommitResponse& response) {
+  for (auto& topic : response.topics) {
+    for (auto& p : topic.partitions) {
+      if (p.error_code != ErrorCode::kNone) continue;
+      const auto it = codes.find({topic.name, p.partition_index});
+      if (it != codes.end()) p.error_code = it->second;
+    }
+  }
+}
+
+// The metadata is checked but not stored, as with Apache's broker.
+void commit_to_zookeeper(const Services& services, std::string group, const OffsetMap& offsets,
+                         std::move_only_function<void(const OffsetCodes&)> done) {
+  OffsetCodes codes;
+  std::vector<ZkOffsetStore::Entry> entries;
+  for (const auto& [tp, committed] : offsets) {
+    if (std::cmp_greater(utf16_length(committed.metadata), services.broker.config().offset_metadata_max_bytes)) {
+      codes[tp] = ErrorCode::kOffsetMetadataTooLarge;
+    } else {
+      entries.push_back({tp, committed.offset});
+    }
+  }
+  services.zk_offsets->commit(std::move(group), std::move(entries),
+                              [codes = std::move(codes), done = std::move(done)](const auto& stored) mutable {
+                                for (const ZkOffsetStore::Entry& entry : stored) codes[entry.tp] = entry.error;
+                                done(codes);
+                              });
+}
+
+}  // namespace
 
 void handle(const Services& services, RequestContext& context, OffsetCommitRequest&& request) {
   const int64_t now_ms = context.now().wall_ms;
@@ -27,18 +63,13 @@ void handle(const Services& services, RequestContext& context, OffsetCommitReque
   }
   const Caller from = caller_of(context);
   auto later = std::make_shared<RequestContext>(context.respond_later());
+  auto respond = [later, response = std::move(response)](const OffsetCodes& codes) mutable {
+    set_commit_errors(codes, response);
+    later->respond(response);
+  };
+  if (later->version() == 0) return commit_to_zookeeper(services, request.group_id, offsets, std::move(respond));
   services.groups->commit(request.group_id, request.member_id, request.group_instance_id, request.generation_id,
-                          std::move(offsets), from,
-                          [later, response = std::move(response)](const OffsetCodes& codes) mutable {
-                            for (auto& topic : response.topics) {
-                              for (auto& p : topic.partitions) {
-                                if (p.error_code != ErrorCode::kNone) continue;
-                                const auto it = codes.find({topic.name, p.partition_index});
-                                if (it != codes.end()) p.error_code = it->second;
-                              }
-                            }
-                            later->respond(response);
-                          });
+                          std::move(offsets), from, std::move(respond));
 }
 
 }  // namespace kz::broker

@@ -1,10 +1,11 @@
 // OffsetFetch. Source: KafkaApis.handleOffsetFetchRequest @ 3.4.0; KIP-88 (all topics, v2), KIP-447 (stable offsets,
-// v7), KIP-709 (several groups, v8). Version 0, which old brokers read from ZooKeeper, reads __consumer_offsets.
+// v7), KIP-709 (several groups, v8). Version 0 reads ZooKeeper, the others __consumer_offsets.
 #include "core/kafka/message/offset_fetch.h"
 
 #include "core/broker/api/handlers.h"
 #include "core/broker/api/repeats.h"
 #include "core/broker/group/coordinator.h"
+#include "core/broker/group/zk_offset_store.h"
 
 namespace kz::broker {
 
@@ -42,11 +43,34 @@ std::vector<Topic> shape(const Fetched& fetched) {
   return out;
 }
 
+void fetch_from_zookeeper(const Services& services, RequestContext& context, const OffsetFetchRequest& request) {
+  const MetadataImagePtr image = services.broker.image();
+  Fetched fetched;
+  std::vector<ZkOffsetStore::Entry> entries;
+  for (const TopicPartition& tp : wanted(request.topics).value_or(std::vector<TopicPartition>())) {
+    const auto [result, first] = fetched.try_emplace(tp);
+    result->second.error = ErrorCode::kUnknownTopicOrPartition;
+    if (first && image->partition(tp.topic, tp.partition) != nullptr) entries.push_back({tp});
+  }
+  auto later = std::make_shared<RequestContext>(context.respond_later());
+  auto respond = [later, fetched = std::move(fetched)](const std::vector<ZkOffsetStore::Entry>& stored) mutable {
+    for (const ZkOffsetStore::Entry& entry : stored) {
+      fetched[entry.tp].value.offset = entry.offset;
+      fetched[entry.tp].error = entry.error;
+    }
+    OffsetFetchResponse response;
+    response.topics = shape<OffsetFetchResponse::OffsetFetchResponseTopic>(fetched);
+    later->respond(response);
+  };
+  services.zk_offsets->fetch(request.group_id, std::move(entries), std::move(respond));
+}
+
 }  // namespace
 
 void handle(const Services& services, RequestContext& context, OffsetFetchRequest&& request) {
   OffsetFetchResponse response;
   const int16_t version = context.version();
+  if (version == 0) return fetch_from_zookeeper(services, context, request);
   if (version >= 8) {
     Repeats repeats(context);
     for (auto& group : request.groups) {

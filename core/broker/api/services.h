@@ -17,6 +17,7 @@ class ProducerIds;
 class TokenStore;
 class TopicAdmin;
 class TransactionCoordinator;
+class ZkOffsetStore;
 
 // All of it outlives the last request. A broker that serves has everything; tests leave out what they do not ask for.
 struct Services {
@@ -26,6 +27,7 @@ struct Services {
   Controller* controller = nullptr;
   ControlOrders* orders = nullptr;
   GroupCoordinator* groups = nullptr;
+  ZkOffsetStore* zk_offsets = nullptr;
   TransactionCoordinator* transactions = nullptr;
   ProducerIds* producer_ids = nullptr;
   AclStore* acls = nullptr;      // null: there is no authorizer

@@ -21,6 +21,10 @@ std::string config(std::string_view type, std::string_view entity) {
   return "/config/" + std::string(type) + "/" + std::string(entity);
 }
 std::string delete_topic(std::string_view name) { return std::string(kDeleteTopics) + "/" + std::string(name); }
+std::string consumer_offsets(std::string_view group) { return "/consumers/" + std::string(group) + "/offsets"; }
+std::string consumer_offset(std::string_view group, const TopicPartition& tp) {
+  return consumer_offsets(group) + "/" + tp.topic + "/" + std::to_string(tp.partition);
+}
 
 std::string_view base_name(std::string_view path) {
   const size_t slash = path.rfind('/');

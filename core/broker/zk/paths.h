@@ -39,6 +39,9 @@ std::string state(const TopicPartition& tp);
 // type: "topics", "clients", "users", "brokers", "ips".
 std::string config(std::string_view type, std::string_view entity);
 std::string delete_topic(std::string_view name);
+// /consumers/GROUP/offsets, and the offset of one partition below it.
+std::string consumer_offsets(std::string_view group);
+std::string consumer_offset(std::string_view group, const TopicPartition& tp);
 
 // The last component; what follows `prefix` if path starts with it.
 std::string_view base_name(std::string_view path);
