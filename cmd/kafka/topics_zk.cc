@@ -95,13 +95,9 @@ class ZkTopics {
       return {};
     }
     broker::ConfigMap configs(o_.configs.begin(), o_.configs.end());
-    const std::string config_path = zkpath::config("topics", name);
-    if (auto c = zk_.set_or_create(config_path, broker::encode_config(configs)); c != KeeperCode::kOk) {
-      return keeper(c, config_path);
-    }
     TopicNode node;
     for (const auto& [index, ids] : assignment) node.partitions[index].replicas = ids;
-    const KeeperCode code = zk_.create(zkpath::topic(name), broker::encode_topic(node));
+    const KeeperCode code = zk_.create_topic(name, node, configs);
     if (code == KeeperCode::kNodeExists) {
       if (o_.if_not_exists) return {};
       return std::unexpected(

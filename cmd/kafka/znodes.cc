@@ -158,6 +158,28 @@ KeeperCode Znodes::set_acl(const std::string& path, std::vector<zk::Acl> acl) {
       [&](auto done) { zk_->set_acl(path, std::move(acl), -1, [done](KeeperCode c, const zk::Stat&) { done(c); }); });
 }
 
+KeeperCode Znodes::create_topic(const std::string& name, const broker::TopicNode& node,
+                                const broker::ConfigMap& config) {
+  using Op = client::ZkClient::Op;
+  const std::string topic_path = zkpath::topic(name), config_path = zkpath::config("topics", name);
+  const auto submit = [&](Op write_config) {
+    std::vector<Op> ops;
+    ops.push_back(Op::create(topic_path, broker::encode_topic(node), broker::znode_acl(topic_path, secure_)));
+    ops.push_back(std::move(write_config));
+    return runtime_.wait<KeeperCode>(
+        [&](auto done) { zk_->multi(std::move(ops), [done](KeeperCode c, const auto&) { done(c); }); });
+  };
+  const std::string json = broker::encode_config(config);
+  const Op create_config = Op::create(config_path, json, broker::znode_acl(config_path, secure_));
+  KeeperCode code = submit(create_config);
+  if (code == KeeperCode::kNoNode) {  // no broker has started yet
+    for (const char* parent : {zkpath::kTopics, "/config/topics"}) create(parent, "");
+    code = submit(create_config);
+  }
+  // If it is the topic that exists, this fails in the same way. A configuration without a topic is overwritten.
+  return code == KeeperCode::kNodeExists ? submit(Op::set(config_path, json)) : code;
+}
+
 std::expected<std::optional<broker::TopicNode>, ToolError> Znodes::topic(const std::string& name) {
   KZ_TRY(const std::string data, content(zkpath::topic(name)));
   auto node = broker::decode_topic(data);

@@ -45,6 +45,8 @@ class Znodes {
   zk::KeeperCode remove(const std::string& path, int32_t version = -1);
   zk::KeeperCode set_acl(const std::string& path, std::vector<zk::Acl> acl);
 
+  // Writes the topic's znode and its configuration in one multi. kNodeExists: the topic exists, and nothing is changed.
+  zk::KeeperCode create_topic(const std::string& name, const broker::TopicNode& node, const broker::ConfigMap& config);
   std::expected<std::optional<broker::TopicNode>, ToolError> topic(const std::string& name);
   // In order of id. Racks are all known or an error, unless they do not matter.
   std::expected<std::vector<broker::AssignmentBroker>, ToolError> live_brokers(bool rack_aware);

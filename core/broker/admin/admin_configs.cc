@@ -250,7 +250,9 @@ void AdminManager::alter_stored(std::shared_ptr<Alteration> a) {
             }
             log_.info("Updating {} {} with new configuration : {}", type == "topics" ? "topic" : "broker", entity,
                       without_passwords(*config));
-            write_config(type, entity, *config, alive([this, a, type, entity](ZkCode code) {
+            write_config(r, *config, alive([this, a, type, entity](ZkCode code) {
+                           // Each repetition means that another writer succeeded; its change must not be lost.
+                           if (code == ZkCode::kBadVersion) return alter_stored(a);
                            if (code != ZkCode::kOk) {
                              a->results.push_back(write_error(code));
                              alter_next(a);
@@ -266,19 +268,17 @@ void AdminManager::alter_stored(std::shared_ptr<Alteration> a) {
           }));
 }
 
-void AdminManager::write_config(std::string type, std::string entity, const ConfigMap& config,
+void AdminManager::write_config(const ZkResult& read, const ConfigMap& config,
                                 std::move_only_function<void(ZkCode)> done) {
-  const std::string path = zkpath::config(type, entity);
-  const std::string json = encode_config(config);
-  zk_.set(path, json, -1, alive([this, path, json, d = std::move(done)](const ZkResult& r) mutable {
-            if (r.code != ZkCode::kNoNode) {
-              d(r.code);
-              return;
-            }
-            zk_.create(path, json, ZkMode::kPersistent, alive([e = std::move(d)](const ZkResult& made) mutable {
-                         e(made.code == ZkCode::kNodeExists ? ZkCode::kOk : made.code);
-                       }));
-          }));
+  const ZkCode conflict = read.ok() ? ZkCode::kNoNode : ZkCode::kNodeExists;
+  auto written = alive([conflict, d = std::move(done)](const ZkResult& r) mutable {
+    d(r.code == conflict ? ZkCode::kBadVersion : r.code);
+  });
+  if (read.ok()) {
+    zk_.set(read.path, encode_config(config), read.stat.version, std::move(written));
+  } else {
+    zk_.create(read.path, encode_config(config), ZkMode::kPersistent, std::move(written));
+  }
 }
 
 void AdminManager::note_change(std::string entity_path, std::move_only_function<void(ZkCode)> done) {

@@ -18,6 +18,7 @@ using kafka::ErrorCode;
 namespace {
 
 constexpr int32_t kEndOfDeletionMs = 10'000;  // from the end of its znodes until every broker has heard
+constexpr int kTopicWriteTriesMax = 4;
 
 // A topic was made and got no leader in time. Kafka takes assignments to brokers that do not run, and says no more.
 ApiError leaderless(const NewTopic& topic, const ControllerContext& known) {
@@ -193,14 +194,24 @@ void AdminManager::write_topic(std::shared_ptr<Creation> creation, Assignments a
   TopicNode node;
   if (broker_.config().uses_topic_ids()) node.topic_id = kafka::Uuid::random(rng_);
   for (auto& [index, replicas] : assignments) node.partitions[index].replicas = std::move(replicas);
-  // The configuration first: whoever sees the topic must find it.
-  write_config("topics", name, topic.configs,
-               alive([this, creation, name, node = std::move(node)](ZkCode code) mutable {
-                 if (code != ZkCode::kOk) return end_creation(creation, code);
-                 creation->results.back().id = node.topic_id;
-                 zk_.create(zkpath::topic(name), encode_topic(node), ZkMode::kPersistent,
-                            alive([this, creation](const ZkResult& r) { end_creation(creation, r.code); }));
-               }));
+  creation->results.back().id = node.topic_id;
+  std::vector<ZkOp> ops;
+  ops.push_back(ZkOp::create(zkpath::topic(name), encode_topic(node)));
+  ops.push_back(ZkOp::create(zkpath::config("topics", name), encode_config(topic.configs)));
+  submit_topic(std::move(creation), std::move(ops), 1);
+}
+
+// Of two concurrent creations only the winner's configuration is stored, and no reader sees the topic without it.
+void AdminManager::submit_topic(std::shared_ptr<Creation> creation, std::vector<ZkOp> ops, int tries) {
+  zk_.multi(ops, alive([this, creation, ops, tries](const ZkResult& r) mutable {
+              const bool config_failed = !r.ok() && !r.results.empty() && r.results[0].code == ZkCode::kOk;
+              const bool conflict = config_failed && (r.code == ZkCode::kNodeExists || r.code == ZkCode::kNoNode);
+              if (!conflict) return end_creation(creation, r.code);
+              if (tries == kTopicWriteTriesMax) return end_creation(creation, ZkCode::kBadVersion);
+              // A configuration without a topic is left over from a failed creation, and is overwritten.
+              ops[1].kind = r.code == ZkCode::kNodeExists ? ZkOp::Kind::kSetData : ZkOp::Kind::kCreate;
+              submit_topic(creation, std::move(ops), tries + 1);
+            }));
 }
 
 void AdminManager::end_creation(std::shared_ptr<Creation> creation, ZkCode code) {
@@ -210,8 +221,6 @@ void AdminManager::end_creation(std::shared_ptr<Creation> creation, ZkCode code)
   } else if (code != ZkCode::kOk) {
     log_.warn("Creating topic {} failed: ZooKeeper answered {}", result.name, zk_code_name(code));
     result.error = write_error(code);
-    // Nobody else has made the topic: its configuration must not wait for the next one of this name.
-    zk_.remove(zkpath::config("topics", result.name), -1, [](const ZkResult&) {});
   }
   ++creation->next;
   create_next(std::move(creation));

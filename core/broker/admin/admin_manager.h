@@ -130,6 +130,8 @@ class AdminManager final : public TopicAdmin {
   std::expected<Assignments, ApiError> plan(const NewTopic& topic, int32_t made);
   void check_znodes(std::shared_ptr<Creation> creation, Assignments assignments);
   void write_topic(std::shared_ptr<Creation> creation, Assignments assignments);
+  // One multi: the creation of the topic's znode, then the write of its configuration.
+  void submit_topic(std::shared_ptr<Creation> creation, std::vector<ZkOp> ops, int tries);
   void end_creation(std::shared_ptr<Creation> creation, ZkCode code);
   static ApiError write_error(ZkCode code);
   static ApiError over_quota();
@@ -144,8 +146,8 @@ class AdminManager final : public TopicAdmin {
   ApiError check_alteration(const ConfigAlteration& alteration) const;
   std::expected<ConfigMap, ApiError> altered(const ConfigAlteration& alteration, const ConfigMap& stored) const;
   void alter_next_client(std::shared_ptr<ClientAlterations> all);
-  void write_config(std::string type, std::string entity, const ConfigMap& config,
-                    std::move_only_function<void(ZkCode)> done);
+  // Replaces what `read` found. kBadVersion: another writer changed, created or deleted the znode since.
+  void write_config(const ZkResult& read, const ConfigMap& config, std::move_only_function<void(ZkCode)> done);
   // Tells all brokers, then waits until this one has heard it.
   void note_change(std::string entity_path, std::move_only_function<void(ZkCode)> done);
 
