@@ -53,7 +53,10 @@ class ZkTopics {
     auto topics = names();
     if (!topics) return std::unexpected(topics.error());
     if (classic()) {
-      for (const auto& t : *topics) out_.line(marked(t) ? t + " - marked for deletion" : t);
+      for (const auto& t : *topics) {
+        KZ_TRY(const bool marked, zk_.exists(zkpath::delete_topic(t)));
+        out_.line(marked ? t + " - marked for deletion" : t);
+      }
       return {};
     }
     Rows rows = topic_rows(user_.format);
@@ -167,7 +170,7 @@ class ZkTopics {
       }
       TopicView view;
       view.name = t;
-      view.marked_for_deletion = marked(t);
+      KZ_TRY(view.marked_for_deletion, zk_.exists(zkpath::delete_topic(t)));
       KZ_TRY(const auto config, zk_.config("topics", t));
       for (const auto& [k, v] : config) view.configs.emplace_back(k, v);
       for (const auto& [index, assignment] : node->partitions) {
@@ -205,7 +208,6 @@ class ZkTopics {
     }
     return topics;
   }
-  bool marked(const std::string& t) { return zk_.get(zkpath::delete_topic(t)).code == KeeperCode::kOk; }
   Step check_name(const std::string& name) {
     if (broker::topic_name_problem(name)) {
       return std::unexpected(ToolError{std::string(kErrors) + "InvalidTopicException", name_problem_of_2_7(name), {}});

@@ -125,6 +125,12 @@ std::expected<std::vector<std::string>, ToolError> Znodes::children(const std::s
   return std::move(list.second);
 }
 
+std::expected<bool, ToolError> Znodes::exists(const std::string& path) {
+  const KeeperCode code = get(path).code;
+  KZ_CHECK(read_or_absent(code, path));
+  return code == KeeperCode::kOk;
+}
+
 KeeperCode Znodes::create(const std::string& path, const std::string& data, int32_t flags) {
   const auto once = [&] {
     return runtime_.wait<KeeperCode>([&](auto done) {
@@ -182,8 +188,9 @@ KeeperCode Znodes::create_topic(const std::string& name, const broker::TopicNode
 
 std::expected<std::optional<broker::TopicNode>, ToolError> Znodes::topic(const std::string& name) {
   KZ_TRY(const std::string data, content(zkpath::topic(name)));
+  if (data.empty()) return std::nullopt;
   auto node = broker::decode_topic(data);
-  if (data.empty() || !node) return std::nullopt;
+  if (!node) return std::unexpected(illegal_argument(broker::no_assignment_in(zkpath::topic(name))));
   return *node;
 }
 

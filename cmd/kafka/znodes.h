@@ -38,6 +38,8 @@ class Znodes {
   // These two are empty where there is no such node; any other failure is an error. Children are sorted.
   std::expected<std::string, ToolError> content(const std::string& path);
   std::expected<std::vector<std::string>, ToolError> children(const std::string& path);
+  // A failure other than a missing node is an error.
+  std::expected<bool, ToolError> exists(const std::string& path);
   // Parents are made where there are none.
   zk::KeeperCode create(const std::string& path, const std::string& data, int32_t flags = 0);
   zk::KeeperCode set(const std::string& path, const std::string& data, int32_t version = -1);

@@ -108,25 +108,29 @@ void warn_if_exceeded(ZkConsole& console, const StatsTrack& limit, const StatsTr
 
 // A quota may not stand below or above another.
 Outcome check_relatives(CliSession& session, const std::string& path) {
-  const auto has_limits = [&](const std::string& node, zk::GetChildren2Response& r) {
+  // A failed read is an error; so is a quota at the node, with the given message.
+  const auto check_no_limits = [&](const std::string& node, zk::GetChildren2Response& r,
+                                   std::string message) -> Outcome {
     const KeeperCode code = session.children(node, false, r);
-    return code == KeeperCode::kOk &&
-           std::find(r.children.begin(), r.children.end(), zk::kLimitsNode) != r.children.end();
+    if (code != KeeperCode::kOk && code != KeeperCode::kNoNode) return outcome_of(code, node);
+    if (std::ranges::find(r.children, zk::kLimitsNode) != r.children.end()) return cli_error(std::move(message));
+    return {};
   };
   zk::GetDataResponse top;
   if (session.get(quota_path(path), false, top) != KeeperCode::kNoNode) {
     const Outcome o = visit_tree(session, quota_path(path), false, [&](const std::string& node) -> Outcome {
       zk::GetChildren2Response r;
-      if (node != quota_path(path) && has_limits(node, r))
-        return cli_error(path + " has a child " + node.substr(zk::kQuotaPrefix.size()) + " which has a quota");
-      return {};
+      if (node == quota_path(path)) return {};
+      return check_no_limits(node, r,
+                             path + " has a child " + node.substr(zk::kQuotaPrefix.size()) + " which has a quota");
     });
     if (!o) return o;
   }
   for (size_t slash = path.find('/', 1); slash != std::string::npos; slash = path.find('/', slash + 1)) {
     const std::string above = path.substr(0, slash);
     zk::GetChildren2Response r;
-    if (has_limits(quota_path(above), r)) return cli_error(path + " has a parent " + above + " which has a quota");
+    if (Outcome o = check_no_limits(quota_path(above), r, path + " has a parent " + above + " which has a quota"); !o)
+      return o;
     if (r.children.empty()) break;
   }
   return {};

@@ -103,3 +103,42 @@ def test_names_of_more_than_4_mb_stop_neither_broker_nor_tool(kz, tmp_path):
         cluster.brokers[0].start()
         for server in ("--zookeeper", cluster.zookeeper), ("--bootstrap-server", cluster.bootstrap):
             assert "alice" in kzlib.run(kz, "configs", *server, "--describe", "--entity-type", "users", check=0).stdout
+
+
+def test_delete_topics_names_the_unreadable_znode(dev, znodes, topic):
+    dev.create_topic(topic)
+    with unreadable(znodes, f"/brokers/topics/{topic}"):
+        said = refusal(dev, "topics --bootstrap-server {at} --delete --topic {topic}", at=dev.bootstrap, topic=topic)
+    assert f"NOAUTH to a read of /brokers/topics/{topic}" in said
+
+
+def test_tools_do_not_take_unreadable_or_malformed_znodes_for_absent(kz, tmp_path):
+    server = zklib.ZkServer(kz, tmp_path).start()  # no broker, so that nobody removes the znodes of /admin
+    client = zklib.client(server.address)
+
+    def tool(line, check):
+        done = kzlib.run(kz, *line.format(zk=server.address).split(), check=check)
+        return done.stdout + done.stderr
+
+    try:
+        client.create("/config/topics/t", b'{"version":1,"config":{"segment.ms":"9"}}', makepath=True)  # left over
+        tool("topics --zookeeper {zk} --create --topic t --replica-assignment 0 --config retention.ms=5", 0)
+        assert json.loads(client.get("/config/topics/t")[0])["config"] == {"retention.ms": "5"}
+        assert client.exists("/config/topics/t").mzxid == client.exists("/brokers/topics/t").czxid  # one multi
+        plan = tmp_path / "plan.json"
+        plan.write_text(json.dumps({"version": 1, "partitions": [{"topic": "t", "partition": 0, "replicas": [0]}]}))
+        client.create("/brokers/ids/0", b'{"version":1,"host":"localhost","port":9}', makepath=True)
+        client.ensure_path("/a/b")
+        tool("zk-cli -server {zk} setquota -n 5 /a", 0)
+        for path, line in [("/admin/delete_topics/t", "topics --zookeeper {zk} --list"),
+                           ("/admin/reassign_partitions", f"reassign-partitions --zookeeper {{zk}} --execute --throttle 9 --reassignment-json-file {plan}"),
+                           ("/zookeeper/quota/a", "zk-cli -server {zk} setquota -n 5 /a/b")]:
+            client.ensure_path(path)
+            with unreadable(client, path):
+                assert path in tool(line, 1)
+        assert b"throttled" not in client.get("/config/topics/t")[0] and not client.exists("/zookeeper/quota/a/b")
+        client.set("/brokers/topics/t", b"{")
+        assert "no valid replica assignment" in tool("topics --zookeeper {zk} --describe --topic t", 1)
+    finally:
+        client.stop()
+        server.stop()

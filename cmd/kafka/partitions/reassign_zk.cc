@@ -36,7 +36,8 @@ class ZkReassignments {
     const ReplicaMap proposed = file->replicas();
     KZ_TRY(const ReplicaMap current, replicas_of(topics_of(*file)));
     if (auto there = check_existence(proposed, current); !there) return status_of(there);
-    if (zk_.get(zkpath::kReassign).code == zk::KeeperCode::kOk) return std::unexpected(already_reassigning());
+    KZ_TRY(const bool in_progress, zk_.exists(zkpath::kReassign));
+    if (in_progress) return std::unexpected(already_reassigning());
     ReplicaMap named = current;
     std::erase_if(named, [&](const auto& p) { return !proposed.contains(p.first); });
     put_current_assignment(out_, named);

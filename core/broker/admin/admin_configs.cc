@@ -301,9 +301,7 @@ void AdminManager::read_topic_configs(std::vector<std::string> topics,
     zk_all(zk_, std::move(reads),
            alive([topics = std::move(names), told = std::move(d)](const std::vector<ZkResult>& results) mutable {
              TopicConfigs found;
-             for (size_t i = 0; i < topics.size(); ++i) {
-               if (auto config = stored_config(results[i])) found[topics[i]] = std::move(*config);
-             }
+             for (size_t i = 0; i < topics.size(); ++i) found[topics[i]] = stored_config(results[i]);
              told(found);
            }));
   });

@@ -9,6 +9,7 @@
 #include "core/broker/admin/topic_name.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_batch.h"
+#include "core/broker/zk/zk_reads.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::broker {
@@ -139,6 +140,10 @@ void AdminManager::check_znodes(std::shared_ptr<Creation> creation, Assignments 
       zk_, std::move(reads),
       alive([this, creation, name, risky, refuse,
              assignments = std::move(assignments)](std::vector<ZkResult> r) mutable {
+        if (const auto failed = std::ranges::find_if(r, read_failed); failed != r.end()) {
+          refuse(creation, ErrorCode::kUnknownServerError, read_failure(*failed));
+          return;
+        }
         // Apache's broker refuses a topic that it has just deleted; within its timeout a request can as well wait.
         const bool ending = r[0].ok() || (r[1].code == ZkCode::kNoNode && assignments.empty());
         if (ending && creation->awaited != creation->next) {
@@ -158,10 +163,6 @@ void AdminManager::check_znodes(std::shared_ptr<Creation> creation, Assignments 
         }
         if (r[1].ok()) {
           refuse(creation, ErrorCode::kTopicAlreadyExists, fmt::format("Topic '{}' already exists.", name));
-          return;
-        }
-        if (r[1].code != ZkCode::kNoNode) {
-          refuse(creation, ErrorCode::kUnknownServerError, {});
           return;
         }
         const std::vector<std::string> none;

@@ -6,6 +6,7 @@
 
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_batch.h"
+#include "core/broker/zk/zk_reads.h"
 
 namespace kz::broker {
 
@@ -139,7 +140,9 @@ void AdminManager::delete_topics(std::vector<std::string> topics, int32_t timeou
              const MetadataImagePtr image = broker_.image();
              for (size_t i = 0; i < topics.size(); ++i) {
                const TopicInfo* known = image->topic(topics[i]);
-               if (!r[i].ok()) {
+               if (read_failed(r[i])) {
+                 errors[topics[i]] = {ErrorCode::kUnknownServerError, read_failure(r[i])};
+               } else if (!r[i].ok()) {
                  errors[topics[i]] = {ErrorCode::kUnknownTopicOrPartition, {}};
                } else if (may && !may(known ? static_cast<int32_t>(known->partitions.size()) : 0)) {
                  errors[topics[i]] = over_quota();

@@ -83,8 +83,8 @@ class AdminManager final : public TopicAdmin {
   void inspect(std::move_only_function<void(const ControllerContext&)> look);
   using StoredClients = std::expected<ClientConfigs, std::string>;
   void read_client_configs(std::move_only_function<void(const StoredClients&)> done);
-  // The overrides of topics as stored; without those that could not be read.
-  using TopicConfigs = std::map<std::string, ConfigMap>;
+  // The overrides of topics as stored, or why they could not be read.
+  using TopicConfigs = std::map<std::string, std::expected<ConfigMap, std::string>>;
   void read_topic_configs(std::vector<std::string> topics, std::move_only_function<void(const TopicConfigs&)> done);
   // Changes what is stored there, one entity after the other, and tells all brokers. Answered when this one has heard.
   struct ClientAlteration {

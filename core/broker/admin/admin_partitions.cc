@@ -6,7 +6,9 @@
 #include <algorithm>
 
 #include "core/broker/admin/admin_manager.h"
+#include "core/broker/admin/topic_name.h"
 #include "core/broker/zk/paths.h"
+#include "core/broker/zk/zk_reads.h"
 
 namespace kz::broker {
 
@@ -83,6 +85,12 @@ void AdminManager::grow_next(std::shared_ptr<Growth> growth) {
     return;
   }
   std::string path = zkpath::topic(growth->topics[growth->next].topic);
+  // ZooKeeper would reject the path, which must not look like a failed read.
+  if (topic_name_problem(growth->topics[growth->next].topic)) {
+    ZkResult absent;
+    absent.code = ZkCode::kNoNode;
+    return post([this, growth, absent] { grow(growth, absent); });
+  }
   zk_.get(std::move(path), false, alive([this, growth](const ZkResult& node) { grow(growth, node); }));
 }
 
@@ -96,7 +104,9 @@ void AdminManager::grow(std::shared_ptr<Growth> growth, const ZkResult& node) {
   if (controller_.context().queued_for_deletion(name)) {
     return refuse(ErrorCode::kInvalidTopicException, "The topic is queued for deletion.");
   }
+  if (read_failed(node)) return refuse(ErrorCode::kUnknownServerError, read_failure(node));
   auto topic = node.ok() ? decode_topic(node.data) : fail(Errc::kNotFound);
+  if (node.ok() && !topic) return refuse(ErrorCode::kUnknownServerError, no_assignment_in(node.path));
   if (!topic || topic->partitions.empty()) {
     return refuse(ErrorCode::kUnknownTopicOrPartition, fmt::format("The topic '{}' does not exist.", name));
   }

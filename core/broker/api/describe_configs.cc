@@ -74,8 +74,9 @@ std::expected<std::vector<ConfigEntry>, ApiError> entries_of(Broker& broker, int
     }
     if (!broker.image()->topic(name)) return std::unexpected(ApiError{ErrorCode::kUnknownTopicOrPartition, ""});
     const auto overrides = read.find(name);
-    return broker.configs().describe_topic(overrides != read.end() ? overrides->second
-                                                                   : broker.configs().topic_overrides(name));
+    if (overrides == read.end()) return broker.configs().describe_topic(broker.configs().topic_overrides(name));
+    if (!overrides->second) return std::unexpected(ApiError{ErrorCode::kUnknownServerError, overrides->second.error()});
+    return broker.configs().describe_topic(*overrides->second);
   }
   if (type == kafka::config_resource::kBroker) {
     if (name.empty()) return broker.configs().describe_cluster_default();

@@ -5,6 +5,7 @@
 #include "core/base/sure_answer.h"
 #include "core/broker/controller/controller.h"
 #include "core/broker/zk/paths.h"
+#include "core/broker/zk/zk_reads.h"
 
 namespace kz::broker {
 
@@ -14,7 +15,7 @@ void Controller::add_channel(const BrokerNode& node) {
   if (auto channel = host_.channels(node)) channels_[node.id] = std::move(channel);
 }
 
-// Registrations that cannot be read or are gone are left out.
+// Registrations that are gone or malformed are left out. A live broker whose registration cannot be read stays live.
 Task<BrokerNodes> Controller::read_brokers(std::vector<std::string> ids) {
   std::vector<ZkRequest> reads;
   for (const std::string& id : ids) reads.push_back(ZkRequest::get(std::string(zkpath::kBrokerIds) + "/" + id, true));
@@ -22,7 +23,11 @@ Task<BrokerNodes> Controller::read_brokers(std::vector<std::string> ids) {
   BrokerNodes out;
   for (const ZkResult& node : nodes) {
     const auto id = zkpath::broker_id_of(node.path);
-    if (!node.ok() || !id) continue;
+    if (!id) continue;
+    if (!check_read(node, zkpath::kBrokerIds, ZkWatch::kChildrenChanged) && context_.live.contains(*id)) {
+      out[*id] = context_.live.at(*id);
+    }
+    if (!node.ok()) continue;
     auto info = decode_broker(*id, node.data);
     if (!info) {
       log_.error("The registration of broker {} cannot be read: {}", *id, node.data);
@@ -63,6 +68,7 @@ Task<> Controller::process_broker_change() {
 
 Task<> Controller::process_broker_modified(BrokerId id) {
   const ZkResult r = co_await ask_one(ZkRequest::get(zkpath::broker(id), true));
+  if (!check_read(r, zkpath::broker(id), ZkWatch::kDataChanged)) co_return;
   const auto old = context_.live.find(id);
   auto node = r.ok() ? decode_broker(id, r.data) : fail(Errc::kNotFound);
   if (!node || old == context_.live.end() || node->endpoints == old->second.endpoints) co_return;
@@ -144,6 +150,8 @@ Task<> Controller::process_log_dir_events() {
     const auto id = event.ok() ? decode_log_dir_event(event.data) : fail(Errc::kNotFound);
     if (id && context_.live.contains(*id)) brokers.push_back(*id);
   }
+  // An unreadable notification may be about any broker.
+  if (std::ranges::any_of(events, read_failed)) brokers = context_.live_brokers();
   if (!brokers.empty()) log_.info("Handling log directory failure for brokers {}", fmt::join(brokers, ","));
   // The answers to LeaderAndIsr tell which replicas are lost.
   replicas_online(context_.replicas_on(brokers));
@@ -168,7 +176,9 @@ Task<> Controller::process_isr_changes() {
       if (context_.partition(tp)) changed.insert(tp);
     }
   }
-  const std::vector<TopicPartition> partitions(changed.begin(), changed.end());
+  std::vector<TopicPartition> partitions(changed.begin(), changed.end());
+  // An unreadable notification may be about any partition.
+  if (std::ranges::any_of(events, read_failed)) partitions = context_.all_partitions();
   co_await reread(partitions);
   batch_.add_update_metadata(context_.live_brokers(), partitions);
   batch_.flush();

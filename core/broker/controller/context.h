@@ -58,6 +58,9 @@ class ControllerContext {
   std::set<std::string> to_delete;
   std::set<std::string> deletion_started;
   std::set<std::string> deletion_ineligible;
+  // Their znodes exist, but reading them failed. They are read again later.
+  std::set<std::string> unreadable_topics;
+  std::set<TopicPartition> unreadable_states;
 
   void reset();
   Partition* partition(const TopicPartition& tp);

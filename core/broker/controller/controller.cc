@@ -134,18 +134,6 @@ bool Controller::lost_session(const Results& results) {
   return true;
 }
 
-bool Controller::check_listing(const ZkResult& list) {
-  if (!read_failed(list)) return true;
-  if (!unlisted_.insert(list.path).second) return false;
-  log_.error("The controller cannot follow the cluster. {}", read_failure(list));
-  executor_.after(kReadAgainAfter, [this, alive = std::weak_ptr<int>(alive_), path = list.path] {
-    if (alive.expired()) return;
-    unlisted_.erase(path);
-    on_watch(ZkWatch::kChildrenChanged, path);
-  });
-  return false;
-}
-
 Answer<Controller::Results> Controller::ask(std::vector<ZkRequest> requests) {
   Answer<Results> answer;
   zk_all(zk_, std::move(requests),

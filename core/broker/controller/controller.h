@@ -130,8 +130,16 @@ class Controller final : private ZkPort::Listener {
   // The pause before another try, of which there were `tries`: 10 ms, 20 ms and so on, at most a second.
   Answer<bool> back_off(int tries);
   bool lost_session(const Results& results);
-  // False for a listing that failed and so has set no watch: the event of its path comes again after a pause.
-  bool check_listing(const ZkResult& list);
+
+  // -- reads that fail (failed_reads.cc). Such a read says nothing about the znode, and has set no watch.
+  // False if the read failed: the failure is logged, and `retry` is enqueued after a pause, once for each key.
+  bool check_read(const ZkResult& read, Event retry);
+  // The same; the retry is the event that the watch on `path` would cause.
+  bool check_read(const ZkResult& read, const std::string& path, ZkWatch what);
+  bool check_listing(const ZkResult& list) { return check_read(list, list.path, ZkWatch::kChildrenChanged); }
+  // The same for the state znode of a partition.
+  bool check_state_read(const ZkResult& read, const TopicPartition& tp);
+  Task<> recover_unreadable_states();
 
   // -- election (election.cc)
   Task<> stand_for_election();
@@ -239,7 +247,7 @@ class Controller final : private ZkPort::Listener {
   uint64_t event_id_ = 0;
   bool stopped_ = false;
   TimerId rebalance_timer_ = 0;
-  std::set<std::string> unlisted_;  // paths in the pause of check_listing
+  std::set<std::string> pending_rereads_;  // keys of the events that check_read has scheduled
   std::atomic<bool> active_{false};
   std::atomic<bool> ready_{false};
   std::atomic<BrokerId> active_controller_{-1};

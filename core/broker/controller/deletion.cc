@@ -15,6 +15,7 @@ Task<> Controller::process_topic_deletion() {
   std::vector<std::string> unknown;
   std::vector<std::string> wanted;
   for (std::string& name : list.children) {
+    if (context_.unreadable_topics.contains(name)) continue;
     (context_.topics.contains(name) ? wanted : unknown).push_back(std::move(name));
   }
   if (!unknown.empty()) log_.warn("Ignoring request to delete non-existing topics {}", fmt::join(unknown, ","));

@@ -25,6 +25,8 @@ Task<> Controller::watch_controller() { co_await ask_one(ZkRequest::exists(zkpat
 
 Task<> Controller::controller_changed(bool gone) {
   const ZkResult there = co_await ask_one(ZkRequest::get(zkpath::kController, true));
+  // The retry includes an election, because the znode may be gone by then.
+  if (!check_read(there, zkpath::kController, ZkWatch::kDeleted)) co_return;
   const auto node = there.ok() ? decode_controller(there.data) : fail(Errc::kNotFound);
   active_controller_ = node ? node->broker : -1;
   if (active() && active_controller_ != config_.broker_id) {
@@ -48,6 +50,9 @@ Task<> Controller::elect() {
       log_.debug("Broker {} has been elected as the controller, so stopping the election process.",
                  active_controller());
       co_return;
+    }
+    for (const ZkResult& read : r) {
+      if (!check_read(read, zkpath::kController, ZkWatch::kDeleted)) co_return;
     }
     if (r[1].ok()) {
       const auto epoch = decode_controller_epoch(r[1].data);

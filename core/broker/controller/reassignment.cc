@@ -6,6 +6,7 @@
 
 #include "core/broker/controller/controller.h"
 #include "core/broker/zk/paths.h"
+#include "core/broker/zk/zk_reads.h"
 
 namespace kz::broker {
 
@@ -40,9 +41,10 @@ Task<ZkResult> Controller::read_reassignment_node() {
   while (node.code == ZkCode::kNoNode) {
     // A get leaves no watch on a missing node.
     const ZkResult there = co_await ask_one(ZkRequest::exists(zkpath::kReassign, true));
-    if (!there.ok()) break;
+    if (!check_read(there, zkpath::kReassign, ZkWatch::kDataChanged) || !there.ok()) break;
     node = co_await ask_one(ZkRequest::get(zkpath::kReassign, true));
   }
+  check_read(node, zkpath::kReassign, ZkWatch::kDataChanged);
   co_return node;
 }
 
@@ -150,6 +152,7 @@ Task<ReassignmentErrors> Controller::store_assignments(Assigned next) {
       for (const TopicPartition& tp : partitions) {
         results[tp] =
             topic ? ApiError{} : ApiError{ErrorCode::kUnknownTopicOrPartition, "The partition does not exist."};
+        if (read_failed(node)) results[tp] = {ErrorCode::kUnknownServerError, read_failure(node)};
         if (!topic || topic->partitions[tp.partition] == next[tp]) continue;
         topic->partitions[tp.partition] = next[tp];
         changed = true;

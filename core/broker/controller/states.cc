@@ -77,7 +77,7 @@ Task<> Controller::reread(std::vector<TopicPartition> partitions) {
     ControllerContext::Partition* p = context_.partition(partitions[i]);
     if (!p) continue;
     const auto before = std::exchange(p->leadership, std::nullopt);
-    if (!r[i].ok()) continue;
+    if (!check_state_read(r[i], partitions[i]) || !r[i].ok()) continue;
     if (auto state = decode_partition_state(r[i].data, r[i].stat.version)) {
       p->leadership = std::move(*state);
       p->leadership_zxid = r[i].stat.mzxid;

@@ -11,6 +11,9 @@ namespace kz::broker {
 Task<> Controller::process_topic_change() {
   const ZkResult list = co_await ask_one(ZkRequest::children(zkpath::kTopics, true));
   if (!check_listing(list)) co_return;
+  // They are read again below. Requests to delete them have waited for that.
+  if (!std::exchange(context_.unreadable_topics, {}).empty())
+    on_watch(ZkWatch::kChildrenChanged, zkpath::kDeleteTopics);
   const std::set<std::string_view> names(list.children.begin(), list.children.end());
   std::vector<std::string> deleted;
   for (const auto& [name, topic] : context_.topics) {
@@ -45,6 +48,7 @@ Task<> Controller::process_topic_change() {
 Task<> Controller::take_topics(std::vector<std::string> names, Results nodes) {
   std::vector<ZkOp> ops;
   for (size_t i = 0; i < names.size(); ++i) {
+    if (!check_read(nodes[i], zkpath::kTopics, ZkWatch::kChildrenChanged)) context_.unreadable_topics.insert(names[i]);
     auto node = nodes[i].ok() ? decode_topic(nodes[i].data) : fail(Errc::kNotFound);
     // No directory can have it, and it would be copied for each partition.
     if (names[i].size() > NAME_MAX) node = fail(Errc::kMalformed, "name too long");
@@ -84,6 +88,7 @@ Task<> Controller::new_partitions(std::vector<TopicPartition> partitions) {
 
 Task<> Controller::process_partition_change(std::string topic) {
   const ZkResult r = co_await ask_one(ZkRequest::get(zkpath::topic(topic), true));
+  if (!check_read(r, zkpath::topic(topic), ZkWatch::kDataChanged)) co_return;
   const auto known = context_.topics.find(topic);
   auto node = r.ok() ? decode_topic(r.data) : fail(Errc::kNotFound);
   if (!node || known == context_.topics.end()) co_return;
@@ -111,6 +116,7 @@ Task<> Controller::process_partition_change(std::string topic) {
 
 Task<> Controller::process_preferred_election() {
   const ZkResult r = co_await ask_one(ZkRequest::get(zkpath::kPreferredElection, true));
+  if (!check_read(r, zkpath::kPreferredElection, ZkWatch::kDataChanged)) co_return;
   if (r.ok()) {
     const auto list = decode_partition_list(r.data);
     if (!list) log_.error("{} cannot be read: {}", zkpath::kPreferredElection, r.data);

@@ -115,6 +115,7 @@ Task<> AclStore::reload(std::vector<AclResource> resources) {
   for (size_t i = 0; i < resources.size(); ++i) {
     if (read_failed(lists[i])) {
       hold(resources[i], zk_code_name(lists[i].code));
+      literal_notes_.missed(lists[i]);  // reads all ACLs again later
     } else if (auto acls = decode_acls(lists[i].data)) {
       authorizer_.set(resources[i], std::move(*acls));
     } else {

@@ -42,6 +42,10 @@ std::string no_config_in(const std::string& path) {
                      path);
 }
 
+std::string no_assignment_in(const std::string& path) {
+  return fmt::format("The znode {0} holds no valid replica assignment: correct it (kz zk-cli set {0} JSON)", path);
+}
+
 std::expected<ConfigMap, std::string> stored_config(const ZkResult& r) {
   if (read_failed(r)) return std::unexpected(read_failure(r));
   auto config = decode_config(r.data);

@@ -27,6 +27,8 @@ inline bool session_ended(const ZkResult& r) {
 std::string read_failure(const ZkResult& r);
 // The same for a znode that holds something else than a configuration. Not what: it may be passwords.
 std::string no_config_in(const std::string& path);
+// For the znode of a topic that was read but cannot be decoded.
+std::string no_assignment_in(const std::string& path);
 // Of a get below /config; empty where there is no node.
 std::expected<ConfigMap, std::string> stored_config(const ZkResult& r);
 

@@ -148,6 +148,8 @@ class FakeZkSession final : public ZkPort {
   std::string lose_get;
   // What get and children of these paths answer.
   std::map<std::string, ZkCode> failing;
+  // The same for exists, which needs READ permission only from ZooKeeper 3.8.4 on.
+  std::map<std::string, ZkCode> failing_exists;
   // The next write of this path loses its answer with the connection, and is sent again.
   std::string send_twice;
   // Keeps its ephemerals, as after SIGKILL: nobody hears of it any more.
@@ -191,8 +193,13 @@ class FakeZkSession final : public ZkPort {
     answer(std::move(done), std::move(r));
   }
   void exists(std::string path, bool watch, Done done) override {
-    if (watch) data_.insert(path);
-    answer(std::move(done), look(path));
+    ZkResult r = look(path);
+    if (failing_exists.contains(path)) {
+      r.code = failing_exists.at(path);
+    } else if (watch) {
+      data_.insert(path);
+    }
+    answer(std::move(done), std::move(r));
   }
   void children(std::string path, bool watch, Done done) override {
     ZkResult r = read(path);

@@ -202,5 +202,109 @@ TEST_CASE("unreadable: a new controller waits for brokers and topics, and for no
   }
 }
 
+TEST_CASE("unreadable: admin requests name the znode, and do not call the topic unknown") {
+  HinderedNode n;
+  const std::string path = zkpath::topic("t");
+  n.session->failing[path] = n.session->failing_exists[path] = ZkCode::kNoAuth;
+  const auto check = [&](const auto& result) {
+    CHECK(result.error_code == ErrorCode::kUnknownServerError);
+    CHECK(text(result.error_message).contains("NOAUTH to a read of " + path));
+  };
+  kafka::DeleteTopicsRequest deletion;
+  deletion.topics.push_back({"t", {}});
+  check(n.ask<kafka::DeleteTopicsResponse>(deletion).responses.at(0));
+  kafka::CreatePartitionsRequest growth;
+  growth.topics.push_back({"t", 2, std::nullopt});
+  check(n.ask<kafka::CreatePartitionsResponse>(growth).results.at(0));
+  kafka::AlterPartitionReassignmentsRequest move;
+  move.topics.push_back({"t", {{0, std::vector<int32_t>{7}}}});
+  check(n.ask<kafka::AlterPartitionReassignmentsResponse>(move).responses.at(0).partitions.at(0));
+}
+
+TEST_CASE("unreadable: no topic is created unless collisions and a pending deletion are ruled out") {
+  HinderedNode n;
+  SUBCASE("the list of topics") { n.session->failing[zkpath::kTopics] = ZkCode::kMarshalling; }
+  SUBCASE("the deletion marker") { n.session->failing_exists[zkpath::delete_topic("a.b")] = ZkCode::kNoAuth; }
+  CHECK(n.create("a.b").error_code == ErrorCode::kUnknownServerError);
+  CHECK_FALSE(n.zk.has(zkpath::topic("a.b")));
+}
+
+TEST_CASE("unreadable: the configuration of a topic on other brokers is not described as the default") {
+  HinderedNode n;
+  MetadataUpdate update = n.data.cluster();
+  update.topics.push_back({"far", {1, 1}, {{0, PartitionInfo{9, 0, 0, 0, {9}, {9}, {}}}}});
+  n.data.broker->apply_metadata(update);
+  n.session->failing["/config/topics/far"] = ZkCode::kNoAuth;
+  kafka::DescribeConfigsRequest request;
+  request.resources.push_back({2, "far", std::nullopt});
+  CHECK(n.ask<kafka::DescribeConfigsResponse>(request).results.at(0).error_code == ErrorCode::kUnknownServerError);
+}
+
+TEST_CASE("unreadable: a broker is not taken for dead") {
+  HinderedNode n;
+  n.session->failing[zkpath::broker(7)] = ZkCode::kNoAuth;
+  n.write(zkpath::broker(8), n.zk.data(zkpath::broker(7)));
+  CHECK(n.member->controller().context().live_brokers() == std::vector<BrokerId>{7, 8});
+}
+
+TEST_CASE("unreadable: a new controller takes over a topic or a partition state once it can read it") {
+  for (const std::string& path : {zkpath::topic("t"), zkpath::state({"t", 0})}) {
+    HinderedNode n;
+    n.session->failing[path] = ZkCode::kNoAuth;
+    n.new_session();
+    REQUIRE(n.member->controller().ready());
+    n.end_failures();
+    const auto* partition = n.member->controller().context().partition({"t", 0});
+    REQUIRE(partition != nullptr);
+    CHECK(partition->state == PartitionState::kOnline);
+  }
+}
+
+TEST_CASE("unreadable: the request to delete a topic is kept until the topic can be read") {
+  HinderedNode n;
+  n.session->failing[zkpath::topic("t")] = ZkCode::kNoAuth;
+  n.new_session();
+  n.write(zkpath::delete_topic("t"), "");
+  n.data.reactor.advance(3 * kReadAgainAfter);
+  CHECK(n.zk.has(zkpath::delete_topic("t")));
+  n.end_failures();
+  CHECK_FALSE(n.zk.has(zkpath::topic("t")));
+}
+
+TEST_CASE("unreadable: the controller reads new partitions and admin znodes again") {
+  HinderedNode n;
+  n.session->failing = {{zkpath::topic("t"), ZkCode::kNoAuth},
+                        {zkpath::kPreferredElection, ZkCode::kNoAuth},
+                        {zkpath::kReassign, ZkCode::kNoAuth}};
+  TopicNode topic = *decode_topic(n.zk.data(zkpath::topic("t")));
+  topic.partitions[1].replicas = {7};
+  n.write(zkpath::topic("t"), encode_topic(topic));
+  n.write(zkpath::kPreferredElection, encode_partition_list({{"t", 0}}));
+  n.write(zkpath::kReassign, R"({"version":1,"partitions":[]})");
+  n.end_failures();
+  CHECK(n.zk.has(zkpath::state({"t", 1})));
+  CHECK_FALSE(n.zk.has(zkpath::kPreferredElection));
+  CHECK_FALSE(n.zk.has(zkpath::kReassign));
+}
+
+TEST_CASE("unreadable: the controller does not resign because it cannot read /controller") {
+  HinderedNode n;
+  n.session->failing[zkpath::kController] = ZkCode::kNoAuth;
+  n.write(zkpath::kController, n.zk.data(zkpath::kController));
+  CHECK(n.member->controller().ready());
+  n.session->remove(zkpath::kController, -1, [](const ZkResult&) {});
+  n.end_failures();
+  CHECK(n.zk.has(zkpath::kController));
+}
+
+TEST_CASE("unreadable: an ISR change reaches the metadata although its notification cannot be read") {
+  HinderedNode n;
+  const std::string state = zkpath::state({"t", 0}), notification = "/isr_change_notification/isr_change_0000000000";
+  n.write(state, n.zk.data(state));
+  n.session->failing[notification] = ZkCode::kNoAuth;
+  n.write(notification, encode_partition_list({{"t", 0}}));
+  CHECK(n.data.broker->image()->partition("t", 0)->partition_epoch == n.zk.stat(state).version);
+}
+
 }  // namespace
 }  // namespace kz::broker::test

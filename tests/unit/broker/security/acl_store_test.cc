@@ -190,6 +190,20 @@ TEST_CASE("notes that cannot be read or listed only delay a list") {
   }
 }
 
+TEST_CASE("a revocation takes effect once its list can be read again") {
+  Stores s;
+  s.start(0);
+  s.start(1);
+  s.create(0, {binding("t", "a")});
+  s.sessions[1].failing["/kafka-acl/Topic/t"] = ZkCode::kNoAuth;
+  s.stores[0].remove({AclFilter{}}, [](const auto&) {});
+  s.executor.run();
+  REQUIRE(s.may_read(1, "a", "t"));
+  s.sessions[1].failing.clear();
+  s.executor.advance(kReadAgainAfter);
+  CHECK_FALSE(s.may_read(1, "a", "t"));
+}
+
 TEST_CASE("an entry with an empty host is for nobody and spoils no list") {
   Stores s;
   s.start(0);

@@ -1,0 +1,55 @@
+// What the controller does when ZooKeeper fails a read, for example because of an ACL or jute.maxbuffer.
+#include <utility>
+
+#include "core/broker/controller/controller.h"
+#include "core/broker/zk/zk_reads.h"
+
+namespace kz::broker {
+
+bool Controller::check_read(const ZkResult& read, Event retry) {
+  if (!read_failed(read)) return true;
+  if (!pending_rereads_.insert(retry.key).second) return false;
+  log_.error("The controller cannot follow the cluster. {}", read_failure(read));
+  executor_.after(kReadAgainAfter, [this, alive = std::weak_ptr<int>(alive_), event = std::move(retry)]() mutable {
+    if (alive.expired()) return;
+    pending_rereads_.erase(event.key);
+    enqueue(std::move(event));
+  });
+  return false;
+}
+
+bool Controller::check_read(const ZkResult& read, const std::string& path, ZkWatch what) {
+  if (!read_failed(read)) return true;
+  // The event owns this closure, and outlives its task.
+  return check_read(read, {"reread-" + path, [this, path, what]() -> Task<> {
+                             on_watch(what, path);
+                             co_return;
+                           }});
+}
+
+bool Controller::check_state_read(const ZkResult& read, const TopicPartition& tp) {
+  if (!read_failed(read)) return true;
+  context_.unreadable_states.insert(tp);
+  return check_read(read, {"reread-states", [this] { return recover_unreadable_states(); }, true});
+}
+
+// The controller has left these partitions alone since, so they may have missed an election or a broker's start.
+Task<> Controller::recover_unreadable_states() {
+  const std::set<TopicPartition> unreadable = std::exchange(context_.unreadable_states, {});
+  std::vector<TopicPartition> partitions(unreadable.begin(), unreadable.end());
+  std::erase_if(partitions, [this](const TopicPartition& tp) { return context_.queued_for_deletion(tp.topic); });
+  co_await reread(partitions);
+  for (const TopicPartition& tp : partitions) {
+    ControllerContext::Partition* p = context_.partition(tp);
+    if (!p || !p->leadership) continue;
+    const bool led = context_.replica_online(p->leadership->leader, tp);
+    p->state = led ? PartitionState::kOnline : PartitionState::kOffline;
+    std::vector<BrokerId> replicas = p->assignment.replicas;
+    std::erase_if(replicas, [this](BrokerId id) { return !context_.live.contains(id); });
+    if (led) batch_.add_leader_and_isr(replicas, tp, false);
+  }
+  batch_.flush();
+  co_await elect_offline_of(std::move(partitions));
+}
+
+}  // namespace kz::broker
