@@ -46,7 +46,9 @@ struct LogConfig {
   std::string compression_type = "producer";
   bool preallocate = false;
   bool message_timestamp_is_append_time = false;  // message.timestamp.type=LogAppendTime
-  int64_t message_timestamp_difference_max_ms = INT64_MAX;
+  // How far a record's CreateTime may be behind and ahead of the broker's clock.
+  int64_t message_timestamp_before_max_ms = INT64_MAX;
+  int64_t message_timestamp_after_max_ms = INT64_MAX;
   bool message_downconversion = true;
 
   // The age at which a segment ends. Nothing in the active one is compacted, so that a largest lag ends it too

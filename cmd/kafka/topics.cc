@@ -247,7 +247,7 @@ class ApiTopics {
 };
 
 std::expected<int, ToolError> api_steps(Tool& tool, const std::string& action) {
-  const auto options = read_topic_options(tool.options, tool.out);
+  const auto options = read_topic_options(tool.options, tool.out, /*broker_validates=*/true);
   if (!options) return std::unexpected(options.error());
   ApiTopics topics(tool, *options);
   if (action == "alter") return topics.alter();

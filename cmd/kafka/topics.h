@@ -41,8 +41,10 @@ struct TopicOptions {
 std::span<const Option> topic_option_table();
 // The message of a usage error, or empty.
 std::string topic_usage_problem(const Parsed& parsed, bool zookeeper);
-// Parses and checks the values; warnings of the original go to out.
-std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& parsed, Output& out);
+// Parses and checks the values; warnings of the original go to out. broker_validates: the request goes to a broker,
+// which may know configuration keys that kz does not.
+std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& parsed, Output& out,
+                                                          bool broker_validates = false);
 // Of a configuration that broker::validate_topic_config refused.
 ToolError config_error(std::string message);
 

@@ -118,9 +118,10 @@ std::expected<std::map<int32_t, std::vector<int32_t>>, ToolError> parse_assignme
   return out;
 }
 
-// "k=v" items, checked as LogConfig does on the client's side.
+// "k=v" items, checked as LogConfig does on the client's side. With a broker, what depends on its release is left to
+// it.
 std::expected<std::vector<std::pair<std::string, std::string>>, ToolError> parse_configs(
-    const std::vector<std::string>& items, Output& out) {
+    const std::vector<std::string>& items, bool broker_validates, Output& out) {
   std::vector<std::pair<std::string, std::string>> configs;
   broker::ConfigMap map;
   for (const std::string& item : items) {
@@ -133,7 +134,15 @@ std::expected<std::vector<std::pair<std::string, std::string>>, ToolError> parse
     configs.emplace_back(trim(item.substr(0, eq)), trim(item.substr(eq + 1)));
     map[configs.back().first] = configs.back().second;
   }
-  if (auto valid = broker::validate_topic_config(map); !valid) return std::unexpected(config_error(valid.error()));
+  broker::ConfigMap checked = map;
+  if (broker_validates) {
+    std::erase_if(checked, [](const auto& entry) {
+      const auto keys = broker::topic_config_keys();
+      const auto key = std::ranges::find(keys, entry.first, &broker::ConfigKey::name);
+      return key == keys.end() || key->constraint.kind == broker::Constraint::Kind::kVersion;
+    });
+  }
+  if (auto valid = broker::validate_topic_config(checked); !valid) return std::unexpected(config_error(valid.error()));
   if (auto it = map.find("message.format.version"); it != map.end()) {
     out.line("WARNING: The configuration message.format.version=" + it->second +
              " is specified. This configuration will be ignored if the version is newer than the "
@@ -224,7 +233,7 @@ std::string topic_usage_problem(const Parsed& p, bool zookeeper) {
   return {};
 }
 
-std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& p, Output& out) {
+std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& p, Output& out, bool broker_validates) {
   TopicOptions o;
   o.topic = p.maybe("topic");
   if (const auto id = p.maybe("topic-id")) {
@@ -246,7 +255,7 @@ std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& p, Outpu
     if (!assignment) return std::unexpected(assignment.error());
     o.assignment = std::move(*assignment);
   }
-  auto configs = parse_configs(p.all("config"), out);
+  auto configs = parse_configs(p.all("config"), broker_validates, out);
   if (!configs) return std::unexpected(configs.error());
   o.configs = std::move(*configs);
   for (const std::string& name : p.all("delete-config")) {

@@ -234,10 +234,12 @@ class ZkTopics {
         "WARNING: Altering topic configuration from this script has been deprecated and may be removed in future "
         "releases.");
     out_.line("         Going forward, please use kafka-configs.sh for this functionality");
-    KZ_TRY(broker::ConfigMap map, zk_.config("topics", t));
+    KZ_TRY(const broker::ConfigMap stored, zk_.config("topics", t));
+    broker::ConfigMap map = stored;
     for (const auto& [k, v] : o_.configs) map[k] = v;
     for (const auto& k : o_.delete_configs) map.erase(k);
-    if (auto valid = broker::validate_topic_config(map); !valid) return std::unexpected(config_error(valid.error()));
+    if (auto valid = broker::validate_topic_config(map, stored); !valid)
+      return std::unexpected(config_error(valid.error()));
     if (dry_run() && user_.held_back("change the configuration of topic " + t)) return {};
     if (auto done = zk_.change_config("topics", t, map); !done) return done;
     out_.line("Updated config for topic " + t + ".");

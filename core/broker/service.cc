@@ -67,6 +67,13 @@ Broker::Broker(BrokerConfigs& configs, LogStore& store, BrokerId id, std::string
 Broker::~Broker() = default;
 
 void Broker::set_topic_overrides(const std::string& topic, std::map<std::string, std::string> overrides) {
+  const ConfigMap before = configs_.topic_overrides(topic);
+  for (const auto& [key, value] : overrides) {
+    if (const auto known = before.find(key); known != before.end() && known->second == value) continue;
+    if (const std::string why = ignored_topic_override(key, value); !why.empty()) {
+      log_.warn("Configuration {} of topic {} is stored and has no effect: {}", key, topic, why);
+    }
+  }
   configs_.set_topic(topic, std::move(overrides));
   replicas_.set_topic_config(topic, configs_.log_config(topic));
 }

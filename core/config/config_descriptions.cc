@@ -115,6 +115,21 @@ std::vector<ConfigEntry> BrokerConfigs::describe_topic(const ConfigMap& override
       if (!entry.synonyms.empty()) entry.source = entry.synonyms.front().source;
       out.push_back(std::move(entry));
     }
+    // Keys of newer releases. Tools delete only keys that they find described.
+    for (const auto& [name, value] : overrides) {
+      if (std::ranges::find(kTopicEntryOrder, name) != std::end(kTopicEntryOrder)) continue;
+      const ConfigKey* key = find_topic_key(name);
+      ConfigEntry& entry = out.emplace_back();
+      entry.name = name;
+      entry.source = ConfigSource::kTopicConfig;
+      entry.sensitive = !key;  // an unknown key may hold a plugin's secret
+      if (key) {
+        entry.type = static_cast<int8_t>(key->type);
+        entry.documentation = key->documentation;
+        entry.value = value;
+      }
+      entry.synonyms.push_back({name, entry.value, ConfigSource::kTopicConfig});
+    }
     return out;
   });
 }

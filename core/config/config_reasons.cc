@@ -7,6 +7,7 @@ namespace kz::broker {
 namespace {
 
 constexpr std::string_view kKerberos = "Kerberos is not served";
+constexpr std::string_view kTieredStorage = "there is no tiered storage";
 constexpr std::string_view kJvm = "there is no JVM, so no Java classes and no JMX";
 constexpr std::string_view kSizing =
     "requests run on the network threads and wait in no queue or purgatory that has a size";
@@ -20,14 +21,17 @@ constexpr Reason kReasons[] = {
     {"auto.include.jmx.reporter", kJvm},
     {"background.threads", kSizing},
     {"client.quota.callback.class", kJvm},
+    {"compression.", "the broker compresses at each codec's default level"},
     {"delete.records.purgatory.", kSizing},
     {"early.start.listeners", "all listeners start together"},
     {"fetch.purgatory.", kSizing},
     {"kafka.metrics.", kJvm},
+    {"local.retention.", kTieredStorage},
     {"log.message.format.version", "batches are always written in format 2"},
     {"metric", kJvm},
     {"producer.purgatory.", kSizing},
     {"queued.max.requests", kSizing},
+    {"remote.", kTieredStorage},
     {"sasl.kerberos.", kKerberos},
     {"sasl.login.refresh.", "sasl.login.refresh.window.factor alone says when a broker renews its token"},
     {"sasl.login.", "an identity provider has ten seconds for connection and answer together"},

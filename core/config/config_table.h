@@ -59,6 +59,9 @@ struct ConfigKey {
 
 std::span<const ConfigKey> broker_config_keys();  // sorted by name
 std::span<const ConfigKey> topic_config_keys();   // sorted by name
+// Topic keys that Kafka 3.5 to 3.9 added. find_topic_key knows them; DescribeConfigs lists them only where they are
+// set.
+std::span<const ConfigKey> newer_topic_config_keys();
 const ConfigKey* find_broker_key(std::string_view name);
 const ConfigKey* find_topic_key(std::string_view name);
 // A broker key, also with the name of one listener in front (listener_config_base).
@@ -107,8 +110,11 @@ struct ConfigProblem {
 using ConfigMap = std::map<std::string, std::string>;
 
 // A topic's overrides: unknown keys ("Unknown topic config name: x"), types, ranges, retention and compaction rules of
-// LogConfig.validate. The error is the text of Java's InvalidConfigurationException.
-std::expected<void, std::string> validate_topic_config(const ConfigMap& overrides);
+// LogConfig.validate. The error is the text of Java's InvalidConfigurationException. An entry that `stored` has with
+// the same value is accepted as it is: a newer broker may have written it, and it must not block changes of other keys.
+std::expected<void, std::string> validate_topic_config(const ConfigMap& overrides, const ConfigMap& stored = {});
+// Why a topic's stored override has no effect in this broker; empty if it has.
+std::string ignored_topic_override(const std::string& name, const std::string& value);
 
 // KAFKA_LISTENERS=... -> listeners=...: the convention of Kafka's container images. Variables that name no key (or only
 // the JVM's start scripts' options) are left out. environment: "NAME=value" strings.

@@ -81,7 +81,12 @@ LogConfig effective_log_config(const KafkaConfig& broker, const ConfigMap& overr
   out.compression_type = text("compression.type");
   out.preallocate = flag("preallocate");
   out.message_timestamp_is_append_time = text("message.timestamp.type") == "LogAppendTime";
-  out.message_timestamp_difference_max_ms = number("message.timestamp.difference.max.ms");
+  const auto timestamp_limit = [&](std::string_view name) {  // KIP-937
+    return values.contains(name) && number(name) != INT64_MAX ? number(name)
+                                                              : number("message.timestamp.difference.max.ms");
+  };
+  out.message_timestamp_before_max_ms = timestamp_limit("message.timestamp.before.max.ms");
+  out.message_timestamp_after_max_ms = timestamp_limit("message.timestamp.after.max.ms");
   out.message_downconversion = flag("message.downconversion.enable");
   return out;
 }

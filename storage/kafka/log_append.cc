@@ -25,7 +25,8 @@ kafka::ValidationRules Log::rules_for(const LogConfig& config, AppendOrigin orig
   rules.client = origin == AppendOrigin::kClient;
   rules.compacted = config.compact;
   rules.append_time = config.message_timestamp_is_append_time;
-  rules.timestamp_difference_max_ms = config.message_timestamp_difference_max_ms;
+  rules.timestamp_before_max_ms = config.message_timestamp_before_max_ms;
+  rules.timestamp_after_max_ms = config.message_timestamp_after_max_ms;
   rules.max_message_bytes = config.max_message_bytes;
   if (config.compression_type == "uncompressed")
     rules.target_codec = kafka::Codec::kNone;

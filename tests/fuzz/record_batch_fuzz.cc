@@ -81,7 +81,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   rules.append_time = (choice & 8) != 0;
   rules.produce_version = (choice & 16) != 0 ? 2 : 9;
   if ((choice & 32) != 0) rules.target_codec = Codec::kLz4;
-  if ((choice & 64) != 0) rules.timestamp_difference_max_ms = 1000;
+  if ((choice & 64) != 0) rules.timestamp_before_max_ms = rules.timestamp_after_max_ms = 1000;
   BatchValidator validator;
   const auto valid = validator.validate(bytes, rules);
   if (!valid) return 0;

@@ -228,6 +228,7 @@ std::vector<std::string> config_key_names() {
   std::vector<std::string> names;
   for (const auto& k : broker::broker_config_keys()) names.emplace_back(k.name);
   for (const auto& k : broker::topic_config_keys()) names.emplace_back(k.name);
+  for (const auto& k : broker::newer_topic_config_keys()) names.emplace_back(k.name);
   for (const auto& k : client_keys()) names.emplace_back(k.key.name);
   for (const auto& k : kQuotaKeys) names.emplace_back(k.name);
   for (const auto& k : zk::config_keys()) {

@@ -111,7 +111,8 @@ class ZkConfigs {
     const ZkEntities entity = entities_of(r_);
     auto added = stored_form(entity);
     if (!added) return std::unexpected(added.error());
-    KZ_TRY(broker::ConfigMap configs, zk_.config(entity.root.type, entity.path()));
+    KZ_TRY(const broker::ConfigMap stored, zk_.config(entity.root.type, entity.path()));
+    broker::ConfigMap configs = stored;
     const std::string planned = planned_changes(r_, configs);
     std::vector<std::string> unknown;
     std::copy_if(r_.remove.begin(), r_.remove.end(), std::back_inserter(unknown),
@@ -125,7 +126,7 @@ class ZkConfigs {
         return std::unexpected(ToolError("org.apache.kafka.common.errors.UnknownTopicOrPartitionException",
                                          "Topic '" + r_.name() + "' does not exist."));
       }
-      if (auto valid = broker::validate_topic_config(configs); !valid) {
+      if (auto valid = broker::validate_topic_config(configs, stored); !valid) {
         return std::unexpected(config_error(valid.error()));
       }
     }

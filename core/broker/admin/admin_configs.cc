@@ -206,7 +206,7 @@ std::expected<ConfigMap, ApiError> AdminManager::altered(const ConfigAlteration&
       if (!named) closed->emplace(name, stored.at(name));  // another secret may be the right one
     }
     return std::move(*closed);
-  } else if (auto valid = validate_topic_config(out); !valid) {
+  } else if (auto valid = validate_topic_config(out, stored); !valid) {
     // Java's ConfigException is wrapped with the resource's name, its InvalidConfigurationException is not.
     const bool plain = valid.error().starts_with("Unknown topic config name") || valid.error().starts_with("conflict");
     std::string text = plain ? std::move(valid.error())

@@ -84,15 +84,17 @@ void BatchValidator::note_record_error(const ValidationRules& rules, const Batch
   if (rules.compacted && !record.has_key) {
     out.add_error("Compacted topic cannot accept message without key in topic partition {}.", rules.topic_partition);
   } else if (!rules.append_time && timestamp != kNoTimestamp &&
-             too_far(timestamp, rules.now_ms, rules.timestamp_difference_max_ms)) {
+             too_far(timestamp, rules.now_ms,
+                     timestamp < rules.now_ms ? rules.timestamp_before_max_ms : rules.timestamp_after_max_ms)) {
     out.timestamp_error = true;
-    const auto difference = static_cast<uint64_t>(rules.timestamp_difference_max_ms);
+    const auto before = static_cast<uint64_t>(rules.timestamp_before_max_ms);
+    const auto after = static_cast<uint64_t>(rules.timestamp_after_max_ms);
     const auto now = static_cast<uint64_t>(rules.now_ms);  // Java's sums wrap too
     out.add_error(
         "Timestamp {} of message with offset {} is out of range. The timestamp should be "
         "within [{}, {}]",
-        timestamp, batch.base_offset() + record.offset_delta, static_cast<int64_t>(now - difference),
-        static_cast<int64_t>(now + difference));
+        timestamp, batch.base_offset() + record.offset_delta, static_cast<int64_t>(now - before),
+        static_cast<int64_t>(now + after));
   } else if (batch.log_append_time()) {
     out.timestamp_error = true;
     out.add_error("Invalid timestamp type in message. Producer should not set timestamp type to LogAppendTime.");
@@ -106,7 +108,8 @@ const char* BatchValidator::walk(Records& records, const BatchView& batch, const
   const bool append_time = batch.log_append_time();
   const int64_t batch_time = batch.max_timestamp();
   // With no limit on timestamps the subtraction cannot fail; the common case compares nothing but the key flag.
-  const bool bounded = !rules.append_time && rules.timestamp_difference_max_ms != INT64_MAX;
+  const bool bounded =
+      !rules.append_time && std::min(rules.timestamp_before_max_ms, rules.timestamp_after_max_ms) != INT64_MAX;
   WalkedRecord record;
   for (out.index = 0; out.index < count; ++out.index) {
     if (const char* why = records.next(record); why != nullptr) return why;

@@ -22,7 +22,8 @@ struct ValidationRules {
   bool client = true;                // from a producer; false: from a coordinator of this broker
   bool compacted = false;
   bool append_time = false;  // message.timestamp.type=LogAppendTime
-  int64_t timestamp_difference_max_ms = INT64_MAX;
+  int64_t timestamp_before_max_ms = INT64_MAX;
+  int64_t timestamp_after_max_ms = INT64_MAX;
   int64_t max_message_bytes = 1048588;
   std::optional<Codec> target_codec;  // compression.type; nullopt = producer
   int16_t produce_version = 9;        // 3 and above: exactly one v2 batch

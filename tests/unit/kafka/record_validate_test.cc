@@ -201,7 +201,7 @@ TEST_CASE("keys on compacted topics, timestamps, record errors with their index"
 
     for (const int64_t t : {kNow, kNow + 101, kNow - 101, kNow - 100, int64_t{-1}}) b.append(t, as_bytes("k"), {});
     auto bounded = rules();
-    bounded.timestamp_difference_max_ms = 100;
+    bounded.timestamp_before_max_ms = bounded.timestamp_after_max_ms = 100;
     bounded.compacted = true;
     v = run(b.finish(), bounded);
     CHECK(v.code == ErrorCode::kInvalidTimestamp);
@@ -339,7 +339,7 @@ TEST_CASE("a batch whose offsets do not fit into an int is refused, whoever sent
 
 TEST_CASE("invalid records are all counted, but not all listed") {
   auto r = rules();
-  r.now_ms = r.timestamp_difference_max_ms = 0;
+  r.now_ms = r.timestamp_before_max_ms = r.timestamp_after_max_ms = 0;
   CHECK(run(simple(Codec::kZstd, 20'000), r).records.size() == 10'000);
   BatchBuilder b({.codec = Codec::kZstd});
   for (int i = 0; i < 20'000; ++i) b.append(0, std::nullopt, {});
