@@ -205,14 +205,22 @@ Result<TimestampOffset> Log::search_timestamp(int64_t timestamp, std::shared_ptr
 }
 
 Result<TimestampOffset> Log::find_max_timestamp() {
-  if (offline()) return fail(Errc::kIo, "log directory is offline");
-  TimestampOffset best;
-  for (const auto& segment : segment_list()) {
-    const TimeEntry t = segment->max_timestamp();
-    if (t.timestamp > best.timestamp) best = {t.timestamp, t.offset, -1};
-  }
-  if (best.timestamp >= 0) best.leader_epoch = latest_epoch();
-  return best;
+  return despite_changes([&](std::shared_ptr<Segment>& in) -> Result<TimestampOffset> {
+    if (offline()) return fail(Errc::kIo, "log directory is offline");
+    TimestampOffset best;
+    for (const auto& segment : segment_list()) {
+      const TimeEntry t = segment->max_timestamp();
+      if (t.timestamp <= best.timestamp) continue;
+      best = {t.timestamp, t.offset, -1};
+      in = segment;
+    }
+    if (best.timestamp < 0) return best;
+    // The time index identifies only the batch: its offset is often that of the batch's last record (KAFKA-16310).
+    KZ_TRY(const auto record, in->find_by_timestamp(best.timestamp, in->base(), in->size()));
+    if (record) return *record;
+    best.leader_epoch = epoch_for_offset(best.offset);
+    return best;
+  });
 }
 
 std::vector<SegmentTime> Log::segment_times() const {
