@@ -45,6 +45,7 @@ void PeerProbe::on_connected(ConnId conn) {
 }
 
 void PeerProbe::on_frame(ConnId conn, Slice frame) {
+  if (stage_ == Stage::kClosingSession) return finish(PeerKind::kZooKeeper);
   const auto response = zk::decode_connect_response(frame);
   if (!response || response->protocol_version != 0 || !response->password || response->password->size() != 16) {
     return next();
@@ -53,19 +54,22 @@ void PeerProbe::on_frame(ConnId conn, Slice frame) {
   Buffer close;
   close.i32(1);
   close.i32(static_cast<int32_t>(zk::OpCode::kCloseSession));
+  // Closing the connection now would drop the request unsent.
+  stage_ = Stage::kClosingSession;
   connector_.send(conn, Chain(close.to_slice()));
-  finish(PeerKind::kZooKeeper);
 }
 
 void PeerProbe::on_closed(ConnId conn, Error, std::string first_bytes) {
   if (conn != conn_) return;
   conn_ = 0;
+  if (stage_ == Stage::kClosingSession) return finish(PeerKind::kZooKeeper);
   if (!reached_) return finish(PeerKind::kNobody);
   const PeerKind kind = recognise_peer(first_bytes);
   kind == PeerKind::kUnknown ? next() : finish(kind);
 }
 
 void PeerProbe::next() {
+  if (stage_ == Stage::kClosingSession) return finish(PeerKind::kZooKeeper);
   if (conn_ != 0) connector_.close(std::exchange(conn_, 0));
   executor_.cancel(std::exchange(timer_, 0));
   stage_ == Stage::kZooKeeper ? open(Stage::kHttp) : finish(PeerKind::kUnknown);

@@ -18,7 +18,7 @@ class PeerProbe final : private ConnectionHandler {
   void ask(const std::string& host, uint16_t port, std::function<void(PeerKind)> done);
 
  private:
-  enum class Stage : uint8_t { kZooKeeper, kHttp };
+  enum class Stage : uint8_t { kZooKeeper, kClosingSession, kHttp };
   void on_connected(ConnId conn) override;
   void on_frame(ConnId conn, Slice frame) override;
   void on_closed(ConnId conn, Error why, std::string first_bytes) override;

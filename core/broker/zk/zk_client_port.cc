@@ -77,7 +77,11 @@ void ZkClientPort::on_event(client::ZkEvent event) {
     case client::ZkEvent::kConnected:
       failed_attempts_ = 0;
       hints_.clear();
-      scout_.reset();
+      if (!first_) {
+        log_.info("Reconnected to ZooKeeper at {} with {} session 0x{:x}", client_.server(),
+                  client_.session_id() == known_session_ ? "the existing" : "the new",
+                  static_cast<uint64_t>(client_.session_id()));
+      }
       if (client_.session_id() == known_session_) return;
       known_session_ = client_.session_id();
       on_new_session_({known_session_, client_.password()});
@@ -136,13 +140,26 @@ void ZkClientPort::look_for_cluster() {
       client_.give_up_session();
     });
   };
-  scout_->set_listener([this, dismiss](client::ZkEvent event) {
-    if (event != client::ZkEvent::kConnected) return dismiss(false);
-    scout_->exists("/brokers/ids", {}, [this, dismiss](zk::KeeperCode code, const zk::Stat&) {
-      if (code != zk::KeeperCode::kNoNode) return dismiss(false);
-      scout_->set_listener([dismiss](client::ZkEvent) { dismiss(true); });
-      scout_->close();
-    });
+  // Once the probe has a session it is dismissed only after closing it, also if the main session is back meanwhile.
+  auto empty = std::make_shared<bool>(false);
+  scout_->set_listener([this, dismiss, empty, connected = false](client::ZkEvent event) mutable {
+    switch (event) {
+      case client::ZkEvent::kConnected:
+        if (std::exchange(connected, true)) return;
+        return scout_->exists("/brokers/ids", {}, [this, empty](zk::KeeperCode code, const zk::Stat&) {
+          *empty = code == zk::KeeperCode::kNoNode;
+          scout_->close();
+        });
+      case client::ZkEvent::kDisconnected:
+        return scout_->close();
+      case client::ZkEvent::kAttemptFailed:
+        if (!connected) dismiss(false);
+        return;
+      case client::ZkEvent::kExpired:
+      case client::ZkEvent::kAuthFailed:
+      case client::ZkEvent::kClosed:
+        return dismiss(*empty);
+    }
   });
   scout_->start();
 }
