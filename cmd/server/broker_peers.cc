@@ -120,7 +120,11 @@ broker::ClusterMember::Host BrokerPeers::host() {
     replication_->roles_changed(std::move(partitions));
   };
   out.on_metadata = [this] {
-    if (replication_) replication_->metadata_changed();
+    if (!replication_) return;
+    replication_->metadata_changed();
+    reactor_.post([this, image = broker_.image()] {
+      if (version_check_) version_check_->on_metadata(*image);
+    });
   };
   out.ask_to_leave = [this](int64_t epoch, broker::Controller::ShutdownDone done) {
     ask_to_leave(epoch, std::move(done));
@@ -153,6 +157,9 @@ void BrokerPeers::start(broker::ClusterMember& member) {
     markers.request_timeout_ms = config.request_timeout_ms + 5000;
     marker_link_ = std::make_unique<broker::PeerLink>(std::move(markers), config.inter_broker_listener,
                                                       broker_.replicas(), *connector_, reactor_, rng_);
+    version_check_ = std::make_unique<broker::PeerVersionCheck>(broker_.id(), config.inter_broker_listener,
+                                                                connections_config("version check", access_),
+                                                                *connector_, reactor_, rng_);
     isr_changes_ = std::make_unique<broker::IsrChanges>(
         broker_.replicas(), reactor_, ms(config.replica_lag_time_max_ms),
         [this](kafka::AlterPartitionRequest request, broker::IsrChanges::Answer answer) {
@@ -195,6 +202,7 @@ void BrokerPeers::stop() {
     movers_.reset();
     replication_.reset();
     isr_changes_.reset();
+    version_check_.reset();
     ends_link_.reset();
     marker_link_.reset();
     link_.reset();

@@ -14,6 +14,7 @@
 #include "core/base/rng.h"
 #include "core/broker/cluster_member.h"
 #include "core/broker/controller/controller_link.h"
+#include "core/broker/peer_versions.h"
 #include "core/broker/replica/isr_changes.h"
 #include "core/broker/replica/log_dir_moves.h"
 #include "core/broker/replica/replication.h"
@@ -89,6 +90,7 @@ class BrokerPeers {
   // Apart from link_: markers wait for replicas, and what those wait for is asked by link_.
   std::unique_ptr<broker::PeerLink> marker_link_;
   std::unique_ptr<broker::PeerLink> ends_link_;  // from the first question on
+  std::unique_ptr<broker::PeerVersionCheck> version_check_;
   std::unique_ptr<broker::IsrChanges> isr_changes_;
   std::unique_ptr<broker::Replication> replication_;
   std::unique_ptr<broker::LogDirMoves> log_dir_moves_;

@@ -5,6 +5,7 @@
 
 #include "core/base/error_text.h"
 #include "core/broker/api/table.h"
+#include "core/broker/peer_versions.h"
 #include "core/broker/request_context.h"
 #include "core/broker/service.h"
 #include "core/kafka/message/api_versions.h"
@@ -23,6 +24,10 @@ std::string for_the_log(std::string text) {
   std::ranges::replace_if(text, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }, '?');
   return text;
 }
+// Apache's replica fetchers call themselves broker-ID-fetcher-N.
+bool from_apache_follower(const kafka::RequestHeader& header) {
+  return header.client_id && header.client_id->starts_with("broker-") && header.client_id->contains("-fetcher-");
+}
 }  // namespace
 
 KafkaApis::KafkaApis(Services services)
@@ -34,7 +39,7 @@ std::shared_ptr<ClientSession> KafkaApis::on_open(ConnectionInfo connection) {
 }
 
 const ServedApi* KafkaApis::admit(const BrokerSession& session, const Result<kafka::RequestHeader>& header,
-                                  Reply& reply) {
+                                  Reply& reply, TimePoint now) {
   const ServedApi* const api = header ? find_served_api(header->api_key) : nullptr;
   if (api == nullptr) {
     log_.warn("Closing socket for {} because of error: {} api_key={}", peer_of(session),
@@ -54,10 +59,23 @@ const ServedApi* KafkaApis::admit(const BrokerSession& session, const Result<kaf
     reply.send(kafka::encode_response(header->correlation_id, 0, response));
     return nullptr;
   }
-  log_.warn("Closing socket for {} because of error: unsupported version api_key={} version={} client_id={}",
-            peer_of(session), header->api_key, version, header->client_id.value_or(""));
+  if (from_apache_follower(*header)) {
+    report_newer_follower(session, *header, now);
+  } else {
+    log_.warn("Closing socket for {} because of error: unsupported version api_key={} version={} client_id={}",
+              peer_of(session), header->api_key, version, header->client_id.value_or(""));
+  }
   reply.close();
   return nullptr;
+}
+
+void KafkaApis::report_newer_follower(const BrokerSession& session, const kafka::RequestHeader& header, TimePoint now) {
+  TimePoint due = next_follower_report_;
+  if (now < due || !next_follower_report_.compare_exchange_strong(due, now + ms(60'000))) return;
+  log_.error(
+      "The follower {} at {} sends version {} of api_key={}, which kz does not serve: it is Apache Kafka 3.5 or later. "
+      "{}",
+      for_the_log(*header.client_id), peer_of(session), header.api_version, header.api_key, kNewerFollowerAdvice);
 }
 
 void KafkaApis::log_failed_login(const BrokerSession& session, const std::string& why) const {
@@ -80,7 +98,7 @@ void KafkaApis::handle(std::shared_ptr<BrokerSession> session, IncomingRequest r
   const Slice frame = request.frame;  // outlives the reader, which hands out parts of it
   Reader reader(frame);
   auto header = kafka::decode_request_header(reader);
-  const ServedApi* const api = admit(*session, header, *request.reply);
+  const ServedApi* const api = admit(*session, header, *request.reply, request.reactor->now().mono);
   if (api == nullptr) return;
   RequestContext context(std::move(session), std::move(*header), std::move(request));
   RequestTimer timer = timer_of(*api, context, reader);

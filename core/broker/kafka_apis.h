@@ -1,6 +1,7 @@
 // KafkaApis: takes requests from connections, and has each handled as the table of api/table.h says.
 // Source: KafkaApis.scala, ApiVersionManager.scala @ 3.4.0.
 #pragma once
+#include <atomic>
 #include <memory>
 #include <string>
 
@@ -30,10 +31,14 @@ class KafkaApis final : public RequestService {
  private:
   RequestTimer timer_of(const ServedApi& api, const RequestContext& context, Reader body) const;
   // The gate in front of the handlers: every request passes here, and only here. Null: it was refused, and answered.
-  const ServedApi* admit(const BrokerSession& session, const Result<kafka::RequestHeader>& header, Reply& reply);
+  const ServedApi* admit(const BrokerSession& session, const Result<kafka::RequestHeader>& header, Reply& reply,
+                         TimePoint now);
+  // Logs an error, at most once a minute: such a follower retries every second.
+  void report_newer_follower(const BrokerSession& session, const kafka::RequestHeader& header, TimePoint now);
 
   const Services services_;
   log::Logger log_;
+  std::atomic<TimePoint> next_follower_report_{TimePoint{}};
 };
 
 }  // namespace kz::broker

@@ -67,7 +67,7 @@ class Broker:
     def wait_ready(self):
         def ready():
             self.process.must_live()
-            return re.search(r"\] started \(kafka.server.KafkaServer\)", self.process.output()) and kzlib.can_connect(self.port)
+            return re.search(r"\[KafkaServer id=\d+\] started", self.process.output()) and kzlib.can_connect(self.port)
 
         kzlib.wait_for(f"broker {self.id} to start (its log: {self.process.log})", ready, 2 * kzlib.LIMIT)
 

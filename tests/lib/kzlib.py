@@ -250,6 +250,8 @@ class Dev:
 
 def kafka_classpath(release):
     libs = PEERS / f"kafka-{release}" / "libs"
+    if not libs.is_dir():
+        libs = PEERS / f"kraft-{release}" / "libs"  # 3.9 also runs with ZooKeeper
     assert libs.is_dir(), f"Apache Kafka {release} is not there: tests/tools/peers.sh"
     return f"{libs}/*:{PEERS / f'kafka-tools-{release}'}/libs/*"
 
