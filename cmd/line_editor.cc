@@ -170,7 +170,8 @@ LineEditor::LineEditor(const char* program, Prompt prompt, Completer completer) 
   self.prompt = std::move(prompt);
   self.completer = std::move(completer);
   if (::pipe2(self.wake, O_CLOEXEC | O_NONBLOCK) != 0) self.wake[0] = self.wake[1] = -1;
-  self.el = el_init(program, stdin, stdout, stderr);
+  self.el = el_init_fd(program, stdin, stdout, stderr, STDIN_FILENO, STDOUT_FILENO,
+                       STDERR_FILENO);  // fileno(stderr) may be -1
   el_set(self.el, EL_CLIENTDATA, impl_.get());
   el_set(self.el, EL_PROMPT, &Impl::give_prompt);
   el_set(self.el, EL_EDITOR, "emacs");

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/escape.h"
 #include "core/base/log_levels.h"
 
 namespace kz::cmd {
@@ -46,9 +47,9 @@ std::string_view short_name(std::string_view name, int count) {
 // Messages hold names that clients chose. None of them may begin what looks like an entry, or steer a terminal.
 std::string as_one_entry(std::string_view text) {
   std::string out;
-  for (const char c : text) {
+  for (const char c : escape_controls(text)) {
     if (out.ends_with('\n') && c != '\t' && c != ' ') out += '\t';
-    out += static_cast<unsigned char>(c) < ' ' && c != '\n' && c != '\t' ? '?' : c;
+    out += c == '\r' ? '?' : c;
   }
   return out;
 }
@@ -79,7 +80,7 @@ void sink(const log::Line& line) {
     layout = own.layout;
   }
   if (!logger) return;
-  const std::string text = g_of_tool ? line_text(line, layout) : as_one_entry(line_text(line, layout));
+  const std::string text = g_of_tool ? escape_controls(line_text(line, layout)) : as_one_entry(line_text(line, layout));
   logger->log(line.level >= log::Level::kError ? spdlog::level::err : spdlog::level::info, text);
 }
 

@@ -14,9 +14,11 @@
 #include "cmd/command_line.h"
 #include "cmd/help.h"
 #include "cmd/kafka/complete.h"
+#include "cmd/output.h"
 #include "cmd/process_title.h"
 #include "cmd/run_command.h"
 #include "core/base/descriptors.h"
+#include "core/base/escape.h"
 
 namespace {
 
@@ -78,7 +80,11 @@ int complete(std::vector<std::string> words) {
   alarm(1);
   if (std::freopen("/dev/null", "w", stderr) == nullptr) return 1;
   std::string text;
-  for (const std::string& word : complete_word(words)) text += word + "\n";
+  for (const std::string& word : complete_word(words)) {
+    // The shell shows the candidates on the terminal, and clients choose the names of groups.
+    if (kz::printable_prefix(word) == word.size() && word.find_first_of("\t\n") == std::string::npos)
+      text += word + "\n";
+  }
   if (text.empty() && takes_word(std::move(words))) return 3;
   return print_text(text);
 }
@@ -127,6 +133,7 @@ int dispatch(int argc, char** argv) {
     invocation.called_as = name;
   }
   invocation.args = std::move(args);
+  escape_stderr_on_terminal();
   return run_command(invocation);
 }
 

@@ -12,7 +12,11 @@ class Output {
  public:
   explicit Output(int fd = 1, size_t capacity = 64 * 1024);
   ~Output() { flush(); }
-  void put(std::string_view text) {
+  // On a terminal, control characters are escaped (core/base/escape.h): names and records come from clients. Files and
+  // pipes get the exact bytes.
+  void put(std::string_view text) { terminal_ ? put_escaped(text) : put_verbatim(text); }
+  // For kz's own colors and cursor movements. The caller has escaped whatever else the text contains.
+  void put_verbatim(std::string_view text) {
     if (held_) {
       buffer_ += text;
       return;
@@ -41,8 +45,10 @@ class Output {
   bool reader_gone();
 
  private:
+  void put_escaped(std::string_view text);
   void write_all(std::string_view text);
   int fd_;
+  bool terminal_;
   size_t capacity_;
   std::string buffer_;
   int error_ = 0;
@@ -52,5 +58,9 @@ class Output {
 // The end of a tool: flushes. A reader that has seen enough is no failure, so that `kafka-topics.sh --list | grep -q x`
 // holds under `set -o pipefail` as with the original; /dev/full is an error line and status 1.
 int finish_output(Output& out, int status);
+
+// If standard error is a terminal, makes the C stream `stderr` escape control characters, as Output does. To be called
+// once, before threads start.
+void escape_stderr_on_terminal();
 
 }  // namespace kz::cmd

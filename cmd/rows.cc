@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/escape.h"
 #include "core/base/text.h"
 #include "core/base/utf8.h"
 
@@ -22,6 +23,9 @@ namespace json = boost::json;
 bool is_number(const json::value& v) { return v.is_int64() || v.is_uint64() || v.is_double(); }
 bool is_scalar(const json::value& v) { return !v.is_object() && !v.is_array(); }
 
+// JSON and YAML must be UTF-8; names and records need not be.
+std::string json_quoted(std::string_view text) { return valid_utf8(json::serialize(json::string(text))); }
+
 // In one line. Boost's own text of 12.5 is 1.25E1.
 std::string compact(const json::value& v) {
   std::string out;
@@ -31,10 +35,11 @@ std::string compact(const json::value& v) {
   }
   if (const auto* map = v.if_object()) {
     for (const auto& [key, value] : *map) {
-      out += (out.empty() ? "" : ",") + json::serialize(json::string(key)) + ":" + compact(value);
+      out += (out.empty() ? "" : ",") + json_quoted(key) + ":" + compact(value);
     }
     return "{" + out + "}";
   }
+  if (v.is_string()) return json_quoted(v.get_string());
   return v.is_double() ? fmt::format("{}", v.get_double()) : json::serialize(v);
 }
 
@@ -100,7 +105,7 @@ void json_text(std::string& out, const json::value& v, size_t indent) {
   } else if (const auto* map = v.if_object(); map != nullptr && !map->empty() && indent == 0) {
     out += "{";
     for (const auto& [key, value] : *map) {
-      out += std::exchange(separator, ",\n") + margin + json::serialize(json::string(key)) + ": ";
+      out += std::exchange(separator, ",\n") + margin + json_quoted(key) + ": ";
       json_text(out, value, indent + 2);
     }
     out += "\n}";
@@ -120,7 +125,7 @@ std::string yaml_string(std::string_view text) {
       std::all_of(small.begin(), small.end(), [&](char c) {
         return letter(c) || (c >= '0' && c <= '9') || std::string_view("._-/").find(c) != std::string_view::npos;
       });
-  return plain ? std::string(text) : printable(json::serialize(json::string(text)));
+  return plain ? std::string(text) : printable(json_quoted(text));
 }
 
 // Lists of scalars and what is empty stay on their line, as in JSON.
@@ -147,6 +152,12 @@ void yaml_text(std::string& out, const json::value& v, size_t indent) {
   } else {
     out += (v.is_string() ? yaml_string(v.get_string()) : printable(compact(v))) + "\n";
   }
+}
+
+std::string toned(Tone tone, std::string_view text) {
+  static constexpr const char* kCodes[] = {"", "\x1b[32m", "\x1b[33m", "\x1b[31m", "\x1b[2m"};
+  if (tone == Tone::kPlain) return std::string(text);
+  return kCodes[static_cast<size_t>(tone)] + std::string(text) + "\x1b[0m";
 }
 
 // A cell of a table, in a text of many.
@@ -190,19 +201,18 @@ bool colours(int fd) {
          std::string_view(terminal) != "dumb";
 }
 
-std::string toned(Tone tone, std::string_view text) {
-  static constexpr const char* kCodes[] = {"", "\x1b[32m", "\x1b[33m", "\x1b[31m", "\x1b[2m"};
-  if (tone == Tone::kPlain) return std::string(text);
-  return kCodes[static_cast<size_t>(tone)] + std::string(text) + "\x1b[0m";
+void put_toned(Output& out, Tone tone, std::string_view text) {
+  colours() ? out.put_verbatim(toned(tone, escape_controls(text))) : out.put(text);
 }
 
 std::string on_one_line(std::string text) {
   const char* const end = text.data() + text.size();
   for (const char* p = text.data(); p != end; ++p) {
     const auto c = static_cast<unsigned char>(*p);
-    if (c < ' ' || (c >= 0x7f && unprintable_size({p, end}) > 0)) return printable(json::serialize(json::string(text)));
+    if (c < ' ' || (c >= 0x7f && unprintable_size({p, end}) > 0))
+      return escape_controls(printable(json::serialize(json::string(text))));
   }
-  return text;
+  return escape_controls(text);
 }
 
 std::string progress_bar(int64_t percent) {
@@ -282,7 +292,7 @@ void Rows::print_table(Output& out) const {
       if (!shown_[i].right && i + 1 < shown_.size()) line.append(padding, ' ');
     }
     line.erase(line.find_last_not_of(' ') + 1);
-    out.line(line);
+    out.put_verbatim(line + "\n");  // on_one_line has escaped the cells
   };
   std::vector<std::string> titles;
   for (const Shown& s : shown_) titles.push_back(title(columns_[s.index].key));

@@ -30,8 +30,10 @@ Format format_of(std::string_view name);  // "" = kClassic
 enum class Tone : uint8_t { kPlain, kGood, kWarning, kBad, kDim };
 // Whether text for this descriptor is to be coloured: terminals only, and never with NO_COLOR (https://no-color.org).
 bool colours(int fd = 1);
-std::string toned(Tone tone, std::string_view text);
+// Puts the text, in the tone's color if colours() says so.
+void put_toned(Output& out, Tone tone, std::string_view text);
 // Names and records are anybody's text: one with line breaks or a terminal's controls is quoted as in JSON.
+// Bytes that are not UTF-8 become \xXX.
 std::string on_one_line(std::string text);
 
 struct Column {

@@ -249,7 +249,6 @@ int print_findings(const Findings& findings, Format format, bool looked) {
   static constexpr Column kColumns[] = {{"level", false, level_tone}, {"where"}, {"finding"}, {"remedy"}};
   Output out;
   Rows rows(format, kColumns);
-  const bool coloured = colours();
   const bool wrong =
       std::any_of(findings.begin(), findings.end(), [](const Finding& f) { return f.level == Level::kProblem; });
   for (const Finding& f : findings) {
@@ -258,14 +257,15 @@ int print_findings(const Findings& findings, Format format, bool looked) {
       continue;
     }
     const std::string level = level_name(f.level);
-    out.put((coloured ? toned(level_tone(boost::json::value(level)), level) : level) + "  " +
-            (f.where.empty() ? "" : f.where + ": ") + f.what + "\n");
+    put_toned(out, level_tone(boost::json::value(level)), level);
+    out.put("  " + (f.where.empty() ? "" : f.where + ": ") + f.what + "\n");
     if (!f.remedy.empty()) out.line("         " + f.remedy);
   }
   if (format != Format::kClassic) {
     rows.print(out);
   } else if (!wrong && looked) {
-    out.line(coloured ? toned(Tone::kGood, "nothing is wrong") : "nothing is wrong");
+    put_toned(out, Tone::kGood, "nothing is wrong");
+    out.put("\n");
   }
   return finish_output(out, wrong ? 1 : 0);
 }

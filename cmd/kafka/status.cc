@@ -110,9 +110,14 @@ void print_status(Tool& tool, const ClusterStatus& s, const std::vector<Problem>
     if (shown > kGroupsShown) tool.out.line(std::to_string(shown - kGroupsShown) + " more groups are behind: `kz lag`");
   }
   tool.out.line("");
-  const auto told = [&](Tone tone, const std::string& text) { return colours() ? toned(tone, text) : text; };
-  for (const auto& p : problems) tool.out.line(told(Tone::kBad, p.what) + "\n  " + p.advice);
-  if (problems.empty()) tool.out.line(told(Tone::kGood, "nothing is wrong"));
+  for (const auto& p : problems) {
+    put_toned(tool.out, Tone::kBad, p.what);
+    tool.out.line("\n  " + p.advice);
+  }
+  if (problems.empty()) {
+    put_toned(tool.out, Tone::kGood, "nothing is wrong");
+    tool.out.put("\n");
+  }
 }
 
 std::expected<int, ToolError> show_status(Tool& tool) {

@@ -13,6 +13,7 @@
 #include "cmd/kafka/java_text.h"
 #include "cmd/kafka/plain_error.h"
 #include "cmd/screen.h"
+#include "core/base/escape.h"
 #include "core/base/text.h"
 
 namespace kz::cmd {
@@ -113,9 +114,9 @@ std::expected<int, ToolError> watch_steps(Tool& tool, const Steps& steps) {
       const std::string line = "kz " + std::string(tool.invocation.command->name) + ": " +
                                plain_error(result.error().exception, result.error().message) + " (looking again)\n";
       if (!terminal) std::fputs(line.c_str(), stderr);
-      text += line;
+      text += escape_controls(line);
     }
-    if (terminal) tool.out.put(screen_text(text.empty() ? "nothing to show now\n" : text, window_size()));
+    if (terminal) tool.out.put_verbatim(screen_text(text.empty() ? "nothing to show now\n" : text, window_size()));
     if (!wait_for_next_look(tool.out)) return result.value_or(1);
   }
 }

@@ -28,12 +28,6 @@ void add_node(Rows& rows, const std::string& path, const zk::Stat& s, const Data
            id(s.pzxid), s.cversion, s.aversion, data...);
 }
 
-// JSON has no other text than UTF-8.
-std::string readable(std::string_view data) {
-  std::string repaired;
-  return repair_utf8(data, repaired) ? repaired : std::string(data);
-}
-
 // What is gone since it was listed is left out.
 Outcome add_existing(CliSession& session, const std::string& path, Rows& rows) {
   zk::Stat stat;
@@ -99,7 +93,8 @@ Outcome print_zk_rows(CliSession& session, const Words& words, Format format, Ou
   } else if (get) {
     zk::GetDataResponse r;
     done = outcome_of(session.get(path, false, r), path);
-    if (done) add_node(rows, path, r.stat, r.data ? std::optional(readable(r.data->text())) : std::nullopt);
+    if (done)
+      add_node(rows, path, r.stat, r.data ? std::optional(valid_utf8(std::string(r.data->text()))) : std::nullopt);
   } else if (acl) {
     zk::GetAclResponse r;
     done = outcome_of(session.ask(zk::OpCode::kGetAcl, zk::GetAclRequest{session.full(path)}, r), path);

@@ -1,6 +1,7 @@
 // zk-txn-log-toolkit = zkTxnLogToolkit.sh: prints a transaction log, mends its checksums, cuts it at a zxid.
 // Source: TxnLogToolkit, LogChopper @ 3.8.0; cutting also works where the damage lies behind the cut.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <cctype>
 #include <charconv>
@@ -11,6 +12,7 @@
 #include "cmd/zookeeper/zk_tools.h"
 #include "cmd/zookeeper/zk_txn_text.h"
 #include "core/base/error_text.h"
+#include "core/base/escape.h"
 #include "core/bytes/checksum.h"
 #include "core/bytes/writer.h"
 #include "storage/fs.h"
@@ -96,7 +98,9 @@ class LogCopy {
 
 std::string line_of(const LogEntry& entry) {
   const auto txn = zk::decode_txn(entry.payload);
-  return txn ? txn_line(*txn) : fmt::format("(unreadable: {} bytes at {})\n", entry.payload.size(), entry.position);
+  if (!txn) return fmt::format("(unreadable: {} bytes at {})\n", entry.payload.size(), entry.position);
+  static const bool terminal = isatty(STDOUT_FILENO) == 1;
+  return terminal ? escape_controls(txn_line(*txn)) : txn_line(*txn);
 }
 
 // Yes, no, or nullopt for abort (also at the end of the input).

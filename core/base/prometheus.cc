@@ -4,6 +4,8 @@
 
 #include <iterator>
 
+#include "core/base/escape.h"
+
 namespace kz::prometheus {
 namespace {
 
@@ -20,14 +22,20 @@ void begin_sample(std::string& out, std::string_view name, std::string_view labe
 }  // namespace
 
 std::string escaped(std::string_view text) {
+  constexpr std::string_view kReplacement = "\xEF\xBF\xBD";  // U+FFFD
   std::string out;
-  for (const char c : text) {
-    if (c == '\\' || c == '"') out += '\\';
-    if (c == '\n') {
-      out += "\\n";
-    } else {
-      out += c;
+  while (!text.empty()) {
+    const std::string_view printable = text.substr(0, printable_prefix(text));
+    for (size_t i = 0; i < printable.size(); ++i) {
+      const char c = printable[i];
+      if (c == '\\' || c == '"' || c == '\n') out += '\\';
+      if (printable.substr(i).starts_with(kReplacement)) out += kReplacement;
+      out += c == '\n' ? 'n' : c;
     }
+    text.remove_prefix(printable.size());
+    if (text.empty()) break;
+    fmt::format_to(std::back_inserter(out), "{}{:02x}", kReplacement, static_cast<uint8_t>(text[0]));
+    text.remove_prefix(1);
   }
   return out;
 }

@@ -6,7 +6,8 @@
 
 namespace kz::prometheus {
 
-// What stands between the quotes of a label.
+// What stands between the quotes of a label. Prometheus drops a whole page that is not UTF-8, so each byte that is not
+// printable (escape.h) becomes U+FFFD and two hex digits. A literal U+FFFD is doubled: different names stay different.
 std::string escaped(std::string_view text);
 // name="value"
 std::string label(std::string_view name, std::string_view value);

@@ -64,6 +64,35 @@ bool repair_utf8(std::string_view text, std::string& out) {
   return broken;
 }
 
+std::string valid_utf8(std::string text) {
+  std::string repaired;
+  if (repair_utf8(text, repaired)) return repaired;
+  return text;
+}
+
+size_t utf8_sequence_size(std::string_view s) {
+  const auto at = [&](size_t i) { return static_cast<uint8_t>(s[i]); };
+  const auto tail = [&](size_t n) {
+    if (s.size() < n) return false;
+    for (size_t i = 1; i < n; ++i) {
+      if ((at(i) & 0xc0) != 0x80) return false;
+    }
+    return true;
+  };
+  const uint8_t b = at(0);
+  if (b < 0x80) return 1;
+  if (b >= 0xc2 && b <= 0xdf) return tail(2) ? 2 : 0;
+  if (b >= 0xe0 && b <= 0xef) {
+    if (!tail(3) || (b == 0xe0 && at(1) < 0xa0) || (b == 0xed && at(1) > 0x9f)) return 0;
+    return 3;
+  }
+  if (b >= 0xf0 && b <= 0xf4) {
+    if (!tail(4) || (b == 0xf0 && at(1) < 0x90) || (b == 0xf4 && at(1) > 0x8f)) return 0;
+    return 4;
+  }
+  return 0;
+}
+
 size_t utf16_length(std::string_view text) {
   size_t length = 0;
   for (const char c : text) length += (c & 0xC0) == 0x80 ? 0 : static_cast<unsigned char>(c) >= 0xF0 ? 2 : 1;

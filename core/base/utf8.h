@@ -10,6 +10,12 @@ namespace kz {
 // What Java's UTF-8 decoder makes of bytes: each maximal ill-formed part becomes U+FFFD. False: the text was well
 // formed and `out` is untouched.
 bool repair_utf8(std::string_view text, std::string& out);
+// The text itself, or what repair_utf8 makes of it.
+std::string valid_utf8(std::string text);
+
+// The size in bytes of the character with which `s` begins; 0 if that is not valid UTF-8 (RFC 3629: no surrogates, no
+// overlong forms). `s` is not empty.
+size_t utf8_sequence_size(std::string_view s);
 
 // String.length(): what lies beyond the 16 bits of a char counts twice.
 size_t utf16_length(std::string_view text);

@@ -4,37 +4,10 @@
 #include <cmath>
 
 #include "core/base/java_number.h"
+#include "core/base/utf8.h"
 #include "core/bytes/base64.h"
 
 namespace kz::kafka {
-
-namespace {
-
-// Length of the UTF-8 sequence at the front of s, 0 if it is none (RFC 3629: no surrogates, no overlong forms).
-size_t utf8_length(std::string_view s) {
-  const auto at = [&](size_t i) { return static_cast<uint8_t>(s[i]); };
-  const auto tail = [&](size_t n) {
-    if (s.size() < n) return false;
-    for (size_t i = 1; i < n; ++i) {
-      if ((at(i) & 0xc0) != 0x80) return false;
-    }
-    return true;
-  };
-  const uint8_t b = at(0);
-  if (b < 0x80) return 1;
-  if (b >= 0xc2 && b <= 0xdf) return tail(2) ? 2 : 0;
-  if (b >= 0xe0 && b <= 0xef) {
-    if (!tail(3) || (b == 0xe0 && at(1) < 0xa0) || (b == 0xed && at(1) > 0x9f)) return 0;
-    return 3;
-  }
-  if (b >= 0xf0 && b <= 0xf4) {
-    if (!tail(4) || (b == 0xf0 && at(1) < 0x90) || (b == 0xf4 && at(1) > 0x8f)) return 0;
-    return 4;
-  }
-  return 0;
-}
-
-}  // namespace
 
 void json_key(std::string& out, const char* name, const char* suffix) {
   out += '"';
@@ -62,7 +35,7 @@ void json_string(std::string& out, std::string_view v) {
   constexpr char kHex[] = "0123456789abcdef";
   out += '"';
   while (!v.empty()) {
-    const size_t n = utf8_length(v);
+    const size_t n = utf8_sequence_size(v);
     const char c = v[0];
     if (n == 0) {
       out += "\xef\xbf\xbd";

@@ -2,6 +2,8 @@
 
 #include <boost/json.hpp>
 
+#include "core/base/escape.h"
+#include "core/base/utf8.h"
 #include "core/zk/monitor.h"
 
 namespace kz::zk {
@@ -48,7 +50,8 @@ void print(std::string& out, const json::value& value, size_t level) {
 std::string jackson_text(const json::value& value) {
   std::string out;
   print(out, value, 0);
-  return out;
+  // Paths and identities come from clients. What is left to escape stands inside strings, so the result is JSON.
+  return escape_controls(valid_utf8(std::move(out)));
 }
 
 }  // namespace kz::zk

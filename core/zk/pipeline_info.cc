@@ -1,6 +1,7 @@
 // Pipeline: the state that four-letter words show.
 #include <algorithm>
 
+#include "core/base/escape.h"
 #include "core/zk/connection.h"
 #include "core/zk/monitor.h"
 #include "core/zk/pipeline.h"
@@ -126,7 +127,8 @@ void Pipeline::on_four_letter(ConnId conn, std::string_view word, const ServerEn
   // As in Java, who asks over TLS sees the connections with TLS, and who does not the others.
   ServerInfo shown = info(environment, four_letter_needs(word), now);
   std::erase_if(shown.connections, [&](const ConnectionStats& other) { return other.secure != c->stats.secure; });
-  const std::string text = four_letter_answer(word, shown);
+  // Reads and watches do not validate paths, and operators send these words from a terminal.
+  const std::string text = escape_controls(four_letter_answer(word, shown));
   if (four_letter_enabled(word, config_)) {
     if (word == "srst") reset_server_stats();
     if (word == "crst") reset_connection_stats();
