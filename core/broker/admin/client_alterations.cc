@@ -44,8 +44,10 @@ void AdminManager::alter_next_client(std::shared_ptr<ClientAlterations> all) {
               writes.push_back(ZkRequest::create("/config/" + path.substr(0, slash)));
             }
             writes.push_back(ZkRequest::create("/config/" + path, encode_config({})));
-            writes.push_back(ZkRequest::set("/config/" + path, encode_config(*config)));
-            zk_all(zk_, std::move(writes), alive([this, path, end](const std::vector<ZkResult>& written) {
+            writes.push_back(ZkRequest::set("/config/" + path, encode_config(*config), r.ok() ? r.stat.version : 0));
+            zk_all(zk_, std::move(writes), alive([this, all, path, end](const std::vector<ZkResult>& written) {
+                     // Another writer succeeded since the read; its change must not be lost.
+                     if (written.back().code == ZkCode::kBadVersion) return alter_next_client(all);
                      if (!written.back().ok()) return end(write_error(written.back().code));
                      note_change(path, alive([end](ZkCode noted) {
                                    const bool ok = noted == ZkCode::kOk;

@@ -39,5 +39,20 @@ TEST_CASE("concurrent changes of different configuration keys are both stored") 
   change_both(4, "", "/config/brokers/<default>", {{"log.retention.ms", "5"}, {"log.roll.ms", "6"}});
 }
 
+TEST_CASE("concurrent changes of one user's quotas and credentials are both stored") {
+  Node n;
+  const ConfigMap keys = {{"consumer_byte_rate", "5"}, {"producer_byte_rate", "6"}};
+  for (const auto& entry : keys) {
+    const auto add = [entry](ConfigMap stored) -> std::expected<ConfigMap, ApiError> {
+      stored.insert(entry);
+      return stored;
+    };
+    n.member->admin().alter_client_configs({{"users/alice", add}}, false,
+                                           [](const auto& results) { CHECK(results[0].ok()); });
+  }
+  n.data.reactor.run();
+  CHECK(*decode_config(n.zk.data("/config/users/alice")) == keys);
+}
+
 }  // namespace
 }  // namespace kz::broker::test
