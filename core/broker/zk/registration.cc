@@ -6,6 +6,7 @@
 #include <set>
 
 #include "core/broker/zk/paths.h"
+#include "core/broker/zk/zk_reads.h"
 
 namespace kz::broker {
 namespace {
@@ -140,6 +141,7 @@ void Registration::register_broker(BrokerNode node, int64_t wait_ms, Registered 
 
 void Registration::look_at_others(std::shared_ptr<Attempt> attempt) {
   zk_.children(zkpath::kBrokerIds, false, alive([this, attempt](const ZkResult& ids) {
+                 if (read_failed(ids)) return attempt->done(std::unexpected(read_failure(ids)));
                  std::vector<ZkRequest> reads;
                  for (const std::string& id : ids.children) {
                    if (id == std::to_string(attempt->node.id)) continue;
@@ -147,6 +149,7 @@ void Registration::look_at_others(std::shared_ptr<Attempt> attempt) {
                  }
                  zk_all(zk_, std::move(reads), alive([this, attempt](const std::vector<ZkResult>& others) {
                           for (const ZkResult& r : others) {
+                            if (read_failed(r)) log_.warn("Cannot check for an address conflict: {}", read_failure(r));
                             const auto id = zkpath::broker_id_of(r.path);
                             const auto other = r.ok() && id ? decode_broker(*id, r.data) : fail(Errc::kNotFound);
                             const std::string common = other ? common_addresses(attempt->node, *other) : "";

@@ -204,6 +204,10 @@ TEST_CASE("registration: an address that another broker has told clients is refu
   CHECK(
       result->error().starts_with("Configured end points localhost:9093 in advertised listeners are already "
                                   "registered by broker 1: give each broker an address of its own"));
+  session.failing["/brokers/ids"] = ZkCode::kNoAuth;  // which does not mean that there are no brokers
+  join();
+  CHECK(!result->has_value());
+  session.failing.clear();
   CHECK(!c.zk.has("/brokers/ids/2"));
   first.session.abandon();
   first.session.close();
