@@ -17,6 +17,7 @@
 #include "cmd/logging.h"
 #include "cmd/process_title.h"
 #include "cmd/server/broker.h"
+#include "cmd/server/broker_config.h"
 #include "cmd/server/broker_zookeeper.h"
 #include "cmd/zookeeper/zk_login.h"
 #include "cmd/zookeeper/zk_tls.h"
@@ -145,18 +146,11 @@ int cannot_start(const std::string& problem) {
 }
 
 // log_dir: for the log files; "" = standard output only.
-int serve(const StartArguments& arguments, const std::string& log_dir, Daemon* daemon) {
-  server::BrokerOptions options;
-  auto properties = server_properties(arguments);
-  if (!properties) return cannot_start(properties.error());
-  options.properties = std::move(*properties);
-  // A wrong configuration is told before anything is touched, without log decoration.
-  const auto checked = broker::load_config(options.properties);
-  if (!checked) return cannot_start(checked.error().to_string());
-  if (auto ok = read_logins(options); !ok) return cannot_start(ok.error());
+int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
+  server::BrokerOptions options = std::move(setup.options);
   std::unique_ptr<LastWill> will;
   if (const char* wanted = std::getenv("KZ_LAST_WILL"); wanted == nullptr || std::string_view(wanted) != "off") {
-    will = LastWill::make(server::zookeeper_of(checked->config, options), options.zookeeper_tls);
+    will = LastWill::make(server::zookeeper_of(setup.loaded.config, options), options.zookeeper_tls);
   }
   if (will) options.on_session = [&will](const broker::ZkClientPort::SavedSession& s) { will->remember(s); };
   add_to_title(kBrokerTitle);
@@ -224,10 +218,13 @@ int start(const Invocation& invocation, const Parsed&) {
     return 0;
   }
   if (arguments->file.empty() && !in_environment) return usage(invocation);
+  // A wrong configuration is reported before anything is created, without log decoration.
+  auto setup = read_broker_setup(arguments->file, arguments->overrides);
+  if (!setup) return cannot_start(server::config_problems_text(setup.error()));
   const std::string directory = log_directory(invocation);
   const bool files = arguments->daemon || writes_log_files(invocation);
   const auto made = files ? storage::posix_fs().create_directories(directory) : Status{};
-  if (!arguments->daemon) return serve(*arguments, files ? directory : "", nullptr);
+  if (!arguments->daemon) return serve(std::move(*setup), files ? directory : "", nullptr);
   const std::string out = directory + "/kafkaServer.out";
   if (!made) {
     std::fprintf(stderr, "kafka-server-start: %s: %s\n", directory.c_str(), error_text(made.error()).c_str());
@@ -238,7 +235,7 @@ int start(const Invocation& invocation, const Parsed&) {
     std::fprintf(stderr, "kafka-server-start: %s: %s\n", out.c_str(), error_text(daemon.error()).c_str());
     return 1;
   }
-  if (daemon->is_daemon()) return serve(*arguments, directory, &*daemon);
+  if (daemon->is_daemon()) return serve(std::move(*setup), directory, &*daemon);
   // The script returns 0 at once whatever happens; a broker that cannot start is told here.
   switch (daemon->wait(kDaemonStartMs, kDaemonWaitMs)) {
     case Daemon::State::kServing:
@@ -293,6 +290,20 @@ int stop(const Invocation& invocation, const Parsed&) {
 }
 
 }  // namespace
+
+std::expected<BrokerSetup, std::vector<broker::ConfigProblem>> read_broker_setup(const std::string& file,
+                                                                                 const broker::ConfigMap& overrides) {
+  const auto reject = [](const std::string& message) {
+    return std::unexpected(std::vector{broker::ConfigProblem{"", 0, "", "", message}});
+  };
+  BrokerSetup out;
+  auto properties = server_properties({.file = file, .overrides = overrides});
+  if (!properties) return reject(properties.error());
+  out.options.properties = std::move(*properties);
+  KZ_TRY(out.loaded, server::validate_broker_config(out.options.properties, storage::posix_fs()));
+  if (auto ok = read_logins(out.options); !ok) return reject(ok.error());
+  return out;
+}
 
 const Command kKafkaServerStartCommand{
     "kafka-server-start",

@@ -1,8 +1,23 @@
 // kafka-server-start and kafka-server-stop.
 #pragma once
+#include <expected>
+#include <string>
+#include <vector>
+
 #include "cmd/command.h"
+#include "cmd/server/broker.h"
 
 namespace kz::cmd {
+
+struct BrokerSetup {
+  server::BrokerOptions options;  // without callbacks
+  broker::LoadedConfig loaded;
+};
+// Reads and validates all that a broker is started with: the file ("" = none), the environment, --override, and the
+// JAAS and TLS files for ZooKeeper. Creates nothing. The error lists every problem found.
+std::expected<BrokerSetup, std::vector<broker::ConfigProblem>> read_broker_setup(const std::string& file,
+                                                                                 const broker::ConfigMap& overrides);
+
 extern const Command kKafkaServerStartCommand;
 extern const Command kKafkaServerStopCommand;
 }  // namespace kz::cmd

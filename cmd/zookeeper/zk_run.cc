@@ -10,6 +10,8 @@
 #include "cmd/server/quorum_zookeeper.h"
 #include "cmd/server/zookeeper.h"
 #include "cmd/server/zookeeper_environment.h"
+#include "core/base/properties.h"
+#include "core/base/trailing_comment.h"
 #include "core/zk/audit.h"
 #include "core/zk/sasl_config.h"
 #include "net/reactor.h"
@@ -89,6 +91,17 @@ std::string errno_text(const Error& error) {
 
 }  // namespace
 
+std::string commented_directories(const std::string& file, std::string_view text) {
+  std::string out;
+  for (const Property& p : last_assignments(parse_properties(text).value_or(std::vector<Property>()))) {
+    if ((p.key != "dataDir" && p.key != "dataLogDir") || !find_trailing_comment(p.value)) continue;
+    if (storage::posix_fs().exists(std::string(trim(p.value)))) continue;
+    out += fmt::format("{}{}:{}: {}={}: {}", out.empty() ? "" : "\n", file, p.line, p.key, p.value,
+                       kTrailingCommentInPathMessage);
+  }
+  return out;
+}
+
 std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string& file, const std::string& jvm_flags) {
   auto text = storage::posix_fs().read_file(file);
   if (!text) return refuse("Error processing " + file + ": " + errno_text(text.error()));
@@ -97,6 +110,9 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string&
   source.text = std::move(*text);
   source.jvm_flags = jvm_flags;
   auto config = zk::parse_zoo_config(source);
+  if (const std::string directories = commented_directories(file, source.text); !directories.empty()) {
+    return refuse(config ? directories : config.error().message + "\n" + directories);
+  }
   if (config && !config->dynamic_config_file.empty()) {
     auto dynamic = storage::posix_fs().read_file(config->dynamic_config_file);
     if (!dynamic)

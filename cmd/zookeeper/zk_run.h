@@ -14,12 +14,16 @@ namespace kz::cmd {
 inline constexpr int kExitBadConfig = 2;
 
 struct ZkConfigFailure {
-  std::string message;  // one line for the operator
+  std::string message;  // for the operator: one line per problem
   int exit_status = kExitBadConfig;
 };
 // Reads and parses a configuration and its dynamic file. jvm_flags: only -D is looked at. An
 // ensemble needs its myid file.
 std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string& file, const std::string& jvm_flags);
+
+// One line for each of dataDir and dataLogDir that has a comment after its value and does not exist; a server would
+// create it. Empty if there is none. text: the content of `file`.
+std::string commented_directories(const std::string& file, std::string_view text);
 
 // Serves until a signal, returns the exit status. daemon: who is told that it serves; nobody in the foreground.
 int run_zookeeper(const std::string& config_file, zk::ZooConfig config, ServerLog log, Daemon* daemon = nullptr);

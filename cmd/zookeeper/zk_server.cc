@@ -137,7 +137,6 @@ void make_directories(const Script& script) {
 
 int start(const Script& script) {
   out("Starting zookeeper ... ");
-  make_directories(script);
   if (const auto pid = read_pid_file(script.pid_file); pid && process_alive(*pid) && is_zookeeper(*pid)) {
     out("already running as process {}.\n", *pid);
     return 1;
@@ -149,6 +148,7 @@ int start(const Script& script) {
     err("{}\n", config.error().message);
     return script.config_readable && config.error().message.find("ensemble") != std::string::npos ? kExitBadConfig : 1;
   }
+  make_directories(script);
   std::fflush(stdout);
   auto daemon = Daemon::fork_off(script.env.out_file);
   if (!daemon) {
@@ -175,12 +175,12 @@ int start(const Script& script) {
 }
 
 int start_foreground(const Script& script) {
-  make_directories(script);
   auto config = load_zoo_config(script.env.config_file, script.env.jvm_flags);
   if (!config) {
     err("{}\nInvalid config, exiting abnormally\n", config.error().message);
     return config.error().exit_status;
   }
+  make_directories(script);
   return run_zookeeper(script.env.config_file, std::move(*config), script.env.log);
 }
 
@@ -285,7 +285,7 @@ int status(const Script& script) {
       out("{}\n", answer->substr(at, answer->find('\n', at) - at));
       return 0;
     }
-    if (answer->find("not currently serving requests") != std::string::npos) {
+    if (lacks_quorum(*answer)) {
       out("Error contacting service. It is running, but serves no requests: it has no quorum of servers yet.\n");
       return 1;
     }

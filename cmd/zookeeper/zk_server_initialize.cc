@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <cstring>
 
+#include "cmd/zookeeper/zk_run.h"
 #include "cmd/zookeeper/zk_script_env.h"
 #include "cmd/zookeeper/zk_tools.h"
 #include "storage/fs.h"
@@ -45,6 +46,10 @@ int initialize(const InitializeRequest& o) {
   const auto text = fs.read_file(o.config);
   if (!text) {
     fmt::print("Unable to find config file at {}\n", o.config);
+    return 1;
+  }
+  if (const std::string directories = commented_directories(o.config, *text); !directories.empty()) {
+    fmt::print(stderr, "{}\n", directories);
     return 1;
   }
   const std::string data = config_value(*text, "dataDir");

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "core/base/utf8.h"
 
 namespace kz::broker {
 
@@ -63,6 +64,9 @@ std::string check_relations(const KafkaConfig& c) {
   } else if (c.broker_id < 0) {
     return "broker.id must be greater than or equal to 0";
   }
+  if (c.broker_id < 0 && c.reserved_broker_max_id == INT32_MAX) {
+    return "reserved.broker.max.id leaves no id to generate: lower it, or set broker.id";
+  }
   if (c.node_id != c.broker_id) return "You must set `node.id` to the same value as `broker.id`.";
   if (c.roll_ms < 1) return "log.roll.ms must be greater than or equal to 1";
   if (c.roll_jitter_ms < 0) return "log.roll.jitter.ms must be greater than or equal to 0";
@@ -84,6 +88,17 @@ std::string check_relations(const KafkaConfig& c) {
   if (c.offsets_commit_required_acks < -1 || c.offsets_commit_required_acks > c.offsets_topic_replication_factor) {
     return "offsets.commit.required.acks must be greater or equal -1 and less or equal to "
            "offsets.topic.replication.factor";
+  }
+  if (c.offsets_topic_compression_codec < 0 || c.offsets_topic_compression_codec > 4) {
+    return "offsets.topic.compression.codec must be 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)";
+  }
+  // These travel in ZooKeeper's JSON and in every UpdateMetadata request: a bad one cuts brokers off.
+  for (const auto& [key, text] : {std::pair<std::string, std::string>("broker.rack", c.broker_rack.value_or("")),
+                                  {"listeners", c.listeners},
+                                  {"advertised.listeners", c.advertised_listeners.value_or("")}}) {
+    std::string repaired;
+    if (text.size() > INT16_MAX || repair_utf8(text, repaired))
+      return key + " must be UTF-8 text of at most 32767 bytes";
   }
   if (c.queued_max_request_bytes > 0 && c.queued_max_request_bytes < c.socket_request_max_bytes) {
     return "queued.max.request.bytes must be larger or equal to socket.request.max.bytes";

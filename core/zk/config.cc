@@ -8,6 +8,7 @@
 
 #include "core/base/properties.h"
 #include "core/base/text.h"
+#include "core/base/trailing_comment.h"
 #include "core/zk/config_keys.h"
 #include "core/zk/dynamic_config.h"
 #include "core/zk/jvm_flags.h"
@@ -184,6 +185,33 @@ bool quorum_key(std::string_view key) {
   return key.starts_with("server.") || key.starts_with("group.") || key.starts_with("weight.");
 }
 
+// Stores one assignment. Returns the complaint, or empty.
+std::string store_assignment(ZooConfig& config, const Assignment& a) {
+  const std::string key = canonical(a.key);
+  const auto member = add_quorum_property(config.quorum, key, a.value);
+  if (!member) return fmt::format("{}: {}={}: {}", a.where, a.key, a.value, member.error());
+  config.values[key] = a.value;
+  const KeyRow* row = row_of(key);
+  if (*member || !row || row->use == KeyUse::kJava) return {};  // what has no effect can't be wrong
+  return apply(config, *row, a);
+}
+
+// Stores one assignment without a comment after its value, unless the value is free text. Appends to `problems`.
+void store_checking_comment(ZooConfig& config, Assignment a, std::vector<std::string>& problems) {
+  const KeyRow* row = row_of(canonical(a.key));
+  const auto comment = find_trailing_comment(a.value);
+  if (comment && row && row->use != KeyUse::kJava) {
+    const std::string_view takes = row->choices;
+    if (row->kind != ValueKind::kText || quorum_key(a.key) || takes == "a host" || takes == "a class name") {
+      problems.push_back(fmt::format("{}: {}={}: {}", a.where, a.key, a.value, kTrailingCommentMessage));
+      a.value = std::string(comment->value);
+    } else if (comment->after_space) {  // without the value, which may be a password
+      config.notices.push_back(fmt::format("{}: {}: {}", a.where, a.key, kTrailingCommentMessage));
+    }
+  }
+  if (std::string problem = store_assignment(config, a); !problem.empty()) problems.push_back(std::move(problem));
+}
+
 std::string check(ZooConfig& c) {
   if (c.data_dir.empty()) return "dataDir is not set";
   for (const std::string& dir : {c.data_dir, c.data_log_dir}) {
@@ -290,17 +318,9 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
     }
   }
 
-  for (const Assignment& a : all) {
-    const std::string key = canonical(a.key);
-    const auto member = add_quorum_property(config.quorum, key, a.value);
-    if (!member)
-      return std::unexpected(ConfigError{fmt::format("{}: {}={}: {}", a.where, a.key, a.value, member.error())});
-    config.values[key] = a.value;
-    const KeyRow* row = row_of(key);
-    if (*member || !row || row->use == KeyUse::kJava) continue;  // what has no effect can't be wrong
-    std::string problem = apply(config, *row, a);
-    if (!problem.empty()) return std::unexpected(ConfigError{std::move(problem)});
-  }
+  std::vector<std::string> problems;
+  for (const Assignment& a : all) store_checking_comment(config, a, problems);
+  if (!problems.empty()) return std::unexpected(ConfigError{fmt::format("{}", fmt::join(problems, "\n"))});
   if (dynamic) config.quorum.version = version_in_name(source.dynamic_file).value_or(0);
   // Before the caller has read the dynamic file there are no members to check.
   const bool unread = dynamic && source.dynamic_file.empty();

@@ -1,0 +1,20 @@
+// Validates a broker's whole configuration before anything is created or connected, and reports every bad line at once.
+#pragma once
+#include <expected>
+#include <string>
+#include <vector>
+
+#include "core/config/dynamic_config.h"
+#include "storage/fs.h"
+
+namespace kz::server {
+
+// broker::load_config, plus the checks that need other layers: zookeeper.connect and comments after values. fs is only
+// asked whether a path exists. The error is not empty and is ordered by file and line. Any thread.
+std::expected<broker::LoadedConfig, std::vector<broker::ConfigProblem>> validate_broker_config(
+    const broker::ServerProperties& properties, storage::FileSystem& fs);
+
+// One line per problem, without a final newline.
+std::string config_problems_text(const std::vector<broker::ConfigProblem>& problems);
+
+}  // namespace kz::server

@@ -1,0 +1,35 @@
+// Fuzzes a server.properties through the checks of a broker's start that need no disk or network. A configuration that
+// is accepted must satisfy what the later steps assert.
+#include "cmd/server/broker_config.h"
+#include "core/base/check.h"
+#include "core/broker/cluster_member.h"
+#include "core/broker/security/authorizer.h"
+#include "core/broker/security/listener_security.h"
+#include "core/client/zk_client.h"
+#include "tests/fuzz/memory_fs.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  using namespace kz;
+  const auto parsed = parse_properties({reinterpret_cast<const char*>(data), size});
+  if (!parsed) return 0;
+  broker::ServerProperties properties;
+  properties.add("server.properties", *parsed);
+  fuzz::MemoryFs fs({});
+  const auto loaded = server::validate_broker_config(properties, fs);
+  if (!loaded) {
+    KZ_ASSERT(!server::config_problems_text(loaded.error()).empty());
+    return 0;
+  }
+  const broker::KafkaConfig& config = loaded->config;
+  KZ_ASSERT(client::parse_zk_connect(config.zookeeper_connect.value_or("")).has_value());
+  KZ_ASSERT(!config.data_dirs.empty() && !config.bind_endpoints.empty());
+  (void)broker::controller_config(config, 0);
+  (void)broker::coordinator_config(config);
+  (void)broker::effective_log_config(config, {});
+  const broker::BrokerConfigs configs(properties.values);
+  (void)broker::authorizer_config(configs);
+  (void)broker::unusable_listener(configs, {});
+  return 0;
+}
