@@ -1,7 +1,9 @@
 #include "core/broker/cluster_member.h"
 
+#include "core/broker/admin/topic_rules.h"
 #include "core/broker/txn/write_markers.h"
 #include "core/broker/zk/paths.h"
+#include "core/kafka/internal_topics.h"
 
 namespace kz::broker {
 namespace {
@@ -25,7 +27,8 @@ ControllerConfig controller_config(const KafkaConfig& config, BrokerId id) {
   out.delete_topic_enable = config.delete_topic_enable;
   out.auto_leader_rebalance_enable = config.auto_leader_rebalance_enable;
   out.leader_imbalance_per_broker_percentage = config.leader_imbalance_per_broker_percentage;
-  out.leader_imbalance_check_interval_ms = config.leader_imbalance_check_interval_seconds * 1000;
+  out.leader_imbalance_check_interval_ms =
+      std::min(config.leader_imbalance_check_interval_seconds, INT64_MAX / 1000) * 1000;
   out.uses_topic_ids = config.uses_topic_ids();
   out.uses_features = config.protocol_version >= 207;
   out.feature_min_levels = config.protocol_version < 303;
@@ -48,6 +51,37 @@ CoordinatorConfig coordinator_config(const KafkaConfig& config) {
   out.load_buffer_bytes = config.offsets_load_buffer_size;
   out.partitions = config.offsets_topic_num_partitions;
   out.codec = static_cast<kafka::Codec>(config.offsets_topic_compression_codec);
+  return out;
+}
+
+std::vector<std::string> replication_warnings(const KafkaConfig& config, const ControllerContext& context) {
+  // A broker that is down still belongs to the cluster: its absence says nothing about the configuration.
+  std::set<BrokerId> brokers;
+  for (const auto& [id, node] : context.live) brokers.insert(id);
+  size_t offsets_replicas = SIZE_MAX;
+  for (const auto& [name, topic] : context.topics) {
+    for (const auto& [index, partition] : topic.partitions) {
+      const std::vector<BrokerId>& replicas = partition.assignment.replicas;
+      brokers.insert(replicas.begin(), replicas.end());
+      if (name == kafka::kOffsetsTopic) offsets_replicas = std::min(offsets_replicas, replicas.size());
+    }
+  }
+  std::vector<std::string> out;
+  const auto check = [&](std::string_view topic, const char* effect) {
+    const int32_t factor = auto_topic(std::string(topic), config).replication_factor;
+    if (factor <= std::ssize(brokers) || context.topics.contains(std::string(topic))) return;
+    out.push_back(fmt::format("{}={} exceeds the number of brokers ({}): {} until more brokers join",
+                              auto_replication_key(topic), factor, brokers.size(), effect));
+  };
+  check("", "topics that use the default cannot be created");
+  check(kafka::kOffsetsTopic, "__consumer_offsets cannot be created, and consumer groups wait");
+  check(kafka::kTransactionsTopic, "__transaction_state cannot be created, and transactional producers wait");
+  if (offsets_replicas == 1 && brokers.size() > 1) {
+    out.push_back(fmt::format(
+        "{} has one replica in a cluster of {} brokers: when a broker stops, the consumer groups that it coordinates "
+        "stop too. Add replicas with `kz reassign-partitions`",
+        kafka::kOffsetsTopic, brokers.size()));
+  }
   return out;
 }
 
@@ -147,7 +181,7 @@ Controller::Host ClusterMember::controller_host(BrokerChannelFactory channels) {
     });
   };
   out.on_active_changed = [this](bool active) {
-    if (active) warn_of_replication();
+    if (active) check_replication_later({});
   };
   out.unclean_by_default = [this] { return broker_.configs().current()->unclean_leader_election_enable; };
   out.on_deletion = [this] { admin_.on_metadata(); };
@@ -266,20 +300,20 @@ void ClusterMember::set_endpoints(std::vector<Endpoint> endpoints) {
   });
 }
 
-void ClusterMember::warn_of_replication() {
-  const KafkaConfig& config = broker_.config();
-  const auto live = static_cast<int32_t>(controller_.context().live.size());
-  std::vector<std::string> keys;
-  const auto look = [&](const char* key, int32_t factor) {
-    if (factor > live) keys.push_back(fmt::format("{}={}", key, factor));
-  };
-  look("default.replication.factor", config.default_replication_factor);
-  look("offsets.topic.replication.factor", config.offsets_topic_replication_factor);
-  look("transaction.state.log.replication.factor", config.transaction_state_log_replication_factor);
-  if (keys.empty()) return;
-  const bool no_groups = config.offsets_topic_replication_factor > live;
-  log_.warn("{} above the number of live brokers ({}): such topics cannot be created{} until enough brokers are up",
-            fmt::join(keys, ", "), live, no_groups ? ", and without __consumer_offsets no consumer group works," : "");
+// The first check is late too: when a cluster starts, its first broker becomes the controller while it is alone.
+void ClusterMember::check_replication_later(std::vector<std::string> logged) {
+  constexpr Duration kInterval = ms(60'000);
+  executor_.cancel(replication_timer_);
+  replication_timer_ = executor_.after(kInterval, [this, logged = std::move(logged), w = std::weak_ptr<int>(alive_)] {
+    if (w.expired()) return;
+    replication_timer_ = 0;
+    if (!controller_.active()) return;
+    std::vector<std::string> warnings = replication_warnings(broker_.config(), controller_.context());
+    for (const std::string& warning : warnings) {
+      if (std::ranges::find(logged, warning) == logged.end()) log_.warn("{}", warning);
+    }
+    check_replication_later(std::move(warnings));
+  });
 }
 
 // Who lost its session may find another cluster in ZooKeeper: in that one its topics do not exist.

@@ -92,8 +92,8 @@ class ClusterMember : private ZkPort::Listener {
   void load_acls(Done done);
   void load_tokens(Done done);
   void renew_passwords();
-  // One loud line for default replication factors that this cluster cannot give.
-  void warn_of_replication();
+  // While this broker is the controller, logs each new line of replication_warnings(). logged: those of the last check.
+  void check_replication_later(std::vector<std::string> logged);
   void leadership_changed(const ReplicaManager::LeadershipChange& change);
   void leave(int tries, std::move_only_function<void()> done);
   void register_again(std::move_only_function<void(Outcome<void>)> done);
@@ -125,6 +125,7 @@ class ClusterMember : private ZkPort::Listener {
   const std::function<void()> on_config_;
   const std::function<void()> on_address_rates_;
   bool joined_ = false;
+  TimerId replication_timer_ = 0;
   bool old_passwords_ = false;  // some dynamic ones are still encrypted with password.encoder.old.secret
   std::atomic<bool> registered_{false};
   std::function<void(int64_t, Controller::ShutdownDone)> ask_to_leave_;
@@ -134,5 +135,8 @@ class ClusterMember : private ZkPort::Listener {
 ControllerConfig controller_config(const KafkaConfig& config, BrokerId id);
 CoordinatorConfig coordinator_config(const KafkaConfig& config);
 TxnConfig txn_config(const KafkaConfig& config);
+// Log lines about replication factors that do not fit the cluster's size. Brokers that are down count if they have
+// replicas. Pure.
+std::vector<std::string> replication_warnings(const KafkaConfig& config, const ControllerContext& context);
 
 }  // namespace kz::broker

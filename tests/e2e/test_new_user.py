@@ -312,13 +312,12 @@ def test_log_files_as_the_start_script_leaves_them(dev, tmp_path):
     port = kzlib.free_port()
     p = kzlib.Process([dev.kz, "kafka-server-start", broker_file(dev, tmp_path, port)], tmp_path / "out",
                       env={"LOG_DIR": str(tmp_path / "logs"), "KAFKA_LOG4J_OPTS": "-Dlog4j.configuration=file:/x"})
-    few = "transaction.state.log.replication.factor=3 above the number of live brokers (1)"  # said by the controller, which it becomes later
-    kzlib.wait_for("the broker", lambda: "started (kafka.server.KafkaServer)" in p.output() and few in p.output())
+    kzlib.wait_for("the broker", lambda: "started (kafka.server.KafkaServer)" in p.output() and "kafka.controller" in (tmp_path / "logs/controller.log").read_text())
     p.stop()
     server = (tmp_path / "logs/server.log").read_text()
     assert server == p.output() and "KAFKA_LOG4J_OPTS has no effect" in server
     assert "kafka.controller" not in server
-    assert "no consumer group" not in server
+    assert "replication.factor" not in server
     # What people's scripts look for.
     for marker in ("INFO Kafka version: 3.4.0", f"INFO Awaiting socket connections on 127.0.0.1:{port}. (kafka.network.DataPlaneAcceptor)",
                    f"with addresses: PLAINTEXT://127.0.0.1:{port}, czxid (broker epoch): ", "INFO Terminating process due to signal SIGTERM",
