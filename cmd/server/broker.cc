@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "cmd/server/await.h"
+#include "cmd/server/broker_config.h"
 #include "cmd/server/broker_identity.h"
 #include "cmd/server/broker_listeners.h"
 #include "cmd/server/broker_pages.h"
@@ -55,6 +56,8 @@ class BrokerServer::Impl {
     task_.start();
   }
 
+  BrokerDryRunResult dry_run(const BrokerDryRun& input);
+
   BrokerId id() const { return id_; }
   std::vector<Listening> listening() const { return listeners_ ? listeners_->listening() : std::vector<Listening>(); }
   broker::Broker* broker() const { return broker_.get(); }
@@ -99,6 +102,7 @@ class BrokerServer::Impl {
   Task<> task_;  // the start or the stop
   BrokerId id_ = -1;
   std::string cluster_id_;
+  bool dry_run_ = false;
   bool logs_read_ = false, serving_ = false, service_ended_ = false, gone_ = false;
 
   std::unique_ptr<BrokerPages> pages_;  // null: nobody has asked for them
@@ -122,8 +126,8 @@ class BrokerServer::Impl {
 };
 
 Started BrokerServer::Impl::configure() {
-  auto loaded = broker::load_config(options_.properties);
-  if (!loaded) return std::unexpected(loaded.error().to_string());
+  auto loaded = validate_broker_config(options_.properties, fs_);
+  if (!loaded) return std::unexpected(config_problems_text(loaded.error()));
   loaded_ = std::move(*loaded);
   id_ = loaded_->config.broker_id;
   log_.info("starting");
@@ -222,6 +226,7 @@ std::expected<PeerAccess, std::string> BrokerServer::Impl::peer_access(const bro
   }
   auto request = token_request(login.token_url, login.login.options);
   if (!request) return std::unexpected(std::move(request.error()));
+  if (dry_run_) return PeerAccess::make(login);  // without fetching a token
   TokenSource source;
   control_.run_sync([&] {
     own_tokens_.push_back(
@@ -427,6 +432,39 @@ Task<> BrokerServer::Impl::stop_all(bool clean, std::move_only_function<void()> 
   let_go();
   log_.info("shut down completed");
   done();
+}
+
+BrokerDryRunResult BrokerServer::Impl::dry_run(const BrokerDryRun& input) {
+  dry_run_ = true;
+  BrokerDryRunResult out;
+  const auto passed = [&out](const auto& step) {
+    if (!step && !std::ranges::count(out.errors, step.error())) out.errors.push_back(step.error());
+    return step.has_value();
+  };
+  if (input.running) options_.properties.values.erase("kz.metrics.port");
+  const bool configured = passed(configure());
+  if (!configs_) return out;
+  if (const auto passwords = broker::ConfigPasswords::make(loaded_->config)) {
+    configs_->set_dynamic(false, passwords->open(input.stored_default).config);
+    configs_->set_dynamic(true, passwords->open(input.stored_own).config);
+  }
+  if (configured && passed(check_listeners())) {
+    const auto config = configs_->current();
+    for (const broker::Endpoint& e : config->bind_endpoints) {
+      passed(try_listener(*configs_, options_.jaas, e, input.running));
+    }
+    if (out.errors.empty() && passed(peer_access(peer_login_))) passed(peer_access(control_login_));
+  }
+  if (passed(open_storage())) {
+    const std::string cluster = input.cluster_id == "" ? kNoClusterId : input.cluster_id.value_or("");
+    if (passed(storage_->check_identity(cluster, id_)) && !input.running) passed(storage_->load(*configs_, cores()));
+  }
+  out.configs = std::move(configs_);
+  return out;
+}
+
+BrokerDryRunResult BrokerServer::dry_run(storage::FileSystem& fs, BrokerOptions options, const BrokerDryRun& input) {
+  return Impl(fs, std::move(options)).dry_run(input);
 }
 
 BrokerServer::Impl::~Impl() {

@@ -47,8 +47,22 @@ struct BrokerOptions {
   std::optional<unsigned> cores;
 };
 
+// What a dry run of the start is told, since it does not connect to ZooKeeper itself.
+struct BrokerDryRun {
+  std::optional<std::string> cluster_id;         // of /cluster/id, empty if there is none; null: not known
+  broker::ConfigMap stored_default, stored_own;  // of /config/brokers, as stored
+  bool running = false;                          // this broker runs: its ports are in use and its logs are not loaded
+};
+struct BrokerDryRunResult {
+  std::vector<std::string> errors;                 // as the start would report them
+  std::unique_ptr<broker::BrokerConfigs> configs;  // with the dynamic values; null if the configuration is invalid
+};
+
 class BrokerServer {
  public:
+  // Runs the steps of the start that need no ZooKeeper session, and continues after an error where it can. Blocks. The
+  // steps write to fs, so pass one that discards changes.
+  static BrokerDryRunResult dry_run(storage::FileSystem& fs, BrokerOptions options, const BrokerDryRun& input);
   // Blocks until requests are served. The error is one line for the user, Kafka's text where it has one. fs outlives
   // the server.
   static std::expected<std::unique_ptr<BrokerServer>, std::string> start(storage::FileSystem& fs,

@@ -13,7 +13,7 @@ Task<std::expected<BrokerIdentity, std::string>> agree_on_identity(BrokerZooKeep
   const auto there = co_await looking;
   if (!there) co_return std::unexpected(there.error());
   // Data of a cluster that ZooKeeper does not know begins no other one there: brokers that still run would join it.
-  const auto stored = storage.check_identity(there->empty() ? "(none: ZooKeeper is empty)" : *there, config.broker_id);
+  const auto stored = storage.check_identity(there->empty() ? kNoClusterId : *there, config.broker_id);
   if (!stored) co_return std::unexpected(stored.error());
   auto making_paths =
       zookeeper.ask<void>("create top level nodes", [&](auto done) { registration.ensure_paths(std::move(done)); });

@@ -11,6 +11,9 @@
 
 namespace kz::server {
 
+// Stands for the cluster id in messages when ZooKeeper has none.
+inline constexpr const char* kNoClusterId = "(none: ZooKeeper is empty)";
+
 struct BrokerIdentity {
   std::string cluster_id;
   BrokerId id = -1;

@@ -10,6 +10,7 @@
 #include "cmd/server/issuer_keys.h"
 #include "core/base/error_text.h"
 #include "core/broker/security/listener_security.h"
+#include "net/socket.h"
 #include "net/tls_trial.h"
 #include "storage/fs.h"
 
@@ -68,6 +69,24 @@ std::string cuts_off(const broker::Endpoint& endpoint, const std::string& why, c
                      endpoint.listener, why, remedy);
 }
 
+// Apache Kafka's text, then the remedy.
+std::string bind_failure(const broker::Endpoint& endpoint, const Error& error) {
+  std::string why = error_text(error), remedy;
+  why[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(why[0])));  // as Java's texts begin
+  if (error.code == Errc::kNotFound) {
+    why = "Cannot assign requested address";
+    remedy = fmt::format(
+        " {} is not an address of this machine. In listeners, use one that `ip address` shows or leave the host empty; "
+        "the address for clients belongs in advertised.listeners.",
+        endpoint.host);
+  } else if (error.code == Errc::kResolve) {
+    remedy = " Correct the host in listeners, or add it to DNS or /etc/hosts.";
+  } else if (error.code == Errc::kAddressInUse) {
+    remedy = fmt::format(" `ss -ltnp 'sport = :{}'` shows which process has the port.", endpoint.port);
+  }
+  return fmt::format("Socket server failed to bind to {}:{}: {}.{}", shown(endpoint.host), endpoint.port, why, remedy);
+}
+
 struct LoadedListener {
   broker::ListenerSecurity clients;
   net::TlsUse tls;
@@ -105,6 +124,15 @@ std::expected<LoadedListener, std::string> load_listener(const broker::BrokerCon
 }
 
 }  // namespace
+
+std::expected<void, std::string> try_listener(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                                              const broker::Endpoint& endpoint, bool port_may_be_in_use) {
+  KZ_CHECK(load_listener(configs, jaas, endpoint));
+  const auto fd = net::listen_socket(endpoint.host, static_cast<uint16_t>(endpoint.port), 1, -1);
+  if (fd) ::close(*fd);
+  if (fd || (port_may_be_in_use && fd.error().code == Errc::kAddressInUse)) return {};
+  return std::unexpected(bind_failure(endpoint, fd.error()));
+}
 
 std::string unusable_store(const broker::BrokerConfigs& now, const broker::BrokerConfigs& wanted,
                            const zk::JaasFile& jaas, const broker::Endpoint& endpoint) {
@@ -172,12 +200,7 @@ std::expected<void, std::string> BrokerListeners::bind(const broker::Endpoint& e
   listen.idle_ms = config.connections_max_idle_ms;
   listen.process_bytes_max = config.queued_max_request_bytes > 0 ? config.queued_max_request_bytes : request_memory_;
   const auto port = link_.bind(listen);
-  if (!port) {
-    std::string why = error_text(port.error());
-    why[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(why[0])));  // as Java's texts begin
-    return std::unexpected(
-        fmt::format("Socket server failed to bind to {}:{}: {}.", shown(endpoint.host), endpoint.port, why));
-  }
+  if (!port) return std::unexpected(bind_failure(endpoint, port.error()));
   wanted_.push_back(endpoint);
   bound_.with([&](auto& bound) { bound.push_back({endpoint.listener, endpoint.host, *port}); });
   log::Logger("kafka.network.DataPlaneAcceptor")

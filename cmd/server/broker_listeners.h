@@ -30,6 +30,10 @@ struct Listening {
 std::string unusable_store(const broker::BrokerConfigs& now, const broker::BrokerConfigs& wanted,
                            const zk::JaasFile& jaas, const broker::Endpoint& endpoint);
 
+// Loads the listener's keys and logins and binds its address as a start would, then closes the socket.
+std::expected<void, std::string> try_listener(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                                              const broker::Endpoint& endpoint, bool port_may_be_in_use);
+
 class BrokerListeners {
  public:
   // The link and the broker outlive the object. request_memory: what requests may take in all, when the configuration

@@ -10,11 +10,11 @@
 #include <span>
 
 #include "cmd/server/zookeeper_environment.h"
-#include "core/base/error_text.h"
 #include "core/base/prometheus.h"
 #include "core/broker/metrics/page.h"
 #include "core/broker/metrics/readiness.h"
 #include "net/http_server.h"
+#include "net/socket.h"
 
 namespace kz::server {
 namespace {
@@ -117,8 +117,8 @@ class BrokerPages::Impl {
       bound = server_->listen(host, port);
     });
     if (!bound) {
-      return std::unexpected(
-          fmt::format("kz.metrics.port={}: cannot listen on {}:{}: {}", port, host, port, error_text(bound.error())));
+      return std::unexpected(fmt::format("kz.metrics.port={}: cannot listen on {}:{}: {}", port, host, port,
+                                         net::listen_error_text(bound.error())));
     }
     port_ = *bound;
     log_.info("Metrics for Prometheus on http://{}:{}/metrics", host, port_);

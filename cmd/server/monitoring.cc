@@ -4,9 +4,9 @@
 
 #include "cmd/server/zookeeper.h"
 #include "cmd/server/zookeeper_options.h"
-#include "core/base/error_text.h"
 #include "core/zk/four_letter.h"
 #include "core/zk/monitor.h"
+#include "net/socket.h"
 
 namespace kz::server {
 
@@ -34,7 +34,8 @@ std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source
     const auto port = metrics_server_->listen(config_.metrics_http_host, config_.metrics_http_port);
     if (!port) {
       return no_provider(fmt::format("cannot listen on {}:{}: {} (check metricsProvider.httpPort)",
-                                     config_.metrics_http_host, config_.metrics_http_port, error_text(port.error())));
+                                     config_.metrics_http_host, config_.metrics_http_port,
+                                     net::listen_error_text(port.error())));
     }
     metrics_port_ = *port;
     metrics_logger_.info("Starting /metrics HTTP endpoint at host: {}, port: {}, exportJvmInfo: {}",
@@ -73,7 +74,7 @@ std::string Monitoring::open_admin(net::Reactor& reactor) {
   admin_ = std::make_unique<net::HttpServer>(reactor, ms(config_.admin_idle_timeout_ms),
                                              [this](const net::HttpRequest& request) { return admin_page(request); });
   const auto port = admin_->listen(config_.admin_address, config_.admin_port, std::move(tls));
-  if (!port) return problem(error_text(port.error()));
+  if (!port) return problem(net::listen_error_text(port.error()));
   admin_logger_.info("Started AdminServer on address {}, port {} and command URL {}", config_.admin_address, *port,
                      config_.admin_command_url);
   return {};

@@ -79,6 +79,10 @@ std::expected<void, StartFailure> QuorumZooKeeperServer::Impl::open() {
   election_port_ = std::make_unique<net::QuorumCnx>(reactor_, election_port_options(config, options_.server_id, *tls),
                                                     config.quorum, *this);
   if (auto listening = listen_for_votes(); !listening) return listening;
+  if (options_.dry_run) {
+    shut_down();
+    return {};
+  }
 
   peer_ = std::make_unique<zab::QuorumPeer>(peer_options(), config.quorum, *durable, committed_, std::move(*last_seen));
   // Those of a proposed configuration have a vote too.

@@ -56,7 +56,7 @@ class ZooKeeperServer::Impl final : public net::ZkLinkHandler {
     auto bound = open_client_ports(*link_, options_.config, plain_client_address(options_.config));
     if (!bound) return std::unexpected(std::move(bound.error()));
     port_ = *bound;
-    snapshots_->start_purging();
+    options_.dry_run ? shut_down() : snapshots_->start_purging();
     return {};
   }
 

@@ -28,6 +28,8 @@ struct ZooKeeperOptions {
   std::string config_file;  // zoo.cfg, which a reconfiguration rewrites; empty: there is none
   ServerId server_id = 0;
   uint64_t seed = 0;  // for snapCount's jitter; 0: from the operating system
+  // For `kz doctor`: start() recovers and binds as usual, then stops before it accepts a connection or sends a vote.
+  bool dry_run = false;
   // Members of an ensemble: what the configuration does not say. Simulations plant known bugs with it.
   zab::PeerOptions peer;
   // The log or the disk failed: nothing more is acknowledged. Called once, on the reactor; the process should end.

@@ -14,7 +14,6 @@ namespace {
 
 constexpr int kSnapshotsTried = 100;
 constexpr const char* kVersionDir = "/version-2";
-constexpr const char* kLockFile = "/.kz-lock";
 constexpr size_t kRewriteBytes = 256 * 1024;
 
 template <class... A>

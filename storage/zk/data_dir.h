@@ -17,6 +17,8 @@
 
 namespace kz::storage::zk {
 
+inline constexpr const char* kLockFile = "/.kz-lock";  // appended to dataDir
+
 struct DataDirOptions {
   std::string data_dir;               // without version-2
   std::string data_log_dir;           // the same when not separate

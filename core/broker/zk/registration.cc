@@ -46,6 +46,16 @@ std::string common_addresses(const BrokerNode& own, const BrokerNode& other) {
 
 }  // namespace
 
+std::string endpoint_conflict(const BrokerNode& own, const BrokerNode& other) {
+  const std::string common = common_addresses(own, other);
+  if (common.empty()) return {};
+  return fmt::format(
+      "Configured end points {0} in advertised listeners are already registered by broker {1}: give each broker an "
+      "address of its own in advertised.listeners, one that other machines reach. If broker {1} is gone for good, "
+      "start this one again when its session has expired",
+      common, other.id);
+}
+
 std::string other_cluster_in_zookeeper(std::string_view theirs, std::string_view own) {
   return fmt::format(
       "ZooKeeper holds Kafka cluster {} now, and this broker belongs to {}: it has lost its data, or another server "
@@ -152,14 +162,9 @@ void Registration::look_at_others(std::shared_ptr<Attempt> attempt) {
                             if (read_failed(r)) log_.warn("Cannot check for an address conflict: {}", read_failure(r));
                             const auto id = zkpath::broker_id_of(r.path);
                             const auto other = r.ok() && id ? decode_broker(*id, r.data) : fail(Errc::kNotFound);
-                            const std::string common = other ? common_addresses(attempt->node, *other) : "";
-                            if (common.empty()) continue;
-                            attempt->done(std::unexpected(fmt::format(
-                                "Configured end points {} in advertised listeners are already registered by broker {}: "
-                                "give each broker an address of its own in advertised.listeners, one that other "
-                                "machines reach. If broker {} is gone for good, start this one again when its session "
-                                "has expired",
-                                common, *id, *id)));
+                            std::string conflict = other ? endpoint_conflict(attempt->node, *other) : "";
+                            if (conflict.empty()) continue;
+                            attempt->done(std::unexpected(std::move(conflict)));
                             return;
                           }
                           try_register(attempt);

@@ -29,6 +29,9 @@ inline constexpr std::string_view kEmptyZooKeeper =
 // The same when others have begun a new cluster there meanwhile.
 std::string other_cluster_in_zookeeper(std::string_view theirs, std::string_view own);
 
+// Why `own` cannot register while `other` advertises the same address. Empty if they share none. Pure.
+std::string endpoint_conflict(const BrokerNode& own, const BrokerNode& other);
+
 class Registration {
  public:
   // All outlive the object; callbacks after its end are dropped.
