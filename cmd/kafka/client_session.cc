@@ -97,6 +97,26 @@ client::AnyAnswers AdminSession::ask_each(const char* name, int16_t min_version,
   });
 }
 
+client::AdminResult<client::ClusterDescription> AdminSession::find_cluster() {
+  using Metadata = client::Answer<kafka::MetadataResponse>;
+  KZ_TRY(Metadata found, wait<Metadata>([&](auto done) { admin_->calls().find_informed_broker(std::move(done)); }));
+  if (found.body.controller_id >= 0 && found.body.brokers.size() > 1) {
+    auto direct = ask<kafka::MetadataRequest, kafka::MetadataResponse>(
+        "listNodes", client::Route::controller(), 1, [](int16_t) { return kafka::MetadataRequest{}; });
+    if (direct && !direct->body.brokers.empty()) {
+      found = std::move(*direct);
+      session_.runtime().on_reactor([&] {
+        session_.kafka().adopt(found.body);
+        admin_->calls().prefer(found.broker);
+      });
+    }
+  }
+  const client::Cluster cluster = client::cluster_from(std::move(found.body));
+  client::ClusterDescription out{cluster.id, cluster.controller, {}};
+  for (const auto& [id, node] : cluster.nodes) out.nodes.push_back(node);
+  return out;
+}
+
 std::map<BrokerId, client::ClusterNode> AdminSession::brokers() {
   std::map<BrokerId, client::ClusterNode> nodes;
   session_.runtime().on_reactor([&] { nodes = session_.kafka().cluster().nodes; });

@@ -79,6 +79,9 @@ class AdminSession {
     return client::typed<Resp>(ask_each(name, min_version, std::move(any)));
   }
 
+  // The cluster as the controller describes it, or else as the best-informed bootstrap server does. Later requests for
+  // any broker go there too, so that a broker that is cut off from the controller cannot give a wrong picture.
+  client::AdminResult<client::ClusterDescription> find_cluster();
   // The brokers that the last answers told of.
   std::map<BrokerId, client::ClusterNode> brokers();
   // Over all tries of one call, instead of default.api.timeout.ms.

@@ -1,8 +1,10 @@
 // What `kz status` knows of a cluster, and what is wrong with it.
 #pragma once
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,9 +20,10 @@ struct LogDirStatus {
   bool offline = false;
   std::optional<int> used_percent;  // of the file system; brokers before 3.3 do not tell
 };
+inline constexpr std::string_view kNoQuorumMode = "no quorum";
 struct ZooKeeperStatus {
   std::string address;
-  std::string mode;  // "leader", "follower", "observer", "standalone"; "" = no answer
+  std::string mode;  // "leader", "follower", "observer", "standalone"; kNoQuorumMode; "" = no answer
 };
 struct GroupStatus {
   std::string group;
@@ -35,6 +38,16 @@ struct Unseen {
 };
 inline constexpr int kFullPercent = 90;  // of a disk, from which on it is a problem
 
+// Longer than the commit intervals of consumers (5 s), Kafka Streams (30 s) and Connect (60 s).
+inline constexpr std::chrono::seconds kStalledAfter{120};
+inline constexpr Option kStalledAfterOption{
+    .name = "stalled-after",
+    .kind = ArgKind::kInt,
+    .metavar = "SECONDS",
+    .help = "Warn of a group with members and lag that has not committed for this long; 120 by default."};
+// The option's value, or its default.
+std::chrono::seconds stalled_after(const Parsed& options);
+
 struct ClusterStatus {
   std::string id;
   BrokerId controller = -1;
@@ -47,9 +60,25 @@ struct ClusterStatus {
   Unseen unseen;
   std::vector<std::string> unanswered;  // "the groups: Timed out ...": what could not be looked at, and why
   std::string trouble;                  // why the controller changes nothing, in its words
+  std::set<BrokerId> cut_off;           // registered, but without metadata from the controller
+  std::map<TopicPartition, std::vector<BrokerId>> reassigning;  // with the replicas that are being added
+  std::vector<std::string> stalled_groups;
+  std::chrono::seconds stall_window = kStalledAfter;
+  std::vector<std::string> unchecked;  // "min.insync.replicas: ...": optional checks that failed, and why
 };
 // Asks brokers, ZooKeeper servers and coordinators. The error is that of the brokers not answering at all.
-std::expected<ClusterStatus, ToolError> ask_cluster_status(AdminSession& session);
+std::expected<ClusterStatus, ToolError> ask_cluster_status(AdminSession& session,
+                                                           std::chrono::seconds stall_window = kStalledAfter);
+// Enough for find_usable_cluster(): a broker without metadata delays its response by 5 s.
+inline constexpr int32_t kFindClusterTimeoutMs = 7000;
+// AdminSession::find_cluster(); it is also an error if no bootstrap server knows of any broker.
+std::expected<client::ClusterDescription, ToolError> find_usable_cluster(AdminSession& session);
+// Brokers that have replicas and are not registered. Pure.
+std::set<BrokerId> down_brokers(const ClusterStatus& status);
+// What to check when a broker gets no metadata from the controller.
+inline constexpr std::string_view kCutOffAdvice =
+    "the controller must reach its advertised.listeners and be allowed ClusterAction (super.users); `kz doctor "
+    "server.properties` on its host checks both";
 
 // Asked where a list is empty: whether the user may describe what is not his own.
 bool may_describe_topics(AdminSession& session);
@@ -65,7 +94,11 @@ struct Problem {
 };
 // Which rights are missing, and how they are given.
 std::optional<Problem> missing_rights(const Unseen& unseen);
-// The most urgent first. Pure.
+// Causes come before their consequences. Pure.
 std::vector<Problem> problems_of(const ClusterStatus& status);
+// What works now but needs attention; without ClusterStatus::unchecked. Pure.
+std::vector<Problem> warnings_of(const ClusterStatus& status);
+// The partitions of __consumer_offsets that have no leader, whose groups no broker lists. Pure.
+std::optional<Problem> missing_coordinators(const ClusterStatus& status);
 
 }  // namespace kz::cmd

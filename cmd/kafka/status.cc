@@ -11,7 +11,8 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr Option kStatusOptions[] = {kLocalServerOption, kCommandConfigOption, kOutputOption, kWatchOption};
+constexpr Option kStatusOptions[] = {kLocalServerOption, kCommandConfigOption, kOutputOption, kWatchOption,
+                                     kStalledAfterOption};
 constexpr size_t kGroupsShown = 5;
 
 // What a broker does for the partitions.
@@ -36,8 +37,14 @@ size_t partition_count(const ClusterStatus& s) {
   return count;
 }
 
+std::vector<Problem> status_warnings(const ClusterStatus& s) {
+  std::vector<Problem> out = warnings_of(s);
+  for (const std::string& what : s.unchecked) out.push_back({"could not check " + what, ""});
+  return out;
+}
+
 json::value status_document(const ClusterStatus& s, const std::vector<Problem>& problems) {
-  json::array brokers, zookeeper, groups, log_dirs, wrong;
+  json::array brokers, zookeeper, groups, log_dirs, wrong, warnings;
   auto loads = loads_of(s);
   for (const auto& [id, node] : s.brokers) {
     brokers.push_back({{"broker", id},
@@ -45,7 +52,17 @@ json::value status_document(const ClusterStatus& s, const std::vector<Problem>& 
                        {"rack", json::value_from(node.rack)},
                        {"controller", id == s.controller},
                        {"leads", loads[id].leads},
-                       {"replicas", loads[id].replicas}});
+                       {"replicas", loads[id].replicas},
+                       {"state", "up"}});
+  }
+  for (const BrokerId id : down_brokers(s)) {
+    brokers.push_back({{"broker", id},
+                       {"address", nullptr},
+                       {"rack", nullptr},
+                       {"controller", false},
+                       {"leads", loads[id].leads},
+                       {"replicas", loads[id].replicas},
+                       {"state", "down"}});
   }
   for (const auto& server : s.zookeeper) {
     zookeeper.push_back(
@@ -60,21 +77,37 @@ json::value status_document(const ClusterStatus& s, const std::vector<Problem>& 
                         {"used_percent", json::value_from(dir.used_percent)}});
   }
   for (const auto& p : problems) wrong.push_back({{"problem", p.what}, {"advice", p.advice}});
-  return {{"cluster_id", s.id},        {"healthy", problems.empty()},
-          {"topics", s.topics.size()}, {"partitions", partition_count(s)},
-          {"brokers", brokers},        {"zookeeper", zookeeper},
-          {"log_dirs", log_dirs},      {"groups", groups},
-          {"problems", wrong}};
+  for (const auto& w : status_warnings(s)) warnings.push_back({{"warning", w.what}, {"advice", w.advice}});
+  return {{"cluster_id", s.id},
+          {"healthy", problems.empty()},
+          {"topics", s.topics.size()},
+          {"partitions", partition_count(s)},
+          {"brokers", brokers},
+          {"zookeeper", zookeeper},
+          {"log_dirs", log_dirs},
+          {"groups", groups},
+          {"problems", wrong},
+          {"warnings", warnings},
+          {"reassigning_partitions", s.reassigning.size()}};
 }
 
-Tone mode_tone(const json::value& mode) { return mode.is_null() ? Tone::kBad : Tone::kPlain; }
+Tone mode_tone(const json::value& mode) {
+  return mode.is_null() || mode == json::value(kNoQuorumMode) ? Tone::kBad : Tone::kPlain;
+}
+Tone broker_state_tone(const json::value& state) { return state == "down" ? Tone::kBad : Tone::kPlain; }
 Tone used_tone(const json::value& used) {
   return used.is_int64() && used.get_int64() >= 90 ? Tone::kBad : Tone::kPlain;
 }
 
 void print_status(Tool& tool, const ClusterStatus& s, const std::vector<Problem>& problems) {
-  static constexpr Column kBrokers[] = {
-      {"broker"}, {"address"}, {"rack"}, {"controller"}, {"leads"}, {"replicas"}, {"disk_percent", false, used_tone}};
+  static constexpr Column kBrokers[] = {{"broker"},
+                                        {"address"},
+                                        {"rack"},
+                                        {"controller"},
+                                        {"leads"},
+                                        {"replicas"},
+                                        {"disk_percent", false, used_tone},
+                                        {"state", false, broker_state_tone}};
   static constexpr Column kZooKeeper[] = {{"zookeeper"}, {"mode", false, mode_tone}};
   static constexpr Column kGroups[] = {{"group"}, {"state"}, {"lag"}};
   const auto counted = [](size_t n, const char* what) { return std::to_string(n) + what + (n == 1 ? "" : "s"); };
@@ -88,7 +121,11 @@ void print_status(Tool& tool, const ClusterStatus& s, const std::vector<Problem>
       if (dir.broker == id && dir.used_percent) used = std::max(used.value_or(0), *dir.used_percent);
     }
     brokers.add(id, node.host + ":" + std::to_string(node.port), node.rack, id == s.controller ? "yes" : "",
-                loads[id].leads, loads[id].replicas, used);
+                loads[id].leads, loads[id].replicas, used, "up");
+  }
+  for (const BrokerId id : down_brokers(s)) {
+    const std::optional<std::string> unknown;
+    brokers.add(id, unknown, unknown, "", loads[id].leads, loads[id].replicas, unknown, "down");
   }
   brokers.print(tool.out);
   if (!s.zookeeper.empty()) {
@@ -110,18 +147,26 @@ void print_status(Tool& tool, const ClusterStatus& s, const std::vector<Problem>
     if (shown > kGroupsShown) tool.out.line(std::to_string(shown - kGroupsShown) + " more groups are behind: `kz lag`");
   }
   tool.out.line("");
+  if (!s.reassigning.empty()) {
+    tool.out.line("reassigning " + counted(s.reassigning.size(), " partition") + ": `kz reassign-partitions --list`");
+  }
   for (const auto& p : problems) {
     put_toned(tool.out, Tone::kBad, p.what);
     tool.out.line("\n  " + p.advice);
   }
-  if (problems.empty()) {
+  const std::vector<Problem> warnings = status_warnings(s);
+  for (const auto& w : warnings) {
+    put_toned(tool.out, Tone::kWarning, "warning: " + w.what);
+    tool.out.line(w.advice.empty() ? "" : "\n  " + w.advice);
+  }
+  if (problems.empty() && warnings.empty()) {
     put_toned(tool.out, Tone::kGood, "nothing is wrong");
     tool.out.put("\n");
   }
 }
 
 std::expected<int, ToolError> show_status(Tool& tool) {
-  const auto status = ask_cluster_status(tool.session);
+  const auto status = ask_cluster_status(tool.session, stalled_after(tool.options));
   if (!status) return std::unexpected(status.error());
   const auto problems = problems_of(*status);
   if (tool.format <= Format::kWide) {
@@ -150,7 +195,7 @@ const Command kStatusCommand{
     .synopsis = "[--bootstrap-server HOSTS] [--watch] [-o FORMAT]",
     .description =
         "Brokers, ZooKeeper servers, disks, partitions without a leader or with replicas behind, groups with "
-        "lag. Status 1 when something is wrong.",
+        "lag. Status 1 when something is wrong; warnings and running reassignments do not change the status.",
     .options = kStatusOptions,
     .grammar = Grammar::kPlain,
     .run = run_status};

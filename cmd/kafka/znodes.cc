@@ -145,6 +145,17 @@ KeeperCode Znodes::create(const std::string& path, const std::string& data, int3
   return parent == KeeperCode::kOk || parent == KeeperCode::kNodeExists ? once() : parent;
 }
 
+KeeperCode Znodes::try_create(const std::string& path) {
+  using Op = client::ZkClient::Op;
+  // The second operation always fails, which rolls the first one back.
+  const std::vector<Op> ops{Op::create(path, "", broker::znode_acl(path, secure_)), Op::check(path + "/absent", -1)};
+  return runtime_.wait<KeeperCode>([&](auto done) {
+    zk_->multi(ops, [done](KeeperCode code, const std::vector<client::ZkClient::OpResult>& results) {
+      done(results.empty() ? code : results.front().err);
+    });
+  });
+}
+
 KeeperCode Znodes::set(const std::string& path, const std::string& data, int32_t version) {
   return runtime_.wait<KeeperCode>(
       [&](auto done) { zk_->set(path, data, version, [done](KeeperCode c, const zk::Stat&) { done(c); }); });

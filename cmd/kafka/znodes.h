@@ -42,6 +42,8 @@ class Znodes {
   std::expected<bool, ToolError> exists(const std::string& path);
   // Parents are made where there are none.
   zk::KeeperCode create(const std::string& path, const std::string& data, int32_t flags = 0);
+  // What create() would return for a node whose parent exists. Changes nothing.
+  zk::KeeperCode try_create(const std::string& path);
   zk::KeeperCode set(const std::string& path, const std::string& data, int32_t version = -1);
   zk::KeeperCode set_or_create(const std::string& path, const std::string& data);
   zk::KeeperCode remove(const std::string& path, int32_t version = -1);

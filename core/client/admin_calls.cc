@@ -52,6 +52,7 @@ bool Route::is_elsewhere(ErrorCode code) const {
              code == ErrorCode::kCoordinatorLoadInProgress;
     case To::kAny:
     case To::kBroker:
+    case To::kBootstrap:
       return false;
   }
   return false;
@@ -175,6 +176,7 @@ void AdminCalls::on_failure(const CallPtr& call, BrokerId node, const Error& err
     return call->done(std::unexpected(std::move(lacking)));
   }
   if (error.code != Errc::kUnreachable && error.code != Errc::kNotFound) call->sent = call->answer_lost = true;
+  if (node == preferred_) preferred_ = kNoNode;
   // Whoever does not answer may be gone, and another one be what it was.
   look_again(call);
 }
@@ -208,6 +210,40 @@ void AdminCalls::ask_nodes(const char* name, AdminDone<Answer<kafka::MetadataRes
   });
 }
 
+void AdminCalls::find_informed_broker(AdminDone<Answer<kafka::MetadataResponse>> done) {
+  using Found = AdminResult<Answer<kafka::MetadataResponse>>;
+  struct Search {
+    size_t pending = 0;
+    std::optional<Found> best;
+    AdminDone<Answer<kafka::MetadataResponse>> done;
+  };
+  std::vector<Route> routes;
+  for (size_t i = 0; i < client_.config().bootstrap.size(); ++i) {
+    Route& route = routes.emplace_back(Route::to_broker(-1 - static_cast<BrokerId>(i)));
+    route.to = Route::To::kBootstrap;
+  }
+  if (client_.has_metadata()) routes.push_back(Route::any());  // the bootstrap servers may be gone by now
+  const auto search = std::make_shared<Search>(Search{routes.size(), std::nullopt, std::move(done)});
+  constexpr int kNamesController = 3;
+  const auto rank = [](const Found& found) {
+    return !found ? 0 : found->body.brokers.empty() ? 1 : found->body.controller_id < 0 ? 2 : kNamesController;
+  };
+  const auto collect = [this, search, rank](Found found) {
+    if (!search->done) return;
+    if (!search->best || rank(found) > rank(*search->best)) search->best = std::move(found);
+    if (--search->pending > 0 && rank(*search->best) < kNamesController) return;
+    if (const Found& best = *search->best) {
+      client_.adopt(best->body);
+      preferred_ = best->broker;
+    }
+    std::exchange(search->done, nullptr)(std::move(*search->best));
+  };
+  for (Route& route : routes) {
+    ask<kafka::MetadataRequest, kafka::MetadataResponse>(
+        "listNodes", std::move(route), 1, [](int16_t) { return kafka::MetadataRequest{}; }, collect);
+  }
+}
+
 void AdminCalls::give_up(std::optional<Refusal> refusal) {
   given_up_ = true;
   refusal_ = std::move(refusal);
@@ -219,7 +255,8 @@ void AdminCalls::give_up(std::optional<Refusal> refusal) {
 // ---- who is to answer ----
 
 BrokerId AdminCalls::target(const Call& call) {
-  if (call.route.to == Route::To::kAny) return client_.pick_node();
+  if (call.route.to == Route::To::kAny) return any_node();
+  if (call.route.to == Route::To::kBootstrap) return call.route.broker;
   if (call.stale) return kNoNode;
   const Cluster& cluster = client_.cluster();
   const BrokerId id = call.route.to == Route::To::kController ? cluster.controller
@@ -230,8 +267,9 @@ BrokerId AdminCalls::target(const Call& call) {
 }
 
 void AdminCalls::locate(const CallPtr& call) {
-  const BrokerId node = client_.pick_node();
+  const BrokerId node = any_node();
   if (node == kNoNode || call->route.to == Route::To::kAny) return retry(call);
+  if (node == preferred_ && !client_.connections().ready(node)) preferred_ = kNoNode;
   const SendOptions options{
       .timeout_ms = static_cast<int32_t>(std::clamp<int64_t>(left_ms(*call), 1, client_.config().request_timeout_ms))};
   if (client_.config().controllers) return ask_controllers(call, node, options);

@@ -35,11 +35,11 @@ using AdminDone = std::move_only_function<void(AdminResult<T>)>;
 
 // Which broker is to answer.
 struct Route {
-  enum class To : uint8_t { kAny, kController, kBroker, kLeader, kGroup, kTransaction };
+  enum class To : uint8_t { kAny, kController, kBroker, kLeader, kGroup, kTransaction, kBootstrap };
   To to = To::kAny;
   std::string name{};     // a group, a transactional id, a topic
   int32_t partition = 0;  // kLeader
-  BrokerId broker = -1;   // kBroker
+  BrokerId broker = -1;   // kBroker; kBootstrap: the node id of a bootstrap server
 
   static Route any() { return {}; }
   static Route controller() { return {.to = To::kController}; }
@@ -158,6 +158,12 @@ class AdminCalls {
   // Who is there, be it brokers or controllers; the client knows it then.
   void ask_nodes(const char* name, AdminDone<Answer<kafka::MetadataResponse>> done);
 
+  // Like ask_nodes(), for tools that must work while a broker is cut off from the controller. Queries all bootstrap
+  // servers at once and takes the first response that names a controller, else the best one. That broker is preferred.
+  void find_informed_broker(AdminDone<Answer<kafka::MetadataResponse>> done);
+  // Requests for any broker go to this one, until it fails.
+  void prefer(BrokerId node) { preferred_ = node; }
+
   void set_timeout(int32_t api_timeout_ms) { api_timeout_ms_ = api_timeout_ms; }
   // Nobody can answer: calls under way and later ones end as if their time were over, or with the refusal.
   void give_up(std::optional<Refusal> refusal = {});
@@ -194,6 +200,7 @@ class AdminCalls {
   void look_again(const CallPtr& call);
   void on_failure(const CallPtr& call, BrokerId node, const Error& error, const char* request);
   AdminError timed_out(const Call& call) const;
+  BrokerId any_node() { return preferred_ != kNoNode ? preferred_ : client_.pick_node(); }
   BrokerId target(const Call& call);  // kNoNode: not known
   void locate(const CallPtr& call);
   void ask_coordinator(const CallPtr& call, BrokerId node, SendOptions options);
@@ -204,6 +211,7 @@ class AdminCalls {
 
   KafkaClient& client_;
   int32_t api_timeout_ms_;
+  BrokerId preferred_ = kNoNode;
   bool given_up_ = false;
   std::optional<Refusal> refusal_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

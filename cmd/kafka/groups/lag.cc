@@ -7,12 +7,15 @@
 #include "cmd/kafka/cluster_status.h"
 #include "cmd/kafka/daily.h"
 #include "cmd/kafka/groups/consumer_groups.h"
+#include "cmd/kafka/groups/stalled_groups.h"
 #include "cmd/logging.h"
+#include "core/kafka/internal_topics.h"
 
 namespace kz::cmd {
 namespace {
 
-constexpr Option kLagOptions[] = {kLocalServerOption, kCommandConfigOption, kOutputOption, kWatchOption};
+constexpr Option kLagOptions[] = {kLocalServerOption, kCommandConfigOption, kOutputOption, kWatchOption,
+                                  kStalledAfterOption};
 constexpr std::chrono::milliseconds kLagTimeout{5000};
 
 Tone behind_tone(const boost::json::value& lag) {
@@ -71,19 +74,55 @@ std::optional<ToolError> hidden_lag(AdminSession& session, const std::vector<Gro
   return ToolError("org.apache.kafka.common.errors.AuthorizationException", missing->what, missing->advice);
 }
 
+// The brokers and __consumer_offsets. The topic is absent if it does not exist or this user may not describe it.
+std::expected<ClusterStatus, ToolError> ask_coordinators(AdminSession& session) {
+  ClusterStatus out;
+  auto topics = session.call(&client::Admin::describe_topics, {std::string(kafka::kOffsetsTopic)});
+  if (!topics && topics.error().code == kafka::ErrorCode::kRequestTimedOut) return std::unexpected(topics.error());
+  if (topics) {
+    out.topics = std::move(*topics);
+  } else if (topics.error().code == kafka::ErrorCode::kTopicAuthorizationFailed) {
+    out.unchecked.emplace_back("whether all coordinators are up: this user lacks Describe on __consumer_offsets");
+  }
+  out.brokers = session.brokers();
+  return out;
+}
+
+void print_lag_warnings(Tool& tool, const GroupLags& groups, ClusterStatus cluster) {
+  cluster.stall_window = stalled_after(tool.options);
+  StalledGroups stalled = find_stalled_groups(tool.session, groups, cluster.stall_window);
+  cluster.stalled_groups = std::move(stalled.groups);
+  for (const Problem& w : warnings_of(cluster)) tool.remark("warning: " + w.what + "\n  " + w.advice);
+  if (!stalled.unchecked.empty()) cluster.unchecked.push_back("whether groups still commit: " + stalled.unchecked);
+  for (const std::string& what : cluster.unchecked) tool.remark("warning: could not check " + what);
+}
+
 std::expected<int, ToolError> show_lag(Tool& tool) {
   const auto& words = tool.options.words();
+  tool.session.set_timeout(kFindClusterTimeoutMs);
+  KZ_CHECK(find_usable_cluster(tool.session));
   tool.session.set_timeout(static_cast<int32_t>(kLagTimeout.count()));
+  KZ_TRY(const ClusterStatus cluster, ask_coordinators(tool.session));
+  std::optional<ToolError> incomplete;
+  if (const auto missing = missing_coordinators(cluster)) {
+    incomplete.emplace("org.apache.kafka.common.errors.CoordinatorNotAvailableException", missing->what,
+                       missing->advice);
+  }
   GroupRequests requests(tool.session, kLagTimeout);
   const auto names = words.empty() ? requests.names() : words;
   if (!names) return std::unexpected(names.error());
   const auto groups = GroupLags::find(tool.session, requests, *names);
-  if (!groups) return std::unexpected(groups.error());
+  if (!groups) {
+    const bool coordinator_down = incomplete && groups.error().to_string().contains("CoordinatorNotAvailable");
+    return std::unexpected(coordinator_down ? *incomplete : groups.error());
+  }
   std::vector<GroupSum> sums;
   groups->each([&](const GroupLag& g) { sums.push_back(sum_of(g)); });
   const auto hidden = hidden_lag(tool.session, sums);
   if (words.empty()) {
     print_group_sums(tool, std::move(sums));
+    print_lag_warnings(tool, *groups, cluster);
+    if (incomplete) return std::unexpected(*incomplete);
     if (hidden) return std::unexpected(*hidden);
     return 0;
   }
@@ -92,6 +131,7 @@ std::expected<int, ToolError> show_lag(Tool& tool) {
                                      "there is no group '" + *missing + "'", "`kz lag` shows all groups"));
   }
   groups->each([&](const GroupLag& g) { print_partitions(tool, g); });
+  print_lag_warnings(tool, *groups, cluster);
   if (hidden) return std::unexpected(*hidden);
   return 0;
 }
@@ -107,16 +147,19 @@ int run_lag(const Invocation& invocation, const Parsed& parsed) {
 
 }  // namespace
 
-const Command kLagCommand{.name = "lag",
-                          .aliases = {},
-                          .summary = "show what consumer groups have still to read",
-                          .synopsis = "[GROUP] [--watch] [-o FORMAT]",
-                          .description = "All groups with their lag, the largest first; of one group each partition.",
-                          .options = kLagOptions,
-                          .grammar = Grammar::kPlain,
-                          .run = run_lag,
-                          .examples =
-                              "kz lag\n"
-                              "kz lag billing --watch\n"};
+const Command kLagCommand{
+    .name = "lag",
+    .aliases = {},
+    .summary = "show what consumer groups have still to read",
+    .synopsis = "[GROUP] [--watch] [-o FORMAT]",
+    .description =
+        "All groups with their lag, the largest first; of one group each partition. Warns of groups that have stopped "
+        "committing. Status 1 when a coordinator is down, since its groups cannot be listed.",
+    .options = kLagOptions,
+    .grammar = Grammar::kPlain,
+    .run = run_lag,
+    .examples =
+        "kz lag\n"
+        "kz lag billing --watch\n"};
 
 }  // namespace kz::cmd

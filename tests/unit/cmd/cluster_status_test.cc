@@ -41,15 +41,26 @@ TEST_CASE("each problem leads to what to do") {
   std::vector<std::string> what;
   for (const Problem& p : problems_of(s)) what.push_back(p.what);
   CHECK(what == std::vector<std::string>{
-                    "1 partition has no leader: t-1", "/data of broker 1 is 95% full", "/more of broker 1 is offline",
+                    "no answer from ZooKeeper on z2:2181", "broker 2 is down", "/data of broker 1 is 95% full",
+                    "/more of broker 1 is offline", "1 partition has no leader: t-1",
                     "1 partition has fewer in-sync replicas than min.insync.replicas: u-0; producers with acks=all are "
                     "refused",
-                    "1 partition has replicas behind: t-0", "no answer from ZooKeeper on z2:2181"});
-  CHECK(problems_of(s)[0].advice.starts_with("start broker 2, or"));
+                    "1 partition has replicas behind: t-0"});
+  CHECK(problems_of(s)[4].advice.starts_with("start broker 2, or"));
   s.topics["t"].partitions[1] = partition_of(-1, {2, 3}, {2});
-  CHECK(problems_of(s)[0].advice.starts_with("start broker 2, or give up"));  // 3 was not in sync
+  CHECK(problems_of(s)[4].advice.starts_with("start broker 2, or give up"));  // 3 was not in sync
   s.topics["t"].partitions[1] = partition_of(-1, {2, 3}, {2, 3});
-  CHECK(problems_of(s)[0].advice.starts_with("start brokers 2, 3, or"));
+  CHECK(problems_of(s)[4].advice.starts_with("start brokers 2, 3, or"));
+}
+
+TEST_CASE("a reassignment excuses only the replicas that it adds") {
+  ClusterStatus s = two_brokers();
+  s.brokers[3].id = 3;
+  s.reassigning[{"t", 0}] = {3};
+  s.topics["t"].partitions[0] = partition_of(1, {1, 2, 3}, {1, 2});
+  CHECK(problems_of(s).empty());
+  s.topics["t"].partitions[0] = partition_of(1, {1, 2, 3}, {1});
+  CHECK(problems_of(s).size() == 1);
 }
 
 TEST_CASE("more replicas in sync are asked for than there are: no broker that starts helps") {
