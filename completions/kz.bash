@@ -22,8 +22,8 @@ _kz() {
   fi
   case $name in
     help) words='status lag doctor config topics console-producer console-consumer consumer-groups groups configs get-offsets delete-records log-dirs reassign-partitions leader-election preferred-replica-election acls delegation-tokens transactions replica-verification cluster features metadata-quorum client-metrics broker-api-versions dump-log producer-perf-test consumer-perf-test verifiable-producer verifiable-consumer mirror-maker streams-application-reset dev run-class kafka-server-start kafka-server-stop zk-server zk-cli zk-cleanup zk-server-initialize zk-snapshot-comparer zk-snapshot-toolkit zk-txn-log-toolkit zookeeper-server-start zookeeper-server-stop zookeeper-shell zookeeper-security-migration' ;;
-    status) words='-o --bootstrap-server --command-config --output --watch --help' ;;
-    lag) words='-o --bootstrap-server --command-config --output --watch --help' ;;
+    status) words='-o --bootstrap-server --command-config --output --watch --stalled-after --help' ;;
+    lag) words='-o --bootstrap-server --command-config --output --watch --stalled-after --help' ;;
     doctor) words='-o --bootstrap-server --command-config --output --help' ;;
     config) words='-o --output --help' ;;
     topics|kafka-topics|kafka-topics.sh) words='--alter --at-min-isr-partitions --bootstrap-server --command-config --config --create --delete --delete-config --describe --disable-rack-aware --dry-run --exclude-internal --force --if-exists --if-not-exists --list --output --partition-size-limit-per-response --partitions --replica-assignment --replication-factor --topic --topic-id --topics-with-overrides --unavailable-partitions --under-min-isr-partitions --under-replicated-partitions --watch --yes --zookeeper --help' ;;

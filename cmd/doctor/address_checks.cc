@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cmd/doctor/addresses.h"
+#include "cmd/zookeeper/four_letter_client.h"
 #include "core/client/peer_hint.h"
 
 namespace kz::cmd {
@@ -61,6 +62,11 @@ Finding unreachable_finding(const AddressFacts& facts, const std::string& expect
   return out;
 }
 
+Finding no_quorum_finding(const std::string& where) {
+  return {Level::kProblem, where, "this ZooKeeper server has no quorum and serves no clients",
+          std::string(kNoQuorumAdvice)};
+}
+
 Findings address_findings(const std::vector<AskedAddress>& asked) {
   Findings out;
   for (const auto& [facts, port_given] : asked) {
@@ -86,6 +92,9 @@ Findings address_findings(const std::vector<AskedAddress>& asked) {
       case Answer::kZooKeeper:
         out.push_back(
             {Level::kNote, where, "a ZooKeeper server answers: clients of Kafka take a broker's address instead", {}});
+        break;
+      case Answer::kZooKeeperNoQuorum:
+        out.push_back(no_quorum_finding(where));
         break;
       case Answer::kSilent:
         out.push_back({Level::kProblem, where,

@@ -13,6 +13,7 @@ namespace {
 
 constexpr Duration kAddressPatience = ms(3000);  // for a connection
 constexpr Duration kAnswerTime = ms(1000);       // of a Kafka broker, before it is taken for something else
+constexpr int kWordTimeoutMs = 3000;
 constexpr int16_t kApiVersions = 18;
 constexpr int32_t kCorrelation = 1803;
 
@@ -127,9 +128,17 @@ std::vector<AddressFacts> look_at(const std::vector<client::HostPort>& addresses
     }
   });
   runtime.on_reactor([&] { looks.clear(); });
-  // Most TLS servers close without a word what does not begin as TLS.
   for (AddressFacts& facts : out) {
-    if (greet && facts.answer == Answer::kSilent && answers_tls(facts.address)) facts.answer = Answer::kTls;
+    if (!greet || facts.answer != Answer::kSilent) continue;
+    // Without a quorum ZooKeeper closes sessions, but still answers four-letter words.
+    const auto srvr = ask_four_letter_word(facts.address.host, facts.address.port, "srvr", {}, kWordTimeoutMs);
+    if (srvr && lacks_quorum(*srvr)) {
+      facts.answer = Answer::kZooKeeperNoQuorum;
+    } else if (srvr && srvr->contains("Mode: ")) {
+      facts.answer = Answer::kZooKeeper;
+    } else if (answers_tls(facts.address)) {  // most TLS servers close silently what does not begin as TLS
+      facts.answer = Answer::kTls;
+    }
   }
   return out;
 }

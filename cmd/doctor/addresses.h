@@ -14,6 +14,7 @@ enum class Answer : uint8_t {
   kNone,  // no connection: AddressFacts::why
   kKafka,
   kZooKeeper,
+  kZooKeeperNoQuorum,
   kTls,
   kHttp,
   kSsh,
@@ -32,6 +33,8 @@ std::vector<AddressFacts> look_at(const std::vector<client::HostPort>& addresses
 
 // Why nothing is there and what to do. expected: "Kafka", "ZooKeeper", "another ZooKeeper server". Pure.
 Finding unreachable_finding(const AddressFacts& facts, const std::string& expected);
+// For Answer::kZooKeeperNoQuorum. Pure.
+Finding no_quorum_finding(const std::string& where);
 // An address that somebody asked about. At a port that nobody named, a refusal is no fault where the host answers at
 // another one.
 struct AskedAddress {

@@ -3,20 +3,20 @@
 
 #include <algorithm>
 
-#include "cmd/kafka/config_providers.h"
+#include "cmd/doctor/dry_run_fs.h"
+#include "cmd/doctor/inter_broker_access.h"
+#include "cmd/kafka/kafka_server.h"
+#include "core/base/trailing_comment.h"
 #include "core/broker/zk/paths.h"
+#include "core/kafka/internal_topics.h"
+#include "core/zk/path.h"
 #include "storage/fs.h"
 #include "storage/kafka/names.h"
 
 namespace kz::cmd {
 namespace {
 
-constexpr int32_t kZooKeeperPatienceMs = 3000;
-
-ListenerFacts ask_listener(const broker::Endpoint& endpoint) {
-  const bool own = is_own_address(endpoint.host);
-  return {endpoint, own, own && is_port_taken(endpoint.host, static_cast<uint16_t>(endpoint.port))};
-}
+constexpr size_t kTopicsSampled = 100;
 
 LogDirFacts ask_log_dir(const std::string& path) {
   auto& fs = storage::posix_fs();
@@ -29,78 +29,133 @@ LogDirFacts ask_log_dir(const std::string& path) {
     });
   }
   facts.clean = fs.exists(path + "/" + storage::kCleanShutdownName);
-  if (const auto text = fs.read_file(path + "/" + storage::kMetaPropertiesName)) {
-    auto meta = storage::parse_meta_properties(*text);
-    if (meta) {
-      facts.meta = std::move(*meta);
-    } else {
-      facts.meta_trouble = meta.error();
-    }
-  }
   return facts;
 }
 
-void ask_registered(BrokerFileFacts& facts, ZkProperties properties) {
-  const auto answers = [](const AddressFacts& a) { return a.answer == Answer::kZooKeeper || a.answer == Answer::kTls; };
-  if (std::none_of(facts.zookeeper.begin(), facts.zookeeper.end(), answers)) return;
-  const auto znodes = reachable_zookeeper(*facts.loaded.config.zookeeper_connect, std::move(properties));
-  if (!znodes) return;
-  facts.asked_zookeeper = true;
-  facts.cluster_id = broker::decode_cluster_id(znodes->get(broker::zkpath::kClusterId).data).value_or("");
-  facts.brokers = registered_brokers(*znodes);
+// Tries to create the first znode that is missing on the way to `path`. Empty if that is allowed.
+std::string znode_write_error(Znodes& root, std::string path) {
+  zk::KeeperCode code = root.try_create(path);
+  while (code == zk::KeeperCode::kNoNode && !zk::parent_path(path).empty()) {
+    path = std::string(zk::parent_path(path));
+    code = root.try_create(path);
+  }
+  return code == zk::KeeperCode::kOk || code == zk::KeeperCode::kNodeExists ? "" : keeper_error(code, path).message;
+}
+
+// What the dry run and the authorizer need from ZooKeeper, besides RegistryFacts.
+struct StoredSettings {
+  server::BrokerDryRun dry_run;
+  std::optional<broker::AclSet> cluster_acls;
+};
+
+Done read_stored_settings(Znodes& root, const std::string& chroot, BrokerId id, StoredSettings& out) {
+  namespace paths = broker::zkpath;
+  for (const bool own : {false, true}) {
+    const std::string path = chroot + paths::config("brokers", own ? std::to_string(id) : paths::kDefaultEntity);
+    KZ_TRY(const std::string json, root.content(path));
+    (own ? out.dry_run.stored_own : out.dry_run.stored_default) =
+        broker::decode_config(json).value_or(broker::ConfigMap());
+  }
+  return {};
+}
+
+Done read_registry(const server::BrokerOptions& options, BrokerFileFacts& facts, StoredSettings& stored) {
+  namespace paths = broker::zkpath;
+  const broker::KafkaConfig& config = facts.loaded.config;
+  const std::string& connect = *config.zookeeper_connect;
+  const auto where = client::parse_zk_connect(connect);  // validated with the configuration
+  std::vector<client::HostPort> servers;
+  for (const auto& host : where->hosts) servers.push_back({host.host, host.port});
+  facts.zookeeper = look_at(servers);
+  if (std::ranges::none_of(facts.zookeeper, [](const AddressFacts& server) {
+        return server.answer == Answer::kZooKeeper || server.answer == Answer::kTls;
+      })) {
+    return std::unexpected(ToolError("", "no ZooKeeper server is available"));
+  }
+  ZkProperties properties;
+  add_kafka_properties(options.properties.values, properties);
+  KZ_TRY(const auto root, open_zookeeper(connect.substr(0, connect.find('/')), properties, config.zookeeper_set_acl));
+  const std::string& chroot = where->chroot;
+  RegistryFacts registry;
+  KZ_TRY(registry.cluster, read_cluster(*root, chroot));
+  KZ_CHECK(read_stored_settings(*root, chroot, facts.id, stored));
+  if (!config.authorizer_class_name.empty()) {
+    KZ_TRY(stored.cluster_acls, read_cluster_acls(*root, chroot));
+  }
+  KZ_TRY(auto topics, root->children(chroot + paths::kTopics));
+  registry.has_offsets_topic = std::ranges::count(topics, kafka::kOffsetsTopic) > 0;
+  topics.resize(std::min(topics.size(), kTopicsSampled));
+  for (const std::string& name : topics) {
+    KZ_TRY(const std::string json, root->content(chroot + paths::topic(name)));
+    const broker::TopicNode topic = broker::decode_topic(json).value_or(broker::TopicNode());
+    for (const auto& [index, p] : topic.partitions)
+      registry.replica_holders.insert(p.replicas.begin(), p.replicas.end());
+  }
+  registry.write_error = znode_write_error(*root, chroot + paths::kBrokerIds + "/kz-doctor");
+  if (std::ranges::all_of(registry.cluster.brokers, [&](const auto& node) { return node.id == facts.id; })) {
+    registry.other_clusters = find_clusters(*root).value_or(std::vector<ZkCluster>());
+    std::erase_if(registry.other_clusters, [&](const ZkCluster& other) { return other.chroot == chroot; });
+  }
+  stored.dry_run.cluster_id = registry.cluster.id;
+  facts.registry = std::move(registry);
+  return {};
+}
+
+void examine_registration(BrokerFileFacts& facts) {
+  const auto& brokers = facts.registry->cluster.brokers;
+  const auto node = std::ranges::find(brokers, facts.id, &broker::BrokerNode::id);
+  if (node == brokers.end() || node->endpoints.empty()) return;
+  const broker::Endpoint& there = node->endpoints.front();
+  facts.registered_here = std::ranges::any_of(facts.loaded.config.advertised, [&](const broker::Endpoint& own) {
+    return (own.port == there.port || own.port == 0) &&
+           (own.host.empty() ? is_own_address(there.host) : own.host == there.host);
+  });
+  facts.registered_reachable = look_at({{there.host, static_cast<uint16_t>(there.port)}}, false).front().reached();
+}
+
+BrokerFileFacts ask_broker_file(const std::string& file, BrokerSetup setup) {
+  BrokerFileFacts facts;
+  facts.file = file;
+  facts.loaded = std::move(setup.loaded);
+  const broker::KafkaConfig& config = facts.loaded.config;
+  for (const auto& dir : config.data_dirs) facts.log_dirs.push_back(ask_log_dir(dir));
+  facts.stored =
+      storage::read_meta_properties(storage::posix_fs(), config.data_dirs).value_or(storage::MetaProperties());
+  facts.id = config.broker_id >= 0 ? config.broker_id : facts.stored.broker_id.value_or(-1);
+  facts.running = facts.stored.broker_id == facts.id && std::ranges::any_of(facts.log_dirs, &LogDirFacts::in_use);
+  StoredSettings stored;
+  stored.dry_run.running = facts.running;
+  if (const Done read = read_registry(setup.options, facts, stored)) {
+    examine_registration(facts);
+  } else {
+    facts.registry_error = read.error().message;
+  }
+  facts.start = report_start([&] {
+    const auto fs = make_dry_run_fs(facts.running);
+    auto result = server::BrokerServer::dry_run(*fs, setup.options, stored.dry_run);
+    if (result.configs) {
+      facts.loaded.config = *result.configs->current();  // with listeners that were changed at run time
+      facts.access = inter_broker_access(*result.configs, setup.options.jaas, stored.cluster_acls);
+    }
+    return std::move(result.errors);
+  });
+  return facts;
 }
 
 }  // namespace
 
-std::unique_ptr<Znodes> reachable_zookeeper(const std::string& connect, ZkProperties properties) {
-  auto znodes =
-      Znodes::open(connect, std::move(properties), std::nullopt, kZooKeeperPatienceMs * 2, kZooKeeperPatienceMs);
-  return znodes ? std::move(*znodes) : nullptr;
-}
-
-std::vector<broker::BrokerNode> registered_brokers(Znodes& znodes) {
-  std::vector<broker::BrokerNode> out;
-  for (const std::string& name : znodes.children(broker::zkpath::kBrokerIds).value_or(std::vector<std::string>())) {
-    const auto id = broker::zkpath::broker_id_of(name);
-    if (!id) continue;
-    if (auto node = broker::decode_broker(*id, znodes.get(broker::zkpath::broker(*id)).data)) {
-      out.push_back(std::move(*node));
-    }
+Findings check_broker_file(const std::string& file) {
+  auto setup = read_broker_setup(file, {});
+  if (setup) return broker_file_findings(ask_broker_file(file, std::move(*setup)));
+  Findings out;
+  for (const broker::ConfigProblem& p : setup.error()) {
+    const std::string where = p.file.empty() ? file : p.file;
+    const bool explain = !p.key.empty() && !find_trailing_comment(p.value);
+    out.push_back({Level::kProblem, p.line > 0 ? where + ":" + std::to_string(p.line) : where,
+                   (p.key.empty() ? "" : p.key + "=" + p.value + ": ") + p.message,
+                   explain ? "`kz config explain " + p.key + "` says what it takes" : ""});
   }
   return out;
-}
-
-BrokerFileFacts ask_broker_file(const std::string& file, broker::LoadedConfig loaded, ZkProperties zookeeper) {
-  BrokerFileFacts facts;
-  facts.file = file;
-  facts.loaded = std::move(loaded);
-  const auto& config = facts.loaded.config;
-  for (const auto& endpoint : config.bind_endpoints) facts.listeners.push_back(ask_listener(endpoint));
-  for (const auto& dir : config.data_dirs) facts.log_dirs.push_back(ask_log_dir(dir));
-  if (const auto where = client::parse_zk_connect(*config.zookeeper_connect)) {
-    std::vector<client::HostPort> servers;
-    for (const auto& host : where->hosts) servers.push_back({host.host, host.port});
-    facts.zookeeper = look_at(servers);
-  }
-  ask_registered(facts, std::move(zookeeper));
-  return facts;
-}
-
-Findings check_broker_file(const std::string& file, const std::vector<Property>& properties) {
-  broker::ServerProperties given;
-  given.add(file, properties);
-  const auto resolved = resolve_variables(given.values);
-  auto loaded =
-      resolved ? broker::load_config(given) : std::unexpected(broker::ConfigProblem{file, 0, {}, {}, resolved.error()});
-  if (!loaded) {
-    const broker::ConfigProblem& p = loaded.error();
-    const std::string value = p.key.empty() ? "" : p.key + "=" + p.value + ": ";
-    return {{Level::kProblem, p.line > 0 ? file + ":" + std::to_string(p.line) : file, value + p.message,
-             p.key.empty() ? "" : "`kz config explain " + p.key + "` says what it takes"}};
-  }
-  ZkProperties zookeeper;
-  add_kafka_properties({given.values.begin(), given.values.end()}, zookeeper);
-  return broker_file_findings(ask_broker_file(file, std::move(*loaded), std::move(zookeeper)));
 }
 
 }  // namespace kz::cmd

@@ -1,44 +1,16 @@
 // The pure part of broker_file.h.
+#include <fmt/format.h>
+
 #include <algorithm>
-#include <set>
+#include <functional>
+#include <utility>
 
 #include "cmd/doctor/broker_file.h"
+#include "cmd/doctor/cluster_checks.h"
+#include "core/broker/zk/registration.h"
 
 namespace kz::cmd {
 namespace {
-
-std::string dir_list(const std::vector<std::string>& dirs, const char* file) {
-  std::string out;
-  for (const auto& dir : dirs) out += (out.empty() ? "" : " ") + dir + "/" + file;
-  return out;
-}
-
-// Whether what is registered under the id is this very broker: it runs, or did a moment ago.
-bool is_this_broker(const BrokerFileFacts& facts, const broker::BrokerNode& node) {
-  const auto& own = facts.loaded.config.advertised;
-  return std::any_of(node.endpoints.begin(), node.endpoints.end(), [&](const broker::Endpoint& e) {
-    return std::any_of(own.begin(), own.end(), [&](const broker::Endpoint& o) {
-      return o.port == e.port && (o.host == e.host || o.host.empty());
-    });
-  });
-}
-
-bool runs(const BrokerFileFacts& facts) {
-  return std::any_of(facts.log_dirs.begin(), facts.log_dirs.end(), [](const LogDirFacts& d) { return d.in_use; });
-}
-
-void check_listeners(const BrokerFileFacts& facts, Findings& out) {
-  for (const ListenerFacts& l : facts.listeners) {
-    const std::string url = broker::endpoint_url(l.endpoint);
-    if (!l.of_this_machine) {
-      out.push_back({Level::kProblem, facts.file, "listeners: " + url + " is no address of this machine",
-                     "give one that `ip address` shows here; clients are told advertised.listeners"});
-    } else if (l.port_taken && !runs(facts)) {
-      out.push_back({Level::kProblem, facts.file, "listeners: port " + std::to_string(l.endpoint.port) + " is taken",
-                     "`ss -ltnp 'sport = :" + std::to_string(l.endpoint.port) + "'` shows by whom"});
-    }
-  }
-}
 
 void check_dirs(const BrokerFileFacts& facts, Findings& out) {
   for (const LogDirFacts& dir : facts.log_dirs) {
@@ -51,70 +23,152 @@ void check_dirs(const BrokerFileFacts& facts, Findings& out) {
   }
 }
 
-void check_who_it_is(const BrokerFileFacts& facts, Findings& out) {
-  const auto& config = facts.loaded.config;
-  std::vector<std::string> dirs;
-  std::set<std::string> clusters;
-  std::set<BrokerId> ids;
-  for (const LogDirFacts& dir : facts.log_dirs) {
-    const std::string path = dir.path + "/" + storage::kMetaPropertiesName;
-    if (!dir.meta_trouble.empty()) {
-      out.push_back({Level::kProblem, path, dir.meta_trouble, "choose another directory in log.dirs"});
+void check_zookeeper_servers(const BrokerFileFacts& facts, Findings& out) {
+  std::vector<AddressFacts> servers = facts.zookeeper;
+  std::ranges::stable_partition(servers, std::not_fn(&AddressFacts::reached));  // those that are down cost the quorum
+  for (const AddressFacts& server : servers) {
+    // A TLS port is right if a session could be opened.
+    if (server.answer == Answer::kZooKeeper || (server.answer == Answer::kTls && facts.registry)) continue;
+    Finding finding = unreachable_finding(server, "ZooKeeper");
+    if (server.answer == Answer::kZooKeeperNoQuorum) {
+      finding = no_quorum_finding(finding.where);
+    } else if (server.answer == Answer::kTls) {
+      finding.what = "this port speaks TLS, and no ZooKeeper session could be opened";
+      finding.remedy = "check zookeeper.ssl.client.enable and the other zookeeper.ssl.* settings";
+    } else if (server.reached()) {
+      finding.what = server.answer == Answer::kKafka ? "a Kafka broker" : "something else";
+      finding.what += " answers where zookeeper.connect expects ZooKeeper";
+      finding.remedy = "give ZooKeeper's port, mostly 2181";
     }
-    if (!dir.meta) continue;
-    dirs.push_back(dir.path);
-    if (!dir.meta->cluster_id.empty()) clusters.insert(dir.meta->cluster_id);
-    if (dir.meta->broker_id) ids.insert(*dir.meta->broker_id);
+    if (facts.registry) finding.level = Level::kWarning;  // the others serve
+    finding.where = "zookeeper.connect " + finding.where;
+    out.push_back(std::move(finding));
   }
-  const std::string files = dir_list(dirs, storage::kMetaPropertiesName);
-  if (clusters.size() > 1 || ids.size() > 1) {
-    out.push_back({Level::kProblem, files, "the directories of log.dirs belong to different brokers",
-                   "name only this broker's in log.dirs"});
-    return;
-  }
-  if (!ids.empty() && config.broker_id >= 0 && *ids.begin() != config.broker_id) {
+}
+
+// Says why the cluster id does not match, which the broker's own error cannot tell.
+void check_chroot(const BrokerFileFacts& facts, Findings& out) {
+  const ZkCluster& here = facts.registry->cluster;
+  const std::string& connect = *facts.loaded.config.zookeeper_connect;
+  const auto setting = [&](const ZkCluster& c) {
+    return "zookeeper.connect=" + connect.substr(0, connect.find('/')) + c.chroot;
+  };
+  const auto place = [](const ZkCluster& c) { return c.chroot.empty() ? "the root" : "chroot " + c.chroot; };
+  const auto& others = facts.registry->other_clusters;
+  const std::string& own = facts.stored.cluster_id;
+  if (!own.empty() && own != here.id) {
+    if (const auto found = std::ranges::find(others, own, &ZkCluster::id); found != others.end()) {
+      out.push_back({Level::kProblem, facts.file,
+                     fmt::format("wrong chroot: this broker's cluster is at {}, not at {}", place(*found), place(here)),
+                     "set " + setting(*found)});
+    } else if (here.id.empty()) {
+      out.push_back(
+          {Level::kProblem, facts.file,
+           "ZooKeeper holds nothing of cluster " + own + ": it has lost its data, or zookeeper.connect is wrong",
+           std::string(storage::kOtherClusterRemedy)});
+    }
+  } else if (!others.empty()) {
     out.push_back(
-        {Level::kProblem, files,
-         "broker.id is " + std::to_string(config.broker_id) + ", and the data is broker " +
-             std::to_string(*ids.begin()) + "'s",
-         "set broker.id=" + std::to_string(*ids.begin()) + "; for a new broker, give log.dirs an empty directory"});
-  }
-  if (!clusters.empty() && !facts.cluster_id.empty() && *clusters.begin() != facts.cluster_id) {
-    out.push_back({Level::kProblem, files,
-                   "the data belongs to cluster " + *clusters.begin() + ", and ZooKeeper has cluster " +
-                       facts.cluster_id + ": zookeeper.connect is wrong, or ZooKeeper lost its data",
-                   std::string(storage::kOtherClusterRemedy)});
+        {Level::kWarning, facts.file,
+         fmt::format("this broker {} at {}, and ZooKeeper has another cluster at {}",
+                     here.id.empty() ? "would start a new cluster" : "is alone", place(here), place(others.front())),
+         "to join that one, set " + setting(others.front()) + (own.empty() ? "" : " and use empty log.dirs")});
   }
 }
 
 void check_registration(const BrokerFileFacts& facts, Findings& out) {
   const auto& config = facts.loaded.config;
-  for (const broker::BrokerNode& node : facts.brokers) {
-    if (node.id != config.broker_id || node.endpoints.empty()) continue;
-    const std::string other = node.endpoints.front().host + ":" + std::to_string(node.endpoints.front().port);
-    if (!is_this_broker(facts, node)) {
-      out.push_back({Level::kProblem, facts.file,
-                     "broker.id=" + std::to_string(node.id) + " is taken by the broker at " + other +
-                         ": this one cannot join, and topics get fewer replicas than wanted",
-                     "give each broker a broker.id of its own"});
-    } else if (!runs(facts)) {
-      out.push_back({Level::kNote, facts.file, "ZooKeeper still has the session of this broker from before it ended",
-                     "it is gone within zookeeper.session.timeout.ms (" +
-                         std::to_string(config.zookeeper_session_timeout_ms) + " ms); then start the broker"});
-    }
+  const auto& brokers = facts.registry->cluster.brokers;
+  if (!facts.registry->write_error.empty()) {
+    out.push_back(
+        {Level::kProblem, facts.file, "the broker cannot register in ZooKeeper: " + facts.registry->write_error,
+         "if ZooKeeper uses ACLs, give the broker its login: KAFKA_OPTS=-Djava.security.auth.login.config=FILE "
+         "with a Client section; zookeeper.set.acl=true needs one too"});
   }
-  const auto registered = facts.brokers.size();
-  const bool counted = std::any_of(facts.brokers.begin(), facts.brokers.end(),
-                                   [&](const broker::BrokerNode& n) { return n.id == config.broker_id; });
-  const size_t live = registered + (counted ? 0 : 1);
-  if (facts.asked_zookeeper &&
-      static_cast<size_t>(std::max<int16_t>(config.offsets_topic_replication_factor, 0)) > live) {
+  broker::BrokerNode own;
+  own.endpoints = config.advertised;
+  for (const broker::BrokerNode& other : brokers) {
+    const std::string conflict = other.id == facts.id ? "" : broker::endpoint_conflict(own, other);
+    if (!conflict.empty()) out.push_back({Level::kProblem, facts.file, conflict, ""});
+  }
+  const auto node = std::ranges::find(brokers, facts.id, &broker::BrokerNode::id);
+  if (node == brokers.end()) {
+    if (!facts.running || facts.stored.cluster_id != facts.registry->cluster.id) return;
+    out.push_back({Level::kProblem, facts.file, "the broker is running but is not registered in ZooKeeper",
+                   "it may still be starting; otherwise its log says why"});
+    return;
+  }
+  if (node->endpoints.empty()) return;
+  const std::string address = fmt::format("{}:{}", node->endpoints.front().host, node->endpoints.front().port);
+  const bool owns_id = facts.stored.broker_id == facts.id;
+  if (facts.running) {
+    if (facts.registered_reachable) return;
     out.push_back({Level::kWarning, facts.file,
-                   "offsets.topic.replication.factor=" + std::to_string(config.offsets_topic_replication_factor) +
-                       " with " + std::to_string(live) + (live == 1 ? " broker" : " brokers") +
-                       ": until there are more, consumer groups wait",
-                   "start the others, or set it to " + std::to_string(live)});
+                   "the broker advertises " + address + ", which cannot be reached from here",
+                   "the controller and clients must reach it: check advertised.listeners"});
+  } else if (owns_id && !facts.registered_reachable) {
+    out.push_back(
+        {Level::kNote, facts.file, "ZooKeeper still has the session of this broker from before it ended",
+         fmt::format("it is gone within zookeeper.session.timeout.ms ({} ms)", config.zookeeper_session_timeout_ms)});
+  } else if (facts.registered_here && facts.registered_reachable) {
+    out.push_back({Level::kProblem, facts.file,
+                   fmt::format("broker {} is already running at {}, but not on this machine's {}", facts.id, address,
+                               fmt::join(config.data_dirs, ",")),
+                   "to check that broker, run kz doctor on its host, in its working directory; a second broker needs "
+                   "its own broker.id and address"});
+  } else {
+    out.push_back({Level::kProblem, facts.file,
+                   fmt::format("broker.id={} is taken by the broker at {}: this one cannot join", facts.id, address),
+                   "give each broker a broker.id of its own"});
   }
+}
+
+// Brokers that are registered or have replicas, and this one.
+std::set<BrokerId> cluster_members(const BrokerFileFacts& facts) {
+  std::set<BrokerId> out{facts.id};
+  if (!facts.registry) return out;
+  out.insert(facts.registry->replica_holders.begin(), facts.registry->replica_holders.end());
+  for (const broker::BrokerNode& node : facts.registry->cluster.brokers) out.insert(node.id);
+  return out;
+}
+
+void check_offsets_replication(const BrokerFileFacts& facts, Findings& out) {
+  if (!facts.stored.cluster_id.empty() && facts.stored.cluster_id != facts.registry->cluster.id) return;
+  if (facts.registry->has_offsets_topic) return;  // the setting applies only when the topic is created
+  const std::set<BrokerId> members = cluster_members(facts);
+  std::set<BrokerId> down = members;
+  down.erase(facts.id);
+  for (const broker::BrokerNode& node : facts.registry->cluster.brokers) down.erase(node.id);
+  const size_t live = members.size() - down.size();
+  const long factor = facts.loaded.config.offsets_topic_replication_factor;
+  if (std::cmp_less_equal(factor, live)) return;
+  out.push_back(replication_factor_finding("offsets.topic.replication.factor", factor, live, down,
+                                           "consumer groups cannot start"));
+  out.back().where = facts.file;
+}
+
+void check_inter_broker_access(const BrokerFileFacts& facts, Findings& out) {
+  if (!facts.access || facts.access->allowed == true) return;
+  const InterBrokerAccess& access = *facts.access;
+  const std::string principal = access.principal.empty() ? "the brokers' principal" : access.principal;
+  if (!access.allowed) {
+    out.push_back({Level::kWarning, facts.file,
+                   fmt::format("could not check whether the authorizer allows ClusterAction to {} on listener {}",
+                               principal, access.listener),
+                   "it must be in super.users or have an ACL; `kz status` shows brokers that get no metadata"});
+    return;
+  }
+  // A single broker talks to its own controller without the network.
+  const bool single = cluster_members(facts).size() == 1 && facts.loaded.config.offsets_topic_replication_factor == 1;
+  Finding finding{
+      single ? Level::kWarning : Level::kProblem, facts.file,
+      fmt::format("the authorizer locks out {}: {} on listener {} is denied ClusterAction",
+                  single ? "any second broker" : "the controller and the other brokers", principal, access.listener),
+      "add " + principal + " to super.users on every broker, and restart them"};
+  if (access.principal.ends_with(":ANONYMOUS")) {
+    finding.remedy += "; that also admits every client of this listener, so prefer SASL or client certificates there";
+  }
+  out.push_back(std::move(finding));
 }
 
 }  // namespace
@@ -122,27 +176,26 @@ void check_registration(const BrokerFileFacts& facts, Findings& out) {
 Findings broker_file_findings(const BrokerFileFacts& facts) {
   Findings out;
   for (const std::string& warning : facts.loaded.warnings) {
-    const bool unknown = warning.find("not a known key") != std::string::npos;
-    out.push_back({unknown ? Level::kWarning : Level::kNote, facts.file, warning, {}});
+    const bool mistake = warning.contains("not a known key") || warning.contains("the comment");
+    out.push_back(
+        {mistake ? Level::kWarning : Level::kNote, warning.starts_with(facts.file) ? "" : facts.file, warning, {}});
   }
-  check_listeners(facts, out);
+  // Causes come before the start-up errors that follow from them.
+  check_zookeeper_servers(facts, out);
   check_dirs(facts, out);
-  bool zookeeper = false;
-  for (const AddressFacts& server : facts.zookeeper) zookeeper = zookeeper || server.reached();
-  for (const AddressFacts& server : facts.zookeeper) {
-    if (server.reached() && server.answer != Answer::kKafka) continue;
-    Finding finding = unreachable_finding(server, "ZooKeeper");
-    if (server.answer == Answer::kKafka) {
-      finding.what = "a Kafka broker answers where zookeeper.connect expects ZooKeeper";
-      finding.remedy = "give ZooKeeper's port, mostly 2181";
-    } else if (zookeeper) {
-      finding.level = Level::kWarning;  // the others do
-    }
-    finding.where = "zookeeper.connect " + finding.where;
-    out.push_back(std::move(finding));
+  if (facts.registry) {
+    check_chroot(facts, out);
+    check_registration(facts, out);
   }
-  check_who_it_is(facts, out);
-  check_registration(facts, out);
+  add_start_findings(facts.start, facts.file, facts.running ? "after a restart, the broker" : "the broker", out);
+  check_inter_broker_access(facts, out);
+  if (facts.registry) {
+    check_offsets_replication(facts, out);
+  } else {
+    out.push_back(unchecked_finding(facts.file, "the cluster id, broker.id and ACLs: " + facts.registry_error, ""));
+  }
+  if (facts.running)
+    out.push_back({Level::kNote, facts.file, "this broker is running, so its logs were not loaded", ""});
   return out;
 }
 

@@ -1,5 +1,7 @@
 #include "cmd/doctor/cluster_checks.h"
 
+#include <fmt/format.h>
+
 #include <cstdlib>
 
 #include "cmd/doctor/zoo_file.h"
@@ -37,8 +39,8 @@ struct ReplicationSetting {
 };
 constexpr ReplicationSetting kReplicationSettings[] = {
     {"default.replication.factor", "", "topics without a factor of their own cannot be created"},
-    {"offsets.topic.replication.factor", kafka::kOffsetsTopic, "consumer groups wait for ever"},
-    {"transaction.state.log.replication.factor", kafka::kTransactionsTopic, "transactional producers wait for ever"},
+    {"offsets.topic.replication.factor", kafka::kOffsetsTopic, "consumer groups cannot start"},
+    {"transaction.state.log.replication.factor", kafka::kTransactionsTopic, "transactional producers cannot start"},
 };
 
 void check_replication(const ClusterFacts& facts, Findings& out) {
@@ -51,11 +53,18 @@ void check_replication(const ClusterFacts& facts, Findings& out) {
     // A topic that is there already had its replicas once.
     if (number(setting.key) <= live || facts.status.topics.contains(std::string(setting.topic))) continue;
     const bool transactions = setting.topic == kafka::kTransactionsTopic;
-    out.push_back({transactions ? Level::kWarning : Level::kProblem, "server.properties",
-                   std::string(setting.key) + "=" + std::to_string(number(setting.key)) + " with " +
-                       std::to_string(live) + (live == 1 ? " broker: " : " brokers: ") + setting.effect,
-                   "start more brokers, or set " + std::string(setting.key) + "=" + std::to_string(live) +
-                       " on all of them and restart"});
+    Finding finding = replication_factor_finding(setting.key, number(setting.key), facts.status.brokers.size(),
+                                                 down_brokers(facts.status), setting.effect);
+    if (!transactions) finding.level = Level::kProblem;
+    out.push_back(std::move(finding));
+  }
+  if (number("offsets.topic.replication.factor") == 1 && live > 1 &&
+      !facts.status.topics.contains(std::string(kafka::kOffsetsTopic))) {
+    out.push_back({Level::kWarning, "server.properties",
+                   fmt::format("offsets.topic.replication.factor=1 with {} brokers: __consumer_offsets will have one "
+                               "replica, so a broker that stops will stop consumer groups",
+                               live),
+                   fmt::format("set it to {} on all brokers before the first consumer starts", std::min(live, 3L))});
   }
   const long factor = number("default.replication.factor");
   if (factor > 0 && number("min.insync.replicas") > factor) {
@@ -75,14 +84,32 @@ std::vector<std::string> checked_settings() {
   return out;
 }
 
+Finding replication_factor_finding(const std::string& key, long factor, size_t live, const std::set<BrokerId>& down,
+                                   const std::string& effect) {
+  Finding out{Level::kWarning, "server.properties",
+              fmt::format("{}={} with {} live broker{}: {}", key, factor, live, live == 1 ? "" : "s", effect), ""};
+  if (!down.empty()) {
+    out.remedy = fmt::format("start broker{} {}", down.size() == 1 ? "" : "s", fmt::join(down, ", "));
+  } else {
+    // A broker without replicas leaves no trace when it stops, so the cluster may be larger than it looks.
+    out.remedy = fmt::format(
+        "start the other brokers; the setting is wrong only if the cluster is meant to have fewer than {}", factor);
+  }
+  return out;
+}
+
 Findings cluster_findings(const ClusterFacts& facts) {
   Findings out;
   const std::string cluster = "cluster " + facts.status.id;
+  check_advertised(facts, out);  // first: an unreachable broker explains most of what follows
   for (const Problem& p : problems_of(facts.status)) out.push_back({Level::kProblem, cluster, p.what, p.advice});
-  check_advertised(facts, out);
   check_replication(facts, out);
-  const size_t brokers = facts.status.brokers.size();
-  if (brokers == 1) {
+  for (const std::string& what : facts.status.unchecked) out.push_back(unchecked_finding(cluster, what, ""));
+  for (const Problem& p : warnings_of(facts.status)) out.push_back({Level::kWarning, cluster, p.what, p.advice});
+  if (!facts.status.reassigning.empty()) {
+    out.push_back({Level::kNote, cluster, "a reassignment is running", "`kz reassign-partitions --list` shows it"});
+  }
+  if (facts.status.brokers.size() == 1 && down_brokers(facts.status).empty()) {
     out.push_back(
         {Level::kNote, cluster,
          "broker " + std::to_string(facts.status.brokers.begin()->first) + " is alone: topics can have one replica",

@@ -19,6 +19,11 @@ struct ClusterFacts {
 // The settings that the checks read.
 std::vector<std::string> checked_settings();
 
+// A warning that a replication factor exceeds the live brokers. down: brokers that have replicas and are not live.
+// Pure.
+Finding replication_factor_finding(const std::string& key, long factor, size_t live, const std::set<BrokerId>& down,
+                                   const std::string& effect);
+
 Findings cluster_findings(const ClusterFacts& facts);
 
 }  // namespace kz::cmd

@@ -1,4 +1,6 @@
 // The pure part of machine.h.
+#include <fmt/format.h>
+
 #include "cmd/doctor/machine.h"
 #include "cmd/kafka/cluster_status.h"
 
@@ -7,9 +9,15 @@ namespace kz::cmd {
 void check_directory(const DirectoryFacts& directory, const std::string& file, const DirectoryAdvice& advice,
                      Findings& out) {
   const std::string key = std::string(advice.key) + ": ";
-  if (!directory.trouble.empty()) {
-    out.push_back({Level::kProblem, file, key + directory.path + ": " + directory.trouble,
-                   "give the server's user the right to write there, or choose another directory"});
+  if (directory.unwritable > 0) {
+    const std::string more = directory.unwritable > 1 ? fmt::format(" and {} more", directory.unwritable - 1) : "";
+    out.push_back({Level::kProblem, file,
+                   fmt::format("{}user {} cannot write {} (owner {}){}", key, directory.user,
+                               directory.first_unwritable, directory.its_owner, more),
+                   fmt::format("if the server runs as {0}: `chown -R {0} {1} && chmod -R u+rwX {1}`; otherwise run kz "
+                               "doctor as the server's user",
+                               directory.user, directory.path)});
+    if (!directory.user_known) out.back().level = Level::kWarning;
   }
   if (directory.used_percent.value_or(0) >= kFullPercent) {
     out.push_back({Level::kProblem, file,

@@ -9,8 +9,10 @@
 #include "cmd/doctor/broker_file.h"
 #include "cmd/doctor/cluster_checks.h"
 #include "cmd/doctor/known_errors.h"
+#include "cmd/doctor/zk_clusters.h"
 #include "cmd/doctor/zoo_file.h"
 #include "cmd/kafka/client_keys.h"
+#include "cmd/kafka/java_text.h"
 #include "cmd/kafka/tool.h"
 #include "cmd/logging.h"
 #include "core/base/error_text.h"
@@ -21,7 +23,6 @@ namespace {
 
 constexpr Option kDoctorOptions[] = {kLocalServerOption, kCommandConfigOption, kOutputOption};
 constexpr uint16_t kUsualPorts[] = {2181, 9092};
-constexpr int32_t kAskClusterMs = 5000;
 constexpr int64_t kLogBytesMax = 64 << 20;
 
 void add(Findings& to, Findings more) { std::move(more.begin(), more.end(), std::back_inserter(to)); }
@@ -35,8 +36,8 @@ void check_cluster(const client::HostPort& broker, const std::string& command_co
                    session.error().hint});
     return;
   }
-  (*session)->set_timeout(kAskClusterMs);
-  const auto cluster = (*session)->call(&client::Admin::describe_cluster);
+  (*session)->set_timeout(kFindClusterTimeoutMs);
+  const auto cluster = (*session)->find_cluster();
   if (!cluster) {
     std::string remedy = ToolError(cluster.error()).hint;
     if (remedy.empty()) remedy = (*session)->wrong_peer().hint;
@@ -51,6 +52,11 @@ void check_cluster(const client::HostPort& broker, const std::string& command_co
     out.push_back({Level::kProblem, broker.text(),
                    "a broker answers, and not to this client" + (silent ? "" : ": " + cluster.error().message),
                    std::move(remedy)});
+    return;
+  }
+  if (cluster->nodes.empty()) {
+    out.push_back({Level::kProblem, broker.text(), "this broker gets no metadata from the controller",
+                   std::string(kCutOffAdvice)});
     return;
   }
   if (!known.insert(cluster->id).second) return;
@@ -69,23 +75,48 @@ void check_cluster(const client::HostPort& broker, const std::string& command_co
   const auto reached = std::find_if(facts.advertised.begin(), facts.advertised.end(),
                                     [](const auto& address) { return address.second.reached(); });
   if (reached != facts.advertised.end()) {
-    if (auto status = ask_cluster_status(**session)) facts.status = std::move(*status);
-    facts.settings = broker_settings(**session, reached->first, checked_settings());
+    if (auto status = ask_cluster_status(**session)) {
+      facts.status = std::move(*status);
+      facts.settings = broker_settings(**session, reached->first, checked_settings());
+      if (facts.settings.empty()) {
+        facts.status.unchecked.push_back("the settings of broker " + std::to_string(reached->first) +
+                                         ": it does not answer, or this user lacks DescribeConfigs on the cluster");
+      }
+    } else {
+      facts.status.unchecked.push_back("topics, disks and groups: " + status.error().message);
+    }
   }
   add(out, cluster_findings(facts));
 }
 
-// The brokers that a ZooKeeper server knows: what clients should have been given.
-std::vector<client::HostPort> brokers_behind(const client::HostPort& zookeeper) {
-  std::vector<client::HostPort> out;
-  const auto znodes = reachable_zookeeper(zookeeper.text(), {});
-  if (!znodes) return out;
-  for (const auto& node : registered_brokers(*znodes)) {
-    if (!node.endpoints.empty()) {
-      out.push_back({node.endpoints.front().host, static_cast<uint16_t>(node.endpoints.front().port)});
-    }
+// The brokers that a ZooKeeper server knows, at its root or under a chroot: what clients should have been given.
+std::vector<client::HostPort> brokers_behind(const client::HostPort& zookeeper, Finding& finding, Findings& out) {
+  std::vector<client::HostPort> brokers;
+  const auto znodes = open_zookeeper(zookeeper.text(), {}, std::nullopt);
+  const auto clusters = znodes ? find_clusters(**znodes) : std::unexpected(znodes.error());
+  if (!clusters) {
+    out.push_back(unchecked_finding(zookeeper.text(), "which brokers it knows: " + clusters.error().message,
+                                    clusters.error().hint));
+    return brokers;
   }
-  return out;
+  std::vector<std::string> lines;
+  for (const ZkCluster& cluster : *clusters) {
+    std::vector<std::string> names;
+    for (const auto& node : cluster.brokers) {
+      if (node.endpoints.empty()) continue;
+      const client::HostPort address{node.endpoints.front().host, static_cast<uint16_t>(node.endpoints.front().port)};
+      names.push_back(address.text());
+      if (lines.empty()) brokers.push_back(address);
+    }
+    const std::string chroot = cluster.chroot.empty() ? "" : " (chroot " + cluster.chroot + ")";
+    if (!names.empty()) lines.push_back("--bootstrap-server " + joined(names, ",") + chroot);
+  }
+  finding.remedy = joined(lines, "; ");
+  if (lines.empty()) {
+    finding.remedy = clusters->empty() ? "no Kafka cluster was found at its root or up to two levels below"
+                                       : "no broker of its Kafka cluster is running: start one";
+  }
+  return brokers;
 }
 
 struct GivenAddress {
@@ -104,7 +135,7 @@ void check_addresses(const std::vector<GivenAddress>& addresses, bool brokers_ex
       !command_config.empty() || ClientConfig(ClientKind::kAdmin).text("security.protocol") != "PLAINTEXT";
   std::vector<AskedAddress> asked;
   for (size_t i = 0; i < seen.size(); ++i) asked.push_back({seen[i], addresses[i].port_given});
-  Findings found = address_findings(asked);
+  Findings found = address_findings(asked), unchecked;
   std::vector<client::HostPort> brokers;
   for (const AddressFacts& facts : seen) {
     // These may be the listeners that the properties are for.
@@ -114,14 +145,12 @@ void check_addresses(const std::vector<GivenAddress>& addresses, bool brokers_ex
         std::find_if(found.begin(), found.end(), [&](const Finding& f) { return f.where == facts.address.text(); });
     if (secured && finding != found.end()) found.erase(finding);
     if (facts.answer != Answer::kZooKeeper || finding == found.end()) continue;
-    const auto behind = brokers_behind(facts.address);
-    std::string names;
-    for (const auto& broker : behind) names += (names.empty() ? "" : ",") + broker.text();
+    const auto behind = brokers_behind(facts.address, *finding, unchecked);
     if (brokers_expected) finding->level = Level::kProblem;
-    finding->remedy = names.empty() ? "it knows of no running broker: start one" : "--bootstrap-server " + names;
     if (brokers.empty()) brokers = behind;
   }
   add(out, std::move(found));
+  add(out, std::move(unchecked));
   std::set<std::string> clusters;
   for (const auto& broker : brokers) check_cluster(broker, command_config, clusters, out);
   if (clusters.size() > 1) {
@@ -157,12 +186,18 @@ void check_client_file(const std::string& file, const std::vector<Property>& pro
   if (!list.bad.empty()) {
     out.push_back({Level::kProblem, file, "bootstrap.servers: " + list.bad + " is no address", "write host:port"});
   }
-  if (!addresses.empty()) check_addresses(addresses, true, file, out);
+  if (!addresses.empty()) {
+    check_addresses(addresses, true, file, out);
+  } else if (list.bad.empty()) {
+    out.push_back({Level::kWarning, file, "only the keys were checked: the file has no bootstrap.servers",
+                   "`kz doctor --bootstrap-server HOSTS --command-config " + file + "` tries it on a cluster"});
+  }
 }
 
 enum class FileKind : uint8_t { kZooKeeper, kBroker, kClient, kLog };
 
-FileKind kind_of_file(const std::vector<Property>& properties) {
+// By its keys, else by its name: a server's file that is empty or cannot be parsed must not pass as a harmless log.
+FileKind kind_of_file(const std::string& path, const std::vector<Property>& properties) {
   const auto has = [&](std::initializer_list<std::string_view> keys) {
     return std::any_of(properties.begin(), properties.end(),
                        [&](const Property& p) { return std::find(keys.begin(), keys.end(), p.key) != keys.end(); });
@@ -170,6 +205,10 @@ FileKind kind_of_file(const std::vector<Property>& properties) {
   if (has({"dataDir", "clientPort", "tickTime", "dynamicConfigFile"})) return FileKind::kZooKeeper;
   if (has({"broker.id", "log.dirs", "log.dir", "zookeeper.connect", "listeners", "process.roles"}))
     return FileKind::kBroker;
+  const std::string name = path.substr(path.rfind('/') + 1);
+  const bool is_properties = name.ends_with(".properties");
+  if (name.ends_with(".cfg") || (is_properties && name.starts_with("zookeeper"))) return FileKind::kZooKeeper;
+  if (is_properties && name.starts_with("server")) return FileKind::kBroker;
   const bool client = std::any_of(properties.begin(), properties.end(),
                                   [](const Property& p) { return find_client_key(p.key) != nullptr; });
   return client ? FileKind::kClient : FileKind::kLog;
@@ -199,7 +238,7 @@ void check_repeated(const std::string& path, const std::vector<Property>& proper
 }
 
 // Whether it is a configuration, whose server or client was looked at.
-bool check_file(const std::string& path, Findings& out) {
+bool check_file(const std::string& path, const Invocation& invocation, Findings& out) {
   bool whole = true;
   const auto text = read_end(path, whole);
   if (!text) {
@@ -207,14 +246,19 @@ bool check_file(const std::string& path, Findings& out) {
     return false;
   }
   const auto properties = parse_properties(*text);
-  const FileKind kind = properties && whole ? kind_of_file(*properties) : FileKind::kLog;
+  if (!properties && (path.ends_with(".properties") || path.ends_with(".cfg"))) {
+    out.push_back({Level::kProblem, path + ":" + std::to_string(properties.error().detail), "malformed \\uxxxx escape",
+                   "write a backslash as \\\\"});
+    return true;
+  }
+  const FileKind kind = properties && whole ? kind_of_file(path, *properties) : FileKind::kLog;
   if (kind != FileKind::kLog) check_repeated(path, *properties, out);
   switch (kind) {
     case FileKind::kZooKeeper:
-      add(out, check_zoo_file(path));
+      add(out, check_zoo_file(path, invocation));
       return true;
     case FileKind::kBroker:
-      add(out, check_broker_file(path, *properties));
+      add(out, check_broker_file(path));
       return true;
     case FileKind::kClient:
       check_client_file(path, *properties, out);
@@ -263,6 +307,8 @@ int print_findings(const Findings& findings, Format format, bool looked) {
   }
   if (format != Format::kClassic) {
     rows.print(out);
+  } else if (!wrong && std::ranges::count(findings, Level::kWarning, &Finding::level) > 0) {
+    if (looked) out.line("no problem was found, but see the warnings");
   } else if (!wrong && looked) {
     put_toned(out, Tone::kGood, "nothing is wrong");
     out.put("\n");
@@ -293,10 +339,10 @@ int run_doctor(const Invocation& invocation, const Parsed& parsed) {
   }
   bool looked = false;
   for (const std::string& word : parsed.words()) {
-    if (word.find(' ') != std::string::npos || names_error(word)) {
+    if ((word.contains(' ') || names_error(word)) && !storage::posix_fs().exists(word)) {
       add(found, explain_message(word));
     } else if (names_file(word)) {
-      looked |= check_file(word, found);
+      looked |= check_file(word, invocation, found);
     } else if (const auto address = client::parse_host_port(word)) {
       addresses.push_back({*address});
     } else {
@@ -320,7 +366,9 @@ const Command kDoctorCommand{
         "Without a word it looks at the cluster, as a client would: also at each address to which the cluster sends "
         "clients. HOST: what answers there, or what is in the way. FILE: a server.properties, zoo.cfg or client's "
         "properties, with what they need of this machine and of others; or a log, whose known errors are explained, as "
-        "is a MESSAGE in quotes. Nothing is changed. Status 1 when there is a problem.",
+        "is a MESSAGE in quotes. For a server's file it runs the server's own start-up code as a dry run, so run it as "
+        "the server's user, in its working directory and with its environment. Nothing is changed. Status 1 when there "
+        "is a problem or a check could not run.",
     .options = kDoctorOptions,
     .grammar = Grammar::kPlain,
     .run = run_doctor,

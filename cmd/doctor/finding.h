@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace kz::cmd {
@@ -20,5 +21,10 @@ struct Finding {
   std::string remedy;  // may be empty, for notes alone
 };
 using Findings = std::vector<Finding>;
+
+// A check that could not run is a problem: nobody may conclude that all is well.
+inline Finding unchecked_finding(std::string where, const std::string& what, std::string remedy) {
+  return {Level::kProblem, std::move(where), "could not check " + what, std::move(remedy)};
+}
 
 }  // namespace kz::cmd

@@ -1,15 +1,14 @@
 #include "cmd/doctor/machine.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstring>
+#include <fstream>
 
 #include "net/socket.h"
 #include "storage/fs.h"
+#include "storage/kafka/meta_properties.h"
 
 namespace kz::cmd {
 namespace {
@@ -27,11 +26,35 @@ std::optional<Errc> why_not_listen(const std::string& host, uint16_t port) {
   return std::nullopt;
 }
 
-std::string write_trouble(const std::string& directory, const std::string& there) {
+// Not by getpwuid(): the static build cannot load the C library's look-up modules.
+std::string user_name(uid_t uid) {
+  std::ifstream passwd("/etc/passwd");
+  const std::string id = std::to_string(uid);
+  for (std::string name, password, number, rest; std::getline(passwd, name, ':') &&
+                                                 std::getline(passwd, password, ':') &&
+                                                 std::getline(passwd, number, ':') && std::getline(passwd, rest);) {
+    if (number == id) return name;
+  }
+  return id;
+}
+
+// owner: of the server's directory.
+void count_unwritable(const std::string& path, const struct stat& owner, int depth, DirectoryFacts& out) {
   struct stat info{};
-  if (::stat(there.c_str(), &info) == 0 && !S_ISDIR(info.st_mode)) return there + " is no directory";
-  if (::access(there.c_str(), W_OK | X_OK) == 0) return {};
-  return there == directory ? std::string(std::strerror(errno)) : there + ": " + std::strerror(errno);
+  if (::stat(path.c_str(), &info) != 0) return;
+  const bool writable = out.user_known ? ::access(path.c_str(), R_OK | W_OK) == 0 || errno == ENOENT
+                                       : info.st_uid == owner.st_uid || (info.st_mode & S_IWOTH) != 0 ||
+                                             (info.st_gid == owner.st_gid && (info.st_mode & S_IWGRP) != 0);
+  if (!writable && out.unwritable++ == 0) {
+    out.first_unwritable = path;
+    out.its_owner = user_name(info.st_uid);
+  }
+  if (depth == 0 || !S_ISDIR(info.st_mode)) return;
+  for (const std::string& name : storage::posix_fs().list(path).value_or(std::vector<std::string>())) {
+    // Servers only read the first two, and the third belongs to the file system.
+    if (name == "myid" || name == storage::kMetaPropertiesName || name == "lost+found") continue;
+    count_unwritable(path + "/" + name, owner, depth - 1, out);
+  }
 }
 
 std::optional<int> used_percent(const std::string& there) {
@@ -50,19 +73,15 @@ bool is_own_address(const std::string& host) {
 bool is_port_taken(const std::string& host, uint16_t port) { return why_not_listen(host, port) == Errc::kAddressInUse; }
 
 DirectoryFacts ask_directory(const std::string& path) {
-  const std::string there = nearest_existing(path);
-  return {path, write_trouble(path, there), used_percent(there)};
-}
-
-bool is_locked(const std::string& file) {
-  const int fd = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return false;
-  struct flock java{};
-  java.l_type = F_WRLCK;
-  const bool locked =
-      ::flock(fd, LOCK_SH | LOCK_NB) != 0 || (::fcntl(fd, F_GETLK, &java) == 0 && java.l_type != F_UNLCK);
-  ::close(fd);
-  return locked;
+  DirectoryFacts out;
+  out.path = path;
+  out.used_percent = used_percent(nearest_existing(path));
+  out.user_known = ::geteuid() != 0;
+  struct stat owner{};
+  if (::stat(path.c_str(), &owner) != 0 || (!out.user_known && owner.st_uid == 0)) return out;
+  out.user = user_name(out.user_known ? ::geteuid() : owner.st_uid);
+  count_unwritable(path, owner, 2, out);
+  return out;
 }
 
 }  // namespace kz::cmd

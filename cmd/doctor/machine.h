@@ -15,12 +15,15 @@ bool is_port_taken(const std::string& host, uint16_t port);
 // A directory that a server is to write to. One that is not there yet is judged by where it would be made.
 struct DirectoryFacts {
   std::string path;
-  std::string trouble;              // why nothing can be written there, or empty
   std::optional<int> used_percent;  // of its file system
+  // Files and directories, two levels deep, that the server cannot write. When doctor runs as root, the server's user
+  // is taken to be the owner of `path`.
+  size_t unwritable = 0;
+  std::string first_unwritable, its_owner;
+  std::string user;         // the server's
+  bool user_known = false;  // false: it is a guess
 };
 DirectoryFacts ask_directory(const std::string& path);
-// Whether a process holds this lock file, in kz's way (flock) or in Java's (fcntl).
-bool is_locked(const std::string& file);
 
 // What to do about a directory, by whose it is.
 struct DirectoryAdvice {

@@ -1,17 +1,86 @@
 // The part of zoo_file.h that looks around.
 #include "cmd/doctor/zoo_file.h"
 
+#include <algorithm>
+#include <filesystem>
+#include <sstream>
+#include <utility>
+
+#include "cmd/doctor/dry_run_fs.h"
+#include "cmd/server/quorum_zookeeper.h"
 #include "cmd/zookeeper/zk_run.h"
+#include "cmd/zookeeper/zk_script_env.h"
 #include "core/base/text.h"
-#include "storage/fs.h"
+#include "storage/zk/data_dir.h"
 
 namespace kz::cmd {
 namespace {
 
-std::optional<ServerId> myid_of(const std::string& data_dir) {
-  const auto text = storage::posix_fs().read_file(data_dir + "/myid");
-  if (!text) return std::nullopt;
-  return std::strtoll(std::string(trim(*text)).c_str(), nullptr, 10);
+// The configuration with free ports and an empty data directory, for a dry run beside the running server.
+zk::ZooConfig without_ports_and_data(zk::ZooConfig config) {
+  config.data_dir += "/kz-doctor";
+  config.data_log_dir += "/kz-doctor";
+  config.datadir_autocreate = true;
+  // Port 0 would disable the TLS port, so its keys are loaded for the plain one.
+  config.client_port_unification |= std::exchange(config.secure_client_port, std::nullopt).has_value();
+  if (config.client_port) config.client_port = 0;
+  config.admin_port = config.metrics_http_port = 0;
+  for (auto& [id, server] : config.quorum.servers) {
+    for (auto& address : server.addresses) address.election.port = 0;
+    if (server.client) server.client->port = 0;
+  }
+  return config;
+}
+
+template <class Server>
+std::vector<std::string> dry_run_zookeeper(const ZooFileFacts& facts) {
+  server::ZooKeeperOptions options;
+  options.config = facts.running ? without_ports_and_data(facts.config) : facts.config;
+  options.config_file = facts.file;
+  options.server_id = facts.id.value_or(0);
+  options.dry_run = true;
+  const auto fs = make_dry_run_fs(false);
+  net::Reactor reactor("kz-zk");
+  reactor.start_thread();
+  std::vector<std::string> errors;
+  if (const auto started = Server::start(*fs, reactor, std::move(options)); !started) {
+    errors.push_back(started.error().message);
+  }
+  reactor.stop();
+  reactor.join();
+  return errors;
+}
+
+// Apache's server does not lock its data directory. Its last argument is its configuration file.
+bool apache_zookeeper_runs(const std::string& file) {
+  return std::ranges::any_of(find_processes({"java", "org.apache.zookeeper.server"}), [&](pid_t pid) {
+    const std::string line(trim(command_line_of(pid)));
+    const std::filesystem::path cwd = "/proc/" + std::to_string(pid) + "/cwd";
+    std::error_code ignored;
+    return std::filesystem::equivalent(cwd / line.substr(line.rfind(' ') + 1), file, ignored);
+  });
+}
+
+// Whether the server of this file runs: its data directory is in use, and so is its client port.
+void find_running_server(ZooFileFacts& facts) {
+  const zk::ZooConfig& c = facts.config;
+  if (!is_locked(c.data_dir + storage::zk::kLockFile) && !apache_zookeeper_runs(facts.file)) return;
+  std::optional<zk::HostPort> address;
+  if (c.secure_client_port) address = {c.secure_client_port_address, *c.secure_client_port};
+  if (c.client_port) address = {c.client_port_address, *c.client_port};
+  if (facts.id && c.quorum.servers.at(*facts.id).client) address = c.quorum.servers.at(*facts.id).client;
+  facts.running = !address || is_port_taken(address->host, address->port);
+  if (!address || !facts.running) return;
+  const bool any = address->host.empty() || address->host == "0.0.0.0" || address->host == "::";
+  facts.answer = look_at({{any ? "localhost" : address->host, address->port}}).front().answer;
+}
+
+// The flags that either start script would pass.
+std::string server_jvm_flags(const Invocation& invocation) {
+  Invocation bare = invocation;
+  bare.args.clear();
+  const ZkScriptEnv env = zk_script_env(bare);
+  return env.jvm_flags + " " + env.variable("KAFKA_OPTS") + " " + env.variable("EXTRA_ARGS");
 }
 
 }  // namespace
@@ -25,15 +94,16 @@ ZooFileFacts ask_zoo_file(const std::string& file, zk::ZooConfig config) {
     if (!facts.dirs.empty() && dir == facts.dirs.front().path) continue;
     facts.dirs.push_back(ask_directory(dir));
   }
-  if (c.client_port) {
-    const bool any =
-        c.client_port_address.empty() || c.client_port_address == "0.0.0.0" || c.client_port_address == "::";
-    const std::string host = any ? "localhost" : c.client_port_address;
-    facts.serves = look_at({{host, *c.client_port}}).front().answer == Answer::kZooKeeper;
-    facts.port_taken = is_port_taken(c.client_port_address, *c.client_port);
+  if (c.wants_quorum()) {
+    const auto id = server::read_myid(storage::posix_fs(), c.data_dir);
+    if (id && c.quorum.servers.contains(*id)) facts.id = *id;
   }
+  find_running_server(facts);
+  facts.start = report_start([&] {
+    return c.wants_quorum() ? dry_run_zookeeper<server::QuorumZooKeeperServer>(facts)
+                            : dry_run_zookeeper<server::ZooKeeperServer>(facts);
+  });
   if (!c.wants_quorum()) return facts;
-  facts.id = myid_of(c.data_dir);
   std::vector<client::HostPort> elections;
   std::vector<ServerId> ids;
   for (const auto& [id, server] : c.quorum.servers) {
@@ -41,6 +111,8 @@ ZooFileFacts ask_zoo_file(const std::string& file, zk::ZooConfig config) {
     const zk::HostPort& election = server.addresses.front().election;
     if (id == facts.id) {
       facts.own_line_here = c.quorum_listen_on_all_ips || is_own_address(election.host);
+      const zk::HostPort& quorum = server.addresses.front().quorum;
+      if (!facts.running && is_port_taken(quorum.host, quorum.port)) facts.quorum_port_taken = quorum.port;
       continue;
     }
     ids.push_back(id);
@@ -51,17 +123,19 @@ ZooFileFacts ask_zoo_file(const std::string& file, zk::ZooConfig config) {
   return facts;
 }
 
-Findings check_zoo_file(const std::string& file) {
-  auto config = load_zoo_config(file, "");
+Findings check_zoo_file(const std::string& file, const Invocation& invocation) {
+  auto config = load_zoo_config(file, server_jvm_flags(invocation));
   if (config) return zoo_file_findings(ask_zoo_file(file, std::move(*config)));
-  const std::string& message = config.error().message;
-  std::string remedy;
-  if (message.find("myid") != std::string::npos) {
-    remedy =
+  Findings out;
+  std::istringstream lines(config.error().message);
+  for (std::string line; std::getline(lines, line);) {
+    out.push_back({Level::kProblem, line.starts_with(file) ? "" : file, line, ""});
+    if (!line.contains("myid")) continue;
+    out.back().remedy =
         "the file myid in dataDir has the number of this host's server.N line, and nothing else: `echo 1 > "
         "DATADIR/myid`";
   }
-  return {{Level::kProblem, file, message, remedy}};
+  return out;
 }
 
 }  // namespace kz::cmd

@@ -15,6 +15,15 @@ void check_data_dirs(const ZooFileFacts& facts, Findings& out) {
   }
 }
 
+std::set<ServerId> reachable_voters(const ZooFileFacts& facts) {
+  std::set<ServerId> out;
+  if (facts.id) out.insert(*facts.id);
+  for (const auto& [id, address] : facts.others) {
+    if (address.reached() && facts.config.quorum.is_voter(id)) out.insert(id);
+  }
+  return out;
+}
+
 void check_members(const ZooFileFacts& facts, Findings& out) {
   const auto& quorum = facts.config.quorum;
   if (facts.id && !facts.own_line_here) {
@@ -23,11 +32,7 @@ void check_members(const ZooFileFacts& facts, Findings& out) {
                    "dataDir/myid says " + id + ", and the host of server." + id + " is no address of this machine",
                    "write the number of this host's own line into myid, or correct the line on all servers"});
   }
-  std::set<ServerId> there;
-  if (facts.id) there.insert(*facts.id);
-  for (const auto& [id, address] : facts.others) {
-    if (address.reached() && quorum.is_voter(id)) there.insert(id);
-  }
+  const std::set<ServerId> there = reachable_voters(facts);
   const bool enough = quorum.is_quorum(there);
   for (const auto& [id, address] : facts.others) {
     if (address.reached()) continue;
@@ -58,16 +63,26 @@ void check_ensemble_size(size_t servers, const std::string& where, Findings& out
 Findings zoo_file_findings(const ZooFileFacts& facts) {
   Findings out;
   for (const std::string& notice : facts.config.notices) out.push_back({Level::kNote, facts.file, notice, {}});
-  if (facts.port_taken && !facts.serves) {
-    const std::string port = std::to_string(*facts.config.client_port);
-    out.push_back({Level::kProblem, facts.file,
-                   "clientPort " + port + " is taken, and no ZooKeeper server with a quorum answers there",
-                   "`ss -ltnp 'sport = :" + port +
-                       "'` shows by whom; if it is this server, the others of the ensemble "
-                       "do not answer it"});
-  }
   check_data_dirs(facts, out);
   if (facts.config.wants_quorum()) check_members(facts, out);
+  add_start_findings(facts.start, facts.file, facts.running ? "after a restart, the server" : "the server", out);
+  if (facts.quorum_port_taken && facts.start.errors.empty()) {
+    const std::string port = std::to_string(*facts.quorum_port_taken);
+    out.push_back({Level::kProblem, facts.file, "the quorum port " + port + " is in use: this server cannot lead",
+                   "`ss -ltnp 'sport = :" + port + "'` shows by which process"});
+  }
+  if (!facts.running) return out;
+  out.push_back({Level::kNote, facts.file, "this server is running, so its data was not loaded", ""});
+  if (facts.answer == Answer::kZooKeeperNoQuorum && facts.config.quorum.is_quorum(reachable_voters(facts))) {
+    Finding finding = no_quorum_finding(facts.file);
+    finding.remedy =
+        "enough servers are reachable: if this lasts, compare the server.N lines and myid on all of them, and open the "
+        "quorum port as well as the election port";
+    out.push_back(std::move(finding));
+  } else if (facts.answer == Answer::kSilent) {
+    out.push_back({Level::kProblem, facts.file, "the server is running but does not answer at its client port",
+                   "its log shows whether it is still loading or rejects clients (maxClientCnxns)"});
+  }
   return out;
 }
 

@@ -49,9 +49,9 @@ def test_server_properties(dev, tmp_path):
     [problem] = doctor(dev.kz, properties(dev, tmp_path, broker_id=0))["problem"]
     assert f"broker.id=0 is taken by the broker at {dev.bootstrap}" in problem
     found = doctor(dev.kz, properties(dev, tmp_path, listeners="PLAINTEXT://192.0.2.1:9092"))["problem"]
-    assert any("no address of this machine" in p for p in found)
+    assert any("not an address of this machine" in p for p in found)
     found = doctor(dev.kz, properties(dev, tmp_path, listeners=f"PLAINTEXT://{dev.bootstrap}"))["problem"]
-    assert any(f"port {dev.port} is taken" in p for p in found)
+    assert any(f"{dev.port}: Address already in use" in p for p in found)
     found = doctor(dev.kz, properties(dev, tmp_path, zookeeper_connect=dev.bootstrap))["problem"]
     assert any("a Kafka broker answers where zookeeper.connect expects ZooKeeper" in p for p in found)
     [problem] = doctor(dev.kz, properties(dev, tmp_path, log_retention_hours="week"))["problem"]
@@ -63,7 +63,7 @@ def test_data_of_another_cluster(dev, tmp_path):
     meta = tmp_path / "logs" / "meta.properties"
     meta.write_text("version=0\nbroker.id=1\ncluster.id=AAAAAAAAAAAAAAAAAAAAAA\n")
     [problem] = doctor(dev.kz, path)["problem"]
-    assert "the data belongs to cluster AAAAAAAAAAAAAAAAAAAAAA" in problem and str(meta) in problem
+    assert "The data belongs to cluster AAAAAAAAAAAAAAAAAAAAAA" in problem and str(meta) in problem
     # The broker says the same: which file, whose data, what to do.
     p = kzlib.run(dev.kz, "kafka-server-start", path, check=1)
     remedy = "correct zookeeper.connect, or put ZooKeeper's old dataDir back"

@@ -175,7 +175,7 @@ TEST_CASE("a cluster's addresses and settings") {
   facts = one_broker();
   facts.settings = {{"offsets.topic.replication.factor", "3"}, {"default.replication.factor", "1"}};
   CHECK(problems(cluster_findings(facts)) ==
-        "server.properties: offsets.topic.replication.factor=3 with 1 broker: consumer groups wait for ever\n");
+        "server.properties: offsets.topic.replication.factor=3 with 1 live broker: consumer groups cannot start\n");
   facts.status.topics["__consumer_offsets"];
   CHECK(problems(cluster_findings(facts)).empty());
 }
@@ -190,12 +190,11 @@ BrokerFileFacts server_properties(const char* more = "") {
   auto loaded = broker::load_config(given);
   REQUIRE(loaded);
   facts.loaded = std::move(*loaded);
-  facts.listeners.push_back({facts.loaded.config.bind_endpoints[0], true, false});
+  facts.id = 0;
   facts.log_dirs.push_back({});
   facts.log_dirs[0].path = "/data";
   facts.zookeeper.push_back(there("z", 2181, Answer::kZooKeeper));
-  facts.asked_zookeeper = true;
-  facts.cluster_id = "one";
+  facts.registry.emplace().cluster.id = "one";
   return facts;
 }
 
@@ -212,43 +211,55 @@ TEST_CASE("a broker's file in order has no problems") {
 
 TEST_CASE("a broker.id that another broker has") {
   BrokerFileFacts facts = server_properties();
-  facts.brokers = {node_at(0, "10.0.0.2")};
-  CHECK(problems(broker_file_findings(facts)).find("broker.id=0 is taken by the broker at 10.0.0.2:9092") !=
-        std::string::npos);
-  facts.brokers = {node_at(0, "10.0.0.1")};  // its own session, from before a crash
+  facts.registry->cluster.brokers = {node_at(0, "10.0.0.2")};
+  facts.registered_reachable = true;
+  CHECK(problems(broker_file_findings(facts)).contains("broker.id=0 is taken by the broker at 10.0.0.2:9092"));
+  facts.stored = {0, "one"};  // a copy of that broker's directory
+  CHECK(problems(broker_file_findings(facts)).contains("is taken"));
+  facts.registered_reachable = false;  // its own session from before a crash, even if the address was changed since
   const Findings own = broker_file_findings(facts);
   CHECK(problems(own).empty());
   CHECK(finding_of(own, "still has the session") != nullptr);
-  facts.log_dirs[0].in_use = true;  // it runs
+  facts.running = facts.registered_reachable = true;
+  CHECK(problems(broker_file_findings(facts)).empty());
   CHECK(finding_of(broker_file_findings(facts), "still has the session") == nullptr);
 }
 
-TEST_CASE("data of another cluster or broker") {
+TEST_CASE("an address that another broker advertises") {
   BrokerFileFacts facts = server_properties();
-  facts.log_dirs[0].meta = storage::MetaProperties{0, "two"};
-  const Findings found = broker_file_findings(facts);
-  const Finding* cluster = finding_of(found, "the data belongs to cluster two, and ZooKeeper has cluster one");
-  REQUIRE(cluster != nullptr);
-  CHECK(cluster->where == "/data/meta.properties");
-  CHECK(cluster->remedy.find("put ZooKeeper's old dataDir back") != std::string::npos);
-  CHECK(cluster->remedy.find("rm ") == std::string::npos);  // a new ZooKeeper and old logs lose what is written next
-  facts.log_dirs[0].meta = storage::MetaProperties{7, "one"};
-  CHECK(problems(broker_file_findings(facts)).find("broker.id is 0, and the data is broker 7's") != std::string::npos);
+  facts.registry->cluster.brokers = {node_at(5, "10.0.0.1")};
+  CHECK(problems(broker_file_findings(facts)).contains("already registered by broker 5"));
+}
+
+TEST_CASE("the cause of a cluster id mismatch comes before the start-up error") {
+  BrokerFileFacts facts = server_properties();
+  facts.stored = {0, "two"};
+  facts.registry->cluster.id = "";
+  facts.start.errors = {"The Cluster ID doesn't match"};
+  const Findings wiped = broker_file_findings(facts);
+  REQUIRE(wiped.size() == 2);
+  CHECK(wiped[0].what.starts_with("ZooKeeper holds nothing of cluster two"));
+  CHECK(wiped[0].remedy.contains("put ZooKeeper's old dataDir back"));
+  facts.registry->other_clusters = {{"/kafka", "two", {}}};
+  CHECK(broker_file_findings(facts)[0].remedy == "set zookeeper.connect=z:2181/kafka");
 }
 
 TEST_CASE("what a broker needs of its machine and of ZooKeeper") {
   BrokerFileFacts facts = server_properties("num.partitons=3\n");
-  facts.listeners[0].of_this_machine = false;
   facts.log_dirs[0].used_percent = 97;
   facts.zookeeper[0] = gone("z", 2181, Errc::kUnreachable);
+  facts.registry.reset();
   const std::string found = problems(broker_file_findings(facts));
-  CHECK(found.find("PLAINTEXT://10.0.0.1:9092 is no address of this machine") != std::string::npos);
-  CHECK(found.find("97% full") != std::string::npos);
-  CHECK(found.find("zookeeper.connect z:2181: no route to host") != std::string::npos);
+  CHECK(found.starts_with("zookeeper.connect z:2181: no route to host"));
+  CHECK(found.contains("97% full"));
+  CHECK(found.contains("could not check"));
   CHECK(finding_of(broker_file_findings(facts), "num.partitons")->level == Level::kWarning);
-  facts = server_properties();
-  facts.listeners[0].port_taken = true;
-  CHECK(problems(broker_file_findings(facts)).find("port 9092 is taken") != std::string::npos);
+}
+
+TEST_CASE("a check of a cluster that could not run is a problem") {
+  ClusterFacts facts = one_broker();
+  facts.status.unchecked = {"min.insync.replicas: not authorized"};
+  CHECK(problems(cluster_findings(facts)) == "cluster c: could not check min.insync.replicas: not authorized\n");
 }
 
 ZooFileFacts three_servers() {
@@ -263,7 +274,7 @@ ZooFileFacts three_servers() {
   REQUIRE(config);
   facts.config = std::move(*config);
   facts.id = 1;
-  facts.dirs.push_back({"/data", "", 10});
+  facts.dirs.emplace_back().path = "/data";
   facts.others = {{2, there("b", 3888, Answer::kSilent)}, {3, there("c", 3888, Answer::kSilent)}};
   return facts;
 }

@@ -1,0 +1,19 @@
+// A FileSystem for dry runs: it reads the real files, checks that this process may make each change, and keeps the
+// changes in memory. `kz doctor` runs the servers' start-up code on it.
+#pragma once
+#include <memory>
+#include <string>
+
+#include "storage/fs.h"
+
+namespace kz::cmd {
+
+// Nothing on disk is created, changed, removed or locked. Later reads see earlier changes. Memory use is about the
+// number of bytes written. A full disk is not simulated. ignore_locks: lock() succeeds even if another process holds
+// the file. Thread-safe; must outlive the files that it opened.
+std::unique_ptr<storage::FileSystem> make_dry_run_fs(bool ignore_locks);
+
+// Whether a process holds this lock file, by flock (kz) or fcntl (Java). False if the file cannot be opened.
+bool is_locked(const std::string& file);
+
+}  // namespace kz::cmd

@@ -1,0 +1,36 @@
+#include "cmd/doctor/start_report.h"
+
+#include "cmd/logging.h"
+#include "core/base/guarded.h"
+
+namespace kz::cmd {
+namespace {
+
+Guarded<std::vector<std::string>> g_logged_errors;
+
+void collect_logged_error(const log::Line& line) {
+  g_logged_errors.with([&](auto& lines) { lines.emplace_back(line.message); });
+}
+
+}  // namespace
+
+StartReport report_start(const std::function<std::vector<std::string>()>& dry_run) {
+  log::set_level(log::Level::kError);
+  log::set_sink(collect_logged_error);
+  StartReport out;
+  out.errors = dry_run();
+  start_tool_logging(LogLayout::kKafkaTool, log::Level::kError);
+  out.logged_errors = g_logged_errors.with([](auto& lines) { return std::exchange(lines, {}); });
+  return out;
+}
+
+void add_start_findings(const StartReport& report, const std::string& file, const std::string& server, Findings& out) {
+  for (const std::string& line : report.logged_errors) {
+    out.push_back({Level::kProblem, file, server + " would log: " + line, ""});
+  }
+  for (const std::string& error : report.errors) {
+    out.push_back({Level::kProblem, file, server + " cannot start: " + error, ""});
+  }
+}
+
+}  // namespace kz::cmd
