@@ -20,6 +20,7 @@
 #include "core/log/epoch_cache.h"
 #include "core/log/producer_state.h"
 #include "core/ports_log.h"
+#include "storage/kafka/producer_history.h"
 #include "storage/kafka/segment.h"
 #include "storage/kafka/set_aside.h"
 
@@ -289,6 +290,8 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   std::atomic<Offset> first_unstable_{-1};
   std::atomic<bool> offline_{false};
   std::atomic<uint64_t> layout_{0};  // changes, under mutex_, when segments go or are cut
+
+  HistoryBudget history_budget_;  // under job_mutex_
 
   std::mutex job_mutex_;      // held while a job runs, by the writer; before all others
   mutable std::mutex mutex_;  // what follows; held for short steps, never for a write of records

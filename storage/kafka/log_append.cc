@@ -120,10 +120,10 @@ AppendResult Log::write_batch(LeaderAppend& p, Wants& wants, bool on_disk_thread
     auto answer = judge(*producer, p.origin);
     const auto kept = answer && !*answer ? producers_.kept_after(*producer) : std::nullopt;
     lock.unlock();
-    if (kept) {
+    if (kept && history_budget_.available(p.now.mono)) {
       wants.disk_thread = !on_disk_thread && env().background;
       if (wants.disk_thread) return *answer;
-      const auto known = find_batch(segment_list(), *producer, kept->first_offset());
+      const auto known = find_batch(segment_list(), *producer, kept->first_offset(), history_budget_);
       if (!known) return store_failed(known.error(), "looking for a producer's batch");
       if (*known) answer = duplicate_of(**known);
     }

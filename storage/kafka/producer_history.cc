@@ -9,6 +9,7 @@ namespace {
 
 constexpr int64_t kLogMax = int64_t{128} << 20;
 constexpr int64_t kFirstStep = int64_t{64} << 10;
+constexpr int64_t kStepMax = int64_t{16} << 20;
 
 struct Found {
   std::optional<log_state::ProducerBatch> batch;
@@ -34,22 +35,35 @@ Result<Found> look(Segment& segment, int64_t from, int64_t to, const log_state::
 
 }  // namespace
 
+bool HistoryBudget::available(TimePoint now) {
+  constexpr int64_t kBytesPerMs = int64_t{64} << 10;
+  if (const int64_t passed_ms = (now - refilled_) / ms(1); passed_ms > 0) {
+    left_ = std::min(kBurstBytes, left_ + passed_ms * kBytesPerMs);
+    refilled_ = now;
+  }
+  return left_ > 0;
+}
+
 Result<std::optional<log_state::ProducerBatch>> find_batch(std::span<const std::shared_ptr<Segment>> segments,
-                                                           const log_state::ProducerBatchInfo& wanted, Offset before) {
+                                                           const log_state::ProducerBatchInfo& wanted, Offset before,
+                                                           HistoryBudget& budget) {
   int64_t step = kFirstStep;
   int64_t left = kLogMax;
   for (const auto& segment : std::views::reverse(segments)) {
+    if (left <= 0) break;
     if (segment->base() >= before) continue;
     KZ_TRY(const auto next, segment->find(before, segment->size()));
     int64_t end = next ? next->position : segment->size();
     while (end > 0 && left > 0) {
       // An index entry tells where a batch starts.
       const int64_t start = segment->offset_index().lookup_position(std::max<int64_t>(end - step, 0)).position;
+      if (start >= end) break;                          // a corrupt index must not stop the progress of this loop
+      budget.spend(std::max(end - start, kFirstStep));  // opening a small segment takes time as well
       KZ_TRY(const Found found, look(*segment, start, end, wanted));
       if (found.batch || found.passed) return found.batch;
       left -= end - start;
       end = start;
-      step *= 2;
+      step = std::min(2 * step, kStepMax);
     }
   }
   return std::nullopt;
