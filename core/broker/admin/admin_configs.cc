@@ -2,6 +2,7 @@
 // Source: ZkAdminManager.alterConfigs, incrementalAlterConfigs, ConfigAdminManager.scala @ 3.4.0.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <set>
 
 #include <algorithm>
 #include <charconv>
@@ -167,10 +168,15 @@ std::expected<ConfigMap, ApiError> AdminManager::altered(const ConfigAlteration&
     std::vector<std::string> values = split_list(old != out.end()     ? old->second
                                                  : key->default_value ? key->default_value
                                                                       : "");
-    for (std::string& item : split_list(*e.value)) {
-      const auto at = std::ranges::find(values, item);
-      if (e.op == Op::kSubtract && at != values.end()) values.erase(at);
-      if (e.op == Op::kAppend && at == values.end()) values.push_back(std::move(item));
+    const std::vector<std::string> items = split_list(*e.value);
+    if (e.op == Op::kAppend) {
+      std::set<std::string> present(values.begin(), values.end());
+      std::ranges::copy_if(items, std::back_inserter(values),
+                           [&](const std::string& item) { return present.insert(item).second; });
+    } else {
+      // Each mention removes the first occurrence that is left.
+      std::multiset<std::string> unwanted(items.begin(), items.end());
+      std::erase_if(values, [&](const std::string& value) { return !unwanted.extract(value).empty(); });
     }
     out[e.name] = fmt::format("{}", fmt::join(values, ","));
   }

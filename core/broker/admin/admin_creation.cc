@@ -283,13 +283,14 @@ void AdminManager::auto_create(std::vector<std::string> topics, Done done) {
     creation->topics = std::move(creatable);
     creation->done = [this, topics, codes = std::move(codes),
                       e = std::move(d)](std::vector<CreatedTopic> made) mutable {
+      std::map<std::string_view, size_t> places;
+      for (size_t i = 0; i < topics.size(); ++i) places.emplace(topics[i], i);
       for (const CreatedTopic& one : made) {
         auto_creating_.erase(one.name);
-        const auto at = static_cast<size_t>(std::ranges::find(topics, one.name) - topics.begin());
         // The time-out only says that nobody waited.
         const bool there = one.error.ok() || one.error.code == ErrorCode::kRequestTimedOut ||
                            one.error.code == ErrorCode::kTopicAlreadyExists;
-        codes[at] = there ? ErrorCode::kNone : one.error.code;
+        codes[places.at(one.name)] = there ? ErrorCode::kNone : one.error.code;
       }
       e(std::move(codes));
     };

@@ -2,6 +2,7 @@
 // Source: KafkaApis.handleCreateTokenRequest and the three behind it, allowTokenRequests @ 3.4.0; KIP-48, KIP-373.
 #include <algorithm>
 #include <memory>
+#include <set>
 
 #include "core/broker/api/handlers.h"
 #include "core/broker/security/access.h"
@@ -109,10 +110,14 @@ void handle(const Services& services, RequestContext& context, kafka::DescribeDe
   }
   const Access access(services.broker, context);
   const std::string& asker = context.session().principal();
+  std::set<std::string> owners;
+  if (request.owners) {
+    for (const auto& owner : *request.owners) owners.insert(owner.principal_type + ":" + owner.principal_name);
+  }
+  const auto named = [&](const std::string& principal) { return owners.contains(principal); };
   for (auto& [token, hmac] : services.broker.security().credentials().tokens()) {
-    const bool asked = !request.owners || std::ranges::any_of(*request.owners, [&token = token](const auto& owner) {
-      return token.concerns(owner.principal_type + ":" + owner.principal_name);
-    });
+    const bool asked =
+        !request.owners || named(token.owner) || named(token.requester) || std::ranges::any_of(token.renewers, named);
     const bool shown =
         asked && (token.concerns(asker) ||
                   access.may(kafka::AclOperation::kDescribe, kafka::ResourceType::kDelegationToken, token.id) ||

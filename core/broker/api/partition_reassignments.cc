@@ -1,6 +1,7 @@
 // AlterPartitionReassignments and ListPartitionReassignments. Source:
 // KafkaApis.handleAlterPartitionReassignmentsRequest, handleListPartitionReassignmentsRequest @ 3.4.0; KIP-455.
 #include <algorithm>
+#include <set>
 
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/api/handlers.h"
@@ -50,13 +51,14 @@ void handle(const Services& services, RequestContext& context, kafka::ListPartit
   using Response = kafka::ListPartitionReassignmentsResponse;
   if (const ApiError none = services.admin->unavailable(); !none.ok()) return refuse<Response>(context, none);
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  services.admin->inspect([later, request = std::move(request)](const ControllerContext& known) {
-    const auto asked = [&](const std::string& topic, int32_t index) {
-      if (!request.topics) return true;
-      return std::ranges::any_of(*request.topics, [&](const auto& t) {
-        return t.name == topic && std::ranges::find(t.partition_indexes, index) != t.partition_indexes.end();
-      });
-    };
+  std::set<TopicPartition> named;
+  if (request.topics) {
+    for (const auto& topic : *request.topics) {
+      for (const int32_t index : topic.partition_indexes) named.insert({topic.name, index});
+    }
+  }
+  services.admin->inspect([later, all = !request.topics, named = std::move(named)](const ControllerContext& known) {
+    const auto asked = [&](const std::string& topic, int32_t index) { return all || named.contains({topic, index}); };
     Response response;
     for (const auto& [name, topic] : known.topics) {
       Response::OngoingTopicReassignment out;

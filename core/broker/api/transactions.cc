@@ -2,6 +2,7 @@
 // handleAddOffsetsToTxnRequest, TransactionCoordinator.handleListTransactions, handleDescribeTransactions @ 3.4.0;
 // KIP-664.
 #include <algorithm>
+#include <set>
 
 #include "core/broker/admin/topic_rules.h"
 #include "core/broker/api/handlers.h"
@@ -55,13 +56,13 @@ void handle(const Services& services, RequestContext& context, kafka::AddOffsets
 
 void handle(const Services& services, RequestContext& context, kafka::ListTransactionsRequest&& request) {
   kafka::ListTransactionsResponse response;
-  const auto wanted = [](const auto& filter, const auto& value) {
-    return filter.empty() || std::ranges::find(filter, value) != filter.end();
-  };
+  const std::set<std::string, std::less<>> states(request.state_filters.begin(), request.state_filters.end());
+  const std::set<int64_t> producers(request.producer_id_filters.begin(), request.producer_id_filters.end());
+  const auto wanted = [](const auto& filter, const auto& value) { return filter.empty() || filter.contains(value); };
   if (const auto all = services.transactions->list()) {
     for (const auto& one : *all) {
       const std::string_view state = txn_state_name(one.state);
-      if (!wanted(request.state_filters, state) || !wanted(request.producer_id_filters, one.producer.id)) continue;
+      if (!wanted(states, state) || !wanted(producers, one.producer.id)) continue;
       response.transaction_states.push_back({one.id, one.producer.id, std::string(state)});
     }
     for (std::string& state : request.state_filters) {

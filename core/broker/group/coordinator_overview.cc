@@ -1,6 +1,7 @@
 // All groups of the coordinator at once, for ListGroups and for monitors: there may be thousands.
 // Source: GroupCoordinator.scala handleListGroups @ 3.4.0.
 #include <algorithm>
+#include <set>
 
 #include "core/broker/group/coordinator.h"
 
@@ -10,11 +11,12 @@ kafka::ErrorCode GroupCoordinator::list(const std::vector<std::string>& states, 
   if (!active_) return kafka::ErrorCode::kCoordinatorNotAvailable;
   const bool loading = topic_.loading();
   const std::vector<SlotPtr> all = groups_.all();
+  const std::set<std::string_view> wanted(states.begin(), states.end());
   out.reserve(all.size());
   for (const SlotPtr& slot : all) {
     Overview one = slot->with([](Slot& s) { return Overview{s.group.id(), s.group.protocol_type(), s.group.state()}; });
     const std::string_view name = group_state_name(one.state);
-    if (states.empty() || std::ranges::find(states, name) != states.end()) out.push_back(std::move(one));
+    if (states.empty() || wanted.contains(name)) out.push_back(std::move(one));
   }
   std::ranges::sort(out, {}, &Overview::id);
   return loading ? kafka::ErrorCode::kCoordinatorLoadInProgress : kafka::ErrorCode::kNone;
