@@ -7,6 +7,7 @@
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/compress.h"
 #include "core/kafka/record/legacy.h"
+#include "core/kafka/record/walk.h"
 #include "storage/kafka/names.h"
 
 namespace kz::storage {
@@ -188,6 +189,31 @@ Result<Offset> Segment::read_next_offset() {
   }
 }
 
+namespace {
+
+// The first record of a v2 batch that is not before `timestamp` and `from`. Decompresses through a small window: a
+// batch that a producer could append may be hundreds of megabytes uncompressed.
+Result<std::optional<TimestampOffset>> first_record_at(const kafka::BatchView& batch, int64_t timestamp, Offset from) {
+  kafka::Decompressor decompressor;
+  KZ_CHECK(decompressor.open(batch.codec(), batch.body()));
+  std::vector<std::byte> window;
+  kafka::StreamWalk records(decompressor, window, SIZE_MAX);
+  kafka::WalkedRecord record;
+  for (int32_t i = 0; i < batch.count(); ++i) {
+    if (records.next(record) != nullptr) {
+      if (records.failed()) return fail(Errc::kMalformed, "compressed records", batch.base_offset());
+      break;
+    }
+    const auto created = static_cast<uint64_t>(batch.base_timestamp()) + static_cast<uint64_t>(record.timestamp_delta);
+    const int64_t time = batch.log_append_time() ? batch.max_timestamp() : static_cast<int64_t>(created);
+    const Offset offset = batch.base_offset() + record.offset_delta;
+    if (time >= timestamp && offset >= from) return TimestampOffset{time, offset, batch.leader_epoch()};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
 Result<std::optional<TimestampOffset>> Segment::find_by_timestamp(int64_t timestamp, Offset from, int64_t limit) {
   const TimeEntry entry = time_index_.lookup(timestamp);
   const OffsetPosition start = offset_index_.lookup(std::max(entry.offset, from));
@@ -200,16 +226,11 @@ Result<std::optional<TimestampOffset>> Segment::find_by_timestamp(int64_t timest
     Slice batch = Slice::allocate(static_cast<size_t>(info->size));
     KZ_TRY(const size_t got, file_.pread(batch.mutable_bytes(), info->position));
     if (got != batch.size()) return std::nullopt;
-    kafka::Decompressor decompressor;
     std::optional<TimestampOffset> found;
     if (info->magic == 2) {
-      KZ_TRY(const Slice body, kafka::uncompressed_body(batch, decompressor, kBatchMax));
-      kafka::RecordIterator records(kafka::BatchView(batch.bytes()), body.bytes());
-      kafka::RecordView r;
-      while (!found && records.next(r))
-        if (r.timestamp >= timestamp && r.offset >= from)
-          found = TimestampOffset{r.timestamp, r.offset, info->leader_epoch};
+      KZ_TRY(found, first_record_at(kafka::BatchView(batch.bytes()), timestamp, from));
     } else {
+      kafka::Decompressor decompressor;
       KZ_CHECK(kafka::for_each_legacy_record(batch.bytes(), decompressor, kBatchMax, [&](const auto& r) {
         if (r.timestamp >= timestamp && r.offset >= from) found = TimestampOffset{r.timestamp, r.offset, -1};
         return !found;
