@@ -11,6 +11,7 @@
 #include "cmd/logging.h"
 #include "cmd/rows.h"
 #include "cmd/server/dev.h"
+#include "cmd/shutdown_deadline.h"
 #include "core/base/error_text.h"
 #include "storage/fs.h"
 
@@ -205,6 +206,7 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   const bool in_path = std::string_view(program_invocation_name).find('/') == std::string_view::npos;
   greet(in_path ? "kz" : invocation.called_path, **dev, options, log.empty() ? "" : " (log: kz-dev.log in it)");
   wait_for_stop_signal();
+  const ShutdownDeadline deadline(kShutdownTimeout, "The next start recovers the logs");
   if (control) (*control)->close();
   (*dev)->stop();
   dev->reset();

@@ -19,6 +19,7 @@
 #include "cmd/server/broker.h"
 #include "cmd/server/broker_config.h"
 #include "cmd/server/broker_zookeeper.h"
+#include "cmd/shutdown_deadline.h"
 #include "cmd/zookeeper/zk_login.h"
 #include "cmd/zookeeper/zk_tls.h"
 #include "core/base/error_text.h"
@@ -194,8 +195,13 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
                                                       : signal == SIGHUP ? "SIGHUP"
                                                                          : "SIGTERM");
   }
-  (*server)->stop();
-  server->reset();
+  {
+    const ShutdownDeadline deadline(
+        ms(setup.loaded.config.kz_shutdown_timeout_ms),
+        "The next start recovers the logs. If the disks need more time, raise kz.shutdown.timeout.ms");
+    (*server)->stop();
+    server->reset();
+  }
   stop_logging();
   return failed ? 1 : kSignalStatus + signal;
 }

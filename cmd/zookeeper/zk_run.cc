@@ -10,6 +10,7 @@
 #include "cmd/server/quorum_zookeeper.h"
 #include "cmd/server/zookeeper.h"
 #include "cmd/server/zookeeper_environment.h"
+#include "cmd/shutdown_deadline.h"
 #include "core/base/properties.h"
 #include "core/base/trailing_comment.h"
 #include "core/zk/audit.h"
@@ -51,6 +52,7 @@ int serve(net::Reactor& reactor, server::ZooKeeperOptions options, const log::Lo
     if (daemon != nullptr) daemon->report_serving();
   }
   const int signal = wait_for_stop_signal();
+  const ShutdownDeadline deadline(kShutdownTimeout, "The next start replays the transaction log");
   audit("serverStop", "invoked");
   (*server)->stop();
   server->reset();

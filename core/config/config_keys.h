@@ -53,6 +53,7 @@
   X(List, kafka_metrics_reporters, "kafka.metrics.reporters", "", Constraint::none(), kReadOnly, false, "Yammer metric reporter classes") \
   X(String, kz_metrics_host, "kz.metrics.host", "127.0.0.1", Constraint::none(), kReadOnly, true, "Address that kz.metrics.port is opened on; 0.0.0.0 for all") \
   X(IntOrNull, kz_metrics_port, "kz.metrics.port", nullptr, Constraint::between(0, 65535), kReadOnly, true, "HTTP port for monitors: /metrics for Prometheus, /live, /ready; 0 takes any free one; without it there is none") \
+  X(Long, kz_shutdown_timeout_ms, "kz.shutdown.timeout.ms", "80000", Constraint::at_least(1), kReadOnly, true, "Deadline for a shutdown; after it the process exits with status 1, and the next start recovers the logs") \
   X(Long, leader_imbalance_check_interval_seconds, "leader.imbalance.check.interval.seconds", "300", Constraint::at_least(1), kReadOnly, true, "How often imbalance is checked") \
   X(Int, leader_imbalance_per_broker_percentage, "leader.imbalance.per.broker.percentage", "10", Constraint::none(), kReadOnly, true, "Percentage of partitions away from their preferred leader at which they are moved back") \
   X(Long, leader_replication_throttled_rate, "leader.replication.throttled.rate", "9223372036854775807", Constraint::at_least(0), kDynamicOnly, true, "Leader-side replication byte rate for throttled replicas") \
