@@ -53,6 +53,9 @@ struct ConnectionInfo {
   std::string certificate_name{};      // the client's, an X.500 name; empty: it has shown none
 };
 
+// Which memory budget a connection uses. The budgets are separate, so that no class can starve another.
+enum class TrafficClass : uint8_t { kUnauthenticated, kClient, kInterBroker };
+
 // Answers one request, exactly once, from any thread. The next frame of the connection is handled after that, or after
 // let_next(); answers are sent in the order of the requests either way.
 class Reply {
@@ -60,6 +63,9 @@ class Reply {
   virtual ~Reply() = default;
   // The connection's reactor, before the answer: the next request may start if its session says so (may_overlap).
   virtual void let_next() {}
+  // The connection's reactor, before the response: the request may now wait for long. Its frame is no longer charged;
+  // `bytes` are charged to the connection instead until the response. A later call replaces the amount.
+  virtual void park(size_t /*bytes*/) {}
   // Just before the answer, on the same thread: the connection takes no further request for that long.
   virtual void rest(Duration) {}
   virtual void send(Chain body) = 0;  // the length prefix is added; body starts with the response header
@@ -86,6 +92,12 @@ class ClientSession {
   virtual bool may_overlap(Bytes frame) const { return frame.empty(); }
   // How long a frame the client may send now; configured: socket.request.max.bytes.
   virtual size_t frame_max(size_t configured) const { return configured; }
+  // Queried when the connection opens and after each request.
+  virtual TrafficClass traffic_class() const { return TrafficClass::kClient; }
+  // Memory that the session keeps between requests and whose size the client controls.
+  virtual size_t retained_bytes() const { return 0; }
+  // Who the client is, for log messages. Empty if unknown.
+  virtual std::string describe() const { return {}; }
   // The client has closed its side, and requests of it are still to come: none of them is to wait for news.
   virtual void on_hung_up() {}
   // Nothing can be answered any more: what the client waited for ends here. The last call.

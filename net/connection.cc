@@ -122,7 +122,7 @@ void Connection::begin_partial(Bytes first) {
 // Memory for the frame, with what has arrived already. False: it has to wait, or the connection has failed.
 bool Connection::take_place() {
   if (options_.gate && !options_.gate->enter(frame_size_)) return false;
-  has_place_ = options_.gate != nullptr;
+  place_ = options_.gate;
   try {
     Slice whole = Slice::allocate(frame_size_);
     if (partial_have_ > 0) std::memcpy(whole.mutable_bytes().data(), partial_.data(), partial_have_);
@@ -136,10 +136,22 @@ bool Connection::take_place() {
 }
 
 void Connection::leave_place() {
-  if (std::exchange(has_place_, false)) options_.gate->leave(frame_size_);
+  if (place_ != nullptr) std::exchange(place_, nullptr)->leave(frame_size_);
 }
 
-bool Connection::stalled(TimePoint now) const { return has_place_ && now - last_progress_ >= options_.stall; }
+bool Connection::stalled(TimePoint now) const {
+  return place_ != nullptr && (now - last_progress_ >= options_.stall || now - last_activity_ >= options_.stall / 5);
+}
+
+size_t Connection::buffered_bytes() const {
+  return out_.memory_bytes() + (backlog_.empty() ? 0 : backlog_slab_bytes_) + (place_ ? 0 : partial_.size());
+}
+
+void Connection::set_gate(MemoryGate* gate) {
+  if (options_.gate) options_.gate->release(charged_);
+  options_.gate = gate;
+  if (gate) gate->charge(charged_);
+}
 
 void Connection::read_some() {
   busy_ = true;
@@ -195,6 +207,7 @@ void Connection::parse(Bytes data, const Slice* owner) {
   while (at < data.size() && watch_ && !word_seen_) {
     if (paused_ != 0) {
       backlog_ = owner ? owner->sub(at) : Slice::copy_of(data.subspan(at));
+      if (!owner) backlog_slab_bytes_ = backlog_.size();
       return;
     }
     if (header_have_ < 4) {
@@ -250,7 +263,11 @@ void Connection::deliver(Slice frame) {
 // After the frames at hand: what they answered is sent, and reading goes on if it may.
 void Connection::finish_events() {
   if (!watch_) return;
-  if (!out_.empty() || closing_) flush();
+  if (!out_.empty() || closing_) {
+    flush();
+  } else {
+    on_buffers_changed();
+  }
   if (watch_) await_peer();
 }
 
@@ -325,6 +342,7 @@ void Connection::flush() {
   } else {
     resume(kSendQueue);
   }
+  on_buffers_changed();
 }
 
 void Connection::close() {

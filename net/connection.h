@@ -27,13 +27,13 @@ struct ConnectionOptions {
   bool detect_words = false;    // ZooKeeper's four-letter words
   bool watch_paused = false;    // a peer that closes while its request is executed ends the connection at once
   MemoryGate* gate = nullptr;   // outlives the connection
-  Duration stall = ms(10'000);  // for each eighth of a frame that has begun: stalled()
+  Duration stall = ms(10'000);  // stalled(): for each eighth of a frame; a fifth of it without any byte
 };
 
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   // Why reading stands still; several reasons may hold at once.
-  enum Pause : uint8_t { kExecuting = 1, kSendQueue = 2, kMemory = 4, kOwner = 8, kTurn = 16 };
+  enum Pause : uint8_t { kExecuting = 1, kSendQueue = 2, kMemory = 4, kOwner = 8, kTurn = 16, kYield = 32 };
 
   // fd: connected, non-blocking; taken over. tls: of that socket, its handshake done; null: plain.
   Connection(Reactor& reactor, int fd, ConnId id, ConnectionOptions options, std::unique_ptr<TlsTransport> tls = {});
@@ -73,6 +73,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
   virtual void on_starved() {}
   // With watch_paused: the peer has closed its side behind frames that wait for the one that is executed.
   virtual void on_hung_up() {}
+  // buffered_bytes() may have changed. The connection may be closed from here.
+  virtual void on_buffers_changed() {}
+  // Memory in the connection's own buffers that the gate does not account for: unsent frames and unprocessed input.
+  size_t buffered_bytes() const;
+  // Moves the connection and its charges to another gate (null: none). Not while it waits for memory.
+  void set_gate(MemoryGate* gate);
+  void charge(size_t bytes);
   // Bytes of frames not yet given back to the gate; the owner calls release_frames() when requests are done.
   void release_frames(size_t bytes = SIZE_MAX);
   size_t frame_bytes() const { return charged_; }
@@ -93,12 +100,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void deliver(Slice frame);
   void finish_events();
   void flush();
-  void charge(size_t bytes);
   void wait_for_memory();
 
   Reactor& reactor_;
   const ConnId id_;
-  const ConnectionOptions options_;
+  ConnectionOptions options_;
   PlainTransport plain_;
   std::unique_ptr<TlsTransport> tls_;  // null: plain
   std::optional<Watch> watch_;         // empty when closed
@@ -120,8 +126,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   size_t charged_ = 0;
   Slice partial_;  // of the frame's size; while it has no place in the gate, only what has arrived
   bool in_frame_ = false;
-  bool has_place_ = false;  // in the gate, for frame_size_
-  Slice backlog_;           // received behind a frame that is still executing
+  MemoryGate* place_ = nullptr;    // the gate in which the frame has its place, for frame_size_
+  Slice backlog_;                  // received behind a frame that is still executing
+  size_t backlog_slab_bytes_ = 0;  // of the slab that backlog_ is a part of
   TimePoint last_activity_;
   TimePoint last_progress_;  // the partial frame got its place, or another eighth of its bytes
   std::string first_bytes_;

@@ -10,6 +10,7 @@
 #include "core/ports_net.h"
 #include "net/connection.h"
 #include "net/kafka_link.h"
+#include "net/retained_memory.h"
 
 namespace kz::net {
 
@@ -20,16 +21,19 @@ class KafkaConnection final : public Connection {
   KafkaConnection(Reactor& reactor, SecuredSocket socket, ConnectionOptions options, ConnectionInfo info,
                   std::shared_ptr<KafkaLink::Impl> link, KafkaWorker& worker);
   ~KafkaConnection() override { close(); }  // while link_ still holds the gate
+  // Joins the memory budget of its traffic class and starts reading.
+  void open();
 
   bool executing() const { return first_waiting_ != next_request_; }
   bool resting() const { return rest_until_ > reactor().now().mono; }
   const ConnectionInfo& info() const { return info_; }
   ClientSession& session() const { return *session_; }
+  // Address, listener and identity of the client, for log messages.
+  std::string describe() const;
 
   // Of one request; owner thread. No body: nothing is sent, or the connection ends.
   struct Answer {
     uint32_t request;
-    size_t frame_bytes;
     std::optional<Chain> body;
     bool close = false;
     Duration rest{};  // behind it
@@ -41,10 +45,26 @@ class KafkaConnection final : public Connection {
     next_may_start_ = true;
     go_on();
   }
-  void drop() { fail_with({Errc::kCancelled, "closed by the broker"}); }
+  // See Reply::park.
+  void park(uint32_t request, size_t bytes);
+  void drop() {
+    fail_with({Errc::kCancelled, "closed by the broker"});
+    account_.reset();
+  }
 
  private:
+  // The memory of a request whose response has not been queued yet.
+  struct InFlight {
+    size_t frame_bytes;       // charged to the gate
+    size_t parked_bytes = 0;  // charged to the account
+  };
+
   void on_frame(Slice frame) override;
+  void on_buffers_changed() override { update_account(); }
+  void join_budget();
+  void update_account();
+  void evict();
+  void yield_if_slow(TimePoint event_start);
   size_t frame_max() const override { return session_->frame_max(frame_max_); }
   void on_starved() override;
   void on_hung_up() override { session_->on_hung_up(); }
@@ -66,6 +86,10 @@ class KafkaConnection final : public Connection {
   std::vector<Answer> early_;  // answers whose turn has not come
   std::optional<Slice> held_;  // a request that must wait for all answers
   TimePoint rest_until_;
+  std::vector<InFlight> in_flight_;  // from first_waiting_ on
+  bool in_request_ = false;          // in ClientSession::on_request
+  TrafficClass traffic_class_ = TrafficClass::kClient;
+  std::optional<RetainedMemory::Account> account_;  // empty when closed
 };
 
 }  // namespace kz::net

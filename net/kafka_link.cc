@@ -112,12 +112,11 @@ void KafkaLink::Impl::adopt(KafkaWorker& worker, SecuredSocket socket, const Add
   connection.frame_max = options.frame_max;
   connection.loopback_peer = peer.loopback();
   connection.watch_paused = true;
-  connection.gate = &gate;
   connection.stall = ms(options.stall_ms);
   auto c = std::make_shared<KafkaConnection>(worker.reactor, std::move(socket), connection, std::move(info),
                                              shared_from_this(), worker);
   worker.open.emplace(id, c);
-  c->start();
+  c->open();
   if (options.idle_ms >= 0 && !std::exchange(worker.sweeping, true)) sweep(worker, options.idle_ms);
 }
 
@@ -141,9 +140,8 @@ void KafkaLink::Impl::close_stalled() {
         if (c->stalled(w->reactor.now().mono)) stalled.push_back(c);
       }
       for (const auto& c : stalled) {
-        self->logger.warn(
-            "Closing the connection from /{}:{}: others wait for the memory of a request that does not come",
-            c->info().client_address, c->info().client_port);
+        self->logger.warn("Closing the connection from {}: others wait for the memory of a request that does not come",
+                          c->describe());
         c->drop();
       }
     });
@@ -192,7 +190,11 @@ void KafkaLink::Impl::close_all(const std::string& listener) {
 Result<uint16_t> KafkaLink::bind(const KafkaListenOptions& options) {
   KZ_TRY(const int fd, listen_socket(options.host, options.port, options.backlog, options.receive_buffer_bytes));
   KZ_TRY(const uint16_t port, local_port(fd));
-  impl_->gate.set_limit(options.process_bytes_max);
+  impl_->budget(TrafficClass::kUnauthenticated).retained.set_limit(options.unauthenticated_bytes_max);
+  for (const TrafficClass traffic : {TrafficClass::kClient, TrafficClass::kInterBroker}) {
+    impl_->budget(traffic).frames.set_limit(options.process_bytes_max);
+    impl_->budget(traffic).retained.set_limit(options.retained_bytes_max);
+  }
   impl_->reactors[0]->run_sync([&] {
     const auto listener = std::make_shared<Impl::Port>(options);
     auto accepted = [impl = impl_.get(), listener](int f, const Address& peer) { impl->accepted(f, peer, listener); };
@@ -246,7 +248,8 @@ void KafkaLink::close() {
 
 size_t KafkaLink::connections() const { return impl_->count.load(); }
 std::map<std::string, int32_t> KafkaLink::connections_by_listener() const { return impl_->quota.counts(); }
-int64_t KafkaLink::request_bytes_arriving() const { return impl_->gate.arriving(); }
+int64_t KafkaLink::request_bytes_arriving() const { return impl_->budget(TrafficClass::kClient).frames.arriving(); }
+size_t KafkaLink::retained_bytes(TrafficClass traffic) const { return impl_->budget(traffic).retained.used(); }
 
 void KafkaLink::set_limits(ConnectionLimits limits) {
   impl_->reactors[0]->post([impl = impl_, limits = std::move(limits)]() mutable {

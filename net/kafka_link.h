@@ -29,6 +29,8 @@ struct KafkaListenOptions {
   int32_t backlog = -1;                   // socket.listen.backlog.size; -1 = the system's limit
   int64_t idle_ms = 600000;               // connections.max.idle.ms; negative: never
   int64_t process_bytes_max = 0;          // queued.max.request.bytes: request bytes in memory; 0 = no limit
+  size_t retained_bytes_max = 0;          // unread responses and parked requests (RetainedMemory); 0 = no limit
+  size_t unauthenticated_bytes_max = 0;   // everything that connections hold before their login; 0 = no limit
   int64_t stall_ms = 10000;               // who takes longer for an eighth of a request makes room for others
 };
 
@@ -53,7 +55,8 @@ class KafkaLink {
 
   size_t connections() const;
   std::map<std::string, int32_t> connections_by_listener() const;
-  int64_t request_bytes_arriving() const;  // announced by frames that are not whole yet
+  int64_t request_bytes_arriving() const;             // announced by frames that are not whole yet
+  size_t retained_bytes(TrafficClass traffic) const;  // see RetainedMemory
   // Any thread, at any time. New connections only: nobody is closed for a limit that was lowered.
   void set_limits(ConnectionLimits limits);
   // New connections are dealt to the first `count` reactors; at least 1, at most all.

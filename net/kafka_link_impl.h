@@ -1,5 +1,6 @@
 // The inside of KafkaLink: its listeners, and the connections that they were dealt to the reactors.
 #pragma once
+#include <array>
 #include <atomic>
 #include <memory>
 #include <string>
@@ -38,6 +39,13 @@ struct KafkaLink::Impl : std::enable_shared_from_this<KafkaLink::Impl> {
     TimerId retry = 0;
   };
 
+  // The memory of one traffic class. Clients and inter-broker traffic have the same limits but are counted apart.
+  struct Budget {
+    MemoryGate frames;
+    RetainedMemory retained;
+  };
+  Budget& budget(TrafficClass traffic) { return budgets[static_cast<size_t>(traffic)]; }
+
   Impl(std::vector<Reactor*> r, RequestService& s, int32_t node_id)
       : reactors(std::move(r)),
         service(s),
@@ -60,7 +68,7 @@ struct KafkaLink::Impl : std::enable_shared_from_this<KafkaLink::Impl> {
   std::vector<Reactor*> reactors;  // the first one accepts
   RequestService& service;
   log::Logger logger;
-  MemoryGate gate;
+  std::array<Budget, 3> budgets;
   std::vector<std::unique_ptr<KafkaWorker>> workers;
   std::vector<Bound> listeners;  // first reactor's thread
   bool accepting = false;        // the same

@@ -22,10 +22,12 @@ class MemoryGate {
   int64_t used() const { return used_.load(std::memory_order_relaxed); }
 
   // A place for a frame of so many bytes, to be left when it is whole or lost. False: it has to wait. One that is above
-  // the limit by itself gets it when it is alone.
+  // the limit by itself gets it when it is alone. Small frames may exceed the limit by a quarter, so that a few large
+  // ones that arrive slowly do not block them.
   bool enter(size_t frame_bytes) {
     const auto bytes = static_cast<int64_t>(frame_bytes);
-    const int64_t limit = limit_.load(std::memory_order_relaxed);
+    int64_t limit = limit_.load(std::memory_order_relaxed);
+    if (bytes <= limit / 64) limit += limit / 4;
     int64_t before = arriving_.load(std::memory_order_relaxed);
     do {
       if (limit > 0 && before > 0 && before + bytes > limit) return false;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 namespace kz::net {
 
@@ -19,6 +20,11 @@ void SendQueue::push_frame(Chain body) {
   Prefix prefix;
   const uint32_t be = __builtin_bswap32(static_cast<uint32_t>(body.size()));
   std::memcpy(prefix.bytes.data(), &be, 4);
+  prefix.memory = (body.pieces().size() + 1) * sizeof(Item);
+  for (const Chain::Piece& piece : body.pieces()) {
+    if (const auto* slice = std::get_if<Slice>(&piece)) prefix.memory += slice->size();
+  }
+  memory_ += prefix.memory;
   items_.emplace_back(prefix);
   bytes_ += 4;
   push(body);
@@ -31,6 +37,7 @@ void SendQueue::clear() {
   head_ = 0;
   bytes_ = 0;
   held_ = 0;
+  memory_ = current_memory_ = 0;
 }
 
 Status SendQueue::gather(const Transport& transport, MutableBytes scratch, Batch& batch) const {
@@ -82,6 +89,7 @@ void SendQueue::consume(size_t n) {
         return;
       }
       n -= left;
+      memory_ -= std::exchange(current_memory_, prefix->memory);
     } else {
       auto& file = std::get<FileSlice>(item);
       if (static_cast<int64_t>(n) < file.size) {
@@ -95,6 +103,7 @@ void SendQueue::consume(size_t n) {
     ++head_;
   }
   if (head_ == items_.size()) {
+    memory_ = current_memory_ = 0;
     // An idle connection keeps no more than a small vector.
     if (items_.capacity() > 16) {
       items_ = decltype(items_)();

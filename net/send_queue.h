@@ -22,12 +22,15 @@ class SendQueue {
   Status flush(Transport& transport, MutableBytes scratch);
   bool empty() const { return bytes() == 0; }
   size_t bytes() const { return bytes_ + held_; }  // file pieces included
+  // Memory held by the frames that are not completely sent. File pieces and raw bytes do not count.
+  size_t memory_bytes() const { return memory_; }
   void clear();
 
  private:
   struct Prefix {
     std::array<std::byte, 4> bytes;
     uint8_t sent = 0;
+    size_t memory = 0;  // of its frame
   };
   using Item = std::variant<Slice, FileSlice, Prefix>;
   void push(Chain& chain);
@@ -45,6 +48,8 @@ class SendQueue {
   size_t head_ = 0;
   size_t bytes_ = 0;
   size_t held_ = 0;  // by the transport, after the last flush
+  size_t memory_ = 0;
+  size_t current_memory_ = 0;  // of the frame being sent, whose pieces may share one block
 };
 
 }  // namespace kz::net

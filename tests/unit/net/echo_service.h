@@ -15,7 +15,9 @@ namespace kz::net::test {
 
 // Does with a request what its first byte says: 'e' echo, 'h' hold until release(), 'o' the same, but the next 'o' may
 // start, 'r' release(), 'n' nothing, 'x' close, 's' echo and rest for 300 ms, 'S' the same for ever, 'd' lose the
-// reply, 't' echo from another thread, 'f' answer with file pieces.
+// reply, 't' echo from another thread, 'f' answer with file pieces, 'p' hold and park
+// with the size of the frame, 'b' echo and become an inter-broker connection, 'z' block the reactor for 20 ms.
+// Listener SASL is unauthenticated.
 class EchoService final : public RequestService {
  public:
   // The reactors must outlive every reply that is still to be sent.
@@ -29,14 +31,20 @@ class EchoService final : public RequestService {
   }
   std::shared_ptr<ClientSession> on_open(ConnectionInfo connection) override {
     struct Session final : ClientSession {
-      Session(EchoService& s, ConnId c) : service(s), id(c) {}
-      void on_request(IncomingRequest r) override { service.on_request(std::move(r)); }
+      Session(EchoService& s, ConnId c, TrafficClass t) : service(s), id(c), traffic(t) {}
+      void on_request(IncomingRequest r) override {
+        if (r.frame.text().starts_with('b')) traffic = TrafficClass::kInterBroker;
+        service.on_request(std::move(r));
+      }
+      TrafficClass traffic_class() const override { return traffic; }
       bool may_overlap(Bytes frame) const override { return !frame.empty() && frame[0] == std::byte{'o'}; }
       void on_closed() override { service.on_closed(id); }
       EchoService& service;
       const ConnId id;
+      TrafficClass traffic;
     };
-    return std::make_shared<Session>(*this, connection.id);
+    return std::make_shared<Session>(
+        *this, connection.id, connection.listener == "SASL" ? TrafficClass::kUnauthenticated : TrafficClass::kClient);
   }
   void on_request(IncomingRequest r) {
     const std::string text(r.frame.text());
@@ -44,8 +52,9 @@ class EchoService final : public RequestService {
     requests.fetch_add(1);
     bytes.fetch_add(text.size());
     switch (text.empty() ? 'e' : text[0]) {
+      case 'p':
       case 'o':
-        r.reply->let_next();
+        text[0] == 'p' ? r.reply->park(text.size()) : r.reply->let_next();
         [[fallthrough]];
       case 'h': {
         std::lock_guard lock(mutex_);
@@ -55,6 +64,9 @@ class EchoService final : public RequestService {
       case 'r':
         release();
         return r.reply->nothing();
+      case 'z':
+        std::this_thread::sleep_for(ms(20));
+        [[fallthrough]];
       case 'n':
         return r.reply->nothing();
       case 'x':
