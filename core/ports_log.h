@@ -82,6 +82,12 @@ struct AppendFailure {
 };
 using AppendResult = std::expected<LogAppendInfo, AppendFailure>;
 
+// Limits on decompressing and rewriting the batches of one request.
+struct CodecBudget {
+  size_t bytes = SIZE_MAX;                       // of work that is left: kafka::Decompressor::set_budget
+  size_t rewrite_bytes_max = size_t{256} << 20;  // uncompressed size of one batch that is held in memory
+};
+
 struct AbortedTxn {
   int64_t producer_id;
   Offset first_offset;
@@ -149,8 +155,15 @@ class PartitionLog {
 
   // Validates (record/validate.h), assigns offsets and leader epoch, appends. `records` is one or more v2 batches (or
   // legacy sets for old produce versions), edited in place when that is enough. kNotLeaderOrFollower: fenced.
-  virtual void append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin origin, int16_t produce_version, Now now,
-                                AppendDone done) = 0;
+  void append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin origin, int16_t produce_version, Now now,
+                        AppendDone done) {
+    CodecBudget unlimited;
+    try_append_as_leader(std::move(records), epoch, origin, produce_version, now, unlimited, std::move(done));
+  }
+  // The same, but validation counts against `budget`. False: the budget is too small; nothing was appended, and `done`
+  // is not called.
+  virtual bool try_append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin origin, int16_t produce_version,
+                                    Now now, CodecBudget& budget, AppendDone done) = 0;
   // Appends what a fetch brought: batches with offsets and epochs as the leader of `epoch` gave them, written as they
   // are; a part of a batch at the end is left out. All or nothing, and a refusal leaves the log as it was:
   // kFencedLeaderEpoch, kCorruptMessage, kOffsetOutOfRange (they overlap with the log).
@@ -196,6 +209,7 @@ class PartitionLog {
   virtual LogConfig config() const = 0;
   virtual std::vector<AbortedTxn> aborted_transactions(Offset from, Offset upper_bound) = 0;
   virtual std::vector<ProducerEntry> producers() const = 0;
+  virtual bool has_producer(int64_t producer_id) const = 0;
   virtual Status flush() = 0;        // fsync up to the log end
   virtual bool offline() const = 0;  // its directory failed: KAFKA_STORAGE_ERROR
   // An error that a reader met and cannot do without: the directory is given up, as far as the error is the disk's.

@@ -103,6 +103,7 @@ class BrokerServer::Impl {
   BrokerId id_ = -1;
   std::string cluster_id_;
   bool dry_run_ = false;
+  BrokerMemory memory_;
   bool logs_read_ = false, serving_ = false, service_ended_ = false, gone_ = false;
 
   std::unique_ptr<BrokerPages> pages_;  // null: nobody has asked for them
@@ -110,7 +111,8 @@ class BrokerServer::Impl {
   // In order of construction; destroyed the other way round, those of the control reactor on it.
   net::Reactor control_;
   std::vector<std::unique_ptr<net::Reactor>> network_;
-  std::optional<storage::DiskPool> orders_;  // the controller's orders to this broker, one at a time
+  std::optional<storage::DiskPool> orders_;   // the controller's orders to this broker, one at a time
+  std::optional<storage::DiskPool> workers_;  // the parts of requests that are too expensive for a reactor
   std::unique_ptr<BrokerStorage> storage_;
   std::unique_ptr<BrokerZooKeeper> zookeeper_;
   std::unique_ptr<broker::BrokerConfigs> configs_;
@@ -245,6 +247,11 @@ Task<Started> BrokerServer::Impl::load() {
       if (member_) member_->tell_of_failed_directory();
     });
   };
+  memory_ = divide_memory(available_memory(fs_) / options_.brokers_here,
+                          broker::network_threads(loaded_->config.num_network_threads, cores()));
+  workers_.emplace("request-worker", memory_.workers);
+  around.limits = memory_.requests;
+  around.submit_to_workers = [this](std::move_only_function<void()> job) { return workers_->submit(std::move(job)); };
   broker_ = std::make_unique<broker::Broker>(*configs_, storage_->logs(), id_, cluster_id_, std::move(around));
   if (pages_) broker_->count_for_metrics();
   auto access = peer_access(peer_login_), control_access = peer_access(control_login_);
@@ -290,7 +297,7 @@ Started BrokerServer::Impl::bind() {
   host_lookups_.emplace(control_);
   apis_ = std::make_unique<broker::KafkaApis>(services());
   link_ = std::make_unique<net::KafkaLink>(std::move(pointers), *apis_, id_);
-  listeners_.emplace(*link_, *broker_, request_memory(fs_) / options_.brokers_here, options_.properties.values);
+  listeners_.emplace(*link_, *broker_, memory_, options_.properties.values);
   control_.run_sync([this] {
     follower_.emplace(ConfigFollower::Parts{control_, *broker_, *member_, *peers_, *storage_, *link_, *listeners_,
                                             *host_lookups_, cores(), network_.size()});
@@ -373,6 +380,8 @@ void BrokerServer::Impl::end_service(bool clean) {
   if (link_) {
     control_.run_sync([this] { follower_.reset(); });
     link_->close();
+    broker_->resources().stop();
+    workers_->drain();
     control_.run_sync([this] { host_lookups_.reset(); });  // whose work may be about to ask for the next host
   }
   if (member_) {
@@ -403,6 +412,7 @@ void BrokerServer::Impl::let_go() {
     });
   }
   orders_.reset();
+  workers_.reset();
   control_.stop();
   control_.join();
   apis_.reset();

@@ -198,7 +198,9 @@ std::expected<void, std::string> BrokerListeners::bind(const broker::Endpoint& e
   listen.receive_buffer_bytes = given("socket.receive.buffer.bytes", config.socket_receive_buffer_bytes);
   listen.backlog = given("socket.listen.backlog.size", config.socket_listen_backlog_size);
   listen.idle_ms = config.connections_max_idle_ms;
-  listen.process_bytes_max = config.queued_max_request_bytes > 0 ? config.queued_max_request_bytes : request_memory_;
+  listen.process_bytes_max = config.queued_max_request_bytes > 0 ? config.queued_max_request_bytes : memory_.frames;
+  listen.retained_bytes_max = memory_.retained;
+  listen.unauthenticated_bytes_max = memory_.unauthenticated;
   const auto port = link_.bind(listen);
   if (!port) return std::unexpected(bind_failure(endpoint, port.error()));
   wanted_.push_back(endpoint);

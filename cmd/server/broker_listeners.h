@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "cmd/server/memory_share.h"
 #include "core/base/guarded.h"
 #include "core/base/log.h"
 #include "core/broker/service.h"
@@ -36,10 +37,10 @@ std::expected<void, std::string> try_listener(const broker::BrokerConfigs& confi
 
 class BrokerListeners {
  public:
-  // The link and the broker outlive the object. request_memory: what requests may take in all, when the configuration
-  // does not say. file: server.properties, for keys whose defaults are not Kafka's here.
-  BrokerListeners(net::KafkaLink& link, broker::Broker& broker, int64_t request_memory, const broker::ConfigMap& file)
-      : link_(link), broker_(broker), request_memory_(request_memory), file_(file) {}
+  // The link and the broker outlive the object. file: server.properties, for keys whose defaults are not Kafka's here.
+  BrokerListeners(net::KafkaLink& link, broker::Broker& broker, const BrokerMemory& memory,
+                  const broker::ConfigMap& file)
+      : link_(link), broker_(broker), memory_(memory), file_(file) {}
 
   // At start: binds all. The error is Kafka's text.
   std::expected<void, std::string> open(const broker::KafkaConfig& config);
@@ -62,7 +63,7 @@ class BrokerListeners {
 
   net::KafkaLink& link_;
   broker::Broker& broker_;
-  const int64_t request_memory_;
+  const BrokerMemory memory_;
   const broker::ConfigMap& file_;
   std::vector<broker::Endpoint> wanted_;            // as configured, of those that are bound
   std::map<std::string, std::string> store_times_;  // by listener: when its key and trust stores were written

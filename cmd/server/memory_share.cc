@@ -91,4 +91,22 @@ int64_t available_memory(storage::FileSystem& fs) {
 
 int64_t request_memory(storage::FileSystem& fs) { return available_memory(fs) / 8; }
 
+BrokerMemory divide_memory(int64_t available, size_t network_threads) {
+  BrokerMemory out;
+  out.workers = network_threads;
+  if (available <= 0) return out;
+  const auto bytes = static_cast<size_t>(available);
+  out.frames = available / 8;
+  out.retained = bytes / 8;
+  out.unauthenticated = std::min(bytes / 32, size_t{64} << 20);
+  // Handling a request takes up to five times the weight of its entries.
+  out.requests.client_requests = bytes / 16;
+  out.requests.inter_broker_requests = bytes / 8;
+  out.requests.group_members = bytes / 16;
+  out.requests.fetch_sessions = std::min(out.requests.fetch_sessions, bytes / 16);
+  out.workers = std::clamp<size_t>(bytes >> 30, 1, network_threads);  // one zstd window may take 128 MiB
+  out.requests.rewritten_batch = std::min(out.requests.rewritten_batch, bytes / (32 * out.workers));
+  return out;
+}
+
 }  // namespace kz::server

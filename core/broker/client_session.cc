@@ -34,6 +34,7 @@ BrokerSession::BrokerSession(KafkaApis& apis, ConnectionInfo connection)
   if (!listener) return;
   if (listener->sasl) {
     authenticator_ = std::make_unique<Authenticator>(listener, security.credentials(), security.random);
+    traffic_class_ = TrafficClass::kUnauthenticated;
   } else if (listener->mapper && !connection_.certificate_name.empty()) {
     const auto name = listener->mapper->map(connection_.certificate_name);
     refused_ = !name;
@@ -44,6 +45,19 @@ BrokerSession::BrokerSession(KafkaApis& apis, ConnectionInfo connection)
 BrokerSession::~BrokerSession() = default;
 
 bool BrokerSession::stranger() const { return authenticator_ && !authenticator_->complete(); }
+
+RequestResources& BrokerSession::resources() const { return apis_.broker().resources(); }
+
+void BrokerSession::note_client_id(const std::optional<std::string>& id) {
+  constexpr size_t kKeptMax = 100;
+  if (id && first_client_id_.empty()) first_client_id_ = id->substr(0, kKeptMax);
+}
+
+size_t BrokerSession::retained_bytes() const {
+  return refused_batches_.bytes() + (authenticator_ ? authenticator_->retained_bytes() : 0);
+}
+
+std::string BrokerSession::describe() const { return KafkaApis::describe_client(*this); }
 
 size_t BrokerSession::frame_max(size_t configured) const {
   if (!stranger()) return configured;
@@ -66,6 +80,8 @@ bool BrokerSession::let_in(IncomingRequest& request) {
       principal_ = "User:" + authenticator_->identity().user;
       by_token_ = authenticator_->identity().by_token;
     }
+    if (authenticator_->complete() && traffic_class_ == TrafficClass::kUnauthenticated)
+      traffic_class_ = TrafficClass::kClient;
     request.reply->send(std::move(verdict.answer));
     return false;
   }

@@ -7,6 +7,7 @@
 #include "core/broker/api/table.h"
 #include "core/broker/peer_versions.h"
 #include "core/broker/request_context.h"
+#include "core/broker/security/access.h"
 #include "core/broker/service.h"
 #include "core/kafka/message/api_versions.h"
 #include "core/kafka/message/fetch.h"
@@ -27,6 +28,11 @@ std::string for_the_log(std::string text) {
 // Apache's replica fetchers call themselves broker-ID-fetcher-N.
 bool from_apache_follower(const kafka::RequestHeader& header) {
   return header.client_id && header.client_id->starts_with("broker-") && header.client_id->contains("-fetcher-");
+}
+
+// A fetch begins with the broker that sends it, or -1.
+bool is_follower_fetch(int16_t api_key, Reader body) {
+  return api_key == kafka::FetchRequest::kApiKey && body.i32() >= 0;
 }
 }  // namespace
 
@@ -83,13 +89,33 @@ void KafkaApis::log_failed_login(const BrokerSession& session, const std::string
             for_the_log(why));
 }
 
+std::string KafkaApis::describe_client(const BrokerSession& session) {
+  const bool known = session.traffic_class() != TrafficClass::kUnauthenticated;
+  std::string out = known ? "principal " + session.principal() : "not authenticated";
+  if (!session.first_client_id().empty()) out += ", client id " + session.first_client_id();
+  return for_the_log(std::move(out));
+}
+
+// Brokers often share a listener with clients, so they are recognized by their first inter-broker request.
+void KafkaApis::classify(RequestContext& context, Reader body) const {
+  BrokerSession& session = context.session();
+  session.note_client_id(context.header().client_id);
+  if (session.traffic_class() != TrafficClass::kClient) return;
+  const int16_t api_key = context.header().api_key;
+  if (!is_inter_broker_api(api_key) && !is_follower_fetch(api_key, body)) return;
+  const KafkaConfig& config = services_.broker.config();
+  const std::string& listener = session.connection().listener;
+  if (listener != config.inter_broker_listener && listener != config.control_listener) return;
+  if (Access(services_.broker, context).cluster(kafka::AclOperation::kClusterAction, Access::Audit::kFilter)) {
+    session.mark_inter_broker();
+  }
+}
+
 RequestTimer KafkaApis::timer_of(const ServedApi& api, const RequestContext& context, Reader body) const {
   RequestTimes* const times = services_.broker.request_times();
   if (times == nullptr) return {};
   auto kind = static_cast<size_t>(api.api_key);
-  // A fetch begins with the broker that asks, or -1.
-  const bool follower = api.api_key == kafka::FetchRequest::kApiKey && body.i32() >= 0;
-  if (follower) kind = RequestTimes::kFollowerFetch;
+  if (is_follower_fetch(api.api_key, body)) kind = RequestTimes::kFollowerFetch;
   return {*times, kind, context.version(), context.now().mono, context.reactor()};
 }
 
@@ -101,6 +127,7 @@ void KafkaApis::handle(std::shared_ptr<BrokerSession> session, IncomingRequest r
   const ServedApi* const api = admit(*session, header, *request.reply, request.reactor->now().mono);
   if (api == nullptr) return;
   RequestContext context(std::move(session), std::move(*header), std::move(request));
+  classify(context, reader);
   RequestTimer timer = timer_of(*api, context, reader);
   const RunningHandler running(timer);
   context.set_timer(std::move(timer));
@@ -108,8 +135,9 @@ void KafkaApis::handle(std::shared_ptr<BrokerSession> session, IncomingRequest r
   const Status done = api->handle(services_, context, reader);
   if (time) time->on_handler_end();
   if (!done) {
-    log_.warn("Closing socket for {} because of error: {} ({}) api_key={} version={}", peer_of(context.session()),
-              done.error().what, error_text(done.error()), api->api_key, context.version());
+    log_.warn("Closing socket for {} because of error: {} ({}) api_key={} version={} ({})", peer_of(context.session()),
+              done.error().what, error_text(done.error()), api->api_key, context.version(),
+              context.session().describe());
     context.close();
   }
 }

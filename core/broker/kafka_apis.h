@@ -26,9 +26,12 @@ class KafkaApis final : public RequestService {
   // A frame of the session's connection, on its reactor.
   void handle(std::shared_ptr<BrokerSession> session, IncomingRequest request);
   void log_failed_login(const BrokerSession& session, const std::string& why) const;
+  // The principal and the client id, safe to be logged.
+  static std::string describe_client(const BrokerSession& session);
   Broker& broker() const { return services_.broker; }
 
  private:
+  void classify(RequestContext& context, Reader body) const;
   RequestTimer timer_of(const ServedApi& api, const RequestContext& context, Reader body) const;
   // The gate in front of the handlers: every request passes here, and only here. Null: it was refused, and answered.
   const ServedApi* admit(const BrokerSession& session, const Result<kafka::RequestHeader>& header, Reply& reply,

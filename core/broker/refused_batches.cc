@@ -10,6 +10,8 @@ bool sent_again(ErrorCode code) {
   return code == ErrorCode::kNotLeaderOrFollower || code == ErrorCode::kUnknownTopicOrPartition ||
          code == ErrorCode::kNotEnoughReplicas || code == ErrorCode::kKafkaStorageError;
 }
+
+size_t refusal_bytes(const TopicPartition& tp) { return 96 + tp.topic.size(); }
 }  // namespace
 
 bool RefusedBatches::concerns(ErrorCode outcome) {
@@ -17,11 +19,16 @@ bool RefusedBatches::concerns(ErrorCode outcome) {
 }
 
 void RefusedBatches::forget_answered() {
-  std::erase_if(refused_, [&](const auto& e) { return requests_ - e.second.request >= kUnansweredMax; });
+  std::erase_if(refused_, [&](const auto& e) {
+    if (requests_ - e.second.request < kUnansweredMax) return false;
+    bytes_ -= refusal_bytes(e.first);
+    return true;
+  });
 }
 
 ErrorCode RefusedBatches::settle(const TopicPartition& tp, ErrorCode outcome) {
-  if (sent_again(outcome)) refused_[tp] = {outcome, requests_};
+  if (sent_again(outcome) && refused_.insert_or_assign(tp, Refusal{outcome, requests_}).second)
+    bytes_ += refusal_bytes(tp);
   const auto before = outcome == ErrorCode::kOutOfOrderSequenceNumber ? refused_.find(tp) : refused_.end();
   return before == refused_.end() ? outcome : before->second.code;
 }

@@ -26,6 +26,8 @@ class RefusedBatches {
     if (!refused_.empty()) forget_answered();
   }
   bool any() const { return !refused_.empty(); }
+  // An estimate of the memory held.
+  size_t bytes() const { return bytes_; }
   // A batch for this partition may have been sent behind a refused one.
   bool any(const TopicPartition& tp) const { return refused_.contains(tp); }
   // What to answer for a batch with this outcome: a gap behind a refused batch shares its refusal.
@@ -41,6 +43,7 @@ class RefusedBatches {
   void forget_answered();
   std::map<TopicPartition, Refusal> refused_;
   uint32_t requests_ = 0;
+  size_t bytes_ = 0;
 };
 
 }  // namespace kz::broker

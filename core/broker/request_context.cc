@@ -1,13 +1,12 @@
 #include "core/broker/request_context.h"
 
+#include "core/base/log.h"
+#include "core/broker/request_resources.h"
 #include "core/kafka/api.h"
 
 namespace kz::broker {
 
-namespace {
-
-// What brokers and their controller ask of each other has no quota (sendResponseExemptThrottle in KafkaApis.scala).
-bool between_brokers(int16_t api_key) {
+bool is_inter_broker_api(int16_t api_key) {
   using enum kafka::ApiKey;
   switch (static_cast<kafka::ApiKey>(api_key)) {
     case kLeaderAndIsr:
@@ -22,10 +21,35 @@ bool between_brokers(int16_t api_key) {
   }
 }
 
-}  // namespace
+std::string RequestContext::describe_client() const {
+  return fmt::format("/{}:{} (listener {}, {})", connection().client_address, connection().client_port,
+                     connection().listener, session_->describe());
+}
+
+bool RequestContext::reserve(size_t bytes) {
+  reserved_bytes_ += bytes;
+  unbudgeted_bytes_ += bytes;
+  // Ordinary requests do not touch the shared counter.
+  if (reserved_bytes_ <= MemoryBudget::kSmallBytes) return true;
+  MemoryBudget& budget = session_->resources().requests(session_->traffic_class());
+  if (auto reservation = budget.reserve(std::exchange(unbudgeted_bytes_, 0))) {
+    reservations_.push_back(std::move(reservation));
+    return true;
+  }
+  log::Logger("kafka.server.KafkaApis")
+      .warn(
+          "Closing the connection from {}: its {} request needs {} bytes, and {} of the {} bytes for requests in "
+          "flight "
+          "are in use. Send smaller requests, or give the broker more memory",
+          describe_client(), kafka::api_name(header_.api_key), reserved_bytes_, budget.used(), budget.limit());
+  close();
+  return false;
+}
 
 std::shared_ptr<RequestCost> RequestContext::measure() {
-  if (!quotas().any(QuotaKind::kRequest) || between_brokers(header_.api_key) || session_->stranger()) return nullptr;
+  // What brokers and their controller send each other has no quota (sendResponseExemptThrottle in KafkaApis.scala).
+  if (!quotas().any(QuotaKind::kRequest) || is_inter_broker_api(header_.api_key) || session_->stranger())
+    return nullptr;
   time_ = std::make_shared<RequestCost>(quotas(), *request_.reactor, std::string(session_->user()), client_id());
   return time_;
 }

@@ -7,8 +7,10 @@
 #include <string>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "core/broker/client_session.h"
+#include "core/broker/memory_budget.h"
 #include "core/broker/metrics/request_times.h"
 #include "core/broker/quota/client_quotas.h"
 #include "core/broker/quota/request_cost.h"
@@ -17,13 +19,19 @@
 
 namespace kz::broker {
 
+// Whether only brokers and their controller send this request.
+bool is_inter_broker_api(int16_t api_key);
+
 // Movable; moved into an operation that answers later (from any thread). Whoever holds it last answers exactly once:
 // respond, no_response or close. Destroyed unanswered (shutdown, a dropped operation), it closes the connection, so
 // that no client waits for an answer that cannot come.
 class RequestContext {
  public:
   RequestContext(std::shared_ptr<BrokerSession> session, kafka::RequestHeader header, IncomingRequest request)
-      : session_(std::move(session)), header_(std::move(header)), request_(std::move(request)) {}
+      : session_(std::move(session)),
+        header_(std::move(header)),
+        request_(std::move(request)),
+        request_bytes_(std::exchange(request_.frame, {}).size()) {}
   RequestContext(RequestContext&& o) noexcept = default;
   RequestContext& operator=(RequestContext&&) = delete;
   ~RequestContext() { close(); }
@@ -37,7 +45,22 @@ class RequestContext {
   const ConnectionInfo& connection() const { return session_->connection(); }
   Now now() const { return request_.now; }                 // when the request was read
   Executor& reactor() const { return *request_.reactor; }  // the thread that read it; timers of this request go there
-  size_t request_bytes() const { return request_.frame.size(); }
+  size_t request_bytes() const { return request_bytes_; }  // the context does not keep the frame itself
+  // Address, listener, principal and client id, for log messages. On the reactor.
+  std::string describe_client() const;
+
+  // ---- memory; on the reactor ----
+
+  // Reserves more memory for as long as the context lives. False: the budget is exhausted; the connection has been
+  // closed and the reason logged.
+  [[nodiscard]] bool reserve(size_t bytes);
+  size_t reserved_bytes() const { return reserved_bytes_; }
+  // The request may now wait for long, holding `bytes` instead of its frame: Reply::park.
+  void park(size_t bytes) {
+    if (request_.reply) request_.reply->park(bytes);
+  }
+  // The same for a request that holds its decoded entries and about as much for their results.
+  void park() { park(2 * reserved_bytes_); }
 
   // Encodes with the request's version and sends.
   template <class Response>
@@ -118,8 +141,11 @@ class RequestContext {
   }
   // Before the handler: tells how long the answer took.
   void set_timer(RequestTimer timer) { timer_ = std::move(timer); }
-  // Moves the request out of the handler, to be answered later.
-  RequestContext respond_later() { return std::move(*this); }
+  // Moves the request out of the handler, to be answered later, and parks it. On the reactor.
+  RequestContext respond_later() {
+    park();
+    return std::move(*this);
+  }
 
  private:
   // Milliseconds; its connection is told to rest for as long.
@@ -135,6 +161,10 @@ class RequestContext {
   std::unique_ptr<Amendment> amendment_;
   kafka::RequestHeader header_;
   IncomingRequest request_;
+  size_t request_bytes_;
+  size_t reserved_bytes_ = 0;
+  size_t unbudgeted_bytes_ = 0;  // the part of reserved_bytes_ that is too small to be taken from the budget
+  std::vector<MemoryBudget::Reservation> reservations_;
   std::shared_ptr<RequestCost> time_;  // null: nobody wants to know it
   TimePoint rest_until_;
   QuotaKind rest_for_ = QuotaKind::kProduce;

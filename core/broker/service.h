@@ -15,6 +15,7 @@
 #include "core/broker/quota/client_quotas.h"
 #include "core/broker/replica/fetch_session.h"
 #include "core/broker/replica/replica_manager.h"
+#include "core/broker/request_resources.h"
 #include "core/broker/security/config_passwords.h"
 #include "core/broker/security/security.h"
 #include "core/config/dynamic_config.h"
@@ -27,6 +28,8 @@ struct BrokerHost {
   Security::Config security{};
   // A log directory has failed, and those who waited for it were told. Any thread.
   std::function<void()> on_directory_failed{};
+  RequestLimits limits{};
+  RequestResources::Submit submit_to_workers{};
 };
 
 // Thread-safe: requests of different connections are handled at once on their reactors.
@@ -45,6 +48,7 @@ class Broker {
   ReplicaManager& replicas() { return replicas_; }
   const ReplicaManager& replicas() const { return replicas_; }
   FetchSessions& fetch_sessions() { return fetch_sessions_; }
+  RequestResources& resources() { return resources_; }
   Security& security() { return security_; }
   ClientQuotas& quotas() { return quotas_; }
   MetadataImagePtr image() const { return replicas_.image(); }
@@ -91,6 +95,7 @@ class Broker {
   std::atomic<bool> outside_{false};
   ReplicaManager replicas_;
   FetchSessions fetch_sessions_;
+  RequestResources resources_;
   std::unique_ptr<RequestTimes> request_times_;
   Security security_;
   ClientQuotas quotas_;

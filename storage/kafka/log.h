@@ -80,8 +80,8 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   kafka::Uuid topic_id() const override;
   void begin_leader_epoch(LeaderEpoch epoch, OffsetDone done) override;
   void fence(LeaderEpoch epoch, OffsetDone done) override;
-  void append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin origin, int16_t produce_version, Now now,
-                        AppendDone done) override;
+  bool try_append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin origin, int16_t produce_version, Now now,
+                            CodecBudget& budget, AppendDone done) override;
   void append_as_follower(Slice records, LeaderEpoch epoch, Now now, AppendDone done) override;
   void truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) override;
   void truncate_fully_and_start_at(Offset offset, LeaderEpoch epoch, ChangeDone done) override;
@@ -110,6 +110,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   LogConfig config() const override;
   std::vector<AbortedTxn> aborted_transactions(Offset from, Offset upper_bound) override;
   std::vector<ProducerEntry> producers() const override;
+  bool has_producer(int64_t producer_id) const override;
   Status flush() override;
   bool offline() const override { return offline_.load(std::memory_order_acquire); }
   void storage_failed(const Error& error, const char* doing) override;

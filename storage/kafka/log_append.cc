@@ -37,20 +37,27 @@ kafka::ValidationRules Log::rules_for(const LogConfig& config, AppendOrigin orig
   return rules;
 }
 
-void Log::append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin origin, int16_t produce_version, Now now,
-                           AppendDone done) {
+bool Log::try_append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin origin, int16_t produce_version, Now now,
+                               CodecBudget& budget, AppendDone done) {
   std::shared_ptr<const LogConfig> config;
   {
     std::lock_guard lock(mutex_);
     config = config_;
   }
-  auto valid = validator().validate(std::move(records), rules_for(*config, origin, produce_version, now));
+  kafka::ValidationRules rules = rules_for(*config, origin, produce_version, now);
+  rules.budget_bytes = budget.bytes;
+  rules.rewrite_bytes_max = budget.rewrite_bytes_max;
+  auto valid = validator().validate(std::move(records), rules);
+  budget.bytes = validator().budget_left();
   if (!valid) {
+    if (valid.error().over_budget) return false;
     AppendFailure failure{valid.error().code, std::move(valid.error().message), {}};
     for (auto& r : valid.error().records) failure.record_errors.push_back({r.batch_index, std::move(r.message)});
-    return done(std::unexpected(std::move(failure)));
+    done(std::unexpected(std::move(failure)));
+    return true;
   }
   enqueue(LeaderAppend{std::move(*valid), epoch, origin, now, std::move(done)});
+  return true;
 }
 
 // After one write of more than 5 ms (write-back, a full journal) the directory's appends leave the reactors until 32 in
@@ -63,6 +70,11 @@ void Log::note_write(std::chrono::steady_clock::duration took) const {
     left.store(kQuickWritesToCalm, std::memory_order_relaxed);
   else if (const int n = left.load(std::memory_order_relaxed); n > 0)
     left.store(n - 1, std::memory_order_relaxed);
+}
+
+bool Log::has_producer(int64_t producer_id) const {
+  std::lock_guard lock(mutex_);
+  return producers_.find(producer_id) != nullptr;
 }
 
 LogAppendInfo Log::duplicate_of(const log_state::ProducerBatch& known) const {

@@ -23,6 +23,9 @@ void handle(const Services& services, RequestContext& context, kafka::FetchReque
     context.respond(response);
     return;
   }
+  session->follower = session->follower && context.session().traffic_class() == TrafficClass::kInterBroker;
+  // An incremental request has just been expanded to all partitions of its session.
+  if (session->session && !context.reserve(FetchOperation::memory_bytes(request) / 2)) return;
   FetchOperation::Options options;
   options.max_bytes = std::min(request.max_bytes, broker.config().fetch_max_bytes);
   if (request.replica_id >= 0) {

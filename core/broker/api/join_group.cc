@@ -9,6 +9,25 @@ namespace kz::broker {
 void handle(const Services& services, RequestContext& context, kafka::JoinGroupRequest&& request) {
   const int16_t version = context.version();
   JoinInput input;
+  // A member stays for its session timeout, whatever becomes of its connection. Its ids are kept in several places.
+  constexpr size_t kMemberBytes = 1024;
+  MemoryBudget& budget = services.broker.resources().group_members();
+  const size_t ids =
+      request.group_id.size() + context.client_id().size() + request.group_instance_id.value_or("").size();
+  const size_t bytes = kMemberBytes + context.reserved_bytes() + 4 * ids;
+  input.memory = budget.reserve(bytes);
+  if (!input.memory) {
+    log::Logger("kafka.server.KafkaApis")
+        .warn(
+            "Rejected a JoinGroup request from {}: the member needs {} bytes, and {} of the {} bytes for group members "
+            "are in use. Look for clients that create many members, or give the broker more memory",
+            context.describe_client(), bytes, budget.used(), budget.limit());
+    kafka::JoinGroupResponse response;
+    response.error_code = kafka::ErrorCode::kCoordinatorNotAvailable;
+    response.member_id = request.member_id;
+    if (version < 7) response.protocol_name = "";
+    return context.respond(response);
+  }
   input.member_id = std::move(request.member_id);
   input.instance_id = std::move(request.group_instance_id);
   input.require_known_member_id = version >= 4 && !input.instance_id;

@@ -49,9 +49,9 @@ std::optional<FetchIsolation> isolation_of(const ListOffsetsRequest& request) {
   return request.isolation_level == 1 ? FetchIsolation::kCommitted : FetchIsolation::kHighWatermark;
 }
 
-void look_up(const Partition& partition, const ListOffsetsRequest& request, const RequestPartition& asked,
+void look_up(const Partition& partition, std::optional<FetchIsolation> isolation, const RequestPartition& asked,
              int16_t version, ResponsePartition& out) {
-  const auto found = partition.offset_for_timestamp(asked.timestamp, isolation_of(request), asked.current_leader_epoch);
+  const auto found = partition.offset_for_timestamp(asked.timestamp, isolation, asked.current_leader_epoch);
   if (!found) {
     out.error_code = found.error();
     if (found.error() == ErrorCode::kOffsetNotAvailable && version < 5) out.error_code = ErrorCode::kLeaderNotAvailable;
@@ -61,6 +61,32 @@ void look_up(const Partition& partition, const ListOffsetsRequest& request, cons
   out.timestamp = (*found)->timestamp;
   out.offset = (*found)->offset;
   out.leader_epoch = (*found)->leader_epoch;
+}
+
+// A lookup that reads and decompresses a batch.
+struct TimestampSearch {
+  std::shared_ptr<Partition> partition;
+  RequestPartition asked;
+  size_t topic_index, partition_index;  // in the response
+};
+
+void search_on_workers(Broker& broker, RequestContext context, kafka::ListOffsetsResponse response,
+                       std::vector<TimestampSearch> searches, std::optional<FetchIsolation> isolation) {
+  constexpr Duration kStep = ms(10);
+  broker.resources().offload([context = std::move(context), response = std::move(response),
+                              searches = std::move(searches), isolation, kStep]() mutable {
+    if (context.session().closed()) return false;
+    const TimePoint end = context.reactor().clock() + kStep;
+    while (!searches.empty()) {
+      const TimestampSearch& search = searches.back();
+      look_up(*search.partition, isolation, search.asked, context.version(),
+              response.topics[search.topic_index].partitions[search.partition_index]);
+      searches.pop_back();
+      if (context.reactor().clock() >= end) return true;
+    }
+    context.respond(response);
+    return false;
+  });
 }
 
 }  // namespace
@@ -75,6 +101,7 @@ void handle(const Services& services, RequestContext& context, kafka::ListOffset
     }
   }
   Repeats repeats(context);
+  std::vector<TimestampSearch> searches;
   for (auto& topic : request.topics) {
     auto& out = response.topics.emplace_back();
     for (const auto& asked : topic.partitions) {
@@ -92,13 +119,17 @@ void handle(const Services& services, RequestContext& context, kafka::ListOffset
       if (context.version() == 0) {
         look_up_by_segment(**partition, request.replica_id == kConsumerReplica, asked, context.now().wall_ms, p);
         if (!repeats.allow(topic.name + "-" + std::to_string(p.partition_index), p)) return;
+      } else if (asked.timestamp == ListOffsetsRequest::kLatest || asked.timestamp == ListOffsetsRequest::kEarliest) {
+        look_up(**partition, isolation_of(request), asked, context.version(), p);
       } else {
-        look_up(**partition, request, asked, context.version(), p);
+        searches.push_back({*partition, asked, response.topics.size() - 1, out.partitions.size() - 1});
       }
     }
     out.name = std::move(topic.name);
   }
-  context.respond(response);
+  if (searches.empty()) return context.respond(response);
+  search_on_workers(services.broker, context.respond_later(), std::move(response), std::move(searches),
+                    isolation_of(request));
 }
 
 }  // namespace kz::broker

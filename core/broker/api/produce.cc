@@ -8,6 +8,7 @@
 
 #include "core/broker/api/handlers.h"
 #include "core/broker/api/refuse_produce.h"
+#include "core/broker/replica/append_operation.h"
 #include "core/kafka/record/batch.h"
 
 namespace kz::broker {
@@ -88,9 +89,7 @@ ErrorCode gap(Broker& broker, const TopicPartition& tp, const Slice& records) {
   const kafka::BatchView batch(records.bytes());
   const auto partition = broker.replicas().find(tp.topic, tp.partition);
   if (!partition || batch.base_sequence() <= 0) return ErrorCode::kNone;
-  const auto known = partition->log().producers();
-  const bool first = std::ranges::find(known, batch.producer_id(), &ProducerEntry::producer_id) == known.end();
-  return first ? ErrorCode::kOutOfOrderSequenceNumber : ErrorCode::kNone;
+  return partition->log().has_producer(batch.producer_id()) ? ErrorCode::kNone : ErrorCode::kOutOfOrderSequenceNumber;
 }
 
 template <class F>
@@ -105,6 +104,49 @@ bool any_batch(const ProduceRequest& request, F fits) {
   return false;
 }
 bool idempotent(const kafka::BatchView& batch) { return batch.has_producer_id(); }
+
+// On the reactor, when every append of the request has been started.
+void seal_appends(Pending& pending, const std::shared_ptr<AppendOperation>& operation) {
+  // The connection's next batches need not wait for this answer: the log keeps the order of the appends. With sequences
+  // they wait until these are in it, for what comes behind a refused batch must be refused, too.
+  if (!pending.has_sequences) pending.context.let_next();
+  BrokerSession& session = pending.context.session();
+  operation->seal();
+  if (operation->options().acks == -1) session.add_pending(operation);
+}
+
+// Starts the appends of entries[next] and the rest on the worker threads, one per step. The connection's next request
+// waits, which keeps the order of its batches.
+void append_on_workers(Broker& broker, std::shared_ptr<Pending> pending, std::shared_ptr<AppendOperation> operation,
+                       std::vector<AppendEntry> entries, size_t next) {
+  RequestContext& context = pending->context;
+  if (!context.reserve(context.request_bytes())) return;
+  context.park(context.reserved_bytes());
+  CodecBudget budget = broker.resources().worker_budget(context.request_bytes());
+  broker.resources().offload(
+      [&broker, pending, operation, entries = std::move(entries), next, budget, rejected = size_t{0}]() mutable {
+        // A producer with acks=0 may close its connection without waiting.
+        if (pending->context.session().closed() && !pending->no_acks) return false;
+        if (!broker.replicas().start_append(*operation, next, entries[next], pending->context.now(), budget)) {
+          operation->refuse(next, ErrorCode::kMessageTooLarge);
+          budget.bytes = 0;
+          ++rejected;
+        }
+        entries[next].records = {};
+        if (++next < entries.size()) return true;
+        pending->context.reactor().post([pending, operation, rejected] {
+          if (rejected > 0) {
+            log::Logger("kafka.server.KafkaApis")
+                .warn(
+                    "Rejected {} batches from {}: the Produce request is too large after decompression. Send smaller "
+                    "requests",
+                    rejected, pending->context.describe_client());
+          }
+          seal_appends(*pending, operation);
+        });
+        return false;
+      });
+}
 
 }  // namespace
 
@@ -147,7 +189,8 @@ void handle(const Services& services, RequestContext& context, ProduceRequest&& 
   options.internal_topics_allowed = context.header().client_id == kAdminClientId;
 
   const bool has_sequences = any_batch(request, idempotent);
-  auto pending = std::make_shared<Pending>(Pending{context.respond_later(), {}, request.acks == 0, has_sequences});
+  // Not parked yet: the frame is charged until its batches are written, which slows down reading if the disk is slow.
+  auto pending = std::make_shared<Pending>(Pending{std::move(context), {}, request.acks == 0, has_sequences});
   BrokerSession& session = pending->context.session();
   const RefusedBatches& refused = session.refused_batches();
   if (has_sequences) session.refused_batches().begin_request();
@@ -170,17 +213,20 @@ void handle(const Services& services, RequestContext& context, ProduceRequest&& 
       entries.push_back(std::move(entry));
     }
   }
-  // The connection's next batches need not wait for this answer: the log keeps the order of the appends. With sequences
-  // they wait until these are in it, for what comes behind a refused batch must be refused, too.
-  if (!has_sequences) pending->context.let_next();
-  const Now now = pending->context.now();
-  Executor& reactor = pending->context.reactor();
   auto done = [pending](std::vector<AppendOutcome> outcomes) { finish(pending, std::move(outcomes)); };
-  std::move_only_function<void()> written;
-  if (has_sequences) written = [pending] { pending->context.let_next(); };
-  const auto operation =
-      services.broker.replicas().append(reactor, options, std::move(entries), now, std::move(done), std::move(written));
-  if (options.acks == -1) session.add_pending(operation);
+  auto on_wait = [waiting = pending.get()](bool all_written) {  // kept alive by `done`
+    waiting->context.park();
+    if (waiting->has_sequences && all_written) waiting->context.let_next();
+  };
+  auto operation =
+      std::make_shared<AppendOperation>(pending->context.reactor(), options, entries.size(), std::move(done), on_wait);
+  Broker& broker = services.broker;
+  CodecBudget budget = broker.resources().reactor_budget(pending->context.request_bytes());
+  for (size_t i = 0; i < entries.size(); ++i) {
+    if (broker.replicas().start_append(*operation, i, entries[i], pending->context.now(), budget)) continue;
+    return append_on_workers(broker, std::move(pending), std::move(operation), std::move(entries), i);
+  }
+  seal_appends(*pending, operation);
 }
 
 }  // namespace kz::broker

@@ -6,6 +6,7 @@
 #include "core/broker/api/handlers.h"
 #include "core/broker/security/access.h"
 #include "core/broker/security/guard.h"
+#include "core/kafka/decode_request.h"
 #include "core/kafka/message/all.h"
 
 namespace kz::broker {
@@ -13,7 +14,12 @@ namespace {
 
 template <class Request>
 Status decode_and_handle(const Services& services, RequestContext& context, Reader& body) {
-  KZ_TRY(Request request, kafka::decode_body<Request>(body, context.version()));
+  const MemoryBudget& budget = services.broker.resources().requests(context.session().traffic_class());
+  // Only record batches are worth sharing: a few bytes of another request would keep its whole frame in memory.
+  kafka::RequestDecoding decoding{.weight_max = std::min(kafka::kMessageWeightMax, budget.limit()),
+                                  .share_frame = std::is_same_v<Request, kafka::ProduceRequest>};
+  KZ_TRY(Request request, kafka::decode_request_body<Request>(body, context.version(), decoding));
+  if (!context.reserve(decoding.weight)) return {};
   if (!services.broker.security().authorizer() || guard(Access(services.broker, context), request)) {
     handle(services, context, std::move(request));
   }

@@ -331,7 +331,7 @@ TimePoint Group::deadline() const {
   TimePoint first = sync_deadline_;
   if (rebalance_) first = std::min(first, rebalance_->deadline);
   for (const auto& [id, member] : members_) first = std::min(first, member.expires);
-  for (const auto& [id, expires] : pending_members_) first = std::min(first, expires);
+  for (const auto& [id, pending] : pending_members_) first = std::min(first, pending.expires);
   return first;
 }
 
@@ -350,8 +350,8 @@ void Group::on_tick(Now now, GroupEffects& out) {
     remove_and_update(id, now, out, "removing member " + id + " on heartbeat expiration");
   }
   std::vector<std::string> pending;
-  for (const auto& [id, expires] : pending_members_) {
-    if (expires <= now.mono) pending.push_back(id);
+  for (const auto& [id, member] : pending_members_) {
+    if (member.expires <= now.mono) pending.push_back(id);
   }
   for (const std::string& id : pending) {
     log_.info("Pending member {} in group {} has been removed after session timeout expiration.", id, id_);

@@ -16,6 +16,7 @@
 #include "core/base/log.h"
 #include "core/base/rng.h"
 #include "core/base/time.h"
+#include "core/broker/memory_budget.h"
 #include "core/broker/txn/producer.h"
 #include "core/bytes/slab.h"
 #include "core/kafka/error.h"
@@ -45,6 +46,7 @@ struct JoinInput {
   int32_t session_timeout_ms = 0;
   std::string protocol_type;
   std::vector<std::pair<std::string, Slice>> protocols;  // in order of preference
+  MemoryBudget::Reservation memory;                      // for all of the above; the group keeps it with the member
 };
 
 struct JoinResult {
@@ -127,6 +129,7 @@ class Group {
     int32_t rebalance_timeout_ms = 0;
     int32_t session_timeout_ms = 0;
     std::vector<std::pair<std::string, Slice>> protocols;
+    MemoryBudget::Reservation memory;
     Slice assignment;
     JoinDone join;
     SyncDone sync;
@@ -262,7 +265,11 @@ class Group {
   int32_t generation_ = 0;
   std::map<std::string, Member> members_;
   std::map<std::string, std::string> static_members_;  // instance id -> member id
-  std::map<std::string, TimePoint> pending_members_;   // ids given, not yet joined
+  struct PendingMember {
+    TimePoint expires;
+    MemoryBudget::Reservation memory;
+  };
+  std::map<std::string, PendingMember> pending_members_;  // ids given, not yet joined
   std::set<std::string> pending_sync_;
   std::map<std::string, size_t> protocol_counts_;
   std::optional<Rebalance> rebalance_;

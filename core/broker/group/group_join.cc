@@ -104,7 +104,7 @@ void Group::join_new(JoinInput input, Now now, Rng& rng, JoinDone done, GroupEff
         "Dynamic member with unknown member id joins group {} in {} state. Created a new member id {} and "
         "request the member to rejoin with this id.",
         id_, group_state_name(state_), member_id);
-    pending_members_[member_id] = now.mono + ms(input.session_timeout_ms);
+    pending_members_[member_id] = {now.mono + ms(input.session_timeout_ms), std::move(input.memory)};
     return refuse(std::move(done), out, std::move(member_id), ErrorCode::kMemberIdRequired);
   }
   log_.info(
@@ -180,6 +180,7 @@ void Group::add_member(JoinInput input, std::string member_id, Now now, JoinDone
   member.rebalance_timeout_ms = input.rebalance_timeout_ms;
   member.session_timeout_ms = input.session_timeout_ms;
   member.protocols = std::move(input.protocols);
+  member.memory = std::move(input.memory);
   member.join = std::move(done);
   member.is_new = true;
   // A new member cannot send heartbeats before it knows its id.
@@ -198,6 +199,7 @@ void Group::add_member(JoinInput input, std::string member_id, Now now, JoinDone
 void Group::update_member(Member& member, JoinInput& input, JoinDone done) {
   count_protocols(member, -1);
   member.protocols = std::move(input.protocols);
+  member.memory = std::move(input.memory);
   count_protocols(member, 1);
   member.rebalance_timeout_ms = input.rebalance_timeout_ms;
   member.session_timeout_ms = input.session_timeout_ms;

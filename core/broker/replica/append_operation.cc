@@ -33,26 +33,29 @@ void count_append(TopicTraffic& traffic, int64_t bytes, const AppendResult& resu
 }  // namespace
 
 AppendOperation::AppendOperation(Executor& executor, const AppendOptions& options, size_t count,
-                                 ReplicaManager::AppendDone done, std::move_only_function<void()> written)
+                                 ReplicaManager::AppendDone done, OnWait on_wait)
     : DelayedOperation(executor),
       options_(options),
       slots_(count),
       done_(std::move(done)),
-      written_(std::move(written)) {}
+      on_wait_(std::move(on_wait)) {}
 
-void AppendOperation::append(size_t index, std::shared_ptr<Partition> partition, LeaderEpoch epoch, Slice records,
-                             Now now) {
+bool AppendOperation::append(size_t index, std::shared_ptr<Partition> partition, LeaderEpoch epoch, Slice records,
+                             Now now, CodecBudget& budget) {
   const auto bytes = static_cast<int64_t>(records.size());
   Partition& target = *partition;
   slots_[index].partition = std::move(partition);
   slots_[index].epoch = epoch;
   outstanding_.fetch_add(1, std::memory_order_relaxed);
   auto self = std::static_pointer_cast<AppendOperation>(shared_from_this());
-  target.log().append_as_leader(std::move(records), epoch, options_.origin, options_.produce_version, now,
-                                [self = std::move(self), index, bytes](AppendResult result) {
-                                  self->on_appended(index, bytes, std::move(result));
-                                  self->release(false);
-                                });
+  const bool started =
+      target.log().try_append_as_leader(std::move(records), epoch, options_.origin, options_.produce_version, now,
+                                        budget, [self = std::move(self), index, bytes](AppendResult result) {
+                                          self->on_appended(index, bytes, std::move(result));
+                                          self->release(false);
+                                        });
+  if (!started) outstanding_.fetch_sub(1, std::memory_order_relaxed);
+  return started;
 }
 
 void AppendOperation::on_appended(size_t index, int64_t bytes, AppendResult result) {
@@ -100,7 +103,7 @@ void AppendOperation::release(bool inline_call) {
   }
   const auto wait = [this] {
     if (finished()) return;  // cancelled
-    if (written_ && std::ranges::all_of(slots_, [](const Slot& slot) { return slot.end_offset > 0; })) written_();
+    if (on_wait_) on_wait_(std::ranges::all_of(slots_, [](const Slot& slot) { return slot.end_offset > 0; }));
     const auto key = reinterpret_cast<uint64_t>(this);
     for (const Slot& slot : slots_) {
       if (slot.waiting) slot.partition->add_waiter(key, shared_from_this());

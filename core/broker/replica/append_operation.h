@@ -15,13 +15,20 @@ namespace kz::broker {
 // atomic count, goes on.
 class AppendOperation final : public DelayedOperation {
  public:
+  // Called on the executor when the wait for replicas begins. all_written: every entry is in its log.
+  using OnWait = std::move_only_function<void(bool all_written)>;
+
   AppendOperation(Executor& executor, const AppendOptions& options, size_t count, ReplicaManager::AppendDone done,
-                  std::move_only_function<void()> written);
+                  OnWait on_wait = {});
+
+  const AppendOptions& options() const { return options_; }
 
   void refuse(size_t index, kafka::ErrorCode code) { slots_[index].outcome.code = code; }
-  // Starts the append of one entry. All starts come before seal().
-  void append(size_t index, std::shared_ptr<Partition> partition, LeaderEpoch epoch, Slice records, Now now);
-  // Everything is started; answers now if all is done.
+  // Starts the append of one entry. All starts come before seal(), from one thread at a time. False: the budget is too
+  // small, and nothing was started.
+  bool append(size_t index, std::shared_ptr<Partition> partition, LeaderEpoch epoch, Slice records, Now now,
+              CodecBudget& budget);
+  // Executor thread. Everything is started; answers now if all is done.
   void seal();
 
  private:
@@ -41,7 +48,7 @@ class AppendOperation final : public DelayedOperation {
   const AppendOptions options_;
   std::vector<Slot> slots_;
   ReplicaManager::AppendDone done_;
-  std::move_only_function<void()> written_;
+  OnWait on_wait_;
   std::atomic<size_t> record_errors_{0};
   std::atomic<size_t> outstanding_{1};  // appends in flight, and one for the starter
 };

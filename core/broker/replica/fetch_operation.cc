@@ -50,6 +50,16 @@ FetchOperation::FetchOperation(Broker& broker, IsrChanges* isr, RequestContext c
       options_(options),
       conn_(context_.connection().id) {}
 
+size_t FetchOperation::memory_bytes(const kafka::FetchRequest& request) {
+  constexpr size_t kWaiterBytes = 64;  // its entry in the partition
+  size_t bytes = sizeof(FetchOperation);
+  for (const auto& topic : request.topics) {
+    bytes += sizeof(topic) + topic.topic.size();
+    bytes += topic.partitions.size() * (sizeof(kafka::FetchRequest::FetchPartition) + sizeof(Slot) + kWaiterBytes);
+  }
+  return bytes;
+}
+
 void FetchOperation::run(std::shared_ptr<FetchOperation> operation) {
   FetchOperation& op = *operation;
   op.resolve();
@@ -61,6 +71,7 @@ void FetchOperation::run(std::shared_ptr<FetchOperation> operation) {
     return;
   }
   op.waiting_ = true;
+  op.context_.park(memory_bytes(op.request_) + op.context_.reserved_bytes());
   op.set_wanted_bytes(op.options_.min_bytes - op.readable_bytes_);
   for (const Slot& slot : op.slots_) {
     if (!slot.partition) continue;
@@ -231,10 +242,85 @@ void FetchOperation::unregister() {
 }
 
 void FetchOperation::answer() {
+  if (context_.version() < kFirstVersionReadAsStored) {
+    for (Slot& slot : slots_) {
+      const ErrorCode code = slot.partition ? check_old_reader(*slot.partition, context_.version()) : ErrorCode::kNone;
+      if (code != ErrorCode::kNone) set_converted(slot, std::unexpected(code));
+    }
+  }
+  Slot* const expensive = context_.version() < kFirstVersionWithBatches ? down_convert() : nullptr;
+  expensive != nullptr ? down_convert_on_worker(*expensive) : respond();
+}
+
+void FetchOperation::set_converted(Slot& slot, std::expected<Slice, ErrorCode> converted) {
+  if (converted) {
+    slot.result.records = Chain(std::move(*converted));
+  } else {
+    slot.result = {};
+    slot.result.code = converted.error();
+  }
+}
+
+// Converted records are in memory until the client reads them, so a response carries no more than the reactor's budget
+// covers. The client fetches the rest next time.
+FetchOperation::Slot* FetchOperation::down_convert() {
+  CodecBudget budget = broker_.resources().reactor_budget(static_cast<size_t>(readable_bytes_));
+  // Old clients list their partitions in a fixed order. A varying start keeps the last ones from starving.
+  const size_t start = Rng(static_cast<uint64_t>(context_.correlation_id()))() % std::max<size_t>(slots_.size(), 1);
+  Slot* expensive = nullptr;
+  bool any = false;
+  for (size_t i = 0; i < slots_.size(); ++i) {
+    Slot& slot = slots_[(start + i) % slots_.size()];
+    if (slot.result.records.empty()) continue;
+    if (budget.bytes == 0) {
+      slot.result.records = {};
+      continue;
+    }
+    auto converted = convert_for_old_reader(slot.result.records, broker_.replicas().store(), slot.read.offset,
+                                            context_.version(), budget);
+    if (converted || converted.error() != ErrorCode::kMessageTooLarge) {
+      any = any || (converted && !converted->empty());
+      set_converted(slot, std::move(converted));
+      continue;
+    }
+    budget.bytes = 0;
+    if (any) {
+      slot.result.records = {};
+    } else {
+      expensive = &slot;
+    }
+  }
+  return expensive;
+}
+
+void FetchOperation::down_convert_on_worker(Slot& slot) {
+  context_.park(memory_bytes(request_));
+  broker_.resources().offload([this, self = shared_from_this(), &slot,
+                               records = std::move(slot.result.records)]() mutable {
+    if (context_.session().closed()) return false;
+    CodecBudget budget = broker_.resources().worker_budget(0);
+    auto converted =
+        convert_for_old_reader(records, broker_.replicas().store(), slot.read.offset, context_.version(), budget, 1);
+    executor().post([this, self, &slot, converted = std::move(converted)]() mutable {
+      if (!converted && converted.error() == ErrorCode::kMessageTooLarge) {
+        log::Logger("kafka.server.KafkaApis")
+            .warn(
+                "The batch at offset {} of {}-{} is too large to down-convert for {}. Upgrade the client to Kafka 0.11 "
+                "or later",
+                slot.read.offset, slot.partition->topic_partition().topic, slot.partition->topic_partition().partition,
+                context_.describe_client());
+      }
+      set_converted(slot, std::move(converted));
+      respond();
+    });
+    return false;
+  });
+}
+
+void FetchOperation::respond() {
   kafka::FetchResponse response;
   // Versions 5 and below may not know KAFKA_STORAGE_ERROR; this one makes them refresh their metadata.
   const bool old = context_.version() <= 5;
-  const bool convert = context_.version() < kFirstVersionReadAsStored;
   response.responses.reserve(request_.topics.size());
   size_t i = 0;
   for (const auto& topic : request_.topics) {
@@ -246,9 +332,6 @@ void FetchOperation::answer() {
     for (const auto& p : topic.partitions) {
       Slot& slot = slots_[i++];
       PartitionRead& result = slot.result;
-      if (convert && slot.partition) {
-        convert_for_old_reader(result, *slot.partition, broker_.replicas().store(), p.fetch_offset, context_.version());
-      }
       auto& data = out.partitions.emplace_back();
       data.partition_index = p.partition;
       data.error_code =

@@ -31,6 +31,8 @@ class FetchOperation final : public DelayedOperation {
   // Answers now if it can (or must); else waits. The operation keeps itself alive through its partitions and timer.
   static void run(std::shared_ptr<FetchOperation> operation);
   void hurry() override { check(true); }
+  // An estimate of the memory that an operation for this request holds.
+  static size_t memory_bytes(const kafka::FetchRequest& request);
 
  private:
   // One partition of the request, in its order.
@@ -51,6 +53,11 @@ class FetchOperation final : public DelayedOperation {
   bool held_back(const Slot& slot) const;
   bool enough() const;
   void answer();
+  // Returns the slot whose first batch is too expensive for the reactor if nothing else was converted, else null.
+  Slot* down_convert();
+  void down_convert_on_worker(Slot& slot);
+  static void set_converted(Slot& slot, std::expected<Slice, kafka::ErrorCode> converted);
+  void respond();
   bool beyond_quota(const kafka::FetchResponse& response);
   bool try_complete(bool timed_out) override;
   void unregister() override;

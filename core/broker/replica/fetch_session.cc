@@ -16,8 +16,6 @@ constexpr int32_t kInitialEpoch = 0;
 constexpr int32_t kFinalEpoch = -1;
 // KafkaServer.MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS.
 constexpr Duration kEvictionAge = ms(120000);
-// A million partitions. A session follows whatever it is told to, also what does not exist or may not be read.
-constexpr size_t kSessionsBytesMax = size_t{256} << 20;
 
 size_t followed_bytes(const std::string& topic) { return 200 + 2 * topic.size(); }
 
@@ -109,7 +107,7 @@ std::expected<FetchSessions::Context, ErrorCode> FetchSessions::begin(FetchReque
                                                                       TimePoint now) {
   if (request.session_epoch == kInitialEpoch || request.session_epoch == kFinalEpoch) {
     if (request.session_id != 0) close(request.session_id);
-    return Context{nullptr, 0, request.session_epoch == kInitialEpoch};
+    return Context{nullptr, 0, request.session_epoch == kInitialEpoch, request.replica_id >= 0};
   }
   const int32_t id = request.session_id;
   Context context;
@@ -140,7 +138,7 @@ std::expected<FetchSessions::Context, ErrorCode> FetchSessions::begin(FetchReque
     if (entry == cache.entries.end()) return true;
     entry->second.used = now;
     entry->second.worth.partitions = partitions;
-    return std::exchange(entry->second.bytes, bytes) >= bytes || cache.bytes() <= kSessionsBytesMax;
+    return std::exchange(entry->second.bytes, bytes) >= bytes || cache.bytes() <= bytes_max_;
   });
   if (fits) return context;
   close(id);
@@ -165,11 +163,11 @@ void FetchSessions::finish(const Context& context, const FetchRequest& request, 
     partitions += topic.partitions.size();
     bytes += topic.partitions.size() * followed_bytes(topic.topic);
   }
-  if (bytes > kSessionsBytesMax) return;
-  const Worth worth{request.replica_id >= 0, partitions};
+  if (bytes > bytes_max_) return;
+  const Worth worth{context.follower, partitions};
   std::shared_ptr<Guarded<FetchSession>> session;
   cache_.with([&](Cache& cache) {
-    while (cache.entries.size() >= slots_ || cache.bytes() + bytes > kSessionsBytesMax) {
+    while (cache.entries.size() >= slots_ || cache.bytes() + bytes > bytes_max_) {
       if (!make_room(cache, worth, now)) return;
     }
     int32_t id = 0;

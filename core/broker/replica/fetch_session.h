@@ -62,13 +62,16 @@ class FetchSession {
 // All sessions of a broker, in a limited number of slots and bytes. Thread-safe; a session has a guard of its own.
 class FetchSessions {
  public:
-  FetchSessions(int32_t slots, uint64_t seed) : slots_(static_cast<size_t>(slots)), cache_(Cache{{}, Rng(seed)}) {}
+  // bytes_max: of all sessions. A session follows whatever it is told to, also what does not exist or may not be read.
+  FetchSessions(int32_t slots, uint64_t seed, size_t bytes_max)
+      : slots_(static_cast<size_t>(slots)), bytes_max_(bytes_max), cache_(Cache{{}, Rng(seed)}) {}
 
   // What a request is to the sessions, from its arrival to its answer.
   struct Context {
     std::shared_ptr<Guarded<FetchSession>> session;  // of an incremental request
     int32_t epoch = 0;                               // the session's after this request
     bool may_create = false;
+    bool follower = false;  // a new session may evict those of consumers
   };
   // Completes an incremental request in place. An error answers the whole request.
   std::expected<Context, kafka::ErrorCode> begin(kafka::FetchRequest& request, int16_t version, TimePoint now);
@@ -106,6 +109,7 @@ class FetchSessions {
   void close(int32_t id);
 
   const size_t slots_;
+  const size_t bytes_max_;
   Guarded<Cache> cache_;
 };
 

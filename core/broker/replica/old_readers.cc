@@ -1,5 +1,6 @@
 #include "core/broker/replica/old_readers.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/kafka/record/legacy.h"
@@ -10,35 +11,44 @@ using kafka::ErrorCode;
 
 namespace {
 
-// What one compressed batch may unfold to; as for rewritten batches of producers.
-constexpr size_t kBatchMax = size_t{256} << 20;
-
-std::expected<Slice, ErrorCode> converted(const Chain& records, const LogStore& store, Offset from, int8_t magic) {
-  const Result<Slice> stored = store.load(records);
-  if (!stored) return std::unexpected(ErrorCode::kKafkaStorageError);
-  kafka::Decompressor decompressor;
-  auto out = kafka::down_convert(stored->bytes(), magic, from, decompressor, kBatchMax);
-  if (out) return std::move(*out);
-  return std::unexpected(out.error().code == Errc::kUnsupportedVersion ? ErrorCode::kUnsupportedCompressionType
-                                                                       : ErrorCode::kCorruptMessage);
+Chain first_bytes_of(const Chain& records, size_t bytes) {
+  Chain out;
+  for (const Chain::Piece& piece : records.pieces()) {
+    const size_t left = bytes - out.size();
+    if (const auto* slice = std::get_if<Slice>(&piece)) {
+      out.append(slice->sub(0, std::min(left, slice->size())));
+    } else {
+      FileSlice file = std::get<FileSlice>(piece);
+      file.size = static_cast<int64_t>(std::min(left, static_cast<size_t>(file.size)));
+      out.append(std::move(file));
+    }
+  }
+  return out;
 }
 
 }  // namespace
 
-void convert_for_old_reader(PartitionRead& read, const Partition& partition, const LogStore& store, Offset from,
-                            int16_t fetch_version) {
-  const auto refuse = [&read](ErrorCode code) {
-    read = PartitionRead{};
-    read.code = code;
-  };
+ErrorCode check_old_reader(const Partition& partition, int16_t fetch_version) {
   const LogConfig config = partition.log().config();
-  if (config.compression_type == "zstd") return refuse(ErrorCode::kUnsupportedCompressionType);
-  if (fetch_version >= 4) return;
-  if (!config.message_downconversion) return refuse(ErrorCode::kUnsupportedVersion);
-  if (read.records.empty()) return;
-  auto records = converted(read.records, store, from, fetch_version <= 1 ? 0 : 1);
-  if (!records) return refuse(records.error());
-  read.records = Chain(std::move(*records));
+  if (config.compression_type == "zstd") return ErrorCode::kUnsupportedCompressionType;
+  if (fetch_version < kFirstVersionWithBatches && !config.message_downconversion) return ErrorCode::kUnsupportedVersion;
+  return ErrorCode::kNone;
+}
+
+std::expected<Slice, ErrorCode> convert_for_old_reader(const Chain& records, const LogStore& store, Offset from,
+                                                       int16_t fetch_version, CodecBudget& budget, size_t enough) {
+  const Result<Slice> stored = store.load(first_bytes_of(records, std::min(budget.bytes, budget.rewrite_bytes_max)));
+  if (!stored) return std::unexpected(ErrorCode::kKafkaStorageError);
+  kafka::Decompressor decompressor;
+  decompressor.set_budget(budget.bytes);
+  const int8_t magic = fetch_version <= 1 ? 0 : 1;
+  auto out = kafka::down_convert(stored->bytes(), magic, from, decompressor, budget.rewrite_bytes_max, enough);
+  budget.bytes = decompressor.over_budget() ? 0 : decompressor.budget();
+  if (out && out->empty() && stored->size() < records.size()) return std::unexpected(ErrorCode::kMessageTooLarge);
+  if (out) return std::move(*out);
+  if (out.error().code == Errc::kTooLarge) return std::unexpected(ErrorCode::kMessageTooLarge);
+  return std::unexpected(out.error().code == Errc::kUnsupportedVersion ? ErrorCode::kUnsupportedCompressionType
+                                                                       : ErrorCode::kCorruptMessage);
 }
 
 }  // namespace kz::broker

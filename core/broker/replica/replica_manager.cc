@@ -274,42 +274,37 @@ LeadershipResult ReplicaManager::stop_replicas(const StopReplicaUpdate& update, 
 }
 
 std::shared_ptr<DelayedOperation> ReplicaManager::append(Executor& executor, const AppendOptions& options,
-                                                         std::vector<AppendEntry> entries, Now now, AppendDone done,
-                                                         std::move_only_function<void()> written) {
-  auto operation =
-      std::make_shared<AppendOperation>(executor, options, entries.size(), std::move(done), std::move(written));
-  for (size_t i = 0; i < entries.size(); ++i) {
-    AppendEntry& entry = entries[i];
-    if (!options.internal_topics_allowed && kafka::is_internal_topic(entry.topic)) {
-      operation->refuse(i, ErrorCode::kInvalidTopicException);
-      continue;
-    }
-    if (entry.refused != ErrorCode::kNone) {
-      operation->refuse(i, entry.refused);
-      continue;
-    }
-    auto partition = find_or_error(entry.topic, entry.partition);
-    if (!partition) {
-      operation->refuse(i, partition.error());
-      continue;
-    }
-    const auto epoch = (*partition)->check_append(options.acks);
-    if (!epoch) {
-      if (const auto& traffic = (*partition)->traffic(); traffic && epoch.error() == ErrorCode::kNotEnoughReplicas) {
-        traffic->add(Traffic::kFailedProduceRequests, 1);
-      }
-      operation->refuse(i, epoch.error());
-      continue;
-    }
-    // After the epoch is known: what ends the tenure from now on fences the log for it.
-    if (entry.over != nullptr && *entry.over) {
-      operation->refuse(i, ErrorCode::kNotLeaderOrFollower);
-      continue;
-    }
-    operation->append(i, std::move(*partition), *epoch, std::move(entry.records), now);
-  }
+                                                         std::vector<AppendEntry> entries, Now now, AppendDone done) {
+  auto operation = std::make_shared<AppendOperation>(executor, options, entries.size(), std::move(done));
+  CodecBudget unlimited;
+  for (size_t i = 0; i < entries.size(); ++i) start_append(*operation, i, entries[i], now, unlimited);
   operation->seal();
   return operation;
+}
+
+bool ReplicaManager::start_append(AppendOperation& operation, size_t index, const AppendEntry& entry, Now now,
+                                  CodecBudget& budget) {
+  const AppendOptions& options = operation.options();
+  const auto reject = [&](ErrorCode code) {
+    operation.refuse(index, code);
+    return true;
+  };
+  if (!options.internal_topics_allowed && kafka::is_internal_topic(entry.topic)) {
+    return reject(ErrorCode::kInvalidTopicException);
+  }
+  if (entry.refused != ErrorCode::kNone) return reject(entry.refused);
+  auto partition = find_or_error(entry.topic, entry.partition);
+  if (!partition) return reject(partition.error());
+  const auto epoch = (*partition)->check_append(options.acks);
+  if (!epoch) {
+    if (const auto& traffic = (*partition)->traffic(); traffic && epoch.error() == ErrorCode::kNotEnoughReplicas) {
+      traffic->add(Traffic::kFailedProduceRequests, 1);
+    }
+    return reject(epoch.error());
+  }
+  // After the epoch is known: what ends the tenure from now on fences the log for it.
+  if (entry.over != nullptr && *entry.over) return reject(ErrorCode::kNotLeaderOrFollower);
+  return operation.append(index, std::move(*partition), *epoch, entry.records, now, budget);
 }
 
 void ReplicaManager::apply_metadata(const MetadataUpdate& update) {

@@ -24,6 +24,8 @@
 
 namespace kz::broker {
 
+class AppendOperation;
+
 struct AppendEntry {
   std::string_view topic;  // needed until the call returns
   int32_t partition = 0;
@@ -95,11 +97,12 @@ class ReplicaManager {
   std::vector<std::shared_ptr<Partition>> all() const;
 
   // Outcomes in the order of the entries. done: once, before the return or later, from any thread; waits for acks=all
-  // run on `executor`. The operation may be cancelled there when nobody wants to know any more. written (may be empty):
-  // on `executor`, when a wait begins and every entry is in its log.
+  // run on `executor`. The operation may be cancelled there when nobody wants to know any more.
   std::shared_ptr<DelayedOperation> append(Executor& executor, const AppendOptions& options,
-                                           std::vector<AppendEntry> entries, Now now, AppendDone done,
-                                           std::move_only_function<void()> written = {});
+                                           std::vector<AppendEntry> entries, Now now, AppendDone done);
+  // One entry of an operation that the caller drives itself: starts its append or records why it is rejected. False:
+  // the budget is too small to validate it, and nothing has happened.
+  bool start_append(AppendOperation& operation, size_t index, const AppendEntry& entry, Now now, CodecBudget& budget);
 
   // The cluster as last told by the controller.
   MetadataImagePtr image() const {

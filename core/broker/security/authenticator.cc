@@ -17,6 +17,7 @@ using kafka::ErrorCode;
 namespace {
 
 constexpr Duration kRenewalPause = ms(1000);  // a client that renews more often is refused
+constexpr int kApiVersionsRequestsMax = 8;    // before the login; a client needs two at most (KIP-511)
 constexpr size_t kNonceRandom = 24;
 constexpr int64_t kLoginMaxMs = int64_t{100} * 365 * 24 * 3600 * 1000;  // tokens may be meant for ever
 
@@ -46,6 +47,7 @@ Authenticator::Verdict Authenticator::refuse(std::string why, Chain answer) {
 Authenticator::Verdict Authenticator::take(const Slice& frame, Now now) {
   if (state_ == State::kFailed) return refuse("a request after a login that failed");
   frame_ms_ = now.wall_ms;
+  login_bytes_ = state_ == State::kAuthenticating ? login_bytes_ + frame.size() : 0;
   if (state_ == State::kAuthenticating && bare_tokens_) return token(frame, now);
   if (state_ == State::kComplete) {
     if (!expires_) return {};
@@ -63,7 +65,10 @@ Authenticator::Verdict Authenticator::take(const Slice& frame, Now now) {
   if (state_ == State::kAuthenticating) {
     if (header->api_key == kafka::SaslAuthenticateRequest::kApiKey) return authenticate(*header, reader, now);
   } else {
-    if (header->api_key == kafka::ApiVersionsRequest::kApiKey) return {};
+    if (header->api_key == kafka::ApiVersionsRequest::kApiKey) {
+      if (++api_versions_requests_ <= kApiVersionsRequestsMax) return {};
+      return refuse("too many ApiVersions requests without a login");
+    }
     if (header->api_key == kafka::SaslHandshakeRequest::kApiKey) return handshake(*header, reader, now);
   }
   return refuse("request " + std::string(kafka::api_name(header->api_key)) +

@@ -37,6 +37,8 @@ class Authenticator {
   Verdict take(const Slice& frame, Now now);
 
   bool complete() const { return state_ == State::kComplete; }
+  // An estimate of the memory that the login in progress holds: mechanisms keep a few copies of the client's messages.
+  size_t retained_bytes() const { return server_ ? 4 * login_bytes_ : 0; }
   // After the first login; the same for the connection's life.
   const sasl::Identity& identity() const { return identity_; }
   const ListenerSecurity& settings() const { return *settings_; }
@@ -61,6 +63,8 @@ class Authenticator {
   bool bare_tokens_ = false;
   const ListenerSecurity::Mechanism* mechanism_ = nullptr;
   std::unique_ptr<sasl::Server> server_;
+  size_t login_bytes_ = 0;         // received since the handshake
+  int api_versions_requests_ = 0;  // before the login
   sasl::Identity identity_;
   int64_t frame_ms_ = 0;              // when the login's latest frame came: a client may wait between them
   int64_t lifetime_ms_ = 0;           // as told to the client; 0: for ever

@@ -4,9 +4,11 @@
 #include <snappy.h>
 #include <zlib.h>
 #include <zstd.h>
+#include <zstd_errors.h>
 
 #include <algorithm>
 #include <array>
+#include <utility>
 #include <vector>
 
 namespace kz::kafka {
@@ -31,6 +33,10 @@ LZ4F_preferences_t lz4_preferences() {
   return prefs;
 }
 
+// A zstd frame of a few bytes can ask for a window of 128 MiB. Levels up to 19 need at most 8 MiB.
+constexpr int kZstdSmallWindowLog = 23;
+constexpr size_t kZstdSmallWindow = size_t{1} << kZstdSmallWindowLog;
+
 constexpr uint32_t kLz4Magic = 0x184D2204;
 
 }  // namespace
@@ -39,6 +45,9 @@ struct Decompressor::State {
   Codec codec = Codec::kNone;
   Bytes in;
   bool ended = true;
+  size_t budget = SIZE_MAX;
+  bool over_budget = false;
+  bool small_window = false;  // zstd: larger windows count as over budget
 
   z_stream gzip{};
   bool gzip_ready = false;
@@ -56,6 +65,11 @@ struct Decompressor::State {
     ZSTD_freeDCtx(zstd);
   }
 
+  std::unexpected<Error> exceed_budget() {
+    over_budget = true;
+    return fail(Errc::kTooLarge, "decompression budget");
+  }
+  Result<size_t> read(MutableBytes out);
   Status open_gzip();
   Status open_lz4(int8_t magic);
   Result<size_t> read_gzip(MutableBytes out);
@@ -67,6 +81,26 @@ struct Decompressor::State {
 
 Decompressor::Decompressor() : state_(std::make_unique<State>()) {}
 Decompressor::~Decompressor() = default;
+
+void Decompressor::set_budget(size_t bytes) {
+  state_->budget = bytes;
+  state_->over_budget = false;
+}
+size_t Decompressor::budget() const { return state_->budget; }
+bool Decompressor::over_budget() const { return state_->over_budget; }
+
+Status Decompressor::spend(size_t bytes) {
+  if (bytes > state_->budget) return state_->exceed_budget();
+  state_->budget -= bytes;
+  return {};
+}
+
+void Decompressor::trim() {
+  State& s = *state_;
+  if (s.block.capacity() > kZstdSmallWindow) s.block = std::vector<std::byte>();
+  if (s.zstd != nullptr && ZSTD_sizeof_DCtx(s.zstd) > 2 * kZstdSmallWindow)
+    ZSTD_freeDCtx(std::exchange(s.zstd, nullptr));
+}
 
 Status Decompressor::State::open_gzip() {
   const int rc = gzip_ready ? inflateReset(&gzip) : inflateInit2(&gzip, MAX_WBITS + 16);
@@ -134,6 +168,8 @@ Status Decompressor::open(Codec codec, Bytes body, int8_t magic) {
       if (s.zstd == nullptr) s.zstd = ZSTD_createDCtx();
       if (s.zstd == nullptr) return fail(Errc::kInternal, "zstd context");
       ZSTD_DCtx_reset(s.zstd, ZSTD_reset_session_only);
+      s.small_window = s.budget <= kZstdSmallWindow;
+      ZSTD_DCtx_setParameter(s.zstd, ZSTD_d_windowLogMax, s.small_window ? kZstdSmallWindowLog : 0);  // 0: the default
       return {};
   }
   return fail(Errc::kUnsupportedVersion, "compression codec", static_cast<int64_t>(codec));
@@ -182,6 +218,7 @@ Result<size_t> Decompressor::State::read_zstd(MutableBytes out) {
     const size_t out_before = o.pos;
     const size_t in_before = i.pos;
     const size_t rc = ZSTD_decompressStream(zstd, &o, &i);
+    if (small_window && ZSTD_getErrorCode(rc) == ZSTD_error_frameParameter_windowTooLarge) return exceed_budget();
     if (ZSTD_isError(rc)) return fail(Errc::kMalformed, "zstd data");
     if (rc == 0 && i.pos == i.size)
       ended = true;
@@ -197,6 +234,7 @@ Status Decompressor::State::snappy_block(Bytes compressed) {
   if (!snappy::GetUncompressedLength(chars(compressed.data()), compressed.size(), &size) ||
       size > compressed.size() * kSnappyRatio)
     return fail(Errc::kMalformed, "snappy length");
+  if (size > budget) return exceed_budget();
   block.resize(size);
   block_at = 0;
   if (!snappy::RawUncompress(chars(compressed.data()), compressed.size(), reinterpret_cast<char*>(block.data())))
@@ -236,26 +274,33 @@ Result<size_t> Decompressor::State::read_snappy(MutableBytes out) {
   return done;
 }
 
-Result<size_t> Decompressor::read(MutableBytes out) {
-  State& s = *state_;
-  if (s.ended || out.empty()) return size_t{0};
-  switch (s.codec) {
+Result<size_t> Decompressor::State::read(MutableBytes out) {
+  if (ended || out.empty()) return size_t{0};
+  switch (codec) {
     case Codec::kNone: {
-      const size_t n = std::min(out.size(), s.in.size());
-      if (n > 0) std::memcpy(out.data(), s.in.data(), n);
-      s.in = s.in.subspan(n);
+      const size_t n = std::min(out.size(), in.size());
+      if (n > 0) std::memcpy(out.data(), in.data(), n);
+      in = in.subspan(n);
       return n;
     }
     case Codec::kGzip:
-      return s.read_gzip(out);
+      return read_gzip(out);
     case Codec::kSnappy:
-      return s.read_snappy(out);
+      return read_snappy(out);
     case Codec::kLz4:
-      return s.read_lz4(out);
+      return read_lz4(out);
     case Codec::kZstd:
-      return s.read_zstd(out);
+      return read_zstd(out);
   }
   return fail(Errc::kUnsupportedVersion, "compression codec");
+}
+
+Result<size_t> Decompressor::read(MutableBytes out) {
+  if (over_budget()) return state_->exceed_budget();
+  // One byte more than the budget shows that it is exceeded.
+  KZ_TRY(const size_t n, state_->read(out.size() > budget() ? out.first(budget() + 1) : out));
+  KZ_CHECK(spend(n));
+  return n;
 }
 
 Result<Slice> Decompressor::all(Codec codec, Bytes body, size_t limit, int8_t magic) {

@@ -11,6 +11,9 @@
 
 namespace kz::kafka {
 
+// The cost of rewriting one byte of records in the units of a Decompressor's budget: compression is slower.
+inline constexpr size_t kRewriteCost = 4;
+
 // Decompresses one body after another; its contexts and buffers are reused. Not thread-safe: one per thread.
 class Decompressor {
  public:
@@ -18,6 +21,16 @@ class Decompressor {
   ~Decompressor();
   Decompressor(const Decompressor&) = delete;
   Decompressor& operator=(const Decompressor&) = delete;
+
+  // Limits the work from now on: every decompressed byte, and whatever is spend()-ed, counts against `bytes`. Beyond
+  // it calls fail with kTooLarge and over_budget() is true. Without this call there is no limit.
+  void set_budget(size_t bytes);
+  size_t budget() const;  // what is left
+  bool over_budget() const;
+  // Counts other work against the budget, such as compressing the records again.
+  Status spend(size_t bytes);
+  // Frees the buffers that an unusually large body has left behind.
+  void trim();
 
   // Starts on a body, which is borrowed until the end. magic 0 skips the lz4 header checksum (KAFKA-3160).
   // kMalformed: not this codec; kUnsupportedVersion: a codec id above 4.

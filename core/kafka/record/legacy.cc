@@ -110,90 +110,83 @@ void write_legacy(Buffer& out, int8_t magic, Offset offset, int64_t timestamp, b
 
 namespace {
 
-struct Plain {
-  Offset offset;
-  int64_t timestamp;
-  std::optional<Bytes> key;
-  std::optional<Bytes> value;
-};
-
-// One batch's records as messages of `magic`, wrapped again if the batch was compressed.
-Status convert_batch(const std::vector<Plain>& records, int8_t magic, Codec codec, bool append_time, Buffer& out) {
-  if (records.empty()) return {};
-  if (codec == Codec::kNone) {
-    for (const auto& r : records) write_legacy(out, magic, r.offset, r.timestamp, append_time, r.key, r.value);
+// Appends converted messages to `out`, in a compressed wrapper if their batch was compressed.
+Status append_messages(const Buffer& messages, int8_t magic, Codec codec, uint8_t attributes, Offset last_offset,
+                       int64_t max_timestamp, Decompressor& decompressor, Buffer& out) {
+  if (codec == Codec::kNone || messages.empty()) {
+    KZ_CHECK(decompressor.spend(messages.size()));
+    out.raw(messages.bytes());
     return {};
   }
-  Buffer inner;
+  KZ_CHECK(decompressor.spend(kRewriteCost * messages.size()));
+  Buffer packed;
+  KZ_CHECK(compress(codec, messages.bytes(), packed));
+  write_message(out, magic, static_cast<uint8_t>(static_cast<int>(codec) | attributes), last_offset, max_timestamp,
+                std::nullopt, packed.bytes());
+  return {};
+}
+
+Status convert_v2(const BatchView& view, int8_t magic, Offset from, Decompressor& decompressor, size_t limit,
+                  Buffer& out) {
+  if (view.control()) return {};
+  const Codec codec = view.codec();
+  if (codec == Codec::kZstd) return fail(Errc::kUnsupportedVersion, "zstd for an old client");
+  Slice unpacked;
+  if (codec != Codec::kNone) {
+    KZ_TRY(unpacked, decompressor.all(codec, view.body(), limit));
+  }
+  RecordIterator records(view, codec == Codec::kNone ? view.body() : unpacked.bytes());
+  Buffer messages;
+  Offset base = 0, last = 0;
   int64_t max_timestamp = kNoTimestamp;
-  const Offset base = magic == 1 ? records.front().offset : 0;
-  for (const auto& r : records) {
-    write_legacy(inner, magic, r.offset - base, r.timestamp, append_time, r.key, r.value);
+  for (RecordView r; records.next(r);) {
+    if (r.offset < from) continue;
+    if (messages.empty() && codec != Codec::kNone && magic == 1) base = r.offset;  // inner offsets are relative
+    write_legacy(messages, magic, r.offset - base, r.timestamp, view.log_append_time(), optional_of(r.has_key, r.key),
+                 optional_of(r.has_value, r.value));
+    // A record of 7 bytes becomes a message of 34.
+    if (messages.size() > limit) return fail(Errc::kTooLarge, "converted records", static_cast<int64_t>(limit));
+    last = r.offset;
     max_timestamp = std::max(max_timestamp, r.timestamp);
   }
-  Buffer packed;
-  KZ_CHECK(compress(codec, inner.bytes(), packed));
-  const auto attributes = static_cast<uint8_t>(static_cast<int>(codec) | (magic >= 1 && append_time ? 8 : 0));
-  write_message(out, magic, attributes, records.back().offset, max_timestamp, std::nullopt, packed.bytes());
-  return {};
+  KZ_CHECK(records.status());
+  const uint8_t attributes = magic >= 1 && view.log_append_time() ? kAppendTimeBit : uint8_t{0};
+  return append_messages(messages, magic, codec, attributes, last, max_timestamp, decompressor, out);
+}
+
+// Magic 1 for a magic 0 fetcher.
+Status convert_v1(Bytes message, Offset from, Decompressor& decompressor, size_t limit, Buffer& out) {
+  KZ_TRY(const LegacyRecord wrapper, parse_legacy(message));
+  Buffer messages;
+  KZ_CHECK(for_each_legacy_record(message, decompressor, limit, [&](const LegacyRecord& r) {
+    if (r.offset >= from)
+      write_legacy(messages, 0, r.offset, r.timestamp, r.append_time, optional_of(r.has_key, r.key),
+                   optional_of(r.has_value, r.value));
+    return true;
+  }));
+  return append_messages(messages, 0, wrapper.codec, 0, wrapper.offset, kNoTimestamp, decompressor, out);
 }
 
 }  // namespace
 
-Result<Slice> down_convert(Bytes batches, int8_t to_magic, Offset from, Decompressor& decompressor, size_t limit) {
+Result<Slice> down_convert(Bytes batches, int8_t to_magic, Offset from, Decompressor& decompressor, size_t limit,
+                           size_t enough) {
   Buffer out;
   BatchIterator it(batches);
-  std::vector<Plain> records;
-  while (auto batch = it.next()) {
-    records.clear();
+  for (auto batch = it.next(); batch && out.size() < enough; batch = it.next()) {
     const int8_t magic = magic_at(*batch);
-    if (magic <= to_magic) {
-      out.raw(*batch);
-      continue;
-    }
-    Codec codec = Codec::kNone;
-    bool append_time = false;
-    Slice body;
+    Status done;
     if (magic >= 2) {
-      const BatchView view(*batch);
-      if (view.control()) continue;
-      codec = view.codec();
-      if (codec == Codec::kZstd) {
-        if (!out.empty()) break;
-        return fail(Errc::kUnsupportedVersion, "zstd for an old client");
-      }
-      append_time = view.log_append_time();
-      Bytes bytes = view.body();
-      if (codec != Codec::kNone) {
-        KZ_TRY(body, decompressor.all(codec, bytes, limit));
-        bytes = body.bytes();
-      }
-      RecordIterator records_of(view, bytes);
-      RecordView r;
-      while (records_of.next(r))
-        if (r.offset >= from)
-          records.push_back({r.offset, r.timestamp, optional_of(r.has_key, r.key), optional_of(r.has_value, r.value)});
-      KZ_CHECK(records_of.status());
-      KZ_CHECK(convert_batch(records, to_magic, codec, append_time, out));
-    } else {
-      // magic 1 for a magic 0 fetcher: inner bytes live only inside the callback's owner, so convert there.
-      KZ_TRY(const LegacyRecord wrapper, parse_legacy(*batch));
-      Buffer plain;
-      KZ_CHECK(for_each_legacy_record(*batch, decompressor, limit, [&](const LegacyRecord& r) {
-        if (r.offset >= from)
-          write_legacy(plain, to_magic, r.offset, r.timestamp, r.append_time, optional_of(r.has_key, r.key),
-                       optional_of(r.has_value, r.value));
-        return true;
-      }));
-      if (wrapper.codec == Codec::kNone || plain.empty()) {
-        out.raw(plain.bytes());
-      } else {
-        Buffer packed;
-        KZ_CHECK(compress(wrapper.codec, plain.bytes(), packed));
-        write_message(out, to_magic, static_cast<uint8_t>(wrapper.codec), wrapper.offset, kNoTimestamp, std::nullopt,
-                      packed.bytes());
-      }
+      done = convert_v2(BatchView(*batch), to_magic, from, decompressor, limit, out);
+    } else if (magic > to_magic) {
+      done = convert_v1(*batch, from, decompressor, limit, out);
+    } else if (done = decompressor.spend(batch->size()); done) {
+      out.raw(*batch);
     }
+    if (done) continue;
+    const bool ends_output = done.error().code == Errc::kUnsupportedVersion || done.error().code == Errc::kTooLarge;
+    if (out.empty() || !ends_output) return std::unexpected(done.error());
+    break;
   }
   return out.to_slice();
 }

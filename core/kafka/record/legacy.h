@@ -44,6 +44,9 @@ void write_legacy(Buffer& out, int8_t magic, Offset offset, int64_t timestamp, b
 // v2 (and newer legacy) batches for a fetcher that understands no more than `to_magic`: headers go, control batches are
 // skipped, compressed batches stay compressed. Records below `from` are dropped, as Kafka does.
 // kUnsupportedVersion: a zstd batch comes first, which no old client reads; a later one ends the answer.
-Result<Slice> down_convert(Bytes batches, int8_t to_magic, Offset from, Decompressor& decompressor, size_t limit);
+// The conversion counts against the decompressor's budget. kTooLarge: the first batch exceeds that budget, or `limit`
+// bytes uncompressed or converted; a later one ends the output, as does reaching `enough` bytes.
+Result<Slice> down_convert(Bytes batches, int8_t to_magic, Offset from, Decompressor& decompressor, size_t limit,
+                           size_t enough = SIZE_MAX);
 
 }  // namespace kz::kafka

@@ -11,15 +11,13 @@ namespace kz::kafka {
 
 namespace {
 
-// What a rewritten batch may unfold to. Java has no such bound but its heap.
-constexpr size_t kRewriteMax = size_t{256} << 20;
 // A megabyte of zstd can hold hundreds of millions of records: beyond these, invalid ones are only counted.
 constexpr size_t kRecordErrorsMax = 10'000;
 
 // The walk takes no memory, but the time of a thread that others wait for.
 size_t unfolded_bytes_max(const ValidationRules& rules) {
   constexpr size_t kRatioMax = 256;
-  return std::max(kRewriteMax, kRatioMax * static_cast<size_t>(rules.max_message_bytes));
+  return std::max(size_t{256} << 20, kRatioMax * static_cast<size_t>(rules.max_message_bytes));
 }
 
 std::unexpected<ValidationFailure> refuse(ErrorCode code, std::string message) {
@@ -33,6 +31,13 @@ std::unexpected<ValidationFailure> invalid(std::string message) {
 std::unexpected<ValidationFailure> undecodable(const ValidationRules& rules) {
   return refuse(ErrorCode::kUnknownServerError,
                 fmt::format("Failed to decompress record stream in topic partition {}", rules.topic_partition));
+}
+
+std::unexpected<ValidationFailure> too_large_to_rewrite(const ValidationRules& rules) {
+  return refuse(ErrorCode::kMessageTooLarge,
+                fmt::format("The batch for {} must be rewritten and is larger than {} bytes uncompressed: send smaller "
+                            "batches.",
+                            rules.topic_partition, rules.rewrite_bytes_max));
 }
 
 // |a - b| > limit without overflow.
@@ -127,6 +132,16 @@ const char* BatchValidator::walk(Records& records, const BatchView& batch, const
 }
 
 std::expected<ValidBatch, ValidationFailure> BatchValidator::validate(Slice records, const ValidationRules& rules) {
+  decompressor_.set_budget(rules.budget_bytes);
+  auto valid = validate_batches(std::move(records), rules);
+  decompressor_.trim();
+  if (valid || !decompressor_.over_budget()) return valid;
+  return std::unexpected(
+      ValidationFailure{ErrorCode::kMessageTooLarge, "The batch exceeds the decompression budget.", {}, true});
+}
+
+std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_batches(Slice records,
+                                                                              const ValidationRules& rules) {
   const auto tp = rules.topic_partition;
   // Pass 1, all batches: framing, base offset, size, CRC (UnifiedLog.analyzeAndValidateRecords).
   Bytes rest = records.bytes();
@@ -270,12 +285,9 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_v2(Slice b
 std::expected<ValidBatch, ValidationFailure> BatchValidator::rebuild(const Slice& batch, Codec target,
                                                                      const ValidationRules& rules) {
   const BatchView view(batch.bytes());
-  auto body = uncompressed_body(batch, decompressor_, kRewriteMax);
-  if (!body) {
-    if (body.error().code == Errc::kTooLarge)
-      return refuse(ErrorCode::kMessageTooLarge, "The batch is too large to be compressed again.");
-    return undecodable(rules);
-  }
+  auto body = uncompressed_body(batch, decompressor_, rules.rewrite_bytes_max);
+  if (!body) return body.error().code == Errc::kTooLarge ? too_large_to_rewrite(rules) : undecodable(rules);
+  if (!decompressor_.spend(kRewriteCost * body->size())) return too_large_to_rewrite(rules);
   BatchBuilder builder({.codec = target,
                         .producer_id = view.producer_id(),
                         .producer_epoch = view.producer_epoch(),
@@ -322,9 +334,10 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_legacy(Byt
                      r.has_value ? std::optional(r.value) : std::nullopt);
       return true;
     };
-    if (auto ok = for_each_legacy_record(*message, decompressor_, kRewriteMax, each); !ok) {
+    if (auto ok = for_each_legacy_record(*message, decompressor_, rules.rewrite_bytes_max, each); !ok) {
+      if (ok.error().code == Errc::kTooLarge) return too_large_to_rewrite(rules);
       const bool packed = wrapper->codec != Codec::kNone && wrapper->codec != Codec::kZstd && wrapper->has_value;
-      if (packed && !decompressor_.all(wrapper->codec, wrapper->value, kRewriteMax, wrapper->magic)) {
+      if (packed && !decompressor_.all(wrapper->codec, wrapper->value, rules.rewrite_bytes_max, wrapper->magic)) {
         return undecodable(rules);
       }
       return refuse(ok.error().code == Errc::kChecksum ? ErrorCode::kCorruptMessage : ErrorCode::kInvalidRecord,
@@ -333,6 +346,8 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_legacy(Byt
   }
   if (auto failure = record_failure(walked.errors, walked.error_count, walked.timestamp_error))
     return std::unexpected(std::move(*failure));
+  if (builder.options().codec != Codec::kNone && !decompressor_.spend(kRewriteCost * builder.uncompressed_size()))
+    return too_large_to_rewrite(rules);
   const int32_t count = builder.count();
   auto batch = builder.build();
   if (!batch) return refuse(ErrorCode::kUnknownServerError, "The batch cannot be compressed.");

@@ -28,6 +28,9 @@ struct ValidationRules {
   std::optional<Codec> target_codec;  // compression.type; nullopt = producer
   int16_t produce_version = 9;        // 3 and above: exactly one v2 batch
   int64_t now_ms = 0;                 // wall clock
+  size_t budget_bytes = SIZE_MAX;     // for decompressing and rewriting: Decompressor::set_budget
+  // A batch that has to be rewritten is held in memory: its largest uncompressed size. Java has no bound but its heap.
+  size_t rewrite_bytes_max = size_t{256} << 20;
 };
 
 struct InvalidRecord {
@@ -39,6 +42,7 @@ struct ValidationFailure {
   ErrorCode code = ErrorCode::kInvalidRecord;
   std::string message;
   std::vector<InvalidRecord> records;  // only for record errors
+  bool over_budget = false;            // the records are unchanged and may be valid: budget_bytes was too small to tell
 };
 
 // One v2 batch, whole and ready but for base offset and leader epoch (both lie before the CRC and are set in place).
@@ -55,8 +59,11 @@ class BatchValidator {
  public:
   // `records` may be edited in place (and must not be shared): max timestamp and CRC.
   std::expected<ValidBatch, ValidationFailure> validate(Slice records, const ValidationRules& rules);
+  // What the last call has left of its budget_bytes.
+  size_t budget_left() const { return decompressor_.budget(); }
 
  private:
+  std::expected<ValidBatch, ValidationFailure> validate_batches(Slice records, const ValidationRules& rules);
   struct Walk;
   template <class Records>
   const char* walk(Records& records, const BatchView& batch, const ValidationRules& rules, Walk& out);

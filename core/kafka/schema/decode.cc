@@ -1,24 +1,25 @@
 #include "core/base/broker_ids.h"
 #include "core/bytes/reader.h"
+#include "core/kafka/decode_request.h"
 #include "core/kafka/schema/schema.h"
 
 namespace kz::kafka::schema {
 namespace {
 
 // Whoever acts on a message makes something of each entry of its lists, often with a copy of the names that it stands
-// under: a topic's for each partition. So an entry weighs that much, however short it is on the wire. There is room for
-// two million entries, or 700,000 partitions of topics with the longest legal names.
+// under: a topic's for each partition. So an entry weighs that much, however short it is on the wire.
 constexpr size_t kEntryWeight = 128;
-constexpr size_t kMessageWeightMax = size_t{256} << 20;
 
 class Decoder {
  public:
-  Decoder(const Message& message, Reader& r, int16_t version)
-      : message_(message), r_(r), version_(version), flexible_(message.is_flexible(version)) {}
+  Decoder(const Message& message, Reader& r, int16_t version, const RequestDecoding& limits)
+      : message_(message), r_(r), version_(version), flexible_(message.is_flexible(version)), limits_(limits) {}
+
+  size_t weight() const { return weight_; }
 
   // A response is as large as what its reader has asked for.
   bool too_heavy() const {
-    return weight_ > kMessageWeightMax && !std::string_view(message_.name).ends_with("Response");
+    return weight_ > limits_.weight_max && !std::string_view(message_.name).ends_with("Response");
   }
 
   void object(const Struct& fields, std::byte* at) {
@@ -102,11 +103,16 @@ class Decoder {
   void sized(const Type& type, std::byte* at, int64_t n, const Versions& in) {
     if (n < 0) return r_.set_failed();
     const auto count = static_cast<size_t>(n);
+    if (count <= r_.remaining() &&
+        (type.kind == Kind::kString || (type.kind == Kind::kBytes && !limits_.share_frame))) {
+      weight_ += count;
+      if (too_heavy()) return r_.set_failed();
+    }
     if (type.kind == Kind::kString) {
       value_at<std::string>(at).assign(as_text(r_.raw(count)));
       names_ = {names_.bytes + count, true};
     } else if (type.kind == Kind::kBytes) {
-      value_at<Slice>(at) = r_.slice(count);
+      value_at<Slice>(at) = limits_.share_frame ? r_.slice(count) : Slice::copy_of(r_.raw(count));
     } else {
       elements(type, at, count, in);
     }
@@ -128,11 +134,12 @@ class Decoder {
   }
   bool weigh(const Type& element, size_t count) {
     // Numbers beside a name are its partitions; others, such as a partition's replicas, stay numbers.
-    if (element.kind != Kind::kInt32 || names_.own) weight_ += count * (kEntryWeight + names_.bytes);
+    weight_ += count * (element.kind != Kind::kInt32 || names_.own ? kEntryWeight + names_.bytes : sizeof(int32_t));
     return !too_heavy();
   }
   void broker_ids(BrokerIds& ids, int64_t n) {
     if (n < 0 || static_cast<size_t>(n) > r_.remaining() / sizeof(BrokerId)) return r_.set_failed();
+    weight_ += static_cast<size_t>(n) * sizeof(BrokerId);
     ids.reset(static_cast<size_t>(n));
     for (BrokerId& id : ids) id = r_.i32();
   }
@@ -173,6 +180,7 @@ class Decoder {
   Reader& r_;
   int16_t version_;
   bool flexible_;
+  const RequestDecoding limits_;
   Names names_;
   size_t weight_ = 0;
 };
@@ -180,11 +188,19 @@ class Decoder {
 }  // namespace
 
 Status decode_body(const Message& message, std::byte* value, Reader& reader, int16_t version) {
+  RequestDecoding decoding{.share_frame = true};
+  return decode_request_body(message, value, reader, version, decoding);
+}
+
+Status decode_request_body(const Message& message, std::byte* value, Reader& reader, int16_t version,
+                           RequestDecoding& decoding) {
   if (!message.has(version)) return fail(Errc::kUnsupportedVersion, message.name, version);
-  Decoder decoder(message, reader, version);
+  Decoder decoder(message, reader, version, decoding);
   decoder.object(*message.fields, value);
+  decoding.weight = decoder.weight();
   if (decoder.too_heavy())
-    return fail(Errc::kTooLarge, "a message's entries, each with its names, take over 256 MiB: send fewer at once");
+    return fail(Errc::kTooLarge, "a message's entries, each with its names, take too much memory: send fewer at once",
+                static_cast<int64_t>(decoding.weight_max));
   if (!reader.ok()) return fail(Errc::kMalformed, message.name, version);
   return {};
 }

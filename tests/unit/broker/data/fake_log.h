@@ -34,8 +34,8 @@ class FakeLog final : public PartitionLog {
   const TopicPartition& topic_partition() const override { return tp_; }
   kafka::Uuid topic_id() const override { return id_; }
 
-  void append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin origin, int16_t produce_version, Now now,
-                        std::move_only_function<void(AppendResult)> done) override {
+  bool try_append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin origin, int16_t produce_version, Now now,
+                            CodecBudget&, std::move_only_function<void(AppendResult)> done) override {
     if (const auto hook = before_append) hook();
     auto work = [this, records = std::move(records), epoch, origin, produce_version, now,
                  done = std::move(done)]() mutable {
@@ -46,6 +46,7 @@ class FakeLog final : public PartitionLog {
     } else {
       work();
     }
+    return true;
   }
   void append_as_follower(Slice records, LeaderEpoch epoch, Now now, AppendDone done) override {
     done(append(Slice::copy_of(records.text()), epoch, AppendOrigin::kClient, 9, now));  // one batch, from offset 0
@@ -148,6 +149,9 @@ class FakeLog final : public PartitionLog {
   void set_config(const LogConfig& config) override { config_ = config; }
   LogConfig config() const override { return config_; }
   std::vector<AbortedTxn> aborted_transactions(Offset, Offset) override { return aborted; }
+  bool has_producer(int64_t id) const override {
+    return std::ranges::count(producers(), id, &ProducerEntry::producer_id) > 0;
+  }
   std::vector<ProducerEntry> producers() const override {
     return sequences ? sequences->entries() : std::vector<ProducerEntry>{{77, 2, 9, 1234, -1, -1}};
   }

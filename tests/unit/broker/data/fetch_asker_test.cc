@@ -22,7 +22,7 @@ FetchAsker::Want at(int32_t partition, Offset offset, kafka::Uuid id = {1, 1}) {
 
 // A leader that remembers, and what it understood of each request.
 struct Leader {
-  FetchSessions sessions{10, 1};
+  FetchSessions sessions{10, 1, RequestLimits{}.fetch_sessions};
   std::map<int32_t, Offset> understood;
 
   kafka::FetchResponse answer(FetchAsker& asker, int16_t version = 13) {

@@ -134,7 +134,7 @@ TEST_CASE("a copy of a request that came while the first one waited ends the fir
 }
 
 TEST_CASE("slots are limited: idle sessions go first, then small ones; followers come before consumers") {
-  FetchSessions sessions(2, 1);
+  FetchSessions sessions(2, 1, RequestLimits{}.fetch_sessions);
   TimePoint now{1'000'000'000'000};
   const auto open = [&](int count, int32_t replica) {
     FetchRequest r = request(0, 0, {});

@@ -1,0 +1,37 @@
+#include "core/broker/request_resources.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kz::broker {
+
+RequestResources::RequestResources(const RequestLimits& limits, Submit submit)
+    : client_requests_(limits.client_requests),
+      inter_broker_requests_(limits.inter_broker_requests),
+      group_members_(limits.group_members),
+      rewritten_batch_max_(limits.rewritten_batch),
+      submit_(std::move(submit)) {}
+
+CodecBudget RequestResources::reactor_budget(size_t bytes) const {
+  constexpr size_t kLeast = size_t{2} << 20, kMost = size_t{8} << 20, kRatio = 16;
+  return {std::min(kMost, kLeast + kRatio * bytes), rewritten_batch_max_};
+}
+
+CodecBudget RequestResources::worker_budget(size_t bytes) const {
+  constexpr size_t kLeast = size_t{2} << 30, kRatio = 64;
+  return {kLeast + kRatio * bytes, rewritten_batch_max_};
+}
+
+void RequestResources::offload(Step step) {
+  if (!submit_) {
+    while (step()) {
+    }
+    return;
+  }
+  if (stopped_) return;
+  submit_([this, step = std::move(step)]() mutable {
+    if (!stopped_ && step()) offload(std::move(step));
+  });
+}
+
+}  // namespace kz::broker
