@@ -6,7 +6,8 @@
 
 namespace kz::storage {
 
-DiskPool::DiskPool(const std::string& name, size_t threads, size_t queue_max, Share share) : queue_max_(queue_max) {
+DiskPool::DiskPool(const std::string& name, size_t threads, size_t queue_max, Share share)
+    : name_(name), queue_max_(queue_max) {
   for (size_t i = 0; i < threads; ++i) {
     threads_.emplace_back([this, share] {
       constexpr int kNice = 10;
@@ -39,7 +40,7 @@ bool DiskPool::submit(Job job) {
 
 void DiskPool::drain() {
   std::unique_lock lock(mutex_);
-  idle_.wait(lock, [this] { return queue_.empty() && running_ == 0; });
+  idle_.wait(lock, [this] { return queue_.empty() && running_.empty(); });
 }
 
 size_t DiskPool::queued() const {
@@ -54,13 +55,13 @@ void DiskPool::work() {
     if (queue_.empty()) return;
     Job job = std::move(queue_.front());
     queue_.pop_front();
-    ++running_;
+    const auto started = running_.insert(running_.end(), std::chrono::steady_clock::now());
     lock.unlock();
     job();
     job = nullptr;  // captures die outside the lock
     lock.lock();
-    --running_;
-    if (queue_.empty() && running_ == 0) idle_.notify_all();
+    running_.erase(started);
+    if (queue_.empty() && running_.empty()) idle_.notify_all();
   }
 }
 

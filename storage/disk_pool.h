@@ -1,11 +1,13 @@
 // DiskPool: the worker threads of one data directory (or of one duty, such as recovery). Whatever may take
 // milliseconds - sync, open, delete, rebuild, cold reads - runs here and never on a reactor.
 #pragma once
+#include <chrono>
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <list>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -47,16 +49,23 @@ class DiskPool {
   // Waits until every job submitted before is finished.
   void drain();
   size_t queued() const;
+  const std::string& name() const { return name_; }
+  // For how long the oldest job in progress has been running; zero if there is none.
+  Duration longest_running() const {
+    const std::lock_guard lock(mutex_);
+    return running_.empty() ? Duration{} : std::chrono::steady_clock::now() - running_.front();
+  }
 
  private:
   void work();
 
+  const std::string name_;
   const size_t queue_max_;
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::condition_variable idle_;
   std::deque<Job> queue_;
-  size_t running_ = 0;
+  std::list<std::chrono::steady_clock::time_point> running_;  // start times of the jobs in progress, oldest first
   bool stopping_ = false;
   std::vector<std::thread> threads_;
 };

@@ -349,7 +349,9 @@ void BrokerServer::Impl::serve() {
   if (pages_) {
     std::vector<net::Reactor*> network;
     for (const auto& reactor : network_) network.push_back(reactor.get());
-    pages_->attach({*broker_, *member_, *peers_, *link_, std::move(network), control_});
+    std::vector<const storage::DiskPool*> pools = storage_->pools();
+    pools.push_back(&*workers_);
+    pages_->attach({*broker_, *member_, *peers_, *link_, std::move(network), control_, std::move(pools), *orders_});
   }
   log_.info("started");
 }

@@ -9,6 +9,7 @@
 #include <charconv>
 #include <span>
 
+#include "cmd/server/liveness_probe.h"
 #include "cmd/server/zookeeper_environment.h"
 #include "core/base/prometheus.h"
 #include "core/broker/metrics/page.h"
@@ -21,7 +22,10 @@ namespace {
 
 constexpr Duration kPageIdle = ms(60'000);   // of a connection
 constexpr Duration kPeersAnswer = ms(2000);  // a page waits no longer for other brokers
-constexpr Duration kStuck = ms(15'000);      // a thread that does nothing posted to it for so long hangs
+constexpr Duration kProbeInterval = ms(2000);
+constexpr Duration kReactorStuck = ms(15'000);
+constexpr Duration kPoolStuck = ms(60'000);     // syncing a segment to a slow disk takes long
+constexpr Duration kOrdersStuck = ms(600'000);  // one request of the controller may create many thousand logs
 constexpr Duration kIdleSampleMin = ms(1000);
 constexpr const char* kPlainText = "text/plain; charset=utf-8";
 constexpr const char* kMetricsText = "text/plain; version=0.0.4; charset=utf-8";
@@ -40,27 +44,6 @@ std::optional<std::pair<int64_t, int64_t>> disk_bytes(storage::FileSystem& fs) {
   };
   return std::pair(number("\nread_bytes: "), number("\nwrite_bytes: "));
 }
-
-// Whether a thread still does what is posted to it. Asked only when somebody wants to know.
-class Pulse {
- public:
-  explicit Pulse(net::Reactor& thread) : thread_(&thread) {}
-  // For how long it has not.
-  Duration missing(TimePoint now) {
-    if (*felt_) {
-      *felt_ = false;
-      asked_ = now;
-      thread_->post([felt = felt_] { *felt = true; });
-    }
-    return now - asked_;
-  }
-  const std::string& thread() const { return thread_->name(); }
-
- private:
-  net::Reactor* thread_;
-  std::shared_ptr<std::atomic<bool>> felt_ = std::make_shared<std::atomic<bool>>(true);
-  TimePoint asked_;
-};
 
 // What share of their time threads have nothing to do, between two looks.
 class IdleShare {
@@ -134,8 +117,12 @@ class BrokerPages::Impl {
   void attach(Parts parts) {
     IdleShare idle(parts.network);
     reactor_.run_sync([&] {
-      for (net::Reactor* thread : parts.network) pulses_.emplace_back(*thread);
-      pulses_.emplace_back(parts.control);
+      for (net::Reactor* thread : parts.network) probe_.watch(*thread, thread->name(), kReactorStuck);
+      for (net::Reactor* thread : {&parts.control, &parts.peers.reactor()})
+        probe_.watch(*thread, thread->name(), kReactorStuck);
+      for (const storage::DiskPool* pool : parts.pools) probe_.watch(*pool, kPoolStuck);
+      probe_.watch(parts.orders, kOrdersStuck);
+      check_threads();
       idle_.emplace(std::move(idle));
       parts_.emplace(std::move(parts));
     });
@@ -143,7 +130,8 @@ class BrokerPages::Impl {
   void detach() {
     reactor_.run_sync([this] {
       parts_.reset();
-      pulses_.clear();
+      reactor_.cancel(probe_timer_);
+      probe_ = {};
     });
   }
   uint16_t port() const { return port_; }
@@ -163,14 +151,21 @@ class BrokerPages::Impl {
     return out;
   }
 
-  net::HttpResponse live() {
-    std::string stuck;
-    for (Pulse& pulse : pulses_) {
-      const Duration missing = pulse.missing(reactor_.now().mono);
-      if (missing < kStuck) continue;
-      stuck += fmt::format("thread {} has been stuck for {} s\n", pulse.thread(), missing / ms(1000));
+  // Runs by itself, so that the first request for /live after a thread got stuck already reports it.
+  void check_threads() {
+    std::vector<std::string> stuck;
+    for (const auto& thread : probe_.check(reactor_.now().mono)) {
+      stuck.push_back(fmt::format("thread {} has been stuck for {} s", thread.name, thread.time / ms(1000)));
+      if (stuck_.empty()) log_.error("The broker is not live: {}. Restart it if this persists", stuck.back());
     }
-    return stuck.empty() ? net::HttpResponse{200, kPlainText, "live\n"} : net::HttpResponse{503, kPlainText, stuck};
+    if (stuck.empty() && !stuck_.empty()) log_.info("No thread is stuck any more");
+    stuck_ = std::move(stuck);
+    probe_timer_ = reactor_.after(kProbeInterval, [this] { check_threads(); });
+  }
+
+  net::HttpResponse live() {
+    if (stuck_.empty()) return {200, kPlainText, "live\n"};
+    return {503, kPlainText, fmt::format("{}\n", fmt::join(stuck_, "\n"))};
   }
 
   net::HttpResponse ready() {
@@ -180,6 +175,7 @@ class BrokerPages::Impl {
     } else if (parts_) {
       missing = broker::what_is_missing(parts_->broker, parts_->member);
     }
+    missing.insert(missing.end(), stuck_.begin(), stuck_.end());
     if (missing.empty()) return {200, kPlainText, "ready\n"};
     std::string text;
     for (const std::string& line : missing) text += "not ready: " + line + "\n";
@@ -238,7 +234,9 @@ class BrokerPages::Impl {
   broker::BrokerState state_ = broker::BrokerState::kStarting;
   std::string missing_ = "it starts";  // empty: the parts know
   std::optional<Parts> parts_;         // nothing: they are not there yet, or no more
-  std::vector<Pulse> pulses_;
+  LivenessProbe probe_;
+  TimerId probe_timer_ = 0;
+  std::vector<std::string> stuck_;  // one line for each stuck thread
   std::optional<IdleShare> idle_;
   broker::RecentRequests recent_;
 };

@@ -16,6 +16,7 @@
 #include "core/broker/service.h"
 #include "net/kafka_link.h"
 #include "net/reactor.h"
+#include "storage/disk_pool.h"
 #include "storage/fs.h"
 
 namespace kz::server {
@@ -38,6 +39,8 @@ class BrokerPages {
     net::KafkaLink& link;
     std::vector<net::Reactor*> network;  // threads of clients
     net::Reactor& control;
+    std::vector<const storage::DiskPool*> pools;  // that requests wait for
+    const storage::DiskPool& orders;              // applies the controller's requests
   };
   void attach(Parts parts);
   // It hands over its partitions, and is not ready any more.

@@ -54,6 +54,7 @@ class BrokerPeers {
   // From start() to stop().
   broker::IsrChanges* isr_changes() const { return isr_changes_.get(); }
   broker::LogDirMoves* log_dir_moves() const { return log_dir_moves_.get(); }
+  net::Reactor& reactor() { return reactor_; }  // of the replica fetchers
   // Before the controller is asked to let this broker go.
   void leave();
   // The ends of partitions that another broker leads, as consumers see them; empty when it does not answer. Any thread;

@@ -198,6 +198,7 @@ BrokerStorage::BrokerStorage(std::unique_ptr<Impl> impl) : impl_(std::move(impl)
 BrokerStorage::~BrokerStorage() = default;
 
 LogStore& BrokerStorage::logs() { return impl_->logs_; }
+std::vector<const storage::DiskPool*> BrokerStorage::pools() const { return impl_->logs_.pools(); }
 std::string BrokerStorage::session_file() const { return impl_->config_.data_dirs.front() + "/" + kSessionFile; }
 std::string BrokerStorage::lock_identity() const { return impl_->logs_.lock_identity(); }
 bool BrokerStorage::was_clean() const { return impl_->logs_.was_clean(); }

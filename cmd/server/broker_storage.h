@@ -6,10 +6,12 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "core/base/executor.h"
 #include "core/config/dynamic_config.h"
 #include "core/ports_log.h"
+#include "storage/disk_pool.h"
 #include "storage/fs.h"
 
 namespace kz::server {
@@ -30,6 +32,8 @@ class BrokerStorage {
   // After load(): whether every directory was shut down cleanly, and which logs the checkpoints list but are gone.
   bool was_clean() const;
   const std::set<TopicPartition>& vanished_logs() const;
+  // The disk threads that appends depend on. After load(), until stop().
+  std::vector<const storage::DiskPool*> pools() const;
 
   // What meta.properties says against ZooKeeper and the configuration; the stored broker id, -1 when there is none.
   std::expected<BrokerId, std::string> check_identity(const std::string& cluster_id, BrokerId configured);

@@ -352,6 +352,14 @@ void LogManager::write_checkpoints(CheckpointKind kind) {
   remove_due(wall_ms());
 }
 
+std::vector<const DiskPool*> LogManager::pools() const {
+  std::vector<const DiskPool*> out;
+  for (const auto& d : directories_) {
+    if (d->pool) out.insert(out.end(), {d->pool.get(), d->slow_lane.get()});
+  }
+  return out;
+}
+
 void LogManager::drain() {
   {
     std::lock_guard lock(submit_mutex_);

@@ -55,6 +55,8 @@ class LogManager final : public LogStore {
   // Waits for what logs are doing on disk threads, and these take no more: what comes later runs in its caller's
   // thread, and no log changes its directory.
   void drain();
+  // The disk threads of all directories; they live as long as this object.
+  std::vector<const DiskPool*> pools() const;
 
   std::shared_ptr<PartitionLog> find(const TopicPartition& tp) const override;
   std::shared_ptr<Log> find_log(const TopicPartition& tp) const;
