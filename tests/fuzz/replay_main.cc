@@ -1,5 +1,6 @@
 // Runs a fuzz entry without libFuzzer: over its corpus, then over seeded mutations of it. What a fuzzer once found
-// stays found, under every compiler and sanitizer. usage: replay_X [FILE-OR-DIRECTORY]...
+// stays found, under every compiler and sanitizer.
+// usage: replay_X [--mutations COUNT] [--seed NUMBER] [FILE-OR-DIRECTORY]...
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
@@ -102,8 +103,13 @@ int main(int argc, char** argv) {
     std::ifstream in(path, std::ios::binary);
     inputs.emplace_back(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
   };
+  int mutations = 20000, seed = 1;
   for (int i = 1; i < argc; ++i) {
     const std::string arg = argv[i];
+    if ((arg == "--mutations" || arg == "--seed") && i + 1 < argc) {
+      (arg == "--seed" ? seed : mutations) = std::stoi(argv[++i]);
+      continue;
+    }
     if ((arg == "--golden-requests" || arg == "--golden-responses") && i + 1 < argc) {
       add_golden(argv[++i], arg == "--golden-responses", inputs);
       continue;
@@ -119,12 +125,11 @@ int main(int argc, char** argv) {
     for (const auto& file : files) add(file);
   }
   for (const Input& input : inputs) LLVMFuzzerTestOneInput(input.data(), input.size());
-  kz::Rng rng(1);
-  constexpr int kMutations = 20000;
-  for (int i = 0; i < kMutations; ++i) {
+  kz::Rng rng(static_cast<uint64_t>(seed));
+  for (int i = 0; i < mutations; ++i) {
     const Input input = mutate(rng, inputs);
     LLVMFuzzerTestOneInput(input.data(), input.size());
   }
-  std::printf("%zu inputs and %d mutations: no finding\n", inputs.size(), kMutations);
+  std::printf("%zu inputs and %d mutations: no finding\n", inputs.size(), mutations);
   return 0;
 }

@@ -3,8 +3,8 @@
 // KZ_REQUEST_SEED is the first seed and KZ_REQUEST_SEEDS their number; KZ_REQUEST_TRACE=1 prints what is sent.
 #include <cstdlib>
 
-#include "core/kafka/api.h"
 #include "tests/unit/broker/member_node.h"
+#include "tests/unit/broker/random/any_message.h"
 #include "tests/unit/broker/random/likely_values.h"
 
 namespace kz::broker::test {
@@ -13,38 +13,6 @@ namespace {
 uint64_t number_in_environment(const char* name, uint64_t otherwise) {
   const char* const given = std::getenv(name);
   return given ? std::strtoull(given, nullptr, 10) : otherwise;
-}
-
-struct AnyMessage {
-  const kafka::schema::Message* schema;
-  void* (*make)();
-  void (*destroy)(void*);
-
-  template <class M>
-  static AnyMessage of() {
-    return {&kafka::schema_of<M>(), []() -> void* { return new M; }, [](void* m) { delete static_cast<M*>(m); }};
-  }
-  std::unique_ptr<std::byte, void (*)(void*)> value() const { return {static_cast<std::byte*>(make()), destroy}; }
-};
-struct ApiAtVersion {
-  AnyMessage request, response;
-  int16_t version = 0;
-};
-
-std::vector<ApiAtVersion> shuffled_apis(Rng& rng) {
-  const ApiAtVersion apis[] = {
-#define X(key, name, ...) {AnyMessage::of<kafka::name##Request>(), AnyMessage::of<kafka::name##Response>()},
-      KZ_KAFKA_API_TABLE(X)
-#undef X
-  };
-  std::vector<ApiAtVersion> out;
-  for (ApiAtVersion api : apis) {
-    for (; api.request.schema->has(api.version); ++api.version) {
-      out.push_back(api);
-      std::swap(out.back(), out[rng.below(out.size())]);
-    }
-  }
-  return out;
 }
 
 // Records, a group with a member, and an open transaction.
