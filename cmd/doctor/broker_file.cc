@@ -12,6 +12,7 @@
 #include "core/zk/path.h"
 #include "storage/fs.h"
 #include "storage/kafka/names.h"
+#include "storage/kafka/set_aside.h"
 
 namespace kz::cmd {
 namespace {
@@ -23,10 +24,13 @@ LogDirFacts ask_log_dir(const std::string& path) {
   LogDirFacts facts;
   static_cast<DirectoryFacts&>(facts) = ask_directory(path);
   facts.in_use = is_locked(path + "/" + storage::kLockName);
-  if (const auto names = fs.list(path)) {
-    facts.has_logs = std::any_of(names->begin(), names->end(), [](const std::string& n) {
-      return storage::parse_partition_directory(n).has_value();
-    });
+  for (const std::string& name : fs.list(path).value_or(std::vector<std::string>())) {
+    if (!storage::parse_partition_directory(name)) continue;
+    facts.has_logs = true;
+    const std::string partition = path + "/" + name + "/";
+    for (const std::string& entry : fs.list(partition).value_or(std::vector<std::string>())) {
+      if (entry.starts_with(storage::kSetAsideOffsetsPrefix)) facts.set_aside.push_back(partition + entry);
+    }
   }
   facts.clean = fs.exists(path + "/" + storage::kCleanShutdownName);
   return facts;

@@ -18,7 +18,8 @@ namespace kz::cmd {
 struct LogDirFacts : DirectoryFacts {
   bool in_use = false;  // a broker runs on it
   bool has_logs = false;
-  bool clean = false;  // the last stop was
+  bool clean = false;                  // the last stop was
+  std::vector<std::string> set_aside;  // directories with committed records that a leader lost
 };
 // What ZooKeeper holds at the broker's chroot.
 struct RegistryFacts {

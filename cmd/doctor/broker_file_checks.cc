@@ -20,6 +20,11 @@ void check_dirs(const BrokerFileFacts& facts, Findings& out) {
                      "the broker was not shut down cleanly: its next start checks the logs first",
                      "let it finish; a liveness probe that restarts it meanwhile makes it begin anew"});
     }
+    for (const std::string& path : dir.set_aside) {
+      out.push_back({Level::kWarning, path, "holds committed records that the partition's leader lost",
+                     "read them with `kz dump-log --print-data-log --files`, produce what you need again, then delete "
+                     "the directory"});
+    }
   }
 }
 
