@@ -247,6 +247,33 @@ def test_others_are_served_during_large_decompression(broker):
     assert not select.select([attacker], [], [], 0)[0]
 
 
+@needs_memory_limit
+def test_replication_continues_during_attacks(kz, dev, broker, tmp_path):
+    properties = tmp_path / "follower.properties"
+    properties.write_text(f"broker.id=1\nzookeeper.connect={dev.zookeeper}/{tmp_path.name}\nlog.dirs={tmp_path}/follower\n"
+                          f"listeners=PLAINTEXT://127.0.0.1:{kzlib.free_port()}\n")
+    follower = kzlib.Process([kz, "kafka-server-start", properties], tmp_path / "follower.log")
+    broker.callback(follower.kill)
+    kzlib.wait_for("the follower", lambda: len(broker.client.ask("Metadata", 1, Topics=[])["Brokers"]) == 2)
+    kzlib.run(kz, "topics", "--bootstrap-server", f"127.0.0.1:{broker.port}", "--create", "--topic", "replicated",
+              "--replica-assignment", "0:1", "--config", "min.insync.replicas=2", check=0)
+    for _ in range(40):
+        assert broker.produce(record(bytes(250_000))) == 0
+    attacks = [
+        (25, request("Fetch", 3, **fetch_of()), None),
+        (12, request("Metadata", 1, Topics=[{"Name": f"{i:032000}"} for i in range(600)]), None),
+        (4, request("Fetch", 4, padding=45 * MIB, **fetch_of(40, MaxWaitMs=2**31 - 1, MinBytes=2**30)), None),
+        (200, struct.pack(">i", 500_000) + b"\0", broker.sasl_port),
+        (2, request("Produce", 7, **produce_of(zeros(100), copies=100)), None),
+    ]
+    for connections, data, port in attacks:
+        for _ in range(connections):
+            broker.send(data, port)
+        response = broker.client.ask("Produce", 7, **produce_of(record(bytes(300_000)), acks=-1, topic="replicated"))
+        assert response["Responses"][0]["PartitionResponses"][0]["ErrorCode"] == 0
+    assert "Cannot fetch from broker 0" not in follower.output()
+
+
 def test_decompression_per_request_is_bounded(broker):
     codes = broker.client.ask("Produce", 7, **produce_of(zeros(100), copies=25))["Responses"][0]["PartitionResponses"]
     assert [p["ErrorCode"] for p in codes] == [0] * 22 + [10] * 3  # MESSAGE_TOO_LARGE
