@@ -51,9 +51,9 @@ endif()
 set(KZ_HOT "core/(base|bytes|broker/replica|client|kafka|kafka/record|kafka/schema|log|zab|zk)/[^/]+"
     "(net|storage|storage/kafka|storage/zk)/[^/]+" "core/broker/api/(fetch|list_groups|list_offsets|metadata|offset_commit|offset_fetch|produce|table)"
     "core/broker/group/coordinator_overview" "storage/kafka/dump/batch_text" "cmd/kafka/groups/(group_lag|offset_table)")
-set(KZ_HOT_BUT "core/base/(java_regex|json_fields|properties)"
+set(KZ_HOT_BUT "core/base/(java_regex.*|json_fields|properties|unicode)"
     "core/client/(admin.*|broker_release|consumer_positions|controllers|find_coordinator|group_member.*|peer_.*|sasl_login|transactions|zk_.*)"
-    "core/zk/(admin_commands|.*config.*|digest_md5|four_letter|jaas|jackson|jvm_flags|monitor|pipeline_info)"
+    "core/zk/(admin_commands|.*config.*|digest_md5|four_letter|jaas|jackson|jvm_flags|monitor|pipeline_info|secrets)"
     "core/broker/replica/(isr_changes|isr_in_zookeeper|log_dir_moves|replication)"
     "net/(address_listeners|election_guests|http_.*|lookup|quorum_.*|tls_context|tls_handshake)")
 include(tests/tools/units.cmake)

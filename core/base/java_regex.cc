@@ -3,70 +3,36 @@
 
 #include <boost/regex.hpp>
 
+#include "core/base/java_regex_syntax.h"
+#include "core/base/unicode.h"
+
 namespace kz {
 namespace {
 
-// What means something else in Java: a character class within a class, or an intersection of two.
-std::string unsupported(const std::string& text) {
-  bool quoted = false;
-  size_t class_from = std::string::npos;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '\\') {
-      if (i + 1 < text.size() && text[i + 1] == 'Q') quoted = true;
-      if (i + 1 < text.size() && text[i + 1] == 'E') quoted = false;
-      ++i;
-      continue;
-    }
-    if (quoted) continue;
-    if (class_from == std::string::npos) {
-      if (text[i] != '[') continue;
-      class_from = i;
-      if (i + 1 < text.size() && text[i + 1] == '^') ++i;
-      continue;
-    }
-    if (text[i] == '&' && i + 1 < text.size() && text[i + 1] == '&') return "&& in a character class is not supported";
-    if (text[i] == '[') return "a character class within a class is not supported";
-    if (text[i] == ']') class_from = std::string::npos;
-  }
-  return {};
+static_assert(sizeof(wchar_t) == sizeof(char32_t), "Boost.Regex matches code points as wchar_t");
+
+std::wstring wide(std::u32string_view text) { return {text.begin(), text.end()}; }
+std::wstring wide(std::string_view text) { return wide(decode_utf8(text)); }
+std::string narrow(std::wstring::const_iterator from, std::wstring::const_iterator to) {
+  return encode_utf8(std::u32string(from, to));
 }
 
-}  // namespace
-
-struct JavaRegex::Impl {
-  boost::regex regex;
-};
-
-std::expected<JavaRegex, std::string> JavaRegex::compile(const std::string& text) {
-  if (std::string why = unsupported(text); !why.empty()) return std::unexpected(std::move(why));
-  try {
-    return JavaRegex(std::make_shared<const Impl>(Impl{boost::regex(text, boost::regex::perl)}));
-  } catch (const boost::regex_error& e) {
-    std::string why = e.what();
-    return std::unexpected(why.substr(0, why.find("  The error occurred")));
-  }
-}
-
-bool JavaRegex::matches(const std::string& text) const {
-  try {
-    return boost::regex_match(text, impl_->regex);
-  } catch (const std::exception&) {  // the engine gave up: the expression takes exponential time
-    return false;
-  }
-}
-
-std::optional<std::string> JavaRegex::replace(const std::string& text, const std::string& replacement) const {
-  boost::smatch found;
-  try {
-    if (!boost::regex_match(text, found, impl_->regex)) return std::nullopt;
-  } catch (const std::exception&) {  // as above
-    return std::nullopt;
-  }
+// The replacement with the groups of one match put into it.
+std::string substitute(std::string_view replacement, const boost::wsmatch& found) {
   std::string out;
+  const auto append = [&out](const boost::wssub_match& group) {
+    if (group.matched) out += narrow(group.first, group.second);
+  };
   for (size_t i = 0; i < replacement.size(); ++i) {
     const char c = replacement[i];
     if (c == '\\' && i + 1 < replacement.size()) {
       out += replacement[++i];
+      continue;
+    }
+    if (const size_t end = replacement.find('}', i);
+        replacement.substr(i).starts_with("${") && end != replacement.npos) {
+      append(found[wide(replacement.substr(i + 2, end - i - 2))]);
+      i = end;
       continue;
     }
     // As many digits as still name a group.
@@ -82,28 +48,85 @@ std::optional<std::string> JavaRegex::replace(const std::string& text, const std
     if (digits == 0) {
       out += c;
     } else {
-      out += found[static_cast<int>(group)].str();
+      append(found[static_cast<int>(group)]);
       i += digits;
     }
   }
   return out;
 }
 
-std::vector<std::string_view> JavaRegex::split(std::string_view text) const {
-  std::vector<std::string_view> parts;
-  const char* from = text.data();
-  const char* const end = from + text.size();
+// Calls `visit` for each match, as repeated calls of Matcher.find: after an empty match the search moves on by one.
+template <class Visit>
+void each_match(const std::wstring& text, const boost::wregex& regex, Visit visit) {
+  boost::wsmatch found;
+  for (auto from = text.begin();
+       boost::regex_search(from, text.end(), found, regex, boost::match_default, text.begin());) {
+    visit(found);
+    from = found[0].second;
+    if (found[0].first != from) continue;
+    if (from == text.end()) return;
+    ++from;
+  }
+}
+
+}  // namespace
+
+struct JavaRegex::Impl {
+  boost::wregex regex;
+};
+
+std::expected<JavaRegex, std::string> JavaRegex::compile(const std::string& text) {
+  const auto translated = translate_java_regex(text);
+  if (!translated) return std::unexpected(translated.error());
   try {
-    for (boost::cregex_iterator match(from, end, impl_->regex), none; match != none; ++match) {
-      const auto& found = (*match)[0];
-      if (found.second == text.data()) continue;  // nothing, found in front of everything
-      parts.emplace_back(from, found.first);
-      from = found.second;
-    }
+    constexpr auto kSyntax = boost::regex::perl | boost::regex::no_mod_m | boost::regex::no_mod_s;
+    return JavaRegex(std::make_shared<const Impl>(Impl{boost::wregex(wide(*translated), kSyntax)}));
+  } catch (const boost::regex_error& e) {
+    std::string why = e.what();
+    return std::unexpected(why.substr(0, why.find("  The error occurred")));
+  }
+}
+
+bool JavaRegex::matches(const std::string& text) const {
+  try {
+    return boost::regex_match(wide(text), impl_->regex);
+  } catch (const std::exception&) {  // the engine gave up: the expression takes exponential time
+    return false;
+  }
+}
+
+std::optional<std::string> JavaRegex::replace(const std::string& text, const std::string& replacement) const {
+  if (!matches(text)) return std::nullopt;
+  const std::wstring whole = wide(text);
+  auto from = whole.begin();
+  std::string out;
+  try {
+    each_match(whole, impl_->regex, [&](const boost::wsmatch& found) {
+      out += narrow(from, found[0].first) + substitute(replacement, found);
+      from = found[0].second;
+    });
+  } catch (const std::exception&) {  // as above
+    return std::nullopt;
+  }
+  return out + narrow(from, whole.end());
+}
+
+std::vector<std::string_view> JavaRegex::split(std::string_view text) const {
+  const std::wstring whole = wide(text);
+  std::vector<std::string_view> parts;
+  std::string_view rest = text;
+  auto from = whole.begin();
+  try {
+    each_match(whole, impl_->regex, [&](const boost::wsmatch& found) {
+      if (found[0].second == whole.begin()) return;  // nothing, found in front of everything
+      parts.push_back(rest.substr(0, narrow(from, found[0].first).size()));
+      rest.remove_prefix(parts.back().size() + narrow(found[0].first, found[0].second).size());
+      from = found[0].second;
+    });
   } catch (const std::exception&) {  // as above: the rest is one part
   }
   if (parts.empty()) return {text};
-  parts.emplace_back(from, end);
+  parts.push_back(rest);
   while (!parts.empty() && parts.back().empty()) parts.pop_back();
   return parts;
 }

@@ -1,7 +1,5 @@
-// JavaRegex: regular expressions of options and configurations as java.util.regex reads them. The engine is Boost.Regex
-// in its Perl syntax, which shares lookaround, possessive and lazy quantifiers, \Q..\E, inline flags, named groups,
-// back references and \p{Alpha} and its like with Java; what it would read otherwise (&& and nested classes) is refused
-// by name.
+// JavaRegex: regular expressions of options and configurations as java.util.regex reads them, over UTF-8 text. The
+// engine is Boost.Regex; core/base/java_regex_syntax.h translates the pattern and rejects what Boost would misread.
 #pragma once
 #include <expected>
 #include <memory>
@@ -18,8 +16,8 @@ class JavaRegex {
   static std::expected<JavaRegex, std::string> compile(const std::string& text);
   // The whole text, as Matcher.matches.
   bool matches(const std::string& text) const;
-  // If the whole text matches: with the groups put into the replacement, as String.replaceAll. $1 is a group; a $ of a
-  // group that is not there, and what follows a backslash, stand for themselves.
+  // If the whole text matches: with the groups put into the replacement, as String.replaceAll. $1 and ${name} are
+  // groups; a $ of a group that is not there, and what follows a backslash, stand for themselves.
   std::optional<std::string> replace(const std::string& text, const std::string& replacement) const;
   // What stands between the matches, as Pattern.split: empty parts at the end are left out. Views into text.
   std::vector<std::string_view> split(std::string_view text) const;

@@ -4,22 +4,20 @@
 #include <cstdint>
 #include <set>
 
+#include "core/base/unicode.h"
+#include "core/base/utf8.h"
+
 namespace kz {
 namespace {
 
 bool blank(char c) { return c == ' ' || c == '\t' || c == '\f'; }
 
-void put_utf8(std::string& out, uint32_t c) {
-  if (c < 0x80) {
-    out += static_cast<char>(c);
-  } else if (c < 0x800) {
-    out += static_cast<char>(0xc0 | (c >> 6));
-    out += static_cast<char>(0x80 | (c & 0x3f));
-  } else {
-    out += static_cast<char>(0xe0 | (c >> 12));
-    out += static_cast<char>(0x80 | ((c >> 6) & 0x3f));
-    out += static_cast<char>(0x80 | (c & 0x3f));
-  }
+// Java reads ISO-8859-1, and editors write UTF-8: bytes that are not UTF-8 are taken as the former.
+std::string latin1_to_utf8(std::string text) {
+  if (std::string unused; !repair_utf8(text, unused)) return text;
+  std::string out;
+  for (const char c : text) append_utf8(out, static_cast<unsigned char>(c));
+  return out;
 }
 
 // Joins continued lines; white space that starts a continuation is dropped. Returns false at the end of the text.
@@ -53,6 +51,8 @@ bool next_logical_line(std::string_view text, size_t& pos, int& line, std::strin
 
 Result<std::string> unescape(std::string_view in, int line) {
   std::string out;
+  uint32_t high_surrogate = 0;
+  size_t high_end = 0;  // the size of `out` behind it
   for (size_t i = 0; i < in.size(); ++i) {
     if (in[i] != '\\' || i + 1 == in.size()) {
       out += in[i];
@@ -82,7 +82,13 @@ Result<std::string> unescape(std::string_view in, int line) {
           if (digit < 0) return fail(Errc::kMalformed, "bad \\u escape", line);
           value = value * 16 + static_cast<uint32_t>(digit);
         }
-        put_utf8(out, value);
+        if (value >> 10 == 0xDC00 >> 10 && high_surrogate != 0 && high_end == out.size()) {
+          out.resize(out.size() - 3);
+          value = 0x10000 + ((high_surrogate & 0x3FF) << 10 | (value & 0x3FF));
+        }
+        append_utf8(out, value);
+        high_surrogate = value >> 10 == 0xD800 >> 10 ? value : 0;
+        high_end = out.size();
         break;
       }
       default:
@@ -101,6 +107,7 @@ Result<std::vector<Property>> parse_properties(std::string_view text) {
   int line = 1;
   int first = 1;
   while (next_logical_line(text, pos, line, logical, first)) {
+    logical = latin1_to_utf8(std::move(logical));
     size_t key_end = 0;
     while (key_end < logical.size() && !blank(logical[key_end]) && logical[key_end] != '=' && logical[key_end] != ':') {
       key_end += logical[key_end] == '\\' && key_end + 1 < logical.size() ? 2 : 1;

@@ -4,6 +4,7 @@
 
 #include "core/base/java_regex.h"
 #include "core/base/text.h"
+#include "core/base/unicode.h"
 
 namespace kz::broker {
 
@@ -29,6 +30,18 @@ std::optional<std::string> up_to_slash(std::string_view& text) {
   return std::nullopt;
 }
 
+// A $ that is neither escaped nor a reference to a group. With it Java fails for every name that the rule matches.
+bool has_stray_dollar(const std::string& replacement) {
+  for (size_t i = 0; i < replacement.size(); ++i) {
+    if (replacement[i] == '\\') {
+      ++i;
+    } else if (replacement[i] == '$' && !std::string_view("0123456789{").contains(replacement[i + 1])) {
+      return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 struct PrincipalMapper::Rules {
@@ -50,7 +63,7 @@ std::expected<PrincipalMapper, std::string> PrincipalMapper::parse(std::string_v
       text.remove_prefix(5);
       const auto pattern = up_to_slash(text);
       auto replacement = pattern ? up_to_slash(text) : std::nullopt;
-      if (!replacement) return refuse(whole);
+      if (!replacement || has_stray_dollar(*replacement)) return refuse(whole);
       auto compiled = JavaRegex::compile(*pattern);
       if (!compiled) return std::unexpected("ssl.principal.mapping.rules: " + *pattern + ": " + compiled.error());
       rule.pattern = std::move(*compiled);
@@ -75,8 +88,8 @@ std::optional<std::string> PrincipalMapper::map(const std::string& name) const {
     if (!rule.pattern) return name;
     auto mapped = rule.pattern->replace(name, rule.replacement);
     if (!mapped) continue;
-    if (rule.letters == 'L') return lower(*mapped);
-    if (rule.letters == 'U') return upper(*mapped);
+    if (rule.letters == 'L') return to_lower_case(*mapped);
+    if (rule.letters == 'U') return to_upper_case(*mapped);
     return mapped;
   }
   return std::nullopt;
