@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -50,7 +51,8 @@ struct ConnectionInfo {
   uint16_t client_port = 0;
   std::string listener;                // "PLAINTEXT", as in listeners=
   std::string protocol = "PLAINTEXT";  // what the listener speaks: listener.security.protocol.map
-  std::string certificate_name{};      // the client's, an X.500 name; empty: it has shown none
+  // The X.500 subject of the client's certificate, which may be empty; null: it has shown no certificate.
+  std::optional<std::string> certificate_name{};
 };
 
 // Which memory budget a connection uses. The budgets are separate, so that no class can starve another.

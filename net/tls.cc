@@ -7,6 +7,8 @@
 #include <array>
 #include <cstring>
 
+#include "core/tls/certificate_rules.h"
+
 namespace kz::net {
 namespace {
 
@@ -39,7 +41,7 @@ TlsTransport::TlsTransport(const TlsContext& context, int fd) : socket_(fd), ssl
 
 // OpenSSL forgets the certificate that it refuses.
 int TlsTransport::note_refused(int accepted, X509_STORE_CTX* chain) {
-  if (accepted == 1) return 1;
+  if (TlsContext::verify(accepted, chain) == 1) return 1;
   const int index = SSL_get_ex_data_X509_STORE_CTX_idx();
   auto* const self =
       static_cast<TlsTransport*>(SSL_get_app_data(static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, index))));
@@ -58,8 +60,7 @@ Error TlsTransport::error_of(int why) {
     const int reason = ERR_GET_REASON(code);
     const long verdict = SSL_get_verify_result(ssl_);
     const char* text = ERR_reason_error_string(code);
-    if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED && verdict != X509_V_OK)
-      text = X509_verify_cert_error_string(verdict);
+    if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED && verdict != X509_V_OK) text = tls::verify_error_text(verdict);
     if (reason == SSL_R_WRONG_VERSION_NUMBER || reason == SSL_R_HTTP_REQUEST || reason == SSL_R_HTTPS_PROXY_REQUEST) {
       text = kNoTls;
     }

@@ -27,6 +27,10 @@ class TlsContext {
   // Reads the stores. The error is one line that names the key, its value and the remedy.
   static std::expected<std::shared_ptr<const TlsContext>, std::string> make(const tls::Settings& settings,
                                                                             TlsSide side);
+  // Applies to the contexts that are made from now on, in the whole process. Any thread.
+  static void set_jvm_defaults(tls::JvmDefaults defaults);
+  // The verify callback of every context.
+  static int verify(int accepted, X509_STORE_CTX* chain);
   ~TlsContext() { SSL_CTX_free(context_); }
   TlsContext(const TlsContext&) = delete;
   TlsContext& operator=(const TlsContext&) = delete;

@@ -5,9 +5,13 @@
 #include <openssl/x509v3.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 
+#include "core/base/guarded.h"
+#include "core/base/text.h"
+#include "core/tls/certificate_rules.h"
 #include "core/tls/key_store.h"
 #include "net/tls.h"
 
@@ -39,12 +43,20 @@ std::expected<std::string, std::string> read_file(const std::string& path) {
   return out;
 }
 
-std::expected<tls::KeyStore, std::string> load(const std::string& key, const tls::StoreSettings& store) {
+Guarded<tls::JvmDefaults>& jvm_defaults() {
+  static Guarded<tls::JvmDefaults> defaults;
+  return defaults;
+}
+
+// parse(content, type, password) reads the store. key: what names the store's location in messages.
+template <class Parse>
+auto load(const std::string& key, const tls::StoreSettings& store, Parse parse) -> decltype(parse(Bytes(), "", "")) {
   const auto failed = [&](const std::string& why) {
-    return std::unexpected(fmt::format("{}.location={}: {}", key, store.location, why));
+    return std::unexpected(
+        fmt::format("{}{}={}: {}", key, key.starts_with("-D") ? "" : ".location", store.location, why));
   };
   if (!store.pem.empty()) {
-    auto read = tls::read_key_store(as_bytes(store.pem), "PEM", store.password, store.key_password);
+    auto read = parse(as_bytes(store.pem), "PEM", store.password);
     if (!read) return std::unexpected(fmt::format("the PEM text of {}: {}", key, read.error()));
     return read;
   }
@@ -64,16 +76,71 @@ std::expected<tls::KeyStore, std::string> load(const std::string& key, const tls
   }
   const auto file = read_file(store.location);
   if (!file) return failed(file.error());
-  auto read = tls::read_key_store(as_bytes(*file), type, password, store.key_password);
+  auto read = parse(as_bytes(*file), type, password);
   if (!read) return failed(read.error());
   return read;
 }
 
 // What SSL_CTX_set_min_proto_version and its like take; 0: unknown.
 int version_of(std::string_view protocol) {
-  if (protocol == "TLSv1.3") return TLS1_3_VERSION;
-  if (protocol == "TLSv1.2" || protocol == "TLS") return TLS1_2_VERSION;
+  if (equals_ignore_case(protocol, "TLSv1.3")) return TLS1_3_VERSION;
+  if (equals_ignore_case(protocol, "TLSv1.2")) return TLS1_2_VERSION;
   return 0;
+}
+
+// Java knows these names and skips them: jdk.tls.disabledAlgorithms of Java 17.
+bool is_disabled_protocol(std::string_view name) {
+  return name == "TLSv1.1" || name == "TLSv1" || name == "SSLv3" || name == "SSLv2Hello";
+}
+bool is_disabled_suite(std::string_view name) {
+  constexpr std::string_view kParts[] = {"_RC4_", "_DES_", "_DES40_", "_3DES_", "_anon_", "_NULL_", "_ECDH_", "_SCSV"};
+  return std::ranges::any_of(kParts, [name](std::string_view part) { return name.contains(part); });
+}
+
+using KeyEntries = std::vector<tls::KeyEntry>;
+
+// Where an SSL_CTX holds the keys among which a client chooses. Connections may outlive the TlsContext.
+int client_keys_slot() {
+  static const int slot = SSL_CTX_get_ex_new_index(
+      0, nullptr, nullptr, nullptr,
+      [](void*, void* keys, CRYPTO_EX_DATA*, int, long, void*) { delete static_cast<KeyEntries*>(keys); });
+  return slot;
+}
+
+bool issued_by_one_of(const tls::KeyEntry& entry, const STACK_OF(X509_NAME) * authorities) {
+  for (const tls::Certificate& certificate : entry.chain) {
+    for (int i = 0; i < sk_X509_NAME_num(authorities); ++i) {
+      if (X509_NAME_cmp(X509_get_issuer_name(certificate.get()), sk_X509_NAME_value(authorities, i)) == 0) return true;
+    }
+  }
+  return false;
+}
+
+// Shows the first key that an authority named by the server has issued. Without one it shows the first key, so that the
+// server's log tells what is wrong with it.
+int choose_client_key(SSL* ssl, void* argument) {
+  const KeyEntries& keys = *static_cast<const KeyEntries*>(argument);
+  auto chosen =
+      std::ranges::find_if(keys, [ssl](const auto& key) { return issued_by_one_of(key, SSL_get0_peer_CA_list(ssl)); });
+  if (chosen == keys.end()) chosen = keys.begin();
+  SSL_certs_clear(ssl);
+  if (SSL_use_cert_and_key(ssl, chosen->chain[0].get(), chosen->key.get(), nullptr, 1) != 1) return 0;
+  for (size_t i = 1; i < chosen->chain.size(); ++i) SSL_add1_chain_cert(ssl, chosen->chain[i].get());
+  return 1;
+}
+
+// Replaces the context's key of the same type. The error is one line.
+std::expected<void, std::string> use_key(SSL_CTX* context, const tls::KeyEntry& entry) {
+  bool usable = SSL_CTX_use_certificate(context, entry.chain[0].get()) == 1 &&
+                SSL_CTX_use_PrivateKey(context, entry.key.get()) == 1 && SSL_CTX_clear_chain_certs(context) == 1;
+  for (size_t i = 1; usable && i < entry.chain.size(); ++i)
+    usable = SSL_CTX_add1_chain_cert(context, entry.chain[i].get()) == 1;
+  if (usable) return {};
+  const unsigned long error = ERR_peek_last_error();
+  if (ERR_GET_REASON(error) == SSL_R_CA_MD_TOO_WEAK)
+    return std::unexpected(tls::verify_error_text(X509_V_ERR_CA_MD_TOO_WEAK));
+  const char* const why = ERR_reason_error_string(error);
+  return std::unexpected(why ? why : "unusable key");
 }
 
 }  // namespace
@@ -89,6 +156,7 @@ TlsContext::TlsContext(tls::Settings settings, TlsSide side)
   SSL_CTX_set_options(context_, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE);
   // Java's limits on keys and signatures, which Debian's default goes beyond.
   SSL_CTX_set_security_level(context_, 1);
+  SSL_CTX_set_dh_auto(context_, 1);  // for TLS_DHE_* suites, if they are listed
   // Clients that resume name no session of ours: each connection shows its certificate.
   SSL_CTX_set_session_cache_mode(context_, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context_, 0);
@@ -97,6 +165,8 @@ TlsContext::TlsContext(tls::Settings settings, TlsSide side)
 
 std::expected<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(const tls::Settings& settings,
                                                                                TlsSide side) {
+  std::string unsupported = jvm_defaults().with([](const tls::JvmDefaults& jvm) { return jvm.unsupported; });
+  if (!unsupported.empty()) return std::unexpected(std::move(unsupported));
   std::shared_ptr<TlsContext> made(new TlsContext(settings, side));
   for (const auto step :
        {&TlsContext::set_protocols, &TlsContext::set_ciphers, &TlsContext::set_key, &TlsContext::set_trust}) {
@@ -115,19 +185,27 @@ std::expected<void, std::string> TlsContext::set_protocols() {
   const auto unknown = [this](const char* key, const std::string& value) {
     return std::unexpected(fmt::format("{}{}={}: it is TLSv1.2 or TLSv1.3", settings_.prefix, key, value));
   };
+  // The names of Java's SSLContext only choose the default for the enabled protocols.
   const int protocol = version_of(settings_.protocol);
-  if (protocol == 0) return unknown(settings_.names.protocol, settings_.protocol);
-  int least = protocol, most = protocol;
-  // Java's client with TLSv1.3 speaks the one before as well.
-  if (side_ == TlsSide::kClient) least = TLS1_2_VERSION;
-  for (size_t i = 0; i < settings_.enabled_protocols.size(); ++i) {
-    const int version = version_of(settings_.enabled_protocols[i]);
-    // Off in Java, too, since 11.0.11.
-    if (settings_.enabled_protocols[i] == "TLSv1" || settings_.enabled_protocols[i] == "TLSv1.1") continue;
-    if (version == 0) return unknown(settings_.names.enabled_protocols, settings_.enabled_protocols[i]);
-    least = i == 0 ? version : std::min(least, version);
-    most = i == 0 ? version : std::max(most, version);
+  const bool all = equals_ignore_case(settings_.protocol, "TLS") || equals_ignore_case(settings_.protocol, "SSL");
+  const bool listed = !settings_.enabled_protocols.empty();
+  if (protocol == 0 && !all && !(listed && is_disabled_protocol(settings_.protocol))) {
+    return unknown(settings_.names.protocol, settings_.protocol);
   }
+  // Java's client with TLSv1.3 speaks the one before as well.
+  int least = all || side_ == TlsSide::kClient ? TLS1_2_VERSION : protocol, most = all ? TLS1_3_VERSION : protocol;
+  if (listed) {
+    least = TLS1_3_VERSION;
+    most = 0;
+  }
+  for (const std::string& name : settings_.enabled_protocols) {
+    if (is_disabled_protocol(name)) continue;
+    const int version = version_of(name);
+    if (version == 0) return unknown(settings_.names.enabled_protocols, name);
+    least = std::min(least, version);
+    most = std::max(most, version);
+  }
+  if (most == 0) return unknown(settings_.names.enabled_protocols, settings_.enabled_protocols[0]);
   SSL_CTX_set_min_proto_version(context_, least);
   SSL_CTX_set_max_proto_version(context_, most);
   return {};
@@ -136,6 +214,7 @@ std::expected<void, std::string> TlsContext::set_protocols() {
 std::expected<void, std::string> TlsContext::set_ciphers() {
   std::string before, since_13;
   for (const std::string& name : settings_.cipher_suites) {
+    if (is_disabled_suite(name)) continue;
     // Java's older names begin with SSL_.
     const std::string standard = name.starts_with("SSL_") ? "TLS_" + name.substr(4) : name;
     const std::string ours = OPENSSL_cipher_name(standard.c_str());
@@ -151,6 +230,10 @@ std::expected<void, std::string> TlsContext::set_ciphers() {
   if (settings_.cipher_suites.empty()) {
     before = kDefaultCiphers;
     since_13 = kDefaultSuites;
+  }
+  if (before.empty() && since_13.empty()) {
+    return std::unexpected(settings_.prefix + settings_.names.cipher_suites +
+                           ": all are obsolete and disabled, as in Java");
   }
   // As in Java, a version of which no suite is listed is not spoken.
   if (before.empty()) SSL_CTX_set_min_proto_version(context_, TLS1_3_VERSION);
@@ -173,45 +256,50 @@ std::expected<void, std::string> TlsContext::set_key() {
     if (side_ == TlsSide::kClient) return {};
     return std::unexpected(name + ".location is not set: a TLS port needs a key and its certificate");
   }
-  auto store = load(name, settings_.key_store);
-  if (!store) return std::unexpected(std::move(store.error()));
-  if (!store->key || store->chain.empty()) {
-    return std::unexpected(
-        fmt::format("{}.location={}: no private key with its certificate in it", name, settings_.key_store.location));
+  const auto parse = [this](Bytes content, std::string_view type, const std::string& password) {
+    return tls::read_key_store(content, type, password, settings_.key_store.key_password);
+  };
+  KZ_TRY(KeyEntries keys, load(name, settings_.key_store, parse));
+  const auto failed = [&](std::string_view why) {
+    if (!settings_.key_store.pem.empty()) return std::unexpected(fmt::format("the PEM text of {}: {}", name, why));
+    return std::unexpected(fmt::format("{}.location={}: {}", name, settings_.key_store.location, why));
+  };
+  if (keys.empty()) return failed("no private key with its certificate in it");
+  // Backwards, so that the first key of each type remains. A server chooses among the types by the client's algorithms.
+  for (auto entry = keys.rbegin(); entry != keys.rend(); ++entry) {
+    if (const auto used = use_key(context_, *entry); !used) return failed(used.error());
   }
-  if (SSL_CTX_use_certificate(context_, store->chain[0].get()) != 1 ||
-      SSL_CTX_use_PrivateKey(context_, store->key.get()) != 1) {
-    const char* why = ERR_reason_error_string(ERR_peek_last_error());
-    return std::unexpected(
-        fmt::format("{}.location={}: {}", name, settings_.key_store.location, why ? why : "unusable key"));
+  if (side_ == TlsSide::kClient && keys.size() > 1) {
+    auto* const held = new KeyEntries(std::move(keys));
+    SSL_CTX_set_ex_data(context_, client_keys_slot(), held);
+    SSL_CTX_set_cert_cb(context_, &choose_client_key, held);
   }
-  for (size_t i = 1; i < store->chain.size(); ++i) SSL_CTX_add1_chain_cert(context_, store->chain[i].get());
   return {};
 }
 
+void TlsContext::set_jvm_defaults(tls::JvmDefaults defaults) {
+  jvm_defaults().with([&](tls::JvmDefaults& jvm) { jvm = std::move(defaults); });
+}
+
+int TlsContext::verify(int accepted, X509_STORE_CTX* chain) {
+  const auto* const ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  const SSL_CIPHER* const cipher = SSL_is_server(ssl) ? nullptr : SSL_get_pending_cipher(ssl);
+  return tls::apply_java_usage_rules(accepted == 1, chain, cipher && SSL_CIPHER_get_kx_nid(cipher) == NID_kx_rsa);
+}
+
 std::expected<void, std::string> TlsContext::set_trust() {
-  const std::string name = settings_.prefix + settings_.names.trust_store;
-  if (!settings_.trust_store.given()) {
+  const bool own = settings_.trust_store.given();
+  const std::string name = own ? settings_.prefix + settings_.names.trust_store : "-Djavax.net.ssl.trustStore";
+  const tls::StoreSettings store =
+      own ? settings_.trust_store : jvm_defaults().with([](const tls::JvmDefaults& jvm) { return jvm.trust_store; });
+  if (!store.given()) {
     SSL_CTX_set_default_verify_paths(context_);  // those of the system, as Java takes its own
   } else {
-    const auto store = load(name, settings_.trust_store);
-    if (!store) return std::unexpected(store.error());
+    KZ_TRY(const auto certificates, load(name, store, tls::read_trust_store));
     X509_STORE* const trusted = SSL_CTX_get_cert_store(context_);
-    size_t count = 0;
-    // A certificate file with a key in it trusts all its certificates; of a key in its own formats Java trusts the
-    // first.
-    const bool pem = settings_.trust_store.type == "PEM" || tls::store_type(settings_.trust_store.location) == "PEM";
-    const std::span chain(store->chain);
-    for (const auto list : {std::span(store->others), pem || chain.empty() ? chain : chain.first(1)}) {
-      for (const auto& certificate : list) {
-        X509_STORE_add_cert(trusted, certificate.get());
-        ++count;
-        if (side_ == TlsSide::kServer) SSL_CTX_add_client_CA(context_, certificate.get());
-      }
-    }
-    if (count == 0) {
-      return std::unexpected(
-          fmt::format("{}.location={}: no trusted certificate in it", name, settings_.trust_store.location));
+    for (const tls::Certificate& certificate : certificates) {
+      X509_STORE_add_cert(trusted, certificate.get());
+      if (side_ == TlsSide::kServer) SSL_CTX_add_client_CA(context_, certificate.get());
     }
     // A certificate that is listed itself is trusted, whoever signed it.
     X509_STORE_set_flags(trusted, X509_V_FLAG_PARTIAL_CHAIN);
@@ -221,7 +309,7 @@ std::expected<void, std::string> TlsContext::set_trust() {
     if (settings_.client_auth == tls::ClientAuth::kNone) mode = SSL_VERIFY_NONE;
     if (settings_.client_auth == tls::ClientAuth::kNeed) mode |= SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
   }
-  SSL_CTX_set_verify(context_, mode, nullptr);
+  SSL_CTX_set_verify(context_, mode, &verify);
   return {};
 }
 

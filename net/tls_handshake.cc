@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <netdb.h>
-#include <openssl/x509v3.h>
 
 #include <array>
 #include <cerrno>
@@ -13,6 +12,7 @@
 
 #include "core/base/error_text.h"
 #include "core/base/log.h"
+#include "core/tls/certificate_rules.h"
 #include "net/watch.h"
 
 namespace kz::net {
@@ -30,9 +30,10 @@ const log::Logger& handshake_log() {
   return l;
 }
 
-bool names(X509* certificate, const std::string& host) {
-  return X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
-         X509_check_host(certificate, host.data(), host.size(), 0, nullptr) == 1;
+bool names(const TlsUse& use, X509* certificate, const std::string& host) {
+  using enum tls::CommonNameRule;
+  return tls::certificate_names_host(certificate, host,
+                                     use.context->settings().dialled_name_only ? kWithoutDnsNames : kWithoutAltNames);
 }
 
 std::string name_of(const Address& address) {
@@ -134,10 +135,10 @@ void TlsHandshakes::check_name(Attempt& attempt) {
   const bool client = attempt.use.context->side() == TlsSide::kClient;
   if (!certificate || !(client ? settings.verify_server_name : settings.verify_client_name)) return end(attempt.id, {});
   const std::string& host = attempt.peer.host;
-  if (!host.empty() && names(certificate, host)) return end(attempt.id, {});
+  if (!host.empty() && names(attempt.use, certificate, host)) return end(attempt.id, {});
   static constexpr const char* kStranger = "the certificate does not name the host";
   if (settings.dialled_name_only) return end(attempt.id, fail(kTlsRefused, kStranger));
-  if (names(certificate, attempt.peer.address.ip())) return end(attempt.id, {});
+  if (names(attempt.use, certificate, attempt.peer.address.ip())) return end(attempt.id, {});
   if (!host.empty() && parse_numeric(host, 0).empty()) return end(attempt.id, fail(kTlsRefused, kStranger));
   const auto answer = [this, weak = attempt.weak_from_this()](const std::string& name) {
     const auto self = weak.lock();
@@ -147,7 +148,7 @@ void TlsHandshakes::check_name(Attempt& attempt) {
     reactor_.post([this, weak, name] {
       const auto a = weak.lock();
       if (!a || a->gone) return;
-      const bool named = !name.empty() && names(a->tls->peer_certificate(), name);
+      const bool named = !name.empty() && names(a->use, a->tls->peer_certificate(), name);
       end(a->id, named ? Status() : fail(kTlsRefused, kStranger));
     });
   };

@@ -2,6 +2,7 @@
 
 #include <openssl/err.h>
 
+#include "core/tls/certificate_rules.h"
 #include "core/tls/key_store.h"
 #include "net/tls.h"
 
@@ -28,7 +29,7 @@ std::expected<void, std::string> try_handshake(const tls::Settings& client, cons
     if (result == 1 || SSL_get_error(side, result) == SSL_ERROR_WANT_READ) continue;
     const long verdict = SSL_get_verify_result(side);
     const char* const reason =
-        verdict != X509_V_OK ? X509_verify_cert_error_string(verdict) : ERR_reason_error_string(ERR_peek_error());
+        verdict != X509_V_OK ? tls::verify_error_text(verdict) : ERR_reason_error_string(ERR_peek_error());
     ERR_clear_error();
     return std::unexpected(reason ? reason : "protocol error");
   }

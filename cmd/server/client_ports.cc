@@ -22,7 +22,6 @@ std::expected<std::shared_ptr<const net::TlsContext>, std::string> client_tls(co
         "ssl.trustStore.location is not set: nothing says whose certificates clients may show (or ssl.clientAuth=none: "
         "they need none)");
   }
-  for (const std::string& warning : settings->warnings) logger().warn("{}", warning);
   return net::TlsContext::make(*settings, net::TlsSide::kServer);
 }
 

@@ -27,7 +27,6 @@ std::expected<std::shared_ptr<const net::QuorumTls>, std::string> quorum_tls(net
   if (!config.quorum_tls && !config.quorum_port_unification) return std::make_shared<net::QuorumTls>();
   auto settings = tls_settings(config, "ssl.quorum.");
   if (!settings) return std::unexpected(std::move(settings.error()));
-  for (const std::string& warning : settings->warnings) kLog.warn("{}", warning);
   if (!config.quorum_tls && settings->key_store.location.empty()) {
     kLog.warn(
         "portUnification=true: without ssl.quorum.keyStore.location the ports between servers take plain connections "

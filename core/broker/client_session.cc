@@ -35,8 +35,8 @@ BrokerSession::BrokerSession(KafkaApis& apis, ConnectionInfo connection)
   if (listener->sasl) {
     authenticator_ = std::make_unique<Authenticator>(listener, security.credentials(), security.random);
     traffic_class_ = TrafficClass::kUnauthenticated;
-  } else if (listener->mapper && !connection_.certificate_name.empty()) {
-    const auto name = listener->mapper->map(connection_.certificate_name);
+  } else if (listener->mapper && connection_.certificate_name) {
+    const auto name = listener->mapper->map(*connection_.certificate_name);
     refused_ = !name;
     if (name) principal_ = "User:" + *name;
   }
@@ -66,7 +66,7 @@ size_t BrokerSession::frame_max(size_t configured) const {
 
 bool BrokerSession::let_in(IncomingRequest& request) {
   if (refused_) {
-    apis_.log_failed_login(*this, "no rule of ssl.principal.mapping.rules fits " + connection_.certificate_name);
+    apis_.log_failed_login(*this, "no rule of ssl.principal.mapping.rules fits " + *connection_.certificate_name);
     request.reply->close();
     return false;
   }

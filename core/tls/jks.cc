@@ -41,7 +41,7 @@ std::string text(Reader& in, size_t size) { return std::string(as_text(in.raw(si
 
 bool is_jks(Bytes file) { return Reader(file).u32() == kMagic; }
 
-Result<std::vector<JksEntry>> read_jks(Bytes file, std::string_view password) {
+Result<std::vector<JksEntry>> read_jks(Bytes file, std::optional<std::string_view> password) {
   if (file.size() < 12 + kDigest) return fail(Errc::kTruncated, "JKS key store", static_cast<int64_t>(file.size()));
   const Bytes body = file.first(file.size() - kDigest);
   Reader in(body);
@@ -70,7 +70,7 @@ Result<std::vector<JksEntry>> read_jks(Bytes file, std::string_view password) {
   }
   KZ_CHECK(in.status("JKS key store"));
   if (!in.at_end()) return fail(Errc::kMalformed, "JKS key store: bytes behind the last entry");
-  if (sha1({utf16_be(password), "Mighty Aphrodite", as_text(body)}) != as_text(file.last(kDigest))) {
+  if (password && sha1({utf16_be(*password), "Mighty Aphrodite", as_text(body)}) != as_text(file.last(kDigest))) {
     return fail(Errc::kChecksum, "JKS key store: the password is wrong or the file was changed");
   }
   return entries;

@@ -10,6 +10,7 @@
 // `protected` is an EncryptedPrivateKeyInfo of Sun's algorithm 1.3.6.1.4.1.42.2.17.1.1: salt[20] body check[20], the
 // body xor a stream of SHA-1(password, previous block), from the salt on; check = SHA-1(password, PKCS #8).
 #pragma once
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,8 +27,9 @@ struct JksEntry {
 };
 
 bool is_jks(Bytes file);
-// kMalformed, kTruncated; kChecksum: another password, or the file was changed.
-Result<std::vector<JksEntry>> read_jks(Bytes file, std::string_view password);
+// kMalformed, kTruncated; kChecksum: another password, or the file was changed. Without a password the digest is not
+// checked, as in Java.
+Result<std::vector<JksEntry>> read_jks(Bytes file, std::optional<std::string_view> password);
 // The key as PKCS #8. kChecksum: another password.
 Result<std::string> open_jks_key(std::string_view protected_key, std::string_view password);
 

@@ -1,4 +1,4 @@
-// Keys and certificates of a store file, whatever its format: PEM, PKCS #12, JKS.
+// Keys and certificates of a store file, whatever its format: PEM, PKCS #12, JKS. Pure functions.
 #pragma once
 #include <openssl/evp.h>
 #include <openssl/x509.h>
@@ -23,16 +23,27 @@ struct Freed {
 using PrivateKey = std::unique_ptr<EVP_PKEY, Freed<EVP_PKEY_free>>;
 using Certificate = std::unique_ptr<X509, Freed<X509_free>>;
 
-struct KeyStore {
-  PrivateKey key;                   // may be empty
-  std::vector<Certificate> chain;   // the key's own first
-  std::vector<Certificate> others;  // trusted ones
+struct KeyEntry {
+  std::string alias;
+  PrivateKey key;
+  std::vector<Certificate> chain;  // the key's own certificate first; never empty
 };
 
-// type: "JKS", "PKCS12" or "PEM". As Java does, either of the first two opens files of both. The error is one line
-// about the content, without the file's name. key_password: of the key, if it is another.
-std::expected<KeyStore, std::string> read_key_store(Bytes file, std::string_view type, const std::string& password,
-                                                    const std::string& key_password = {});
+// For both functions, `type` is "JKS", "PKCS12" or "PEM". As in Java, either of the first two opens files of both. The
+// error is one line about the content, without the file's name.
+
+// The private keys, in the order in which Java's default key manager tries them. key_password: empty if it is the
+// store's.
+std::expected<std::vector<KeyEntry>, std::string> read_key_store(Bytes file, std::string_view type,
+                                                                 const std::string& password,
+                                                                 const std::string& key_password = {});
+
+// The certificates that Java trusts: the trusted entries and each key's own certificate, but not the authorities in a
+// key's chain (TrustStoreUtil.getTrustedCerts); of PEM text, all. Without a password the store's integrity is not
+// checked. A store without any trusted certificate is an error.
+std::expected<std::vector<Certificate>, std::string> read_trust_store(Bytes file, std::string_view type,
+                                                                      const std::string& password);
+
 // By the extension, as KeyStoreFileType.java @ 3.8.0 has it; empty when there is none of those.
 std::string_view store_type(std::string_view file_name);
 

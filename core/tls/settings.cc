@@ -8,6 +8,21 @@
 #include "core/base/text.h"
 
 namespace kz::tls {
+namespace {
+
+constexpr const char* kNoRevocation =
+    "kz does not check certificates for revocation; remove the setting to accept revoked certificates";
+constexpr const char* kNoJavaCode = "Java classes cannot be loaded here; remove the key to use the built-in TLS";
+
+// Keys that select Java code, with the values that select the JDK's own.
+constexpr std::pair<const char*, std::string_view> kJdkImplementations[] = {
+    {"ssl.provider", "SUNJSSE"},
+    {"ssl.keymanager.algorithm", "SUNX509,NEWSUNX509,PKIX"},
+    {"ssl.trustmanager.algorithm", "PKIX,SUNPKIX,X509,X.509,SUNX509"},
+    {"security.providers", ""},
+};
+
+}  // namespace
 
 std::expected<Settings, std::string> read_settings(const std::string& prefix, const Lookup& lookup) {
   Settings out;
@@ -40,7 +55,7 @@ std::expected<Settings, std::string> read_settings(const std::string& prefix, co
     out.client_auth = name == "NONE" ? ClientAuth::kNone : name == "WANT" ? ClientAuth::kWant : ClientAuth::kNeed;
   }
   out.verify_server_name = boolean("hostnameVerification", true);
-  out.verify_client_name = out.verify_server_name && prefix == "ssl.quorum.";
+  out.verify_client_name = out.verify_server_name && boolean("clientHostnameVerification", prefix == "ssl.quorum.");
   if (const auto value = text("handshakeDetectionTimeoutMillis"); !value.empty()) {
     int64_t n = 0;
     const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), n);
@@ -50,12 +65,53 @@ std::expected<Settings, std::string> read_settings(const std::string& prefix, co
     if (n > 0) out.detection_timeout = ms(n);
   }
   for (const char* key : {"crl", "ocsp"}) {
-    if (boolean(key, false)) {
-      out.warnings.push_back(fmt::format("{}{}=true: certificates are not checked for revocation", prefix, key));
-    }
+    if (boolean(key, false)) return std::unexpected(fmt::format("{}{}=true: {}", prefix, key, kNoRevocation));
   }
   if (const auto value = text("context.supplier.class"); !value.empty()) {
-    out.warnings.push_back(fmt::format("{}context.supplier.class={}: a Java class, ignored", prefix, value));
+    return std::unexpected(fmt::format("{}context.supplier.class={}: {}", prefix, value, kNoJavaCode));
+  }
+  return out;
+}
+
+bool is_zookeeper_tls_key(std::string_view name) {
+  for (const std::string_view store : {"keyStore.", "trustStore."}) {
+    if (!name.starts_with(store)) continue;
+    name.remove_prefix(store.size());
+    return name == "location" || name == "password" || name == "passwordPath" || name == "type";
+  }
+  constexpr std::string_view kKeys[] = {"protocol",
+                                        "enabledProtocols",
+                                        "ciphersuites",
+                                        "clientAuth",
+                                        "authProvider",
+                                        "hostnameVerification",
+                                        "clientHostnameVerification",
+                                        "handshakeDetectionTimeoutMillis",
+                                        "crl",
+                                        "ocsp",
+                                        "context.supplier.class"};
+  return std::ranges::find(kKeys, name) != std::end(kKeys);
+}
+
+JvmDefaults read_jvm_defaults(const std::map<std::string, std::string>& system_properties) {
+  const auto text = [&](const char* name) {
+    const auto it = system_properties.find(name);
+    return it == system_properties.end() ? std::string() : it->second;
+  };
+  JvmDefaults out;
+  out.trust_store.location = text("javax.net.ssl.trustStore");
+  out.trust_store.password = text("javax.net.ssl.trustStorePassword");
+  out.trust_store.type = "JKS";  // the content tells the format
+  if (equals_ignore_case(text("com.sun.net.ssl.checkRevocation"), "true")) {
+    out.unsupported = fmt::format("-Dcom.sun.net.ssl.checkRevocation=true: {}", kNoRevocation);
+  }
+  for (const char* name : {"jdk.tls.namedGroups", "jdk.tls.client.cipherSuites", "jdk.tls.server.cipherSuites",
+                           "jdk.tls.client.SignatureSchemes", "jdk.tls.server.SignatureSchemes"}) {
+    if (text(name).empty()) continue;
+    out.unsupported = fmt::format(
+        "-D{}={}: kz cannot apply this restriction; remove the option (cipher suites can be "
+        "restricted in the configuration file)",
+        name, text(name));
   }
   return out;
 }
@@ -70,6 +126,20 @@ std::expected<Settings, std::string> read_kafka_settings(const std::string& pref
   out.trust_store = {
       text("ssl.truststore.location"),    text("ssl.truststore.password"), {}, upper(text("ssl.truststore.type")), {},
       text("ssl.truststore.certificates")};
+  for (const auto& [key, built_in] : kJdkImplementations) {
+    const std::vector<std::string> names = comma_list(built_in);
+    if (text(key).empty() || std::ranges::find(names, upper(text(key))) != names.end()) continue;
+    return std::unexpected(fmt::format("{}{}={}: {}", prefix, key, text(key), kNoJavaCode));
+  }
+  // A misspelled location must not make the system's authorities trusted.
+  if (!out.trust_store.given() && !out.trust_store.password.empty()) {
+    return std::unexpected(
+        fmt::format("{0}ssl.truststore.password is set, but {0}ssl.truststore.location is not", prefix));
+  }
+  if (out.key_store.pem.empty() != text("ssl.keystore.certificate.chain").empty()) {
+    return std::unexpected(
+        fmt::format("{0}ssl.keystore.key and {0}ssl.keystore.certificate.chain: set both or neither", prefix));
+  }
   // A key and its certificates come by two keys; together they are what a file would hold.
   if (!out.key_store.pem.empty()) out.key_store.pem += "\n" + text("ssl.keystore.certificate.chain");
   for (const auto& [name, s] : {std::pair{"keystore", &out.key_store}, std::pair{"truststore", &out.trust_store}}) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -48,16 +49,24 @@ struct Settings {
   // The name must be the one that was dialled (RFC 6125). ZooKeeper also takes the peer's address and its name in DNS.
   bool dialled_name_only = false;
   Duration detection_timeout = ms(5000);  // with port unification: how long a silent peer may turn out to speak TLS
-  std::vector<std::string> warnings;      // keys that are set and have no effect here, with the reason
 };
+
+// What Java's system properties say about all TLS connections of a process. Source: the JSSE Reference Guide (Java 17).
+struct JvmDefaults {
+  StoreSettings trust_store;  // javax.net.ssl.trustStore: replaces the system's authorities where no trust store is set
+  std::string unsupported;    // one line about a restriction that kz cannot apply; TLS must not be used then
+};
+JvmDefaults read_jvm_defaults(const std::map<std::string, std::string>& system_properties);
 
 // The value of a key, without the prefix's "zookeeper.": "ssl.quorum.keyStore.location".
 using Lookup = std::function<std::optional<std::string>(const std::string& key)>;
 
 // The settings under a prefix ("ssl.", "ssl.quorum."); else one line that names the key, its value and what is allowed.
 std::expected<Settings, std::string> read_settings(const std::string& prefix, const Lookup& lookup);
-// The same from Kafka's keys, for a listener or a client. prefix: "" or "listener.name.x.", for messages; lookup is
-// asked for keys without it.
+// Whether read_settings or its callers use this key; `name` is without the prefix.
+bool is_zookeeper_tls_key(std::string_view name);
+// The same as read_settings from Kafka's keys, for a listener or a client. prefix: "" or "listener.name.x.", for
+// messages; lookup is asked for keys without it.
 std::expected<Settings, std::string> read_kafka_settings(const std::string& prefix, const Lookup& lookup);
 
 }  // namespace kz::tls

@@ -43,10 +43,10 @@ constexpr std::string_view kKeywords[] = {"CN",          "C",        "L",       
                                           "DC",          "DNQ",      "SURNAME",    "GIVENNAME",    "UID",
                                           "DNQUALIFIER", "INITIALS", "GENERATION", "EMAILADDRESS", "SERIALNUMBER"};
 
+// Java writes other types in hexadecimal, UniversalString among them.
 bool is_text(int type) {
   return type == V_ASN1_PRINTABLESTRING || type == V_ASN1_T61STRING || type == V_ASN1_IA5STRING ||
-         type == V_ASN1_GENERALSTRING || type == V_ASN1_BMPSTRING || type == V_ASN1_UNIVERSALSTRING ||
-         type == V_ASN1_UTF8STRING;
+         type == V_ASN1_GENERALSTRING || type == V_ASN1_BMPSTRING || type == V_ASN1_UTF8STRING;
 }
 
 std::string escaped(std::string_view text) {

@@ -18,8 +18,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   // What a store has inside, without the digest around it.
   (void)tls::open_jks_key(text, "changeit");
   (void)tls::valid_x500_name(text);
-  if (const auto pem = tls::read_key_store(as_bytes(text), "PEM", {})) {
-    KZ_ASSERT(pem->key ? !pem->chain.empty() : !pem->others.empty());
+  if (const auto keys = tls::read_key_store(as_bytes(text), "PEM", {})) {
+    for (const tls::KeyEntry& entry : *keys) KZ_ASSERT(entry.key && !entry.chain.empty());
   }
+  // Without a password, JKS and PKCS12 are parsed although their digests do not match.
+  if (const auto trusted = tls::read_trust_store(as_bytes(text), "JKS", {})) KZ_ASSERT(!trusted->empty());
   return 0;
 }

@@ -281,8 +281,8 @@ constexpr ZooTlsKey kZooTlsKeys[] = {
     {"hostnameVerification", "true", "true or false", "whether a certificate must name the host that it comes from"},
     {"handshakeDetectionTimeoutMillis", "5000", "milliseconds",
      "how long a port for both, plain and TLS, waits for the first bytes"},
-    {"crl", "false", "true or false", "look into lists of revoked certificates; kz does not"},
-    {"ocsp", "false", "true or false", "ask whether certificates are revoked; kz does not"},
+    {"crl", "false", "true or false", "check certificate revocation lists; kz cannot, and does not start with true"},
+    {"ocsp", "false", "true or false", "check for revocation by OCSP; kz cannot, and does not start with true"},
     {"context.supplier.class", "none", "a class name", "Java class that makes the TLS context; kz has none"},
 };
 

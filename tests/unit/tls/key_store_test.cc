@@ -24,7 +24,7 @@ std::string golden(const std::string& name) {
   return {std::istreambuf_iterator<char>(in), {}};
 }
 
-std::expected<KeyStore, std::string> read(const std::string& name, const std::string& password) {
+std::expected<std::vector<KeyEntry>, std::string> read(const std::string& name, const std::string& password) {
   return read_key_store(as_bytes(golden(name)), store_type(name), password);
 }
 
@@ -44,29 +44,36 @@ TEST_CASE("Java's key stores open: JKS, PKCS12 of today and of Java 8") {
     CAPTURE(name);
     const auto store = read(name, password);
     REQUIRE_MESSAGE(store, store.error());
-    REQUIRE(store->key);
-    REQUIRE(store->chain.size() == 1);
-    CHECK(X509_check_private_key(store->chain[0].get(), store->key.get()) == 1);
-    CHECK(store->others.empty());
+    REQUIRE(store->size() == 1);
+    REQUIRE(store->front().chain.size() == 1);
+    CHECK(X509_check_private_key(store->front().chain[0].get(), store->front().key.get()) == 1);
+    CHECK(read_trust_store(as_bytes(golden(name)), "JKS", password).value().size() == 1);
   }
   for (const char* name : {"trust.jks", "trust.p12"}) {
     CAPTURE(name);
-    const auto store = read(name, "changeit");
-    REQUIRE_MESSAGE(store, store.error());
-    CHECK(!store->key);
-    CHECK(store->others.size() == 1);
+    CHECK(read(name, "changeit").value().empty());
+    CHECK(read_trust_store(as_bytes(golden(name)), "JKS", "changeit").value().size() == 1);
+    CHECK(read_trust_store(as_bytes(golden(name)), "JKS", "guess").error().contains("the password is wrong"));
   }
+  CHECK(read_trust_store(as_bytes(golden("trust.jks")), "JKS", "").value().size() == 1);
+  CHECK(read_trust_store(as_bytes(golden("trust.p12")), "JKS", "").error().ends_with("it needs its password"));
   // As Java: either type opens files of both.
   CHECK(read_key_store(as_bytes(golden("key.p12")), "JKS", "changeit"));
   // Unlike Java's: PEM too, which a type that was left out does not name.
-  const auto trusted = read("trust.p12", "changeit");
+  const auto trusted = read_trust_store(as_bytes(golden("trust.p12")), "PKCS12", "changeit");
   BIO* const text = BIO_new(BIO_s_mem());
-  PEM_write_bio_X509(text, trusted->others[0].get());
+  PEM_write_bio_X509(text, trusted->front().get());
   char* data = nullptr;
   const auto size = static_cast<size_t>(BIO_get_mem_data(text, &data));
-  const auto pem = read_key_store(as_bytes(std::string_view(data, size)), "JKS", "");
+  const auto pem = read_trust_store(as_bytes(std::string_view(data, size)), "JKS", "");
   REQUIRE_MESSAGE(pem, pem.error());
-  CHECK(pem->others.size() == 1);
+  CHECK(pem->size() == 1);
+  // What a properties file makes of continued lines.
+  std::string one_line(data, size);
+  std::ranges::replace(one_line, '\n', ' ');
+  CHECK(read_trust_store(as_bytes(one_line + one_line), "PEM", "").value().size() == 2);
+  CHECK(read_trust_store(as_bytes(one_line + "-----BEGIN CERTIFICATE----- AAAA -----END CERTIFICATE-----"), "PEM", "")
+            .error() == "PEM certificate number 2 is malformed");
   BIO_free(text);
 }
 
@@ -99,7 +106,6 @@ TEST_CASE("ssl.* keys become settings, with Java's defaults") {
                                                {"ssl.quorum.keyStore.type", "pkcs12"},
                                                {"ssl.quorum.enabledProtocols", "TLSv1.2, TLSv1.3"},
                                                {"ssl.quorum.clientAuth", "want"},
-                                               {"ssl.quorum.crl", "true"},
                                                {"ssl.keyStore.location", "/other.jks"}});
   REQUIRE(quorum);
   CHECK(quorum->key_store.location == "/k.jks");
@@ -107,8 +113,8 @@ TEST_CASE("ssl.* keys become settings, with Java's defaults") {
   CHECK(quorum->enabled_protocols == std::vector<std::string>{"TLSv1.2", "TLSv1.3"});
   CHECK(quorum->client_auth == ClientAuth::kWant);
   CHECK(quorum->verify_client_name);
-  CHECK(quorum->warnings ==
-        std::vector<std::string>{"ssl.quorum.crl=true: certificates are not checked for revocation"});
+  CHECK(settings("ssl.", {{"ssl.ocsp", "true"}}).error().starts_with("ssl.ocsp=true: kz does not check"));
+  CHECK(settings("ssl.", {{"ssl.clientHostnameVerification", "true"}})->verify_client_name);
   CHECK(!settings("ssl.quorum.", {{"ssl.quorum.hostnameVerification", "false"}})->verify_client_name);
   CHECK(settings("ssl.", {{"ssl.clientAuth", "maybe"}}).error() == "ssl.clientAuth=maybe: it is none, want or need");
   CHECK(settings("ssl.", {{"ssl.trustStore.type", "bcfks"}}).error() ==

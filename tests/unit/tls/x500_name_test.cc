@@ -27,6 +27,10 @@ TEST_CASE("a certificate's subject is written as Java writes it") {
   CHECK(name({{"CN", "\xc3\xa4", 0}, {"ST", "s", 0}, {"UID", "u", 0}}) == "UID=u,ST=s,CN=\xc3\xa4");
   CHECK(name({{"emailAddress", "a@b", 0}}) == "1.2.840.113549.1.9.1=#1603614062");
   CHECK(name({{"serialNumber", "1", 0}}) == "2.5.4.5=#130131");
+  const std::unique_ptr<X509_NAME, decltype(&X509_NAME_free)> universal(X509_NAME_new(), &X509_NAME_free);
+  const unsigned char letter[] = {0, 0, 0, 'a'};
+  X509_NAME_add_entry_by_txt(universal.get(), "CN", V_ASN1_UNIVERSALSTRING, letter, sizeof letter, -1, 0);
+  CHECK(x500_name(universal.get()) == "CN=#1c0400000061");
 }
 
 TEST_CASE("what Java takes for a name is one") {
