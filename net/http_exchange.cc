@@ -8,18 +8,15 @@
 #include "core/base/error_text.h"
 
 namespace kz::net {
-namespace {
-constexpr size_t kHttpAnswerMax = 1 << 20;
-}
 
 std::optional<HttpUrl> HttpUrl::parse(std::string_view text) {
   HttpUrl out;
   out.tls = text.starts_with("https://");
   if (!out.tls && !text.starts_with("http://")) return std::nullopt;
   text.remove_prefix(out.tls ? 8 : 7);
-  const size_t slash = std::min(text.find('/'), text.size());
+  const size_t slash = std::min(text.find_first_of("/?"), text.size());
   std::string_view host = text.substr(0, slash);
-  out.path = slash == text.size() ? "/" : std::string(text.substr(slash));
+  out.path = (text.substr(slash).starts_with('/') ? "" : "/") + std::string(text.substr(slash));
   out.port = out.tls ? 443 : 80;
   const size_t colon = host.rfind(':');
   if (colon != std::string_view::npos && host.find(']', colon) == std::string_view::npos) {
@@ -54,28 +51,24 @@ void HttpExchange::connected(Result<std::shared_ptr<Stream>> stream) {
   stream_ = std::move(*stream);
   stream_->start(
       [this](Bytes bytes) {
-        received_ += as_text(bytes);
-        if (received_.size() > kHttpAnswerMax) end(std::unexpected(std::string("an answer of more than 1 MB")));
+        if (ended_) return;
+        if (auto outcome = response_.feed(as_text(bytes))) end(std::move(*outcome));
       },
-      [this](const Error&) { end(read_answer()); });
+      [this](const Error&) {
+        if (!ended_) end(response_.finish());
+      });
+  const HttpUrl& url = what_.url;
+  std::string host = url.host.contains(':') ? "[" + url.host + "]" : url.host;
+  // Providers derive the issuer's name from this header, so it has the default port as little as Java's has.
+  if (url.port != (url.tls ? 443 : 80)) host += fmt::format(":{}", url.port);
   std::string request =
-      fmt::format("{} {} HTTP/1.0\r\nHost: {}:{}\r\nAccept: application/json\r\n{}",
-                  what_.body.empty() ? "GET" : "POST", what_.url.path, what_.url.host, what_.url.port, what_.headers);
+      fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: kz\r\nAccept: application/json\r\nConnection: close\r\n{}",
+                  what_.body.empty() ? "GET" : "POST", url.path, host, what_.headers);
   if (!what_.body.empty()) {
     request +=
         fmt::format("Content-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\n", what_.body.size());
   }
   stream_->send(Chain(Slice::copy_of(request + "\r\n" + what_.body)));
-}
-
-std::expected<std::string, std::string> HttpExchange::read_answer() const {
-  const size_t line_end = received_.find("\r\n"), head_end = received_.find("\r\n\r\n");
-  if (!received_.starts_with("HTTP/1.") || head_end == std::string::npos) {
-    return std::unexpected(std::string("it does not answer in HTTP"));
-  }
-  const std::string status = received_.substr(0, line_end);
-  if (status.find(" 200") == std::string::npos) return std::unexpected("it answers " + status);
-  return received_.substr(head_end + 4);
 }
 
 void HttpExchange::end(std::expected<std::string, std::string> outcome) {

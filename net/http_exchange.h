@@ -1,5 +1,5 @@
-// HttpExchange: one small answer from an HTTP server: the keys or a token of an identity provider. HTTP/1.0, so that
-// the answer comes in one piece and the connection's end is its end. Owner: the reactor's thread.
+// HttpExchange: one small answer from an HTTP server: the keys or a token of an identity provider. HTTP/1.1, one
+// request for each connection; redirects are not followed. Owner: the reactor's thread.
 #pragma once
 #include <expected>
 #include <functional>
@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "net/http_response.h"
 #include "net/stream.h"
 
 namespace kz::net {
@@ -38,14 +39,13 @@ class HttpExchange {
  private:
   void connected(Result<std::shared_ptr<Stream>> stream);
   void end(std::expected<std::string, std::string> outcome);
-  std::expected<std::string, std::string> read_answer() const;
 
   Reactor& reactor_;
   const What what_;
   Done done_;
   std::optional<Dial> dial_;
   std::shared_ptr<Stream> stream_;
-  std::string received_;
+  HttpResponseParser response_;
   bool ended_ = false;
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
   TimerId timer_ = 0;

@@ -27,16 +27,22 @@ class Provider:
         provider = self
 
         class Answers(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+
             def answer(self, body):
-                self.send_response(200)
+                """As behind Envoy: HTTP/1.0 is rejected, and the body comes in chunks."""
+                self.send_response(200 if self.request_version == "HTTP/1.1" else 426)
+                self.send_header("Transfer-Encoding", "chunked")
                 self.end_headers()
-                self.wfile.write(body.encode())
+                for chunk in body[:1], body[1:], "":
+                    self.wfile.write(f"{len(chunk):x}\r\n{chunk}\r\n".encode())
 
             def do_GET(self):
                 self.answer(provider.keys)
 
             def do_POST(self):
                 allowed = self.headers["Authorization"] == "Basic " + base64.b64encode(b"kz:client-secret").decode()
+                self.rfile.read(int(self.headers["Content-Length"]))
                 provider.asked += 1
                 self.answer(json.dumps({"access_token": provider.token("carol", provider.seconds)} if allowed else {}))
 
@@ -47,10 +53,13 @@ class Provider:
         self.url = f"http://127.0.0.1:{self.server.server_port}/token"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
-    def token(self, user, seconds=300, **claims):
+    def token(self, user, seconds=300, header=None, **claims):
         now = int(time.time())
-        body = {"sub": user, "iat": now - 1, "exp": now + seconds, "aud": "kafka", **claims}
-        text = url64(b'{"alg":"RS256","kid":"1"}') + "." + url64(json.dumps(body).encode())
+        body = {"sub": user, "iat": now + min(seconds, 0) - 1, "exp": now + seconds, "aud": "kafka", **claims}
+        return self.sign(json.dumps({"alg": "RS256", "kid": "1", **(header or {})}), json.dumps(body))
+
+    def sign(self, header, claims):
+        text = url64(header.encode()) + "." + url64(claims.encode())
         signature = self.key.parent / "signature"
         kzlib.run("openssl", "dgst", "-sha256", "-sign", self.key, "-out", signature, input=text, check=0)
         return text + "." + url64(signature.read_bytes())

@@ -1,0 +1,32 @@
+// The framings of an HTTP/1.1 response (RFC 9112, section 6), however the bytes arrive.
+#include "net/http_response.h"
+
+#include <doctest/doctest.h>
+
+namespace kz::net {
+
+TEST_CASE("an HTTP response is complete by its length, its last chunk or the end of the connection") {
+  for (const size_t step : {1u, 1000u}) {
+    const auto parse = [step](std::string_view bytes, bool closed) -> std::string {
+      HttpResponseParser parser;
+      std::optional<HttpResponseParser::Outcome> outcome;
+      for (size_t at = 0; at < bytes.size() && !outcome; at += step) outcome = parser.feed(bytes.substr(at, step));
+      if (!outcome && closed) outcome = parser.finish();
+      return !outcome ? "waits" : *outcome ? **outcome : outcome->error();
+    };
+    const std::string ok = "HTTP/1.1 200 OK\r\n",
+                      chunked = ok + "Transfer-Encoding: chunked\r\n\r\n2\r\nab\r\n1\r\nc\r\n";
+    CHECK(parse(ok + "Content-Length: 3\r\n\r\nabc", false) == "abc");
+    CHECK(parse("HTTP/1.1 100 Continue\r\n\r\n" + chunked + "0\r\n\r\n", false) == "abc");
+    CHECK(parse(ok + "\r\nabc", false) == "waits");
+    CHECK(parse(ok + "\r\nabc", true) == "abc");
+    for (const std::string& truncated : {chunked, ok + "Connection: close\r\nContent-Length: 4\r\n\r\nabc", ok}) {
+      CHECK(parse(truncated, true) == "the connection ended before the response was complete");
+    }
+    CHECK(parse("HTTP/1.1 401 not 200\r\n\r\n", true) == "it responds with HTTP status 401");
+    CHECK(parse(ok + "Content-Length: 2000000\r\n\r\n", false) == "its response is larger than 1 MB");
+    CHECK(parse("SSH-2.0-OpenSSH\r\n\r\n", true).starts_with("its response is not valid HTTP"));
+  }
+}
+
+}  // namespace kz::net
