@@ -1,4 +1,5 @@
 #include "core/zk/admin_commands.h"
+#include "core/zk/secrets.h"
 
 #include <fmt/format.h>
 
@@ -156,7 +157,7 @@ void hash(Info info, Object& out) {
 
 void initial_configuration(Info info, Object& out) {
   const auto& text = info.environment->initial_config;
-  out["initial_configuration"] = text ? json::value(*text) : json::value(nullptr);
+  out["initial_configuration"] = text ? json::value(hide_secrets(*text)) : json::value(nullptr);
 }
 
 void last_snapshot(Info info, Object& out) {
@@ -232,8 +233,7 @@ void system_properties(Info info, Object& out) {
   std::map<std::string, std::string> all;
   for (const auto& [key, value] : info.environment->environment) all[key] = value;
   for (const auto& [key, value] : info.config->values) {
-    const bool secret = key.find("assw") != std::string::npos || key.find("superDigest") != std::string::npos;
-    all["zookeeper." + key] = secret ? "***" : value;
+    all["zookeeper." + key] = is_secret_key(key) ? kHiddenValue : value;
   }
   for (const auto& [key, value] : all) out[key] = value;
 }
