@@ -1,12 +1,14 @@
 #include "cmd/server/oauth_token.h"
 
 #include "cmd/server/issuer_keys.h"
+#include "cmd/wall_clock.h"
 #include "core/base/error_text.h"
 #include "core/base/json_fields.h"
 #include "core/base/text.h"
 #include "core/base/url_code.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/bytes/base64.h"
+#include "core/sasl/unsecured_token.h"
 #include "net/http_exchange.h"
 #include "storage/fs.h"
 
@@ -62,6 +64,10 @@ std::expected<net::HttpExchange::What, std::string> token_request(const std::str
 std::expected<TokenSource, std::string> token_source(const std::string& url,
                                                      const std::map<std::string, std::string>& options) {
   if (const auto file = file_of_url(url)) return [path = *file] { return token_in_file(path); };
+  if (url.empty() && sasl::has_unsecured_options(options)) {
+    KZ_CHECK(sasl::make_unsecured_token(options, 0));
+    return [options] { return sasl::make_unsecured_token(options, wall_ms()); };
+  }
   auto request = token_request(url, options);
   if (!request) return std::unexpected(std::move(request.error()));
   return [what = std::move(*request), url]() -> std::expected<std::string, std::string> {

@@ -11,7 +11,7 @@
 namespace kz::server {
 
 // url: sasl.oauthbearer.token.endpoint.url. options: of the login module: clientId, clientSecret, scope and ssl.*.
-// Errors are one line for the user.
+// Without a URL, unsecuredLogin* options describe an unsecured token. Errors are one line for the user.
 using TokenSource = std::function<std::expected<std::string, std::string>()>;
 // The source waits for the provider, ten seconds at most.
 std::expected<TokenSource, std::string> token_source(const std::string& url,

@@ -10,9 +10,12 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <optional>
+#include <set>
 
 #include "core/base/json_fields.h"
+#include "core/base/text.h"
 #include "core/bytes/base64.h"
+#include "core/sasl/token_parts.h"
 
 namespace kz::sasl {
 namespace {
@@ -29,15 +32,6 @@ const unsigned char* octets(std::string_view text) { return reinterpret_cast<con
 
 std::string member_text(const json::object& object, std::string_view name) {
   return json_text(object, name).value_or("");
-}
-
-// Seconds since the epoch, whole or not, as milliseconds.
-std::optional<int64_t> member_time(const json::object& object, const char* name) {
-  const json::value* value = json_member(object, name);
-  if (value == nullptr || !value->is_number()) return std::nullopt;
-  const double seconds = value->to_number<double>();
-  if (!(seconds >= 0 && seconds < 1e12)) return std::nullopt;
-  return static_cast<int64_t>(seconds * 1000);
 }
 
 std::shared_ptr<EVP_PKEY> make_key(const char* type, OSSL_PARAM_BLD* parts) {
@@ -101,6 +95,8 @@ bool signed_by(EVP_PKEY* key, std::string_view algorithm, std::string_view text,
   const bool elliptic = algorithm.starts_with("ES"), pss = algorithm.starts_with("PS");
   if (hash == nullptr || (!elliptic && !pss && !algorithm.starts_with("RS"))) return false;
   if (EVP_PKEY_get_base_id(key) != (elliptic ? EVP_PKEY_EC : EVP_PKEY_RSA)) return false;
+  // RFC 7518, 3.4: each ES algorithm has its curve.
+  if (elliptic && EVP_PKEY_get_bits(key) != (bits == "512" ? 521 : EVP_MD_get_size(hash) * 8)) return false;
   const std::string bytes = elliptic ? to_asn1(signature) : std::string(signature);
   EVP_MD_CTX* const context = EVP_MD_CTX_new();
   EVP_PKEY_CTX* options = nullptr;
@@ -115,43 +111,41 @@ bool signed_by(EVP_PKEY* key, std::string_view algorithm, std::string_view text,
   return valid;
 }
 
-struct TokenParts {
-  json::object header, claims;
-  std::string_view text;  // what is signed
-  std::string signature;
-};
-
-std::expected<TokenParts, std::string> take_apart(std::string_view token) {
-  const size_t first = token.find('.'), second = token.rfind('.');
-  const auto malformed = [] { return std::unexpected(std::string("it is no signed JSON web token")); };
-  if (first == std::string_view::npos || second == first) return malformed();
-  const auto header = from_base64url(token.substr(0, first));
-  const auto claims = from_base64url(token.substr(first + 1, second - first - 1));
-  auto signature = from_base64url(token.substr(second + 1));
-  if (!header || !claims || !signature) return malformed();
-  auto header_object = parse_json_object(*header, "token"), claims_object = parse_json_object(*claims, "token");
-  if (!header_object || !claims_object) return malformed();
-  return TokenParts{std::move(*header_object), std::move(*claims_object), token.substr(0, second),
-                    std::move(*signature)};
-}
-
-bool for_one_of(const json::object& claims, const std::vector<std::string>& audiences) {
-  const auto wanted = [&](const json::value& value) {
-    const json::string* text = value.if_string();
-    return text != nullptr && std::ranges::find(audiences, std::string(text->data(), text->size())) != audiences.end();
-  };
-  const json::value* audience = claims.if_contains("aud");
-  if (audience == nullptr) return false;
-  if (const json::array* list = audience->if_array()) return std::any_of(list->begin(), list->end(), wanted);
-  return wanted(*audience);
+bool may_have_signed(const KeySet::Key& key, const std::string& id, const std::string& algorithm) {
+  return (id.empty() || key.id == id) && (key.algorithm.empty() || key.algorithm == algorithm);
 }
 
 std::expected<TokenClaims, std::string> claims_of(const json::object& claims, const TokenRules& rules) {
-  const auto expires = member_time(claims, "exp");
+  KZ_TRY(const auto expires, time_claim(claims, "exp"));
   if (!expires) return std::unexpected("it does not say when it expires");
-  TokenClaims out{member_text(claims, rules.subject_claim), *expires};
+  TokenClaims out{std::string(trim(member_text(claims, rules.subject_claim))), *expires};
   if (out.subject.empty()) return std::unexpected("its claim " + rules.subject_claim + " names nobody");
   return out;
+}
+
+// What jose4j and Kafka demand of a token's form, also of the claims that nothing else here reads.
+std::expected<void, std::string> check_form(const TokenParts& token, const TokenRules& rules) {
+  // RFC 7515, 4.1.11: no extension is understood here.
+  if (token.header.contains("crit"))
+    return std::unexpected("its header crit demands an extension that is not supported");
+  const std::string content_type = lower(member_text(token.header, "cty"));
+  if (content_type == "jwt" || content_type == "application/jwt")
+    return std::unexpected("nested tokens are not supported");
+  for (const auto& [object, name] :
+       {std::pair(&token.header, "kid"), {&token.claims, "iss"}, {&token.claims, "sub"}, {&token.claims, "jti"}}) {
+    const json::value* value = json_member(*object, name);
+    if (value && !value->is_null() && !value->is_string())
+      return std::unexpected(std::string("its ") + name + " is not a string");
+  }
+  const json::value* scope = json_member(token.claims, rules.scope_claim);
+  if (!scope || !(scope->is_string() || scope->is_array())) return {};
+  KZ_TRY(const auto scopes, list_claim(token.claims, rules.scope_claim));
+  std::set<std::string_view> seen;
+  for (const std::string& item : scopes) {
+    if (!trim(item).empty() && seen.insert(trim(item)).second) continue;
+    return std::unexpected("its claim " + rules.scope_claim + " has an empty or repeated scope");
+  }
+  return {};
 }
 
 }  // namespace
@@ -166,52 +160,60 @@ std::expected<KeySet, std::string> KeySet::parse(std::string_view text) {
     const json::object& jwk = item.as_object();
     const std::string kind = member_text(jwk, "kty"), use = member_text(jwk, "use");
     if (!use.empty() && use != "sig") continue;
+    const auto operations = list_claim(jwk, "key_ops").value_or(std::vector<std::string>());
+    if (jwk.contains("key_ops") && std::ranges::find(operations, "verify") == operations.end()) continue;
     auto key = kind == "RSA" ? rsa_key(jwk) : kind == "EC" ? ec_key(jwk) : nullptr;
-    if (key) out.keys_.push_back({member_text(jwk, "kid"), std::move(key)});
+    if (key) out.keys_.push_back({member_text(jwk, "kid"), member_text(jwk, "alg"), std::move(key)});
   }
   if (out.keys_.empty()) return std::unexpected("no RSA key of 2048 bits or more and no EC key for signatures in it");
   return out;
 }
 
 std::expected<TokenClaims, std::string> read_token(std::string_view token, const TokenRules& rules) {
-  const auto parts = take_apart(token);
+  const auto parts = split_token(token);
   if (!parts) return std::unexpected(parts.error());
   return claims_of(parts->claims, rules);
 }
 
 bool names_other_key(std::string_view token, const KeySet& keys) {
-  const auto parts = take_apart(token);
+  const auto parts = split_token(token);
   const std::string id = parts ? member_text(parts->header, "kid") : "";
   return !id.empty() && std::ranges::find(keys.keys(), id, &KeySet::Key::id) == keys.keys().end();
 }
 
 std::expected<TokenClaims, std::string> check_token(std::string_view token, const KeySet& keys, const TokenRules& rules,
                                                     int64_t now_ms) {
-  const auto parts = take_apart(token);
+  const auto parts = split_token(token);
   if (!parts) return std::unexpected(parts.error());
   const std::string algorithm = member_text(parts->header, "alg"), id = member_text(parts->header, "kid");
   const bool valid = algorithm.size() == 5 && std::ranges::any_of(keys.keys(), [&](const KeySet::Key& key) {
-                       return (id.empty() || key.id.empty() || key.id == id) &&
+                       return may_have_signed(key, id, algorithm) &&
                               signed_by(key.key.get(), algorithm, parts->text, parts->signature);
                      });
   if (!valid) return std::unexpected("no known key has signed it (alg=" + algorithm + ", kid=" + id + ")");
+  KZ_CHECK(check_form(*parts, rules));
   auto claims = claims_of(parts->claims, rules);
   if (!claims) return claims;
   if (claims->expires_ms + rules.clock_skew_ms <= now_ms) {
     return std::unexpected("the token of " + claims->subject + " expired " +
                            std::to_string((now_ms - claims->expires_ms) / 1000) + " s ago; are the clocks right?");
   }
-  const auto issued = member_time(parts->claims, "iat"), from = member_time(parts->claims, "nbf");
+  KZ_TRY(const auto issued, time_claim(parts->claims, "iat"));
+  KZ_TRY(const auto from, time_claim(parts->claims, "nbf"));
   if (!issued) return std::unexpected("the token of " + claims->subject + " does not say when it was issued");
   if (from && *from - rules.clock_skew_ms > now_ms) {
     return std::unexpected("the token of " + claims->subject + " is not valid yet; are the clocks right?");
+  }
+  if (claims->expires_ms < std::max(*issued, from.value_or(0))) {
+    return std::unexpected("the token of " + claims->subject + " expires before it was issued or becomes valid");
   }
   if (!rules.issuer.empty() && member_text(parts->claims, "iss") != rules.issuer) {
     return std::unexpected("the token of " + claims->subject + " is not from " + rules.issuer);
   }
   // Whoever is not named must not take it (RFC 7519, 4.1.3), also who has no name: jose4j's AudValidator.
   const bool for_somebody = parts->claims.contains("aud") || !rules.audiences.empty();
-  if (for_somebody && !for_one_of(parts->claims, rules.audiences)) {
+  KZ_TRY(const auto audiences, list_claim(parts->claims, "aud"));
+  if (for_somebody && std::ranges::find_first_of(audiences, rules.audiences) == audiences.end()) {
     return std::unexpected("the token of " + claims->subject +
                            " is for another audience than sasl.oauthbearer.expected.audience");
   }

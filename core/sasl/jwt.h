@@ -22,7 +22,8 @@ class KeySet {
   static std::expected<KeySet, std::string> parse(std::string_view json);
 
   struct Key {
-    std::string id;  // kid; may be empty
+    std::string id;         // kid; may be empty
+    std::string algorithm;  // alg; empty: any that fits the key
     std::shared_ptr<EVP_PKEY> key;
   };
   const std::vector<Key>& keys() const { return keys_; }
@@ -38,6 +39,7 @@ struct TokenRules {
   std::vector<std::string> audiences;
   int64_t clock_skew_ms = 30'000;     // sasl.oauthbearer.clock.skew.seconds
   std::string subject_claim = "sub";  // sasl.oauthbearer.sub.claim.name
+  std::string scope_claim = "scope";  // sasl.oauthbearer.scope.claim.name
 };
 
 struct TokenClaims {

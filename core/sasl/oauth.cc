@@ -40,7 +40,9 @@ Step OauthServer::step(std::string_view response) {
 Step OauthClient::step(std::string_view challenge) {
   if (!sent_) {
     sent_ = true;
-    return Step::next("n,," + std::string(1, kSeparator) + std::string(kBearer) + token_ + std::string(2, kSeparator));
+    std::string message = "n,," + std::string(1, kSeparator) + std::string(kBearer) + token_ + kSeparator;
+    for (const auto& [name, value] : extensions_) message += name + "=" + value + kSeparator;
+    return Step::next(message + kSeparator);
   }
   // An error is acknowledged; the server then ends the exchange with it.
   return challenge.empty() ? Step::done() : Step::next(std::string(1, kSeparator));

@@ -5,6 +5,7 @@
 #pragma once
 #include <expected>
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -26,11 +27,14 @@ class OauthServer final : public Server {
 
 class OauthClient final : public Client {
  public:
-  explicit OauthClient(std::string token) : token_(std::move(token)) {}
+  // extensions: sent along with the token (KIP-342).
+  explicit OauthClient(std::string token, std::map<std::string, std::string> extensions = {})
+      : token_(std::move(token)), extensions_(std::move(extensions)) {}
   Step step(std::string_view challenge) override;
 
  private:
   const std::string token_;
+  const std::map<std::string, std::string> extensions_;
   bool sent_ = false;
 };
 

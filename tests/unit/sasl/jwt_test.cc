@@ -9,6 +9,7 @@
 
 #include "core/bytes/base64.h"
 #include "core/sasl/oauth.h"
+#include "core/sasl/unsecured_token.h"
 
 namespace kz::sasl {
 namespace {
@@ -92,6 +93,34 @@ TEST_CASE("a token counts if a known key has signed it and its claims fit") {
   CHECK_FALSE(problem(changed, usual).empty());
   CHECK(problem("a.b", usual) == "it is no signed JSON web token");
   CHECK(problem(issuer.token(R"({"sub":"a"})"), usual) == "it does not say when it expires");
+}
+
+TEST_CASE("a signed token with a malformed claim is rejected") {
+  const Issuer issuer;
+  const auto problem = [&](const std::string& more, const std::string& key_id = "k1") {
+    const auto claims = check_token(issuer.token(R"({"sub":"a","iat":1699999000,"exp":1700000100)" + more + "}"),
+                                    KeySet::parse(issuer.keys(key_id)).value(), {}, kNow);
+    return claims ? "" : claims.error();
+  };
+  CHECK(problem(R"(,"x":{"sub":"\":{"})").empty());
+  CHECK(problem(R"(,"nbf":"1")") == "its claim nbf is not a number of seconds since 1970");
+  CHECK(problem(R"(,"nbf":1700000000000)") == "its claim nbf is not a number of seconds since 1970");
+  CHECK(problem(R"(,"sub":"b")") == "a header or a claim occurs twice in it");
+  CHECK(problem("", "").starts_with("no known key"));
+  CHECK(problem("", R"(k1","alg":"ES384)").starts_with("no known key"));
+}
+
+TEST_CASE("an unsecured token carries the claims of the login module, and extensions go along") {
+  const LoginOptions options{{"unsecuredLoginStringClaim_sub", "a"},
+                             {"unsecuredLoginListClaim_scope", "|r|w"},
+                             {"unsecuredLoginLifetimeSeconds", "10"},
+                             {"unsecuredValidatorRequiredScope", "w r"}};
+  const std::string token = make_unsecured_token(options, kNow).value();
+  const UnsecuredTokenRules rules = unsecured_token_rules(options).value();
+  CHECK(check_unsecured_token(token, rules, kNow + 9'999).value().subject == "a");
+  CHECK_FALSE(check_unsecured_token(token, rules, kNow + 10'000));
+  CHECK_FALSE(make_unsecured_token({{"unsecuredLoginStringClaim_name", "a"}}, kNow));
+  CHECK(OauthClient("t", {{"k", "v"}}).step("").token == "n,,\1auth=Bearer t\1k=v\1\1");
 }
 
 TEST_CASE("OAUTHBEARER: a token that is refused is told, and the exchange ends with the client's word") {
