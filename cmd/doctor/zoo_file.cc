@@ -8,6 +8,7 @@
 
 #include "cmd/doctor/dry_run_fs.h"
 #include "cmd/server/quorum_zookeeper.h"
+#include "cmd/system_properties.h"
 #include "cmd/zookeeper/zk_run.h"
 #include "cmd/zookeeper/zk_script_env.h"
 #include "core/base/text.h"
@@ -75,12 +76,15 @@ void find_running_server(ZooFileFacts& facts) {
   facts.answer = look_at({{any ? "localhost" : address->host, address->port}}).front().answer;
 }
 
-// The flags that either start script would pass.
-std::string server_jvm_flags(const Invocation& invocation) {
+// The system properties that either start script would pass.
+std::expected<zk::SystemProperties, std::string> server_system_properties(const Invocation& invocation) {
   Invocation bare = invocation;
   bare.args.clear();
   const ZkScriptEnv env = zk_script_env(bare);
-  return env.jvm_flags + " " + env.variable("KAFKA_OPTS") + " " + env.variable("EXTRA_ARGS");
+  return load_system_properties(Launcher::kKafkaServer, [&env](std::string_view name) {
+    if (name != "KAFKA_OPTS") return env.variable(name);
+    return env.variable("SERVER_JVMFLAGS") + " " + env.variable("JVMFLAGS") + " " + env.variable(name);
+  });
 }
 
 }  // namespace
@@ -124,7 +128,9 @@ ZooFileFacts ask_zoo_file(const std::string& file, zk::ZooConfig config) {
 }
 
 Findings check_zoo_file(const std::string& file, const Invocation& invocation) {
-  auto config = load_zoo_config(file, server_jvm_flags(invocation));
+  const auto properties = server_system_properties(invocation);
+  if (!properties) return {{Level::kProblem, file, properties.error(), ""}};
+  auto config = load_zoo_config(file, *properties);
   if (config) return zoo_file_findings(ask_zoo_file(file, std::move(*config)));
   Findings out;
   std::istringstream lines(config.error().message);

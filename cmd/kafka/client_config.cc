@@ -9,9 +9,11 @@
 #include "cmd/kafka/properties_file.h"
 #include "cmd/server/oauth_token.h"
 #include "cmd/server/random_bytes.h"
+#include "cmd/system_properties.h"
 #include "cmd/zookeeper/zk_login.h"
 #include "core/base/log.h"
 #include "core/base/text.h"
+#include "core/sasl/builtin_classes.h"
 #include "net/socket.h"
 
 namespace kz::cmd {
@@ -96,10 +98,9 @@ std::expected<void, Uncaught> ClientConfig::check() const {
     if (!k->key.honoured) logger.warn("{}={} has no effect in kz", key, value);
   }
   if (!unknown.empty()) logger.warn("These configurations '[{}]' were supplied but are not used yet.", unknown);
-  for (const char* java : {"ssl.engine.factory.class", "sasl.client.callback.handler.class",
-                           "sasl.login.callback.handler.class", "sasl.login.class"}) {
-    if (text("security.protocol") == "PLAINTEXT" || text(java).empty()) continue;
-    if (text(java).ends_with(".OAuthBearerLoginCallbackHandler")) continue;  // built in
+  for (const char* java : sasl::kPluginClassKeys) {
+    if (text("security.protocol") == "PLAINTEXT" || !find_client_key(java) || text(java).empty()) continue;
+    if (sasl::is_builtin_class(java, text(java))) continue;
     return std::unexpected(
         config_exception(std::string(java) + "=" + text(java) + ": Java classes cannot be loaded here",
                          "remove the key to go without it"));
@@ -111,6 +112,7 @@ std::expected<void, Uncaught> ClientConfig::check() const {
 
 std::expected<net::TlsUse, std::string> ClientConfig::tls() const {
   if (!text("security.protocol").ends_with("SSL")) return net::TlsUse{};
+  KZ_CHECK(load_system_properties(Launcher::kKafkaTool));  // for the default trust store
   const auto settings = tls::read_kafka_settings("", [this](const std::string& key) -> std::optional<std::string> {
     return has(key) ? std::optional(text(key)) : std::nullopt;
   });
@@ -122,12 +124,13 @@ std::expected<net::TlsUse, std::string> ClientConfig::tls() const {
 
 std::expected<std::optional<client::SaslAccount>, std::string> ClientConfig::sasl() const {
   if (!text("security.protocol").starts_with("SASL")) return std::nullopt;
+  KZ_TRY(const zk::SystemProperties system, load_system_properties(Launcher::kKafkaTool));
   const std::string mechanism = text("sasl.mechanism");
   std::expected<client::SaslAccount, std::string> account;
   if (has("sasl.jaas.config")) {
     account = client::sasl_account(mechanism, text("sasl.jaas.config"));
   } else {
-    const auto file = jaas_file_of("KAFKA_OPTS");
+    const auto file = load_jaas_file(system);
     if (!file) return std::unexpected(file.error());
     const auto section = file->find("KafkaClient");
     if (section == file->end() || section->second.empty()) {

@@ -20,10 +20,12 @@
 #include "cmd/server/broker_config.h"
 #include "cmd/server/broker_zookeeper.h"
 #include "cmd/shutdown_deadline.h"
+#include "cmd/system_properties.h"
 #include "cmd/zookeeper/zk_login.h"
 #include "cmd/zookeeper/zk_tls.h"
 #include "core/base/error_text.h"
 #include "core/broker/zk/zk_reads.h"
+#include "core/config/environment.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
@@ -92,12 +94,14 @@ std::string log_directory(const Invocation& invocation) {
   return bin + "/../logs";
 }
 
-// KAFKA_LISTENERS=... and its like, as container images take them.
-broker::ConfigMap container_variables() {
+std::vector<std::string> process_environment() {
   std::vector<std::string> all;
   for (char** variable = environ; *variable != nullptr; ++variable) all.emplace_back(*variable);
-  return broker::config_from_environment(all);
+  return all;
 }
+
+// KAFKA_LISTENERS=... and its like, as container images take them.
+broker::ConfigMap container_variables() { return broker::config_from_environment(process_environment()); }
 
 // Log files are written as by the script: always in the background, in the foreground when the command was called by
 // the script's name or LOG_DIR says where.
@@ -120,24 +124,23 @@ std::expected<broker::ServerProperties, std::string> server_properties(const Sta
     }
     out.add(arguments.file, *properties);
   }
+  KZ_CHECK(broker::ignored_variables(process_environment()));
   out.add("environment", container_variables());
   out.add("--override", arguments.overrides);
   if (auto ok = resolve_variables(out.values); !ok) return std::unexpected("kafka-server-start: " + ok.error());
   return out;
 }
 
-// How the broker reaches and convinces ZooKeeper, and whom it lets in: properties, and what KAFKA_OPTS names.
+// How the broker reaches and convinces ZooKeeper, and whom it lets in: properties and system properties.
 std::expected<void, std::string> read_logins(server::BrokerOptions& options) {
-  options.zookeeper_login = zk_client_login_of({"KAFKA_OPTS"});
-  ZkProperties zookeeper = zk_jvm_properties({"KAFKA_OPTS"});
+  KZ_TRY(ZkProperties zookeeper, load_system_properties(Launcher::kKafkaServer));
+  KZ_TRY(options.jaas, load_jaas_file(zookeeper));
+  KZ_TRY(options.zookeeper_login, zk_client_login(zookeeper));
   options.zookeeper_frame_max = zk_frame_max(zookeeper, broker::kZkAnswerBytesMax);
   add_kafka_properties({options.properties.values.begin(), options.properties.values.end()}, zookeeper);
   auto tls = zk_client_tls(zookeeper);
   if (!tls) return std::unexpected(tls.error());
   options.zookeeper_tls = std::move(*tls);
-  auto jaas = jaas_file_of("KAFKA_OPTS");
-  if (!jaas) return std::unexpected(jaas.error());
-  options.jaas = std::move(*jaas);
   return {};
 }
 
@@ -172,6 +175,11 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
     std::string names;
     for (const auto& [name, value] : variables) names += (names.empty() ? "" : ", ") + name;
     log.info("Taken from KAFKA_... variables of the environment: {}", names);
+  }
+  if (const auto ignored = broker::ignored_variables(process_environment()); ignored && !ignored->empty()) {
+    log.warn("Ignoring environment variables that name no configuration key: {}{}", fmt::join(*ignored, ", "),
+             set_in_environment("KAFKA_LOG_DIR") ? " (KAFKA_LOG_DIRS says where data goes, LOG_DIR where log files go)"
+                                                 : "");
   }
   if (set_in_environment("KAFKA_LOG4J_OPTS")) {
     log.warn("KAFKA_LOG4J_OPTS has no effect: there is no log4j; LOG_DIR says where log files go");
@@ -322,7 +330,8 @@ const Command kKafkaServerStartCommand{
     "-daemon, only as the first argument, leaves it in the background with its output in $LOG_DIR/kafkaServer.out "
     "(LOG_DIR is logs beside the directory of the command unless set). --override, any number of times, goes over the "
     "file. --version after the file prints the version.\n\n"
-    "KAFKA_LISTENERS, KAFKA_BROKER_ID and so on in the environment (the key in capitals, dots as underscores; "
+    "KAFKA_LISTENERS, KAFKA_BROKER_ID and so on in the environment (the key in capitals, with _ for a dot, __ for an "
+    "underscore and ___ for a dash; "
     "KAFKA_CFG_ too) go over the file and below --override; with KAFKA_ZOOKEEPER_CONNECT no file is needed. "
     "KAFKA_LOG4J_OPTS has no effect and is named at start.\n\n"
     "kz.metrics.port=9404 in the file, or by --override, opens a port for monitors on loopback (kz.metrics.host gives "

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cmd/kafka/java_text.h"
+#include "cmd/system_properties.h"
 #include "cmd/zookeeper/zk_login.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_reads.h"
@@ -33,7 +34,12 @@ std::expected<std::unique_ptr<Znodes>, ToolError> Znodes::open(const std::string
     return std::unexpected(ToolError("java.lang.IllegalArgumentException", "A HostProvider may not be empty!",
                                      "ZooKeeper's address is host:port[,host:port...][/chroot]"));
   }
-  more.merge(zk_jvm_properties({"KAFKA_OPTS"}));
+  auto system = load_system_properties(Launcher::kKafkaTool);
+  const auto login = system ? zk_client_login(*system) : std::unexpected(system.error());
+  // Without its login the tool would create znodes that everybody may change.
+  if (!login)
+    return std::unexpected(ToolError("java.lang.SecurityException", login.error(), "see the -D options in KAFKA_OPTS"));
+  more.merge(*system);
   auto tls = zk_client_tls(more);
   if (!tls) {
     return std::unexpected(ToolError("org.apache.zookeeper.common.X509Exception$SSLContextException", tls.error(),
@@ -43,7 +49,7 @@ std::expected<std::unique_ptr<Znodes>, ToolError> Znodes::open(const std::string
   config.connect = connect;
   config.session_timeout_ms = session_ms;
   config.retry_lost = true;
-  config.sasl = zk_client_login_of({"KAFKA_OPTS"});
+  config.sasl = *login;
   config.frame_max = zk_frame_max(more, broker::kZkAnswerBytesMax);
   net::ConnectorOptions connector;
   connector.tls = std::move(*tls);

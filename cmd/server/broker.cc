@@ -221,8 +221,8 @@ Task<Started> BrokerServer::Impl::identify() {
 }
 
 std::expected<PeerAccess, std::string> BrokerServer::Impl::peer_access(const broker::PeerLogin& login) {
-  if (login.token_url.empty()) return PeerAccess::make(login);
-  if (file_of_url(login.token_url)) {
+  if (login.mechanism != broker::kOauthBearer) return PeerAccess::make(login);
+  if (login.token_url.empty() || file_of_url(login.token_url)) {
     auto file = token_source(login.token_url, login.login.options);
     return file ? PeerAccess::make(login, std::move(*file)) : std::unexpected(std::move(file.error()));
   }

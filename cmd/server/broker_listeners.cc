@@ -152,6 +152,12 @@ std::expected<net::TlsUse, std::string> BrokerListeners::secure(const broker::En
   broker::Security& security = broker_.security();
   KZ_TRY(LoadedListener loaded, load_listener(broker_.configs(), security.jaas, endpoint));
   if (loaded.issuer_keys) security.credentials().set_issuer_keys(loaded.clients.issuer->keys_url, loaded.issuer_keys);
+  if (loaded.clients.unsecured_tokens) {
+    log_.warn(
+        "Listener {} accepts unsecured OAUTHBEARER tokens: any client can log in as any user. For production, set "
+        "sasl.oauthbearer.jwks.endpoint.url",
+        endpoint.listener);
+  }
   store_times_[endpoint.listener] = loaded.store_times;
   security.set_listener(endpoint.listener, std::move(loaded.clients));
   return std::move(loaded.tls);

@@ -10,6 +10,7 @@
 
 #include "cmd/help.h"
 #include "cmd/logging.h"
+#include "cmd/system_properties.h"
 #include "cmd/zookeeper/zk_cli_rows.h"
 #include "cmd/zookeeper/zk_cli_shell.h"
 #include "cmd/zookeeper/zk_login.h"
@@ -33,8 +34,7 @@ struct CliOptions {
 };
 
 // What of a client configuration means something here; the rest is named.
-// login: the keys about SASL, as flags; properties: the others.
-int read_client_configuration(const std::string& file, std::string& login, ZkProperties& properties) {
+int read_client_configuration(const std::string& file, ZkProperties& properties) {
   const auto text = storage::posix_fs().read_file(file);
   if (!text) {
     fmt::print(stderr,
@@ -51,10 +51,8 @@ int read_client_configuration(const std::string& file, std::string& login, ZkPro
   }
   std::string ignored;
   for (const auto& [key, value] : to_map(*parsed)) {
-    if (key == "zookeeper.sasl.client" || key == "zookeeper.sasl.clientconfig") {
-      login += fmt::format(" '-D{}={}'", key, value);
-    } else if (key == "jute.maxbuffer" || key == "zookeeper.client.secure" || key == "zookeeper.clientCnxnSocket" ||
-               key.starts_with("zookeeper.ssl.")) {
+    if (key == "zookeeper.sasl.client" || key == "zookeeper.sasl.clientconfig" || key == "jute.maxbuffer" ||
+        key == "zookeeper.client.secure" || key == "zookeeper.clientCnxnSocket" || key.starts_with("zookeeper.ssl.")) {
       properties[key] = value;
     } else {
       ignored += (ignored.empty() ? "" : ", ") + key;
@@ -109,11 +107,14 @@ std::optional<int> parse_options(const std::vector<std::string>& args, bool kafk
   out.client.session_timeout_ms = *timeout_ms;
   out.client.connection_timeout_ms = *timeout_ms;
   out.client.fail_queued = !out.wait;
-  std::string login;
-  ZkProperties properties =
-      kafka ? zk_jvm_properties({"KAFKA_OPTS"}) : zk_jvm_properties({"CLIENT_JVMFLAGS", "JVMFLAGS"});
+  auto system = load_system_properties(kafka ? Launcher::kKafkaTool : Launcher::kZooKeeperTool);
+  if (!system) {
+    fmt::print(stderr, "{}\n", system.error());
+    return 1;
+  }
+  ZkProperties& properties = *system;
   if (!configuration.empty()) {
-    const int bad = read_client_configuration(configuration, login, properties);
+    const int bad = read_client_configuration(configuration, properties);
     if (bad != 0) return bad;
   }
   auto read = tls_file.empty() ? std::expected<void, std::string>() : add_kafka_tls_file(tls_file, properties);
@@ -124,7 +125,10 @@ std::optional<int> parse_options(const std::vector<std::string>& args, bool kafk
   }
   out.connector.tls = std::move(*tls);
   out.client.frame_max = zk_frame_max(properties, out.client.frame_max);
-  out.client.sasl = zk_client_login_of({"CLIENT_JVMFLAGS", "JVMFLAGS"}, login);
+  // Java's shell also goes on without a login that cannot be read.
+  const auto login = zk_client_login(properties);
+  if (!login) hint("no SASL for ZooKeeper: " + login.error());
+  out.client.sasl = login.value_or(std::nullopt);
   return std::nullopt;
 }
 

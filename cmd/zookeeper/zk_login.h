@@ -1,5 +1,5 @@
-// How a ZooKeeper client logs in: the Client section of the JAAS file that the JVM flags name, as Java's clients read
-// it.
+// The JAAS file that the system properties name, and the login of a ZooKeeper client in it. Errors are one line for the
+// user. Source: ZooKeeperSaslClient.java, ZKClientConfig.java @ 3.8.0.
 #pragma once
 #include <expected>
 #include <optional>
@@ -9,17 +9,11 @@
 
 namespace kz::cmd {
 
-// -Djava.security.auth.login.config, -Dzookeeper.sasl.client, -Dzookeeper.sasl.clientconfig in the flags. Null: no
-// SASL; `problem` says why, when a file was named that does not give a login.
-std::optional<zk::SaslLogin> zk_client_login(const std::string& jvm_flags, std::string& problem);
+// Empty if java.security.auth.login.config is not set.
+std::expected<zk::JaasFile, std::string> load_jaas_file(const zk::SystemProperties& properties);
 
-// The same from an environment variable ("KAFKA_OPTS") or several, and more flags behind them; a problem goes to
-// standard error as a hint.
-std::optional<zk::SaslLogin> zk_client_login_of(std::initializer_list<const char*> variables,
-                                                const std::string& more = {});
-
-// The JAAS file that the environment variable's JVM flags name (java.security.auth.login.config), for brokers and their
-// clients: sections KafkaServer and KafkaClient. Empty without one. The error is one line for the user.
-std::expected<zk::JaasFile, std::string> jaas_file_of(const char* variable);
+// The section Client, or the one that zookeeper.sasl.clientconfig names. Null: there is none, or zookeeper.sasl.client
+// is false.
+std::expected<std::optional<zk::SaslLogin>, std::string> zk_client_login(const zk::SystemProperties& properties);
 
 }  // namespace kz::cmd

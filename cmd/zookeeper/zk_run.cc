@@ -104,13 +104,14 @@ std::string commented_directories(const std::string& file, std::string_view text
   return out;
 }
 
-std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string& file, const std::string& jvm_flags) {
+std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string& file,
+                                                              const zk::SystemProperties& properties) {
   auto text = storage::posix_fs().read_file(file);
   if (!text) return refuse("Error processing " + file + ": " + errno_text(text.error()));
   zk::ConfigSource source;
   source.file = file;
   source.text = std::move(*text);
-  source.jvm_flags = jvm_flags;
+  source.jvm_flags = zk::to_jvm_flags(properties);
   auto config = zk::parse_zoo_config(source);
   if (const std::string directories = commented_directories(file, source.text); !directories.empty()) {
     return refuse(config ? directories : config.error().message + "\n" + directories);
@@ -127,7 +128,8 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string&
   if (!config->jaas_file.empty()) {
     const auto jaas = storage::posix_fs().read_file(config->jaas_file);
     if (!jaas) return refuse("java.security.auth.login.config=" + config->jaas_file + ": " + errno_text(jaas.error()));
-    if (std::string problem = zk::apply_jaas(*config, *jaas); !problem.empty()) return refuse(std::move(problem));
+    if (std::string problem = zk::apply_jaas(*config, *jaas, properties); !problem.empty())
+      return refuse(std::move(problem));
   } else if (config->quorum_sasl_enabled && config->wants_quorum()) {
     return refuse(file + ": quorum.auth.enableSasl is true but java.security.auth.login.config names no JAAS file");
   }

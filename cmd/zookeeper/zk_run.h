@@ -8,6 +8,7 @@
 #include "cmd/daemon.h"
 #include "cmd/logging.h"
 #include "core/zk/config.h"
+#include "core/zk/jvm_flags.h"
 
 namespace kz::cmd {
 
@@ -17,9 +18,10 @@ struct ZkConfigFailure {
   std::string message;  // for the operator: one line per problem
   int exit_status = kExitBadConfig;
 };
-// Reads and parses a configuration and its dynamic file. jvm_flags: only -D is looked at. An
+// Reads and parses a configuration and its dynamic file. properties: see cmd/system_properties.h. An
 // ensemble needs its myid file.
-std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string& file, const std::string& jvm_flags);
+std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string& file,
+                                                              const zk::SystemProperties& properties);
 
 // One line for each of dataDir and dataLogDir that has a comment after its value and does not exist; a server would
 // create it. Empty if there is none. text: the content of `file`.

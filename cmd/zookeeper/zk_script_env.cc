@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <memory>
 
+#include "cmd/system_properties.h"
 #include "core/base/properties.h"
 #include "core/base/text.h"
 #include "storage/fs.h"
@@ -142,12 +143,11 @@ ZkScriptEnv zk_script_env(const Invocation& invocation) {
   std::string name_of_log = env.variable("ZOO_LOG_FILE");
   if (name_of_log.empty()) name_of_log = "zookeeper-" + env.variable("USER") + "-server-" + host.data() + ".log";
   env.log_problem = parse_log4j_prop(env.variable("ZOO_LOG4J_PROP"), env.log_dir + "/" + name_of_log, env.log);
-  env.jvm_flags = trim(env.variable("SERVER_JVMFLAGS") + " " + env.variable("JVMFLAGS"));
   return env;
 }
 
 void export_client_flags(const ZkScriptEnv& env) {
-  for (const char* name : {"CLIENT_JVMFLAGS", "JVMFLAGS"}) {
+  for (const char* name : {"CLIENT_JVMFLAGS", "JVMFLAGS", kJvmVariables[0], kJvmVariables[1], kJvmVariables[2]}) {
     if (const std::string value = env.variable(name); !value.empty()) ::setenv(name, value.c_str(), 1);
   }
 }

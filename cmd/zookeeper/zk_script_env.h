@@ -18,7 +18,6 @@ struct ZkScriptEnv {
   std::string config_file;        // ZOOCFG, as the script prints it
   std::string log_dir;            // ZOO_LOG_DIR
   std::string out_file;           // zookeeper-$USER-server-$HOSTNAME.out in it
-  std::string jvm_flags;          // SERVER_JVMFLAGS and JVMFLAGS
   ServerLog log;                  // ZOO_LOG4J_PROP
   std::string log_problem;        // what of it means nothing here, or empty
   std::vector<std::string> args;  // the verb and what follows

@@ -1,6 +1,7 @@
 // zk-server = zkServer.sh: start, start-foreground, stop, restart, status, version, print-cmd.
 // Source: bin/zkServer.sh @ 3.8.0; texts, streams and exit statuses are its own.
 #include "cmd/zookeeper/zk_server.h"
+#include "cmd/system_properties.h"
 
 #include <fmt/format.h>
 #include <signal.h>
@@ -24,6 +25,13 @@
 
 namespace kz::cmd {
 namespace {
+
+std::expected<zk::ZooConfig, ZkConfigFailure> load_script_config(const ZkScriptEnv& env) {
+  const auto properties =
+      load_system_properties(Launcher::kZooKeeperServer, [&env](const char* name) { return env.variable(name); });
+  if (!properties) return std::unexpected(ZkConfigFailure{properties.error(), kExitBadConfig});
+  return load_zoo_config(env.config_file, *properties);
+}
 
 // The script sleeps a second after kill; we wait for the end itself, at most this long.
 constexpr int kStopWaitMs = 30000;
@@ -119,7 +127,7 @@ std::optional<int> prepare(Script& script) {
       out("ZooKeeper txnlog directory is missing at {} fix the path or run initialize\n", log_dir);
       return 1;
     }
-    script.env.jvm_flags = "-Dzookeeper.datadir.autocreate=false " + script.env.jvm_flags;
+    script.env.variables["SERVER_JVMFLAGS"].insert(0, "-Dzookeeper.datadir.autocreate=false ");
   }
   script.pid_file = env.variable("ZOOPIDFILE");
   if (script.pid_file.empty()) script.pid_file = script.data_dir + "/zookeeper_server.pid";
@@ -142,7 +150,7 @@ int start(const Script& script) {
     return 1;
   }
   // Read here too, so that a mistake in it shows at once and not in the .out file alone.
-  auto config = load_zoo_config(script.env.config_file, script.env.jvm_flags);
+  auto config = load_script_config(script.env);
   if (!config) {
     out("FAILED TO START\n");
     err("{}\n", config.error().message);
@@ -175,7 +183,7 @@ int start(const Script& script) {
 }
 
 int start_foreground(const Script& script) {
-  auto config = load_zoo_config(script.env.config_file, script.env.jvm_flags);
+  auto config = load_script_config(script.env);
   if (!config) {
     err("{}\nInvalid config, exiting abnormally\n", config.error().message);
     return config.error().exit_status;
@@ -272,7 +280,9 @@ int status(const Script& script) {
   if (!address) return 1;
   out("Client port found: {}. Client address: {}. Client SSL: {}.\n", address->port, address->host, address->secure);
   // As the script, whose Java client takes its settings from there.
-  ZkProperties properties = zk_jvm_properties({"CLIENT_JVMFLAGS", "JVMFLAGS"});
+  const auto system = load_system_properties(Launcher::kZooKeeperTool);
+  if (!system) hint(system.error());
+  ZkProperties properties = system.value_or(ZkProperties());
   properties["zookeeper.client.secure"] = address->secure ? "true" : "false";
   const auto tls = zk_client_tls(properties);
   if (!tls) hint(tls.error());

@@ -3,13 +3,11 @@
 #include <fmt/format.h>
 
 #include <charconv>
-#include <cstdlib>
 
 #include "cmd/command.h"
 #include "core/base/error_text.h"
 #include "core/base/properties.h"
 #include "core/base/text.h"
-#include "core/zk/jvm_flags.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
@@ -36,16 +34,6 @@ constexpr std::pair<const char*, const char*> kKafkaNames[] = {
 };
 
 }  // namespace
-
-ZkProperties zk_jvm_properties(std::initializer_list<const char*> variables) {
-  std::string flags;
-  for (const char* name : variables) {
-    if (const char* value = std::getenv(name)) (flags += value) += ' ';
-  }
-  ZkProperties out;
-  for (auto& [key, value] : zk::jvm_properties(flags)) out[key] = std::move(value);
-  return out;
-}
 
 size_t zk_frame_max(const ZkProperties& properties, size_t usual) {
   const auto it = properties.find("jute.maxbuffer");
@@ -83,13 +71,14 @@ std::expected<void, std::string> add_kafka_tls_file(const std::string& file, ZkP
 std::expected<net::TlsUse, std::string> zk_client_tls(const ZkProperties& properties) {
   const auto secure = properties.find("zookeeper.client.secure");
   if (secure == properties.end() || !equals_ignore_case(trim(secure->second), "true")) return net::TlsUse{};
-  const auto named = [](std::string problem) { return std::unexpected("zookeeper." + std::move(problem)); };
+  const auto named = [](const std::string& problem) {
+    return std::unexpected(problem.starts_with("ssl.") ? "zookeeper." + problem : problem);
+  };
   const auto settings = tls::read_settings("ssl.", [&](const std::string& key) -> std::optional<std::string> {
     const auto it = properties.find("zookeeper." + key);
     return it == properties.end() ? std::nullopt : std::optional(it->second);
   });
   if (!settings) return named(settings.error());
-  for (const std::string& warning : settings->warnings) hint("zookeeper." + warning);
   auto context = net::TlsContext::make(*settings, net::TlsSide::kClient);
   if (!context) return named(context.error());
   return net::TlsUse{std::move(*context)};

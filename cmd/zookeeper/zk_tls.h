@@ -3,7 +3,6 @@
 // ClientX509Util @ 3.8.0; KafkaConfig.ZkSslConfigToSystemPropertyMap @ 3.4.0.
 #pragma once
 #include <expected>
-#include <initializer_list>
 #include <map>
 #include <string>
 
@@ -13,8 +12,6 @@ namespace kz::cmd {
 
 using ZkProperties = std::map<std::string, std::string>;
 
-// The -D flags of these environment variables.
-ZkProperties zk_jvm_properties(std::initializer_list<const char*> variables);
 // jute.maxbuffer: the largest answer. One that is no number is told by a hint, and the usual one stays.
 size_t zk_frame_max(const ZkProperties& properties, size_t usual);
 // Those of a server.properties or a -zk-tls-config-file that concern TLS to ZooKeeper, by ZooKeeper's names.

@@ -10,6 +10,7 @@
 
 #include "cmd/daemon.h"
 #include "cmd/help.h"
+#include "cmd/system_properties.h"
 #include "cmd/zookeeper/zk_run.h"
 #include "cmd/zookeeper/zk_server.h"
 #include "storage/fs.h"
@@ -17,14 +18,9 @@
 namespace kz::cmd {
 namespace {
 
-std::string environment(const char* name) {
-  const char* value = std::getenv(name);
-  return value != nullptr ? value : "";
-}
-
 // kafka-run-class.sh: LOG_DIR, else logs beside bin.
 std::string out_file(const Invocation& invocation) {
-  std::string dir = environment("LOG_DIR");
+  std::string dir = process_variable("LOG_DIR");
   if (dir.empty()) dir = storage::parent_directory(invocation.called_path) + "/../logs";
   if (!storage::posix_fs().exists(dir)) (void)storage::posix_fs().create_directories(dir);  // opening tells
   return dir + "/zookeeper.out";
@@ -46,7 +42,9 @@ int start_script(const Invocation& invocation, const Parsed&) {
     std::fprintf(stderr, "Invalid config, exiting abnormally: one configuration file is expected\n");
     return kExitBadConfig;
   }
-  auto config = load_zoo_config(args[0], environment("KAFKA_OPTS"));
+  const auto properties = load_system_properties(Launcher::kKafkaServer);
+  auto config = properties ? load_zoo_config(args[0], *properties)
+                           : std::unexpected(ZkConfigFailure{properties.error(), kExitBadConfig});
   if (!config) {
     std::fprintf(stderr, "%s\nInvalid config, exiting abnormally\n", config.error().message.c_str());
     return config.error().exit_status;
@@ -92,7 +90,7 @@ int stop_script(const Invocation& invocation, const Parsed&) {
     std::puts("No zookeeper server to stop");
     return 1;
   }
-  const std::string name = environment("SIGNAL");
+  const std::string name = process_variable("SIGNAL");
   const int signal = name == "KILL" ? SIGKILL : name == "INT" ? SIGINT : SIGTERM;
   int status = 0;
   for (const pid_t pid : servers) {
@@ -116,7 +114,7 @@ const Command kZooKeeperServerStartCommand{
     .synopsis = "[-daemon] FILE",
     .description =
         "Runs a ZooKeeper server until SIGTERM or SIGINT, logging to standard output, or in the background "
-        "with -daemon. KAFKA_OPTS may hold -Dzookeeper.* settings.",
+        "with -daemon. KAFKA_OPTS, EXTRA_ARGS and JAVA_TOOL_OPTIONS may hold -Dzookeeper.* settings.",
     .options = kStartOptions,
     .grammar = Grammar::kRaw,
     .run = start_script,

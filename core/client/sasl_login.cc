@@ -24,6 +24,15 @@ std::string option_of(const zk::JaasEntry& login, const char* name) {
   return it == login.options.end() ? "" : it->second;
 }
 
+std::map<std::string, std::string> extensions_of(const zk::JaasEntry& login) {
+  std::map<std::string, std::string> out;
+  for (const auto& [name, value] : login.options) {
+    if (name.starts_with("extension_") || name.starts_with("unsecuredLoginExtension_"))
+      out[name.substr(name.find('_') + 1)] = value;
+  }
+  return out;
+}
+
 std::unexpected<Refusal> refused(ErrorCode code, std::string message) {
   return std::unexpected(Refusal{std::string(kafka::error_exception(code)), std::move(message)});
 }
@@ -92,14 +101,14 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
 }  // namespace
 
 std::expected<SaslAccount, std::string> sasl_account(const std::string& mechanism, const std::string& jaas_config) {
-  const auto file = zk::parse_jaas("KafkaClient { " + jaas_config + " };");
-  const bool one = file && file->size() == 1 && file->begin()->second.size() == 1;
-  if (!one) {
+  auto login = zk::parse_jaas_config(jaas_config);
+  if (!login) {
     return std::unexpected(
-        "sasl.jaas.config: it is one login module with its options and a semicolon behind them, such as "
+        "sasl.jaas.config: " + login.error() +
+        "; it is one login module with its options and a semicolon behind them, such as "
         "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"alice\" password=\"...\";");
   }
-  return sasl_account(mechanism, file->begin()->second[0]);
+  return sasl_account(mechanism, std::move(*login));
 }
 
 std::expected<SaslAccount, std::string> sasl_account(const std::string& mechanism, zk::JaasEntry login) {
@@ -126,7 +135,7 @@ Login sasl_login(SaslAccount account, RandomBytes random) {
     } else if (account.token) {
       auto token = account.token();
       if (!token) return done(refused(ErrorCode::kSaslAuthenticationFailed, "no OAuth token: " + token.error()));
-      mechanism = std::make_unique<sasl::OauthClient>(std::move(*token));
+      mechanism = std::make_unique<sasl::OauthClient>(std::move(*token), extensions_of(account.login));
     } else {
       mechanism = std::make_unique<sasl::PlainClient>(user, password);
     }

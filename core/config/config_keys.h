@@ -180,7 +180,7 @@
   X(Long, sasl_oauthbearer_jwks_endpoint_retry_backoff_max_ms, "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", "10000", Constraint::none(), kReadOnly, true, "JWKS retry backoff cap") \
   X(Long, sasl_oauthbearer_jwks_endpoint_retry_backoff_ms, "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", "100", Constraint::none(), kReadOnly, true, "JWKS retry initial backoff") \
   X(StringOrNull, sasl_oauthbearer_jwks_endpoint_url, "sasl.oauthbearer.jwks.endpoint.url", nullptr, Constraint::none(), kReadOnly, true, "JWKS key-set location") \
-  X(String, sasl_oauthbearer_scope_claim_name, "sasl.oauthbearer.scope.claim.name", "scope", Constraint::none(), kReadOnly, false, "JWT claim naming scope") \
+  X(String, sasl_oauthbearer_scope_claim_name, "sasl.oauthbearer.scope.claim.name", "scope", Constraint::none(), kReadOnly, true, "JWT claim naming scope") \
   X(String, sasl_oauthbearer_sub_claim_name, "sasl.oauthbearer.sub.claim.name", "sub", Constraint::none(), kReadOnly, true, "JWT claim naming subject") \
   X(StringOrNull, sasl_oauthbearer_token_endpoint_url, "sasl.oauthbearer.token.endpoint.url", nullptr, Constraint::none(), kReadOnly, true, "OAuth token endpoint") \
   X(ClassOrNull, sasl_server_callback_handler_class, "sasl.server.callback.handler.class", nullptr, Constraint::none(), kReadOnly, true, "Server callback plugin") \

@@ -30,7 +30,8 @@ std::string place(const ServerProperties& properties, const std::string& key) {
 // A guard that Java's broker would load and ask. Without it everybody may do what it was to forbid: no broker at all is
 // better than one that looks guarded. Nothing: none is wanted.
 std::optional<std::pair<std::string, std::string>> missing_guard(const KafkaConfig& config) {
-  if (!config.authorizer_class_name.empty() && config.authorizer_class_name != kAclAuthorizer) {
+  if (!config.authorizer_class_name.empty() && config.authorizer_class_name != kAclAuthorizer &&
+      config.authorizer_class_name != kSimpleAclAuthorizer) {
     return std::pair("authorizer.class.name",
                      "Java classes cannot be loaded here, and without it everybody may do everything; " +
                          std::string(kAclAuthorizer) + " is built in");

@@ -35,7 +35,6 @@ constexpr Reason kReasons[] = {
     {"sasl.kerberos.", kKerberos},
     {"sasl.login.refresh.", "sasl.login.refresh.window.factor alone says when a broker renews its token"},
     {"sasl.login.", "an identity provider has ten seconds for connection and answer together"},
-    {"sasl.oauthbearer.scope.", "rights come from access control lists alone"},
     {"security.providers", kJvm},
     {"ssl.", kJvm},
     {"zookeeper.max.in.flight.requests", "requests to ZooKeeper are sent as they come"},

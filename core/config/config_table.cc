@@ -166,27 +166,4 @@ std::expected<void, std::string> validate_topic_config(const ConfigMap& override
   return {};
 }
 
-ConfigMap config_from_environment(std::span<const std::string> environment) {
-  constexpr std::string_view kPrefix = "KAFKA_";
-  ConfigMap out;
-  for (const std::string& variable : environment) {
-    const size_t equals = variable.find('=');
-    if (!variable.starts_with(kPrefix) || equals == std::string::npos) continue;
-    std::string name = lower(std::string_view(variable).substr(kPrefix.size(), equals - kPrefix.size()));
-    std::ranges::replace(name, '_', '.');
-    if (name.starts_with("cfg.")) name.erase(0, 4);
-    const auto same = [&](std::string_view key) { return lower(key) == name; };
-    std::string_view key;
-    for (const ConfigKey& k : kBrokerKeys) {
-      if (same(k.name)) key = k.name;
-    }
-    for (const RemovedConfigKey& k : kRemovedKeys) {
-      if (same(k.name)) key = k.name;
-    }
-    if (key.empty() && find_broker_key(listener_config_base(name))) key = name;
-    if (!key.empty()) out[std::string(key)] = variable.substr(equals + 1);
-  }
-  return out;
-}
-
 }  // namespace kz::broker

@@ -116,8 +116,4 @@ std::expected<void, std::string> validate_topic_config(const ConfigMap& override
 // Why a topic's stored override has no effect in this broker; empty if it has.
 std::string ignored_topic_override(const std::string& name, const std::string& value);
 
-// KAFKA_LISTENERS=... -> listeners=...: the convention of Kafka's container images. Variables that name no key (or only
-// the JVM's start scripts' options) are left out. environment: "NAME=value" strings.
-ConfigMap config_from_environment(std::span<const std::string> environment);
-
 }  // namespace kz::broker

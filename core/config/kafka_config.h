@@ -42,6 +42,8 @@ inline constexpr std::string_view kLeaderSelector = "org.apache.kafka.common.rep
 
 // authorizer.class.name: the one that is built in, and the keys that it has beside the broker's.
 inline constexpr std::string_view kAclAuthorizer = "kafka.security.authorizer.AclAuthorizer";
+inline constexpr std::string_view kSimpleAclAuthorizer =
+    "kafka.security.auth.SimpleAclAuthorizer";  // its name until 2.8
 inline constexpr std::string_view kSuperUsersKey = "super.users";
 inline constexpr std::string_view kAllowWithoutAclsKey = "allow.everyone.if.no.acl.found";
 

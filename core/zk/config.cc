@@ -9,6 +9,7 @@
 #include "core/base/properties.h"
 #include "core/base/text.h"
 #include "core/base/trailing_comment.h"
+#include "core/tls/settings.h"
 #include "core/zk/config_keys.h"
 #include "core/zk/dynamic_config.h"
 #include "core/zk/jvm_flags.h"
@@ -36,6 +37,8 @@ struct Assignment {
 };
 
 const KeyRow* row_of(std::string_view key) {
+  if (key.starts_with("ssl.") && !tls::is_zookeeper_tls_key(key.substr(key.starts_with("ssl.quorum.") ? 11 : 4)))
+    return nullptr;
   for (const KeyRow& row : key_table()) {
     const std::string_view name = row.name;
     if (name.ends_with('*') ? key.starts_with(name.substr(0, name.size() - 1)) : key == name) return &row;
@@ -155,9 +158,8 @@ void note(ZooConfig& config, const KeyRow& row, const Assignment& a, bool quorum
 
 std::vector<Assignment> jvm_assignments(std::string_view flags) {
   std::vector<Assignment> out;
-  for (auto& [key, value] : jvm_properties(flags)) {
-    std::string where = "JVM flag -D" + key;
-    out.push_back({std::move(key), std::move(value), std::move(where)});
+  for (const auto& [key, value] : jvm_properties(split_jvm_options(flags, OptionSyntax::kQuoted))) {
+    out.push_back({key, value, "JVM flag -D" + key});
   }
   return out;
 }
@@ -166,6 +168,23 @@ std::vector<Assignment> jvm_assignments(std::string_view flags) {
 std::string canonical(std::string_view key) {
   constexpr std::string_view kPrefix = "zookeeper.";
   return std::string(key.starts_with(kPrefix) ? key.substr(kPrefix.size()) : key);
+}
+
+// Apache reads these keys with "zookeeper." in a -D flag and without it in the file. The other spelling has no effect
+// there, so it must not grant access here.
+void drop_misspelled_grants(std::vector<Assignment>& all, bool flags, std::vector<std::string>& notices) {
+  std::erase_if(all, [&](const Assignment& a) {
+    const std::string key = canonical(a.key), value = lower(a.value);
+    const bool grants = key.contains("superUser") || key.ends_with(".superDigest") || key.ends_with(".superPassword") ||
+                        key == "letAnySaslUserDoX" || (key == "skipACL" && value == "yes") ||
+                        (key == "allowSaslFailedClients" && value == "true") ||
+                        (key.ends_with(".clientAuth") && value != "need") ||
+                        (key.ends_with("ostnameVerification") && value != "true");
+    if (!grants || (key != a.key) == flags) return false;
+    notices.push_back(fmt::format("{}: {}: ignored, as by Apache's server; write {}{}", a.where, a.key,
+                                  flags ? "-Dzookeeper." : "", key));
+    return true;
+  });
 }
 
 std::expected<std::vector<Assignment>, ConfigError> file_assignments(const std::string& name, std::string_view text) {
@@ -294,6 +313,8 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
   std::vector<Assignment> all = jvm_assignments(source.jvm_flags);
   // Of the flags only what is ZooKeeper's: a table key, or anything below "zookeeper.".
   std::erase_if(all, [](const Assignment& a) { return !a.key.starts_with("zookeeper.") && row_of(a.key) == nullptr; });
+  drop_misspelled_grants(all, true, config.notices);
+  drop_misspelled_grants(*from_file, false, config.notices);
   std::move(from_file->begin(), from_file->end(), std::back_inserter(all));
   const bool dynamic =
       std::any_of(all.begin(), all.end(), [](const Assignment& a) { return a.key == "dynamicConfigFile"; });

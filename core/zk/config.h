@@ -201,7 +201,7 @@ struct ConfigError {
 struct ConfigSource {
   std::string file;          // its name, for messages
   std::string text;          // its content
-  std::string jvm_flags;     // SERVER_JVMFLAGS and JVMFLAGS joined; only -D is looked at
+  std::string jvm_flags;     // -D options, quoted as in JAVA_TOOL_OPTIONS
   std::string dynamic_file;  // name and content of dynamicConfigFile, read by the caller after a first parse
   std::string dynamic_text;
 };

@@ -1,8 +1,10 @@
-// JAAS login files, as far as DIGEST-MD5 needs them:
-//   file    := { name "{" { class flag { key=value } ";" } "}" ";" }     values quoted or bare; // # and /* */ comments
+// JAAS login configuration: files, and the value of Kafka's sasl.jaas.config.
+//   file   := { name "{" { module } "}" ";" }
+//   module := class flag { key "=" value } ";"
 //   Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="secret"; };
-//   Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="bob" password="secret"; };
-// Source: the grammar of javax.security.auth.login.Configuration; DigestLoginModule @ 3.8.0. Pure functions.
+// Tokens are those of java.io.StreamTokenizer: words, quoted strings with C escapes, // and /* */ comments. Text that
+// Java accepts has the same meaning here or is rejected. Unlike Java, a # after white space starts a comment.
+// Source: sun.security.provider.ConfigFile (OpenJDK 17); JaasConfig.java @ 3.4.0. Pure functions.
 #pragma once
 #include <expected>
 #include <map>
@@ -12,27 +14,43 @@
 #include <vector>
 
 #include "core/zk/digest_md5.h"
+#include "core/zk/jvm_flags.h"
 
 namespace kz::zk {
+
+inline constexpr std::string_view kDigestLoginModule = "org.apache.zookeeper.server.auth.DigestLoginModule";
+inline constexpr std::string_view kPlainLoginModule = "org.apache.kafka.common.security.plain.PlainLoginModule";
+inline constexpr std::string_view kScramLoginModule = "org.apache.kafka.common.security.scram.ScramLoginModule";
+inline constexpr std::string_view kOauthLoginModule =
+    "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule";
 
 struct JaasEntry {
   std::string module;  // a Java class name
   std::string flag;    // required, requisite, sufficient or optional
   std::map<std::string, std::string> options;
+
+  // Whether the module only passes on a user name and a password. These modules are interchangeable for a login.
+  bool is_password_module() const {
+    return module == kDigestLoginModule || module == kPlainLoginModule || module == kScramLoginModule;
+  }
 };
-using JaasFile = std::map<std::string, std::vector<JaasEntry>>;  // by section
+using JaasFile = std::map<std::string, std::vector<JaasEntry>>;  // by section; empty sections are left out
 
-// The error is one clear line: "line 3: ...".
-std::expected<JaasFile, std::string> parse_jaas(std::string_view text);
+// ${name} in a value is replaced with that system property. The error is one line ("line 3: ...") without any secret.
+std::expected<JaasFile, std::string> parse_jaas(std::string_view text, const SystemProperties& properties = {});
 
-// The user_NAME="password" options of a section; null when there is no such section. An entry of a module other than
-// DigestLoginModule (Kerberos) is an error.
+// The value of sasl.jaas.config: exactly one module. As in Kafka, ${name} is not expanded and single quotes are
+// allowed.
+std::expected<JaasEntry, std::string> parse_jaas_config(std::string_view text);
+
+// The user_NAME="password" options of a ZooKeeper section; null when there is no such section. A module that is not a
+// password module (Kerberos, a custom class) is an error.
 std::expected<std::optional<SaslUsers>, std::string> jaas_users(const JaasFile& file, const std::string& section);
 
 struct SaslLogin {
   std::string user, password;
 };
-// The username and password options of a section; null when there is no such section.
+// The username and password options of a ZooKeeper section; null when there is no such section.
 std::expected<std::optional<SaslLogin>, std::string> jaas_login(const JaasFile& file, const std::string& section);
 
 }  // namespace kz::zk

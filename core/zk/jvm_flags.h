@@ -1,13 +1,33 @@
-// The -D flags of a JVM command line, as scripts pass settings in SERVER_JVMFLAGS, CLIENT_JVMFLAGS and KAFKA_OPTS.
+// Java system properties: how the -D options of a JVM are split into words, and how ${name} refers to them.
+// Source: the java(1) manual (JDK_JAVA_OPTIONS, argument files); sun.security.util.PropertyExpander (OpenJDK 17).
+// Pure functions.
 #pragma once
+#include <cstdint>
+#include <expected>
+#include <map>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 namespace kz::zk {
 
-// (key, value) in order; a later one wins. Words may be quoted as in a shell.
-std::vector<std::pair<std::string, std::string>> jvm_properties(std::string_view flags);
+using SystemProperties = std::map<std::string, std::string>;
+
+enum class OptionSyntax : uint8_t {
+  kShellWords,    // a variable that a script expands, such as KAFKA_OPTS: quotes are ordinary characters
+  kQuoted,        // a variable that the JVM reads, such as JAVA_TOOL_OPTIONS: quotes group and are removed
+  kArgumentFile,  // @file: like kQuoted, with # comments and with backslash escapes inside quotes
+};
+
+std::vector<std::string> split_jvm_options(std::string_view text, OptionSyntax syntax);
+
+// The -Dname=value and -Dname options; a later one overrides an earlier one. Other options are skipped.
+SystemProperties jvm_properties(const std::vector<std::string>& options);
+
+// The reverse: -D options in the syntax kQuoted.
+std::string to_jvm_flags(const SystemProperties& properties);
+
+// Replaces each ${name} with that property and ${/} with a slash. The error is the name of a property that is not set.
+std::expected<std::string, std::string> expand_properties(std::string_view text, const SystemProperties& properties);
 
 }  // namespace kz::zk

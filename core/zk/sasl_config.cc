@@ -32,17 +32,19 @@ std::string resolve_auth(ZooConfig& c) {
       known = true;
     }
     if (!known) {
-      c.notices.push_back(
-          fmt::format("{}={}: a Java class that kz cannot load, ignored (known are ip, digest, sasl, x509 and "
-                      "ensemble of {}*)",
-                      key, value, kPackage));
+      return fmt::format(
+          "{}={}: Java classes cannot be loaded here; remove the key to run without it (built in are the "
+          "ip, digest, sasl, x509 and ensemble providers of {}*)",
+          key, value, kPackage);
     }
   }
   if (c.secure_client_port.value_or(0) != 0 || c.client_port_unification) {
     // Clients are who their certificates say: the scheme has a provider without being asked for.
     const auto named = c.values.find("ssl.authProvider");
     const std::string scheme = named == c.values.end() ? "x509" : named->second;
-    if (scheme != "x509" && !c.values.contains("authProvider." + scheme)) {
+    const auto provider = c.values.find("authProvider." + scheme);
+    if (scheme != "x509" &&
+        (provider == c.values.end() || !provider->second.ends_with(".X509AuthenticationProvider"))) {
       return fmt::format("No auth provider configured for the SSL authentication scheme '{}' (authProvider.{})", scheme,
                          scheme);
     }
@@ -69,9 +71,10 @@ std::string resolve_auth(ZooConfig& c) {
   return {};
 }
 
-std::string apply_jaas(ZooConfig& c, std::string_view text) {
+std::string apply_jaas(ZooConfig& c, std::string_view text, SystemProperties properties) {
   const auto complain = [&](std::string_view why) { return fmt::format("{}: {}", c.jaas_file, why); };
-  const auto file = parse_jaas(text);
+  for (const auto& [key, value] : c.values) properties["zookeeper." + key] = value;
+  const auto file = parse_jaas(text, properties);
   if (!file) return complain(file.error());
   auto users = jaas_users(*file, c.sasl_section);
   if (!users) return complain(users.error());

@@ -6,13 +6,15 @@
 #include <string_view>
 
 #include "core/zk/config.h"
+#include "core/zk/jvm_flags.h"
 
 namespace kz::zk {
 
 // Fills in auth_schemes, the enforced schemes and the super users. Empty, or the complaint.
 std::string resolve_auth(ZooConfig& config);
 
-// The content of config.jaas_file. Empty, or the complaint.
-std::string apply_jaas(ZooConfig& config, std::string_view text);
+// text: the content of config.jaas_file. properties: for ${name} in it; the keys of zoo.cfg are added as zookeeper.KEY.
+// Empty, or the complaint.
+std::string apply_jaas(ZooConfig& config, std::string_view text, SystemProperties properties = {});
 
 }  // namespace kz::zk

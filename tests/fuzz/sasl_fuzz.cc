@@ -3,7 +3,6 @@
 #include "core/base/check.h"
 #include "core/zab/quorum_auth.h"
 #include "core/zk/jaas.h"
-#include "core/zk/jvm_flags.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 
@@ -18,7 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   } else {
     KZ_ASSERT(!file.error().empty());
   }
-  (void)zk::jvm_properties(text);
+  (void)zk::parse_jaas_config(text);
 
   static const zk::SaslUsers users{{"bob", "secret"}};
   zk::DigestMd5Server server(zk::kClientSaslService, users, "nonce");

@@ -7,6 +7,7 @@
 #include "cmd/kafka/plain_error.h"
 #include "cmd/kafka/znodes.h"
 #include "cmd/logging.h"
+#include "cmd/system_properties.h"
 #include "cmd/zookeeper/zk_login.h"
 #include "core/base/text.h"
 #include "core/broker/zk/znode_acl.h"
@@ -128,8 +129,11 @@ int run_zk_security_migration(const Invocation& invocation, const Parsed& parsed
   }
   const bool certificate =
       equals_ignore_case(tls["zookeeper.client.secure"], "true") && !tls["zookeeper.ssl.keyStore.location"].empty();
-  if (!certificate && !zk_client_login_of({"KAFKA_OPTS"})) {
-    if (const std::string jaas = zk_jvm_properties({"KAFKA_OPTS"})["java.security.auth.login.config"]; !jaas.empty()) {
+  auto system = load_system_properties(Launcher::kKafkaTool);
+  const auto login = system ? zk_client_login(*system) : std::unexpected(system.error());
+  if (!login) return migration_failed(invocation, illegal_argument(login.error()));
+  if (!certificate && !*login) {
+    if (const std::string jaas = (*system)[kJaasFileProperty]; !jaas.empty()) {
       std::printf("ERROR: Security isn't enabled, most likely the file isn't set properly: %s\n", jaas.c_str());
       return migration_failed(invocation,
                               illegal_argument("Incorrect configuration", "a section Client has the login"));

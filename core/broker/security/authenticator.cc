@@ -112,6 +112,8 @@ std::unique_ptr<sasl::Server> Authenticator::make_server(const ListenerSecurity:
   if (mechanism.name == kOauthBearer) {
     return std::make_unique<sasl::OauthServer>(
         [this](std::string_view token) -> std::expected<sasl::TokenClaims, std::string> {
+          if (settings_->unsecured_tokens)
+            return sasl::check_unsecured_token(token, *settings_->unsecured_tokens, frame_ms_);
           const std::string& url = settings_->issuer->keys_url;
           const auto keys = credentials_.issuer_keys(url);
           if (!keys) return std::unexpected("the keys of " + url + " could not be read yet");

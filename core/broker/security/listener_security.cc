@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/text.h"
+#include "core/sasl/builtin_classes.h"
 #include "core/sasl/scram.h"
 
 namespace kz::broker {
@@ -19,24 +20,14 @@ bool served_mechanism(const std::string& name) {
   return name == kPlain || name == kOauthBearer || sasl::scram_mechanism(name).has_value();
 }
 
-// What is built in: these classes' work is done here.
-bool known_class(std::string_view name) {
-  constexpr std::string_view kKnown[] = {"DefaultKafkaPrincipalBuilder", "OAuthBearerValidatorCallbackHandler",
-                                         "OAuthBearerLoginCallbackHandler"};
-  return name.starts_with("org.apache.kafka.") &&
-         std::ranges::any_of(kKnown, [&](std::string_view known) { return name.ends_with(known); });
-}
-
 // Classes that Java would ask, and that decide who may log in as whom. mechanism: "" or "plain.".
 std::string java_class_in_the_way(const BrokerConfigs& configs, const Endpoint& endpoint,
                                   const std::string& mechanism = {}) {
-  for (const char* name :
-       {"principal.builder.class", "ssl.engine.factory.class", "sasl.server.callback.handler.class",
-        "sasl.login.callback.handler.class", "sasl.client.callback.handler.class", "sasl.login.class"}) {
+  for (const char* name : sasl::kPluginClassKeys) {
     const std::string key = mechanism + name;
     if (endpoint.security_protocol == "PLAINTEXT" && key != "principal.builder.class") continue;
     const auto value = configs.listener_value(endpoint.listener, key);
-    if (!value || value->empty() || known_class(*value)) continue;
+    if (!value || value->empty() || sasl::is_builtin_class(name, *value)) continue;
     return key + "=" + *value + ": Java classes cannot be loaded here; remove the key to go without it";
   }
   return {};
@@ -60,7 +51,8 @@ std::expected<TokenIssuer, std::string> token_issuer(const BrokerConfigs& config
   const std::string key = "sasl.oauthbearer.jwks.endpoint.url";
   if (out.keys_url.empty()) {
     return std::unexpected("listener " + endpoint.listener + " offers OAUTHBEARER: set " + key +
-                           " to the public keys of whoever issues the tokens, as file:///... or https://...");
+                           " to the public keys of whoever issues the tokens, as file:///... or https://... (for "
+                           "unsecured tokens in development, give the login module unsecuredLoginStringClaim_sub)");
   }
   if (!out.keys_url.starts_with("file:") && !out.keys_url.starts_with("http:") && !out.keys_url.starts_with("https:")) {
     return std::unexpected(key + "=" + out.keys_url + ": it begins with file:, http: or https:");
@@ -72,6 +64,7 @@ std::expected<TokenIssuer, std::string> token_issuer(const BrokerConfigs& config
   out.rules.audiences = comma_list(text("sasl.oauthbearer.expected.audience", ""));
   out.rules.clock_skew_ms = 1000 * std::strtoll(text("sasl.oauthbearer.clock.skew.seconds", "30").c_str(), nullptr, 10);
   out.rules.subject_claim = text("sasl.oauthbearer.sub.claim.name", "sub");
+  out.rules.scope_claim = text("sasl.oauthbearer.scope.claim.name", "scope");
   return out;
 }
 
@@ -85,34 +78,56 @@ TokenRenewal token_renewal(const BrokerConfigs& configs, const Endpoint& endpoin
           static_cast<int64_t>(number("sasl.login.retry.backoff.max.ms", 1, INT32_MAX))};
 }
 
+std::string unknown_module(const std::string& place, const zk::JaasEntry& entry) {
+  return place + ": the login module " + entry.module + " is not built in, and Java classes cannot be loaded here";
+}
+
 // The login module of a mechanism: from its key, else from the section of the listener or of all in the file.
 std::expected<zk::JaasEntry, std::string> login_module(const BrokerConfigs& configs, const zk::JaasFile& jaas,
                                                        const Endpoint& endpoint, const std::string& mechanism) {
   const std::string listener = lower(endpoint.listener);
   const std::string key = lower(mechanism) + "." + kJaasKey;
   const std::string name = "listener.name." + listener + "." + key;
+  const auto built_in = [](const zk::JaasEntry& entry) {
+    return entry.is_password_module() || entry.module == zk::kOauthLoginModule;
+  };
+  const std::string_view wanted = mechanism == kPlain         ? zk::kPlainLoginModule
+                                  : mechanism == kOauthBearer ? zk::kOauthLoginModule
+                                                              : zk::kScramLoginModule;
+  std::optional<zk::JaasEntry> found;
+  auto section = jaas.find(listener + ".KafkaServer");
+  if (section == jaas.end()) section = jaas.find("KafkaServer");
   if (const auto text = configs.listener_value(endpoint.listener, key)) {
-    const auto parsed = zk::parse_jaas("KafkaServer { " + *text + " };");
-    if (!parsed) return std::unexpected(name + ": " + parsed.error().substr(parsed.error().find(": ") + 2));
-    const auto& entries = parsed->at("KafkaServer");
-    if (entries.size() != 1) return std::unexpected(name + ": it has one login module, which ends with a semicolon");
-    return entries[0];
-  }
-  // A section may hold a module for each mechanism.
-  const std::string module = mechanism == kPlain         ? "PlainLoginModule"
-                             : mechanism == kOauthBearer ? "OAuthBearerLoginModule"
-                                                         : "ScramLoginModule";
-  auto entries = jaas.find(listener + ".KafkaServer");
-  if (entries == jaas.end()) entries = jaas.find("KafkaServer");
-  if (entries != jaas.end()) {
-    for (const zk::JaasEntry& entry : entries->second) {
-      if (entry.module.ends_with(module)) return entry;
+    auto entry = zk::parse_jaas_config(*text);
+    if (!entry) return std::unexpected(name + ": " + entry.error());
+    if (!built_in(*entry)) return std::unexpected(unknown_module(name, *entry));
+    // PLAIN's users count in its own module only.
+    if (mechanism != kPlain || entry->module == wanted) found = std::move(*entry);
+  } else if (section != jaas.end()) {
+    // A section may hold modules for each mechanism. Of two options with one name, the first applies.
+    for (const zk::JaasEntry& entry : section->second) {
+      // Kerberos is for GSSAPI, which is rejected where it is enabled.
+      if (!built_in(entry) && !entry.module.ends_with(".Krb5LoginModule")) {
+        return std::unexpected(unknown_module("JAAS section " + section->first, entry));
+      }
+      if (entry.module != wanted) continue;
+      if (!found) found = entry;
+      found->options.insert(entry.options.begin(), entry.options.end());
     }
   }
   // SCRAM's users are in ZooKeeper; a module is only needed to log in at other brokers.
-  if (mechanism != kPlain) return zk::JaasEntry{};
-  return std::unexpected("listener " + endpoint.listener + " has no users for " + mechanism + ": set " + name +
-                         "=org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=\"secret\";");
+  if (found || mechanism != kPlain) return found.value_or(zk::JaasEntry{});
+  return std::unexpected("listener " + endpoint.listener + " has no users for " + mechanism + ": set " + name + "=" +
+                         std::string(zk::kPlainLoginModule) + " required user_alice=\"secret\";");
+}
+
+// Apache takes unsecured tokens unless a validator class is named. kz takes them only if the configuration asks for
+// them and names neither that class nor keys.
+bool wants_unsecured_tokens(const BrokerConfigs& configs, const Endpoint& endpoint, const zk::JaasEntry& login) {
+  const std::string validator = token_setting(configs, endpoint, "sasl.server.callback.handler.class").value_or("");
+  if (!validator.empty()) return validator.ends_with(".OAuthBearerUnsecuredValidatorCallbackHandler");
+  return sasl::has_unsecured_options(login.options) &&
+         token_setting(configs, endpoint, "sasl.oauthbearer.jwks.endpoint.url").value_or("").empty();
 }
 
 }  // namespace
@@ -150,14 +165,14 @@ std::expected<ListenerSecurity, std::string> listener_security(const BrokerConfi
     if (std::string why = java_class_in_the_way(configs, endpoint, prefix); !why.empty()) {
       return std::unexpected(std::move(why));
     }
-    if (name == kOauthBearer) {
-      auto issuer = token_issuer(configs, endpoint);
-      if (!issuer) return std::unexpected(std::move(issuer.error()));
-      out.issuer = std::move(*issuer);
-    }
     auto login = login_module(configs, jaas, endpoint, name);
     if (!login) return std::unexpected(std::move(login.error()));
-    if (name == kOauthBearer) out.issuer->options = login->options;
+    if (name == kOauthBearer && wants_unsecured_tokens(configs, endpoint, *login)) {
+      KZ_TRY(out.unsecured_tokens, sasl::unsecured_token_rules(login->options));
+    } else if (name == kOauthBearer) {
+      KZ_TRY(out.issuer, token_issuer(configs, endpoint));
+      out.issuer->options = login->options;
+    }
     const auto lifetime = configs.listener_value(endpoint.listener, prefix + "connections.max.reauth.ms");
     const auto of_all = configs.listener_value(endpoint.listener, "connections.max.reauth.ms");
     const std::string reauth = lifetime ? *lifetime : of_all.value_or("0");
@@ -217,6 +232,10 @@ std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, c
     out.token_url = token_setting(configs, *endpoint, url).value_or("");
     out.renewal = token_renewal(configs, *endpoint);
     if (!out.token_url.empty()) return out;
+    if (sasl::has_unsecured_options(out.login.options)) {
+      KZ_CHECK(sasl::make_unsecured_token(out.login.options, 0));
+      return out;
+    }
     return std::unexpected(key + ": set " + url +
                            " to a file with this broker's token (file:///...) or to the provider's address");
   }

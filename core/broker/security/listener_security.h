@@ -13,6 +13,7 @@
 #include "core/config/dynamic_config.h"
 #include "core/config/endpoint.h"
 #include "core/sasl/jwt.h"
+#include "core/sasl/unsecured_token.h"
 #include "core/tls/settings.h"
 #include "core/zk/jaas.h"
 
@@ -40,9 +41,11 @@ struct ListenerSecurity {
     int64_t max_reauth_ms = 0;  // connections.max.reauth.ms; 0: a login lasts as long as the connection
   };
   std::vector<Mechanism> mechanisms;  // sasl.enabled.mechanisms
-  std::optional<TokenIssuer> issuer;  // with OAUTHBEARER
-  int32_t failure_delay_ms = 100;     // connection.failed.authentication.delay.ms
-  int32_t login_bytes_max = 524288;   // sasl.server.max.receive.size
+  // With OAUTHBEARER, one of these two is set.
+  std::optional<TokenIssuer> issuer;
+  std::optional<sasl::UnsecuredTokenRules> unsecured_tokens;
+  int32_t failure_delay_ms = 100;    // connection.failed.authentication.delay.ms
+  int32_t login_bytes_max = 524288;  // sasl.server.max.receive.size
 
   const Mechanism* mechanism(std::string_view name) const;
 };
@@ -68,7 +71,7 @@ struct TokenRenewal {
 struct PeerLogin {
   std::string mechanism;  // sasl.mechanism.inter.broker.protocol; empty: no SASL
   zk::JaasEntry login;
-  std::string token_url;  // sasl.oauthbearer.token.endpoint.url, with OAUTHBEARER
+  std::string token_url;  // sasl.oauthbearer.token.endpoint.url, with OAUTHBEARER; empty: an unsecured token
   TokenRenewal renewal;
   std::optional<tls::Settings> tls;
 };

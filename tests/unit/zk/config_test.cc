@@ -57,6 +57,17 @@ TEST_CASE("errors name file, line, key, value and what is allowed") {
         "JVM flag -Dzookeeper.snapCount: zookeeper.snapCount=x: not a number (allowed: 1 to 2147483647)");
 }
 
+TEST_CASE("a spelling that Apache ignores grants no access, and an unknown ssl key is reported") {
+  const auto c =
+      parse(kBase + "zookeeper.skipACL=yes\nssl.clientauth=need\n", "-DsuperUser=eve -Dzookeeper.superUser.1=bob");
+  REQUIRE(c.has_value());
+  CHECK_FALSE(c->skip_acl);
+  CHECK(c->sasl_super_users.size() == 1);
+  REQUIRE(c->notices.size() == 3);
+  CHECK(c->notices[0].ends_with("ignored, as by Apache's server; write -Dzookeeper.superUser"));
+  CHECK(c->notices[2].ends_with("ssl.clientauth: unknown key, ignored"));
+}
+
 TEST_CASE("values are trimmed, later lines win, the file wins over the flags") {
   const auto c =
       parse(kBase + "tickTime = 100 \ntickTime=200\nmaxClientCnxns=5\n4lw.commands.whitelist= stat, ruok ,\n",

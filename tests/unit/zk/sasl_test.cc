@@ -115,12 +115,19 @@ TEST_CASE("JAAS files: sections, comments, quotes, complaints") {
   CHECK(complaint("Server {\n x needed;\n};") ==
         "line 2: 'needed' where required, requisite, sufficient or optional should stand");
   CHECK(complaint("Server { x required a=\"b\" }") ==
-        "the file ends where '=' after an option's name, or ';' behind the options should stand");
+        "line 1: something else where ';' behind the options should stand");
   CHECK(complaint("Server { x required password=my secret; };") ==
         "line 1: something else where '=' after an option's name, or ';' behind the options should stand");
   CHECK(complaint("Server { x required a=\"b; };\n") == "line 1: a quote without its end");
   CHECK(complaint("/* x") == "line 1: a comment without its end");
   CHECK(complaint("Server { x required a=b; }") == "the file ends where ';' behind '}' should stand");
+  CHECK(complaint("A { };\nA { };") == "line 2: a second section named 'A'; merge the two");
+  CHECK(complaint("A { x required a=\"${pw}\"; };").starts_with("line 1: the value of a refers to a system property"));
+  CHECK_FALSE(parse_jaas("A { x required a=\"${pw}\"; };", {{"pw", ""}}));
+  for (const std::string value : {"1a", "-a", "a/b\n", "a#b\n", "a@b", "'a'", ";"}) {
+    CHECK_MESSAGE(!parse_jaas("A { x required a=" + value + "; };"), value);
+  }
+  CHECK_FALSE(parse_jaas_config("x required; }; Other { y required;"));
   const auto kerberos = parse_jaas("Server { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true; };");
   CHECK(jaas_users(*kerberos, "Server")
             .error()

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "core/config/dynamic_config.h"
+#include "core/config/environment.h"
 #include "tests/unit/broker/data/data_fixture.h"
 
 namespace kz::broker::test {
@@ -353,6 +354,28 @@ TEST_CASE("container variables name keys; the start scripts' own do not") {
                            {"listeners", "PLAINTEXT://:9092"},
                            {"zookeeper.clientCnxnSocket", "x"},
                            {"zookeeper.connect", "li-zookeeper:2181"}});
+}
+
+TEST_CASE("container variables reach the keys of plug-ins and listeners, and the others are reported") {
+  const std::vector<std::string> environment{"KAFKA_CFG_SUPER_USERS=User:a",
+                                             "KAFKA_SUPER_USERS=User:b",
+                                             "KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND=false",
+                                             "KAFKA_CONFIG_PROVIDERS=file",
+                                             "KAFKA_LISTENER_NAME_SASL__SSL_SCRAM___SHA___256_SASL_JAAS_CONFIG=x",
+                                             "KAFKA_LOG_DIR=/logs",
+                                             "KAFKA_TYPO=1",
+                                             "KAFKA_OPTS=-Dx"};
+  CHECK(config_from_environment(environment) ==
+        ConfigMap{{"allow.everyone.if.no.acl.found", "false"},
+                  {"config.providers", "file"},
+                  {"listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config", "x"},
+                  {"super.users", "User:a"}});
+  CHECK(ignored_variables(environment).value() == std::vector<std::string>{"KAFKA_LOG_DIR", "KAFKA_TYPO"});
+  for (const std::string variable :
+       {"KAFKA_LISTENER_NAME_SASL_SSL_PLAIN_SASL_JAAS_CONFIG=x", "KAFKA_TLS_CLIENT_AUTH=required",
+        "KAFKA_SSL_TRUSTSTORE_FILENAME=t.jks", "KAFKA_ZOOKEEPER_PROTOCOL=SASL"}) {
+    CHECK_MESSAGE(!ignored_variables({&variable, 1}), variable);
+  }
 }
 
 TEST_CASE("topic overrides: names, types, ranges, relations") {

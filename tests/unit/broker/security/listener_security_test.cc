@@ -30,7 +30,8 @@ TEST_CASE("of Java's classes only a builder of principals is in the way of a pla
 TEST_CASE("a listener with a JAAS section of its own has none of the others' users") {
   const BrokerConfigs configs(ConfigMap{{"sasl.enabled.mechanisms", "PLAIN"}});
   const auto jaas = zk::parse_jaas(
-      "KafkaServer { PlainLoginModule required user_a=\"b\"; }; out.KafkaServer { ScramLoginModule required; };");
+      "KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_a=\"b\"; }; "
+      "out.KafkaServer { org.apache.kafka.common.security.scram.ScramLoginModule required; };");
   REQUIRE(jaas);
   CHECK(listener_security(configs, *jaas, {"IN", "SASL_PLAINTEXT", "", 1}));
   CHECK_FALSE(listener_security(configs, *jaas, {"OUT", "SASL_PLAINTEXT", "", 2}));

@@ -1,0 +1,115 @@
+#include "core/config/environment.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/base/text.h"
+#include "core/config/kafka_config.h"
+
+namespace kz::broker {
+namespace {
+
+constexpr std::string_view kVariablePrefix = "KAFKA_", kExplicitPrefix = "KAFKA_CFG_";
+
+struct EnvironmentVariable {
+  std::string_view name, value;
+};
+
+std::vector<EnvironmentVariable> kafka_variables(std::span<const std::string> environment) {
+  std::vector<EnvironmentVariable> out;
+  for (const std::string_view entry : environment) {
+    const size_t equals = entry.find('=');
+    if (!entry.starts_with(kVariablePrefix) || equals == std::string_view::npos) continue;
+    out.push_back({entry.substr(0, equals), entry.substr(equals + 1)});
+  }
+  return out;
+}
+
+std::string dotted_name(std::string_view variable) {
+  variable.remove_prefix((variable.starts_with(kExplicitPrefix) ? kExplicitPrefix : kVariablePrefix).size());
+  std::string out;
+  while (!variable.empty()) {
+    const size_t underscores = std::min({variable.find_first_not_of('_'), variable.size(), size_t{3}});
+    out += underscores == 0 ? variable.front() : "._-"[underscores - 1];
+    variable.remove_prefix(std::max<size_t>(underscores, 1));
+  }
+  return lower(out);
+}
+
+// listener.name.LISTENER.[MECHANISM.]KEY. With a single underscore in a listener's or mechanism's name, it is not.
+bool is_listener_key(std::string_view name) {
+  const std::string_view base = listener_config_base(name);
+  if (!find_broker_key(base)) return false;
+  name.remove_prefix(name.find('.', std::string_view("listener.name.").size()) + 1);
+  const std::string_view mechanism = name.substr(0, name.size() - base.size());
+  constexpr std::string_view kMechanisms[] = {"",       "plain.", "scram-sha-256.", "scram-sha-512.", "oauthbearer.",
+                                              "gssapi."};
+  return std::ranges::find(kMechanisms, mechanism) != std::end(kMechanisms);
+}
+
+// Empty: the variable names no key.
+std::string key_of_variable(std::string_view variable) {
+  if (variable == "KAFKA_LOG_DIR") return {};
+  std::string name = dotted_name(variable);
+  for (const ConfigKey& key : broker_config_keys()) {
+    if (lower(key.name) == name) return std::string(key.name);
+  }
+  for (const RemovedConfigKey& key : removed_config_keys()) {
+    if (lower(key.name) == name) return std::string(key.name);
+  }
+  // Plug-ins read keys that the broker's table does not have.
+  const bool of_plugin = name == kSuperUsersKey || name == kAllowWithoutAclsKey || name.starts_with("authorizer.") ||
+                         name.starts_with("config.providers");
+  return of_plugin || is_listener_key(name) ? name : "";
+}
+
+bool is_script_variable(std::string_view name) {
+  return name.ends_with("_OPTS") || name == "KAFKA_HOME" || name == "KAFKA_VERSION" || name == "KAFKA_DEBUG";
+}
+
+// What to do about an ignored variable that secures the broker of a container image. Empty: it is not one of those.
+std::string_view remedy_for(const EnvironmentVariable& variable, const ConfigMap& config) {
+  const std::string name = dotted_name(variable.name);
+  if (name.starts_with("listener.name.")) {
+    return "write an underscore in a listener's name as __ and a dash in a mechanism's name as ___";
+  }
+  if (name == "ssl.truststore.filename" && !config.contains("ssl.truststore.location")) {
+    return "set KAFKA_SSL_TRUSTSTORE_LOCATION to the file's path";
+  }
+  if (name == "tls.client.auth" && variable.value != "none" && !config.contains("ssl.client.auth")) {
+    return "set KAFKA_SSL_CLIENT_AUTH";
+  }
+  if (name == "zookeeper.protocol" && variable.value != "PLAINTEXT") {
+    return "remove it, and use KAFKA_ZOOKEEPER_SSL_* for TLS and a JAAS file for SASL";
+  }
+  return {};
+}
+
+}  // namespace
+
+ConfigMap config_from_environment(std::span<const std::string> environment) {
+  ConfigMap out;
+  for (const auto& [name, value] : kafka_variables(environment)) {
+    const std::string key = key_of_variable(name);
+    if (!key.empty() && (name.starts_with(kExplicitPrefix) || !out.contains(key))) out[key] = value;
+  }
+  return out;
+}
+
+std::expected<std::vector<std::string>, std::string> ignored_variables(std::span<const std::string> environment) {
+  const ConfigMap config = config_from_environment(environment);
+  std::vector<std::string> out;
+  for (const EnvironmentVariable& variable : kafka_variables(environment)) {
+    if (is_script_variable(variable.name) || !key_of_variable(variable.name).empty()) continue;
+    if (const std::string_view remedy = remedy_for(variable, config); !remedy.empty() && !variable.value.empty()) {
+      return std::unexpected(fmt::format("environment: {} is a security setting, but {} is not a configuration key; {}",
+                                         variable.name, dotted_name(variable.name), remedy));
+    }
+    out.emplace_back(variable.name);
+  }
+  std::ranges::sort(out);
+  return out;
+}
+
+}  // namespace kz::broker
