@@ -21,14 +21,14 @@ class Authority:
     def _openssl(self, *args):
         kzlib.run("openssl", *args, check=0)
 
-    def issue(self, name, subject=None, names="", days=30):
-        """A key with its certificate: NAME.pem holds both, NAME.key and NAME.crt one each. days < 0: expired."""
+    def issue(self, name, subject=None, names="", days=30, more=""):
+        """A key with its certificate: NAME.pem holds both, NAME.key and NAME.crt one each. days < 0: expired. more: another extension."""
         self.serial += 1
         key, request, certificate, both = (self.dir / f"{name}.{end}" for end in ("key", "csr", "crt", "pem"))
         extensions = self.dir / f"{name}.ext"
-        extensions.write_text(f"subjectAltName={names}\n" if names else "basicConstraints=CA:FALSE\n")
+        extensions.write_text((f"subjectAltName={names}\n" if names else "basicConstraints=CA:FALSE\n") + more)
         self._openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", key, "-out", request,
-                      "-subj", subject or f"/CN={name}")
+                      "-utf8", "-subj", subject or f"/CN={name}")
         self._openssl("x509", "-req", "-in", request, "-CA", self.pem, "-CAkey", self.dir / "ca.key", "-out", certificate,
                       "-set_serial", self.serial, "-days", days, "-extfile", extensions)
         both.write_text(key.read_text() + certificate.read_text() + self.pem.read_text())
