@@ -54,19 +54,23 @@ TEST_CASE("honoured keys are read somewhere, and keys that are read are called h
   const std::set<std::string> used = identifiers();
   // Those of TLS and SASL are read by name, for each listener and as other tools' files have them too.
   std::stringstream text;
-  for (const char* file :
-       {"cmd/zookeeper/zk_tls.cc", "core/tls/settings.cc", "core/broker/security/listener_security.cc"}) {
+  for (const char* file : {"cmd/zookeeper/zk_tls.cc", "core/tls/settings.cc", "core/sasl/builtin_classes.h",
+                           "core/broker/security/listener_security.cc"}) {
     std::ifstream in(std::filesystem::path(KZ_SOURCE_DIR) / file);
     text << in.rdbuf();
   }
   const std::string by_name = text.str();
   // Read by the topic's effective configuration for a log that does not convert yet.
   const std::set<std::string> prepared = {"log_message_downconversion_enable", "log_message_format_version"};
+  // Read only to reject values that select Java code.
+  const std::set<std::string> checked = {"security_providers", "ssl_keymanager_algorithm", "ssl_provider",
+                                         "ssl_trustmanager_algorithm"};
 #define X(kind, member, name, default_value, constraint, dynamic, honoured, documentation) \
   {                                                                                        \
     INFO(name);                                                                            \
     const bool named = by_name.find("\"" name "\"") != std::string::npos;                  \
-    if (!prepared.contains(#member)) CHECK((named || used.contains(#member)) == honoured); \
+    const bool exempt = prepared.contains(#member) || checked.contains(#member);           \
+    if (!exempt) CHECK((named || used.contains(#member)) == honoured);                     \
   }
   KZ_BROKER_CONFIG_TABLE(X)
 #undef X

@@ -31,7 +31,8 @@ struct LoginFixture : DataFixture {
   }
   static ConfigMap all(ConfigMap out) {
     out["sasl.enabled.mechanisms"] = "PLAIN,SCRAM-SHA-512";
-    out["listener.name.sasl.plain.sasl.jaas.config"] = "PlainLoginModule required user_bob=\"builder\";";
+    out["listener.name.sasl.plain.sasl.jaas.config"] =
+        "org.apache.kafka.common.security.plain.PlainLoginModule required user_bob=\"builder\";";
     return out;
   }
   void open(ConnId id) { sessions[id] = apis->on_open({id, "10.0.0.9", 5, "SASL", "SASL_PLAINTEXT", ""}); }
