@@ -164,7 +164,8 @@ class PosixLock final : public FileLock {
     std::ifstream("/proc/sys/kernel/random/boot_id") >> boot_id;
     struct stat st{};
     if (boot_id.empty() || ::fstat(fd_.get(), &st) != 0) return {};
-    return fmt::format("{}/{}/{}", boot_id, st.st_dev, st.st_ino);
+    // With the change time, because a restored copy may get the inode number of the deleted original.
+    return fmt::format("{}/{}/{}/{}.{}", boot_id, st.st_dev, st.st_ino, st.st_ctim.tv_sec, st.st_ctim.tv_nsec);
   }
 
  private:

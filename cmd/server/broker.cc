@@ -77,6 +77,7 @@ class BrokerServer::Impl {
   Task<Started> load();
   Started bind();
   broker::Services services();
+  broker::PreviousRun previous_run() const;
   Task<Started> join();
   std::expected<PeerAccess, std::string> peer_access(const broker::PeerLogin& login);
   void serve();
@@ -317,14 +318,21 @@ broker::Services BrokerServer::Impl::services() {
   return out;
 }
 
+// A clean shutdown marker is no evidence here: a backup has it too.
+broker::PreviousRun BrokerServer::Impl::previous_run() const {
+  broker::PreviousRun out;
+  out.writes_survived = zookeeper_->predecessor_died_here();
+  out.vanished = storage_->vanished_logs();
+  // A start that failed after the crash has rewritten the checkpoints, and left the marker.
+  if (out.writes_survived && !storage_->was_clean() && !storage_->has_new_directory())
+    out.crashed_session_ms = zookeeper_->predecessor()->opened_ms;
+  return out;
+}
+
 Task<Started> BrokerServer::Impl::join() {
   say_waiting(fmt::format("the registration of broker {} in ZooKeeper", id_));
   if (Started closed = co_await zookeeper_->take_over(); !closed) co_return closed;
-  broker::PreviousRun previous;
-  // After a crash, a start that fails leaves the clean shutdown marker, but also the old session file.
-  previous.writes_survived = zookeeper_->predecessor() ? zookeeper_->predecessor_died_here() : storage_->was_clean();
-  if (const auto& crashed = zookeeper_->predecessor()) previous.crashed_session_ms = crashed->opened_ms;
-  previous.vanished = storage_->vanished_logs();
+  const broker::PreviousRun previous = previous_run();
   const auto begin = [this, previous](auto done) {
     member_->join(listeners_->advertised(*configs_->current()), previous, std::move(done));
   };

@@ -201,6 +201,11 @@ LogStore& BrokerStorage::logs() { return impl_->logs_; }
 std::vector<const storage::DiskPool*> BrokerStorage::pools() const { return impl_->logs_.pools(); }
 std::string BrokerStorage::session_file() const { return impl_->config_.data_dirs.front() + "/" + kSessionFile; }
 std::string BrokerStorage::lock_identity() const { return impl_->logs_.lock_identity(); }
+bool BrokerStorage::has_new_directory() const {
+  return std::ranges::any_of(impl_->online(), [this](const std::string& dir) {
+    return !impl_->fs_.exists(dir + "/" + storage::kMetaPropertiesName);
+  });
+}
 bool BrokerStorage::was_clean() const { return impl_->logs_.was_clean(); }
 const std::set<TopicPartition>& BrokerStorage::vanished_logs() const { return impl_->logs_.vanished(); }
 

@@ -29,6 +29,8 @@ class BrokerStorage {
   std::string session_file() const;
   // FileLock::identity() of the directory that holds the session file.
   std::string lock_identity() const;
+  // Before write_identity(): whether a directory has no meta.properties, like a new or an unmounted disk.
+  bool has_new_directory() const;
   // After load(): whether every directory was shut down cleanly, and which logs the checkpoints list but are gone.
   bool was_clean() const;
   const std::set<TopicPartition>& vanished_logs() const;

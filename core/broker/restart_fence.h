@@ -26,9 +26,9 @@ namespace kz::broker {
 
 // What the log directories say about how the broker's previous process ended.
 struct PreviousRun {
-  bool writes_survived = false;  // it shut down cleanly, or it died on this machine since the last boot
-  // When it opened its last ZooKeeper session (wall clock, ms), if it crashed. It may have died before it created the
-  // logs of newer partitions.
+  bool writes_survived = false;  // it died in these very directories since the last boot
+  // When it opened its last ZooKeeper session (wall clock, ms). It may have died before it created the logs of newer
+  // partitions. Set only if `vanished` would show a log that was lost instead.
   std::optional<int64_t> crashed_session_ms{};
   std::set<TopicPartition> vanished{};  // logs that it is known to have created and that are gone
 };

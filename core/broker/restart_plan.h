@@ -10,8 +10,8 @@ namespace kz::broker {
 
 // How much of a replica's log is known to have survived the restart.
 enum class LogCondition : uint8_t {
-  kIntact,     // clean shutdown, or only the process died
-  kUncertain,  // it may have lost writes that were not synced
+  kIntact,     // only the process died
+  kUncertain,  // it may have lost writes that were not synced, or be a backup
   kMissing,    // no log, or that of a deleted topic with the same name
 };
 

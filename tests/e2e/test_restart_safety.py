@@ -45,6 +45,22 @@ def stop_leader_last(cluster):
     return cluster.logs("t", 0)[0]
 
 
+def kill_all_unseen(cluster):
+    """No controller sees a failure, so the ISRs stay as they are."""
+    for b in cluster.brokers:
+        b.process.kill(signal.SIGSTOP)
+    for b in cluster.brokers:
+        b.kill()
+
+
+def fail_to_start(cluster, broker):
+    """A start that loads the logs and then finds its port taken."""
+    extra, broker.extra = broker.extra, f"listeners=PLAINTEXT://{cluster.zookeeper}\n"
+    broker.start(wait=False)
+    assert broker.process.p.wait(kzlib.LIMIT) == 1
+    broker.extra = extra
+
+
 def wait_equal_logs(cluster):
     cluster.wait_in_sync("t")
     kzlib.wait_for("equal logs", lambda: len(logs := cluster.logs("t", 0)) == 3 and len(set(logs.values())) == 1)
@@ -81,6 +97,56 @@ def test_the_last_isr_member_does_not_lead_with_an_empty_disk(cluster, remedy):
     assert wait_equal_logs(cluster) == whole
 
 
+@pytest.mark.parametrize("loss", ["second disk", "hot backup", "directory, then a failed start"])
+def test_a_lost_log_is_not_taken_for_one_that_a_crash_kept_from_being_created(kz, tmp_path, loss):
+    cluster = kafka_cluster.Cluster(kz, tmp_path, makes=["kz"] * 2, log_dirs=2,
+                                    extra=CONFIG + "replica.high.watermark.checkpoint.interval.ms=50\n")
+    try:
+        last, follower = cluster.brokers
+        cluster.tool("topics", "--create", "--topic", "fills-the-first-disk", "--replica-assignment", "0", check=0)
+        kzlib.wait_for("its log", (last.data / "fills-the-first-disk-0").exists)
+        last.process.kill(signal.SIGSTOP)
+        for directory in last.dirs:
+            shutil.copytree(directory, f"{directory}.backup")
+        last.process.kill(signal.SIGCONT)
+        create(cluster, cluster.brokers)
+        produce(cluster, 5)
+        kzlib.wait_for("a checkpoint", lambda: "t 0 5" in (last.dirs[1] / "replication-offset-checkpoint").read_text())
+        follower.stop()
+        kzlib.wait_for("the ISR to shrink", lambda: cluster.partitions("t", last)[0][2] == [0])
+        last.kill()
+        if loss == "second disk":
+            shutil.rmtree(last.dirs[1])
+        elif loss == "hot backup":
+            for directory in last.dirs:
+                shutil.rmtree(directory)
+                shutil.copytree(f"{directory}.backup", directory)
+        else:
+            shutil.rmtree(last.dirs[1] / "t-0")
+            fail_to_start(cluster, last)
+        last.start()
+        assert "It will not lead them" in last.process.output()
+    finally:
+        cluster.close()
+
+
+def test_a_backup_from_a_clean_shutdown_does_not_lead_after_all_brokers_were_killed(cluster):
+    create(cluster, cluster.brokers)
+    victim = cluster.brokers[0]
+    victim.stop()
+    shutil.copytree(victim.data, cluster.dir / "backup")
+    victim.start()
+    cluster.wait_in_sync("t")
+    produce(cluster)
+    whole = wait_equal_logs(cluster)
+    kill_all_unseen(cluster)
+    shutil.rmtree(victim.data)
+    (cluster.dir / "backup").rename(victim.data)
+    for b in cluster.brokers:
+        b.start()
+    assert wait_equal_logs(cluster) == whole
+
+
 def test_followers_save_the_committed_records_that_the_last_isr_member_lost(cluster):
     whole = stop_leader_last(cluster)
     last = cluster.brokers[0]
@@ -101,10 +167,7 @@ def test_followers_save_the_committed_records_that_the_last_isr_member_lost(clus
 def test_brokers_that_were_all_killed_serve_again_without_the_one_that_stays_down(cluster):
     create(cluster, cluster.brokers)
     produce(cluster)
-    for b in cluster.brokers:
-        b.process.kill(signal.SIGSTOP)  # no controller sees a failure
-    for b in cluster.brokers:
-        b.kill()
+    kill_all_unseen(cluster)
     for b in cluster.brokers[1:]:
         b.start()
     produce(cluster, 1, "after")
@@ -153,11 +216,8 @@ def test_a_killed_broker_closes_its_old_session_even_after_a_failed_start(single
     assert (broker.data / ".kz_zookeeper_session").stat().st_mode & 0o777 == 0o600
     os.kill(lossy_restart.watchdog(broker), signal.SIGKILL)
     broker.kill()
-    extra, broker.extra = broker.extra, f"listeners=PLAINTEXT://{single.zookeeper}\n"  # the port is taken
-    broker.start(wait=False)
-    assert broker.process.p.wait(kzlib.LIMIT) == 1
+    fail_to_start(single, broker)
     assert "Closing session" not in broker.process.output()
-    broker.extra = extra
     broker.start()
     assert "Closing session" in broker.process.output() and "waiting for its expiry" not in broker.process.output()
 
