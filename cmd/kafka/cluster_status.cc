@@ -369,8 +369,14 @@ std::vector<Problem> problems_of(const ClusterStatus& s) {
   }
   std::vector<Problem> out = server_problems(s);
   if (!leaderless.empty()) {
+    const std::string elect =
+        "accept data loss: `kz leader-election --bootstrap-server HOST:PORT --election-type unclean "
+        "--all-topic-partitions`";
     out.push_back({named(leaderless, "has no leader", "have no leader"),
-                   start_advice(could_lead, "give up what others lack: `kz leader-election --election-type unclean`")});
+                   could_lead.empty() ? "the last in-sync replica's broker is running, but its disk has failed or its "
+                                        "data is missing: restore it (the broker's log has details), or " +
+                                            elect
+                                      : start_advice(could_lead, elect.c_str())});
   }
   if (auto coordinators = missing_coordinators(s)) out.push_back(std::move(*coordinators));
   if (!never.empty()) {

@@ -210,3 +210,10 @@ def test_standalone_zookeeper(shared, busy_port, faults, starts):
 @pytest.mark.parametrize("faults, starts", cases({"nothing": lambda s: None}, ENSEMBLE_FATAL))
 def test_ensemble_member(shared, busy_port, faults, starts):
     assert starts in (zookeeper_that_has_run(shared, busy_port, True).check(faults), None)
+
+
+def test_an_inter_broker_listener_that_the_cluster_lacks(kz, dev, tmp_path):
+    file = tmp_path / "server.properties"
+    file.write_text(f"broker.id=77\nzookeeper.connect={dev.zookeeper}\nlog.dirs={tmp_path}/data\nlisteners=INSIDE://127.0.0.1:0\n"
+                    "listener.security.protocol.map=INSIDE:PLAINTEXT\ninter.broker.listener.name=INSIDE\n")
+    assert "has no listener INSIDE" in kzlib.run(kz, "doctor", file, check=1).stdout

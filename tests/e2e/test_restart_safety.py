@@ -86,6 +86,8 @@ def test_the_last_isr_member_does_not_lead_with_an_empty_disk(cluster, remedy):
                    lambda: any("replicas on broker 0 as offline" in b.process.output() for b in cluster.brokers))
     cluster.wait_everywhere("no leader", "t", lambda found: found[0][0] == -1)
     assert cluster.logs("t", 0) == {1: whole, 2: whole}
+    status = cluster.tool("status", check=1)
+    assert "its data is missing" in status.stdout + status.stderr
 
     if remedy == "unclean election":
         cluster.tool("leader-election", "--election-type", "unclean", "--all-topic-partitions", check=0)
