@@ -57,6 +57,10 @@ void assign(std::optional<T>& to, const ConfigValue& value) {
 }
 
 std::string check_relations(const KafkaConfig& c) {
+  if (c.zookeeper_connect_timeout_ms <= 0) {  // the start would time out at once
+    return c.zookeeper_connection_timeout_ms ? "zookeeper.connection.timeout.ms must be greater than 0"
+                                             : "zookeeper.session.timeout.ms must be greater than 0";
+  }
   if (c.broker_id_generation_enable) {
     if (c.broker_id < -1 || c.broker_id > c.reserved_broker_max_id) {
       return "broker.id must be greater than or equal to -1 and not greater than reserved.broker.max.id";

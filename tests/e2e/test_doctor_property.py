@@ -119,6 +119,7 @@ BROKER_FATAL = {
     "bad escape": setting(broker_rack="C:\\users"),
     "bad port": setting(zookeeper_connect="127.0.0.1:218111"),
     "no ZooKeeper": setting(zookeeper_connect="127.0.0.1:1", zookeeper_connection_timeout_ms=200),
+    "no time to connect": setting(zookeeper_session_timeout_ms=0),
     "wrong chroot": setting(zookeeper_connect="{s.zookeeper}{s.chroot}-typo"),
     "ZooKeeper wiped": znode("deleteall", "{s.chroot}"),
     "ZooKeeper ACL": znode("setAcl", "{s.chroot}/brokers/ids", "world:anyone:r"),
