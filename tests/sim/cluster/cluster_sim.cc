@@ -116,19 +116,20 @@ void ClusterSim::supervise() {
   });
 }
 
-bool ClusterSim::equal_logs(const char* topic) const {
+std::optional<std::string> ClusterSim::unsettled_log(const char* topic) const {
   for (int32_t p = 0; p < scenario_.partitions; ++p) {
     Offset end = -1;
     for (const auto& [id, broker] : brokers_) {
       const auto partition = broker->partition(p, topic);
-      if (!partition) return false;
+      if (!partition) return fmt::format("broker {} does not host {}-{}", id, topic, p);
       const PartitionLog& log = partition->log();
-      if (end >= 0 && log.log_end_offset() != end) return false;
-      end = log.log_end_offset();
-      if (log.high_watermark() != end || log.last_stable_offset() != end) return false;
+      if (end < 0) end = log.log_end_offset();
+      if (log.log_end_offset() == end && log.high_watermark() == end && log.last_stable_offset() == end) continue;
+      return fmt::format("{}-{} on broker {}: log end {}, high watermark {}, last stable offset {}; expected {}", topic,
+                         p, id, log.log_end_offset(), log.high_watermark(), log.last_stable_offset(), end);
     }
   }
-  return true;
+  return std::nullopt;
 }
 
 void ClusterSim::check_reader(const std::vector<TxnValues>& partitions) {
@@ -293,8 +294,9 @@ std::optional<std::string> ClusterSim::run() {
           committed_.fail(fmt::format("{} records of producer {} have no answer 120 s after healing",
                                       producer->outstanding(), producer->party()));
       }
-      committed_.fail(faults_.whole() ? "logs differ, or a transaction is open, 120 s after healing"
-                                      : "not every replica is in sync 120 s after healing");
+      if (!faults_.whole()) committed_.fail("not every replica is in sync 120 s after healing");
+      const char* topic = equal_logs(kTopic) ? kTxnTopic : kTopic;
+      committed_.fail("120 s after healing: " + unsettled_log(topic).value_or("not settled"));
     }
     if (faults_.beyond_guarantee() && !order_.broken()) return std::nullopt;
     if (!committed_.broken() && !order_.broken()) check_end();

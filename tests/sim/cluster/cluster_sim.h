@@ -44,7 +44,9 @@ class ClusterSim {
   bool turn_until(TimePoint end, const std::function<bool()>& done);  // false: the time is over
   // A broker that ended by itself is started again, as its supervisor would.
   void supervise();
-  bool equal_logs(const char* topic) const;
+  // The first replica of the topic that lags, differs or has an open transaction.
+  std::optional<std::string> unsettled_log(const char* topic) const;
+  bool equal_logs(const char* topic) const { return !unsettled_log(topic); }
   void check_end();
   void check_transactions();
   // Where compaction took records away: what has to be left, and that no producer is forgotten with them.
