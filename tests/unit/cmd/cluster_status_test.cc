@@ -48,7 +48,7 @@ TEST_CASE("each problem leads to what to do") {
                     "1 partition has replicas behind: t-0"});
   CHECK(problems_of(s)[4].advice.starts_with("start broker 2, or"));
   s.topics["t"].partitions[1] = partition_of(-1, {2, 3}, {2});
-  CHECK(problems_of(s)[4].advice.starts_with("start broker 2, or give up"));  // 3 was not in sync
+  CHECK(problems_of(s)[4].advice.starts_with("start broker 2, or accept data loss"));  // 3 was not in sync
   s.topics["t"].partitions[1] = partition_of(-1, {2, 3}, {2, 3});
   CHECK(problems_of(s)[4].advice.starts_with("start brokers 2, 3, or"));
 }
