@@ -115,11 +115,14 @@ void StateTopic::put_off(const Gained& gained) {
 }
 
 bool StateTopic::read_back(const Gained& gained, int32_t buffer_bytes, size_t& skipped, const Replay& each) {
-  if (gained.partition->state().taking_over) {
+  PartitionLog& log = gained.partition->log();
+  // Records above the high watermark may have been acknowledged by the previous leader, so they must be loaded. They
+  // may also be missing on the next leader, so nothing may be answered or decided from them before they are committed.
+  const auto uncommitted = [&] { return log.high_watermark() < log.log_end_offset(); };
+  if (gained.partition->state().taking_over || (uncommitted() && !planted_bugs.load_to_high_watermark)) {
     put_off(gained);
     return false;
   }
-  PartitionLog& log = gained.partition->log();
   const Status read = replay(log, buffer_bytes, skipped, each);
   if (read) return true;
   const int32_t number = gained.tenure->partition;

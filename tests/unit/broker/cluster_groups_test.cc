@@ -295,3 +295,30 @@ TEST_CASE("coordinators do not serve a log that they could not read") {
     CHECK(init().error_code == ErrorCode::kNotCoordinator);
   }
 }
+
+TEST_CASE("a new coordinator serves nothing until the records that it inherited are committed") {
+  Node n;
+  n.create("t");
+  find_coordinator(n);
+  Consumer c(n);
+  REQUIRE(c.commit(7) == ErrorCode::kNone);
+  const TopicPartition tp{"__consumer_offsets", coordinator_partition("g", 3)};
+  const auto elect = [&](BrokerId leader, LeaderEpoch epoch) {
+    LeaderAndIsrUpdate update;
+    update.controller_epoch = 100;
+    update.partitions.push_back({tp, {}, 100, leader, epoch, {7, 8}, epoch, {7, 8}});
+    n.member->orders().take({-1, update}, [](const LeadershipResult&) {});
+    n.data.reactor.run();
+  };
+  FakeLog& log = n.data.store.log(tp.topic, tp.partition);
+  elect(8, 5);
+  log.set_high_watermark(log.log_end_offset() - 1);
+  elect(7, 6);
+  n.data.reactor.advance(ms(1000));
+  REQUIRE(c.commit(8) == ErrorCode::kCoordinatorLoadInProgress);
+
+  const auto partition = n.data.broker->replicas().find(tp.topic, tp.partition);
+  REQUIRE(partition->follower_fetched(6, 8, log.log_end_offset(), 0, n.data.reactor.now().mono));
+  n.data.reactor.advance(ms(5000));
+  CHECK(c.fetch() == 7);
+}
