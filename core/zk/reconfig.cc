@@ -6,6 +6,7 @@
 #include "core/base/log.h"
 #include "core/base/properties.h"
 #include "core/base/text.h"
+#include "core/base/utf8.h"
 #include "core/bytes/reader.h"
 
 namespace kz::zk {
@@ -143,6 +144,10 @@ std::expected<QuorumConfig, KeeperCode> reconfigured(const ReconfigRequest& requ
   auto next = request.new_members ? whole(*request.new_members, rules) : changed(request, last, rules);
   if (!next) return next;
   next->version = zxid;
+  if (std::string repaired; repair_utf8(next->text(), repaired)) {  // it would be read back as other host names
+    logger().warn("Reconfiguration failed: the server list is not valid UTF-8");
+    return std::unexpected(KeeperCode::kBadArguments);
+  }
   const bool several = std::ranges::any_of(next->servers, [](const auto& s) { return s.second.addresses.size() > 1; });
   if (several && !rules.multi_address_enabled) {
     logger().warn("Multiple address feature is disabled, but multiple addresses were specified");

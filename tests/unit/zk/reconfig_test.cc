@@ -52,7 +52,8 @@ TEST_CASE("what is refused, and with which code") {
   CHECK(answer(members, adding("some thing")) == "BadArguments");
   CHECK(answer(members, adding("server.x=d:1:2;3")) == "MarshallingError");
   CHECK(answer(members, removing("x")) == "MarshallingError");
-  CHECK(answer(members, adding("server.4=d:1:2")) == "BadArguments");          // no client port
+  CHECK(answer(members, adding("server.4=d:1:2")) == "BadArguments");  // no client port
+  CHECK(answer(members, adding("server.4=d\xff:1:2;3")) == "BadArguments");
   CHECK(answer(members, adding("server.4=a:7:1;3")) == "BadArguments");        // a's quorum port
   CHECK(answer(members, adding("server.4=d:1:2|e:1:2;3")) == "BadArguments");  // several addresses
   CHECK(answer(members, adding("server.4=127.0.0.1:1:2;3")).find("server.4") != std::string::npos);
