@@ -85,7 +85,7 @@ def test_the_principal_of_a_broker_with_a_certificate(dev, tmp_path):
     _, stores = secured.stores(tmp_path / "tls", "pem")
     path = tmp_path / "server.properties"
     for user, expected in ("CN=broker", 0), ("CN=other", 1):
-        path.write_text(f"zookeeper.connect={dev.zookeeper}\nbroker.id=1\nlog.dirs={tmp_path}/data\nlisteners=SSL://127.0.0.1:0\n{stores}"
+        path.write_text(f"zookeeper.connect={dev.zookeeper}/tls\nbroker.id=1\nlog.dirs={tmp_path}/data\nlisteners=SSL://127.0.0.1:0\n{stores}"
                         f"security.inter.broker.protocol=SSL\nssl.client.auth=required\n{AUTHORIZER}super.users=User:{user}\n")
         assert ["User:CN=broker on listener SSL is denied" in p for p in problems(dev.kz, path)] == [True] * expected
 

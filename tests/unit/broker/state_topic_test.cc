@@ -28,6 +28,7 @@ TEST_CASE("states of before record batches are read back with the others, in ord
   set.raw(batch.finish().bytes());
   log->append_as_follower(set.to_slice(), 1, Now{}, [](AppendResult result) { REQUIRE(result); });
   REQUIRE(log->log_end_offset() == 3);
+  log->set_high_watermark(3);
 
   test::FakeStore store;
   ReplicaManager replicas(1, store, ms(1000), QuotaWindow{});
