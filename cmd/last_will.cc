@@ -11,9 +11,7 @@
 #include <string>
 
 #include "cmd/process_title.h"
-#include "core/base/rng.h"
-#include "net/connector.h"
-#include "net/reactor.h"
+#include "cmd/server/close_session.h"
 
 namespace kz::cmd {
 
@@ -24,21 +22,6 @@ struct Word {
   SessionId session = 0;
   std::array<char, 16> password{};
 };
-
-void end_session(const broker::ZkClientPort::Config& zookeeper, const net::TlsUse& tls, const Word& last) {
-  net::Reactor reactor("last-will");
-  Rng rng(static_cast<uint64_t>(last.session) ^ static_cast<uint64_t>(::getpid()));
-  net::ConnectorOptions options;
-  options.tls = tls;
-  net::TcpConnector connector(reactor, std::move(options));
-  client::ZkClient client(broker::ZkClientPort::client_config(zookeeper, false), connector, reactor, rng);
-  reactor.post([&] {
-    client.end_session(last.session, std::string(last.password.data(), last.password.size()), [&] { reactor.stop(); });
-  });
-  // By then it has expired.
-  reactor.post([&] { reactor.after(ms(zookeeper.session_timeout_ms), [&] { reactor.stop(); }); });
-  reactor.run();
-}
 
 [[noreturn]] void wait_for_the_end(int socket, const broker::ZkClientPort::Config& zookeeper, const net::TlsUse& tls,
                                    pid_t broker) {
@@ -58,7 +41,8 @@ void end_session(const broker::ZkClientPort::Config& zookeeper, const net::TlsUs
     last = word;
   }
   ::close(3);
-  if (last.session != 0) end_session(zookeeper, tls, last);
+  if (last.session != 0)
+    server::close_session(zookeeper, tls, {last.session, std::string(last.password.data(), last.password.size())});
   ::_exit(0);
 }
 

@@ -35,9 +35,6 @@ struct BrokerOptions {
   std::function<bool()> give_up;
   // A ZooKeeper session was established. Control reactor.
   std::function<void(const broker::ZkClientPort::SavedSession&)> on_session;
-  // The ZooKeeper server lives and dies with this process, so the owner of a saved session is dead without further
-  // proof.
-  bool zookeeper_in_process = false;
   std::optional<size_t> zookeeper_frame_max;     // jute.maxbuffer of the broker as a client
   std::optional<zk::SaslLogin> zookeeper_login;  // of the broker at its ZooKeeper
   net::TlsUse zookeeper_tls;                     // towards it

@@ -47,7 +47,7 @@ Task<std::expected<void, std::string>> BrokerZooKeeper::connect() {
 
 Task<std::expected<void, std::string>> BrokerZooKeeper::take_over() {
   if (!predecessor_) co_return std::expected<void, std::string>();
-  if (!predecessor_died_here() && !options_.zookeeper_in_process) {
+  if (!predecessor_died_here()) {
     log_.info("Not closing ZooKeeper session 0x{:x}: {} was written before the last boot, or is a copy",
               static_cast<uint64_t>(predecessor_->session.id), session_file_);
     co_return std::expected<void, std::string>();

@@ -9,7 +9,9 @@
 #include <ranges>
 #include <thread>
 
+#include "cmd/server/close_session.h"
 #include "cmd/server/memory_share.h"
+#include "cmd/server/session_file.h"
 #include "cmd/server/zookeeper.h"
 #include "core/base/error_text.h"
 #include "net/reactor.h"
@@ -124,6 +126,7 @@ class DevServer::Impl {
 
   ~Impl() { stop(); }
   std::expected<void, std::string> start(Member& member);
+  void close_old_sessions() const;
   void wait_known() const;
   void stop();
 };
@@ -133,7 +136,6 @@ std::expected<void, std::string> DevServer::Impl::start(Member& member) {
   broker.properties = options.config;
   apply_defaults(broker.properties, options, member, zookeeper->port());
   broker.brokers_here = options.brokers;
-  broker.zookeeper_in_process = true;
   broker.on_fatal = options.on_fatal;
   broker.give_up = options.give_up;
   auto started = BrokerServer::start(*fs, std::move(broker));
@@ -144,6 +146,18 @@ std::expected<void, std::string> DevServer::Impl::start(Member& member) {
   member.metrics_port = member.server->metrics_port();
   member.running = true;
   return {};
+}
+
+// ZooKeeper died with the brokers, so no owner of a saved session is alive. The first broker would wait for the
+// sessions of the others to expire, because they start after it.
+void DevServer::Impl::close_old_sessions() const {
+  broker::ZkClientPort::Config config;
+  config.connect = fmt::format("{}:{}", options.host, zookeeper->port());
+  for (BrokerId id = 0; id < options.brokers; ++id) {
+    const std::string file =
+        fmt::format("{}/{}/{}", options.data_dir, broker_folder(options.brokers, id), kSessionFile);
+    if (const auto saved = read_session(*fs, file)) close_session(config, {}, saved->session);
+  }
 }
 
 // A broker serves when it is registered. The controller hears of it a moment later, and refuses until then what needs
@@ -243,6 +257,7 @@ std::expected<std::unique_ptr<DevServer>, std::string> DevServer::start(storage:
   impl->zookeeper = std::move(*zk);
 
   impl->options = std::move(options);
+  impl->close_old_sessions();
   for (BrokerId id = 0; id < impl->options.brokers; ++id) {
     Impl::Member& member = impl->members.emplace_back();
     member.id = id;

@@ -125,6 +125,7 @@ def test_a_later_start_finds_everything(three):
     three.pass_on("kept", "two")  # the group goes on after the first
     three.kill()
     three.start()
+    assert "Waiting until a controller" not in (three.data / "kz-dev.log").read_text()
     three.wait_in_sync("kept")
     three.pass_on("kept", "three")
     read = three.tool("console-consumer", "--topic", "kept", "--from-beginning", "--max-messages", 3, check=0).stdout
