@@ -18,9 +18,18 @@ bool RefusedBatches::concerns(ErrorCode outcome) {
   return outcome == ErrorCode::kOutOfOrderSequenceNumber || sent_again(outcome);
 }
 
-void RefusedBatches::forget_answered() {
+bool RefusedBatches::note_batch(const TopicPartition& tp) {
+  const auto found = refused_.find(tp);
+  if (found == refused_.end()) return false;
+  if (++found->second.later_batches < kUnansweredMax) return true;
+  bytes_ -= refusal_bytes(tp);
+  refused_.erase(found);
+  return false;
+}
+
+void RefusedBatches::forget_old() {
   std::erase_if(refused_, [&](const auto& e) {
-    if (requests_ - e.second.request < kUnansweredMax) return false;
+    if (requests_ - e.second.request < kSweepEvery) return false;
     bytes_ -= refusal_bytes(e.first);
     return true;
   });

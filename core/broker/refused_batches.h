@@ -16,20 +16,20 @@ namespace kz::broker {
 
 class RefusedBatches {
  public:
-  // Unanswered requests of an idempotent producer, at most (max.in.flight.requests.per.connection): whatever comes
-  // later was sent by a client that knew of the refusal, and a gap is a gap.
+  // The most batches that an idempotent producer has in flight for one partition. Whatever comes later was sent by a
+  // client that knew of the rejection, and a gap is a gap. Requests for other partitions do not count: librdkafka sends
+  // one request per partition, and may have queued any number of them between two batches.
   static constexpr uint32_t kUnansweredMax = 5;
 
   // A request of batches with sequences begins.
   void begin_request() {
-    ++requests_;
-    if (!refused_.empty()) forget_answered();
+    if (++requests_ % kSweepEvery == 0) forget_old();
   }
   bool any() const { return !refused_.empty(); }
   // An estimate of the memory held.
   size_t bytes() const { return bytes_; }
-  // A batch for this partition may have been sent behind a refused one.
-  bool any(const TopicPartition& tp) const { return refused_.contains(tp); }
+  // Counts a batch for this partition. True if it may have been sent behind a rejected one.
+  bool note_batch(const TopicPartition& tp);
   // What to answer for a batch with this outcome: a gap behind a refused batch shares its refusal.
   kafka::ErrorCode settle(const TopicPartition& tp, kafka::ErrorCode outcome);
   // Whether it takes settle() to know.
@@ -38,9 +38,11 @@ class RefusedBatches {
  private:
   struct Refusal {
     kafka::ErrorCode code;
-    uint32_t request;  // the last one that had begun
+    uint32_t request;            // the last one that had begun
+    uint32_t later_batches = 0;  // for the same partition
   };
-  void forget_answered();
+  static constexpr uint32_t kSweepEvery = 4096;  // requests; for partitions that get no further batch
+  void forget_old();
   std::map<TopicPartition, Refusal> refused_;
   uint32_t requests_ = 0;
   size_t bytes_ = 0;

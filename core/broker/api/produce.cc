@@ -192,8 +192,8 @@ void handle(const Services& services, RequestContext& context, ProduceRequest&& 
   // Not parked yet: the frame is charged until its batches are written, which slows down reading if the disk is slow.
   auto pending = std::make_shared<Pending>(Pending{std::move(context), {}, request.acks == 0, has_sequences});
   BrokerSession& session = pending->context.session();
-  const RefusedBatches& refused = session.refused_batches();
-  if (has_sequences) session.refused_batches().begin_request();
+  RefusedBatches& refused = session.refused_batches();
+  if (has_sequences) refused.begin_request();
   std::vector<AppendEntry> entries;
   entries.reserve(request.topic_data.size() == 1 ? request.topic_data.front().partition_data.size() : 16);
   auto& responses = pending->response.responses;
@@ -206,9 +206,9 @@ void handle(const Services& services, RequestContext& context, ProduceRequest&& 
       auto& partition = topic.partition_data[i];
       out.partition_responses[i].index = partition.index;
       AppendEntry entry{out.name, partition.index, partition.records ? std::move(*partition.records) : Slice{}};
-      if (refused.any()) {
+      if (has_sequences && refused.any()) {
         const TopicPartition tp{out.name, partition.index};
-        if (refused.any(tp)) entry.refused = gap(services.broker, tp, entry.records);
+        if (refused.note_batch(tp)) entry.refused = gap(services.broker, tp, entry.records);
       }
       entries.push_back(std::move(entry));
     }

@@ -274,10 +274,10 @@ struct Sequences {
     f.make_topic("t", 1, {1, 2}, {DataFixture::kSelf}, 1);
     f.store.log("t", 0).sequences.emplace();
   }
-  ErrorCode send(int32_t sequence) {
+  ErrorCode send(int32_t sequence, const char* topic = "t") {
     kafka::BatchBuilder batch({.producer_id = 5, .producer_epoch = 0, .base_sequence = sequence});
     batch.append(1700000000000, std::nullopt, as_bytes("x"));
-    const auto answer = f.send(produce("t", 0, batch.finish()), 9);
+    const auto answer = f.send(produce(topic, 0, batch.finish()), 9);
     f.reactor.run();
     return only_produce(f.decode<ProduceResponse>(*answer, 9)).error_code;
   }
@@ -304,6 +304,17 @@ TEST_CASE("a batch behind one that came before this broker led is repeated with 
   CHECK(s.send(next + 4) == ErrorCode::kNotLeaderOrFollower);
   CHECK(s.send(next) == ErrorCode::kNone);
   CHECK(s.send(next + 1) == ErrorCode::kNone);
+}
+
+TEST_CASE("requests for other partitions between two batches do not turn the second into a gap") {
+  Sequences s;
+  s.f.make_topic("other", 1, {3, 4});
+  CHECK(s.send(0) == ErrorCode::kNone);
+  s.lead(false);
+  CHECK(s.send(1) == ErrorCode::kNotLeaderOrFollower);
+  s.lead(true);
+  for (int32_t i = 0; i < 20; ++i) CHECK(s.send(i, "other") == ErrorCode::kNone);
+  CHECK(s.send(2) == ErrorCode::kNotLeaderOrFollower);
 }
 
 TEST_CASE("a gap is told as such: at once, or when its producer must have known of the refusal") {
