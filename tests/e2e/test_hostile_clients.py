@@ -1,4 +1,5 @@
 """No client can hang a broker or exhaust its memory; others are served meanwhile, and the log names the offender."""
+import concurrent.futures
 import contextlib
 import ctypes
 import functools
@@ -272,6 +273,23 @@ def test_replication_continues_during_attacks(kz, dev, broker, tmp_path):
         response = broker.client.ask("Produce", 7, **produce_of(record(bytes(300_000)), acks=-1, topic="replicated"))
         assert response["Responses"][0]["PartitionResponses"][0]["ErrorCode"] == 0
     assert "Cannot fetch from broker 0" not in follower.output()
+
+
+@needs_memory_limit
+def test_requests_wait_for_worker_memory(broker):
+    """Together they exceed the budget for requests in flight, after their first batches are appended."""
+    broker.create("recompressed", compression_type="lz4")
+    data = request("Produce", 7, **produce_of(record(os.urandom(900_000)), copies=12, topic="recompressed"))
+    with concurrent.futures.ThreadPoolExecutor(10) as pool:
+        assert all(pool.map(lambda _: broker.send(data).recv(4), range(10)))
+
+
+@needs_memory_limit
+def test_jobs_of_closed_connections_are_bounded(broker):
+    data = request("Produce", 7, **produce_of(zeros(60), acks=0))
+    for _ in range(1500):
+        broker.send(data).close()
+    broker.logged("Dropped batches of a Produce request with acks=0 from /127.0.0.1:")
 
 
 def test_decompression_per_request_is_bounded(broker):

@@ -115,37 +115,61 @@ void seal_appends(Pending& pending, const std::shared_ptr<AppendOperation>& oper
   if (operation->options().acks == -1) session.add_pending(operation);
 }
 
+// Whether to stop working on a request because its connection is closed. A producer with acks=0 may close it without
+// waiting, so its request continues until `deadline`.
+bool abandoned(Pending& pending, TimePoint deadline) {
+  if (!pending.context.session().closed()) return false;
+  if (!pending.no_acks) return true;
+  if (pending.context.reactor().clock() < deadline) return false;
+  log::Logger("kafka.server.KafkaApis")
+      .warn(
+          "Dropped batches of a Produce request with acks=0 from {}: the connection is closed, and the worker threads "
+          "are overloaded",
+          pending.context.describe_client());
+  return true;
+}
+
 // Starts the appends of entries[next] and the rest on the worker threads, one per step. The connection's next request
 // waits, which keeps the order of its batches.
 void append_on_workers(Broker& broker, std::shared_ptr<Pending> pending, std::shared_ptr<AppendOperation> operation,
                        std::vector<AppendEntry> entries, size_t next) {
+  constexpr Duration kRetryAfter = ms(20), kUnattendedMax = ms(10'000);
   RequestContext& context = pending->context;
-  if (!context.reserve(context.request_bytes())) return;
-  context.park(context.reserved_bytes());
+  // A job outlives its connection, so even a small one needs a reservation. Without one the request waits, still
+  // charged to its connection: earlier batches may be appended already, and rejecting the rest would cause duplicates.
+  auto memory = broker.resources().requests(context.session().traffic_class()).reserve(context.request_bytes());
+  if (!memory) {
+    context.reactor().after(kRetryAfter, [&broker, pending, operation, entries = std::move(entries), next]() mutable {
+      if (abandoned(*pending, TimePoint{})) return;
+      append_on_workers(broker, std::move(pending), std::move(operation), std::move(entries), next);
+    });
+    return;
+  }
+  context.park(context.reserved_bytes() + context.request_bytes());
   CodecBudget budget = broker.resources().worker_budget(context.request_bytes());
-  broker.resources().offload(
-      [&broker, pending, operation, entries = std::move(entries), next, budget, rejected = size_t{0}]() mutable {
-        // A producer with acks=0 may close its connection without waiting.
-        if (pending->context.session().closed() && !pending->no_acks) return false;
-        if (!broker.replicas().start_append(*operation, next, entries[next], pending->context.now(), budget)) {
-          operation->refuse(next, ErrorCode::kMessageTooLarge);
-          budget.bytes = 0;
-          ++rejected;
-        }
-        entries[next].records = {};
-        if (++next < entries.size()) return true;
-        pending->context.reactor().post([pending, operation, rejected] {
-          if (rejected > 0) {
-            log::Logger("kafka.server.KafkaApis")
-                .warn(
-                    "Rejected {} batches from {}: the Produce request is too large after decompression. Send smaller "
-                    "requests",
-                    rejected, pending->context.describe_client());
-          }
-          seal_appends(*pending, operation);
-        });
-        return false;
-      });
+  const TimePoint deadline = context.reactor().clock() + kUnattendedMax;
+  broker.resources().offload([&broker, pending, operation, entries = std::move(entries), next, budget, memory, deadline,
+                              rejected = size_t{0}]() mutable {
+    if (abandoned(*pending, deadline)) return false;
+    if (!broker.replicas().start_append(*operation, next, entries[next], pending->context.now(), budget)) {
+      operation->refuse(next, ErrorCode::kMessageTooLarge);
+      budget.bytes = 0;
+      ++rejected;
+    }
+    entries[next].records = {};
+    if (++next < entries.size()) return true;
+    pending->context.reactor().post([pending, operation, rejected] {
+      if (rejected > 0) {
+        log::Logger("kafka.server.KafkaApis")
+            .warn(
+                "Rejected {} batches from {}: the Produce request is too large after decompression. Send smaller "
+                "requests",
+                rejected, pending->context.describe_client());
+      }
+      seal_appends(*pending, operation);
+    });
+    return false;
+  });
 }
 
 }  // namespace
