@@ -59,6 +59,12 @@ class RequestContext {
   void park(size_t bytes) {
     if (request_.reply) request_.reply->park(bytes);
   }
+  // The same for a request that ends with its connection. Its reservations are released, because the connection's
+  // budget now covers them and can be enforced by closing the connection.
+  void park_evictable(size_t bytes) {
+    park(bytes + reserved_bytes_);
+    reservations_.clear();
+  }
   // The same for a request that holds its decoded entries and about as much for their results.
   void park() { park(2 * reserved_bytes_); }
 

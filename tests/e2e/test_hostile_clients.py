@@ -202,6 +202,15 @@ def test_padded_long_polls_hold_no_memory(broker):
 
 
 @needs_memory_limit
+def test_long_polls_do_not_pin_the_budget_for_requests(broker):
+    for partitions in [1200] + [67] * 9 + [5] * 12 + [2] * 4:
+        forgotten = [{"Topic": "x" * 30000, "Partitions": [0] * partitions}]
+        broker.send(request("Fetch", 7, **fetch_of(MaxWaitMs=2**31 - 1, MinBytes=1, ForgottenTopicsData=forgotten)))
+        broker.offset()  # the only network thread has taken the poll
+    assert broker.client.ask("Metadata", 4, Topics=[{"Name": f"topic-{i}"} for i in range(3000)], AllowAutoTopicCreation=False)
+
+
+@needs_memory_limit
 def test_a_request_is_limited_by_the_memory_of_the_broker(broker):
     assert broker.client.ask("DescribeLogDirs", 1, Topics=[{"Topic": "t" * 30000, "Partitions": list(range(2000))}]) is None
     broker.logged("take too much memory: send fewer at once")

@@ -71,7 +71,7 @@ void FetchOperation::run(std::shared_ptr<FetchOperation> operation) {
     return;
   }
   op.waiting_ = true;
-  op.context_.park(memory_bytes(op.request_) + op.context_.reserved_bytes());
+  op.context_.park_evictable(memory_bytes(op.request_));
   op.set_wanted_bytes(op.options_.min_bytes - op.readable_bytes_);
   for (const Slot& slot : op.slots_) {
     if (!slot.partition) continue;
