@@ -227,6 +227,9 @@ def test_group_members_have_a_budget(broker):
     joined = [join(f"g{i}", 10 * MIB) for i in range(4)]
     assert [j["ErrorCode"] for j in joined] == [0, 0, 0, 15]  # COORDINATOR_NOT_AVAILABLE
     broker.logged("Rejected a JoinGroup request from /127.0.0.1:")
+    for _ in range(3):  # MEMBER_ID_REQUIRED: the metadata is not kept, so it is not charged
+        assert broker.client.ask("JoinGroup", 4, GroupId="pending", SessionTimeoutMs=600_000, RebalanceTimeoutMs=600_000, ProtocolType="p",
+                                 Protocols=[{"Name": "n", "Metadata": bytes(10 * MIB)}])["ErrorCode"] == 79
     assert join("small", 100)["ErrorCode"] == 0
     assert broker.client.ask("LeaveGroup", 0, GroupId="g0", MemberId=joined[0]["MemberId"])["ErrorCode"] == 0
     assert join("g3", 10 * MIB)["ErrorCode"] == 0

@@ -14,7 +14,9 @@ void handle(const Services& services, RequestContext& context, kafka::JoinGroupR
   MemoryBudget& budget = services.broker.resources().group_members();
   const size_t ids =
       request.group_id.size() + context.client_id().size() + request.group_instance_id.value_or("").size();
-  const size_t bytes = kMemberBytes + context.reserved_bytes() + 4 * ids;
+  // A request that only obtains a member id (KIP-394) leaves no metadata behind.
+  const bool id_only = version >= 4 && !request.group_instance_id && request.member_id.empty();
+  const size_t bytes = kMemberBytes + (id_only ? 0 : context.reserved_bytes()) + 4 * ids;
   input.memory = budget.reserve(bytes);
   if (!input.memory) {
     log::Logger("kafka.server.KafkaApis")
