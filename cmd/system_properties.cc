@@ -89,6 +89,7 @@ std::expected<void, std::string> reject_jvm_restrictions(const SystemProperties&
   if (!properties.contains("java.security.properties")) return {};
   KZ_TRY(const std::string path, path_in(properties, "java.security.properties"));
   const auto text = storage::posix_fs().read_file(path);
+  if (!text && text.error().code == Errc::kNotFound) return {};  // the JDK ignores it too
   const auto overrides = text ? parse_properties(*text) : std::unexpected(text.error());
   if (!overrides)
     return std::unexpected(fmt::format("-Djava.security.properties={}: {}", path, error_text(overrides.error())));

@@ -80,7 +80,7 @@ std::string_view remedy_for(const EnvironmentVariable& variable, const ConfigMap
   if (name == "tls.client.auth" && variable.value != "none" && !config.contains("ssl.client.auth")) {
     return "set KAFKA_SSL_CLIENT_AUTH";
   }
-  if (name == "zookeeper.protocol" && variable.value != "PLAINTEXT") {
+  if (name == "zookeeper.protocol" && !equals_ignore_case(variable.value, "PLAINTEXT")) {
     return "remove it, and use KAFKA_ZOOKEEPER_SSL_* for TLS and a JAAS file for SASL";
   }
   return {};
