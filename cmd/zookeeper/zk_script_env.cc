@@ -28,7 +28,7 @@ void add_variable(Variables& variables, std::string_view entry) {
   if (eq != std::string_view::npos) variables[std::string(entry.substr(0, eq))] = entry.substr(eq + 1);
 }
 
-std::string quoted(std::string_view text) {
+std::string shell_quoted(std::string_view text) {
   std::string out = "'";
   for (const char c : text) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
   return out + "'";
@@ -39,9 +39,10 @@ void source(Variables& variables, const std::string& file, const std::string& sh
   if (!storage::posix_fs().exists(file)) return;
   std::string assignments;
   for (const auto& [name, value] : variables) {
-    if (name.starts_with("ZOO") || name.ends_with("JVMFLAGS")) assignments += name + "=" + quoted(value) + " ";
+    if (name.starts_with("ZOO") || name.ends_with("JVMFLAGS")) assignments += name + "=" + shell_quoted(value) + " ";
   }
-  const std::string script = assignments + shell + " -c " + quoted("set -a; . " + quoted(file) + "; env -0");
+  const std::string script =
+      assignments + shell + " -c " + shell_quoted("set -a; . " + shell_quoted(file) + "; env -0");
   const std::unique_ptr<FILE, int (*)(FILE*)> pipe(::popen(script.c_str(), "re"), &::pclose);
   if (!pipe) return;
   std::string all;

@@ -92,7 +92,7 @@ std::string to_lower_case(std::string_view text) {
     } else if (in[i] == U'\u03A3' && ends_word) {  // final sigma
       out += U'\u03C2';
     } else {
-      out += ucd::to_lowercase(in[i]);
+      out.push_back(ucd::to_lowercase(in[i]));
     }
   }
   return encode_utf8(out);
@@ -105,7 +105,7 @@ std::optional<std::string> to_upper_case(std::string_view text) {
     if (code == U'\u00DF') {
       out += U"SS";
     } else {
-      out += ucd::to_uppercase(code);
+      out.push_back(ucd::to_uppercase(code));
     }
   }
   return encode_utf8(out);
