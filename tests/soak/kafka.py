@@ -88,7 +88,8 @@ class Host:
     def crash(self, watchdog):
         """SIGKILL; the session watchdog survives it or not."""
         if not watchdog:
-            os.kill(lossy_restart.watchdog(self), signal.SIGKILL)
+            with contextlib.suppress(IndexError):  # a broker that has just started has none yet
+                os.kill(lossy_restart.watchdog(self), signal.SIGKILL)
         self.process.kill()
         self.process.p.wait()
 
