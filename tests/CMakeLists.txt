@@ -112,7 +112,11 @@ if(NOT KZ_FUZZ)
       elseif(stem STREQUAL kafka_broker_fuzz)
         set(golden --mutations 300)  # each starts a broker
       endif()
-      add_test(NAME replay_${stem} COMMAND replay_${stem} ${golden} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${stem})
+      set(effort)
+      if(KZ_SANITIZE AND stem MATCHES "^(java_syntax|broker_config)_fuzz$")  # 20,000 mutations take minutes there
+        set(effort --mutations 2000)
+      endif()
+      add_test(NAME replay_${stem} COMMAND replay_${stem} ${effort} ${golden} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${stem})
     endif()
   endforeach()
 else()
