@@ -53,11 +53,11 @@ MAPPINGS = [  # rule, common name, principal; {} stands for the start of the sub
     (r"(?i){}(é)/$1/", "É", None), (r"{}\Qa.\E\056(x)?/[$1]/", "a..", "[]")]
 
 CLIENT_CERTIFICATES = [  # listener, certificate, principal
-    ("P12", "client", "CN=client"), ("P12", "mine", "CN=mine"), ("P12", "stranger", None), ("P12", "no-signing", None),
+    ("P12", "client", "CN=client"), ("P12", "mine", "CN=mine"), ("P12", "outsider", None), ("P12", "no-signing", None),
     ("P12", "any-usage", "CN=any-usage"), ("P12", "server-only", None), ("P12", "unknown-critical", None), ("P12", "expired", None),
     ("P12", "no-subject", ""), ("P12", "odd-subject", r"1.2.840.113549.1.9.1=#1603614062,CN=a\,b\+c,O=\#x"),
-    ("JKS", "client", "CN=client"), ("JKS", "mine", "CN=mine"), ("JKS", "stranger", None),
-    ("JVM", "stranger", "CN=stranger"), ("JVM", "client", None), ("TEXT", "client", "CN=client")]
+    ("JKS", "client", "CN=client"), ("JKS", "mine", "CN=mine"), ("JKS", "outsider", None),
+    ("JVM", "outsider", "CN=outsider"), ("JVM", "client", None), ("TEXT", "client", "CN=client")]
 
 SERVER_CERTIFICATES = [  # subject, alternative names, more extensions, the host that the client dials, accepted
     ("/CN=localhost", "", "", "localhost", True), ("/CN=localhost", "DNS:other", "", "localhost", False),
@@ -85,7 +85,7 @@ class Files:
         self.dir = directory
         self.ca, self.other = certs.Authority(directory / "ca"), certs.Authority(directory / "other", "other authority")
         self.provider = Provider(directory)
-        self.keys = {name: self.other.issue(name) for name in ("mine", "stranger")}
+        self.keys = {name: self.other.issue(name) for name in ("mine", "outsider")}
         for name, how in {"client": {}, "broker": {"names": certs.HERE}, "expired": {"days": -1}, "second": {},
                           "no-signing": {"more": "keyUsage=keyAgreement"}, "any-usage": {"more": "extendedKeyUsage=anyExtendedKeyUsage"},
                           "server-only": {"more": "extendedKeyUsage=serverAuth"}, "unknown-critical": {"more": "1.2.3.4=critical,DER:05:00"},
@@ -98,7 +98,7 @@ class Files:
         self.trust = self.other.store("mine", "p12")
         self.keytool("-importcert", "-alias", "ca", "-file", self.ca.pem, "-keystore", self.trust, "-storepass", PASSWORD)
         self.copy(self.trust, directory / "trust.jks", "JKS")
-        self.three_keys = self.other.store("stranger", "p12")
+        self.three_keys = self.other.store("outsider", "p12")
         for name in "second", "client":
             self.copy(self.ca.store(name, "p12"), self.three_keys, "PKCS12")
         (directory / "jaas.conf").write_text(JAAS_FILE, encoding="utf-8")

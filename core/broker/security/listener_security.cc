@@ -51,7 +51,7 @@ std::expected<TokenIssuer, std::string> token_issuer(const BrokerConfigs& config
   const std::string key = "sasl.oauthbearer.jwks.endpoint.url";
   if (out.keys_url.empty()) {
     return std::unexpected("listener " + endpoint.listener + " offers OAUTHBEARER: set " + key +
-                           " to the public keys of whoever issues the tokens, as file:///... or https://... (for "
+                           " to the token issuer's public keys, as file:///... or https://... (for "
                            "unsecured tokens in development, give the login module unsecuredLoginStringClaim_sub)");
   }
   if (!out.keys_url.starts_with("file:") && !out.keys_url.starts_with("http:") && !out.keys_url.starts_with("https:")) {

@@ -51,7 +51,7 @@ std::string endpoint_conflict(const BrokerNode& own, const BrokerNode& other) {
   if (common.empty()) return {};
   return fmt::format(
       "Configured end points {0} in advertised listeners are already registered by broker {1}: give each broker an "
-      "address of its own in advertised.listeners, one that other machines reach. If broker {1} is gone for good, "
+      "address of its own in advertised.listeners, one that other machines reach. If broker {1} has been removed, "
       "start this one again when its session has expired",
       common, other.id);
 }
