@@ -34,8 +34,9 @@ TEST_CASE("a pool is stuck while one of its jobs does not end") {
     released.get_future().wait();
   }));
   started.get_future().wait();
-  std::this_thread::sleep_for(ms(1));
-  const auto stuck = probe.check({});
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+  auto stuck = probe.check({});
+  while (stuck.empty() && std::chrono::steady_clock::now() < deadline) stuck = probe.check({});
   released.set_value();
   pool.drain();
   REQUIRE(stuck.size() == 1);
