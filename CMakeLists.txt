@@ -92,7 +92,7 @@ kz_layer(kz_broker core/broker kz_config kz_client kz_log kz_kafka kz_zk kz_sasl
 kz_layer(kz_storage storage kz_log kz_kafka kz_zk Threads::Threads)
 kz_layer(kz_net net kz_tls kz_kafka kz_zk kz_zab Threads::Threads ssl crypto)
 string(TIMESTAMP KZ_BUILT_ON "%Y-%m-%d 00:00 UTC" UTC)
-set_source_files_properties(${CMAKE_SOURCE_DIR}/cmd/server/release.cc PROPERTIES COMPILE_DEFINITIONS KZ_BUILT_ON="${KZ_BUILT_ON}"
+set_source_files_properties(${CMAKE_SOURCE_DIR}/cmd/process/release.cc PROPERTIES COMPILE_DEFINITIONS KZ_BUILT_ON="${KZ_BUILT_ON}"
                             SKIP_UNITY_BUILD_INCLUSION ON)
 kz_layer(kz_server cmd/server kz_net kz_storage kz_broker kz_zab kz_client)
 

@@ -1,5 +1,5 @@
 // Programs of Apache's that kz has no counterpart of, because they run Java classes or belong to KRaft.
-#include "cmd/run_command.h"
+#include "cmd/cli/run_command.h"
 
 namespace kz::cmd {
 namespace {

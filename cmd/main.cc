@@ -11,14 +11,14 @@
 #include <string>
 #include <utility>
 
-#include "cmd/command_line.h"
-#include "cmd/help.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/cli/help.h"
 #include "cmd/kafka/complete.h"
-#include "cmd/output.h"
-#include "cmd/process_title.h"
-#include "cmd/run_command.h"
+#include "cmd/terminal/output.h"
+#include "cmd/process/process_title.h"
+#include "cmd/cli/run_command.h"
 #include "core/base/descriptors.h"
-#include "core/base/escape.h"
+#include "core/text/escape.h"
 
 namespace {
 

@@ -12,10 +12,10 @@
 #include "core/base/ids.h"
 #include "core/base/result.h"
 #include "core/bytes/slab.h"
-#include "net/memory_gate.h"
+#include "net/memory_pool.h"
 #include "net/reactor.h"
 #include "net/send_queue.h"
-#include "net/tls.h"
+#include "net/tls/tls.h"
 #include "net/transport.h"
 #include "net/watch.h"
 

@@ -4,9 +4,9 @@
 #include <memory>
 #include <string>
 
-#include "core/ports_net.h"
+#include "core/ports/net.h"
 #include "net/reactor.h"
-#include "net/tls_handshake.h"
+#include "net/tls/tls_handshake.h"
 
 namespace kz::net {
 

@@ -12,7 +12,7 @@
 #include "net/reactor.h"
 #include "net/send_queue.h"
 #include "net/socket.h"
-#include "net/tls_handshake.h"
+#include "net/tls/tls_handshake.h"
 #include "net/transport.h"
 #include "net/watch.h"
 

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "cmd/doctor/addresses.h"
-#include "cmd/tool_runtime.h"
-#include "cmd/zookeeper/four_letter_client.h"
+#include "cmd/process/tool_runtime.h"
+#include "cmd/zookeeper/common/four_letter_client.h"
 #include "core/bytes/writer.h"
 #include "core/client/peer_probe.h"
 

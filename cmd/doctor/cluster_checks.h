@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cmd/doctor/addresses.h"
-#include "cmd/kafka/cluster_status.h"
+#include "cmd/kafka/cluster/cluster_status.h"
 
 namespace kz::cmd {
 

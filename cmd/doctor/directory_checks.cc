@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "cmd/doctor/machine.h"
-#include "cmd/kafka/cluster_status.h"
+#include "cmd/kafka/cluster/cluster_status.h"
 
 namespace kz::cmd {
 

@@ -5,16 +5,16 @@
 #include <set>
 #include <utility>
 
-#include "cmd/command_line.h"
+#include "cmd/cli/command_line.h"
 #include "cmd/doctor/broker_file.h"
 #include "cmd/doctor/cluster_checks.h"
 #include "cmd/doctor/known_errors.h"
 #include "cmd/doctor/zk_clusters.h"
 #include "cmd/doctor/zoo_file.h"
-#include "cmd/kafka/client_keys.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/tool.h"
-#include "cmd/logging.h"
+#include "cmd/kafka/common/client_keys.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/tool.h"
+#include "cmd/process/logging.h"
 #include "core/base/error_text.h"
 #include "storage/fs.h"
 

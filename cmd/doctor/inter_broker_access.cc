@@ -6,7 +6,7 @@
 #include "core/broker/security/authorizer.h"
 #include "core/broker/security/listener_security.h"
 #include "core/tls/x500_name.h"
-#include "net/tls.h"
+#include "net/tls/tls.h"
 
 namespace kz::cmd {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "cmd/doctor/broker_file.h"
 #include "core/broker/security/acl.h"
-#include "core/zk/jaas.h"
+#include "core/zk/config/jaas.h"
 
 namespace kz::cmd {
 

@@ -1,6 +1,6 @@
 #include "cmd/doctor/start_report.h"
 
-#include "cmd/logging.h"
+#include "cmd/process/logging.h"
 #include "core/base/guarded.h"
 
 namespace kz::cmd {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kafka/znodes.h"
+#include "cmd/kafka/common/znodes.h"
 #include "core/broker/zk/payloads.h"
 
 namespace kz::cmd {

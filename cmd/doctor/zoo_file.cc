@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "cmd/doctor/dry_run_fs.h"
-#include "cmd/server/quorum_zookeeper.h"
-#include "cmd/system_properties.h"
+#include "cmd/server/zookeeper/quorum_zookeeper.h"
+#include "cmd/environment/system_properties.h"
 #include "cmd/zookeeper/zk_run.h"
-#include "cmd/zookeeper/zk_script_env.h"
-#include "core/base/text.h"
+#include "cmd/zookeeper/common/zk_script_env.h"
+#include "core/text/text.h"
 #include "storage/zk/data_dir.h"
 
 namespace kz::cmd {

@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "cmd/command.h"
+#include "cmd/cli/command.h"
 #include "cmd/doctor/addresses.h"
 #include "cmd/doctor/machine.h"
 #include "cmd/doctor/start_report.h"
-#include "core/zk/config.h"
+#include "core/zk/config/config.h"
 
 namespace kz::cmd {
 

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <optional>
 
-#include "cmd/config_toml.h"
-#include "cmd/kafka/client_keys.h"
-#include "cmd/kafka/daily.h"
+#include "cmd/cli/config_toml.h"
+#include "cmd/kafka/common/client_keys.h"
+#include "cmd/kafka/cluster/daily.h"
 #include "cmd/kafka/groups/group_requests.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/znodes.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/znodes.h"
 
 namespace kz::cmd {
 namespace {

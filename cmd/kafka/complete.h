@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/command.h"
+#include "cmd/cli/command.h"
 
 namespace kz::cmd {
 

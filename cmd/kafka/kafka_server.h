@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/command.h"
-#include "cmd/server/broker.h"
+#include "cmd/cli/command.h"
+#include "cmd/server/kafka/broker.h"
 
 namespace kz::cmd {
 

@@ -4,13 +4,13 @@
 
 #include <cstdio>
 
-#include "cmd/command_line.h"
-#include "cmd/run_command.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/cli/run_command.h"
 
 namespace kz::cmd {
 namespace {
 
-// Where kz was installed into the home of an Apache Kafka, that one's script (tests/tools/install.sh moved it aside)
+// Where kz was installed into the home of an Apache Kafka, that one's script (scripts/install.sh moved it aside)
 // starts what kz has no counterpart of: its Connect works on. Returns when there is none.
 void run_original(const Invocation& invocation) {
   const std::string script = invocation.called_path + ".before-kz";

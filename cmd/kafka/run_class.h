@@ -1,6 +1,6 @@
 // kz run-class: kafka-run-class.sh, by which scripts start a tool of Kafka's by its class.
 #pragma once
-#include "cmd/command.h"
+#include "cmd/cli/command.h"
 
 namespace kz::cmd {
 

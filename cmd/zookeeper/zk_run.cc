@@ -5,16 +5,16 @@
 #include <cstdio>
 #include <cstring>
 
-#include "cmd/process_title.h"
-#include "cmd/server/memory_share.h"
-#include "cmd/server/quorum_zookeeper.h"
-#include "cmd/server/zookeeper.h"
-#include "cmd/server/zookeeper_environment.h"
-#include "cmd/shutdown_deadline.h"
-#include "core/base/properties.h"
-#include "core/base/trailing_comment.h"
-#include "core/zk/audit.h"
-#include "core/zk/sasl_config.h"
+#include "cmd/process/process_title.h"
+#include "cmd/process/memory_share.h"
+#include "cmd/server/zookeeper/quorum_zookeeper.h"
+#include "cmd/server/zookeeper/zookeeper.h"
+#include "cmd/server/common/zookeeper_environment.h"
+#include "cmd/process/shutdown_deadline.h"
+#include "core/text/properties.h"
+#include "core/text/trailing_comment.h"
+#include "core/zk/pipeline/audit.h"
+#include "core/zk/config/sasl_config.h"
 #include "net/reactor.h"
 #include "storage/fs.h"
 

@@ -5,10 +5,10 @@
 #include <expected>
 #include <string>
 
-#include "cmd/daemon.h"
-#include "cmd/logging.h"
-#include "core/zk/config.h"
-#include "core/zk/jvm_flags.h"
+#include "cmd/process/daemon.h"
+#include "cmd/process/logging.h"
+#include "core/zk/config/config.h"
+#include "core/zk/config/jvm_flags.h"
 
 namespace kz::cmd {
 
@@ -18,7 +18,7 @@ struct ZkConfigFailure {
   std::string message;  // for the operator: one line per problem
   int exit_status = kExitBadConfig;
 };
-// Reads and parses a configuration and its dynamic file. properties: see cmd/system_properties.h. An
+// Reads and parses a configuration and its dynamic file. properties: see cmd/environment/system_properties.h. An
 // ensemble needs its myid file.
 std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string& file,
                                                               const zk::SystemProperties& properties);

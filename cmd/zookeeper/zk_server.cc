@@ -1,7 +1,7 @@
 // zk-server = zkServer.sh: start, start-foreground, stop, restart, status, version, print-cmd.
 // Source: bin/zkServer.sh @ 3.8.0; texts, streams and exit statuses are its own.
 #include "cmd/zookeeper/zk_server.h"
-#include "cmd/system_properties.h"
+#include "cmd/environment/system_properties.h"
 
 #include <fmt/format.h>
 #include <signal.h>
@@ -14,13 +14,13 @@
 #include <cstdio>
 #include <cstring>
 
-#include "cmd/daemon.h"
-#include "cmd/help.h"
-#include "cmd/zookeeper/four_letter_client.h"
+#include "cmd/process/daemon.h"
+#include "cmd/cli/help.h"
+#include "cmd/zookeeper/common/four_letter_client.h"
 #include "cmd/zookeeper/zk_run.h"
-#include "cmd/zookeeper/zk_script_env.h"
-#include "cmd/zookeeper/zk_tls.h"
-#include "core/base/text.h"
+#include "cmd/zookeeper/common/zk_script_env.h"
+#include "cmd/environment/zk_tls.h"
+#include "core/text/text.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {

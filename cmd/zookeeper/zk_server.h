@@ -1,6 +1,6 @@
 // The commands that run and control ZooKeeper servers.
 #pragma once
-#include "cmd/command.h"
+#include "cmd/cli/command.h"
 
 namespace kz::cmd {
 

@@ -6,8 +6,8 @@
 #include <cstring>
 
 #include "cmd/zookeeper/zk_run.h"
-#include "cmd/zookeeper/zk_script_env.h"
-#include "cmd/zookeeper/zk_tools.h"
+#include "cmd/zookeeper/common/zk_script_env.h"
+#include "cmd/zookeeper/offline/zk_tools.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {

@@ -8,9 +8,9 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "cmd/daemon.h"
-#include "cmd/help.h"
-#include "cmd/system_properties.h"
+#include "cmd/process/daemon.h"
+#include "cmd/cli/help.h"
+#include "cmd/environment/system_properties.h"
 #include "cmd/zookeeper/zk_run.h"
 #include "cmd/zookeeper/zk_server.h"
 #include "storage/fs.h"

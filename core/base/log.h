@@ -1,4 +1,4 @@
-// The log: format here, sink installed once by cmd/logging.cc (or by a test). With no sink, lines are dropped.
+// The log: format here, sink installed once by cmd/process/logging.cc (or by a test). With no sink, lines are dropped.
 // Levels: error = a human must look (fails a simulation), warn = degraded or refused, info = state changes once,
 // debug = per request, trace = decoded requests. Nothing above debug on a per-request path.
 #pragma once

@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/broker/refused_batches.h"
+#include "core/broker/rejected_batches.h"
 #include "core/broker/replica/delayed.h"
-#include "core/ports_net.h"
+#include "core/ports/net.h"
 
 namespace kz::broker {
 

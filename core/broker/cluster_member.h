@@ -9,7 +9,7 @@
 
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/api/services.h"
-#include "core/broker/control_orders.h"
+#include "core/broker/control_request_handler.h"
 #include "core/broker/controller/controller.h"
 #include "core/broker/group/coordinator.h"
 #include "core/broker/group/zk_offset_store.h"

@@ -10,7 +10,7 @@
 #include "core/broker/client_session.h"
 #include "core/broker/metrics/request_times.h"
 #include "core/kafka/header.h"
-#include "core/ports_net.h"
+#include "core/ports/net.h"
 
 namespace kz::broker {
 

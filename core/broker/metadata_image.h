@@ -15,7 +15,7 @@
 #include "core/base/shared_map.h"
 #include "core/config/endpoint.h"
 #include "core/kafka/uuid.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker {
 

@@ -15,7 +15,7 @@
 #include "core/broker/quota/client_quotas.h"
 #include "core/broker/quota/request_cost.h"
 #include "core/kafka/header.h"
-#include "core/ports_net.h"
+#include "core/ports/net.h"
 
 namespace kz::broker {
 

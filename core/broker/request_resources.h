@@ -6,8 +6,8 @@
 #include <functional>
 
 #include "core/broker/memory_budget.h"
-#include "core/ports_log.h"
-#include "core/ports_net.h"
+#include "core/ports/log.h"
+#include "core/ports/net.h"
 
 namespace kz::broker {
 

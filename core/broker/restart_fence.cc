@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/broker/planted_bugs.h"
+#include "core/base/planted_bugs.h"
 #include "core/broker/replica/leadership.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_reads.h"

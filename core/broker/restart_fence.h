@@ -20,7 +20,7 @@
 #include "core/base/task.h"
 #include "core/broker/restart_plan.h"
 #include "core/broker/zk/zk_batch.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/at_most.h"
-#include "core/base/text.h"
+#include "core/text/text.h"
 
 namespace kz::broker {
 namespace {

@@ -26,7 +26,7 @@
 #include "core/client/node_traffic.h"
 #include "core/kafka/codec.h"
 #include "core/kafka/header.h"
-#include "core/ports_net.h"
+#include "core/ports/net.h"
 
 namespace kz::client {
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "core/bytes/writer.h"
-#include "core/zk/proto.h"
+#include "core/zk/protocol/proto.h"
 
 namespace kz::client {
 

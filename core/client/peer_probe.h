@@ -6,7 +6,7 @@
 
 #include "core/base/executor.h"
 #include "core/client/peer_hint.h"
-#include "core/ports_net.h"
+#include "core/ports/net.h"
 
 namespace kz::client {
 

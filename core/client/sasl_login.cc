@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "core/base/text.h"
+#include "core/text/text.h"
 #include "core/bytes/base64.h"
 #include "core/kafka/message/sasl_authenticate.h"
 #include "core/kafka/message/sasl_handshake.h"

@@ -7,7 +7,7 @@
 
 #include "core/base/random_bytes.h"
 #include "core/client/broker_connections.h"
-#include "core/zk/jaas.h"
+#include "core/zk/config/jaas.h"
 
 namespace kz::client {
 

@@ -5,7 +5,7 @@
 #include <cmath>
 #include <limits>
 
-#include "core/base/text.h"
+#include "core/text/text.h"
 #include "core/config/config_table.h"
 #include "core/config/kafka_config.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "core/base/text.h"
+#include "core/text/text.h"
 #include "core/config/config_keys.h"
 #include "core/config/kafka_config.h"
 

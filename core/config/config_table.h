@@ -10,7 +10,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/base/properties.h"
+#include "core/text/properties.h"
 
 namespace kz::broker {
 

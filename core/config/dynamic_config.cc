@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "core/base/text.h"
+#include "core/text/text.h"
 #include "core/config/variables.h"
 
 namespace kz::broker {

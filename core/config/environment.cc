@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "core/base/text.h"
+#include "core/text/text.h"
 #include "core/config/kafka_config.h"
 
 namespace kz::broker {

@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
-#include "core/base/text.h"
-#include "core/base/utf8.h"
+#include "core/text/text.h"
+#include "core/text/utf8.h"
 
 namespace kz::broker {
 

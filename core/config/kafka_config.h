@@ -12,7 +12,7 @@
 #include "core/config/config_keys.h"
 #include "core/config/config_table.h"
 #include "core/config/endpoint.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker {
 

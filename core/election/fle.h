@@ -14,7 +14,7 @@
 
 #include "core/base/time.h"
 #include "core/election/notification.h"
-#include "core/zk/quorum_config.h"
+#include "core/zk/config/quorum_config.h"
 
 namespace kz::election {
 

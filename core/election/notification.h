@@ -12,7 +12,7 @@
 #include "core/base/result.h"
 #include "core/bytes/slab.h"
 #include "core/election/vote.h"
-#include "core/zk/quorum_config.h"
+#include "core/zk/config/quorum_config.h"
 
 namespace kz::election {
 

@@ -3,7 +3,7 @@
 #include <array>
 #include <cstddef>
 
-#include "core/base/text.h"
+#include "core/text/text.h"
 
 namespace kz::kafka {
 namespace {

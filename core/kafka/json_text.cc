@@ -3,8 +3,8 @@
 #include <charconv>
 #include <cmath>
 
-#include "core/base/java_number.h"
-#include "core/base/utf8.h"
+#include "core/text/java_number.h"
+#include "core/text/utf8.h"
 #include "core/bytes/base64.h"
 
 namespace kz::kafka {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/base/later_by.h"
+#include "core/base/saturating_add.h"
 #include "core/kafka/record/legacy.h"
 #include "core/kafka/record/varint.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::log_state {
 

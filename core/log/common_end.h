@@ -1,7 +1,7 @@
 // How much of a copy is still what the copied log has. Source: AbstractFetcherThread.getOffsetTruncationState @ 3.4.0;
 // KIP-101.
 #pragma once
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::log_state {
 

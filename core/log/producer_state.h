@@ -16,7 +16,7 @@
 #include "core/bytes/reader.h"
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/control.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::log_state {
 

@@ -12,8 +12,8 @@
 #include <optional>
 #include <set>
 
-#include "core/base/json_fields.h"
-#include "core/base/text.h"
+#include "core/text/json_fields.h"
+#include "core/text/text.h"
 #include "core/bytes/base64.h"
 #include "core/sasl/token_parts.h"
 

@@ -4,7 +4,7 @@
 
 #include <boost/json.hpp>
 
-#include "core/base/json_fields.h"
+#include "core/text/json_fields.h"
 #include "core/bytes/base64.h"
 
 namespace kz::sasl {

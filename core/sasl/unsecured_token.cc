@@ -7,8 +7,8 @@
 #include <charconv>
 #include <cmath>
 
-#include "core/base/json_fields.h"
-#include "core/base/text.h"
+#include "core/text/json_fields.h"
+#include "core/text/text.h"
 #include "core/bytes/base64.h"
 #include "core/sasl/token_parts.h"
 

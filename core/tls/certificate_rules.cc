@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "core/base/text.h"
+#include "core/text/text.h"
 #include "core/tls/key_store.h"
 
 namespace kz::tls {

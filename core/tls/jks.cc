@@ -7,7 +7,7 @@
 #include <initializer_list>
 #include <memory>
 
-#include "core/base/utf8.h"
+#include "core/text/utf8.h"
 #include "core/bytes/reader.h"
 
 namespace kz::tls {

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <bit>
 
-#include "core/base/text.h"
-#include "core/base/utf8.h"
+#include "core/text/text.h"
+#include "core/text/utf8.h"
 #include "core/tls/jks.h"
 #include "core/tls/store_formats.h"
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "core/base/text.h"
+#include "core/text/text.h"
 
 namespace kz::tls {
 namespace {

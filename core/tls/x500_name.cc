@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "core/base/text.h"
+#include "core/text/text.h"
 
 namespace kz::tls {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "core/election/notification.h"
 #include "core/zab/committed_log.h"
-#include "core/zk/broadcast.h"
-#include "core/zk/quorum_config.h"
+#include "core/zk/pipeline/broadcast.h"
+#include "core/zk/config/quorum_config.h"
 
 namespace kz::zab {
 

@@ -8,7 +8,7 @@
 #include "core/base/log.h"
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
-#include "core/zk/reconfig.h"
+#include "core/zk/pipeline/reconfig.h"
 
 namespace kz::zab {
 

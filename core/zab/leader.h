@@ -11,7 +11,7 @@
 #include "core/base/time.h"
 #include "core/zab/catch_up.h"
 #include "core/zab/effects.h"
-#include "core/zk/quorum_config.h"
+#include "core/zk/config/quorum_config.h"
 
 namespace kz::zab {
 

@@ -6,7 +6,7 @@
 
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
-#include "core/zk/reconfig.h"
+#include "core/zk/pipeline/reconfig.h"
 
 namespace kz::zab {
 

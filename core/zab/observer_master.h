@@ -6,7 +6,7 @@
 
 #include "core/zab/catch_up.h"
 #include "core/zab/learner.h"
-#include "core/zk/quorum_config.h"
+#include "core/zk/config/quorum_config.h"
 
 namespace kz::zab {
 

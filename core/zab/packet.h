@@ -1,6 +1,6 @@
 // QuorumPacket: the unit of the learner protocol (quorum port). A plain jute stream without a length prefix.
 //   packet := int type, long zxid, buffer data, vector<Id> authinfo (-1 = null)
-// After SNAP the raw snapshot follows (core/zk/snapshot_codec.h, learner form), then ustring "BenWasHere".
+// After SNAP the raw snapshot follows (core/zk/tree/snapshot_codec.h, learner form), then ustring "BenWasHere".
 // Source: zookeeper.jute (QuorumPacket, LearnerInfo), Leader's constants @ 3.8.0.
 #pragma once
 #include <optional>
@@ -10,7 +10,7 @@
 
 #include "core/base/ids.h"
 #include "core/bytes/writer.h"
-#include "core/zk/proto.h"
+#include "core/zk/protocol/proto.h"
 
 namespace kz::zab {
 

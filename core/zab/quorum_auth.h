@@ -8,7 +8,7 @@
 #include <string>
 
 #include "core/bytes/slab.h"
-#include "core/zk/digest_md5.h"
+#include "core/zk/protocol/digest_md5.h"
 
 namespace kz::zab {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <thread>
 
-#include "core/broker/planted_bugs.h"
+#include "core/base/planted_bugs.h"
 #include "storage/kafka/names.h"
 
 namespace kz::storage {

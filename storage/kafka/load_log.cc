@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "core/base/damage.h"
+#include "core/base/corruption.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/partition_metadata.h"
 #include "storage/kafka/producer_snapshot.h"

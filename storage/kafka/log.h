@@ -19,7 +19,7 @@
 #include "core/log/cleaning_plan.h"
 #include "core/log/epoch_cache.h"
 #include "core/log/producer_state.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 #include "storage/kafka/producer_history.h"
 #include "storage/kafka/segment.h"
 #include "storage/kafka/set_aside.h"

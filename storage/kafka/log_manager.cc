@@ -5,7 +5,7 @@
 #include <set>
 
 #include "core/base/error_text.h"
-#include "core/base/later_by.h"
+#include "core/base/saturating_add.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/recovery.h"
 #include "storage/read_chain.h"

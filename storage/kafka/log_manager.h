@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "core/base/rng.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 #include "storage/disk_pool.h"
 #include "storage/kafka/checkpoints.h"
 #include "storage/kafka/log.h"

@@ -2,7 +2,7 @@
 // answer ends at a batch boundary: no byte is sent that the client would throw away.
 #include <algorithm>
 
-#include "core/base/damage.h"
+#include "core/base/corruption.h"
 #include "core/base/descriptors.h"
 #include "storage/kafka/log.h"
 

@@ -6,7 +6,7 @@
 #include <ctime>
 
 #include "core/base/error_text.h"
-#include "core/base/properties.h"
+#include "core/text/properties.h"
 
 namespace kz::storage {
 

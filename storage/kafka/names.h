@@ -6,7 +6,7 @@
 
 #include "core/base/ids.h"
 #include "core/base/rng.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::storage {
 

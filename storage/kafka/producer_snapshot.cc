@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/base/damage.h"
+#include "core/base/corruption.h"
 #include "core/base/error_text.h"
 #include "core/base/log.h"
 #include "core/kafka/record/batch.h"

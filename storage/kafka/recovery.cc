@@ -1,6 +1,6 @@
 #include "storage/kafka/recovery.h"
 
-#include "core/base/damage.h"
+#include "core/base/corruption.h"
 #include "core/base/error_text.h"
 #include "storage/kafka/producer_snapshot.h"
 

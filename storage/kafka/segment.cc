@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/damage.h"
+#include "core/base/corruption.h"
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/compress.h"
 #include "core/kafka/record/legacy.h"

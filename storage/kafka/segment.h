@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 #include "storage/kafka/batch_scan.h"
 #include "storage/kafka/offset_index.h"
 #include "storage/kafka/time_index.h"

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <cstring>
 
-#include "core/base/damage.h"
+#include "core/base/corruption.h"
 #include "core/base/error_text.h"
 #include "storage/zk/file_names.h"
 #include "storage/zk/txn_log_reader.h"

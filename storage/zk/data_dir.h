@@ -10,7 +10,7 @@
 #include <string>
 
 #include "core/base/log.h"
-#include "core/zk/database.h"
+#include "core/zk/tree/database.h"
 #include "storage/fs.h"
 #include "storage/zk/snapshot.h"
 #include "storage/zk/txn_log.h"

@@ -1,5 +1,5 @@
 // Snapshot files: names, compression, the cheap validity test, writing and reading. The bytes inside are
-// core/zk/snapshot_codec.h's. Files are always written to a .tmp, synced and renamed: Java does so only after a SNAP
+// core/zk/tree/snapshot_codec.h's. Files are always written to a .tmp, synced and renamed: Java does so only after a SNAP
 // sync, and what it leaves behind when the power goes is a snapshot that looks newest and is not whole.
 // Source: FileSnap, SnapStream @ 3.8.0; SnappyOutputStream of snappy-java 1.1.
 #pragma once
@@ -11,7 +11,7 @@
 #include "core/base/ids.h"
 #include "core/base/result.h"
 #include "core/bytes/slab.h"
-#include "core/zk/snapshot_codec.h"
+#include "core/zk/tree/snapshot_codec.h"
 #include "storage/fs.h"
 
 namespace kz::storage::zk {

@@ -4,7 +4,7 @@
 
 #include "core/base/log.h"
 #include "core/bytes/checksum.h"
-#include "core/zk/txn.h"
+#include "core/zk/protocol/txn.h"
 #include "storage/zk/file_names.h"
 #include "storage/zk/txn_log_reader.h"
 

@@ -4,7 +4,7 @@
 
 #include "core/bytes/checksum.h"
 #include "core/bytes/reader.h"
-#include "core/zk/txn.h"
+#include "core/zk/protocol/txn.h"
 
 namespace kz::storage::zk {
 namespace {

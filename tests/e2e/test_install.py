@@ -12,7 +12,7 @@ import kzlib
 def home(kz, tmp_path_factory):
     root = tmp_path_factory.mktemp("root")
     prefix = root / "usr/local"
-    kzlib.run(kzlib.REPO / "tests/tools/install.sh", kz, "", prefix, prefix / "kafka", prefix / "zookeeper", check=0)
+    kzlib.run(kzlib.REPO / "scripts/install.sh", kz, "", prefix, prefix / "kafka", prefix / "zookeeper", check=0)
     return prefix
 
 
@@ -89,7 +89,7 @@ def test_what_people_edit_counts(home, tmp_path):
 def test_edited_configuration_is_kept(kz, home):
     path = home / "kafka/config/server.properties"
     path.write_text("broker.id=42\n")
-    kzlib.run(kzlib.REPO / "tests/tools/install.sh", kz, "", home, home / "kafka", home / "zookeeper", check=0)
+    kzlib.run(kzlib.REPO / "scripts/install.sh", kz, "", home, home / "kafka", home / "zookeeper", check=0)
     assert path.read_text() == "broker.id=42\n"
 
 
@@ -109,7 +109,7 @@ def test_apaches_scripts_are_moved_aside_and_come_back(kz, tmp_path):
 
     before = tree()
     where = ["", tmp_path / "usr", kafka, zookeeper]
-    install = kzlib.REPO / "tests/tools/install.sh"
+    install = kzlib.REPO / "scripts/install.sh"
     first = kzlib.run(install, kz, *where, check=0).stdout
     assert sorted(l.split("/")[-1] for l in first.splitlines() if l.startswith("moved aside")) == [
         "kafka-run-class.sh.before-kz", "kafka-server-stop.sh.before-kz", "kafka-topics.sh.before-kz", "zkServer.sh.before-kz"], first
@@ -132,7 +132,7 @@ def test_no_script_is_lost_where_apache_is_upgraded_under_kz(kz, tmp_path):
     for release, step in ("2.7", kz), ("3.4", kz), ("3.9", "--remove"):
         script.unlink(missing_ok=True)
         script.write_text(release)
-        said = kzlib.run(kzlib.REPO / "tests/tools/install.sh", step, *where, check=0).stdout
+        said = kzlib.run(kzlib.REPO / "scripts/install.sh", step, *where, check=0).stdout
     assert f"kept: {script}.before-kz" in said
     assert {p.name: p.read_text() for p in script.parent.iterdir()} == {
         "kafka-topics.sh": "3.9", "kafka-topics.sh.before-kz": "3.4", "kafka-topics.sh.before-kz.~1~": "2.7"}
@@ -140,7 +140,7 @@ def test_no_script_is_lost_where_apache_is_upgraded_under_kz(kz, tmp_path):
 
 def test_uninstall_leaves_what_was_edited(kz, tmp_path):
     where = ["", tmp_path, tmp_path / "kafka", tmp_path / "zookeeper"]
-    install = kzlib.REPO / "tests/tools/install.sh"
+    install = kzlib.REPO / "scripts/install.sh"
     kzlib.run(install, kz, *where, check=0)
     edited = tmp_path / "kafka/config/server.properties"
     edited.write_text("broker.id=42\n")

@@ -1,11 +1,11 @@
 // Fuzzes a server.properties through the checks of a broker's start that need no disk or network. A configuration that
 // is accepted must satisfy what the later steps assert.
-#include "cmd/server/broker_config.h"
+#include "cmd/server/kafka/broker_config.h"
 #include "core/base/check.h"
 #include "core/broker/cluster_member.h"
 #include "core/broker/security/authorizer.h"
 #include "core/broker/security/listener_security.h"
-#include "core/client/zk_client.h"
+#include "core/client/zk/zk_client.h"
 #include "tests/fuzz/memory_fs.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);

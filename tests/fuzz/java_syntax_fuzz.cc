@@ -1,14 +1,14 @@
 // Fuzzes what kz reads in place of the JDK and Kafka's libraries: patterns, JVM options, container variables, unsecured
 // tokens, HTTP responses, and the hiding of secrets. The first byte chooses.
 #include "core/base/check.h"
-#include "core/base/java_regex_syntax.h"
-#include "core/base/properties.h"
-#include "core/base/unicode.h"
+#include "core/text/java_regex_syntax.h"
+#include "core/text/properties.h"
+#include "core/text/unicode.h"
 #include "core/config/environment.h"
 #include "core/sasl/unsecured_token.h"
-#include "core/zk/jvm_flags.h"
-#include "core/zk/secrets.h"
-#include "net/http_response.h"
+#include "core/zk/config/jvm_flags.h"
+#include "core/zk/config/secrets.h"
+#include "net/http/http_response.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

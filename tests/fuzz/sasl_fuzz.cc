@@ -2,7 +2,7 @@
 // authenticated by chance.
 #include "core/base/check.h"
 #include "core/zab/quorum_auth.h"
-#include "core/zk/jaas.h"
+#include "core/zk/config/jaas.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

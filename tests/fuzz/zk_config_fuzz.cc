@@ -1,9 +1,9 @@
 // Fuzzes zoo.cfg, JVM flags and quorum configuration texts. An accepted quorum text prints and parses to itself.
 // A zoo.cfg that is rewritten for a dynamic file keeps every key but the members'.
 #include "core/base/check.h"
-#include "core/base/properties.h"
-#include "core/zk/config.h"
-#include "core/zk/dynamic_config.h"
+#include "core/text/properties.h"
+#include "core/zk/config/config.h"
+#include "core/zk/config/dynamic_config.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "core/zk/dynamic_config.h"
-#include "core/zk/reconfig.h"
+#include "core/zk/config/dynamic_config.h"
+#include "core/zk/pipeline/reconfig.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

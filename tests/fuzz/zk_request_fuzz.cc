@@ -1,6 +1,6 @@
 // Fuzzes a ZooKeeper connection: the input is a sequence of frames (two bytes of length each) for a standalone server.
 // The first is taken as the connect request; later ones reach every decoder of the client protocol.
-#include "core/zk/pipeline.h"
+#include "core/zk/pipeline/pipeline.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

@@ -1,5 +1,5 @@
 // Fuzzes snapshot streams. What is accepted is a tree: it is written again and read back equal.
-#include "core/zk/snapshot_codec.h"
+#include "core/zk/tree/snapshot_codec.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

@@ -1,5 +1,5 @@
 // Fuzzes transaction payloads, as a log or a leader brings them: decoded, printed, encoded again, applied.
-#include "core/zk/database.h"
+#include "core/zk/tree/database.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

@@ -2,7 +2,7 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "core/zk/database.h"
+#include "core/zk/tree/database.h"
 #include "storage/zk/txn_log_reader.h"
 #include "tests/fuzz/memory_fs.h"
 

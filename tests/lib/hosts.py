@@ -115,7 +115,7 @@ class Host:
         self.run("chmod", oct(mode)[2:], path)
 
     def install(self, kz, prefix="/usr/local", kafka=None, zookeeper=None):
-        self.run(kzlib.REPO / "tests/tools/install.sh", kz, "", prefix, kafka or f"{prefix}/kafka", zookeeper or f"{prefix}/zookeeper")
+        self.run(kzlib.REPO / "scripts/install.sh", kz, "", prefix, kafka or f"{prefix}/kafka", zookeeper or f"{prefix}/zookeeper")
 
 
 SSH = """#!/usr/bin/python3

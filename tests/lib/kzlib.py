@@ -404,7 +404,7 @@ class KraftBroker(JavaBroker):
 
 def require(program):
     path = shutil.which(program)
-    assert path, f"{program} is missing: tests/tools/packages.sh test"
+    assert path, f"{program} is missing: scripts/packages.sh test"
     return path
 
 

@@ -2,10 +2,10 @@
 
 #include <iostream>
 
-#include "cmd/command_line.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/value_errors.h"
-#include "cmd/logging.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/value_errors.h"
+#include "cmd/process/logging.h"
 #include "core/kafka/message/create_acls.h"
 #include "core/kafka/message/delete_acls.h"
 #include "core/kafka/message/describe_acls.h"

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/command.h"
-#include "cmd/kafka/tool.h"
+#include "cmd/cli/command.h"
+#include "cmd/kafka/common/tool.h"
 #include "core/broker/security/acl.h"
 
 namespace kz::cmd {

@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "cmd/kafka/access/acls.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/option_rules.h"
-#include "core/base/text.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/option_rules.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 

@@ -5,9 +5,9 @@
 #include <thread>
 
 #include "cmd/kafka/access/acls.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/znodes.h"
-#include "core/base/text.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/znodes.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {

@@ -6,13 +6,13 @@
 #include <cctype>
 #include <ctime>
 
-#include "cmd/command_line.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/option_rules.h"
-#include "cmd/kafka/tool.h"
-#include "cmd/kafka/value_errors.h"
-#include "cmd/logging.h"
-#include "core/base/text.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/option_rules.h"
+#include "cmd/kafka/common/tool.h"
+#include "cmd/kafka/common/value_errors.h"
+#include "cmd/process/logging.h"
+#include "core/text/text.h"
 #include "core/bytes/base64.h"
 #include "core/kafka/message/create_delegation_token.h"
 #include "core/kafka/message/describe_delegation_token.h"

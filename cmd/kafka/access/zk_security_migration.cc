@@ -2,14 +2,14 @@
 
 #include <cstdio>
 
-#include "cmd/command_line.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/plain_error.h"
-#include "cmd/kafka/znodes.h"
-#include "cmd/logging.h"
-#include "cmd/system_properties.h"
-#include "cmd/zookeeper/zk_login.h"
-#include "core/base/text.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/plain_error.h"
+#include "cmd/kafka/common/znodes.h"
+#include "cmd/process/logging.h"
+#include "cmd/environment/system_properties.h"
+#include "cmd/environment/zk_login.h"
+#include "core/text/text.h"
 #include "core/broker/zk/znode_acl.h"
 #include "storage/fs.h"
 

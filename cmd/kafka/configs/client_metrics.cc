@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "cmd/command_line.h"
+#include "cmd/cli/command_line.h"
 #include "cmd/kafka/configs/config_changes.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/option_rules.h"
-#include "cmd/logging.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/option_rules.h"
+#include "cmd/process/logging.h"
 #include "core/kafka/config_resource.h"
 #include "core/kafka/kraft/list_config_resources.h"
 #include "core/kafka/message/describe_configs.h"

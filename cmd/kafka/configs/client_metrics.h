@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/command.h"
-#include "cmd/kafka/tool.h"
+#include "cmd/cli/command.h"
+#include "cmd/kafka/common/tool.h"
 
 namespace kz::cmd {
 

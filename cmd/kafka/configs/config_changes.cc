@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "cmd/kafka/java_text.h"
+#include "cmd/kafka/common/java_text.h"
 #include "core/kafka/config_resource.h"
 #include "core/kafka/message/incremental_alter_configs.h"
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kafka/client_session.h"
-#include "cmd/kafka/tool.h"
+#include "cmd/kafka/common/client_session.h"
+#include "cmd/kafka/common/tool.h"
 
 namespace kz::cmd {
 

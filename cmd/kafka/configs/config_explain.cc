@@ -1,14 +1,14 @@
 // kz config explain: what a configuration key means, takes and does, from the tables that the servers and clients read.
 #include <algorithm>
 
-#include "cmd/command_line.h"
-#include "cmd/kafka/client_keys.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/kafka/common/client_keys.h"
 #include "cmd/kafka/configs/config_meanings.h"
-#include "cmd/kafka/daily.h"
-#include "cmd/kafka/tool.h"
-#include "core/base/text.h"
+#include "cmd/kafka/cluster/daily.h"
+#include "cmd/kafka/common/tool.h"
+#include "core/text/text.h"
 #include "core/config/config_table.h"
-#include "core/zk/config.h"
+#include "core/zk/config/config.h"
 
 namespace kz::cmd {
 namespace {

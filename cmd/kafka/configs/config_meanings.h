@@ -1,5 +1,5 @@
 // What the keys of Kafka's clients and of zoo.cfg mean, for `kz config explain`. Their types and ranges are in
-// client_keys.h and core/zk/config_keys.cc; a test compares the names.
+// client_keys.h and core/zk/config/config_keys.cc; a test compares the names.
 #pragma once
 #include <span>
 

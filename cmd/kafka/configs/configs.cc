@@ -2,11 +2,11 @@
 
 #include <cstdio>
 
-#include "cmd/command_line.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/option_rules.h"
-#include "cmd/kafka/topics.h"
-#include "cmd/logging.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/option_rules.h"
+#include "cmd/kafka/topics/topics.h"
+#include "cmd/process/logging.h"
 
 namespace kz::cmd {
 namespace {

@@ -5,15 +5,15 @@
 
 #include "cmd/kafka/configs/configs.h"
 #include "cmd/kafka/configs/stored_secrets.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/topics.h"
-#include "core/base/utf8.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/topics/topics.h"
+#include "core/text/utf8.h"
 #include "core/kafka/message/alter_client_quotas.h"
 #include "core/kafka/message/alter_user_scram_credentials.h"
 #include "core/kafka/message/describe_client_quotas.h"
 #include "core/kafka/message/describe_user_scram_credentials.h"
 #include "core/sasl/scram.h"
-#include "core/zk/metrics.h"
+#include "core/zk/monitoring/metrics.h"
 
 namespace kz::cmd {
 namespace {

@@ -3,10 +3,10 @@
 #include <set>
 
 #include "cmd/kafka/configs/configs.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/properties_file.h"
-#include "cmd/kafka/topics.h"
-#include "core/base/text.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/properties_file.h"
+#include "cmd/kafka/topics/topics.h"
+#include "core/text/text.h"
 #include "core/config/config_table.h"
 #include "core/sasl/scram.h"
 #include "net/socket.h"

@@ -4,7 +4,7 @@
 #include "cmd/kafka/configs/client_metrics.h"
 #include "cmd/kafka/configs/config_changes.h"
 #include "cmd/kafka/configs/configs.h"
-#include "cmd/kafka/java_text.h"
+#include "cmd/kafka/common/java_text.h"
 #include "core/kafka/config_resource.h"
 #include "core/kafka/message/alter_configs.h"
 #include "core/kafka/message/describe_configs.h"

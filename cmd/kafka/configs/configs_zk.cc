@@ -5,9 +5,9 @@
 
 #include "cmd/kafka/configs/configs.h"
 #include "cmd/kafka/configs/stored_secrets.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/topics.h"
-#include "cmd/kafka/znodes.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/topics/topics.h"
+#include "cmd/kafka/common/znodes.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/broker/zk/paths.h"
 #include "core/config/config_table.h"

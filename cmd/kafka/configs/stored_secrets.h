@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "cmd/kafka/tool.h"
+#include "cmd/kafka/common/tool.h"
 
 namespace kz::cmd {
 

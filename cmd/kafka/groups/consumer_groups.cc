@@ -5,13 +5,13 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "cmd/command_line.h"
+#include "cmd/cli/command_line.h"
 #include "cmd/kafka/groups/re2_syntax.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/topics.h"
-#include "cmd/kafka/value_errors.h"
-#include "cmd/logging.h"
-#include "core/base/text.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/topics/topics.h"
+#include "cmd/kafka/common/value_errors.h"
+#include "cmd/process/logging.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {

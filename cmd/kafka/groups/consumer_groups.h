@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "cmd/command.h"
+#include "cmd/cli/command.h"
 #include "cmd/kafka/groups/group_requests.h"
 #include "cmd/kafka/groups/reset_plan.h"
-#include "cmd/kafka/leader_requests.h"
+#include "cmd/kafka/common/leader_requests.h"
 
 namespace kz::cmd {
 

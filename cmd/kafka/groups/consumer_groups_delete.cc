@@ -5,8 +5,8 @@
 #include <set>
 
 #include "cmd/kafka/groups/consumer_groups.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/leader_requests.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/leader_requests.h"
 #include "core/kafka/message/offset_delete.h"
 
 namespace kz::cmd {

@@ -6,7 +6,7 @@
 #include <iterator>
 
 #include "cmd/kafka/groups/consumer_groups.h"
-#include "cmd/kafka/java_text.h"
+#include "cmd/kafka/common/java_text.h"
 
 namespace kz::cmd {
 namespace {

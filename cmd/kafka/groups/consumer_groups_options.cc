@@ -1,9 +1,9 @@
 // The option table of kz consumer-groups, and what ConsumerGroupCommandOptions.checkArgs() @ 3.4.0 says of a command
 // line.
 #include "cmd/kafka/groups/consumer_groups.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/option_rules.h"
-#include "cmd/kafka/topics.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/option_rules.h"
+#include "cmd/kafka/topics/topics.h"
 
 namespace kz::cmd {
 namespace {

@@ -4,14 +4,14 @@
 #include <algorithm>
 #include <set>
 
-#include "cmd/command_line.h"
-#include "cmd/kafka/get_offsets.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/kafka/topics/get_offsets.h"
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/groups/reset_plan.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/topics.h"
-#include "cmd/kafka/user_json.h"
-#include "cmd/kafka/value_errors.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/topics/topics.h"
+#include "cmd/kafka/common/user_json.h"
+#include "cmd/kafka/common/value_errors.h"
 #include "core/base/log.h"
 #include "core/kafka/message/list_offsets.h"
 #include "core/kafka/message/offset_commit.h"

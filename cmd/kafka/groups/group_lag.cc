@@ -1,9 +1,9 @@
 #include <algorithm>
 #include <set>
 
-#include "cmd/kafka/get_offsets.h"
+#include "cmd/kafka/topics/get_offsets.h"
 #include "cmd/kafka/groups/consumer_groups.h"
-#include "cmd/kafka/java_text.h"
+#include "cmd/kafka/common/java_text.h"
 #include "core/kafka/message/list_offsets.h"
 
 namespace kz::cmd {

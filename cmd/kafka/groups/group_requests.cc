@@ -5,8 +5,8 @@
 #include <thread>
 #include <utility>
 
-#include "cmd/kafka/java_text.h"
-#include "core/base/text.h"
+#include "cmd/kafka/common/java_text.h"
+#include "core/text/text.h"
 #include "core/kafka/consumer_protocol.h"
 #include "core/kafka/kraft/consumer_group_describe.h"
 #include "core/kafka/kraft/list_typed_groups.h"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kafka/tool.h"
+#include "cmd/kafka/common/tool.h"
 #include "core/base/topic_partition.h"
 
 namespace kz::cmd {

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "cmd/command_line.h"
+#include "cmd/cli/command_line.h"
 #include "cmd/kafka/groups/group_requests.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/option_rules.h"
-#include "cmd/logging.h"
-#include "core/base/text.h"
-#include "core/base/utf8.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/option_rules.h"
+#include "cmd/process/logging.h"
+#include "core/text/text.h"
+#include "core/text/utf8.h"
 
 namespace kz::cmd {
 namespace {

@@ -1,6 +1,6 @@
 // kz groups: groups of every kind. Source of behaviour: GroupsCommand.java @ 4.4.0.
 #pragma once
-#include "cmd/command.h"
+#include "cmd/cli/command.h"
 
 namespace kz::cmd {
 

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <optional>
 
-#include "core/base/text.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {

@@ -4,7 +4,7 @@
 #include <expected>
 #include <string>
 
-#include "cmd/kafka/tool.h"
+#include "cmd/kafka/common/tool.h"
 
 namespace kz::cmd {
 

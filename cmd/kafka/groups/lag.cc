@@ -3,12 +3,12 @@
 #include <functional>
 #include <set>
 
-#include "cmd/command_line.h"
-#include "cmd/kafka/cluster_status.h"
-#include "cmd/kafka/daily.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/kafka/cluster/cluster_status.h"
+#include "cmd/kafka/cluster/daily.h"
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/groups/stalled_groups.h"
-#include "cmd/logging.h"
+#include "cmd/process/logging.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::cmd {

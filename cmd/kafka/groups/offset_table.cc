@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "cmd/kafka/groups/consumer_groups.h"
-#include "cmd/kafka/java_text.h"
+#include "cmd/kafka/common/java_text.h"
 
 namespace kz::cmd {
 namespace {

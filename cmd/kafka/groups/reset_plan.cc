@@ -7,7 +7,7 @@
 #include <sstream>
 
 #include "cmd/kafka/groups/java_time.h"
-#include "cmd/wall_clock.h"
+#include "cmd/process/wall_clock.h"
 
 namespace kz::cmd {
 namespace {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "cmd/kafka/tool.h"
+#include "cmd/kafka/common/tool.h"
 #include "core/base/topic_partition.h"
 
 namespace kz::cmd {

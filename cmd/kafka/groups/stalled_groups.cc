@@ -4,11 +4,11 @@
 #include <set>
 #include <variant>
 
-#include "cmd/kafka/get_offsets.h"
-#include "cmd/kafka/plain_error.h"
-#include "cmd/wall_clock.h"
-#include "core/broker/coordinator/state_topic.h"
-#include "core/client/record_reader.h"
+#include "cmd/kafka/topics/get_offsets.h"
+#include "cmd/kafka/common/plain_error.h"
+#include "cmd/process/wall_clock.h"
+#include "core/broker/coordinator/coordinator_log.h"
+#include "core/client/consumer/record_reader.h"
 #include "core/kafka/internal_topics.h"
 #include "core/kafka/message/fetch.h"
 #include "core/kafka/storage_format/group_records.h"

@@ -1,7 +1,7 @@
 // kz streams-application-reset: a Kafka Streams application begins anew. Source of behaviour: StreamsResetter.java @
 // 3.4.0.
 #pragma once
-#include "cmd/command.h"
+#include "cmd/cli/command.h"
 
 namespace kz::cmd {
 

@@ -1,11 +1,11 @@
 #include "cmd/kafka/partitions/delete_records.h"
 
-#include "cmd/command_line.h"
-#include "cmd/kafka/get_offsets.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/leader_requests.h"
-#include "cmd/kafka/option_rules.h"
-#include "cmd/logging.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/kafka/topics/get_offsets.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/leader_requests.h"
+#include "cmd/kafka/common/option_rules.h"
+#include "cmd/process/logging.h"
 #include "core/kafka/message/delete_records.h"
 #include "core/kafka/message/list_offsets.h"
 

@@ -3,8 +3,8 @@
 #include <expected>
 #include <map>
 
-#include "cmd/command.h"
-#include "cmd/kafka/user_json.h"
+#include "cmd/cli/command.h"
+#include "cmd/kafka/common/user_json.h"
 #include "core/base/topic_partition.h"
 
 namespace kz::cmd {

@@ -1,8 +1,8 @@
 // The option table of kz reassign-partitions, and what validateAndParseArgs() @ 3.4.0 and 2.7.1 says of a command line.
 #include <algorithm>
 
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/option_rules.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/partitions/reassign_partitions.h"
 
 namespace kz::cmd {

@@ -3,13 +3,13 @@
 #include <chrono>
 #include <thread>
 
-#include "cmd/command_line.h"
+#include "cmd/cli/command_line.h"
 #include "cmd/kafka/configs/config_changes.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/leader_requests.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/leader_requests.h"
 #include "cmd/kafka/partitions/reassign_requests.h"
-#include "cmd/kafka/value_errors.h"
-#include "cmd/logging.h"
+#include "cmd/kafka/common/value_errors.h"
+#include "cmd/process/logging.h"
 
 namespace kz::cmd {
 namespace {

@@ -4,9 +4,9 @@
 #include <span>
 #include <string>
 
-#include "cmd/command.h"
+#include "cmd/cli/command.h"
 #include "cmd/kafka/partitions/reassign_plan.h"
-#include "cmd/kafka/tool.h"
+#include "cmd/kafka/common/tool.h"
 
 namespace kz::cmd {
 

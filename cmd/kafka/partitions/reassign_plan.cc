@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "cmd/kafka/java_text.h"
+#include "cmd/kafka/common/java_text.h"
 #include "core/kafka/error.h"
 
 namespace kz::cmd {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kafka/user_json.h"
+#include "cmd/kafka/common/user_json.h"
 #include "core/base/ids.h"
 #include "core/base/rng.h"
 #include "core/base/topic_partition.h"

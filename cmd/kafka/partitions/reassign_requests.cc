@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/leader_requests.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/leader_requests.h"
 #include "core/kafka/message/alter_partition_reassignments.h"
 #include "core/kafka/message/alter_replica_log_dirs.h"
 #include "core/kafka/message/describe_log_dirs.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kafka/client_session.h"
+#include "cmd/kafka/common/client_session.h"
 #include "cmd/kafka/partitions/reassign_plan.h"
 
 namespace kz::cmd {

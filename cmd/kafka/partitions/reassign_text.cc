@@ -1,5 +1,5 @@
 // What both generations of kz reassign-partitions say. Source of the texts: ReassignPartitionsCommand.scala @ 3.4.0.
-#include "cmd/kafka/java_text.h"
+#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/partitions/reassign_partitions.h"
 
 namespace kz::cmd {

@@ -1,8 +1,8 @@
 // kz reassign-partitions --zookeeper: what Kafka 2.x did on the znodes itself. Source: ReassignPartitionsCommand.scala
 // @ 2.7.1.
-#include "cmd/kafka/java_text.h"
+#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/partitions/reassign_partitions.h"
-#include "cmd/kafka/znodes.h"
+#include "cmd/kafka/common/znodes.h"
 #include "core/broker/zk/paths.h"
 
 namespace kz::cmd {

@@ -6,12 +6,12 @@
 #include <thread>
 #include <utility>
 
-#include "cmd/command_line.h"
-#include "cmd/kafka/get_offsets.h"
-#include "cmd/kafka/java_text.h"
-#include "cmd/kafka/option_rules.h"
-#include "cmd/kafka/topics.h"
-#include "cmd/logging.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/kafka/topics/get_offsets.h"
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/option_rules.h"
+#include "cmd/kafka/topics/topics.h"
+#include "cmd/process/logging.h"
 #include "core/kafka/message/fetch.h"
 #include "core/kafka/record/batch.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/command.h"
+#include "cmd/cli/command.h"
 #include "core/base/ids.h"
 #include "core/base/topic_partition.h"
 #include "core/bytes/slab.h"

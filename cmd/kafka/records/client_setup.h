@@ -3,9 +3,9 @@
 #pragma once
 #include <expected>
 
-#include "cmd/kafka/client_config.h"
-#include "core/client/consumer.h"
-#include "core/client/producer.h"
+#include "cmd/kafka/common/client_config.h"
+#include "core/client/consumer/consumer.h"
+#include "core/client/producer/producer.h"
 
 namespace kz::cmd {
 

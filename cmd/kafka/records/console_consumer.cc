@@ -3,19 +3,19 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "cmd/command_line.h"
-#include "cmd/end_signal.h"
-#include "cmd/kafka/plain_error.h"
-#include "cmd/kafka/properties_file.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/process/end_signal.h"
+#include "cmd/kafka/common/plain_error.h"
+#include "cmd/kafka/common/properties_file.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/message_formatter.h"
 #include "cmd/kafka/records/record_source.h"
-#include "cmd/kafka/release_hint.h"
-#include "cmd/kafka/tool.h"
-#include "cmd/kafka/value_errors.h"
-#include "cmd/logging.h"
-#include "cmd/output.h"
-#include "core/client/consumer.h"
+#include "cmd/kafka/common/release_hint.h"
+#include "cmd/kafka/common/tool.h"
+#include "cmd/kafka/common/value_errors.h"
+#include "cmd/process/logging.h"
+#include "cmd/terminal/output.h"
+#include "core/client/consumer/consumer.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::cmd {

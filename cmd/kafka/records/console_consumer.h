@@ -4,8 +4,8 @@
 #include <span>
 #include <string>
 
-#include "cmd/command.h"
-#include "core/base/java_regex.h"
+#include "cmd/cli/command.h"
+#include "core/text/java_regex.h"
 
 namespace kz::cmd {
 

@@ -4,7 +4,7 @@
 
 #include "cmd/kafka/records/console_consumer.h"
 #include "cmd/kafka/records/shared_options.h"
-#include "core/base/text.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {

@@ -11,19 +11,19 @@
 #include <cstring>
 #include <mutex>
 
-#include "cmd/command_line.h"
-#include "cmd/end_signal.h"
-#include "cmd/kafka/client_session.h"
-#include "cmd/kafka/plain_error.h"
-#include "cmd/kafka/properties_file.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/process/end_signal.h"
+#include "cmd/kafka/common/client_session.h"
+#include "cmd/kafka/common/plain_error.h"
+#include "cmd/kafka/common/properties_file.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/line_reader.h"
-#include "cmd/kafka/release_hint.h"
-#include "cmd/logging.h"
+#include "cmd/kafka/common/release_hint.h"
+#include "cmd/process/logging.h"
 #include "core/base/log.h"
-#include "core/base/properties.h"
-#include "core/base/utf8.h"
-#include "core/client/producer.h"
+#include "core/text/properties.h"
+#include "core/text/utf8.h"
+#include "core/client/producer/producer.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {

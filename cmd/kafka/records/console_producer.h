@@ -2,7 +2,7 @@
 #pragma once
 #include <span>
 
-#include "cmd/command.h"
+#include "cmd/cli/command.h"
 
 namespace kz::cmd {
 

@@ -4,7 +4,7 @@
 
 #include <cmath>
 
-#include "cmd/command.h"
+#include "cmd/cli/command.h"
 #include "cmd/kafka/records/java_date.h"
 
 namespace kz::cmd {

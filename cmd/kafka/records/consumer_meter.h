@@ -7,10 +7,10 @@
 
 #include "cmd/kafka/records/load_stats.h"
 #include "cmd/kafka/records/record_source.h"
-#include "cmd/output.h"
-#include "cmd/rows.h"
-#include "cmd/wall_clock.h"
-#include "core/client/record_reader.h"
+#include "cmd/terminal/output.h"
+#include "cmd/terminal/rows.h"
+#include "cmd/process/wall_clock.h"
+#include "core/client/consumer/record_reader.h"
 
 namespace kz::cmd {
 

@@ -2,17 +2,17 @@
 
 #include <fmt/format.h>
 
-#include "cmd/command_line.h"
-#include "cmd/kafka/plain_error.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/consumer_meter.h"
 #include "cmd/kafka/records/java_date.h"
 #include "cmd/kafka/records/metrics_table.h"
 #include "cmd/kafka/records/shared_options.h"
-#include "cmd/kafka/tool.h"
-#include "cmd/kafka/value_errors.h"
-#include "cmd/logging.h"
-#include "core/base/java_regex.h"
+#include "cmd/kafka/common/tool.h"
+#include "cmd/kafka/common/value_errors.h"
+#include "cmd/process/logging.h"
+#include "core/text/java_regex.h"
 
 namespace kz::cmd {
 namespace {

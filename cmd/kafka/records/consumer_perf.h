@@ -1,6 +1,6 @@
 // kz consumer-perf-test: how fast records are read. Source of behaviour: ConsumerPerformance.scala @ 3.4.0.
 #pragma once
-#include "cmd/command.h"
+#include "cmd/cli/command.h"
 
 namespace kz::cmd {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "core/base/text.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {

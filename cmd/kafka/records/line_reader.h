@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "cmd/kafka/client_config.h"
-#include "core/base/java_regex.h"
+#include "cmd/kafka/common/client_config.h"
+#include "core/text/java_regex.h"
 
 namespace kz::cmd {
 

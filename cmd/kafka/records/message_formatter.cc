@@ -5,7 +5,7 @@
 
 #include "cmd/kafka/records/internal_formatters.h"
 #include "cmd/kafka/records/line_reader.h"
-#include "core/base/utf8.h"
+#include "core/text/utf8.h"
 #include "core/bytes/reader.h"
 
 namespace kz::cmd {

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "cmd/kafka/client_config.h"
-#include "core/base/java_number.h"
-#include "core/client/record_reader.h"
+#include "cmd/kafka/common/client_config.h"
+#include "core/text/java_number.h"
+#include "core/client/consumer/record_reader.h"
 
 namespace kz::cmd {
 

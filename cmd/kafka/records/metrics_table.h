@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "cmd/output.h"
+#include "cmd/terminal/output.h"
 #include "core/base/ids.h"
 #include "core/client/node_traffic.h"
 

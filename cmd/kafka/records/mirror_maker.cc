@@ -7,17 +7,17 @@
 #include <thread>
 #include <utility>
 
-#include "cmd/command_line.h"
-#include "cmd/end_signal.h"
-#include "cmd/kafka/plain_error.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/process/end_signal.h"
+#include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/record_source.h"
 #include "cmd/kafka/records/shared_options.h"
-#include "cmd/kafka/topics.h"
-#include "cmd/kafka/value_errors.h"
-#include "cmd/logging.h"
-#include "core/base/text.h"
-#include "core/client/producer.h"
+#include "cmd/kafka/topics/topics.h"
+#include "cmd/kafka/common/value_errors.h"
+#include "cmd/process/logging.h"
+#include "core/text/text.h"
+#include "core/client/producer/producer.h"
 
 namespace kz::cmd {
 namespace {

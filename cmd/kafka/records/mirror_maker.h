@@ -1,7 +1,7 @@
 // kz mirror-maker: copies topics of one cluster to another, record by record. Source of behaviour: MirrorMaker.scala
 // @ 3.4.0, the classic one.
 #pragma once
-#include "cmd/command.h"
+#include "cmd/cli/command.h"
 
 namespace kz::cmd {
 

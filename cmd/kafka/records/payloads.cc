@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/base/java_regex.h"
-#include "core/base/utf8.h"
+#include "core/text/java_regex.h"
+#include "core/text/utf8.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kafka/client_config.h"
+#include "cmd/kafka/common/client_config.h"
 #include "cmd/kafka/records/java_random.h"
 #include "core/bytes/slab.h"
 

@@ -4,10 +4,10 @@
 #include <functional>
 #include <string>
 
-#include "cmd/kafka/client_session.h"
+#include "cmd/kafka/common/client_session.h"
 #include "cmd/kafka/records/load_stats.h"
 #include "cmd/kafka/records/payloads.h"
-#include "core/client/producer.h"
+#include "core/client/producer/producer.h"
 
 namespace kz::cmd {
 

@@ -6,14 +6,14 @@
 #include <cstdio>
 #include <future>
 
-#include "cmd/command_line.h"
-#include "cmd/end_signal.h"
-#include "cmd/kafka/plain_error.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/process/end_signal.h"
+#include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/metrics_table.h"
 #include "cmd/kafka/records/producer_load.h"
-#include "cmd/kafka/tool.h"
-#include "cmd/logging.h"
+#include "cmd/kafka/common/tool.h"
+#include "cmd/process/logging.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {

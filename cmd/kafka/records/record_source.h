@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kafka/client_session.h"
-#include "core/client/consumer.h"
+#include "cmd/kafka/common/client_session.h"
+#include "core/client/consumer/consumer.h"
 
 namespace kz::cmd {
 

@@ -1,6 +1,6 @@
 // Options that several tools for records have.
 #pragma once
-#include "cmd/command.h"
+#include "cmd/cli/command.h"
 
 namespace kz::cmd {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "cmd/command.h"
-#include "cmd/output.h"
+#include "cmd/cli/command.h"
+#include "cmd/terminal/output.h"
 
 namespace kz::cmd {
 

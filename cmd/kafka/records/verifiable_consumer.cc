@@ -1,15 +1,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "cmd/command_line.h"
-#include "cmd/end_signal.h"
-#include "cmd/kafka/plain_error.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/process/end_signal.h"
+#include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/record_source.h"
 #include "cmd/kafka/records/verifiable.h"
-#include "cmd/logging.h"
-#include "core/base/text.h"
-#include "core/client/record_reader.h"
+#include "cmd/process/logging.h"
+#include "core/text/text.h"
+#include "core/client/consumer/record_reader.h"
 
 namespace kz::cmd {
 namespace {

@@ -3,16 +3,16 @@
 #include <chrono>
 #include <future>
 
-#include "cmd/command_line.h"
-#include "cmd/end_signal.h"
-#include "cmd/kafka/client_session.h"
-#include "cmd/kafka/plain_error.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/process/end_signal.h"
+#include "cmd/kafka/common/client_session.h"
+#include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/verifiable.h"
-#include "cmd/logging.h"
-#include "cmd/wall_clock.h"
-#include "core/base/java_number.h"
-#include "core/client/producer.h"
+#include "cmd/process/logging.h"
+#include "cmd/process/wall_clock.h"
+#include "core/text/java_number.h"
+#include "core/client/producer/producer.h"
 #include "core/kafka/json_text.h"
 
 namespace kz::cmd {

@@ -9,7 +9,7 @@
 #include <map>
 #include <string_view>
 
-#include "core/base/text.h"
+#include "core/text/text.h"
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/admin/logger_levels.h"
 #include "core/broker/zk/paths.h"

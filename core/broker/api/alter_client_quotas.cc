@@ -6,7 +6,7 @@
 #include <cmath>
 #include <set>
 
-#include "core/base/java_number.h"
+#include "core/text/java_number.h"
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/api/handlers.h"
 #include "core/broker/zk/paths.h"

@@ -3,8 +3,8 @@
 // __consumer_offsets.
 #include "core/kafka/message/offset_commit.h"
 
-#include "core/base/later_by.h"
-#include "core/base/utf8.h"
+#include "core/base/saturating_add.h"
+#include "core/text/utf8.h"
 #include "core/broker/api/handlers.h"
 #include "core/broker/api/take_offsets.h"
 #include "core/broker/group/coordinator.h"

@@ -2,7 +2,7 @@
 #include "core/kafka/message/update_metadata.h"
 
 #include "core/broker/api/handlers.h"
-#include "core/broker/control_orders.h"
+#include "core/broker/control_request_handler.h"
 #include "core/broker/controller/control_wire.h"
 
 namespace kz::broker {

@@ -1,6 +1,6 @@
 // AllocateProducerIds: Apache's brokers ask the controller for producer ids since inter.broker.protocol.version 3.0.
 // Source: KafkaController.processAllocateProducerIds, ZkProducerIdManager.getNewProducerIdBlock @ 3.4.0; KIP-730.
-#include "core/base/sure_answer.h"
+#include "core/base/completion_guard.h"
 #include "core/broker/controller/controller.h"
 #include "core/broker/zk/paths.h"
 

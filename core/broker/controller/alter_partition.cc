@@ -2,7 +2,7 @@
 // KIP-497, KIP-704, KIP-841.
 #include <algorithm>
 
-#include "core/base/sure_answer.h"
+#include "core/base/completion_guard.h"
 #include "core/broker/controller/controller.h"
 
 namespace kz::broker {

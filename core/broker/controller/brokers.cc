@@ -2,7 +2,7 @@
 // doControlledShutdown, processLogDirEventNotification, processIsrChangeNotification @ 3.4.0.
 #include <algorithm>
 
-#include "core/base/sure_answer.h"
+#include "core/base/completion_guard.h"
 #include "core/broker/controller/controller.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_reads.h"

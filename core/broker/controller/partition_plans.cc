@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/broker/planted_bugs.h"
+#include "core/base/planted_bugs.h"
 #include "core/broker/zk/paths.h"
 
 namespace kz::broker {

@@ -11,7 +11,7 @@
 #include "core/broker/controller/control_requests.h"
 #include "core/broker/controller/control_wire.h"
 #include "core/client/broker_connections.h"
-#include "core/ports_net.h"
+#include "core/ports/net.h"
 
 namespace kz::broker {
 

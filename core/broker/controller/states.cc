@@ -2,7 +2,7 @@
 // ZkReplicaStateMachine @ 3.4.0.
 #include <algorithm>
 
-#include "core/base/text.h"
+#include "core/text/text.h"
 #include "core/broker/controller/controller.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_reads.h"

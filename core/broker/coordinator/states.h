@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/base/guarded.h"
-#include "core/broker/coordinator/state_topic.h"
+#include "core/broker/coordinator/coordinator_log.h"
 
 namespace kz::broker {
 

@@ -16,7 +16,7 @@
 #include "core/base/guarded.h"
 #include "core/base/log.h"
 #include "core/base/rng.h"
-#include "core/broker/coordinator/state_topic.h"
+#include "core/broker/coordinator/coordinator_log.h"
 #include "core/broker/coordinator/states.h"
 #include "core/broker/group/group.h"
 #include "core/broker/replica/replica_manager.h"

@@ -21,7 +21,7 @@
 #include "core/bytes/slab.h"
 #include "core/kafka/error.h"
 #include "core/kafka/storage_format/group_records.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker {
 

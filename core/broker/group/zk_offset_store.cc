@@ -6,7 +6,7 @@
 
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_batch.h"
-#include "core/zk/path.h"
+#include "core/zk/protocol/path.h"
 
 namespace kz::broker {
 

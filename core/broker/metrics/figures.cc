@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "core/base/prometheus.h"
+#include "core/text/prometheus.h"
 #include "core/broker/admin/client_configs.h"
 
 namespace kz::broker {

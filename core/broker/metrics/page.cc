@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "core/base/prometheus.h"
+#include "core/text/prometheus.h"
 #include "core/kafka/api.h"
 #include "core/kafka/message/fetch.h"
 

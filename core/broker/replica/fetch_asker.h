@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/kafka/message/fetch.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker {
 

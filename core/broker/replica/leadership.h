@@ -9,7 +9,7 @@
 #include "core/base/ids.h"
 #include "core/kafka/error.h"
 #include "core/kafka/uuid.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker {
 

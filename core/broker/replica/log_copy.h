@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "core/broker/replica/partition.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker {
 

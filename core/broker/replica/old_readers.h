@@ -5,7 +5,7 @@
 #include <expected>
 
 #include "core/broker/replica/partition.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/broker/planted_bugs.h"
+#include "core/base/planted_bugs.h"
 #include "core/broker/replica/replication_quota.h"
 
 namespace kz::broker {

@@ -18,7 +18,7 @@
 #include "core/broker/replica/isr.h"
 #include "core/broker/replica/leadership.h"
 #include "core/kafka/error.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker {
 

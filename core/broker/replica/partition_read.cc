@@ -1,7 +1,7 @@
 // What a partition answers to those who read it: records, offsets by time, ends of leader epochs.
 #include <algorithm>
 
-#include "core/broker/planted_bugs.h"
+#include "core/base/planted_bugs.h"
 #include "core/broker/replica/partition.h"
 #include "core/kafka/message/list_offsets.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/error_text.h"
-#include "core/broker/planted_bugs.h"
+#include "core/base/planted_bugs.h"
 #include "core/broker/replica/truncation.h"
 
 namespace kz::broker {

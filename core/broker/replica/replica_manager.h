@@ -20,7 +20,7 @@
 #include "core/broker/replica/lost_leaders.h"
 #include "core/broker/replica/partition.h"
 #include "core/broker/replica/replication_quota.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker {
 

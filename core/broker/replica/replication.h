@@ -13,7 +13,7 @@
 #include "core/broker/replica/replica_fetcher.h"
 #include "core/broker/replica/replica_manager.h"
 #include "core/client/broker_connections.h"
-#include "core/ports_net.h"
+#include "core/ports/net.h"
 
 namespace kz::broker {
 

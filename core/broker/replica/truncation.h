@@ -1,7 +1,7 @@
 // Where a follower's log and its leader's part: the follower cuts its log there and goes on fetching.
 // Source: AbstractFetcherThread.getOffsetTruncationState @ 3.4.0; KIP-101, KIP-279, KIP-595.
 #pragma once
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker {
 

@@ -2,7 +2,7 @@
 
 #include <boost/json.hpp>
 
-#include "core/base/json_fields.h"
+#include "core/text/json_fields.h"
 
 namespace kz::broker {
 

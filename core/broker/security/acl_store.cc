@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "core/base/utf8.h"
+#include "core/text/utf8.h"
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_reads.h"
 

@@ -15,7 +15,7 @@
 #include "core/sasl/jwt.h"
 #include "core/sasl/unsecured_token.h"
 #include "core/tls/settings.h"
-#include "core/zk/jaas.h"
+#include "core/zk/config/jaas.h"
 
 namespace kz::broker {
 

@@ -8,8 +8,8 @@
 #include <memory>
 
 #include "core/base/check.h"
-#include "core/base/text.h"
-#include "core/base/utf8.h"
+#include "core/text/text.h"
+#include "core/text/utf8.h"
 #include "core/bytes/base64.h"
 
 namespace kz::broker {

@@ -2,9 +2,9 @@
 
 #include <vector>
 
-#include "core/base/java_regex.h"
-#include "core/base/text.h"
-#include "core/base/unicode.h"
+#include "core/text/java_regex.h"
+#include "core/text/text.h"
+#include "core/text/unicode.h"
 
 namespace kz::broker {
 

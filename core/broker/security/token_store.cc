@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "core/base/json_fields.h"
-#include "core/base/later_by.h"
+#include "core/text/json_fields.h"
+#include "core/base/saturating_add.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_reads.h"

@@ -12,7 +12,7 @@
 #include "core/base/age_clock.h"
 #include "core/base/executor.h"
 #include "core/base/log.h"
-#include "core/broker/coordinator/state_topic.h"
+#include "core/broker/coordinator/coordinator_log.h"
 #include "core/broker/coordinator/states.h"
 #include "core/broker/producer_ids.h"
 #include "core/broker/txn/marker_sender.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/broker/planted_bugs.h"
+#include "core/base/planted_bugs.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::broker {

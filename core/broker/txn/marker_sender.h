@@ -9,7 +9,7 @@
 
 #include "core/base/executor.h"
 #include "core/base/log.h"
-#include "core/broker/coordinator/state_topic.h"
+#include "core/broker/coordinator/coordinator_log.h"
 #include "core/broker/txn/transaction.h"
 #include "core/kafka/message/write_txn_markers.h"
 

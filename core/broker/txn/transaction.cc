@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/broker/planted_bugs.h"
+#include "core/base/planted_bugs.h"
 
 namespace kz::broker {
 

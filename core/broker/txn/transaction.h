@@ -19,7 +19,7 @@
 #include "core/broker/txn/producer.h"
 #include "core/kafka/error.h"
 #include "core/kafka/storage_format/transaction_records.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/ids.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker::zkpath {
 

@@ -4,8 +4,8 @@
 #include <boost/json.hpp>
 #include <charconv>
 
-#include "core/base/json_fields.h"
-#include "core/base/utf8.h"
+#include "core/text/json_fields.h"
+#include "core/text/utf8.h"
 #include "core/broker/metadata_image.h"
 
 namespace kz::broker {

@@ -12,7 +12,7 @@
 #include "core/broker/metadata_image.h"
 #include "core/config/config_table.h"
 #include "core/kafka/uuid.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker {
 

@@ -6,8 +6,8 @@
 
 #include "core/broker/zk/znode_acl.h"
 #include "core/client/peer_hint.h"
-#include "core/zk/jute.h"
-#include "core/zk/proto.h"
+#include "core/zk/protocol/jute.h"
+#include "core/zk/protocol/proto.h"
 
 namespace kz::broker {
 namespace {

@@ -1,6 +1,6 @@
 // ZkPort over client::ZkClient: one session that is made anew after its expiry, each watch set once, the chroot
 // created. It can also close the session of a crashed predecessor, so that its ephemerals go at once. Source:
-// kafka/zookeeper/ZooKeeperClient.scala @ 3.4.0; docs of the take-over in core/client/zk_client.h. Thread rule: one
+// kafka/zookeeper/ZooKeeperClient.scala @ 3.4.0; docs of the take-over in core/client/zk/zk_client.h. Thread rule: one
 // executor.
 #pragma once
 #include <expected>
@@ -15,7 +15,7 @@
 #include "core/base/rng.h"
 #include "core/broker/zk/zk_port.h"
 #include "core/broker/zk/zk_reads.h"
-#include "core/client/zk_client.h"
+#include "core/client/zk/zk_client.h"
 
 namespace kz::broker {
 

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/zk/proto.h"
+#include "core/zk/protocol/proto.h"
 
 namespace kz::broker {
 

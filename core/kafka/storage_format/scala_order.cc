@@ -2,7 +2,7 @@
 
 #include <iterator>
 
-#include "core/base/utf8.h"
+#include "core/text/utf8.h"
 
 namespace kz::kafka {
 

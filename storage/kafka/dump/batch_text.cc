@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/base/utf8.h"
+#include "core/text/utf8.h"
 #include "core/bytes/reader.h"
 #include "core/kafka/record/control.h"
 #include "core/kafka/record/varint.h"

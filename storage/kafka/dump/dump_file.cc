@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "core/base/error_text.h"
-#include "core/base/utf8.h"
+#include "core/text/utf8.h"
 #include "core/bytes/checksum.h"
 #include "core/bytes/reader.h"
 #include "core/kafka/json_text.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/utf8.h"
+#include "core/text/utf8.h"
 #include "core/bytes/reader.h"
 #include "core/kafka/consumer_protocol.h"
 #include "core/kafka/json_text.h"

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "core/client/record_reader.h"
+#include "core/client/consumer/record_reader.h"
 
 namespace kz::sim {
 

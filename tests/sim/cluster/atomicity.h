@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::sim {
 

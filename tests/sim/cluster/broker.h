@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "cmd/server/broker.h"
+#include "cmd/server/kafka/broker.h"
 #include "net/reactor.h"
 #include "tests/sim/cluster/committed.h"
 #include "tests/sim/cluster/scenario.h"

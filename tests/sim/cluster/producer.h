@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/client/producer.h"
+#include "core/client/producer/producer.h"
 #include "net/connector.h"
 #include "tests/sim/cluster/committed.h"
 #include "tests/sim/cluster/scenario.h"

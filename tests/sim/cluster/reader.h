@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/client/consumer.h"
+#include "core/client/consumer/consumer.h"
 #include "net/connector.h"
 #include "tests/sim/cluster/scenario.h"
 #include "tests/sim/os/process.h"

@@ -2,7 +2,7 @@
 #pragma once
 #include <cstdint>
 
-#include "core/broker/planted_bugs.h"
+#include "core/base/planted_bugs.h"
 #include "core/config/config_table.h"
 #include "tests/sim/os/world.h"
 

@@ -13,7 +13,7 @@
 #include <map>
 #include <string>
 
-#include "core/zk/proto.h"
+#include "core/zk/protocol/proto.h"
 #include "tests/sim/ensemble/client_link.h"
 #include "tests/sim/ensemble/order.h"
 #include "tests/sim/ensemble/scenario.h"

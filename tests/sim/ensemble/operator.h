@@ -3,7 +3,7 @@
 #pragma once
 #include <memory>
 
-#include "core/zk/proto.h"
+#include "core/zk/protocol/proto.h"
 #include "tests/sim/ensemble/client_link.h"
 #include "tests/sim/ensemble/order.h"
 #include "tests/sim/ensemble/scenario.h"

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "core/zab/committed_log.h"
-#include "core/zk/database.h"
+#include "core/zk/tree/database.h"
 
 namespace kz::sim {
 

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "cmd/server/quorum_zookeeper.h"
+#include "cmd/server/zookeeper/quorum_zookeeper.h"
 #include "tests/sim/ensemble/order.h"
 #include "tests/sim/ensemble/scenario.h"
 #include "tests/sim/lib/sim_disk.h"

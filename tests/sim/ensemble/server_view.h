@@ -1,6 +1,6 @@
 // ServerView: what the simulator sees inside a member of an ensemble. Reads only. Single-threaded.
 #pragma once
-#include "cmd/server/quorum_zookeeper_impl.h"
+#include "cmd/server/zookeeper/quorum_zookeeper_impl.h"
 
 namespace kz::sim {
 

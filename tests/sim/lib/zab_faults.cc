@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/bytes/writer.h"
-#include "core/zk/txn.h"
+#include "core/zk/protocol/txn.h"
 #include "tests/sim/lib/zab_sim_parts.h"
 
 namespace kz::sim {

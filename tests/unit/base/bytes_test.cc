@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "core/base/text.h"
+#include "core/text/text.h"
 #include "core/bytes/checksum.h"
 #include "core/bytes/reader.h"
 #include "core/bytes/siphash.h"

@@ -1,11 +1,11 @@
-#include "core/base/escape.h"
+#include "core/text/escape.h"
 
 #include <doctest/doctest.h>
 
 #include <set>
 
-#include "core/base/prometheus.h"
-#include "core/base/utf8.h"
+#include "core/text/prometheus.h"
+#include "core/text/utf8.h"
 
 using namespace kz;
 

@@ -1,9 +1,9 @@
 // Patterns and case mapping beyond ASCII. tests/interop/test_jvm_security.py compares such cases with the JDK.
-#include "core/base/java_regex.h"
+#include "core/text/java_regex.h"
 
 #include <doctest/doctest.h>
 
-#include "core/base/unicode.h"
+#include "core/text/unicode.h"
 
 namespace kz {
 

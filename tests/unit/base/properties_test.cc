@@ -1,4 +1,4 @@
-#include "core/base/properties.h"
+#include "core/text/properties.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/base/utf8.h"
+#include "core/text/utf8.h"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // The controller's orders by wire: fenced as Kafka's broker does, and with the same care as those of the own
 // controller.
-#include "core/broker/control_orders.h"
+#include "core/broker/control_request_handler.h"
 
 #include "tests/unit/broker/member_node.h"
 

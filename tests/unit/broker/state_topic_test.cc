@@ -1,5 +1,5 @@
 // Coordinators read their states back also where an older broker wrote them as messages of before record batches.
-#include "core/broker/coordinator/state_topic.h"
+#include "core/broker/coordinator/coordinator_log.h"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Assignors: Java's own examples (javadoc of RangeAssignor, RoundRobinAssignor, StickyAssignor @ 3.4.0; KIP-54,
 // KIP-429).
-#include "core/client/assignor/assignor.h"
+#include "core/client/consumer/assignor.h"
 
 #include <doctest/doctest.h>
 

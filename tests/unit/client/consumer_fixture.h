@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/client/consumer.h"
+#include "core/client/consumer/consumer.h"
 #include "core/kafka/message/find_coordinator.h"
 #include "core/kafka/message/heartbeat.h"
 #include "core/kafka/message/leave_group.h"

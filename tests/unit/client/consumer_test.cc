@@ -1,6 +1,6 @@
 // Consumer and GroupMember: positions, resets, group life and commits, against a scripted broker.
 // Rules: ConsumerCoordinator.java, AbstractCoordinator.java, Fetcher.java @ 3.4.0.
-#include "core/client/consumer.h"
+#include "core/client/consumer/consumer.h"
 
 #include <doctest/doctest.h>
 

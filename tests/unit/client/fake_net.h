@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/base/executor.h"
-#include "core/ports_net.h"
+#include "core/ports/net.h"
 
 namespace kz::client::test {
 

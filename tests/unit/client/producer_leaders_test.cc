@@ -6,7 +6,7 @@
 #include <functional>
 #include <set>
 
-#include "core/client/producer.h"
+#include "core/client/producer/producer.h"
 #include "core/kafka/message/init_producer_id.h"
 #include "core/kafka/record/compress.h"
 #include "tests/sim/lib/effort.h"

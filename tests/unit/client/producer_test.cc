@@ -1,6 +1,6 @@
 // Producer: batching, order, retries and idempotence, against a scripted leader that keeps a log as brokers do.
 // Rules: KIP-98 (sequences), KIP-91 (delivery timeout), Sender.java @ 3.4.0.
-#include "core/client/producer.h"
+#include "core/client/producer/producer.h"
 
 #include <doctest/doctest.h>
 

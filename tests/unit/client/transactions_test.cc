@@ -1,10 +1,10 @@
 // A transactional producer against a scripted coordinator and leader. Rules: KIP-98, KIP-360, TransactionManager.java @
 // 3.4.0.
-#include "core/client/transactions.h"
+#include "core/client/producer/transactions.h"
 
 #include <doctest/doctest.h>
 
-#include "core/client/producer.h"
+#include "core/client/producer/producer.h"
 #include "core/kafka/message/add_partitions_to_txn.h"
 #include "core/kafka/message/end_txn.h"
 #include "core/kafka/message/find_coordinator.h"

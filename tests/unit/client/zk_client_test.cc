@@ -1,13 +1,13 @@
 // ZkClient against a scripted server: what it sends, in which order, and what it makes of answers, losses and expiry.
 // Wire facts: ClientCnxn.java @ release-3.8.0.
-#include "core/client/zk_client.h"
+#include "core/client/zk/zk_client.h"
 
 #include <doctest/doctest.h>
 
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
-#include "core/zk/jute.h"
-#include "core/zk/multi.h"
+#include "core/zk/protocol/jute.h"
+#include "core/zk/protocol/multi.h"
 #include "tests/unit/client/fake_net.h"
 
 namespace kz::client {

@@ -3,8 +3,8 @@
 #include <doctest/doctest.h>
 
 #include "core/bytes/reader.h"
-#include "core/client/zk_client.h"
-#include "core/zk/jute.h"
+#include "core/client/zk/zk_client.h"
+#include "core/zk/protocol/jute.h"
 #include "tests/unit/client/fake_net.h"
 
 namespace kz::client {

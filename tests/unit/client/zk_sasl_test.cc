@@ -2,8 +2,8 @@
 #include <doctest/doctest.h>
 
 #include "core/bytes/reader.h"
-#include "core/client/zk_session.h"
-#include "core/zk/jute.h"
+#include "core/client/zk/zk_session.h"
+#include "core/zk/protocol/jute.h"
 
 namespace kz::client {
 namespace {

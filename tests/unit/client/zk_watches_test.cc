@@ -1,5 +1,5 @@
 // Who is told of which event, and what removeWatches takes away. Expected: ZKWatchManager.java @ release-3.8.0.
-#include "core/client/zk_watches.h"
+#include "core/client/zk/zk_watches.h"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // Command lines of tools that the original parses with argparse4j 0.7.0. Expected texts are its own.
 #include <doctest/doctest.h>
 
-#include "cmd/argparse.h"
+#include "cmd/cli/argparse.h"
 #include "cmd/kafka/records/producer_perf.h"
 
 namespace kz::cmd {

@@ -1,12 +1,12 @@
 // What kz status finds wrong, and what kz config explain knows.
-#include "cmd/kafka/cluster_status.h"
+#include "cmd/kafka/cluster/cluster_status.h"
 
 #include <doctest/doctest.h>
 
-#include "cmd/kafka/client_keys.h"
+#include "cmd/kafka/common/client_keys.h"
 #include "cmd/kafka/configs/config_meanings.h"
-#include "cmd/kafka/daily.h"
-#include "core/zk/config.h"
+#include "cmd/kafka/cluster/daily.h"
+#include "core/zk/config/config.h"
 
 namespace kz::cmd {
 namespace {

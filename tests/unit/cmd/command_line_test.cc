@@ -1,4 +1,4 @@
-#include "cmd/command_line.h"
+#include "cmd/cli/command_line.h"
 
 #include <doctest/doctest.h>
 #include <unistd.h>
@@ -8,8 +8,8 @@
 #include <iomanip>
 #include <sstream>
 
-#include "cmd/config_toml.h"
-#include "cmd/help.h"
+#include "cmd/cli/config_toml.h"
+#include "cmd/cli/help.h"
 
 using namespace kz::cmd;
 

@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-#include "cmd/command_line.h"
+#include "cmd/cli/command_line.h"
 #include "cmd/kafka/configs/stored_secrets.h"
 #include "tests/unit/cmd/printed.h"
 

@@ -2,7 +2,7 @@
 // (ConsoleProducer.LineMessageReader, DefaultMessageFormatter).
 #include <doctest/doctest.h>
 
-#include "cmd/kafka/client_keys.h"
+#include "cmd/kafka/common/client_keys.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/console_consumer.h"
 #include "cmd/kafka/records/console_producer.h"

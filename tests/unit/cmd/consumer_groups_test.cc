@@ -1,7 +1,7 @@
 // What kz consumer-groups reads: options, times, durations and the CSV of --reset-offsets.
 #include <doctest/doctest.h>
 
-#include "cmd/command_line.h"
+#include "cmd/cli/command_line.h"
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/groups/java_time.h"
 #include "cmd/kafka/groups/re2_syntax.h"

@@ -1,9 +1,9 @@
 // kz features: levels by their releases. Expected: MetadataVersion.java, FeatureCommand.scala @ 3.4.0.
-#include "cmd/kafka/features.h"
+#include "cmd/kafka/cluster/features.h"
 
 #include <doctest/doctest.h>
 
-#include "cmd/kafka/quorum_voters.h"
+#include "cmd/kafka/cluster/quorum_voters.h"
 
 namespace kz::cmd {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <doctest/doctest.h>
 
-#include "core/base/java_regex.h"
+#include "core/text/java_regex.h"
 #include "core/kafka/storage_format/group_records.h"
 #include "core/kafka/storage_format/transaction_records.h"
 

@@ -1,5 +1,5 @@
 // The document of kz log-dirs.
-#include "cmd/kafka/log_dirs.h"
+#include "cmd/kafka/cluster/log_dirs.h"
 
 #include <doctest/doctest.h>
 

@@ -1,9 +1,9 @@
 // --topic-partitions and its like. Expected: GetOffsetShellParsingTest.scala @ 3.4.0.
-#include "cmd/kafka/partition_filter.h"
+#include "cmd/kafka/common/partition_filter.h"
 
 #include <doctest/doctest.h>
 
-#include "cmd/kafka/get_offsets.h"
+#include "cmd/kafka/topics/get_offsets.h"
 
 namespace kz::cmd {
 namespace {

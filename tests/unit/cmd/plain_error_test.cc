@@ -1,5 +1,5 @@
 // What kz's own names make of Java's exceptions.
-#include "cmd/kafka/plain_error.h"
+#include "cmd/kafka/common/plain_error.h"
 
 #include <doctest/doctest.h>
 

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "cmd/output.h"
+#include "cmd/terminal/output.h"
 
 namespace kz::cmd {
 

@@ -2,8 +2,8 @@
 // @ 3.4.0.
 #include <doctest/doctest.h>
 
-#include "cmd/command_line.h"
-#include "cmd/kafka/cluster_tools.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/kafka/cluster/cluster_tools.h"
 #include "cmd/kafka/partitions/reassign_partitions.h"
 
 namespace kz::cmd {

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "cmd/rows.h"
+#include "cmd/terminal/rows.h"
 #include "tests/unit/cmd/printed.h"
 
 namespace kz::cmd {

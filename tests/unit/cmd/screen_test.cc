@@ -1,5 +1,5 @@
 // What --watch makes of a text for a window.
-#include "cmd/screen.h"
+#include "cmd/terminal/screen.h"
 
 #include <doctest/doctest.h>
 

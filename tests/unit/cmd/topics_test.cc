@@ -1,5 +1,5 @@
 // kz topics: rules of the command line and the lines of --describe. Expected: TopicCommand.scala @ 3.4.0 and 2.7.1.
-#include "cmd/kafka/topics.h"
+#include "cmd/kafka/topics/topics.h"
 
 #include <doctest/doctest.h>
 

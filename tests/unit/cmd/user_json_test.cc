@@ -1,5 +1,5 @@
 // JSON files of users. Expected texts: kafka.utils.json @ 3.4.0.
-#include "cmd/kafka/user_json.h"
+#include "cmd/kafka/common/user_json.h"
 
 #include <doctest/doctest.h>
 

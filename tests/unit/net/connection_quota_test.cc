@@ -1,5 +1,5 @@
 // ConnectionQuota under a clock that the test moves.
-#include "net/connection_quota.h"
+#include "net/kafka/connection_quota.h"
 
 #include <doctest/doctest.h>
 

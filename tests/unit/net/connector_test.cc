@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "net/socket.h"
-#include "net/zk_link.h"
+#include "net/zk/server_connections.h"
 #include "tests/unit/net/socket_client.h"
 #include "tests/unit/net/unused_port.h"
 

@@ -8,7 +8,7 @@
 #include <set>
 
 #include "core/base/descriptors.h"
-#include "net/kafka_link.h"
+#include "net/kafka/socket_server.h"
 #include "tests/unit/net/socket_client.h"
 
 namespace kz::net::test {

@@ -1,5 +1,5 @@
 // The framings of an HTTP/1.1 response (RFC 9112, section 6), however the bytes arrive.
-#include "net/http_response.h"
+#include "net/http/http_response.h"
 
 #include <doctest/doctest.h>
 

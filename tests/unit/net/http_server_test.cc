@@ -1,5 +1,5 @@
 // HTTP targets: paths, queries, what cannot be decoded; bodies in pieces.
-#include "net/http_server.h"
+#include "net/http/http_server.h"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // KafkaLink's memory budgets: parked requests, unread responses, and the separation of traffic classes.
-#include "net/memory_gate.h"
+#include "net/memory_pool.h"
 #include "tests/unit/net/echo_service.h"
 
 namespace kz::net::test {

@@ -1,10 +1,10 @@
 // LearnerLink over loopback: packets in any pieces, a snapshot between packets, retries, and what ends a link.
-#include "net/learner_link.h"
+#include "net/zk/learner_link.h"
 
 #include <doctest/doctest.h>
 
 #include "net/socket.h"
-#include "tests/unit/net/quorum_tls.h"
+#include "tests/unit/net/zk/quorum_tls.h"
 #include "tests/unit/net/socket_client.h"
 #include "tests/unit/net/unused_port.h"
 

@@ -3,7 +3,7 @@
 #include <thread>
 
 #include "tests/unit/net/quorum_cnx_fixture.h"
-#include "tests/unit/net/quorum_tls.h"
+#include "tests/unit/net/zk/quorum_tls.h"
 
 using namespace kz;
 using namespace kz::net;

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "net/quorum_cnx.h"
+#include "net/zk/quorum_cnx.h"
 #include "tests/unit/net/socket_client.h"
 #include "tests/unit/net/unused_port.h"
 

@@ -2,7 +2,7 @@
 #pragma once
 #include <memory>
 
-#include "net/quorum_tls.h"
+#include "net/zk/quorum_tls.h"
 #include "tests/unit/net/certificates.h"
 
 namespace kz::net::test {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "net/connector.h"
-#include "net/zk_link.h"
+#include "net/zk/server_connections.h"
 #include "tests/unit/net/certificates.h"
 #include "tests/unit/net/socket_client.h"
 

@@ -1,11 +1,11 @@
 // TLS between Dial and an accepting port over loopback: bytes, who is let in, who is not and what is said of it.
-#include "net/tls.h"
+#include "net/tls/tls.h"
 
 #include <doctest/doctest.h>
 
 #include "net/listener.h"
 #include "net/stream.h"
-#include "net/tls_handshake.h"
+#include "net/tls/tls_handshake.h"
 #include "tests/unit/net/certificates.h"
 #include "tests/unit/net/socket_client.h"
 

@@ -10,7 +10,7 @@
 #include <array>
 
 #include "net/send_queue.h"
-#include "net/tls.h"
+#include "net/tls/tls.h"
 #include "tests/unit/net/certificates.h"
 
 using namespace kz;

@@ -1,5 +1,5 @@
 // ZkLink over real loopback sockets: words, frames, limits, closing after the last answer.
-#include "net/zk_link.h"
+#include "net/zk/server_connections.h"
 
 #include <doctest/doctest.h>
 

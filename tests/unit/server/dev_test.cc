@@ -1,9 +1,9 @@
 // DevServer: its directory's rules, start and stop over real ports, what a wrong start says.
-#include "cmd/server/dev.h"
+#include "cmd/server/dev_server.h"
 
 #include <doctest/doctest.h>
 
-#include "cmd/server/broker.h"
+#include "cmd/server/kafka/broker.h"
 #include "tests/unit/net/socket_client.h"
 #include "tests/unit/net/unused_port.h"
 #include "tests/unit/temp_dir.h"

@@ -1,5 +1,5 @@
 // HostLookups while the resolver is silent: who waits, who does not, and what becomes of a question whose owner ends.
-#include "cmd/server/host_lookups.h"
+#include "cmd/server/kafka/host_lookups.h"
 
 #include <doctest/doctest.h>
 
@@ -9,7 +9,7 @@
 #include <optional>
 #include <thread>
 
-#include "cmd/server/connection_limits.h"
+#include "cmd/server/kafka/connection_limits.h"
 #include "net/lookup.h"
 #include "net/reactor.h"
 

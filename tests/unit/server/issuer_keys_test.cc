@@ -1,5 +1,5 @@
 // An identity provider that changes its keys. Facts: RefreshingHttpsJwks.maybeExpediteRefresh @ 3.4.0.
-#include "cmd/server/issuer_keys.h"
+#include "cmd/environment/issuer_keys.h"
 
 #include <doctest/doctest.h>
 
@@ -9,7 +9,7 @@
 #include <string>
 #include <thread>
 
-#include "net/http_server.h"
+#include "net/http/http_server.h"
 #include "tests/unit/net/socket_client.h"
 
 using namespace kz;

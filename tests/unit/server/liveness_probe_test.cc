@@ -1,4 +1,4 @@
-#include "cmd/server/liveness_probe.h"
+#include "cmd/server/common/liveness_probe.h"
 
 #include <doctest/doctest.h>
 

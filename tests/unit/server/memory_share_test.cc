@@ -1,5 +1,5 @@
 // What of the memory a process can have, as /proc and /sys tell it in each kind of container.
-#include "cmd/server/memory_share.h"
+#include "cmd/process/memory_share.h"
 
 #include <doctest/doctest.h>
 

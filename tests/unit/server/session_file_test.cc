@@ -1,5 +1,5 @@
 // The saved ZooKeeper session: what is written is read back, anything else is no session.
-#include "cmd/server/session_file.h"
+#include "cmd/server/kafka/session_file.h"
 
 #include <doctest/doctest.h>
 

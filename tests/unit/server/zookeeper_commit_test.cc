@@ -1,5 +1,5 @@
 // GroupCommit when the process is out of descriptors: nothing fails, nothing is lost, nothing is written twice.
-#include "cmd/server/zookeeper_commit.h"
+#include "cmd/server/zookeeper/zookeeper_commit.h"
 
 #include <doctest/doctest.h>
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/rng.h"
-#include "core/zk/database.h"
+#include "core/zk/tree/database.h"
 #include "storage/zk/txn_log.h"
 
 namespace kz::test {

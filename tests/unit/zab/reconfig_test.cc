@@ -5,7 +5,7 @@
 #include "core/bytes/writer.h"
 #include "core/zab/leader.h"
 #include "core/zab/quorum_peer.h"
-#include "core/zk/txn.h"
+#include "core/zk/protocol/txn.h"
 
 using namespace kz;
 using namespace kz::zab;

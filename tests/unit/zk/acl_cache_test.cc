@@ -1,5 +1,5 @@
 // The index of access lists where a damaged snapshot left it anywhere.
-#include "core/zk/acl_cache.h"
+#include "core/zk/tree/acl_cache.h"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // Admin commands: the JSON text as Jackson prints it, errors, plans.
-#include "core/zk/admin_commands.h"
+#include "core/zk/monitoring/admin_commands.h"
 
 #include <doctest/doctest.h>
 

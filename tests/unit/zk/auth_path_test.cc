@@ -1,8 +1,8 @@
 // ACL schemes and path rules.
 #include <doctest/doctest.h>
 
-#include "core/zk/auth.h"
-#include "core/zk/path.h"
+#include "core/zk/pipeline/auth.h"
+#include "core/zk/protocol/path.h"
 #include "tests/unit/zk/harness.h"
 
 using namespace kz;

@@ -1,5 +1,5 @@
 // zoo.cfg: every key of the documents known, typed and checked; errors that say where and what is allowed; quorum text.
-#include "core/zk/config.h"
+#include "core/zk/config/config.h"
 
 #include <doctest/doctest.h>
 

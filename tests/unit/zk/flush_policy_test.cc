@@ -1,5 +1,5 @@
 // When the log is written: flushDelay, maxWriteQueuePollTime, maxBatchSize.
-#include "core/zk/flush_policy.h"
+#include "core/zk/pipeline/flush_policy.h"
 
 #include <doctest/doctest.h>
 

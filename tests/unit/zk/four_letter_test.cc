@@ -1,5 +1,5 @@
 // Four-letter words: known words, the white list, and the texts that scripts and monitors parse.
-#include "core/zk/four_letter.h"
+#include "core/zk/monitoring/four_letter.h"
 
 #include <doctest/doctest.h>
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/zk/pipeline.h"
+#include "core/zk/pipeline/pipeline.h"
 
 namespace kz::zk::test {
 

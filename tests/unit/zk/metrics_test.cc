@@ -1,11 +1,11 @@
 // The metrics registry: summaries, percentiles, sets by key, their order and their texts.
-#include "core/zk/metrics.h"
+#include "core/zk/monitoring/metrics.h"
 
 #include <doctest/doctest.h>
 
 #include <map>
 
-#include "core/zk/monitor.h"
+#include "core/zk/monitoring/monitor.h"
 #include "tests/unit/zk/harness.h"
 
 using namespace kz;

@@ -1,5 +1,5 @@
 // The pipeline in roles other than the leader's: as a learner, and read-only.
-#include "core/zk/pipeline.h"
+#include "core/zk/pipeline/pipeline.h"
 
 #include <doctest/doctest.h>
 

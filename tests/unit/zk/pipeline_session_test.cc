@@ -1,5 +1,5 @@
 // The pipeline's sessions: expiry, moves to other connections, recovery, limits.
-#include "core/zk/pipeline.h"
+#include "core/zk/pipeline/pipeline.h"
 
 #include <doctest/doctest.h>
 

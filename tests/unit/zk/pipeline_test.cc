@@ -1,5 +1,5 @@
 // The pipeline where a recorded run cannot look: pipelined writes, durability before answers, order per connection.
-#include "core/zk/pipeline.h"
+#include "core/zk/pipeline/pipeline.h"
 
 #include <doctest/doctest.h>
 

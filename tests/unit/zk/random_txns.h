@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "core/base/rng.h"
-#include "core/zk/tree.h"
+#include "core/zk/tree/tree.h"
 
 namespace kz::zk::test {
 

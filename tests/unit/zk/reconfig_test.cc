@@ -1,9 +1,9 @@
 // Reconfiguration requests against PrepRequestProcessor's rules, and the texts of the files.
-#include "core/zk/reconfig.h"
+#include "core/zk/pipeline/reconfig.h"
 
 #include <doctest/doctest.h>
 
-#include "core/zk/dynamic_config.h"
+#include "core/zk/config/dynamic_config.h"
 #include "tests/unit/zk/harness.h"
 
 using namespace kz;

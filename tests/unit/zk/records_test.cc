@@ -7,8 +7,8 @@
 #include <sstream>
 
 #include "core/base/rng.h"
-#include "core/zk/multi.h"
-#include "core/zk/txn.h"
+#include "core/zk/protocol/multi.h"
+#include "core/zk/protocol/txn.h"
 #include "tests/unit/zk/harness.h"
 
 using namespace kz;

@@ -1,9 +1,9 @@
 // DIGEST-MD5, JAAS files, and SASL exchanges with the pipeline.
 #include <doctest/doctest.h>
 
-#include "core/zk/digest_md5.h"
-#include "core/zk/jaas.h"
-#include "core/zk/sasl_config.h"
+#include "core/zk/protocol/digest_md5.h"
+#include "core/zk/config/jaas.h"
+#include "core/zk/config/sasl_config.h"
 #include "tests/unit/zk/harness.h"
 
 using namespace kz;

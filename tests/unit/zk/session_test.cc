@@ -1,5 +1,5 @@
 // Sessions: ids and passwords that every server of an ensemble computes alike, and expiry in buckets of a tick.
-#include "core/zk/session.h"
+#include "core/zk/pipeline/session.h"
 
 #include <doctest/doctest.h>
 

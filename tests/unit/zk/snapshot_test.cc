@@ -1,11 +1,11 @@
 // Snapshots: round trips, streams fed in any pieces, damage, and the law of fuzzy snapshots: whatever is written while
 // transactions go on, replaying the log from the snapshot's zxid gives exactly the tree.
-#include "core/zk/snapshot_codec.h"
+#include "core/zk/tree/snapshot_codec.h"
 
 #include <doctest/doctest.h>
 
 #include "core/base/rng.h"
-#include "core/zk/database.h"
+#include "core/zk/tree/database.h"
 #include "tests/unit/zk/harness.h"
 #include "tests/unit/zk/random_txns.h"
 

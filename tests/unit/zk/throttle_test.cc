@@ -2,7 +2,7 @@
 // ZooKeeperServer and BlueThrottle of 3.8.
 #include <doctest/doctest.h>
 
-#include "core/zk/connection_throttle.h"
+#include "core/zk/pipeline/connection_throttle.h"
 #include "tests/unit/zk/harness.h"
 
 using namespace kz;

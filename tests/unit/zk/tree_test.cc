@@ -1,5 +1,5 @@
 // The tree: digests by the published rule, stats as clients see them, replays that meet what is already there.
-#include "core/zk/tree.h"
+#include "core/zk/tree/tree.h"
 
 #include <doctest/doctest.h>
 

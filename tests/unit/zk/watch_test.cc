@@ -1,5 +1,5 @@
 // Watches: one-shot against persistent, recursive ones, who is told once, what removal leaves.
-#include "core/zk/watch.h"
+#include "core/zk/pipeline/watch.h"
 
 #include <doctest/doctest.h>
 

@@ -54,7 +54,7 @@ TEST_CASE("honoured keys are read somewhere, and keys that are read are called h
   const std::set<std::string> used = identifiers();
   // Those of TLS and SASL are read by name, for each listener and as other tools' files have them too.
   std::stringstream text;
-  for (const char* file : {"cmd/zookeeper/zk_tls.cc", "core/tls/settings.cc", "core/sasl/builtin_classes.h",
+  for (const char* file : {"cmd/environment/zk_tls.cc", "core/tls/settings.cc", "core/sasl/builtin_classes.h",
                            "core/broker/security/listener_security.cc"}) {
     std::ifstream in(std::filesystem::path(KZ_SOURCE_DIR) / file);
     text << in.rdbuf();

@@ -13,7 +13,7 @@
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/validate.h"
 #include "core/log/producer_state.h"
-#include "core/ports_log.h"
+#include "core/ports/log.h"
 
 namespace kz::broker::test {
 

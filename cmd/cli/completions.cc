@@ -1,0 +1,219 @@
+// Shell completions, from the same tables as --help.
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "cmd/cli/help.h"
+#include "cmd/kafka/complete.h"
+
+namespace kz::cmd {
+namespace {
+
+// Single quotes are closed, escaped and opened again.
+std::string shell_quote(std::string_view text) {
+  std::string out = "'";
+  for (char c : text) {
+    if (c == '\'') {
+      out += "'\\''";
+    } else {
+      out += c;
+    }
+  }
+  return out + "'";
+}
+
+std::string fish_quote(std::string_view text) {
+  std::string out = "'";
+  for (char c : text) {
+    if (c == '\'' || c == '\\') out += '\\';
+    out += c;
+  }
+  return out + "'";
+}
+
+std::string join(const std::vector<std::string>& words, std::string_view separator) {
+  std::string out;
+  for (const auto& word : words) out += (out.empty() ? "" : std::string(separator)) + word;
+  return out;
+}
+
+// The names by which people call a command; Java's class names are for kafka-run-class alone.
+std::vector<std::string> script_names(const Command& command) {
+  std::vector<std::string> out;
+  for (const std::string_view alias : command.aliases) {
+    if (alias.find('.') == std::string_view::npos || alias.ends_with(".sh")) out.emplace_back(alias);
+  }
+  return out;
+}
+
+bool in_table(const Command& command, std::string_view word) {
+  return std::any_of(command.options.begin(), command.options.end(),
+                     [&](const Option& o) { return word == o.spelled(); });
+}
+
+// What the synopsis shows beside the options of the table: verbs, as {start|stop}, and what commands with a grammar of
+// their own take.
+std::vector<std::string> synopsis_words(const Command& command) {
+  std::vector<std::string> out;
+  std::string word;
+  bool verbs = false;
+  for (const char c : std::string(command.synopsis) + " ") {
+    if (std::string_view(" []{}|()*").find(c) == std::string_view::npos) {
+      word += c;
+      continue;
+    }
+    if (!word.empty() && (verbs || word[0] == '-') && !in_table(command, word)) out.push_back(word);
+    word.clear();
+    if (c == '{') verbs = true;
+    if (c == '}') verbs = false;
+  }
+  return out;
+}
+
+std::vector<std::string> all_words(const Command& command) {
+  std::vector<std::string> out = synopsis_words(command);
+  for (const Option& o : command.options) {
+    out.push_back(o.spelled());
+    if (o.also[0] != '\0') out.push_back("--" + std::string(o.also));
+  }
+  out.emplace_back("--help");
+  return out;
+}
+
+std::string first_sentence(std::string_view help) {
+  size_t end = 0;
+  while (end < help.size() && help[end] != ';' && help[end] != '\n' &&
+         !(help[end] == '.' && (end + 1 == help.size() || help[end + 1] == ' '))) {
+    ++end;
+  }
+  return std::string(help.substr(0, end));
+}
+
+}  // namespace
+
+std::string bash_completion() {
+  std::string names;
+  std::string cases;
+  std::string called = "kz";
+  for (const Command* c : commands()) {
+    names += (names.empty() ? "" : " ") + std::string(c->name);
+    std::vector<std::string> patterns = script_names(*c);
+    if (!patterns.empty()) called += " " + join(patterns, " ");
+    patterns.insert(patterns.begin(), c->name);
+    cases += "    " + join(patterns, "|") + ") words=" + shell_quote(join(all_words(*c), " ")) + " ;;\n";
+  }
+  return R"(# bash completion for kz and its script names.
+_kz() {
+  local cur=${COMP_WORDS[COMP_CWORD]} name=${COMP_WORDS[0]##*/} words kz=kz at=0
+  if [[ $name == kz ]]; then
+    if [[ $COMP_CWORD -eq 1 ]]; then
+      COMPREPLY=($(compgen -W )" +
+         shell_quote(names + " help") + R"( -- "$cur"))
+      return
+    fi
+    kz=${COMP_WORDS[0]} name=${COMP_WORDS[1]} at=1
+  fi
+  # Values: topics, groups, keys and so on.
+  if [[ $cur != -* && $name != help ]]; then
+    local IFS=$'\n'
+    COMPREPLY=($("$kz" help --complete "$name" "${COMP_WORDS[@]:at+1:COMP_CWORD-at}" 2> /dev/null))
+    # 3: an option takes this word, so that no other option may stand here.
+    if [[ $? -eq 3 ]]; then COMPREPLY=($(compgen -f -- "$cur")); return; fi
+    if [[ ${#COMPREPLY[@]} -gt 0 ]]; then
+      if [[ ${COMPREPLY[0]} == *:* ]]; then compopt +o filenames 2> /dev/null; fi  # no backslash in host:9092
+      return
+    fi
+    IFS=$' \t\n'
+  fi
+  case $name in
+    help) words=)" +
+         shell_quote(names) + " ;;\n" + cases + R"(  esac
+  COMPREPLY=($(compgen -W "$words" -- "$cur"))
+  # Words without dashes may also be files.
+  if [[ $cur != -* && $name != help ]]; then COMPREPLY+=($(compgen -f -- "$cur")); fi
+}
+complete -o filenames -F _kz )" +
+         called + "\n";
+}
+
+std::string zsh_completion() {
+  std::string compdef = "#compdef kz";
+  std::string names;
+  std::string cases;
+  for (const Command* c : commands()) {
+    names += "    " + shell_quote(std::string(c->name) + ":" + c->summary) + "\n";
+    std::vector<std::string> patterns = script_names(*c);
+    if (!patterns.empty()) compdef += " " + join(patterns, " ");
+    patterns.insert(patterns.begin(), c->name);
+    cases += "    " + join(patterns, "|") + ") compadd -- " + join(all_words(*c), " ") + "; _files ;;\n";
+  }
+  return compdef + R"(
+# zsh completion for kz and its script names.
+_kz() {
+  local -a names
+  names=(
+)" + names +
+         R"(  )
+  local name=${words[1]:t} kz=kz at=1
+  local -a live
+  if [[ $name == kz ]]; then
+    if (( CURRENT == 2 )); then
+      _describe command names
+      return
+    fi
+    kz=${words[1]} name=${words[2]} at=2
+  fi
+  # Values: topics, groups, keys and so on.
+  if [[ ${words[CURRENT]} != -* && $name != help ]]; then
+    local IFS=$'\n'
+    live=($("$kz" help --complete "$name" "${(@)words[at+1,CURRENT]}" 2> /dev/null))
+    if (( $? == 3 )); then  # an option takes this word
+      _files
+      return
+    fi
+    if (( $#live )); then
+      compadd -a live
+      return
+    fi
+  fi
+  case $name in
+    help) _describe command names ;;
+)" + cases +
+         R"(  esac
+}
+_kz "$@"
+)";
+}
+
+std::string fish_completion() {
+  std::string out = "# fish completion for kz and its script names.\n";
+  out += R"(function __kz_values
+  set -l words (commandline -opc) (commandline -ct)
+  kz help --complete $words[2..-1] 2> /dev/null
+end
+complete -c kz -n 'not __fish_use_subcommand' -a '(__kz_values)'
+)";
+  out += "complete -c kz -n __fish_use_subcommand -f -a help -d 'explain a command'\n";
+  for (const Command* c : commands()) {
+    const std::string name = c->name;
+    out += "complete -c kz -n __fish_use_subcommand -f -a " + name + " -d " + fish_quote(c->summary) + "\n";
+    out +=
+        "complete -c kz -n '__fish_seen_subcommand_from help' -f -a " + name + " -d " + fish_quote(c->summary) + "\n";
+    const std::string within = "complete -c kz -n '__fish_seen_subcommand_from " + name + "'";
+    if (const auto words = synopsis_words(*c); !words.empty()) out += within + " -a '" + join(words, " ") + "'\n";
+    const bool words_are_files =
+        c->grammar == Grammar::kRaw || std::string_view(c->synopsis).find("FILE") != std::string_view::npos;
+    if (!words_are_files) out += within + " -f\n";  // options may take files all the same
+    for (const Option& o : c->options) {
+      out += within + (o.one_dash ? " -o " : " -l ") + o.name + (o.also[0] != '\0' ? " -l " : "") + o.also +
+             (o.kind == ArgKind::kFlag ? ""
+              : takes_no_file(*c, o)   ? " -x -a '(__kz_values)'"
+                                       : " -r -a '(__kz_values)'") +
+             " -d " + fish_quote(first_sentence(o.help)) + "\n";
+    }
+    for (const std::string& script : script_names(*c)) out += "complete -c " + script + " -w 'kz " + name + "'\n";
+  }
+  return out;
+}
+
+}  // namespace kz::cmd

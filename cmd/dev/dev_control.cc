@@ -1,0 +1,160 @@
+#include "cmd/dev/dev_control.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/time.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+namespace kz::cmd {
+namespace {
+
+constexpr const char* kSocketName = "control";
+constexpr size_t kRequestMax = 1024;
+
+// bind or connect, to a path of any length: sun_path holds 107 bytes, the rest goes through /proc.
+int at_socket(int (*call)(int, const sockaddr*, socklen_t), int socket, const std::string& directory) {
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  std::string path = directory + "/" + kSocketName;
+  int folder = -1;
+  if (path.size() >= sizeof address.sun_path) {
+    folder = ::open(directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
+    if (folder < 0) return -1;
+    path = "/proc/self/fd/" + std::to_string(folder) + "/" + kSocketName;
+  }
+  std::memcpy(address.sun_path, path.c_str(), path.size() + 1);
+  const int result = call(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address);
+  const int error = errno;
+  if (folder >= 0) ::close(folder);
+  errno = error;
+  return result;
+}
+
+void send_all(int socket, std::string_view text) {
+  while (!text.empty()) {
+    const ssize_t sent = ::send(socket, text.data(), text.size(), MSG_NOSIGNAL);
+    if (sent <= 0) return;  // whoever asked has gone
+    text.remove_prefix(static_cast<size_t>(sent));
+  }
+}
+
+void send_answer(int socket, const DevAnswer& answer) {
+  send_all(socket, answer ? "+" + *answer : "-" + answer.error());
+}
+
+// Up to `end` (left out) or the end of the stream; nothing when the stream fails, falls silent or ends before.
+std::optional<std::string> read_until(int socket, std::optional<char> end, size_t max) {
+  std::string text;
+  char byte = 0;
+  while (text.size() < max) {
+    const ssize_t got = ::recv(socket, &byte, 1, 0);
+    if (got == 0 && !end) return text;
+    if (got <= 0) return std::nullopt;
+    if (byte == end) return text;
+    text += byte;
+  }
+  return std::nullopt;
+}
+
+std::vector<std::string> split_words(std::string_view line) {
+  std::vector<std::string> words;
+  while (!line.empty()) {
+    const size_t end = std::min(line.find(' '), line.size());
+    if (end > 0) words.emplace_back(line.substr(0, end));
+    line.remove_prefix(std::min(end + 1, line.size()));
+  }
+  return words;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<DevControl>> DevControl::listen(const std::string& directory, Handler handler) {
+  const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (socket < 0) return fail(Errc::kIo, "socket", errno);
+  ::unlink((directory + "/" + kSocketName).c_str());
+  // The mode that bind gives to the file, so that it is nobody else's at any time.
+  if (::fchmod(socket, S_IRUSR | S_IWUSR) != 0 || at_socket(::bind, socket, directory) != 0 ||
+      ::listen(socket, SOMAXCONN) != 0) {
+    const int error = errno;
+    ::close(socket);
+    return fail(Errc::kIo, "control", error);
+  }
+  std::unique_ptr<DevControl> control(new DevControl(directory, socket, std::move(handler)));
+  control->thread_ = std::thread([c = control.get()] { c->serve(); });
+  return control;
+}
+
+DevControl::DevControl(std::string directory, int socket, Handler handler)
+    : directory_(std::move(directory)), socket_(socket), handler_(std::move(handler)) {}
+
+void DevControl::close() {
+  ::shutdown(socket_, SHUT_RDWR);  // accept returns
+  if (thread_.joinable()) thread_.join();
+}
+
+DevControl::~DevControl() {
+  close();
+  ::unlink((directory_ + "/" + kSocketName).c_str());
+  ::close(socket_);
+  for (const int client : waiting_) {
+    send_answer(client, "kz dev has stopped\n");
+    ::close(client);
+  }
+}
+
+void DevControl::serve() {
+  ::pthread_setname_np(::pthread_self(), "control");
+  while (true) {
+    const int client = ::accept4(socket_, nullptr, nullptr, SOCK_CLOEXEC);
+    if (client >= 0) {
+      answer(client);
+      continue;
+    }
+    if (errno == EINVAL) return;
+    // Out of descriptors: until some are free.
+    if (errno == EMFILE || errno == ENFILE) ::poll(nullptr, 0, 100);
+  }
+}
+
+void DevControl::answer(int client) {
+  constexpr timeval kPatience{.tv_sec = 1, .tv_usec = 0};  // with somebody who connects and says nothing
+  ::setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &kPatience, sizeof kPatience);
+  ::setsockopt(client, SOL_SOCKET, SO_SNDTIMEO, &kPatience, sizeof kPatience);
+  if (const auto line = read_until(client, '\n', kRequestMax)) {
+    const std::optional<DevAnswer> answer = handler_(split_words(*line));
+    if (!answer) {
+      waiting_.push_back(client);
+      return;
+    }
+    send_answer(client, *answer);
+  }
+  ::close(client);
+}
+
+std::optional<DevAnswer> ask_dev(const std::string& directory, const std::vector<std::string>& words) {
+  const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (socket < 0) return std::unexpected(std::string("no socket: ") + std::strerror(errno));
+  if (at_socket(::connect, socket, directory) != 0) {
+    const int error = errno;
+    ::close(socket);
+    if (error == ENOENT || error == ECONNREFUSED || error == ENOTDIR) return std::nullopt;
+    return std::unexpected(directory + "/" + kSocketName + ": " + std::strerror(error));
+  }
+  std::string line;
+  for (const std::string& word : words) line += (line.empty() ? "" : " ") + word;
+  send_all(socket, line + "\n");
+  const auto answer = read_until(socket, std::nullopt, size_t{1} << 20);
+  ::close(socket);
+  if (!answer || answer->empty()) return std::unexpected("the kz dev on " + directory + " ended before it answered");
+  if (answer->front() == '+') return answer->substr(1);
+  return std::unexpected(answer->substr(1));
+}
+
+}  // namespace kz::cmd

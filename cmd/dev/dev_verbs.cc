@@ -1,0 +1,159 @@
+#include "cmd/dev/dev_verbs.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <cstdio>
+#include <cstdlib>
+
+#include "cmd/process/daemon.h"
+#include "cmd/terminal/rows.h"
+#include "storage/fs.h"
+
+namespace kz::cmd {
+namespace {
+
+using server::BrokerServer;
+using server::DevServer;
+
+int refuse_verb(const std::string& why) {
+  std::fprintf(stderr, "kz dev: %s\n", why.c_str());
+  return 1;
+}
+
+std::string names_of(const std::vector<DevServer::Broker>& brokers) {
+  std::string out;
+  for (size_t i = 0; i < brokers.size(); ++i) {
+    if (i > 0) out += i + 1 == brokers.size() ? " and " : ", ";
+    out += std::to_string(brokers[i].id);
+  }
+  return out;
+}
+
+std::string status_of(const DevServer& dev, const std::string& host) {
+  std::string out = fmt::format("ZooKeeper  {}:{}\n", host, dev.zookeeper_port());
+  for (const DevServer::Broker& b : dev.brokers()) {
+    out += fmt::format("broker {}   {}:{}  {}\n", b.id, host, b.port, b.running ? "running" : "stopped");
+  }
+  return out;
+}
+
+// The same as a list of rows in JSON, for print_servers().
+std::string servers_of(const DevServer& dev, const std::string& host) {
+  using boost::json::array;
+  array rows;
+  rows.push_back(array{"zookeeper", nullptr, host, dev.zookeeper_port(), "running"});
+  for (const DevServer::Broker& b : dev.brokers()) {
+    rows.push_back(array{"broker", b.id, host, b.port, b.running ? "running" : "stopped"});
+  }
+  return boost::json::serialize(rows);
+}
+
+int print_servers(const std::string& answer, Format format) {
+  static constexpr Column kColumns[] = {{"server"}, {"id"}, {"host"}, {"port"}, {"state"}};
+  Rows rows(format, kColumns);
+  const boost::json::value servers = boost::json::parse(answer);
+  for (const boost::json::value& row : servers.as_array()) rows.add_values(row.as_array());
+  Output out;
+  rows.print(out);
+  return finish_output(out, 0);
+}
+
+// Where a kz dev runs now, of the directories that it takes by itself.
+std::vector<std::string> running_by_default() {
+  const std::string base = default_dev_directory(1);
+  const size_t slash = base.rfind('/');
+  const std::string folder = base.substr(0, slash);
+  std::vector<std::string> out;
+  for (const std::string& name : storage::posix_fs().list(folder).value_or(std::vector<std::string>())) {
+    const std::string path = folder + "/" + name;
+    const bool ours = path == base || (path.starts_with(base + "-") &&
+                                       path.find_first_not_of("0123456789", base.size() + 1) == std::string::npos);
+    if (ours && ask_dev(path, {"status"})) out.push_back(path);
+  }
+  std::ranges::sort(out);
+  return out;
+}
+
+std::expected<std::string, std::string> find_running(const Parsed& parsed) {
+  if (!parsed.get("data-dir").empty()) return parsed.get("data-dir");
+  if (parsed.has("brokers")) return default_dev_directory(static_cast<int>(parsed.number("brokers")));
+  const std::vector<std::string> running = running_by_default();
+  if (running.size() == 1) return running.front();
+  if (running.empty()) {
+    return std::unexpected("none runs on " + default_dev_directory(1) +
+                           " or its like for several brokers (dev-3); --data-dir names another directory");
+  }
+  std::string all;
+  for (const std::string& path : running) all += (all.empty() ? "" : ", ") + path;
+  return std::unexpected("several run; --data-dir says which is meant: " + all);
+}
+
+}  // namespace
+
+std::string default_dev_directory(int brokers) {
+  const std::string suffix = brokers == 1 ? "" : "-" + std::to_string(brokers);
+  if (const char* data = std::getenv("XDG_DATA_HOME"); data != nullptr && *data != 0) {
+    return std::string(data) + "/kz/dev" + suffix;
+  }
+  if (const char* home = std::getenv("HOME"); home != nullptr && *home != 0) {
+    return std::string(home) + "/.local/share/kz/dev" + suffix;
+  }
+  return "/tmp/kz-dev-" + std::to_string(::getuid()) + suffix;
+}
+
+int run_dev_verb(const Command& command, const Parsed& parsed) {
+  const std::vector<std::string>& words = parsed.words();
+  const std::string& verb = words[0];
+  if (verb != "status" && verb != "start" && verb != "stop" && verb != "kill") {
+    return refuse_verb("what is '" + verb + "'? It takes options, or start, stop, kill or status");
+  }
+  if (words.size() > (verb == "status" ? 1 : 2)) return refuse_verb("'" + words.back() + "' is one word too many");
+  for (const Option& o : command.options) {
+    const std::string_view name = o.name;
+    if (name != "data-dir" && name != "brokers" && name != "output" && parsed.has(name)) {
+      return refuse_verb(o.spelled() + " is for the start of a kz dev, not for " + verb);
+    }
+  }
+  const auto directory = find_running(parsed);
+  if (!directory) return refuse_verb(directory.error());
+  const auto answer = ask_dev(*directory, parsed.has("output") ? std::vector<std::string>{"servers"} : words);
+  if (!answer) return refuse_verb("none runs on " + *directory);
+  if (!*answer) return refuse_verb(answer->error());
+  if (parsed.has("output")) return print_servers(**answer, format_of(parsed.get("output")));
+  std::fputs((*answer)->c_str(), stdout);
+  return 0;
+}
+
+std::optional<DevAnswer> obey_dev_verb(DevServer& dev, const std::string& host, const std::vector<std::string>& words) {
+  const std::string verb = words.empty() ? "" : words[0];
+  if (verb == "status") return status_of(dev, host);
+  if (verb == "servers") return servers_of(dev, host);
+  if (verb == "stop" && words.size() == 1) {
+    request_stop();
+    return std::nullopt;
+  }
+  const std::vector<DevServer::Broker> brokers = dev.brokers();
+  if (words.size() < 2) return std::unexpected(verb + " which broker? There are " + names_of(brokers));
+  const auto found = std::ranges::find(brokers, words[1], [](const auto& b) { return std::to_string(b.id); });
+  if (found == brokers.end()) {
+    return std::unexpected(
+        fmt::format("there is no broker {}: {}", words[1],
+                    brokers.size() == 1 ? "the only one is " + names_of(brokers) : "there are " + names_of(brokers)));
+  }
+  const BrokerId id = found->id;
+  if (verb == "start") {
+    if (found->running) return fmt::format("broker {} runs already\n", id);
+    if (auto started = dev.start_broker(id); !started) return std::unexpected(started.error());
+    return fmt::format("broker {} started on {}:{}\n", id, host, found->port);
+  }
+  if (!found->running) return fmt::format("broker {} has stopped already\n", id);
+  if (verb != "stop" && verb != "kill") return std::unexpected("it knows no " + verb);
+  dev.stop_broker(id, verb == "stop" ? BrokerServer::End::kClean : BrokerServer::End::kKilled);
+  return fmt::format("broker {} {}\n", id, verb == "stop" ? "stopped" : "killed");
+}
+
+}  // namespace kz::cmd

@@ -1,0 +1,111 @@
+#include "cmd/environment/config_providers.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "cmd/kafka/common/properties_file.h"
+#include "core/base/error_text.h"
+#include "core/text/java_regex.h"
+#include "core/text/text.h"
+#include "core/config/variables.h"
+#include "storage/fs.h"
+
+namespace kz::cmd {
+namespace {
+
+using Provided = std::expected<std::string, std::string>;
+constexpr const char* kProviderPackage = "org.apache.kafka.common.config.provider.";
+
+struct ConfigProvider {
+  Provided (ConfigProvider::*read)(const std::string& path, const std::string& key) const;
+  std::string class_line;
+  std::vector<std::string> allowed_paths;  // empty: all
+  std::string allowed_names;               // empty: all
+
+  bool allows(const std::string& path) const {
+    const auto holds = [&](const std::string& top) {
+      return (path + "/").starts_with(top.ends_with('/') ? top : top + "/");
+    };
+    return allowed_paths.empty() || (!(path + "/").contains("/../") && std::ranges::any_of(allowed_paths, holds));
+  }
+  Provided from_file(const std::string& path, const std::string& key) const {
+    if (!allows(path)) return std::unexpected("allowed.paths does not have " + path);
+    const auto file = read_properties_file(path);
+    if (!file) return std::unexpected(file.error().hint);
+    if (!file->contains(key)) return std::unexpected(path + " has no line " + key + "=...");
+    return file->at(key);
+  }
+  Provided from_directory(const std::string& path, const std::string& key) const {
+    const std::string file = path + "/" + key;
+    if (!allows(file)) return std::unexpected("allowed.paths does not have " + file);
+    const auto text = storage::posix_fs().read_file(file);
+    if (!text) return std::unexpected("cannot read " + file + ": " + error_text(text.error()));
+    return *text;
+  }
+  Provided from_environment(const std::string& path, const std::string& key) const {
+    if (!path.empty()) return std::unexpected("the environment has no paths; leave " + path + " out");
+    const auto allowed = JavaRegex::compile(allowed_names.empty() ? ".*" : allowed_names);
+    if (!allowed || !allowed->matches(key)) return std::unexpected("allowlist.pattern does not match " + key);
+    const char* value = std::getenv(key.c_str());
+    if (value == nullptr) return std::unexpected(key + " is not set in the environment");
+    return value;
+  }
+  Provided from_foreign_class(const std::string&, const std::string&) const {
+    return std::unexpected(
+        fmt::format("{}: Java classes cannot be loaded here; {}FileConfigProvider, "
+                    "DirectoryConfigProvider and EnvVarConfigProvider are built in",
+                    class_line, kProviderPackage));
+  }
+};
+using ConfigProviders = std::map<std::string, ConfigProvider, std::less<>>;
+
+ConfigProviders take_providers(std::map<std::string, std::string>& properties) {
+  const auto take = [&](const std::string& key) {
+    const auto given = properties.extract(key);
+    return given ? std::string(trim(given.mapped())) : "";
+  };
+  const std::string package = kProviderPackage;
+  ConfigProviders out;
+  for (const std::string& name : comma_list(take("config.providers"))) {
+    const std::string prefix = "config.providers." + name, java_class = take(prefix + ".class");
+    ConfigProvider provider{&ConfigProvider::from_foreign_class, prefix + ".class=" + java_class,
+                            comma_list(take(prefix + ".param.allowed.paths")),
+                            take(prefix + ".param.allowlist.pattern")};
+    if (java_class == package + "FileConfigProvider") provider.read = &ConfigProvider::from_file;
+    if (java_class == package + "DirectoryConfigProvider") provider.read = &ConfigProvider::from_directory;
+    if (java_class == package + "EnvVarConfigProvider") provider.read = &ConfigProvider::from_environment;
+    out.try_emplace(name, std::move(provider));
+  }
+  return out;
+}
+
+Provided with_variables(std::string_view rest, const ConfigProviders& providers) {
+  std::string out;
+  while (const auto variable = broker::first_variable(rest)) {
+    Provided value = std::string(variable->whole);
+    if (const auto named = providers.find(variable->provider); named != providers.end()) {
+      const ConfigProvider& provider = named->second;
+      value = (provider.*provider.read)(std::string(variable->path), std::string(variable->key));
+    }
+    if (!value) return std::unexpected(fmt::format("{}: {}", variable->whole, value.error()));
+    out.append(variable->before).append(*value);
+    rest = variable->after;
+  }
+  return out.append(rest);
+}
+
+}  // namespace
+
+std::expected<void, std::string> resolve_variables(std::map<std::string, std::string>& properties) {
+  const auto providers = take_providers(properties);
+  for (auto& [key, value] : properties) {
+    Provided resolved = with_variables(value, providers);
+    if (!resolved) return std::unexpected(key + ": " + resolved.error());
+    value = std::move(*resolved);
+  }
+  return {};
+}
+
+}  // namespace kz::cmd

@@ -1,0 +1,54 @@
+#include "cmd/environment/issuer_keys.h"
+
+#include <algorithm>
+
+namespace kz::server {
+
+std::optional<std::string> file_of_url(const std::string& url) {
+  if (!url.starts_with("file:")) return std::nullopt;
+  return url.starts_with("file://") ? url.substr(7) : url.substr(5);
+}
+
+IssuerKeys::IssuerKeys(net::Reactor& reactor, broker::Credentials& credentials, const broker::TokenIssuer& issuer,
+                       net::TlsUse tls)
+    : reactor_(reactor), credentials_(credentials), issuer_(issuer), tls_(std::move(tls)) {
+  read();
+}
+
+void IssuerKeys::read() {
+  const auto url = net::HttpUrl::parse(issuer_.keys_url);
+  if (!url) return log_.error("{} is no URL of a key set", issuer_.keys_url);
+  request_ = std::make_unique<net::HttpExchange>(reactor_, net::HttpExchange::What{*url, {}, {}, tls_},
+                                                 [this](const auto& body) { answered(body); });
+}
+
+void IssuerKeys::answered(const std::expected<std::string, std::string>& body) {
+  std::string problem = body ? "" : body.error();
+  if (body) {
+    auto keys = sasl::KeySet::parse(*body);
+    if (keys) {
+      credentials_.set_issuer_keys(issuer_.keys_url, std::make_shared<const sasl::KeySet>(std::move(*keys)));
+      failures_ = 0;
+    } else {
+      problem = keys.error();
+    }
+  }
+  if (!problem.empty() && failures_++ == 0) {
+    log_.warn("{} cannot be read: {}; trying again, and what was known before holds", issuer_.keys_url, problem);
+  }
+  wait(ms(failures_ == 0 ? issuer_.refresh_ms
+                         : std::min(issuer_.retry_max_ms, issuer_.retry_ms << std::min(failures_ - 1, 16))));
+}
+
+// Strangers can show any token: the provider is asked no more often for them than when it does not answer.
+void IssuerKeys::wait(Duration left) {
+  const Duration nap = std::min(left, ms(issuer_.retry_max_ms));
+  timer_ = reactor_.after(nap, [this, rest = left - nap] {
+    timer_ = 0;
+    const bool wanted = credentials_.take_wanted_issuer_keys(issuer_.keys_url);
+    if (wanted || rest <= Duration{}) return read();
+    wait(rest);
+  });
+}
+
+}  // namespace kz::server

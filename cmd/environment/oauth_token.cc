@@ -1,0 +1,81 @@
+#include "cmd/environment/oauth_token.h"
+
+#include "cmd/environment/issuer_keys.h"
+#include "cmd/process/wall_clock.h"
+#include "core/base/error_text.h"
+#include "core/text/json_fields.h"
+#include "core/text/text.h"
+#include "core/text/url_code.h"
+#include "core/broker/admin/client_configs.h"
+#include "core/bytes/base64.h"
+#include "core/sasl/unsecured_token.h"
+#include "net/http/http_exchange.h"
+#include "storage/fs.h"
+
+namespace kz::server {
+namespace {
+
+std::expected<std::string, std::string> token_in_file(const std::string& path) {
+  auto text = storage::posix_fs().read_file(path);
+  if (!text) return std::unexpected(path + ": " + error_text(text.error()));
+  return std::string(trim(*text));
+}
+
+}  // namespace
+
+std::expected<std::string, std::string> token_in_answer(const std::string& body) {
+  const auto answer = parse_json_object(body, "token");
+  auto token = answer ? json_text(*answer, "access_token") : std::nullopt;
+  if (!token) return std::unexpected("its answer has no access_token");
+  return std::move(*token);
+}
+
+std::expected<net::HttpExchange::What, std::string> token_request(const std::string& url,
+                                                                  const std::map<std::string, std::string>& options) {
+  const std::string key = "sasl.oauthbearer.token.endpoint.url";
+  const auto parsed = net::HttpUrl::parse(url);
+  if (!parsed) {
+    return std::unexpected(key + "=" + url +
+                           ": it names a file with the token (file:///...) or the provider's address");
+  }
+  const auto option = [&](const char* name) {
+    const auto it = options.find(name);
+    return it == options.end() ? std::string() : it->second;
+  };
+  if (option("clientId").empty() || option("clientSecret").empty()) {
+    return std::unexpected(key + " needs clientId=\"...\" and clientSecret=\"...\" in sasl.jaas.config");
+  }
+  net::HttpExchange::What what{*parsed, {}, "grant_type=client_credentials", {}};
+  what.headers = "Authorization: Basic " + to_base64(option("clientId") + ":" + option("clientSecret")) + "\r\n";
+  if (const std::string scope = option("scope"); !scope.empty()) what.body += "&scope=" + url_encode(scope);
+  if (parsed->tls) {
+    const auto settings = tls::read_kafka_settings("", [&](const std::string& name) -> std::optional<std::string> {
+      const auto it = options.find(name);
+      return it == options.end() ? std::nullopt : std::optional(it->second);
+    });
+    if (!settings) return std::unexpected(settings.error());
+    auto context = net::TlsContext::make(*settings, net::TlsSide::kClient);
+    if (!context) return std::unexpected(context.error());
+    what.tls.context = std::move(*context);
+  }
+  return what;
+}
+
+std::expected<TokenSource, std::string> token_source(const std::string& url,
+                                                     const std::map<std::string, std::string>& options) {
+  if (const auto file = file_of_url(url)) return [path = *file] { return token_in_file(path); };
+  if (url.empty() && sasl::has_unsecured_options(options)) {
+    KZ_CHECK(sasl::make_unsecured_token(options, 0));
+    return [options] { return sasl::make_unsecured_token(options, wall_ms()); };
+  }
+  auto request = token_request(url, options);
+  if (!request) return std::unexpected(std::move(request.error()));
+  return [what = std::move(*request), url]() -> std::expected<std::string, std::string> {
+    const auto body = net::http_exchange_now(what);
+    auto token = body ? token_in_answer(*body) : std::unexpected(body.error());
+    if (!token) return std::unexpected(url + ": " + token.error());
+    return token;
+  };
+}
+
+}  // namespace kz::server

@@ -1,0 +1,135 @@
+#include "cmd/environment/system_properties.h"
+
+#include <fmt/format.h>
+#include <pwd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+
+#include "cmd/environment/issuer_keys.h"
+#include "core/base/error_text.h"
+#include "core/text/properties.h"
+
+#include "net/tls/tls.h"
+#include "storage/fs.h"
+
+namespace kz::cmd {
+namespace {
+
+using zk::OptionSyntax;
+using zk::SystemProperties;
+
+// In the order in which the script puts them on the command line.
+std::vector<const char*> script_variables(Launcher launcher) {
+  if (launcher == Launcher::kZooKeeperServer) return {"SERVER_JVMFLAGS", "JVMFLAGS"};
+  if (launcher == Launcher::kZooKeeperTool) return {"CLIENT_JVMFLAGS", "JVMFLAGS"};
+  std::vector<const char*> names{"KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_GC_LOG_OPTS",
+                                 "KAFKA_JMX_OPTS",  "KAFKA_LOG4J_OPTS",           "KAFKA_OPTS"};
+  if (launcher == Launcher::kKafkaServer) names.push_back("EXTRA_ARGS");
+  return names;
+}
+
+// The options in one variable, with the content of option files in their places.
+std::expected<std::vector<std::string>, std::string> options_in(const char* name, const std::string& value,
+                                                                OptionSyntax syntax) {
+  constexpr std::string_view kOptionsFile = "-XX:VMOptionsFile=";
+  std::vector<std::string> out;
+  for (std::string& option : zk::split_jvm_options(value, syntax)) {
+    const bool argument_file = option.starts_with('@');
+    if (!argument_file && !option.starts_with(kOptionsFile)) {
+      out.push_back(std::move(option));
+      continue;
+    }
+    const auto text = storage::posix_fs().read_file(option.substr(argument_file ? 1 : kOptionsFile.size()));
+    if (!text) return std::unexpected(fmt::format("{}: {}: {}", name, option, error_text(text.error())));
+    std::ranges::move(zk::split_jvm_options(*text, argument_file ? OptionSyntax::kArgumentFile : OptionSyntax::kQuoted),
+                      std::back_inserter(out));
+  }
+  return out;
+}
+
+// Those of the JVM's own properties that JAAS files refer to.
+SystemProperties standard_properties() {
+  SystemProperties out{{"file.separator", "/"}, {"path.separator", ":"}, {"java.io.tmpdir", "/tmp"}};
+  std::error_code ignored;
+  out["user.dir"] = std::filesystem::current_path(ignored);
+  if (const passwd* user = ::getpwuid(::geteuid())) {
+    out["user.name"] = user->pw_name;
+    out["user.home"] = user->pw_dir;
+  }
+  return out;
+}
+
+// Java takes a path or a URL here, optionally behind a second '='.
+std::expected<std::string, std::string> path_in(const SystemProperties& properties, const std::string& name) {
+  const std::string& value = properties.at(name);
+  auto path = zk::expand_properties(std::string_view(value).substr(value.starts_with('=') ? 1 : 0), properties);
+  if (!path)
+    return std::unexpected(fmt::format("-D{}={}: the system property {} is not set", name, value, path.error()));
+  return server::file_of_url(*path).value_or(*path);
+}
+
+std::expected<void, std::string> resolve_jaas_file(SystemProperties& properties) {
+  if (properties.contains(kJaasFileProperty)) {
+    KZ_TRY(properties[kJaasFileProperty], path_in(properties, kJaasFileProperty));
+  } else if (const auto home = properties.find("user.home"); home != properties.end()) {
+    const std::string path = home->second + "/.java.login.config";
+    if (storage::posix_fs().exists(path)) properties[kJaasFileProperty] = path;
+  }
+  return {};
+}
+
+std::expected<void, std::string> reject_jvm_restrictions(const SystemProperties& properties) {
+  const auto manager = properties.find("java.security.manager");
+  if (manager != properties.end() && manager->second != "allow" && manager->second != "disallow") {
+    return std::unexpected("-Djava.security.manager: kz cannot apply a Java security policy; remove the option");
+  }
+  if (!properties.contains("java.security.properties")) return {};
+  KZ_TRY(const std::string path, path_in(properties, "java.security.properties"));
+  const auto text = storage::posix_fs().read_file(path);
+  if (!text && text.error().code == Errc::kNotFound) return {};  // the JDK ignores it too
+  const auto overrides = text ? parse_properties(*text) : std::unexpected(text.error());
+  if (!overrides)
+    return std::unexpected(fmt::format("-Djava.security.properties={}: {}", path, error_text(overrides.error())));
+  for (const Property& p : *overrides) {
+    // Others, such as the DNS cache's, do not decide who is authenticated.
+    for (const char* prefix : {"jdk.tls.", "jdk.certpath.", "jdk.disabled.", "jdk.sasl.", "jdk.security.", "login.",
+                               "ocsp.", "policy.", "security.provider.", "ssl."}) {
+      if (!p.key.starts_with(prefix)) continue;
+      return std::unexpected(
+          fmt::format("{}:{}: kz cannot apply the Java security property {}; remove it, or remove "
+                      "-Djava.security.properties",
+                      path, p.line, p.key));
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string process_variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value != nullptr ? value : "";
+}
+
+std::expected<SystemProperties, std::string> load_system_properties(Launcher launcher, const VariableLookup& variable) {
+  std::vector<const char*> names = script_variables(launcher);
+  names.insert(names.begin(), {kJvmVariables[0], kJvmVariables[1]});
+  names.push_back(kJvmVariables[2]);
+  std::vector<std::string> options;
+  for (const char* name : names) {
+    const bool of_jvm = std::ranges::find(kJvmVariables, std::string_view(name)) != std::end(kJvmVariables);
+    KZ_TRY(auto more, options_in(name, variable(name), of_jvm ? OptionSyntax::kQuoted : OptionSyntax::kShellWords));
+    std::ranges::move(more, std::back_inserter(options));
+  }
+  SystemProperties properties = zk::jvm_properties(options);
+  properties.merge(standard_properties());
+  KZ_CHECK(resolve_jaas_file(properties));
+  KZ_CHECK(reject_jvm_restrictions(properties));
+  net::TlsContext::set_jvm_defaults(tls::read_jvm_defaults(properties));
+  return properties;
+}
+
+}  // namespace kz::cmd

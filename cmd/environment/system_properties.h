@@ -1,0 +1,37 @@
+// The Java system properties that Apache's program would have in this environment: the -D options of every variable
+// that its script or the JVM reads, in their order of precedence, including @argument files and -XX:VMOptionsFile.
+// Source: kafka-run-class.sh, kafka-server-start.sh @ 3.4.0; zkServer.sh, zkCli.sh @ 3.8.0; the java(1) manual.
+#pragma once
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <string>
+
+#include "core/zk/config/jvm_flags.h"
+
+namespace kz::cmd {
+
+// The script that would start the JVM.
+enum class Launcher : uint8_t {
+  kKafkaServer,      // kafka-server-start.sh, zookeeper-server-start.sh
+  kKafkaTool,        // Kafka's other scripts
+  kZooKeeperServer,  // zkServer.sh start
+  kZooKeeperTool,    // zkCli.sh, zkServer.sh status
+};
+
+// The variables that the JVM itself reads, whichever script starts it.
+inline constexpr const char* kJvmVariables[] = {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"};
+
+// The JAAS file. load_system_properties makes it a plain path.
+inline constexpr const char* kJaasFileProperty = "java.security.auth.login.config";
+
+// The value of an environment variable; empty if it is not set.
+using VariableLookup = std::function<std::string(const char* name)>;
+std::string process_variable(const char* name);
+
+// Also makes the TLS properties (javax.net.ssl.trustStore, ...) the defaults of this process, as they are in a JVM. The
+// error is one line: a file cannot be read, or an option restricts the JVM in a way that kz cannot honor.
+std::expected<zk::SystemProperties, std::string> load_system_properties(
+    Launcher launcher, const VariableLookup& variable = process_variable);
+
+}  // namespace kz::cmd

@@ -1,0 +1,87 @@
+#include "cmd/environment/zk_tls.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+
+#include "cmd/cli/command.h"
+#include "core/base/error_text.h"
+#include "core/text/properties.h"
+#include "core/text/text.h"
+#include "storage/fs.h"
+
+namespace kz::cmd {
+namespace {
+
+constexpr const char* kHostnameVerification = "zookeeper.ssl.hostnameVerification";
+constexpr const char* kKafkaHostnameVerification = "zookeeper.ssl.endpoint.identification.algorithm";
+
+constexpr std::pair<const char*, const char*> kKafkaNames[] = {
+    {"zookeeper.ssl.client.enable", "zookeeper.client.secure"},
+    {"zookeeper.clientCnxnSocket", "zookeeper.clientCnxnSocket"},
+    {"zookeeper.ssl.keystore.location", "zookeeper.ssl.keyStore.location"},
+    {"zookeeper.ssl.keystore.password", "zookeeper.ssl.keyStore.password"},
+    {"zookeeper.ssl.keystore.type", "zookeeper.ssl.keyStore.type"},
+    {"zookeeper.ssl.truststore.location", "zookeeper.ssl.trustStore.location"},
+    {"zookeeper.ssl.truststore.password", "zookeeper.ssl.trustStore.password"},
+    {"zookeeper.ssl.truststore.type", "zookeeper.ssl.trustStore.type"},
+    {"zookeeper.ssl.protocol", "zookeeper.ssl.protocol"},
+    {"zookeeper.ssl.enabled.protocols", "zookeeper.ssl.enabledProtocols"},
+    {"zookeeper.ssl.cipher.suites", "zookeeper.ssl.ciphersuites"},
+    {kKafkaHostnameVerification, kHostnameVerification},
+    {"zookeeper.ssl.crl.enable", "zookeeper.ssl.crl"},
+    {"zookeeper.ssl.ocsp.enable", "zookeeper.ssl.ocsp"},
+};
+
+}  // namespace
+
+size_t zk_frame_max(const ZkProperties& properties, size_t usual) {
+  const auto it = properties.find("jute.maxbuffer");
+  if (it == properties.end()) return usual;
+  std::string_view text = it->second;
+  // As Java's Integer.decode.
+  const bool hex = text.starts_with("0x") || text.starts_with("0X");
+  if (hex) text.remove_prefix(2);
+  int32_t bytes = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), bytes, hex ? 16 : 10);
+  if (error == std::errc{} && end == text.data() + text.size() && bytes > 0) return static_cast<size_t>(bytes);
+  hint("jute.maxbuffer=" + it->second + ": no number of bytes; " + std::to_string(usual >> 20) + " MB it is");
+  return usual;
+}
+
+void add_kafka_properties(const std::map<std::string, std::string>& kafka, ZkProperties& properties) {
+  for (const auto& [theirs, ours] : kKafkaNames) {
+    const auto it = kafka.find(theirs);
+    if (it == kafka.end()) continue;
+    const std::string_view value = trim(it->second);
+    const bool https = equals_ignore_case(value, "https");
+    properties[ours] = theirs == kKafkaHostnameVerification ? https ? "true" : "false" : value;
+  }
+}
+
+std::expected<void, std::string> add_kafka_tls_file(const std::string& file, ZkProperties& properties) {
+  const auto text = storage::posix_fs().read_file(file);
+  if (!text) return std::unexpected(fmt::format("-zk-tls-config-file {}: {}", file, error_text(text.error())));
+  const auto parsed = parse_properties(*text);
+  if (!parsed) return std::unexpected(fmt::format("{}:{}: {}", file, parsed.error().detail, parsed.error().what));
+  add_kafka_properties(to_map(*parsed), properties);
+  return {};
+}
+
+std::expected<net::TlsUse, std::string> zk_client_tls(const ZkProperties& properties) {
+  const auto secure = properties.find("zookeeper.client.secure");
+  if (secure == properties.end() || !equals_ignore_case(trim(secure->second), "true")) return net::TlsUse{};
+  const auto named = [](const std::string& problem) {
+    return std::unexpected(problem.starts_with("ssl.") ? "zookeeper." + problem : problem);
+  };
+  const auto settings = tls::read_settings("ssl.", [&](const std::string& key) -> std::optional<std::string> {
+    const auto it = properties.find("zookeeper." + key);
+    return it == properties.end() ? std::nullopt : std::optional(it->second);
+  });
+  if (!settings) return named(settings.error());
+  auto context = net::TlsContext::make(*settings, net::TlsSide::kClient);
+  if (!context) return named(context.error());
+  return net::TlsUse{std::move(*context)};
+}
+
+}  // namespace kz::cmd

@@ -1,0 +1,234 @@
+#include "cmd/kafka/common/client_config.h"
+
+#include <algorithm>
+#include <cstdio>
+
+#include "cmd/cli/command.h"
+#include "cmd/kafka/common/client_keys.h"
+#include "cmd/environment/config_providers.h"
+#include "cmd/kafka/common/properties_file.h"
+#include "cmd/environment/oauth_token.h"
+#include "cmd/process/random_bytes.h"
+#include "cmd/environment/system_properties.h"
+#include "cmd/environment/zk_login.h"
+#include "core/base/log.h"
+#include "core/text/text.h"
+#include "core/sasl/builtin_classes.h"
+#include "net/socket.h"
+
+namespace kz::cmd {
+namespace {
+
+const char* config_class(ClientKind kind) {
+  switch (kind) {
+    case ClientKind::kAdmin:
+      return "org.apache.kafka.clients.admin.AdminClientConfig";
+    case ClientKind::kProducer:
+      return "org.apache.kafka.clients.producer.ProducerConfig";
+    case ClientKind::kConsumer:
+      return "org.apache.kafka.clients.consumer.ConsumerConfig";
+  }
+  return "";
+}
+
+Uncaught config_exception(std::string message, std::string hint = {}) {
+  return {"org.apache.kafka.common.config.ConfigException", std::move(message), {}, std::move(hint)};
+}
+
+std::map<std::string, std::string>& client_defaults() {
+  static std::map<std::string, std::string> properties;
+  return properties;
+}
+
+}  // namespace
+
+bool is_client_property(const std::string& key) {
+  return find_client_key(key) != nullptr || key.starts_with("ssl.") || key.starts_with("sasl.");
+}
+
+void set_client_defaults(const std::map<std::string, std::string>& configured) {
+  client_defaults().clear();
+  for (const auto& [key, value] : configured) {
+    if (is_client_property(key)) client_defaults().emplace(key, value);
+  }
+}
+
+ClientConfig::ClientConfig(ClientKind kind) : kind_(kind) {
+  for (const auto& [key, value] : client_defaults()) {
+    const ClientKey* known = find_client_key(key);
+    if (known == nullptr || known->of(kind)) values_.emplace(key, value);
+  }
+}
+
+int report(const Uncaught& e) {
+  std::fputs("Exception in thread \"main\" ", stderr);
+  return report_trace(e);
+}
+
+int report_trace(const Uncaught& e) {
+  std::fprintf(stderr, "%s%s%s\n", e.exception.c_str(), e.message.empty() ? "" : ": ", e.message.c_str());
+  if (!e.cause.empty()) std::fprintf(stderr, "Caused by: %s\n", e.cause.c_str());
+  if (!e.hint.empty()) hint(e.hint);
+  return 1;
+}
+
+std::expected<void, Uncaught> ClientConfig::load(const std::string& path) {
+  auto properties = read_properties_file(path);
+  if (!properties) return std::unexpected(properties.error());
+  if (auto ok = resolve_variables(*properties); !ok)
+    return std::unexpected(config_exception(path + ": " + ok.error(), ""));
+  for (const auto& [key, value] : *properties) values_[key] = value;
+  return {};
+}
+
+std::expected<void, Uncaught> ClientConfig::check() const {
+  const log::Logger logger(config_class(kind_));
+  std::string unknown;
+  for (const auto& [key, value] : values_) {
+    const ClientKey* k = find_client_key(key);
+    if (k == nullptr || !k->of(kind_)) {
+      unknown += (unknown.empty() ? "" : ", ") + key;
+      continue;
+    }
+    if (auto parsed = broker::parse_config(k->key, value); !parsed) {
+      const bool says_what = parsed.error().find(" must be ") != std::string::npos;
+      return std::unexpected(
+          config_exception(parsed.error(), says_what ? "" : "allowed: " + broker::config_allowed(k->key)));
+    }
+    if (!k->key.honoured) logger.warn("{}={} has no effect in kz", key, value);
+  }
+  if (!unknown.empty()) logger.warn("These configurations '[{}]' were supplied but are not used yet.", unknown);
+  for (const char* java : sasl::kPluginClassKeys) {
+    if (text("security.protocol") == "PLAINTEXT" || !find_client_key(java) || text(java).empty()) continue;
+    if (sasl::is_builtin_class(java, text(java))) continue;
+    return std::unexpected(
+        config_exception(std::string(java) + "=" + text(java) + ": Java classes cannot be loaded here",
+                         "remove the key to go without it"));
+  }
+  if (const auto secured = tls(); !secured) return std::unexpected(config_exception(secured.error()));
+  if (const auto account = sasl(); !account) return std::unexpected(config_exception(account.error()));
+  return {};
+}
+
+std::expected<net::TlsUse, std::string> ClientConfig::tls() const {
+  if (!text("security.protocol").ends_with("SSL")) return net::TlsUse{};
+  KZ_CHECK(load_system_properties(Launcher::kKafkaTool));  // for the default trust store
+  const auto settings = tls::read_kafka_settings("", [this](const std::string& key) -> std::optional<std::string> {
+    return has(key) ? std::optional(text(key)) : std::nullopt;
+  });
+  if (!settings) return std::unexpected(settings.error());
+  auto context = net::TlsContext::make(*settings, net::TlsSide::kClient);
+  if (!context) return std::unexpected(context.error());
+  return net::TlsUse{std::move(*context)};
+}
+
+std::expected<std::optional<client::SaslAccount>, std::string> ClientConfig::sasl() const {
+  if (!text("security.protocol").starts_with("SASL")) return std::nullopt;
+  KZ_TRY(const zk::SystemProperties system, load_system_properties(Launcher::kKafkaTool));
+  const std::string mechanism = text("sasl.mechanism");
+  std::expected<client::SaslAccount, std::string> account;
+  if (has("sasl.jaas.config")) {
+    account = client::sasl_account(mechanism, text("sasl.jaas.config"));
+  } else {
+    const auto file = load_jaas_file(system);
+    if (!file) return std::unexpected(file.error());
+    const auto section = file->find("KafkaClient");
+    if (section == file->end() || section->second.empty()) {
+      return std::unexpected(
+          "Could not find a 'KafkaClient' entry in the JAAS configuration: set sasl.jaas.config, or "
+          "-Djava.security.auth.login.config=FILE in KAFKA_OPTS");
+    }
+    account = client::sasl_account(mechanism, section->second[0]);
+  }
+  if (!account) return std::unexpected(account.error());
+  if (mechanism == "OAUTHBEARER") {
+    auto token = server::token_source(text("sasl.oauthbearer.token.endpoint.url"), account->login.options);
+    if (!token) return std::unexpected(token.error());
+    account->token = std::move(*token);
+  }
+  return std::move(*account);
+}
+
+std::string ClientConfig::text(const std::string& key) const {
+  const ClientKey* k = find_client_key(key);
+  if (auto it = values_.find(key); it != values_.end()) {
+    const std::string_view given = trim(it->second);
+    return k != nullptr && k->key.type == broker::ConfigType::kBoolean ? lower(given) : std::string(given);
+  }
+  if (k == nullptr) return {};
+  const char* value = k->default_for(kind_);
+  return value == nullptr ? "" : value;
+}
+
+int64_t ClientConfig::number(const std::string& key) const {
+  const std::string value = text(key);
+  return value.empty() ? 0 : std::strtoll(value.c_str(), nullptr, 10);
+}
+
+std::vector<std::string> ClientConfig::list(const std::string& key) const { return comma_list(text(key)); }
+
+std::expected<std::vector<client::HostPort>, Uncaught> ClientConfig::bootstrap() const {
+  const std::string value = text("bootstrap.servers");
+  auto parsed = client::parse_bootstrap(value);
+  if (!parsed.bad.empty()) {
+    const size_t colon = parsed.bad.rfind(':');
+    const bool port = colon != std::string::npos && colon > 0 && colon + 1 < parsed.bad.size();
+    return std::unexpected(config_exception(
+        (port ? "Invalid port in bootstrap.servers: " : "Invalid url in bootstrap.servers: ") + parsed.bad,
+        "servers are given as host:port, several separated by commas"));
+  }
+  const log::Logger logger("org.apache.kafka.clients.ClientUtils");
+  std::vector<client::HostPort> good;
+  for (auto& server : parsed.servers) {
+    if (net::resolve(server.host, server.port)) {
+      good.push_back(std::move(server));
+    } else {
+      logger.warn("Couldn't resolve server {} from bootstrap.servers as DNS resolution failed for {}", server.text(),
+                  server.host);
+    }
+  }
+  if (good.empty()) {
+    return std::unexpected(config_exception("No resolvable bootstrap urls given in bootstrap.servers"));
+  }
+  return good;
+}
+
+std::string ClientConfig::log_prefix() const {
+  const std::string id = " clientId=" + text("client.id");
+  switch (kind_) {
+    case ClientKind::kAdmin:
+      return "AdminClient" + id;
+    case ClientKind::kProducer:
+      return "Producer" + id;
+    case ClientKind::kConsumer:
+      return "Consumer" + id + ", groupId=" + text("group.id");
+  }
+  return {};
+}
+
+client::KafkaClientConfig ClientConfig::client_config(std::vector<client::HostPort> bootstrap) const {
+  client::KafkaClientConfig c;
+  c.bootstrap = std::move(bootstrap);
+  c.client_id = text("client.id");
+  c.log_prefix = log_prefix();
+  c.request_timeout_ms = number32("request.timeout.ms");
+  c.reconnect_backoff_ms = number32("reconnect.backoff.ms");
+  c.reconnect_backoff_max_ms = number32("reconnect.backoff.max.ms");
+  c.retry_backoff_ms = number32("retry.backoff.ms");
+  c.metadata_max_age_ms = static_cast<int32_t>(std::min<int64_t>(number("metadata.max.age.ms"), INT32_MAX));
+  c.warn_bootstrap = kind_ != ClientKind::kAdmin;
+  if (auto account = sasl(); account && *account)
+    c.login = client::sasl_login(std::move(**account), server::random_bytes);
+  return c;
+}
+
+std::map<std::string, std::string> key_values(const std::vector<std::string>& items) {
+  std::map<std::string, std::string> out;
+  for (const std::string& item : items) {
+    const size_t eq = item.find('=');
+    out[item.substr(0, eq)] = eq == std::string::npos ? "" : item.substr(eq + 1);
+  }
+  return out;
+}
+
+}  // namespace kz::cmd

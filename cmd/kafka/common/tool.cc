@@ -1,0 +1,191 @@
+#include "cmd/kafka/common/tool.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cctype>
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <iostream>
+#include <thread>
+
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/plain_error.h"
+#include "cmd/terminal/screen.h"
+#include "core/text/escape.h"
+#include "core/text/text.h"
+
+namespace kz::cmd {
+namespace {
+
+constexpr auto kWatchEvery = std::chrono::seconds(2);
+
+// False: nobody reads any more.
+bool wait_for_next_look(Output& out) {
+  out.flush();
+  const auto until = std::chrono::steady_clock::now() + kWatchEvery;
+  while (!out.reader_gone() && std::chrono::steady_clock::now() < until) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+  return !out.failed();
+}
+
+bool as_the_original(const Invocation& invocation, Format format) {
+  return format == Format::kClassic && invocation.command->grammar != Grammar::kPlain && !invocation.by_own_name();
+}
+
+std::string peer_hint(const Command& command, AdminSession& session) {
+  const PeerProblem problem = session.wrong_peer();
+  const bool znodes =
+      problem.kind == client::PeerKind::kZooKeeper && std::ranges::any_of(command.options, [](const Option& o) {
+        return std::string_view(o.name) == "zookeeper" && o.kind != ArgKind::kFlag;
+      });
+  return problem.hint + (znodes ? ", or use --zookeeper" : "");
+}
+
+}  // namespace
+
+ToolError::ToolError(std::string exception_, std::string message_, std::string hint_)
+    : exception(std::move(exception_)), message(std::move(message_)), hint(std::move(hint_)) {}
+
+ToolError::ToolError(const client::AdminError& e)
+    : ToolError(e.exception, e.message, release_hint(e) + rights_hint(e) + unknown_hint(e)) {  // never two
+  if (!e.parts.empty()) hint = e.parts + (hint.empty() ? "" : "; " + hint);
+}
+
+void Dialogue::remark(std::string_view line) {
+  if (format == Format::kClassic) return out.line(line);
+  Output(STDERR_FILENO).line(line);
+}
+
+std::optional<int> Dialogue::held_back(const std::string& action) {
+  if (options.has("dry-run")) {
+    remark("Would " + action + ".");
+    return 0;
+  }
+  if (!invocation.by_own_name() || options.has("yes") || isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0)
+    return std::nullopt;
+  out.flush();
+  std::string question = action;
+  question[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(question[0])));
+  std::fprintf(stderr, "%s? [y/N] ", question.c_str());
+  std::string answer;
+  if (std::getline(std::cin, answer) && means_yes(answer)) return std::nullopt;
+  return 1;
+}
+
+bool means_yes(std::string_view answer) { return lower(answer) == "y" || lower(answer) == "yes"; }
+
+std::optional<std::string> Tool::missing_broker(BrokerId id) {
+  const auto cluster = session.call(&client::Admin::describe_cluster);
+  if (!cluster) return std::nullopt;  // the next call says why
+  std::vector<int64_t> ids;
+  for (const auto& node : cluster->nodes) ids.push_back(node.id);
+  if (std::ranges::find(ids, id) != ids.end()) return std::nullopt;
+  return "no broker " + std::to_string(id) + " is registered (there are: " + joined(ids, ", ") + ")";
+}
+
+void Tool::tell_of_waiting_for(BrokerId id) {
+  if (const auto missing = missing_broker(id)) hint(*missing + "; waiting for it");
+}
+
+bool Dialogue::strict() const { return format != Format::kClassic || strict_exit(invocation); }
+
+bool strict_exit(const Invocation& invocation) { return invocation.by_own_name() || strict_exit_wanted(); }
+
+bool strict_exit_wanted() {
+  const char* given = std::getenv("KZ_STRICT_EXIT");
+  const std::string wanted = lower(given != nullptr ? given : "");
+  return !wanted.empty() && wanted != "0" && wanted != "false" && wanted != "no" && wanted != "off";
+}
+
+namespace {
+
+// People watch while brokers restart: only the first look's error ends it.
+std::expected<int, ToolError> watch_steps(Tool& tool, const Steps& steps) {
+  const bool terminal = isatty(STDOUT_FILENO) == 1;
+  for (bool first = true;; first = false) {
+    if (terminal) tool.out.hold();  // elsewhere each look follows the one before
+    const auto result = steps(tool);
+    std::string text = terminal ? tool.out.take() : "";
+    if (!result) {
+      if (first) return result;
+      const std::string line = "kz " + std::string(tool.invocation.command->name) + ": " +
+                               plain_error(result.error().exception, result.error().message) + " (looking again)\n";
+      if (!terminal) std::fputs(line.c_str(), stderr);
+      text += escape_controls(line);
+    }
+    if (terminal) tool.out.put_verbatim(screen_text(text.empty() ? "nothing to show now\n" : text, window_size()));
+    if (!wait_for_next_look(tool.out)) return result.value_or(1);
+  }
+}
+
+int run_steps(const Invocation& invocation, const Parsed& options, const std::string& servers, const Steps& steps,
+              const PrintError& print_error, const PrintError& print_client_error) {
+  auto session = AdminSession::open(servers, options.get("command-config"), options.has("bootstrap-controller"));
+  Output out;
+  const Format format = format_of(options.get("output"));
+  if (!session) {
+    const Uncaught& e = session.error();
+    if (!as_the_original(invocation, format)) return tell_plainly(invocation, e);
+    ToolError error(e.exception, e.message, e.hint);
+    if (!e.cause.empty()) error.trace = "Caused by: " + e.cause + "\n";
+    return end_with_error(invocation, out, format, error, print_client_error);
+  }
+  Tool tool{{invocation, options, out, format}, **session};
+  auto result = options.has("watch") ? watch_steps(tool, steps) : steps(tool);
+  const std::string peer = peer_hint(*invocation.command, **session);
+  if (result) {
+    const int status = finish_output(out, *result);
+    if (!peer.empty()) hint(peer);  // tools that tell each partition's failure by itself
+    return status;
+  }
+  if (result.error().hint.empty()) result.error().hint = peer;
+  // Some of Java's messages say only that no broker was found.
+  const auto refusal = (*session)->wrong_peer().refusal;
+  if (refusal && invocation.command->grammar == Grammar::kPlain) result.error().message = refusal->message;
+  session->reset();  // says nothing behind the error
+  return end_with_error(invocation, out, tool.format, result.error(), print_error);
+}
+
+}  // namespace
+
+int run_tool(const Invocation& invocation, const Parsed& options, const std::string& servers, const Steps& steps,
+             const PrintError& print_error) {
+  return run_steps(invocation, options, servers, steps, print_error, print_uncaught);
+}
+
+int run_caught_tool(const Invocation& invocation, const Parsed& options, const std::string& servers, const Steps& steps,
+                    const PrintError& print_error) {
+  return run_steps(invocation, options, servers, steps, print_error, print_error);
+}
+
+int end_with_error(const Invocation& invocation, Output& out, Format format, const ToolError& error,
+                   const PrintError& print_error) {
+  if (!as_the_original(invocation, format)) {
+    out.flush();
+    return tell_plainly(invocation, error.exception, error.message, error.hint);
+  }
+  const int status = print_error(out, error);
+  if (!error.hint.empty()) hint(error.hint);
+  return status;
+}
+
+int print_uncaught(Output& out, const ToolError& error) {
+  const int status = finish_output(out, 1);
+  report({error.exception, error.message, {}, {}});
+  std::fputs(error.trace.c_str(), stderr);
+  return status;
+}
+
+PrintError print_failed_command(std::string what) {
+  return [what = std::move(what)](Output& out, const ToolError& e) {
+    out.line("Error while executing " + what + " command : " + e.message);
+    const int status = finish_output(out, 1);
+    print_thrown(e);
+    return status;
+  };
+}
+
+}  // namespace kz::cmd

@@ -1,0 +1,172 @@
+#include "cmd/kafka/common/user_json.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <limits>
+
+#include "cmd/kafka/common/java_text.h"
+#include "core/base/error_text.h"
+#include "storage/fs.h"
+
+namespace kz::cmd {
+namespace {
+
+namespace json = boost::json;
+
+// Walks the text and what was made of it together until it stands before one value.
+class JsonFinder {
+ public:
+  JsonFinder(std::string_view text, const json::value& wanted) : text_(text), wanted_(wanted) {}
+  size_t from(const json::value& root) {
+    find(root);
+    return at_;
+  }
+
+ private:
+  bool find(const json::value& here) {
+    skip(" \t\r\n");
+    if (&here == &wanted_) return true;
+    const auto* object = here.if_object();
+    const auto* array = here.if_array();
+    if (object == nullptr && array == nullptr) return scalar(), false;
+    const size_t count = object != nullptr ? object->size() : array->size();
+    ++at_;  // the bracket
+    for (size_t i = 0; i < count; ++i) {
+      skip(" \t\r\n,");
+      if (object != nullptr) {
+        scalar();
+        skip(" \t\r\n:");
+      }
+      if (find(object != nullptr ? (object->begin() + i)->value() : (*array)[i])) return true;
+    }
+    skip(" \t\r\n");
+    ++at_;
+    return false;
+  }
+  void skip(std::string_view what) {
+    while (at_ < text_.size() && what.find(text_[at_]) != std::string_view::npos) ++at_;
+  }
+  void scalar() {
+    if (at_ >= text_.size() || text_[at_] != '"') {
+      at_ = std::min(text_.find_first_of(" \t\r\n,]}", at_), text_.size());
+      return;
+    }
+    for (++at_; at_ < text_.size() && text_[at_] != '"'; ++at_) at_ += text_[at_] == '\\';
+    ++at_;
+  }
+
+  std::string_view text_;
+  const json::value& wanted_;
+  size_t at_ = 0;
+};
+
+template <class T, class Get>
+std::vector<T> json_values(const std::vector<UserJson::Value>& items, Get get) {
+  std::vector<T> out;
+  for (const auto& item : items) out.push_back((item.*get)());
+  return out;
+}
+
+}  // namespace
+
+std::expected<std::string, ToolError> read_user_file(const std::string& path) {
+  auto text = storage::posix_fs().read_file(path);
+  if (text) return std::move(*text);
+  const bool missing = text.error().code == Errc::kNotFound;
+  return std::unexpected(
+      caused_by({"java.io.IOException", "Unable to read file " + path},
+                {missing ? "java.nio.file.NoSuchFileException" : "java.nio.file.FileSystemException", path,
+                 missing ? "there is no file " + path : "cannot read " + path + ": " + error_text(text.error())}));
+}
+
+UserJson::UserJson(std::string name, std::string text) : name_(std::move(name)), text_(std::move(text)) {}
+
+std::expected<UserJson, ToolError> UserJson::parse(std::string name, std::string text, ToolError not_json) {
+  UserJson document(std::move(name), std::move(text));
+  json::parser parser;
+  boost::system::error_code bad;
+  // What follows the first value is not looked at, as by Jackson.
+  const size_t end = parser.write_some(document.text_, bad);
+  if (bad) {
+    not_json.hint = document.place(std::min(end, document.text_.size())) + ": " +
+                    (bad == json::error::incomplete ? "the file ends too early" : bad.message());
+    return std::unexpected(std::move(not_json));
+  }
+  document.root_ = std::make_shared<const json::value>(parser.release());
+  return document;
+}
+
+std::expected<UserJson, ToolError> UserJson::read(const std::string& path, ToolError not_json) {
+  auto text = read_user_file(path);
+  if (!text) return std::unexpected(text.error());
+  return parse(path, std::move(*text), std::move(not_json));
+}
+
+UserJson::Value UserJson::root() const { return {*this, *root_}; }
+
+std::string UserJson::place(size_t offset) const {
+  const std::string_view before = std::string_view(text_).substr(0, offset);
+  const auto line = 1 + std::count(before.begin(), before.end(), '\n');
+  const size_t column = before.size() - (before.rfind('\n') + 1) + 1;
+  return name_ + ":" + std::to_string(line) + ":" + std::to_string(column);
+}
+
+void UserJson::fail(std::string message, const json::value& at) const {
+  if (*error_) return;
+  *error_ = ToolError("com.fasterxml.jackson.databind.JsonMappingException", std::move(message),
+                      "see " + place(JsonFinder(text_, at).from(*root_)));
+}
+
+std::optional<UserJson::Value> UserJson::Value::maybe(std::string_view name) const {
+  const auto* object = node_->if_object();
+  if (object == nullptr) {
+    document_->fail("Expected JSON object, received " + json::serialize(*node_), *node_);
+    return std::nullopt;
+  }
+  const auto* found = object->if_contains(name);
+  if (found == nullptr) return std::nullopt;
+  return Value(*document_, *found);
+}
+
+UserJson::Value UserJson::Value::field(std::string_view name) const {
+  if (const auto found = maybe(name)) return *found;
+  document_->fail("No such field exists: `" + std::string(name) + "`", *node_);
+  return *this;
+}
+
+std::vector<UserJson::Value> UserJson::Value::items() const {
+  std::vector<Value> out;
+  if (const auto* array = node_->if_array()) {
+    for (const auto& item : *array) out.push_back(Value(*document_, item));
+  } else {
+    document_->fail("Expected JSON array, received " + json::serialize(*node_), *node_);
+  }
+  return out;
+}
+
+std::string UserJson::Value::text() const {
+  if (const auto* string = node_->if_string()) return std::string(*string);
+  document_->fail("Expected `String` value, received " + json::serialize(*node_), *node_);
+  return {};
+}
+
+int64_t UserJson::Value::int64() const {
+  if (const auto* number = node_->if_int64()) return *number;
+  document_->fail("Expected `Long` value, received " + json::serialize(*node_), *node_);
+  return 0;
+}
+
+int32_t UserJson::Value::int32() const {
+  const auto* number = node_->if_int64();
+  if (number != nullptr && *number >= std::numeric_limits<int32_t>::min() &&
+      *number <= std::numeric_limits<int32_t>::max()) {
+    return static_cast<int32_t>(*number);
+  }
+  document_->fail("Expected `Int` value, received " + json::serialize(*node_), *node_);
+  return 0;
+}
+
+std::vector<int32_t> UserJson::Value::int32s() const { return json_values<int32_t>(items(), &Value::int32); }
+std::vector<std::string> UserJson::Value::texts() const { return json_values<std::string>(items(), &Value::text); }
+
+}  // namespace kz::cmd

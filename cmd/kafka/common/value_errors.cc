@@ -1,0 +1,41 @@
+#include "cmd/kafka/common/value_errors.h"
+
+#include <charconv>
+
+#include "cmd/cli/command_line.h"
+#include "cmd/process/logging.h"
+
+namespace kz::cmd {
+
+Uncaught thrown_by_value(const UsageError& error) { return {error.exception, error.message, error.cause, error.hint}; }
+
+int report_value_error(const UsageError& error) { return report(thrown_by_value(error)); }
+
+int print_value_error(const UsageError& error, const PrintError& print_error) {
+  start_tool_logging();
+  Output out;
+  ToolError thrown(error.exception, error.message);
+  if (!error.cause.empty()) thrown.trace = "Caused by: " + error.cause + "\n";
+  const int status = print_error(out, thrown);
+  if (!error.hint.empty()) hint(error.hint);
+  return status;
+}
+
+bool is_of_client(const UsageError& error) {
+  return error.message.find("option bootstrap-server,") != std::string::npos ||
+         error.message.find("option command-config,") != std::string::npos;
+}
+
+std::expected<int64_t, Uncaught> late_number(const Parsed& options, const char* name, int64_t largest) {
+  const std::string text = options.get(name);
+  const char* first = text.c_str() + (text.size() > 1 && text[0] == '+' ? 1 : 0);
+  const char* last = text.c_str() + text.size();
+  int64_t value = 0;
+  const auto [end, bad] = std::from_chars(first, last, value);
+  if (bad == std::errc{} && end == last && value <= largest && value >= -largest - 1) return value;
+  return std::unexpected(Uncaught{"joptsimple.OptionArgumentConversionException",
+                                  "Cannot parse argument '" + text + "' of option " + name, no_number(text),
+                                  "a whole number is needed"});
+}
+
+}  // namespace kz::cmd

@@ -1,0 +1,254 @@
+#include "cmd/kafka/common/znodes.h"
+
+#include <algorithm>
+
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/environment/system_properties.h"
+#include "cmd/environment/zk_login.h"
+#include "core/broker/zk/paths.h"
+#include "core/broker/zk/zk_reads.h"
+#include "core/broker/zk/znode_acl.h"
+
+namespace kz::cmd {
+namespace {
+
+using zk::KeeperCode;
+namespace zkpath = broker::zkpath;
+
+Done read_or_absent(KeeperCode code, const std::string& path) {
+  if (code == KeeperCode::kOk || code == KeeperCode::kNoNode) return {};
+  return std::unexpected(keeper_error(code, path));
+}
+
+}  // namespace
+
+ToolError keeper_error(KeeperCode code, const std::string& path) {
+  const std::string name = zk::keeper_code_name(code);
+  return {"org.apache.zookeeper.KeeperException$" + name + "Exception", "KeeperErrorCode = " + name + " for " + path};
+}
+
+std::expected<std::unique_ptr<Znodes>, ToolError> Znodes::open(const std::string& connect, ZkProperties more,
+                                                               std::optional<bool> secure, int32_t session_ms,
+                                                               int32_t connect_ms) {
+  if (!client::parse_zk_connect(connect)) {
+    return std::unexpected(ToolError("java.lang.IllegalArgumentException", "A HostProvider may not be empty!",
+                                     "ZooKeeper's address is host:port[,host:port...][/chroot]"));
+  }
+  auto system = load_system_properties(Launcher::kKafkaTool);
+  const auto login = system ? zk_client_login(*system) : std::unexpected(system.error());
+  // Without its login the tool would create znodes that everybody may change.
+  if (!login)
+    return std::unexpected(ToolError("java.lang.SecurityException", login.error(), "see the -D options in KAFKA_OPTS"));
+  more.merge(*system);
+  auto tls = zk_client_tls(more);
+  if (!tls) {
+    return std::unexpected(ToolError("org.apache.zookeeper.common.X509Exception$SSLContextException", tls.error(),
+                                     "see the TLS settings for ZooKeeper in KAFKA_OPTS"));
+  }
+  client::ZkClientConfig config;
+  config.connect = connect;
+  config.session_timeout_ms = session_ms;
+  config.retry_lost = true;
+  config.sasl = *login;
+  config.frame_max = zk_frame_max(more, broker::kZkAnswerBytesMax);
+  net::ConnectorOptions connector;
+  connector.tls = std::move(*tls);
+  const bool secret = secure.value_or(config.sasl.has_value());
+  std::unique_ptr<Znodes> znodes(new Znodes(std::move(connector), std::move(config), secret));
+  const client::ZkEvent reached = znodes->connect(connect_ms);
+  if (reached == client::ZkEvent::kConnected) return znodes;
+  if (reached == client::ZkEvent::kAuthFailed) {
+    return std::unexpected(ToolError("kafka.zookeeper.ZooKeeperClientAuthFailedException",
+                                     "Auth failed either before or while waiting for connection",
+                                     "ZooKeeper at " + connect +
+                                         " refuses the user or the password in section Client of the JAAS file that "
+                                         "KAFKA_OPTS names"));
+  }
+  return std::unexpected(ToolError("kafka.zookeeper.ZooKeeperClientTimeoutException",
+                                   "Timed out waiting for connection while in state: CONNECTING",
+                                   "is a ZooKeeper server running at " + connect + "?"));
+}
+
+Znodes::Znodes(net::ConnectorOptions connector, client::ZkClientConfig config, bool secure)
+    : runtime_(std::move(connector)), secure_(secure) {
+  runtime_.on_reactor([&] {
+    zk_ = std::make_unique<client::ZkClient>(std::move(config), runtime_.connector(), runtime_.executor(),
+                                             runtime_.rng());
+  });
+}
+
+Znodes::~Znodes() {
+  runtime_.wait<bool>([&](auto done) {
+    zk_->set_listener([done](client::ZkEvent e) {
+      if (e == client::ZkEvent::kClosed) done(true);
+    });
+    zk_->close(ms(1000));
+  });
+  runtime_.on_reactor([&] { zk_.reset(); });
+}
+
+client::ZkEvent Znodes::connect(int32_t within_ms) {
+  return runtime_.wait<client::ZkEvent>([&](auto done) {
+    auto once = std::make_shared<bool>(false);
+    auto finish = [done, once](client::ZkEvent how) {
+      if (!std::exchange(*once, true)) done(how);
+    };
+    zk_->set_bad_peer([this](const std::string& peer, Error why, const std::string& bytes) {
+      const std::string line = client::zookeeper_peer_hint(peer, why, bytes);
+      if (!line.empty() && !std::exchange(hinted_, true)) hint(line);
+    });
+    zk_->set_listener([finish](client::ZkEvent e) {
+      if (e == client::ZkEvent::kConnected || e == client::ZkEvent::kAuthFailed) finish(e);
+    });
+    runtime_.executor().after(ms(within_ms), [finish] { finish(client::ZkEvent::kAttemptFailed); });
+    zk_->start();
+  });
+}
+
+Znodes::Data Znodes::get(const std::string& path) {
+  return runtime_.wait<Data>([&](auto done) {
+    zk_->get(path, {}, [done](KeeperCode code, std::optional<std::string> data, const zk::Stat& stat) {
+      done(Data{code, data.value_or(""), stat});
+    });
+  });
+}
+
+std::expected<std::string, ToolError> Znodes::content(const std::string& path) {
+  Data node = get(path);
+  KZ_CHECK(read_or_absent(node.code, path));
+  return std::move(node.data);
+}
+
+std::expected<std::vector<std::string>, ToolError> Znodes::children(const std::string& path) {
+  using R = std::pair<KeeperCode, std::vector<std::string>>;
+  R list = runtime_.wait<R>([&](auto done) {
+    zk_->children(path, {}, [done](KeeperCode code, std::vector<std::string> names, const zk::Stat&) {
+      done(R{code, std::move(names)});
+    });
+  });
+  KZ_CHECK(read_or_absent(list.first, path));
+  std::ranges::sort(list.second);
+  return std::move(list.second);
+}
+
+std::expected<bool, ToolError> Znodes::exists(const std::string& path) {
+  const KeeperCode code = get(path).code;
+  KZ_CHECK(read_or_absent(code, path));
+  return code == KeeperCode::kOk;
+}
+
+KeeperCode Znodes::create(const std::string& path, const std::string& data, int32_t flags) {
+  const auto once = [&] {
+    return runtime_.wait<KeeperCode>([&](auto done) {
+      zk_->create(path, data, broker::znode_acl(path, secure_), flags,
+                  [done](KeeperCode c, const std::string&, const zk::Stat&) { done(c); });
+    });
+  };
+  const KeeperCode code = once();
+  const size_t slash = path.rfind('/');
+  if (code != KeeperCode::kNoNode || slash == 0) return code;
+  const KeeperCode parent = create(path.substr(0, slash), "");
+  return parent == KeeperCode::kOk || parent == KeeperCode::kNodeExists ? once() : parent;
+}
+
+KeeperCode Znodes::try_create(const std::string& path) {
+  using Op = client::ZkClient::Op;
+  // The second operation always fails, which rolls the first one back.
+  const std::vector<Op> ops{Op::create(path, "", broker::znode_acl(path, secure_)), Op::check(path + "/absent", -1)};
+  return runtime_.wait<KeeperCode>([&](auto done) {
+    zk_->multi(ops, [done](KeeperCode code, const std::vector<client::ZkClient::OpResult>& results) {
+      done(results.empty() ? code : results.front().err);
+    });
+  });
+}
+
+KeeperCode Znodes::set(const std::string& path, const std::string& data, int32_t version) {
+  return runtime_.wait<KeeperCode>(
+      [&](auto done) { zk_->set(path, data, version, [done](KeeperCode c, const zk::Stat&) { done(c); }); });
+}
+
+KeeperCode Znodes::set_or_create(const std::string& path, const std::string& data) {
+  const KeeperCode code = set(path, data);
+  return code == KeeperCode::kNoNode ? create(path, data) : code;
+}
+
+KeeperCode Znodes::remove(const std::string& path, int32_t version) {
+  return runtime_.wait<KeeperCode>([&](auto done) { zk_->remove(path, version, [done](KeeperCode c) { done(c); }); });
+}
+
+KeeperCode Znodes::set_acl(const std::string& path, std::vector<zk::Acl> acl) {
+  return runtime_.wait<KeeperCode>(
+      [&](auto done) { zk_->set_acl(path, std::move(acl), -1, [done](KeeperCode c, const zk::Stat&) { done(c); }); });
+}
+
+KeeperCode Znodes::create_topic(const std::string& name, const broker::TopicNode& node,
+                                const broker::ConfigMap& config) {
+  using Op = client::ZkClient::Op;
+  const std::string topic_path = zkpath::topic(name), config_path = zkpath::config("topics", name);
+  const auto submit = [&](Op write_config) {
+    std::vector<Op> ops;
+    ops.push_back(Op::create(topic_path, broker::encode_topic(node), broker::znode_acl(topic_path, secure_)));
+    ops.push_back(std::move(write_config));
+    return runtime_.wait<KeeperCode>(
+        [&](auto done) { zk_->multi(std::move(ops), [done](KeeperCode c, const auto&) { done(c); }); });
+  };
+  const std::string json = broker::encode_config(config);
+  const Op create_config = Op::create(config_path, json, broker::znode_acl(config_path, secure_));
+  KeeperCode code = submit(create_config);
+  if (code == KeeperCode::kNoNode) {  // no broker has started yet
+    for (const char* parent : {zkpath::kTopics, "/config/topics"}) create(parent, "");
+    code = submit(create_config);
+  }
+  // If it is the topic that exists, this fails in the same way. A configuration without a topic is overwritten.
+  return code == KeeperCode::kNodeExists ? submit(Op::set(config_path, json)) : code;
+}
+
+std::expected<std::optional<broker::TopicNode>, ToolError> Znodes::topic(const std::string& name) {
+  KZ_TRY(const std::string data, content(zkpath::topic(name)));
+  if (data.empty()) return std::nullopt;
+  auto node = broker::decode_topic(data);
+  if (!node) return std::unexpected(illegal_argument(broker::no_assignment_in(zkpath::topic(name))));
+  return *node;
+}
+
+std::expected<std::vector<broker::AssignmentBroker>, ToolError> Znodes::live_brokers(bool rack_aware) {
+  KZ_TRY(const auto ids, children(zkpath::kBrokerIds));
+  std::vector<broker::AssignmentBroker> brokers;
+  size_t racks = 0;
+  for (const auto& text : ids) {
+    const auto id = static_cast<BrokerId>(std::strtol(text.c_str(), nullptr, 10));
+    KZ_TRY(const std::string data, content(zkpath::broker(id)));
+    auto node = broker::decode_broker(id, data);
+    if (!node) continue;
+    racks += node->rack.has_value();
+    brokers.push_back({id, rack_aware ? node->rack : std::nullopt});
+  }
+  if (rack_aware && racks != 0 && racks != brokers.size()) {
+    return std::unexpected(admin_operation(
+        "Not all brokers have rack information. Add --disable-rack-aware in command line to make replica assignment "
+        "without rack information."));
+  }
+  std::sort(brokers.begin(), brokers.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
+  return brokers;
+}
+
+std::expected<broker::ConfigMap, ToolError> Znodes::config(const std::string& type, const std::string& entity) {
+  const std::string path = zkpath::config(type, entity);
+  KZ_TRY(const std::string data, content(path));
+  auto map = broker::decode_config(data);
+  if (!map) return std::unexpected(illegal_argument(broker::no_config_in(path)));
+  return std::move(*map);
+}
+
+Done Znodes::change_config(const std::string& type, const std::string& entity, const broker::ConfigMap& config) {
+  const std::string path = zkpath::config(type, entity);
+  if (auto c = set_or_create(path, broker::encode_config(config)); c != KeeperCode::kOk) {
+    return std::unexpected(keeper_error(c, path));
+  }
+  const KeeperCode c = create(zkpath::kConfigChangePrefix, broker::encode_config_change(type + "/" + entity),
+                              static_cast<int32_t>(zk::CreateMode::kPersistentSequential));
+  if (c != KeeperCode::kOk) return std::unexpected(keeper_error(c, zkpath::kConfigChangePrefix));
+  return {};
+}
+
+}  // namespace kz::cmd

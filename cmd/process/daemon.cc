@@ -1,0 +1,246 @@
+#include "cmd/process/daemon.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <openssl/crypto.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <charconv>
+#include <chrono>
+#include <memory>
+#include <thread>
+#include <utility>
+
+#include "cmd/process/end_signal.h"
+#include "cmd/process/idle_memory.h"
+#include "storage/fs.h"
+
+namespace kz::cmd {
+namespace {
+
+constexpr auto kPollInterval = std::chrono::milliseconds(5);
+constexpr char kServes = '\x04';
+
+sigset_t stop_signals() {
+  sigset_t set;
+  ::sigemptyset(&set);
+  ::sigaddset(&set, SIGTERM);
+  ::sigaddset(&set, SIGINT);
+  if (hangup_ends()) ::sigaddset(&set, SIGHUP);
+  return set;
+}
+
+bool write_whole(int fd, const void* data, size_t size) {
+  return ::write(fd, data, size) == static_cast<ssize_t>(size);
+}
+
+// The daemon's side between the forks and the caller's code.
+bool become_daemon(int out) {
+  int null = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
+  // A root directory without /dev: a pipe that nobody writes to reads the same.
+  if (std::array<int, 2> pipe{}; null < 0 && ::pipe2(pipe.data(), O_CLOEXEC) == 0) {
+    ::close(pipe[1]);
+    null = pipe[0];
+  }
+  return null >= 0 && ::dup2(null, 0) >= 0 && ::dup2(out, 1) >= 0 && ::dup2(out, 2) >= 0 &&
+         ::signal(SIGHUP, SIG_IGN) != SIG_ERR;
+}
+
+}  // namespace
+
+Result<Daemon> Daemon::fork_off(const std::string& out_file) {
+  const int out = ::open(out_file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
+  if (out < 0) return fail(errno == EACCES ? Errc::kPermission : Errc::kIo, "output file", errno);
+  // Several servers of one host write to the same file: it is emptied when none of them runs. The daemon keeps the
+  // lock.
+  if (::flock(out, LOCK_EX | LOCK_NB) == 0) (void)!::ftruncate(out, 0);
+  ::flock(out, LOCK_SH | LOCK_NB);
+  const off_t end = ::lseek(out, 0, SEEK_END);
+  const size_t out_start = end > 0 ? static_cast<size_t>(end) : 0;
+  std::array<int, 2> pipe{};
+  if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return fail(Errc::kIo, "pipe", errno);
+  const pid_t middle = ::fork();
+  if (middle < 0) return fail(Errc::kIo, "fork", errno);
+  if (middle == 0) {
+    ::setsid();
+    const pid_t inner = ::fork();
+    if (inner != 0) ::_exit(inner < 0 ? 1 : 0);
+    ::close(pipe[0]);
+    const pid_t pid = ::getpid();
+    if (!become_daemon(out) || !write_whole(pipe[1], &pid, sizeof pid)) ::_exit(1);
+    return Daemon(true, pid, pipe[1], out_file, out_start);
+  }
+  ::close(pipe[1]);
+  ::close(out);
+  int status = 0;
+  while (::waitpid(middle, &status, 0) < 0 && errno == EINTR) {
+  }
+  pid_t pid = -1;
+  if (::read(pipe[0], &pid, sizeof pid) != static_cast<ssize_t>(sizeof pid)) {
+    ::close(pipe[0]);
+    return fail(Errc::kIo, "fork", EAGAIN);
+  }
+  return Daemon(false, pid, pipe[0], out_file, out_start);
+}
+
+Daemon::Daemon(Daemon&& o) noexcept
+    : is_daemon_(o.is_daemon_),
+      pid_(o.pid_),
+      fd_(std::exchange(o.fd_, -1)),
+      out_file_(std::move(o.out_file_)),
+      out_start_(o.out_start_),
+      waiting_for_(std::move(o.waiting_for_)) {}
+
+Daemon::~Daemon() {
+  if (fd_ >= 0) ::close(fd_);
+}
+
+// What goes through the pipe after the process id: texts of what is waited for, each with a zero behind it; kServes
+// last.
+void Daemon::report_waiting(const std::string& what) {
+  // Nobody may be reading any more: then there is nobody to tell.
+  if (fd_ >= 0) (void)write_whole(fd_, what.c_str(), what.size() + 1);
+}
+
+void Daemon::report_serving() {
+  if (fd_ >= 0) (void)write_whole(fd_, &kServes, 1);
+  ::close(std::exchange(fd_, -1));
+}
+
+Daemon::State Daemon::wait(int starting_ms, int waiting_ms) {
+  auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds(starting_ms);
+  std::string said;
+  while (true) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now()).count();
+    pollfd readable{fd_, POLLIN, 0};
+    const int ready = ::poll(&readable, 1, static_cast<int>(std::max<int64_t>(left, 0)));
+    if (ready < 0 && errno == EINTR) continue;
+    if (ready == 0) return process_alive(pid_) ? State::kRunning : State::kGone;
+    std::array<char, 512> bytes;
+    const ssize_t n = ::read(fd_, bytes.data(), bytes.size());
+    if (n < 0 && errno == EINTR) continue;
+    if (n <= 0) return State::kGone;
+    said.append(bytes.data(), static_cast<size_t>(n));
+    if (said.back() == kServes) return State::kServing;
+    for (size_t end; (end = said.find('\0')) != std::string::npos; said.erase(0, end + 1)) {
+      if (waiting_for_.empty()) {
+        until = std::min(until, std::chrono::steady_clock::now() + std::chrono::milliseconds(waiting_ms));
+      }
+      waiting_for_ = said.substr(0, end);
+    }
+  }
+}
+
+std::string Daemon::output() const {
+  const std::string text = storage::posix_fs().read_file(out_file_).value_or("");
+  return text.substr(std::min(out_start_, text.size()));
+}
+
+std::string Daemon::last_line() const {
+  std::string text = output();
+  text.erase(std::min(text.find_last_not_of('\n') + 1, text.size()));
+  return text.substr(text.rfind('\n') + 1);
+}
+
+std::optional<pid_t> read_pid_file(const std::string& path) {
+  const auto text = storage::posix_fs().read_file(path);
+  if (!text) return std::nullopt;
+  pid_t pid = 0;
+  const size_t start = std::min(text->find_first_not_of(" \t\n"), text->size());
+  const auto [end, error] = std::from_chars(text->data() + start, text->data() + text->size(), pid);
+  if (error != std::errc{} || pid <= 0) return std::nullopt;
+  return pid;
+}
+
+Status write_pid_file(const std::string& path, pid_t pid) {
+  KZ_TRY(auto file, storage::posix_fs().open(path, storage::OpenMode::kTruncate));
+  return file->pwrite(as_bytes(std::to_string(pid)), 0);
+}
+
+bool process_alive(pid_t pid) {
+  if (::kill(pid, 0) != 0 && errno == ESRCH) return false;
+  // "pid (name) state ...": the name may hold anything, so the state follows the last parenthesis.
+  const auto file = storage::posix_fs().open("/proc/" + std::to_string(pid) + "/stat", storage::OpenMode::kRead);
+  if (!file) return ::kill(pid, 0) == 0 || errno == EPERM;  // gone meanwhile, or a root directory without /proc
+  std::array<std::byte, 512> bytes;
+  const auto got = (*file)->pread(bytes, 0);
+  if (!got) return false;
+  const std::string_view text = as_text(Bytes(bytes).first(*got));
+  const size_t close = text.rfind(") ");
+  return close == std::string_view::npos || (text[close + 2] != 'Z' && text[close + 2] != 'X');
+}
+
+std::string command_line_of(pid_t pid) {
+  const auto file = storage::posix_fs().open("/proc/" + std::to_string(pid) + "/cmdline", storage::OpenMode::kRead);
+  if (!file) return {};
+  std::string text(65536, '\0');
+  const auto got = (*file)->pread(std::as_writable_bytes(std::span(text)), 0);
+  text.resize(got.value_or(0));
+  while (!text.empty() && text.back() == '\0') text.pop_back();
+  std::replace(text.begin(), text.end(), '\0', ' ');
+  return text;
+}
+
+std::vector<pid_t> find_processes(const std::vector<std::string>& words) {
+  std::vector<pid_t> found;
+  const auto names = storage::posix_fs().list("/proc");
+  if (!names) return found;
+  for (const auto& name : *names) {
+    pid_t pid = 0;
+    const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), pid);
+    if (error != std::errc{} || end != name.data() + name.size() || pid == ::getpid()) continue;
+    const std::string line = command_line_of(pid);
+    const bool all =
+        std::all_of(words.begin(), words.end(), [&](const auto& word) { return line.find(word) != std::string::npos; });
+    if (!line.empty() && all && process_alive(pid)) found.push_back(pid);
+  }
+  std::sort(found.begin(), found.end());
+  return found;
+}
+
+bool wait_for_end(pid_t pid, int timeout_ms) {
+  const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds(timeout_ms);
+  while (process_alive(pid)) {
+    if (std::chrono::steady_clock::now() >= until) return false;
+    std::this_thread::sleep_for(kPollInterval);
+  }
+  return true;
+}
+
+void hold_stop_signals() {
+  const sigset_t set = stop_signals();
+  ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
+  ::signal(SIGPIPE, SIG_IGN);
+}
+
+void load_libraries() { OPENSSL_version_major(); }
+
+int wait_for_stop_signal() {
+  const sigset_t set = stop_signals();
+  constexpr timespec kBetweenLooks{.tv_sec = 3, .tv_nsec = 0};
+  IdleMemory memory;
+  while (true) {
+    const int signal = ::sigtimedwait(&set, nullptr, &kBetweenLooks);
+    if (signal > 0) return signal;
+    if (errno == EAGAIN) memory.look();
+  }
+}
+
+bool stop_requested() {
+  const sigset_t set = stop_signals();
+  sigset_t pending;
+  return ::sigpending(&pending) == 0 && std::ranges::any_of(std::array{SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
+           return ::sigismember(&set, signal) == 1 && ::sigismember(&pending, signal) == 1;
+         });
+}
+
+void request_stop() { ::kill(::getpid(), SIGTERM); }
+
+}  // namespace kz::cmd

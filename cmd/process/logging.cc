@@ -1,0 +1,275 @@
+// The only file that includes spdlog. Layouts: config/log4j.properties and conf/log4j.properties of the originals.
+#include "cmd/process/logging.h"
+
+#include <spdlog/async.h>
+#include <spdlog/sinks/base_sink.h>
+#include <spdlog/sinks/basic_file_sink.h>
+#include <spdlog/sinks/stdout_sinks.h>
+#include <spdlog/spdlog.h>
+#include <sys/time.h>
+
+#include <cstdio>
+#include <ctime>
+#include <memory>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "core/text/escape.h"
+#include "core/base/log_levels.h"
+
+namespace kz::cmd {
+namespace {
+
+constexpr size_t kQueueLinesMax = 1024;
+constexpr int64_t kRolledBytes = 256 << 20;
+constexpr int kRolledFiles = 20;
+
+std::shared_ptr<spdlog::logger> g_logger;
+// Loggers by the start of their names that have a file for themselves; before any thread logs.
+struct OwnFile {
+  std::string prefix;
+  std::shared_ptr<spdlog::logger> logger;
+  LogLayout layout;
+};
+std::vector<OwnFile> g_own_files;
+LogLayout g_layout = LogLayout::kKafka;
+std::string g_myid;
+bool g_of_tool = false;  // whose lines are the original's, stack traces and all
+
+// The last `count` parts of a dotted name.
+std::string_view short_name(std::string_view name, int count) {
+  size_t dot = name.size();
+  while (count-- > 0 && dot != std::string_view::npos && dot != 0) dot = name.rfind('.', dot - 1);
+  return dot == std::string_view::npos ? name : name.substr(dot + 1);
+}
+
+// Messages hold names that clients chose. None of them may begin what looks like an entry, or steer a terminal.
+std::string as_one_entry(std::string_view text) {
+  std::string out;
+  for (const char c : escape_controls(text)) {
+    if (out.ends_with('\n') && c != '\t' && c != ' ') out += '\t';
+    out += c == '\r' ? '?' : c;
+  }
+  return out;
+}
+
+std::string line_text(const log::Line& line, LogLayout layout) {
+  const std::string time = log_timestamp();
+  if (layout == LogLayout::kAudit) {
+    return fmt::format("{} {} {}: {}", time, log::level_name(line.level), short_name(line.logger, 2), line.message);
+  }
+  if (layout == LogLayout::kZooKeeper) {
+    const std::string_view name = short_name(line.logger, 1);
+    return fmt::format("{} [myid:{}] - {:<5} [{}:{}] - {}", time, g_myid, log::level_name(line.level),
+                       line.component.empty() ? "main" : line.component, name, line.message);
+  }
+  if (line.component.empty())
+    return fmt::format("[{}] {} {} ({})", time, log::level_name(line.level), line.message, line.logger);
+  return fmt::format("[{}] {} [{}] {} ({})", time, log::level_name(line.level), line.component, line.message,
+                     line.logger);
+}
+
+void sink(const log::Line& line) {
+  // One spdlog level for all: filtering happened in core/base/log.h already.
+  spdlog::logger* logger = g_logger.get();
+  LogLayout layout = g_layout;
+  for (const OwnFile& own : g_own_files) {
+    if (!line.logger.starts_with(own.prefix)) continue;
+    logger = own.logger.get();
+    layout = own.layout;
+  }
+  if (!logger) return;
+  const std::string text = g_of_tool ? escape_controls(line_text(line, layout)) : as_one_entry(line_text(line, layout));
+  logger->log(line.level >= log::Level::kError ? spdlog::level::err : spdlog::level::info, text);
+}
+
+// log4j's DailyRollingFileAppender with the pattern of an hour.
+class HourlyFile final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
+ public:
+  explicit HourlyFile(std::string path) : path_(std::move(path)), hour_(hour_of(std::time(nullptr))) { open(); }
+  ~HourlyFile() override {
+    if (file_ != nullptr) std::fclose(file_);
+  }
+  bool usable() const { return file_ != nullptr; }
+
+ protected:
+  void sink_it_(const spdlog::details::log_msg& msg) override {
+    if (std::string hour = hour_of(std::time(nullptr)); hour != hour_) {
+      if (file_ != nullptr) std::fclose(std::exchange(file_, nullptr));
+      (void)std::rename(path_.c_str(), (path_ + "." + hour_).c_str());
+      hour_ = std::move(hour);
+      open();
+    }
+    if (file_ == nullptr) return;
+    std::fwrite(msg.payload.data(), 1, msg.payload.size(), file_);
+    std::fputc('\n', file_);
+  }
+  void flush_() override {
+    if (file_ != nullptr) std::fflush(file_);
+  }
+
+ private:
+  static std::string hour_of(time_t now) {
+    tm local{};
+    localtime_r(&now, &local);
+    char text[32];
+    std::strftime(text, sizeof text, "%Y-%m-%d-%H", &local);
+    return text;
+  }
+  void open() { file_ = std::fopen(path_.c_str(), "ae"); }
+
+  const std::string path_;
+  std::string hour_;
+  FILE* file_ = nullptr;
+};
+
+// log4j's RollingFileAppender: file.1 is the newest of the older ones.
+class SizedFile final : public spdlog::sinks::base_sink<std::mutex> {
+ public:
+  SizedFile(std::string path, int64_t bytes_max, int older) : path_(std::move(path)), max_(bytes_max), older_(older) {
+    open();
+  }
+  ~SizedFile() override {
+    if (file_ != nullptr) std::fclose(file_);
+  }
+  bool usable() const { return file_ != nullptr; }
+
+ protected:
+  void sink_it_(const spdlog::details::log_msg& msg) override {
+    if (file_ != nullptr && bytes_ >= max_) {
+      std::fclose(std::exchange(file_, nullptr));
+      for (int i = older_; i > 0; --i) {
+        const std::string from = i == 1 ? path_ : fmt::format("{}.{}", path_, i - 1);
+        (void)std::rename(from.c_str(), fmt::format("{}.{}", path_, i).c_str());
+      }
+      open();
+    }
+    if (file_ == nullptr) return;
+    std::fwrite(msg.payload.data(), 1, msg.payload.size(), file_);
+    std::fputc('\n', file_);
+    bytes_ += static_cast<int64_t>(msg.payload.size()) + 1;
+  }
+  void flush_() override {
+    if (file_ != nullptr) std::fflush(file_);
+  }
+
+ private:
+  void open() {
+    file_ = std::fopen(path_.c_str(), "ae");
+    bytes_ = file_ != nullptr && std::fseek(file_, 0, SEEK_END) == 0 ? std::ftell(file_) : 0;
+  }
+
+  const std::string path_;
+  const int64_t max_;
+  const int older_;
+  FILE* file_ = nullptr;
+  int64_t bytes_ = 0;
+};
+
+std::shared_ptr<spdlog::logger> asynchronous(std::vector<spdlog::sink_ptr> sinks) {
+  auto logger = std::make_shared<spdlog::async_logger>("kz", sinks.begin(), sinks.end(), spdlog::thread_pool(),
+                                                       spdlog::async_overflow_policy::overrun_oldest);
+  logger->set_pattern("%v");
+  logger->set_level(spdlog::level::trace);
+  logger->flush_on(spdlog::level::trace);
+  return logger;
+}
+
+void install(std::shared_ptr<spdlog::logger> logger, LogLayout layout, log::Level level) {
+  logger->set_pattern("%v");
+  logger->set_level(spdlog::level::trace);
+  g_logger = std::move(logger);
+  g_layout = layout;
+  log::set_level(level);
+  log::set_sink(&sink);
+}
+
+}  // namespace
+
+std::string log_timestamp() {
+  timeval now{};
+  gettimeofday(&now, nullptr);
+  // localtime_r takes a process-wide lock and reads /etc/localtime's rules: once a second is enough.
+  thread_local time_t cached_second = -1;
+  thread_local char text[32];
+  if (now.tv_sec != cached_second) {
+    tm local{};
+    localtime_r(&now.tv_sec, &local);
+    std::strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S", &local);
+    cached_second = now.tv_sec;
+  }
+  return fmt::format("{},{:03}", text, now.tv_usec / 1000);
+}
+
+void start_server_logging(const ServerLog& to) {
+  g_myid = to.myid;
+  spdlog::init_thread_pool(kQueueLinesMax, 1);
+  std::vector<spdlog::sink_ptr> sinks;
+  if (to.console) sinks.push_back(std::make_shared<spdlog::sinks::stdout_sink_mt>());
+  if (!to.file.empty() && to.rolling) {
+    sinks.push_back(std::make_shared<SizedFile>(to.file, kRolledBytes, kRolledFiles));
+  } else if (!to.file.empty()) {
+    sinks.push_back(std::make_shared<spdlog::sinks::basic_file_sink_mt>(to.file));
+  }
+  install(asynchronous(std::move(sinks)), to.layout, to.level);
+}
+
+bool start_broker_logging(log::Level level, const std::string& directory) {
+  spdlog::init_thread_pool(kQueueLinesMax, 1);
+  std::vector<spdlog::sink_ptr> sinks{std::make_shared<spdlog::sinks::stdout_sink_mt>()};
+  // Kafka keeps these out of server.log and of standard output.
+  constexpr std::pair<std::string_view, const char*> kOwnFiles[] = {
+      {"kafka.controller.", "controller.log"},
+      {"state.change.logger", "state-change.log"},
+      {"kafka.log.LogCleaner", "log-cleaner.log"},
+      {"kafka.authorizer.logger", "kafka-authorizer.log"},
+  };
+  bool usable = true;
+  if (!directory.empty()) {
+    auto server = std::make_shared<HourlyFile>(directory + "/server.log");
+    usable = server->usable();
+    if (usable) sinks.push_back(std::move(server));
+    for (const auto& [prefix, name] : kOwnFiles) {
+      auto file = std::make_shared<HourlyFile>(directory + "/" + name);
+      if (usable && file->usable()) {
+        g_own_files.push_back({std::string(prefix), asynchronous({std::move(file)}), LogLayout::kKafka});
+      }
+    }
+  }
+  install(asynchronous(std::move(sinks)), LogLayout::kKafka, level);
+  return usable;
+}
+
+bool start_audit_logging(const std::string& logger, const std::string& file) {
+  constexpr int64_t kBytesMax = 10 << 20;
+  constexpr int kOlder = 10;
+  auto sink = std::make_shared<SizedFile>(file, kBytesMax, kOlder);
+  if (!sink->usable()) return false;
+  auto own = std::make_shared<spdlog::logger>("audit", std::move(sink));
+  own->flush_on(spdlog::level::trace);
+  g_own_files.push_back({logger, std::move(own), LogLayout::kAudit});
+  return true;
+}
+
+void start_tool_logging(LogLayout layout, log::Level level) {
+  auto logger = std::make_shared<spdlog::logger>("kz", std::make_shared<spdlog::sinks::stderr_sink_mt>());
+  g_of_tool = true;
+  install(std::move(logger), layout, level);
+}
+
+void stop_logging() {
+  log::set_sink(nullptr);
+  if (g_logger) {
+    if (auto pool = spdlog::thread_pool(); pool && pool->overrun_counter() > 0) {
+      g_logger->log(spdlog::level::info,
+                    fmt::format("{} log lines were dropped because they came faster than they could be written",
+                                pool->overrun_counter()));
+    }
+  }
+  g_own_files.clear();
+  g_logger.reset();
+  spdlog::shutdown();
+}
+
+}  // namespace kz::cmd

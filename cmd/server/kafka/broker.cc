@@ -1,0 +1,513 @@
+#include "cmd/server/kafka/broker.h"
+
+#include <fmt/format.h>
+
+#include <random>
+#include <thread>
+
+#include "cmd/server/common/await.h"
+#include "cmd/server/kafka/broker_config.h"
+#include "cmd/server/kafka/broker_identity.h"
+#include "cmd/server/kafka/broker_listeners.h"
+#include "cmd/server/kafka/metrics_server.h"
+#include "cmd/server/kafka/broker_peers.h"
+#include "cmd/server/kafka/broker_storage.h"
+#include "cmd/server/kafka/broker_zookeeper.h"
+#include "cmd/server/kafka/dynamic_config_listener.h"
+#include "cmd/server/kafka/host_lookups.h"
+#include "cmd/process/memory_share.h"
+#include "cmd/server/kafka/provider_token.h"
+#include "cmd/process/random_bytes.h"
+#include "core/base/check.h"
+#include "core/broker/cluster_member.h"
+#include "core/broker/kafka_apis.h"
+#include "core/broker/security/listener_security.h"
+#include "core/broker/zk/paths.h"
+#include "core/broker/zk/payloads.h"
+#include "core/broker/zk/zk_reads.h"
+#include "core/config/network_threads.h"
+#include "net/kafka/socket_server.h"
+#include "net/reactor.h"
+#include "storage/disk_pool.h"
+
+namespace kz::server {
+namespace {
+using Started = BrokerServer::Started;
+}
+
+class BrokerServer::Impl {
+ public:
+  Impl(storage::FileSystem& fs, BrokerOptions options)
+      : fs_(fs),
+        options_(std::move(options)),
+        seeds_(options_.seed ? *options_.seed : uint64_t{std::random_device{}()} << 32 | std::random_device{}()),
+        rng_(seeds_()),
+        control_("controller") {}
+  ~Impl();
+
+  void start(Executor& home, std::move_only_function<void(Started)> done) {
+    home_ = &home;
+    task_ = start_all(std::move(done));
+    task_.start();
+  }
+  void stop(Executor& home, End end, std::move_only_function<void()> done) {
+    home_ = &home;
+    task_ = stop_all(end == End::kClean, std::move(done));
+    task_.start();
+  }
+
+  BrokerDryRunResult dry_run(const BrokerDryRun& input);
+
+  BrokerId id() const { return id_; }
+  std::vector<Listening> listening() const { return listeners_ ? listeners_->listening() : std::vector<Listening>(); }
+  broker::Broker* broker() const { return broker_.get(); }
+  broker::LogDirMoves* log_dir_moves() const { return peers_ ? peers_->log_dir_moves() : nullptr; }
+  uint16_t metrics_port() const { return pages_ ? pages_->port() : uint16_t{0}; }
+
+ private:
+  Task<> start_all(std::move_only_function<void(Started)> done);
+  Task<> stop_all(bool clean, std::move_only_function<void()> done);
+  Task<Started> start_steps();
+  Started configure();
+  Started check_listeners();
+  Task<Started> complete_listeners();
+  Started open_storage();
+  Task<Started> connect_zookeeper();
+  Task<Started> identify();
+  Task<Started> load();
+  Started bind();
+  broker::Services services();
+  broker::PreviousRun previous_run() const;
+  Task<Started> join();
+  std::expected<PeerAccess, std::string> peer_access(const broker::PeerLogin& login);
+  void serve();
+  void end_service(bool clean);
+  void let_go();
+
+  unsigned cores() const { return options_.cores ? *options_.cores : std::thread::hardware_concurrency(); }
+
+  void say_waiting(const std::string& what) const {
+    if (options_.on_waiting) options_.on_waiting(what);
+    if (pages_) pages_->set_waiting(what);
+  }
+
+  storage::FileSystem& fs_;
+  BrokerOptions options_;
+  log::Logger log_{"kafka.server.KafkaServer"};
+  std::optional<broker::LoadedConfig> loaded_;
+  broker::PeerLogin peer_login_, control_login_;
+  std::optional<broker::Authorizer::Config> authorizer_;
+  Rng seeds_;  // of the parts; home executor
+  Rng rng_;    // used on the control reactor
+  Executor* home_ = nullptr;
+  Task<> task_;  // the start or the stop
+  BrokerId id_ = -1;
+  std::string cluster_id_;
+  bool dry_run_ = false;
+  BrokerMemory memory_;
+  bool logs_read_ = false, serving_ = false, service_ended_ = false, gone_ = false;
+
+  std::unique_ptr<BrokerPages> pages_;  // null: nobody has asked for them
+
+  // In order of construction; destroyed the other way round, those of the control reactor on it.
+  net::Reactor control_;
+  std::vector<std::unique_ptr<net::Reactor>> network_;
+  std::optional<storage::DiskPool> orders_;   // the controller's orders to this broker, one at a time
+  std::optional<storage::DiskPool> workers_;  // the parts of requests that are too expensive for a reactor
+  std::unique_ptr<BrokerStorage> storage_;
+  std::unique_ptr<BrokerZooKeeper> zookeeper_;
+  std::unique_ptr<broker::BrokerConfigs> configs_;
+  std::unique_ptr<broker::Broker> broker_;
+  std::unique_ptr<BrokerPeers> peers_;
+  std::unique_ptr<broker::ClusterMember> member_;
+  std::optional<HostLookups> host_lookups_;
+  std::unique_ptr<broker::KafkaApis> apis_;
+  std::unique_ptr<net::KafkaLink> link_;
+  std::optional<BrokerListeners> listeners_;
+  std::optional<ConfigFollower> follower_;                  // control reactor
+  std::vector<std::unique_ptr<ProviderToken>> own_tokens_;  // control reactor
+};
+
+Started BrokerServer::Impl::configure() {
+  auto loaded = validate_broker_config(options_.properties, fs_);
+  if (!loaded) return std::unexpected(config_problems_text(loaded.error()));
+  loaded_ = std::move(*loaded);
+  id_ = loaded_->config.broker_id;
+  log_.info("starting");
+  for (const std::string& warning : loaded_->warnings) log_.warn("{}", warning);
+  configs_ = std::make_unique<broker::BrokerConfigs>(options_.properties.values);
+  if (const auto passwords = broker::ConfigPasswords::make(loaded_->config); !passwords) {
+    return std::unexpected(passwords.error());
+  }
+  auto authorizer = broker::authorizer_config(*configs_);
+  if (!authorizer) return std::unexpected(std::move(authorizer.error()));
+  authorizer_ = std::move(*authorizer);
+  const broker::KafkaConfig& config = loaded_->config;
+  if (config.kz_metrics_port) {
+    auto pages = BrokerPages::open(fs_, config.kz_metrics_host, static_cast<uint16_t>(*config.kz_metrics_port));
+    if (!pages) return std::unexpected(std::move(pages.error()));
+    pages_ = std::move(*pages);
+  }
+  // With this secret ZooKeeper may have what listeners lack.
+  return config.password_encoder_secret ? Started() : check_listeners();
+}
+
+Started BrokerServer::Impl::check_listeners() {
+  if (std::string why = broker::unusable_listener(*configs_, options_.jaas); !why.empty()) {
+    return std::unexpected(std::move(why));
+  }
+  const std::shared_ptr<const broker::KafkaConfig> config = configs_->current();
+  for (const auto& [listener, login] : {std::pair(&config->inter_broker_listener, &peer_login_),
+                                        std::pair(&config->control_listener, &control_login_)}) {
+    auto found = broker::peer_login(*configs_, options_.jaas, *listener);
+    if (!found) return std::unexpected(std::move(found.error()));
+    *login = std::move(*found);
+  }
+  return {};
+}
+
+// What was changed while brokers ran, as far as listeners and the logins at other brokers need it; the rest follows
+// with all configurations.
+Task<Started> BrokerServer::Impl::complete_listeners() {
+  const bool logs_in = !peer_login_.mechanism.empty() || !control_login_.mechanism.empty();
+  if (!loaded_->config.password_encoder_secret && !logs_in) co_return Started();
+  const auto passwords = broker::ConfigPasswords::make(loaded_->config);
+  for (const bool own : {false, true}) {
+    const std::string path =
+        broker::zkpath::config("brokers", own ? std::to_string(id_) : broker::zkpath::kDefaultEntity);
+    const auto read = [this, path](auto done) {
+      zookeeper_->port().get(path, false,
+                             [d = std::move(done)](const broker::ZkResult& r) mutable { d(broker::stored_config(r)); });
+    };
+    auto reading = zookeeper_->ask<broker::ConfigMap>("the configuration of this broker", read);
+    const auto stored = co_await reading;
+    if (!stored) co_return std::unexpected(stored.error());
+    configs_->set_dynamic(own, passwords->open(*stored).config);
+  }
+  co_return check_listeners();
+}
+
+Started BrokerServer::Impl::open_storage() {
+  auto opened = BrokerStorage::open(fs_, loaded_->config, seeds_(), options_.on_fatal);
+  if (!opened) return std::unexpected(opened.error());
+  storage_ = std::move(*opened);
+  return {};
+}
+
+Task<Started> BrokerServer::Impl::connect_zookeeper() {
+  const broker::KafkaConfig& config = loaded_->config;
+  control_.start_thread();
+  log_.info("Connecting to zookeeper on {}", config.zookeeper_connect.value_or(""));
+  say_waiting("ZooKeeper at " + config.zookeeper_connect.value_or(""));
+  control_.run_sync([&] {
+    zookeeper_ = std::make_unique<BrokerZooKeeper>(fs_, options_, config, storage_->session_file(),
+                                                   storage_->lock_identity(), *home_, control_, rng_);
+  });
+  auto connecting = zookeeper_->connect();
+  Started connected = co_await connecting;
+  co_return connected;
+}
+
+Task<Started> BrokerServer::Impl::identify() {
+  std::unique_ptr<broker::Registration> registration;
+  control_.run_sync([&] { registration = std::make_unique<broker::Registration>(zookeeper_->port(), control_, rng_); });
+  auto agreeing = agree_on_identity(*zookeeper_, *storage_, *registration, loaded_->config);
+  const auto agreed = co_await agreeing;
+  control_.run_sync([&] { registration.reset(); });
+  if (!agreed) co_return std::unexpected(agreed.error());
+  cluster_id_ = agreed->cluster_id;
+  id_ = agreed->id;
+  log_ = log::Logger("kafka.server.KafkaServer", fmt::format("KafkaServer id={}", id_));
+  co_return Started();
+}
+
+std::expected<PeerAccess, std::string> BrokerServer::Impl::peer_access(const broker::PeerLogin& login) {
+  if (login.mechanism != broker::kOauthBearer) return PeerAccess::make(login);
+  if (login.token_url.empty() || file_of_url(login.token_url)) {
+    auto file = token_source(login.token_url, login.login.options);
+    return file ? PeerAccess::make(login, std::move(*file)) : std::unexpected(std::move(file.error()));
+  }
+  auto request = token_request(login.token_url, login.login.options);
+  if (!request) return std::unexpected(std::move(request.error()));
+  if (dry_run_) return PeerAccess::make(login);  // without fetching a token
+  TokenSource source;
+  control_.run_sync([&] {
+    own_tokens_.push_back(
+        std::make_unique<ProviderToken>(control_, std::move(*request), login.token_url, login.renewal));
+    source = own_tokens_.back()->source();
+  });
+  return PeerAccess::make(login, std::move(source));
+}
+
+Task<Started> BrokerServer::Impl::load() {
+  broker::BrokerHost around;
+  around.seed = seeds_();
+  around.security = {random_bytes, options_.jaas, authorizer_, unusable_store};
+  around.on_directory_failed = [this] {
+    control_.post([this] {
+      if (member_) member_->tell_of_failed_directory();
+    });
+  };
+  memory_ = divide_memory(available_memory(fs_) / options_.brokers_here,
+                          broker::network_threads(loaded_->config.num_network_threads, cores()));
+  workers_.emplace("request-worker", memory_.workers);
+  around.limits = memory_.requests;
+  around.submit_to_workers = [this](std::move_only_function<void()> job) { return workers_->submit(std::move(job)); };
+  broker_ = std::make_unique<broker::Broker>(*configs_, storage_->logs(), id_, cluster_id_, std::move(around));
+  if (pages_) broker_->count_for_metrics();
+  auto access = peer_access(peer_login_), control_access = peer_access(control_login_);
+  if (!access) co_return std::unexpected(std::move(access.error()));
+  if (!control_access) co_return std::unexpected(std::move(control_access.error()));
+  orders_.emplace("orders", 1);
+  control_.run_sync([&] {
+    peers_ = std::make_unique<BrokerPeers>(*broker_, zookeeper_->port(), control_, rng_, seeds_(), std::move(*access),
+                                           std::move(*control_access));
+    broker::ClusterMember::Host host = peers_->host();
+    host.run = [this](std::move_only_function<void()> order) {
+      const bool taken = orders_->submit(std::move(order));
+      KZ_ASSERT_MSG(taken, "one order and the reminders of coordinators do not fill the queue");
+    };
+    host.on_config = [this] {
+      if (follower_) follower_->follow();
+    };
+    host.on_address_rates = [this] {
+      if (follower_) follower_->follow_limits();
+    };
+    member_ = std::make_unique<broker::ClusterMember>(*broker_, zookeeper_->port(), control_, rng_, std::move(host));
+  });
+  peers_->start(*member_);
+  auto loading = zookeeper_->ask<void>("configurations", [&](auto done) { member_->load_configs(std::move(done)); });
+  Started configs = co_await loading;
+  if (!configs) co_return configs;
+  say_waiting("the logs to be read");
+  Started read = storage_->load(*configs_, cores());
+  logs_read_ = read.has_value();
+  co_return read;
+}
+
+Started BrokerServer::Impl::bind() {
+  const broker::KafkaConfig config = *configs_->current();  // with what was changed while a broker ran
+  // One change at run time may double num.network.threads: the reactors for it are there, idle.
+  const size_t reactors = broker::network_threads(2 * int64_t{config.num_network_threads}, cores());
+  std::vector<net::Reactor*> pointers;
+  for (size_t i = 0; i < reactors; ++i) {
+    network_.push_back(std::make_unique<net::Reactor>(fmt::format("network-{}", i)));
+    network_.back()->start_thread();
+    pointers.push_back(network_.back().get());
+  }
+  host_lookups_.emplace(control_);
+  apis_ = std::make_unique<broker::KafkaApis>(services());
+  link_ = std::make_unique<net::KafkaLink>(std::move(pointers), *apis_, id_);
+  listeners_.emplace(*link_, *broker_, memory_, options_.properties.values);
+  control_.run_sync([this] {
+    follower_.emplace(ConfigFollower::Parts{control_, *broker_, *member_, *peers_, *storage_, *link_, *listeners_,
+                                            *host_lookups_, cores(), network_.size()});
+    follower_->follow();
+  });
+  return listeners_->open(config);
+}
+
+broker::Services BrokerServer::Impl::services() {
+  broker::Services out = member_->services();
+  out.isr = peers_->isr_changes();
+  out.moves = peers_->log_dir_moves();
+  out.find_host = [this](const std::string& host, std::move_only_function<void(bool)> found) {
+    if (!host_lookups_) return found(true);  // the broker ends
+    host_lookups_->ask(host, std::move(found));
+  };
+  return out;
+}
+
+// A clean shutdown marker is no evidence here: a backup has it too.
+broker::PreviousRun BrokerServer::Impl::previous_run() const {
+  broker::PreviousRun out;
+  out.writes_survived = zookeeper_->predecessor_died_here();
+  out.vanished = storage_->vanished_logs();
+  // A start that failed after the crash has rewritten the checkpoints, and left the marker.
+  if (out.writes_survived && !storage_->was_clean() && !storage_->has_new_directory())
+    out.crashed_session_ms = zookeeper_->predecessor()->opened_ms;
+  return out;
+}
+
+Task<Started> BrokerServer::Impl::join() {
+  say_waiting(fmt::format("the registration of broker {} in ZooKeeper", id_));
+  if (Started closed = co_await zookeeper_->take_over(); !closed) co_return closed;
+  const broker::PreviousRun previous = previous_run();
+  const auto begin = [this, previous](auto done) {
+    member_->join(listeners_->advertised(*configs_->current()), previous, std::move(done));
+  };
+  auto joining = zookeeper_->ask<void>("registration", begin, member_->join_wait_max());
+  Started joined = co_await joining;
+  if (!joined) co_return joined;
+  zookeeper_->claim_session_file();
+  co_return storage_->write_identity(cluster_id_, id_);
+}
+
+void BrokerServer::Impl::serve() {
+  link_->start_accepting();
+  control_.run_sync([this] {
+    storage_->start_housekeeping(control_);
+    follower_->begin_service();
+  });
+  serving_ = true;
+  // What scripts ask a broker's log for.
+  const log::Logger info("org.apache.kafka.common.utils.AppInfoParser");
+  info.info("Kafka version: 3.4.0 (kz " KZ_VERSION ")");
+  info.info("Kafka startTimeMs: {}", control_.now().wall_ms);
+  if (pages_) {
+    std::vector<net::Reactor*> network;
+    for (const auto& reactor : network_) network.push_back(reactor.get());
+    std::vector<const storage::DiskPool*> pools = storage_->pools();
+    pools.push_back(&*workers_);
+    pages_->attach({*broker_, *member_, *peers_, *link_, std::move(network), control_, std::move(pools), *orders_});
+  }
+  log_.info("started");
+}
+
+Task<Started> BrokerServer::Impl::start_steps() {
+  if (Started done = configure(); !done) co_return done;
+  if (Started done = open_storage(); !done) co_return done;
+  if (Started done = co_await connect_zookeeper(); !done) co_return done;
+  if (Started done = co_await identify(); !done) co_return done;
+  if (Started done = co_await complete_listeners(); !done) co_return done;
+  if (Started done = co_await load(); !done) co_return done;
+  if (Started done = bind(); !done) co_return done;
+  if (Started done = co_await join(); !done) co_return done;
+  serve();
+  co_return Started();
+}
+
+Task<> BrokerServer::Impl::start_all(std::move_only_function<void(Started)> done) {
+  Started started = co_await start_steps();
+  if (!started) log_.error("Fatal error during KafkaServer startup. Prepare to shutdown: {}", started.error());
+  done(std::move(started));
+}
+
+// Nobody is served any more, and nothing is copied or ordered; logs are closed.
+void BrokerServer::Impl::end_service(bool clean) {
+  if (std::exchange(service_ended_, true)) return;
+  if (pages_) pages_->detach();
+  if (link_) {
+    control_.run_sync([this] { follower_.reset(); });
+    link_->close();
+    broker_->resources().stop();
+    workers_->drain();
+    control_.run_sync([this] { host_lookups_.reset(); });  // whose work may be about to ask for the next host
+  }
+  if (member_) {
+    control_.run_sync([this] {
+      member_->stop();
+      storage_->stop_housekeeping();
+    });
+  }
+  if (orders_) orders_->drain();
+  if (peers_) peers_->stop();
+  if (storage_) storage_->stop(clean);
+}
+
+void BrokerServer::Impl::let_go() {
+  if (std::exchange(gone_, true)) return;
+  // The network reactors stop before what their connections refer to goes; the control reactor's objects go on it.
+  link_.reset();
+  for (auto& reactor : network_) {
+    reactor->stop();
+    reactor->join();
+  }
+  if (zookeeper_) {
+    control_.run_sync([this] {
+      member_.reset();
+      if (peers_) peers_->leave_control();
+      own_tokens_.clear();
+      zookeeper_.reset();
+    });
+  }
+  orders_.reset();
+  workers_.reset();
+  control_.stop();
+  control_.join();
+  apis_.reset();
+  peers_.reset();
+  broker_.reset();
+  network_.clear();
+  storage_.reset();
+  pages_.reset();
+}
+
+Task<> BrokerServer::Impl::stop_all(bool clean, std::move_only_function<void()> done) {
+  log_.info("{}", clean ? "shutting down" : "killed");
+  if (pages_) pages_->leave();
+  if (clean && serving_ && loaded_->config.controlled_shutdown_enable) {
+    log_.info("Starting controlled shutdown");
+    peers_->leave();
+    auto leaving = await<bool>(*home_, control_, ms(30000), [this](auto left) {
+      member_->controlled_shutdown([d = std::move(left)]() mutable { d(true); });
+    });
+    co_await leaving;
+  }
+  end_service(clean && logs_read_);  // also where a start fails behind them: the next one has nothing to recover
+  if (zookeeper_) {
+    auto closing = zookeeper_->close(*home_, clean);
+    co_await closing;
+  }
+  let_go();
+  log_.info("shut down completed");
+  done();
+}
+
+BrokerDryRunResult BrokerServer::Impl::dry_run(const BrokerDryRun& input) {
+  dry_run_ = true;
+  BrokerDryRunResult out;
+  const auto passed = [&out](const auto& step) {
+    if (!step && !std::ranges::count(out.errors, step.error())) out.errors.push_back(step.error());
+    return step.has_value();
+  };
+  if (input.running) options_.properties.values.erase("kz.metrics.port");
+  const bool configured = passed(configure());
+  if (!configs_) return out;
+  if (const auto passwords = broker::ConfigPasswords::make(loaded_->config)) {
+    configs_->set_dynamic(false, passwords->open(input.stored_default).config);
+    configs_->set_dynamic(true, passwords->open(input.stored_own).config);
+  }
+  if (configured && passed(check_listeners())) {
+    const auto config = configs_->current();
+    for (const broker::Endpoint& e : config->bind_endpoints) {
+      passed(try_listener(*configs_, options_.jaas, e, input.running));
+    }
+    if (out.errors.empty() && passed(peer_access(peer_login_))) passed(peer_access(control_login_));
+  }
+  if (passed(open_storage())) {
+    const std::string cluster = input.cluster_id == "" ? kNoClusterId : input.cluster_id.value_or("");
+    if (passed(storage_->check_identity(cluster, id_)) && !input.running) passed(storage_->load(*configs_, cores()));
+  }
+  out.configs = std::move(configs_);
+  return out;
+}
+
+BrokerDryRunResult BrokerServer::dry_run(storage::FileSystem& fs, BrokerOptions options, const BrokerDryRun& input) {
+  return Impl(fs, std::move(options)).dry_run(input);
+}
+
+BrokerServer::Impl::~Impl() {
+  task_.reset();  // one that waits holds what belongs to the parts
+  end_service(false);
+  let_go();
+}
+
+BrokerServer::BrokerServer(storage::FileSystem& fs, BrokerOptions options)
+    : impl_(std::make_unique<Impl>(fs, std::move(options))) {}
+BrokerServer::~BrokerServer() {
+  if (waits_) stop();
+}
+void BrokerServer::start(Executor& home, std::move_only_function<void(Started)> done) {
+  impl_->start(home, std::move(done));
+}
+void BrokerServer::stop(Executor& home, End end, std::move_only_function<void()> done) {
+  impl_->stop(home, end, std::move(done));
+}
+BrokerId BrokerServer::id() const { return impl_->id(); }
+std::vector<Listening> BrokerServer::listening() const { return impl_->listening(); }
+broker::Broker* BrokerServer::broker() const { return impl_->broker(); }
+broker::LogDirMoves* BrokerServer::log_dir_moves() const { return impl_->log_dir_moves(); }
+uint16_t BrokerServer::metrics_port() const { return impl_->metrics_port(); }
+
+}  // namespace kz::server

@@ -1,0 +1,138 @@
+#include "cmd/server/kafka/broker_config.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+
+#include "core/text/text.h"
+#include "core/text/trailing_comment.h"
+#include "core/client/zk/zk_client.h"
+#include "core/zk/protocol/path.h"
+
+namespace kz::server {
+namespace {
+
+using broker::ConfigKey;
+using broker::ConfigProblem;
+using broker::ServerProperties;
+
+constexpr const char* kZkConnectKey = "zookeeper.connect";
+
+// Whether a value of this key can contain "#" by design.
+bool is_free_text(const ConfigKey& key) {
+  const bool text = key.type == broker::ConfigType::kString || key.type == broker::ConfigType::kList;
+  return key.sensitive() ||
+         (text && (!key.honoured || key.name == "broker.rack" || key.name == "ssl.principal.mapping.rules" ||
+                   key.name.starts_with("sasl.oauthbearer.")));
+}
+
+bool is_path(const ConfigKey& key) { return key.name.starts_with("log.dir") || key.name.ends_with(".location"); }
+
+// Empty if the value is a valid connect string.
+std::string zk_connect_problem(std::string_view value) {
+  constexpr const char* kForm = " (allowed: host:port[,host:port...][/chroot], ports from 1 to 65535)";
+  if (value.contains("://")) return std::string("a ZooKeeper address has no scheme such as http://") + kForm;
+  const auto parsed = client::parse_zk_connect(value);
+  if (!parsed) return parsed.error().what + std::string(kForm);
+  for (const auto& server : parsed->hosts) {
+    if (server.host.find_first_of(" \t;") != std::string::npos)
+      return std::string("servers are separated by commas") + kForm;
+  }
+  if (parsed->chroot.empty()) return {};
+  if (const std::string_view why = zk::path_problem(parsed->chroot); !why.empty()) {
+    return fmt::format("invalid chroot: {}{}", why, kForm);
+  }
+  return {};
+}
+
+// Works on a copy of the configuration. Each bad line is repaired or dropped there, so that the next one is found.
+class ConfigValidator {
+ public:
+  ConfigValidator(const ServerProperties& given, storage::FileSystem& fs) : given_(given), repaired_(given), fs_(fs) {}
+
+  std::expected<broker::LoadedConfig, std::vector<ConfigProblem>> run() {
+    for (const auto& [name, value] : given_.values) check_comment(name, value);
+    check_zk_connect();
+    auto loaded = load_dropping_bad_keys();
+    if (problems_.empty()) {
+      loaded->warnings.insert(loaded->warnings.begin(), warnings_.begin(), warnings_.end());
+      return std::move(*loaded);
+    }
+    std::ranges::stable_sort(problems_, {}, [](const ConfigProblem& p) { return std::tie(p.file, p.line); });
+    return std::unexpected(std::move(problems_));
+  }
+
+ private:
+  ConfigProblem problem_at(const std::string& name, std::string_view message) const {
+    ConfigProblem out{"", 0, name, broker::password_key(name) ? "***" : given_.values.at(name), std::string(message)};
+    if (const auto at = given_.origin.find(name); at != given_.origin.end()) std::tie(out.file, out.line) = at->second;
+    return out;
+  }
+
+  void check_comment(const std::string& name, const std::string& value) {
+    const auto comment = find_trailing_comment(value);
+    const ConfigKey* key = broker::find_broker_or_listener_key(name);
+    const bool of_authorizer = name == broker::kSuperUsersKey || name == broker::kAllowWithoutAclsKey;
+    if (!comment || (key == nullptr && !of_authorizer)) return;
+    const bool path = key != nullptr && is_path(*key);
+    ConfigProblem problem = problem_at(name, path ? kTrailingCommentInPathMessage : kTrailingCommentMessage);
+    const auto exists = [this](const std::string& item) { return !find_trailing_comment(item) || fs_.exists(item); };
+    bool legal = name == broker::kSuperUsersKey || (key != nullptr && is_free_text(*key));
+    if (path) legal = std::ranges::all_of(comma_list(value), exists);
+    // The command line and the environment have no comments, so a chroot with "#" can be given there.
+    if (name == kZkConnectKey) legal = problem.line == 0 && zk_connect_problem(trim(value)).empty();
+    if (!legal) {
+      problems_.push_back(std::move(problem));
+      repaired_.values[name] = comment->value;
+    } else if (comment->after_space) {
+      problem.message = path ? "the comment is part of the path, which exists and is used" : kTrailingCommentMessage;
+      warnings_.push_back(problem.to_string());
+    }
+  }
+
+  void check_zk_connect() {
+    const auto connect = repaired_.values.find(kZkConnectKey);
+    if (connect == repaired_.values.end() || trim(connect->second).empty()) return;  // load_config reports it
+    const std::string why = zk_connect_problem(trim(connect->second));
+    if (!why.empty()) problems_.push_back(problem_at(kZkConnectKey, why));
+  }
+
+  // Null only if problems_ is not empty.
+  std::optional<broker::LoadedConfig> load_dropping_bad_keys() {
+    std::vector<std::string> dropped;
+    for (;;) {
+      auto loaded = broker::load_config(repaired_);
+      if (loaded) return std::move(*loaded);
+      const ConfigProblem& problem = loaded.error();
+      // A conflict with the default of a dropped key is not the user's mistake.
+      const bool consequence =
+          !problem.message.starts_with("Invalid value") &&
+          std::ranges::any_of(dropped, [&](const auto& key) { return problem.message.contains(key); });
+      if (!consequence) problems_.push_back(problem);
+      if (repaired_.values.erase(problem.key) == 0) return std::nullopt;
+      dropped.push_back(problem.key);
+    }
+  }
+
+  const ServerProperties& given_;
+  ServerProperties repaired_;
+  storage::FileSystem& fs_;
+  std::vector<ConfigProblem> problems_;
+  std::vector<std::string> warnings_;
+};
+
+}  // namespace
+
+std::expected<broker::LoadedConfig, std::vector<ConfigProblem>> validate_broker_config(
+    const ServerProperties& properties, storage::FileSystem& fs) {
+  return ConfigValidator(properties, fs).run();
+}
+
+std::string config_problems_text(const std::vector<ConfigProblem>& problems) {
+  std::string out;
+  for (const ConfigProblem& problem : problems) out += (out.empty() ? "" : "\n") + problem.to_string();
+  return out;
+}
+
+}  // namespace kz::server

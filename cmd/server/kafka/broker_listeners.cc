@@ -1,0 +1,263 @@
+#include "cmd/server/kafka/broker_listeners.h"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cctype>
+
+#include "cmd/environment/issuer_keys.h"
+#include "core/base/error_text.h"
+#include "core/broker/security/listener_security.h"
+#include "net/socket.h"
+#include "net/tls/tls_self_check.h"
+#include "storage/fs.h"
+
+namespace kz::server {
+namespace {
+
+// What Java's getCanonicalHostName gives on a machine whose name resolves to itself.
+std::string host_name() {
+  char name[256] = "";
+  return ::gethostname(name, sizeof name - 1) == 0 && name[0] != 0 ? name : "localhost";
+}
+
+// Whoever looks into server.properties does not find listeners that were set while the broker ran. Empty: none were.
+std::string stored_listeners_remedy(broker::Broker& self, const broker::KafkaConfig& config) {
+  broker::ConfigMap stored;
+  for (const broker::ConfigEntry& entry : self.configs().describe_broker()) {
+    if (entry.source == broker::ConfigSource::kDynamicBrokerConfig) stored[entry.name] = entry.value.value_or("");
+  }
+  if (!stored.contains("listeners")) return {};
+  return fmt::format(
+      " listeners={0} comes from ZooKeeper (/config/brokers/{1}) and overrides the properties file. To take it back: "
+      "kz configs --zookeeper {2} --alter --entity-type brokers --entity-name {1} --delete-config listeners{3}",
+      stored["listeners"], self.id(), config.zookeeper_connect.value_or(""),
+      stored.contains("advertised.listeners") ? ",advertised.listeners" : "");
+}
+
+// When the files with keys were written, as text to compare.
+std::string store_times(const std::optional<tls::Settings>& settings,
+                        const std::optional<broker::TokenIssuer>& issuer) {
+  std::vector<std::string> files;
+  if (settings) files = {settings->key_store.location, settings->trust_store.location};
+  if (issuer) files.push_back(file_of_url(issuer->keys_url).value_or(""));
+  std::string out;
+  for (const std::string& file : files) {
+    struct stat info{};
+    if (file.empty() || ::stat(file.c_str(), &info) != 0) continue;
+    out += fmt::format("{}.{} {} ", info.st_mtim.tv_sec, info.st_mtim.tv_nsec, info.st_ino);
+  }
+  return out;
+}
+
+std::string shown(const std::string& host) { return host.empty() ? "0.0.0.0" : host; }
+
+const broker::Endpoint* listener_in(const std::vector<broker::Endpoint>& all, const std::string& listener) {
+  const auto at = std::ranges::find(all, listener, &broker::Endpoint::listener);
+  return at == all.end() ? nullptr : &*at;
+}
+
+bool between_brokers(const broker::BrokerConfigs& configs, const broker::Endpoint& endpoint) {
+  const auto config = configs.current();
+  return endpoint.listener == config->inter_broker_listener || endpoint.listener == config->control_listener;
+}
+
+std::string cuts_off(const broker::Endpoint& endpoint, const std::string& why, const char* remedy) {
+  return fmt::format("listener {}: with these ssl.* settings brokers would not let each other in: {}. {}",
+                     endpoint.listener, why, remedy);
+}
+
+// Apache Kafka's text, then the remedy.
+std::string bind_failure(const broker::Endpoint& endpoint, const Error& error) {
+  std::string why = error_text(error), remedy;
+  why[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(why[0])));  // as Java's texts begin
+  if (error.code == Errc::kNotFound) {
+    why = "Cannot assign requested address";
+    remedy = fmt::format(
+        " {} is not an address of this machine. In listeners, use one that `ip address` shows or leave the host empty; "
+        "the address for clients belongs in advertised.listeners.",
+        endpoint.host);
+  } else if (error.code == Errc::kResolve) {
+    remedy = " Correct the host in listeners, or add it to DNS or /etc/hosts.";
+  } else if (error.code == Errc::kAddressInUse) {
+    remedy = fmt::format(" `ss -ltnp 'sport = :{}'` shows which process has the port.", endpoint.port);
+  }
+  return fmt::format("Socket server failed to bind to {}:{}: {}.{}", shown(endpoint.host), endpoint.port, why, remedy);
+}
+
+struct LoadedListener {
+  broker::ListenerSecurity clients;
+  net::TlsUse tls;
+  std::shared_ptr<const sasl::KeySet> issuer_keys;  // null: they are in no file
+  std::string store_times;
+};
+
+std::expected<LoadedListener, std::string> load_listener(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                                                         const broker::Endpoint& endpoint) {
+  LoadedListener out;
+  KZ_TRY(out.clients, broker::listener_security(configs, jaas, endpoint));
+  KZ_TRY(const auto settings, broker::listener_tls(configs, endpoint));
+  const auto& issuer = out.clients.issuer;
+  out.store_times = store_times(settings, issuer);
+  if (settings) {
+    auto context = net::TlsContext::make(*settings, net::TlsSide::kServer);
+    if (!context) return std::unexpected("listener " + endpoint.listener + ": " + context.error());
+    out.tls.context = std::move(*context);
+  }
+  if (settings && between_brokers(configs, endpoint)) {
+    if (const auto tried = net::try_handshake(*settings, *settings); !tried) {
+      return std::unexpected(cuts_off(endpoint, tried.error(),
+                                      "The key store needs a valid certificate of an authority in the trust store"));
+    }
+  }
+  if (const auto file = issuer ? file_of_url(issuer->keys_url) : std::nullopt) {
+    const auto text = storage::posix_fs().read_file(*file);
+    auto keys = text ? sasl::KeySet::parse(*text) : std::unexpected(error_text(text.error()));
+    if (!keys) {
+      return std::unexpected(fmt::format("sasl.oauthbearer.jwks.endpoint.url={}: {}", issuer->keys_url, keys.error()));
+    }
+    out.issuer_keys = std::make_shared<const sasl::KeySet>(std::move(*keys));
+  }
+  return out;
+}
+
+}  // namespace
+
+std::expected<void, std::string> try_listener(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                                              const broker::Endpoint& endpoint, bool port_may_be_in_use) {
+  KZ_CHECK(load_listener(configs, jaas, endpoint));
+  const auto fd = net::listen_socket(endpoint.host, static_cast<uint16_t>(endpoint.port), 1, -1);
+  if (fd) ::close(*fd);
+  if (fd || (port_may_be_in_use && fd.error().code == Errc::kAddressInUse)) return {};
+  return std::unexpected(bind_failure(endpoint, fd.error()));
+}
+
+std::string unusable_store(const broker::BrokerConfigs& now, const broker::BrokerConfigs& wanted,
+                           const zk::JaasFile& jaas, const broker::Endpoint& endpoint) {
+  if (const auto loaded = load_listener(wanted, jaas, endpoint); !loaded) return loaded.error();
+  if (!between_brokers(wanted, endpoint)) return {};
+  const auto before = broker::listener_tls(now, endpoint).value_or(std::nullopt);
+  const auto after = broker::listener_tls(wanted, endpoint).value_or(std::nullopt);
+  // What does not work any more is in nobody's way.
+  if (!before || !after || !net::try_handshake(*before, *before)) return {};
+  auto tried = net::try_handshake(*before, *after);
+  if (tried) tried = net::try_handshake(*after, *before);
+  if (tried) return {};
+  return cuts_off(endpoint, tried.error(), "Add the new authority to the trust stores first, then change the keys");
+}
+
+std::expected<net::TlsUse, std::string> BrokerListeners::secure(const broker::Endpoint& endpoint) {
+  broker::Security& security = broker_.security();
+  KZ_TRY(LoadedListener loaded, load_listener(broker_.configs(), security.jaas, endpoint));
+  if (loaded.issuer_keys) security.credentials().set_issuer_keys(loaded.clients.issuer->keys_url, loaded.issuer_keys);
+  if (loaded.clients.unsecured_tokens) {
+    log_.warn(
+        "Listener {} accepts unsecured OAUTHBEARER tokens: any client can log in as any user. For production, set "
+        "sasl.oauthbearer.jwks.endpoint.url",
+        endpoint.listener);
+  }
+  store_times_[endpoint.listener] = loaded.store_times;
+  security.set_listener(endpoint.listener, std::move(loaded.clients));
+  return std::move(loaded.tls);
+}
+
+void BrokerListeners::secure_again(const broker::Endpoint& endpoint) {
+  if (endpoint.security_protocol == "PLAINTEXT") return;
+  auto tls = secure(endpoint);
+  if (tls) {
+    link_.set_tls(endpoint.listener, std::move(*tls));
+  } else {
+    log_.error("{}; what held before goes on", tls.error());
+  }
+}
+
+bool BrokerListeners::look_at_certificates() {
+  bool renewed = false;
+  for (const broker::Endpoint& endpoint : std::vector(wanted_)) {
+    const auto settings = broker::listener_tls(broker_.configs(), endpoint);
+    const auto clients = broker_.security().listener(endpoint.listener);
+    if (!settings || !clients || store_times(*settings, clients->issuer) == store_times_[endpoint.listener]) continue;
+    log_.info("Listener {} reads its key and trust stores again", endpoint.listener);
+    secure_again(endpoint);
+    renewed = true;
+  }
+  return renewed;
+}
+
+std::expected<void, std::string> BrokerListeners::bind(const broker::Endpoint& endpoint,
+                                                       const broker::KafkaConfig& config) {
+  auto tls = secure(endpoint);
+  if (!tls) return std::unexpected(std::move(tls.error()));
+  net::KafkaListenOptions listen;
+  listen.name = endpoint.listener;
+  listen.protocol = endpoint.security_protocol;
+  listen.tls = std::move(*tls);
+  listen.host = endpoint.host;
+  listen.port = static_cast<uint16_t>(endpoint.port);
+  listen.frame_max = static_cast<size_t>(config.socket_request_max_bytes);
+  // Kafka's default for the buffers, 100 KiB, switches the kernel's own tuning off, and with its default backlog of 50
+  // clients that come together wait for seconds; only a value that was asked for does so here.
+  const auto given = [this](const char* key, int32_t value) { return file_.contains(key) ? value : -1; };
+  listen.send_buffer_bytes = given("socket.send.buffer.bytes", config.socket_send_buffer_bytes);
+  listen.receive_buffer_bytes = given("socket.receive.buffer.bytes", config.socket_receive_buffer_bytes);
+  listen.backlog = given("socket.listen.backlog.size", config.socket_listen_backlog_size);
+  listen.idle_ms = config.connections_max_idle_ms;
+  listen.process_bytes_max = config.queued_max_request_bytes > 0 ? config.queued_max_request_bytes : memory_.frames;
+  listen.retained_bytes_max = memory_.retained;
+  listen.unauthenticated_bytes_max = memory_.unauthenticated;
+  const auto port = link_.bind(listen);
+  if (!port) return std::unexpected(bind_failure(endpoint, port.error()));
+  wanted_.push_back(endpoint);
+  bound_.with([&](auto& bound) { bound.push_back({endpoint.listener, endpoint.host, *port}); });
+  log::Logger("kafka.network.DataPlaneAcceptor")
+      .info("Awaiting socket connections on {}:{}.", shown(endpoint.host), *port);
+  return {};
+}
+
+std::expected<void, std::string> BrokerListeners::open(const broker::KafkaConfig& config) {
+  for (const broker::Endpoint& endpoint : config.bind_endpoints) {
+    if (auto bound = bind(endpoint, config); !bound)
+      return std::unexpected(bound.error() + stored_listeners_remedy(broker_, config));
+  }
+  return {};
+}
+
+void BrokerListeners::follow(const broker::KafkaConfig& config) {
+  const std::vector<broker::Endpoint> before = wanted_;
+  for (const broker::Endpoint& old : before) {
+    const broker::Endpoint* now = listener_in(config.bind_endpoints, old.listener);
+    if (now && *now == old) {
+      secure_again(old);
+      continue;
+    }
+    log_.info("Closing listener {} on {}:{}", old.listener, shown(old.host), old.port);
+    // Who came in without a login does not stay where one is asked for now.
+    link_.unbind(old.listener, now != nullptr && now->security_protocol == old.security_protocol);
+    std::erase(wanted_, old);
+    bound_.with([&](auto& bound) { std::erase_if(bound, [&](const auto& b) { return b.name == old.listener; }); });
+  }
+  for (const broker::Endpoint& endpoint : config.bind_endpoints) {
+    if (listener_in(wanted_, endpoint.listener)) continue;
+    const auto bound = bind(endpoint, config);
+    if (bound) continue;
+    log_.error("{}", bound.error());
+    const broker::Endpoint* old = listener_in(before, endpoint.listener);
+    if (old && !bind(*old, config)) log_.error("Listener {} is closed", endpoint.listener);
+  }
+}
+
+std::vector<broker::Endpoint> BrokerListeners::advertised(const broker::KafkaConfig& config) const {
+  std::vector<broker::Endpoint> out = config.advertised;
+  const std::vector<Listening> bound = listening();
+  for (broker::Endpoint& endpoint : out) {
+    for (const Listening& l : bound) {
+      if (l.name == endpoint.listener && endpoint.port == 0) endpoint.port = l.port;
+    }
+    if (endpoint.host.empty()) endpoint.host = host_name();
+  }
+  return out;
+}
+
+}  // namespace kz::server

@@ -1,0 +1,310 @@
+#include "cmd/server/kafka/broker_peers.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "cmd/process/random_bytes.h"
+#include "core/broker/controller/remote_channel.h"
+#include "core/broker/replica/isr_in_zookeeper.h"
+#include "core/client/sasl_login.h"
+#include "core/kafka/message/controlled_shutdown.h"
+#include "core/kafka/message/list_offsets.h"
+#include "storage/bounds.h"
+
+namespace kz::server {
+
+namespace {
+broker::ReplicationConfig replication_config(broker::Broker& broker) {
+  const broker::KafkaConfig& config = broker.config();
+  broker::ReplicationConfig out;
+  out.fetcher.self = broker.id();
+  out.fetcher.quota = &broker.replicas().follower_quota();
+  out.fetcher.lost_leaders = &broker.replicas().lost_leaders();
+  out.fetcher.wait_max_ms = config.replica_fetch_wait_max_ms;
+  out.fetcher.min_bytes = config.replica_fetch_min_bytes;
+  out.fetcher.response_max_bytes = config.replica_fetch_response_max_bytes;
+  out.fetcher.partition_max_bytes = config.replica_fetch_max_bytes;
+  out.fetcher.request_timeout_ms = config.replica_socket_timeout_ms;
+  out.fetcher.backoff = ms(config.replica_fetch_backoff_ms);
+  // ReplicaFetcherThread.scala: what brokers of that release read.
+  out.fetcher.fetch_version_max = config.protocol_version >= 301 ? 13 : 12;
+  out.fetcher.offsets_version_max = config.protocol_version >= 300 ? 7 : config.protocol_version >= 208 ? 6 : 5;
+  out.fetchers = std::max(config.num_replica_fetchers, 1);
+  out.listener = config.inter_broker_listener;
+  return out;
+}
+
+broker::LogDirMovesConfig moves_config(const broker::KafkaConfig& config) {
+  broker::LogDirMovesConfig out;
+  out.threads =
+      std::max(config.num_replica_alter_log_dirs_threads.value_or(static_cast<int32_t>(config.data_dirs.size())), 1);
+  out.threads = at_most(storage::kDiskThreadsMax, "num.replica.alter.log.dirs.threads", out.threads);
+  out.round_bytes = config.replica_fetch_max_bytes;
+  out.backoff = ms(config.replica_fetch_backoff_ms);
+  return out;
+}
+}  // namespace
+
+std::expected<PeerAccess, std::string> PeerAccess::make(const broker::PeerLogin& login, TokenSource token) {
+  PeerAccess out;
+  if (login.tls) {
+    auto context = net::TlsContext::make(*login.tls, net::TlsSide::kClient);
+    if (!context) return std::unexpected("towards other brokers: " + context.error());
+    out.tls.context = std::move(*context);
+  }
+  if (!login.mechanism.empty()) {
+    out.login = client::sasl_login({login.mechanism, login.login, std::move(token)}, random_bytes);
+  }
+  return out;
+}
+
+net::ConnectorOptions BrokerPeers::connector_options(const PeerAccess& access) const {
+  net::ConnectorOptions out;
+  out.connect_timeout = ms(broker_.config().socket_connection_setup_timeout_ms);
+  out.connect_timeout_max = ms(broker_.config().socket_connection_setup_timeout_max_ms);
+  out.tls = access.tls;
+  return out;
+}
+
+client::ConnectionsConfig BrokerPeers::connections_config(const char* what, const PeerAccess& access) const {
+  client::ConnectionsConfig out;
+  out.client_id = std::to_string(broker_.id());
+  out.log_prefix = "Broker id=" + out.client_id + ", " + what;
+  out.request_timeout_ms = broker_.config().controller_socket_timeout_ms;
+  out.login = access.login;
+  return out;
+}
+
+BrokerPeers::BrokerPeers(broker::Broker& broker, broker::ZkPort& zk, net::Reactor& control, Rng& control_rng,
+                         uint64_t seed, PeerAccess access, PeerAccess control_access)
+    : access_(std::move(access)),
+      control_access_(std::move(control_access)),
+      broker_(broker),
+      zk_(zk),
+      control_(control),
+      control_rng_(control_rng),
+      reactor_("replication"),
+      rng_(seed) {
+  const broker::KafkaConfig& config = broker_.config();
+  control_connector_ = std::make_unique<net::TcpConnector>(control_, connector_options(control_access_));
+  control_link_ = std::make_unique<broker::ControllerLink>(connections_config("to the controller", control_access_),
+                                                           config.control_listener, broker_.replicas(),
+                                                           *control_connector_, control_, control_rng_);
+}
+
+BrokerPeers::~BrokerPeers() { stop(); }
+
+broker::ClusterMember::Host BrokerPeers::host() {
+  broker::ClusterMember::Host out;
+  out.channels = [this](const broker::BrokerNode& node) -> std::unique_ptr<broker::BrokerChannel> {
+    const broker::KafkaConfig& config = broker_.config();
+    const broker::Endpoint* endpoint = broker::find_endpoint(node.endpoints, config.control_listener);
+    if (endpoint == nullptr) {
+      log::Logger("kafka.controller.ControllerChannelManager", fmt::format("Controller id={}", broker_.id()))
+          .error("{}", broker::missing_listener(node.id, config.control_listener, "it is told of no partition"));
+      return nullptr;
+    }
+    broker::RemoteChannel::Config channel;
+    channel.controller_id = broker_.id();
+    channel.protocol_version = config.protocol_version;
+    channel.request_timeout_ms = config.controller_socket_timeout_ms;
+    channel.login = control_access_.login;
+    return std::make_unique<broker::RemoteChannel>(
+        channel, node.id, client::HostPort{endpoint->host, static_cast<uint16_t>(endpoint->port)}, *control_connector_,
+        control_, control_rng_);
+  };
+  out.on_roles = [this](std::vector<TopicPartition> partitions) {
+    if (!replication_) return;
+    log_dir_moves_->look_at(partitions);
+    replication_->roles_changed(std::move(partitions));
+  };
+  out.on_metadata = [this] {
+    if (!replication_) return;
+    replication_->metadata_changed();
+    reactor_.post([this, image = broker_.image()] {
+      if (version_check_) version_check_->on_metadata(*image);
+    });
+  };
+  out.ask_to_leave = [this](int64_t epoch, broker::Controller::ShutdownDone done) {
+    ask_to_leave(epoch, std::move(done));
+  };
+  out.ask_for_markers = [this](BrokerId id, kafka::WriteTxnMarkersRequest request,
+                               broker::MarkerSender::Answer answer) {
+    ask_for_markers(id, std::move(request), std::move(answer));
+  };
+  return out;
+}
+
+void BrokerPeers::start(broker::ClusterMember& member) {
+  member_ = &member;
+  const broker::KafkaConfig& config = broker_.config();
+  reactor_.start_thread();
+  running_ = true;
+  reactor_.run_sync([&] {
+    net::ConnectorOptions options = connector_options(access_);
+    // Kafka's default would switch the kernel's own tuning off.
+    if (broker_.configs().value("replica.socket.receive.buffer.bytes")) {
+      options.receive_buffer_bytes = config.replica_socket_receive_buffer_bytes;
+    }
+    connector_ = std::make_unique<net::TcpConnector>(reactor_, std::move(options));
+    to_controller_ = std::make_unique<net::TcpConnector>(reactor_, connector_options(control_access_));
+    link_ = std::make_unique<broker::ControllerLink>(connections_config("AlterPartition", control_access_),
+                                                     config.control_listener, broker_.replicas(), *to_controller_,
+                                                     reactor_, rng_);
+    client::ConnectionsConfig markers = connections_config("WriteTxnMarkers", access_);
+    // The leader answers after request.timeout.ms at the latest, whatever its replicas do.
+    markers.request_timeout_ms = config.request_timeout_ms + 5000;
+    marker_link_ = std::make_unique<broker::PeerLink>(std::move(markers), config.inter_broker_listener,
+                                                      broker_.replicas(), *connector_, reactor_, rng_);
+    version_check_ = std::make_unique<broker::PeerVersionCheck>(broker_.id(), config.inter_broker_listener,
+                                                                connections_config("version check", access_),
+                                                                *connector_, reactor_, rng_);
+    isr_changes_ = std::make_unique<broker::IsrChanges>(
+        broker_.replicas(), reactor_, ms(config.replica_lag_time_max_ms),
+        [this](kafka::AlterPartitionRequest request, broker::IsrChanges::Answer answer) {
+          alter(std::move(request), std::move(answer));
+        });
+    broker::ReplicationConfig replication = replication_config(broker_);
+    replication.connections.login = access_.login;
+    replication_ =
+        std::make_unique<broker::Replication>(std::move(replication), broker_.replicas(), *connector_, reactor_, rng_);
+    const broker::LogDirMovesConfig moves = moves_config(config);
+    log_dir_moves_ = std::make_unique<broker::LogDirMoves>(
+        moves, broker_.replicas(), reactor_, [this, threads = moves.threads](std::move_only_function<void()> job) {
+          if (!movers_) movers_.emplace("log-dirs", static_cast<size_t>(threads));
+          const bool taken = movers_->submit(std::move(job));
+          KZ_ASSERT_MSG(taken, "a move has one job at a time");
+        });
+  });
+}
+
+void BrokerPeers::set_tls(const std::optional<net::TlsUse>& tls, const std::optional<net::TlsUse>& control) {
+  if (control) control_connector_->set_tls(*control);
+  reactor_.post([this, tls, control] {
+    if (connector_ && tls) connector_->set_tls(*tls);
+    if (to_controller_ && control) to_controller_->set_tls(*control);
+  });
+}
+
+void BrokerPeers::follow(const broker::KafkaConfig& config) {
+  replication_->set_fetchers(std::max(config.num_replica_fetchers, 1));
+}
+
+void BrokerPeers::leave() {
+  if (replication_) replication_->leave();
+}
+
+void BrokerPeers::stop() {
+  if (!std::exchange(running_, false)) return;
+  reactor_.run_sync([this] {
+    log_dir_moves_.reset();
+    movers_.reset();
+    replication_.reset();
+    isr_changes_.reset();
+    version_check_.reset();
+    ends_link_.reset();
+    marker_link_.reset();
+    link_.reset();
+    to_controller_.reset();
+    connector_.reset();
+  });
+  reactor_.stop();
+  reactor_.join();
+}
+
+void BrokerPeers::leave_control() {
+  control_link_.reset();
+  control_connector_.reset();
+}
+
+void BrokerPeers::alter(kafka::AlterPartitionRequest request, broker::IsrChanges::Answer answer) {
+  request.broker_epoch = member_->orders().broker_epoch();
+  // 2.7 has version 0 alone; later ones take ids, unless some topic has none.
+  bool ids = broker_.config().protocol_version >= 208;
+  for (const auto& topic : request.topics) ids = ids && !topic.topic_id.is_zero();
+  const int16_t version = ids ? 2 : broker_.config().protocol_version >= 302 ? 1 : 0;
+  const bool by_controller = broker_.config().controller_records_isr;
+  if (by_controller && !member_->controller().active()) {
+    client::SendOptions options;
+    options.max_version = version;
+    link_->send<kafka::AlterPartitionRequest, kafka::AlterPartitionResponse>(std::move(request), options,
+                                                                             std::move(answer));
+    return;
+  }
+  auto back = [this, version, answer = std::move(answer)](kafka::AlterPartitionResponse response) mutable {
+    reactor_.post([answer = std::move(answer), response = std::move(response), version]() mutable {
+      answer(std::move(response), version);
+    });
+  };
+  if (by_controller) return member_->controller().alter_partitions(std::move(request), version, std::move(back));
+  control_.post([&zk = zk_, request = std::move(request), back = std::move(back)]() mutable {
+    broker::record_isr(zk, std::move(request), std::move(back));
+  });
+}
+
+void BrokerPeers::ask_to_leave(int64_t broker_epoch, broker::Controller::ShutdownDone done) {
+  kafka::ControlledShutdownRequest request;
+  request.broker_id = broker_.id();
+  request.broker_epoch = broker_epoch;
+  control_link_->send<kafka::ControlledShutdownRequest, kafka::ControlledShutdownResponse>(
+      request, {}, [done = std::move(done)](Result<kafka::ControlledShutdownResponse> response, int16_t) mutable {
+        if (!response) return done(kafka::ErrorCode::kCoordinatorNotAvailable, {});
+        std::vector<TopicPartition> remaining;
+        for (const auto& p : response->remaining_partitions) remaining.push_back({p.topic_name, p.partition_index});
+        done(response->error_code, std::move(remaining));
+      });
+}
+
+void BrokerPeers::ask_for_markers(BrokerId id, kafka::WriteTxnMarkersRequest request,
+                                  broker::MarkerSender::Answer answer) {
+  reactor_.post([this, id, request = std::move(request), answer = std::move(answer)]() mutable {
+    client::SendOptions options;
+    // TransactionMarkerChannelManager.scala: 2.7 knows the first version alone.
+    options.max_version = broker_.config().protocol_version >= 208 ? 1 : 0;
+    auto back = [this, answer = std::move(answer)](Result<kafka::WriteTxnMarkersResponse> response, int16_t) mutable {
+      control_.post(
+          [answer = std::move(answer), response = std::move(response)]() mutable { answer(std::move(response)); });
+    };
+    if (!marker_link_) return back(fail(Errc::kCancelled, "broker stops"), 0);
+    marker_link_->send<kafka::WriteTxnMarkersRequest, kafka::WriteTxnMarkersResponse>(id, std::move(request), options,
+                                                                                      std::move(back));
+  });
+}
+
+void BrokerPeers::ask_for_ends(BrokerId leader, std::vector<TopicPartition> partitions,
+                               std::move_only_function<void(std::map<TopicPartition, Offset>)> done) {
+  kafka::ListOffsetsRequest request;
+  request.replica_id = -1;
+  for (const TopicPartition& tp : partitions) {
+    if (request.topics.empty() || request.topics.back().name != tp.topic) request.topics.push_back({tp.topic, {}});
+    request.topics.back().partitions.push_back({tp.partition, -1, kafka::ListOffsetsRequest::kLatest, 1});
+  }
+  reactor_.post([this, leader, request = std::move(request), done = std::move(done)]() mutable {
+    auto back = [done = std::move(done)](Result<kafka::ListOffsetsResponse> response, int16_t) mutable {
+      std::map<TopicPartition, Offset> ends;
+      if (response) {
+        for (const auto& topic : response->topics) {
+          for (const auto& p : topic.partitions) {
+            if (p.error_code == kafka::ErrorCode::kNone)
+              ends.emplace(TopicPartition{topic.name, p.partition_index}, p.offset);
+          }
+        }
+      }
+      done(std::move(ends));
+    };
+    if (!connector_) return back(fail(Errc::kCancelled, "broker stops"), 0);
+    if (!ends_link_) {
+      ends_link_ = std::make_unique<broker::PeerLink>(connections_config("ListOffsets", access_),
+                                                      broker_.config().inter_broker_listener, broker_.replicas(),
+                                                      *connector_, reactor_, rng_);
+    }
+    client::SendOptions options;
+    options.min_version = 1;
+    options.timeout_ms = 2000;
+    ends_link_->send<kafka::ListOffsetsRequest, kafka::ListOffsetsResponse>(leader, std::move(request), options,
+                                                                            std::move(back));
+  });
+}
+
+}  // namespace kz::server

@@ -1,0 +1,242 @@
+#include "cmd/server/kafka/broker_storage.h"
+
+#include "cmd/server/kafka/session_file.h"
+#include "cmd/process/wall_clock.h"
+#include "core/base/age_clock.h"
+#include "core/base/error_text.h"
+#include "core/bytes/siphash.h"
+#include "storage/disk_pool.h"
+#include "storage/kafka/cleaner.h"
+#include "storage/kafka/log_manager.h"
+#include "storage/kafka/meta_properties.h"
+
+namespace kz::server {
+namespace {
+
+constexpr Duration kFirstRetention = ms(30000);  // LogManager.InitialTaskDelayMs
+
+storage::CleanerOptions cleaner_options(const broker::KafkaConfig& config) {
+  storage::CleanerOptions options;
+  options.threads = config.log_cleaner_threads;
+  options.dedupe_buffer_bytes = config.log_cleaner_dedupe_buffer_size;
+  options.io_buffer_bytes = config.log_cleaner_io_buffer_size;
+  options.io_buffer_load_factor = config.log_cleaner_io_buffer_load_factor;
+  options.io_bytes_per_second_max = config.log_cleaner_io_max_bytes_per_second;
+  return options;
+}
+
+}  // namespace
+
+class BrokerStorage::Impl {
+ public:
+  Impl(storage::FileSystem& fs, const broker::KafkaConfig& config, uint64_t seed,
+       std::function<void(const std::string&)> on_fatal)
+      : fs_(fs), config_(config), on_fatal_(std::move(on_fatal)), logs_(fs, options_of(config, seed)) {
+    logs_.on_directory_failed = [this](const std::string& directory, const std::string& why) {
+      directory_failed(directory, why);
+    };
+    if (config.log_cleaner_enable)
+      cleaner_ = std::make_shared<storage::LogCleaner>(fs, logs_, cleaner_options(config), seed);
+  }
+
+  std::expected<void, std::string> load(const broker::BrokerConfigs& configs, unsigned cores) {
+    const auto config = configs.current();
+    follow(*config);  // loading forgets the producers that have expired
+    storage::LogThreads threads{.cores = cores};
+    if (configs.value("num.recovery.threads.per.data.dir"))
+      threads.recovery = config->num_recovery_threads_per_data_dir;
+    // kz's requests do their appends themselves; what num.io.threads leaves to do is syncing files, and more than a few
+    // threads do not make a disk faster.
+    threads.sync = std::clamp(config->num_io_threads / static_cast<int>(config->data_dirs.size()), 1, 4);
+    auto loaded = logs_.load(threads);
+    if (loaded && cleaner_) cleaner_->load();
+    return loaded;
+  }
+
+  void follow(const broker::KafkaConfig& config) {
+    logs_.set_producer_expiration(config.producer_id_expiration_ms);
+    if (!cleaner_) return;
+    cleaner_->set_options(cleaner_options(config));
+    if (cleaner_backoff_ms_.exchange(config.log_cleaner_backoff_ms) == config.log_cleaner_backoff_ms || !alive_) return;
+    executor_->cancel(cleaner_timer_);  // the pause that has begun may be a day
+    clean_again();
+  }
+
+  std::vector<std::string> online() const {
+    std::vector<std::string> dirs;
+    for (const auto& d : logs_.directories()) {
+      if (!d.offline) dirs.push_back(d.path);
+    }
+    return dirs;
+  }
+
+  // A task that repeats: armed on the executor, run on the disk thread, one at a time.
+  void every(int64_t first_ms, int64_t period_ms, std::function<void(Now)> task) {
+    if (period_ms <= 0 || ms(period_ms) == ms(INT64_MAX)) return;  // never, not even for a first time
+    executor_->after(
+        ms(first_ms), [this, period_ms, task = std::move(task), alive = std::weak_ptr<int>(alive_)]() mutable {
+          if (alive.expired()) return;
+          // A queue that is full means that the disk is far behind: the next turn will do.
+          [[maybe_unused]] const bool taken = housekeeping_->submit([task, now = executor_->now()] { task(now); });
+          every(period_ms, period_ms, std::move(task));
+        });
+  }
+
+  // Like every(), but the pause may change.
+  void clean_again() {
+    constexpr int64_t kPauseMin = 10;
+    const int64_t pause_ms = std::max(cleaner_backoff_ms_.load(), kPauseMin);
+    cleaner_timer_ = executor_->after(ms(pause_ms), [this, alive = std::weak_ptr<int>(alive_)] {
+      if (alive.expired()) return;
+      [[maybe_unused]] const bool taken = housekeeping_->submit([this] { cleaner_->turn(); });
+      clean_again();
+    });
+  }
+
+  void start(Executor& executor) {
+    executor_ = &executor;
+    ages_.read(executor.now());
+    housekeeping_.emplace("housekeeping", 1, 64);
+    alive_ = std::make_shared<int>(0);
+    const auto retention = [this](Now now) { logs_.enforce_retention(reckoned(now)); };
+    every(kFirstRetention / ms(1), config_.log_retention_check_interval_ms, retention);
+    const auto flush = [this](Now now) { logs_.flush_dirty(now); };
+    every(kFirstRetention / ms(1), config_.log_flush_scheduler_interval_ms, flush);
+    const auto checkpoint = [this](int64_t period_ms, storage::CheckpointKind kind) {
+      every(period_ms, period_ms, [this, kind](Now) { logs_.write_checkpoints(kind); });
+    };
+    checkpoint(config_.replica_high_watermark_checkpoint_interval_ms, storage::CheckpointKind::kHighWatermarks);
+    checkpoint(config_.log_flush_offset_checkpoint_interval_ms, storage::CheckpointKind::kRecoveryPoints);
+    checkpoint(config_.log_flush_start_offset_checkpoint_interval_ms, storage::CheckpointKind::kLogStarts);
+    const auto expiry = [this](Now now) { logs_.remove_expired_producers(reckoned(now)); };
+    every(config_.producer_id_expiration_check_interval_ms, config_.producer_id_expiration_check_interval_ms, expiry);
+    // Between retention checks: files whose deletion is due, and whether the clock can be believed.
+    const auto removal = [this](Now now) {
+      reckoned(now);
+      logs_.remove_due(now.wall_ms);
+    };
+    every(kFirstRetention / ms(1), kFirstRetention / ms(1), removal);
+    if (cleaner_) clean_again();
+  }
+
+  void stop_timers() { alive_.reset(); }
+
+  void stop(bool clean) {
+    housekeeping_.reset();
+    if (cleaner_) cleaner_->stop();
+    if (clean)
+      logs_.shutdown();
+    else
+      logs_.drain();
+  }
+
+  storage::FileSystem& fs_;
+  const broker::KafkaConfig config_;
+  std::function<void(const std::string&)> on_fatal_;
+  log::Logger log_{"kafka.server.KafkaServer"};
+  storage::LogManager logs_;
+  std::shared_ptr<storage::LogCleaner> cleaner_;  // null: log.cleaner.enable=false
+
+ private:
+  static storage::LogManagerOptions options_of(const broker::KafkaConfig& config, uint64_t seed) {
+    storage::LogManagerOptions options;
+    // Absolute, as clients name them when they move replicas.
+    for (const std::string& dir : config.data_dirs) options.dirs.push_back(storage::absolute_path(dir));
+    options.defaults = broker::effective_log_config(config, {});
+    options.producer_expiration_ms = config.producer_id_expiration_ms;
+    // Names can be seen; the cleaner's secrets come from the same seed and must not be found by them.
+    options.seed = siphash({seed, 0}, {}).first;
+    return options;
+  }
+
+  void directory_failed(const std::string& directory, const std::string& why) {
+    log_.error("Log directory {} failed: {}", directory, why);
+    if (!online().empty() || !on_fatal_) return;
+    const std::string end = fmt::format(
+        "Shutdown broker because all log dirs in {} have failed: {}. Make room there or repair the disk, then start "
+        "this broker again",
+        directory, why);
+    log_.error("{}", end);
+    on_fatal_(end);
+  }
+
+  // By which ages are compared. On the disk thread.
+  Now reckoned(Now now) {
+    const AgeClock::Reading read = ages_.read(now);
+    const int64_t seconds = read.jumped_ms / 1000;
+    if (seconds > 0) {
+      log_.warn(
+          "This machine's clock has jumped forward by {} s, or the machine slept. What is too old only by that is "
+          "deleted in an hour: if the clock is wrong, correct it before (timedatectl shows it)",
+          seconds);
+    } else if (seconds < 0) {
+      log_.warn(
+          "This machine's clock has jumped back by {} s: new records are stamped older than those before them. If the "
+          "clock is wrong, correct it (timedatectl shows it)",
+          -seconds);
+    }
+    return read.now;
+  }
+
+  Executor* executor_ = nullptr;
+  TimerId cleaner_timer_ = 0;
+  AgeClock ages_;  // disk thread
+  std::optional<storage::DiskPool> housekeeping_;
+  std::shared_ptr<int> alive_;
+  std::atomic<int64_t> cleaner_backoff_ms_{config_.log_cleaner_backoff_ms};
+};
+
+std::expected<std::unique_ptr<BrokerStorage>, std::string> BrokerStorage::open(
+    storage::FileSystem& fs, const broker::KafkaConfig& config, uint64_t seed,
+    std::function<void(const std::string&)> on_fatal) {
+  auto impl = std::make_unique<Impl>(fs, config, seed, std::move(on_fatal));
+  if (auto opened = impl->logs_.open(); !opened) return std::unexpected(opened.error());
+  return std::unique_ptr<BrokerStorage>(new BrokerStorage(std::move(impl)));
+}
+
+BrokerStorage::BrokerStorage(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+BrokerStorage::~BrokerStorage() = default;
+
+LogStore& BrokerStorage::logs() { return impl_->logs_; }
+std::vector<const storage::DiskPool*> BrokerStorage::pools() const { return impl_->logs_.pools(); }
+std::string BrokerStorage::session_file() const { return impl_->config_.data_dirs.front() + "/" + kSessionFile; }
+std::string BrokerStorage::lock_identity() const { return impl_->logs_.lock_identity(); }
+bool BrokerStorage::has_new_directory() const {
+  return std::ranges::any_of(impl_->online(), [this](const std::string& dir) {
+    return !impl_->fs_.exists(dir + "/" + storage::kMetaPropertiesName);
+  });
+}
+bool BrokerStorage::was_clean() const { return impl_->logs_.was_clean(); }
+const std::set<TopicPartition>& BrokerStorage::vanished_logs() const { return impl_->logs_.vanished(); }
+
+std::expected<BrokerId, std::string> BrokerStorage::check_identity(const std::string& cluster_id, BrokerId configured) {
+  const auto stored = storage::read_meta_properties(impl_->fs_, impl_->online());
+  if (!stored) return std::unexpected(stored.error());
+  std::string files;
+  for (const std::string& dir : impl_->online()) {
+    const std::string path = dir + "/" + storage::kMetaPropertiesName;
+    if (impl_->fs_.exists(path)) files += (files.empty() ? "" : ", ") + path;
+  }
+  if (auto fits = storage::check_meta_properties(*stored, configured, cluster_id, files); !fits) {
+    return std::unexpected(fits.error());
+  }
+  return stored->broker_id.value_or(-1);
+}
+
+std::expected<void, std::string> BrokerStorage::write_identity(const std::string& cluster_id, BrokerId id) {
+  const storage::MetaProperties meta{id, cluster_id};
+  if (auto wrote = storage::write_meta_properties(impl_->fs_, impl_->online(), meta, wall_ms()); !wrote) {
+    return std::unexpected(std::string("meta.properties cannot be written: ") + error_text(wrote.error()));
+  }
+  return {};
+}
+
+std::expected<void, std::string> BrokerStorage::load(const broker::BrokerConfigs& configs, unsigned cores) {
+  return impl_->load(configs, cores);
+}
+void BrokerStorage::follow(const broker::KafkaConfig& config) { impl_->follow(config); }
+void BrokerStorage::start_housekeeping(Executor& executor) { impl_->start(executor); }
+void BrokerStorage::stop_housekeeping() { impl_->stop_timers(); }
+void BrokerStorage::stop(bool clean) { impl_->stop(clean); }
+
+}  // namespace kz::server

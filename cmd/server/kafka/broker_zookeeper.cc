@@ -1,0 +1,93 @@
+#include "cmd/server/kafka/broker_zookeeper.h"
+
+#include "core/base/error_text.h"
+
+namespace kz::server {
+namespace {
+
+net::ConnectorOptions connector_options(const net::TlsUse& tls) {
+  net::ConnectorOptions out;
+  out.tls = tls;
+  return out;
+}
+
+}  // namespace
+
+broker::ZkClientPort::Config zookeeper_of(const broker::KafkaConfig& config, const BrokerOptions& options) {
+  broker::ZkClientPort::Config zk;
+  zk.connect = config.zookeeper_connect.value_or("");
+  zk.session_timeout_ms = config.zookeeper_session_timeout_ms;
+  zk.connection_timeout_ms = config.zookeeper_connect_timeout_ms;
+  zk.set_acl = config.zookeeper_set_acl;
+  zk.sasl = options.zookeeper_login;
+  if (options.zookeeper_frame_max) zk.frame_max = *options.zookeeper_frame_max;
+  return zk;
+}
+
+BrokerZooKeeper::BrokerZooKeeper(storage::FileSystem& fs, const BrokerOptions& options,
+                                 const broker::KafkaConfig& config, std::string session_file, std::string lock,
+                                 Executor& home, net::Reactor& control, Rng& control_rng)
+    : fs_(fs),
+      options_(options),
+      session_file_(std::move(session_file)),
+      lock_(std::move(lock)),
+      predecessor_(read_session(fs, session_file_)),
+      home_(home),
+      control_(control),
+      connector_(control, connector_options(options.zookeeper_tls)),
+      port_(zookeeper_of(config, options), connector_, control, control_rng,
+            [this](const broker::ZkClientPort::SavedSession& session) { on_session(session); }) {}
+
+Task<std::expected<void, std::string>> BrokerZooKeeper::connect() {
+  const auto start = [this](auto done) { port_.start(std::move(done)); };
+  auto connecting = ask<void>("connect", start);
+  std::expected<void, std::string> connected = co_await connecting;
+  co_return connected;
+}
+
+Task<std::expected<void, std::string>> BrokerZooKeeper::take_over() {
+  if (!predecessor_) co_return std::expected<void, std::string>();
+  if (!predecessor_died_here()) {
+    log_.info("Not closing ZooKeeper session 0x{:x}: {} was written before the last boot, or is a copy",
+              static_cast<uint64_t>(predecessor_->session.id), session_file_);
+    co_return std::expected<void, std::string>();
+  }
+  const auto begin = [this](auto done) { port_.take_over(predecessor_->session, [done] { done({}); }); };
+  auto closing = ask<void>("closing the previous session", begin);
+  std::expected<void, std::string> closed = co_await closing;
+  co_return closed;
+}
+
+void BrokerZooKeeper::claim_session_file() {
+  control_.run_sync([this] {
+    owns_session_file_ = true;
+    save_session();
+  });
+}
+
+Task<> BrokerZooKeeper::close(Executor& home, bool forget) {
+  auto closing = await<bool>(home, control_, ms(5000),
+                             [this](auto closed) { port_.close([d = std::move(closed)]() mutable { d(true); }); });
+  const std::optional<bool> closed = co_await closing;
+  if (closed && forget && owns_session_file_) remove_session(fs_, session_file_);
+}
+
+std::string BrokerZooKeeper::no_answer(const char* what) const {
+  if (options_.give_up && options_.give_up()) return "Stopped while it waited for ZooKeeper";
+  return fmt::format("ZooKeeper does not answer: {}", what);
+}
+
+void BrokerZooKeeper::on_session(const broker::ZkClientPort::SavedSession& session) {
+  if (options_.on_session) options_.on_session(session);
+  current_ = {session, lock_, control_.now().wall_ms};
+  if (owns_session_file_) save_session();
+}
+
+void BrokerZooKeeper::save_session() const {
+  if (auto kept = write_session(fs_, session_file_, current_); !kept) {
+    log_.warn("{} cannot be written: {}; after a crash this broker will wait for its session to expire", session_file_,
+              error_text(kept.error()));
+  }
+}
+
+}  // namespace kz::server

@@ -1,0 +1,267 @@
+#include "cmd/server/kafka/metrics_server.h"
+
+#include <fmt/format.h>
+#include <pthread.h>
+#include <time.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <span>
+
+#include "cmd/server/common/liveness_probe.h"
+#include "cmd/server/common/zookeeper_environment.h"
+#include "core/text/prometheus.h"
+#include "core/broker/metrics/page.h"
+#include "core/broker/metrics/readiness.h"
+#include "net/http/http_server.h"
+#include "net/socket.h"
+
+namespace kz::server {
+namespace {
+
+constexpr Duration kPageIdle = ms(60'000);   // of a connection
+constexpr Duration kPeersAnswer = ms(2000);  // a page waits no longer for other brokers
+constexpr Duration kProbeInterval = ms(2000);
+constexpr Duration kReactorStuck = ms(15'000);
+constexpr Duration kPoolStuck = ms(60'000);     // syncing a segment to a slow disk takes long
+constexpr Duration kOrdersStuck = ms(600'000);  // one request of the controller may create many thousand logs
+constexpr Duration kIdleSampleMin = ms(1000);
+constexpr const char* kPlainText = "text/plain; charset=utf-8";
+constexpr const char* kMetricsText = "text/plain; version=0.0.4; charset=utf-8";
+
+// What the process had read from and written to disks.
+std::optional<std::pair<int64_t, int64_t>> disk_bytes(storage::FileSystem& fs) {
+  std::array<char, 1024> text{};  // of a size that stat does not know
+  const auto file = fs.open("/proc/self/io", storage::OpenMode::kRead);
+  if (!file || !(*file)->pread(std::as_writable_bytes(std::span(text)), 0)) return std::nullopt;
+  const std::string_view all(text.data(), text.size());
+  const auto number = [&](std::string_view name) {
+    int64_t value = 0;
+    const size_t at = all.find(name);
+    if (at != std::string_view::npos) std::from_chars(all.data() + at + name.size(), all.data() + all.size(), value);
+    return value;
+  };
+  return std::pair(number("\nread_bytes: "), number("\nwrite_bytes: "));
+}
+
+// What share of their time threads have nothing to do, between two looks.
+class IdleShare {
+ public:
+  explicit IdleShare(const std::vector<net::Reactor*>& threads) {
+    for (net::Reactor* thread : threads) {
+      thread->run_sync([this] {
+        clockid_t clock{};
+        if (::pthread_getcpuclockid(::pthread_self(), &clock) == 0) clocks_.push_back(clock);
+      });
+    }
+  }
+  // in_use: how many of the threads have clients.
+  double look(TimePoint now, size_t in_use) {
+    if (now - at_ < kIdleSampleMin) return share_;
+    int64_t busy = 0;
+    for (const clockid_t clock : clocks_) {
+      timespec t{};
+      if (::clock_gettime(clock, &t) == 0) busy += int64_t{t.tv_sec} * 1'000'000'000 + t.tv_nsec;
+    }
+    const double time = static_cast<double>((now - at_).count()) * static_cast<double>(std::max<size_t>(1, in_use));
+    if (at_ != TimePoint{}) share_ = std::clamp(1 - static_cast<double>(busy - busy_) / time, 0.0, 1.0);
+    busy_ = busy;
+    at_ = now;
+    return share_;
+  }
+
+ private:
+  std::vector<clockid_t> clocks_;
+  int64_t busy_ = 0;
+  TimePoint at_;
+  double share_ = 1;
+};
+
+}  // namespace
+
+class BrokerPages::Impl {
+ public:
+  explicit Impl(storage::FileSystem& fs) : fs_(fs) {
+    reactor_.start_thread();
+    started_wall_ms_ = reactor_.now().wall_ms;
+  }
+  ~Impl() {
+    reactor_.run_sync([this] { server_.reset(); });
+    reactor_.stop();
+    reactor_.join();
+  }
+
+  std::expected<void, std::string> open(const std::string& host, uint16_t port) {
+    Result<uint16_t> bound = port;
+    reactor_.run_sync([&] {
+      server_ = std::make_unique<net::HttpServer>(reactor_, kPageIdle,
+                                                  [this](const net::HttpRequest& request) { return answer(request); });
+      bound = server_->listen(host, port);
+    });
+    if (!bound) {
+      return std::unexpected(fmt::format("kz.metrics.port={}: cannot listen on {}:{}: {}", port, host, port,
+                                         net::listen_error_text(bound.error())));
+    }
+    port_ = *bound;
+    log_.info("Metrics for Prometheus on http://{}:{}/metrics", host, port_);
+    return {};
+  }
+
+  void set_state(broker::BrokerState state, const std::string& missing) {
+    reactor_.run_sync([&] {
+      state_ = state;
+      missing_ = missing;
+    });
+  }
+  void attach(Parts parts) {
+    IdleShare idle(parts.network);
+    reactor_.run_sync([&] {
+      for (net::Reactor* thread : parts.network) probe_.watch(*thread, thread->name(), kReactorStuck);
+      for (net::Reactor* thread : {&parts.control, &parts.peers.reactor()})
+        probe_.watch(*thread, thread->name(), kReactorStuck);
+      for (const storage::DiskPool* pool : parts.pools) probe_.watch(*pool, kPoolStuck);
+      probe_.watch(parts.orders, kOrdersStuck);
+      check_threads();
+      idle_.emplace(std::move(idle));
+      parts_.emplace(std::move(parts));
+    });
+  }
+  void detach() {
+    reactor_.run_sync([this] {
+      parts_.reset();
+      reactor_.cancel(probe_timer_);
+      probe_ = {};
+    });
+  }
+  uint16_t port() const { return port_; }
+
+ private:
+  // A page on its way.
+  struct Metrics {
+    std::unique_ptr<broker::BrokerPage> page;
+  };
+
+  net::HttpResponse answer(const net::HttpRequest& request) {
+    if (request.path == "/live") return live();
+    if (request.path == "/ready") return ready();
+    if (request.path != "/metrics") return {404, kPlainText, "There are /metrics, /live and /ready.\n"};
+    net::HttpResponse out{200, kMetricsText, "", {}};
+    out.pieces = [this, metrics = std::make_shared<Metrics>()](std::string& text) { return write(*metrics, text); };
+    return out;
+  }
+
+  // Runs by itself, so that the first request for /live after a thread got stuck already reports it.
+  void check_threads() {
+    std::vector<std::string> stuck;
+    for (const auto& thread : probe_.check(reactor_.now().mono)) {
+      stuck.push_back(fmt::format("thread {} has been stuck for {} s", thread.name, thread.time / ms(1000)));
+      if (stuck_.empty()) log_.error("The broker is not live: {}. Restart it if this persists", stuck.back());
+    }
+    if (stuck.empty() && !stuck_.empty()) log_.info("No thread is stuck any more");
+    stuck_ = std::move(stuck);
+    probe_timer_ = reactor_.after(kProbeInterval, [this] { check_threads(); });
+  }
+
+  net::HttpResponse live() {
+    if (stuck_.empty()) return {200, kPlainText, "live\n"};
+    return {503, kPlainText, fmt::format("{}\n", fmt::join(stuck_, "\n"))};
+  }
+
+  net::HttpResponse ready() {
+    std::vector<std::string> missing;
+    if (!missing_.empty()) {
+      missing.push_back(missing_);
+    } else if (parts_) {
+      missing = broker::what_is_missing(parts_->broker, parts_->member);
+    }
+    missing.insert(missing.end(), stuck_.begin(), stuck_.end());
+    if (missing.empty()) return {200, kPlainText, "ready\n"};
+    std::string text;
+    for (const std::string& line : missing) text += "not ready: " + line + "\n";
+    return {503, kPlainText, text};
+  }
+
+  net::HttpPiece write(Metrics& metrics, std::string& text) {
+    if (!metrics.page) {
+      text += process_metrics(fs_, started_wall_ms_);
+      if (!parts_) {
+        constexpr const char* kState = "kafka_server_kafkaserver_brokerstate";
+        prometheus::head(text, kState, "gauge", "1 starting, 3 running, 6 and 7 shutting down.");
+        prometheus::sample(text, kState, "", static_cast<int64_t>(state_));
+        return net::HttpPiece::kLast;
+      }
+      metrics.page = make_page();
+    }
+    switch (metrics.page->write(text)) {
+      case broker::BrokerPage::Next::kLater:
+        return net::HttpPiece::kLater;
+      case broker::BrokerPage::Next::kLast:
+        return net::HttpPiece::kLast;
+      default:
+        return net::HttpPiece::kMore;
+    }
+  }
+
+  std::unique_ptr<broker::BrokerPage> make_page() {
+    const TimePoint now = reactor_.now().mono;
+    broker::Broker& broker = parts_->broker;
+    broker::BrokerFigures figures = broker::gather_figures(broker, parts_->member, now);
+    figures.state = state_;
+    recent_.narrow(figures.requests, now);
+    const auto threads = static_cast<size_t>(std::max(1, broker.configs().current()->num_network_threads));
+    figures.process.network_idle = idle_->look(now, std::min(threads, parts_->network.size()));
+    figures.process.connections = parts_->link.connections_by_listener();
+    figures.process.disk_bytes = disk_bytes(fs_);
+    auto asked = broker::ends_to_ask(figures, *broker.image());
+    const auto ends = std::make_shared<broker::PeerEnds>(asked.size());
+    for (auto& [leader, partitions] : asked) {
+      parts_->peers.ask_for_ends(leader, std::move(partitions),
+                                 [ends](broker::PeerEnds::Ends found) { ends->answer(std::move(found)); });
+    }
+    if (!asked.empty()) reactor_.after(kPeersAnswer, [ends] { ends->give_up(); });
+    return std::make_unique<broker::BrokerPage>(std::move(figures), ends);
+  }
+
+  storage::FileSystem& fs_;
+  net::Reactor reactor_{"metrics"};
+  uint16_t port_ = 0;
+  log::Logger log_{"kafka.server.KafkaServer"};
+  int64_t started_wall_ms_ = 0;
+
+  // The reactor's.
+  std::unique_ptr<net::HttpServer> server_;
+  broker::BrokerState state_ = broker::BrokerState::kStarting;
+  std::string missing_ = "it starts";  // empty: the parts know
+  std::optional<Parts> parts_;         // nothing: they are not there yet, or no more
+  LivenessProbe probe_;
+  TimerId probe_timer_ = 0;
+  std::vector<std::string> stuck_;  // one line for each stuck thread
+  std::optional<IdleShare> idle_;
+  broker::RecentRequests recent_;
+};
+
+std::expected<std::unique_ptr<BrokerPages>, std::string> BrokerPages::open(storage::FileSystem& fs,
+                                                                           const std::string& host, uint16_t port) {
+  auto impl = std::make_unique<Impl>(fs);
+  if (auto opened = impl->open(host, port); !opened) return std::unexpected(std::move(opened.error()));
+  return std::unique_ptr<BrokerPages>(new BrokerPages(std::move(impl)));
+}
+
+BrokerPages::BrokerPages(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+BrokerPages::~BrokerPages() = default;
+uint16_t BrokerPages::port() const { return impl_->port(); }
+void BrokerPages::set_waiting(const std::string& what) {
+  impl_->set_state(broker::BrokerState::kStarting, "it starts, and waits for " + what);
+}
+void BrokerPages::attach(Parts parts) {
+  impl_->attach(std::move(parts));
+  impl_->set_state(broker::BrokerState::kRunning, "");
+}
+void BrokerPages::leave() { impl_->set_state(broker::BrokerState::kPendingShutdown, "it is shutting down"); }
+void BrokerPages::detach() {
+  impl_->set_state(broker::BrokerState::kShuttingDown, "it is shutting down");
+  impl_->detach();
+}
+
+}  // namespace kz::server

@@ -1,0 +1,58 @@
+#include "cmd/server/kafka/provider_token.h"
+
+#include <algorithm>
+
+#include "core/sasl/jwt.h"
+
+namespace kz::server {
+
+namespace {
+constexpr int64_t kRenewalMinMs = 1000;
+constexpr int64_t kUnknownLifeMs = 60'000;  // of a token that says nothing of its end
+}  // namespace
+
+ProviderToken::ProviderToken(net::Reactor& reactor, net::HttpExchange::What request, std::string url,
+                             broker::TokenRenewal renewal)
+    : reactor_(reactor),
+      request_(std::move(request)),
+      url_(std::move(url)),
+      renewal_(renewal),
+      token_(std::make_shared<Guarded<Token>>(std::unexpected(url_ + " has not answered yet"))) {
+  ask();
+}
+
+TokenSource ProviderToken::source() const {
+  return [token = token_] { return token->with([](const Token& last) { return last; }); };
+}
+
+void ProviderToken::ask() {
+  exchange_ = std::make_unique<net::HttpExchange>(reactor_, request_, [this](const Token& body) { answered(body); });
+}
+
+// A token that is still there when the provider does not answer may still be good: whoever is shown it decides.
+void ProviderToken::answered(const Token& body) {
+  Token token = body ? token_in_answer(*body) : std::unexpected(body.error());
+  int64_t left_ms = 0;
+  if (token) {
+    failures_ = 0;
+    const auto claims = sasl::read_token(*token, {});
+    left_ms = claims ? static_cast<int64_t>(static_cast<double>(claims->expires_ms - reactor_.now().wall_ms) *
+                                            renewal_.life_share)
+                     : kUnknownLifeMs;
+    left_ms = std::max(left_ms, kRenewalMinMs);
+    token_->with([&](Token& last) { last = std::move(token); });
+  } else {
+    const std::string why = url_ + ": " + token.error();
+    if (failures_++ == 0) log_.error("No new token to log in to other brokers: {}; trying again", why);
+    left_ms = std::min(renewal_.retry_max_ms, renewal_.retry_ms << std::min(failures_ - 1, 16));
+    token_->with([&](Token& last) {
+      if (!last) last = std::unexpected(why);
+    });
+  }
+  timer_ = reactor_.after(ms(left_ms), [this] {
+    timer_ = 0;
+    ask();
+  });
+}
+
+}  // namespace kz::server

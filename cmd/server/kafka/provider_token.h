@@ -1,0 +1,43 @@
+// ProviderToken: the OAuth token by which a broker logs in to the others, asked of an identity provider at start, and
+// again when most of its life is over. Source: ExpiringCredentialRefreshingLogin.java @ 3.4.0. Owner: one
+// reactor.
+#pragma once
+#include <memory>
+#include <string>
+
+#include "cmd/environment/oauth_token.h"
+#include "core/base/guarded.h"
+#include "core/base/log.h"
+#include "core/broker/security/listener_security.h"
+#include "net/reactor.h"
+
+namespace kz::server {
+
+class ProviderToken {
+ public:
+  // url: for people. The reactor outlives the object.
+  ProviderToken(net::Reactor& reactor, net::HttpExchange::What request, std::string url, broker::TokenRenewal renewal);
+  ~ProviderToken() { reactor_.cancel(timer_); }
+  ProviderToken(const ProviderToken&) = delete;
+  ProviderToken& operator=(const ProviderToken&) = delete;
+
+  // The last token, at once, or why there is none yet. Any thread; may outlive the object.
+  TokenSource source() const;
+
+ private:
+  using Token = std::expected<std::string, std::string>;
+  void ask();
+  void answered(const Token& body);
+
+  net::Reactor& reactor_;
+  const net::HttpExchange::What request_;
+  const std::string url_;
+  const broker::TokenRenewal renewal_;
+  const std::shared_ptr<Guarded<Token>> token_;
+  int failures_ = 0;
+  TimerId timer_ = 0;
+  std::unique_ptr<net::HttpExchange> exchange_;
+  log::Logger log_{"org.apache.kafka.common.security.oauthbearer.internals.expiring.ExpiringCredentialRefreshingLogin"};
+};
+
+}  // namespace kz::server

@@ -1,7 +1,0 @@
-#include "cmd/server/release.h"
-
-namespace kz::server {
-
-const char* const kBuiltOn = KZ_BUILT_ON;  // of this file alone: it changes daily
-
-}  // namespace kz::server

@@ -1,0 +1,202 @@
+#include "cmd/server/zookeeper/zookeeper_commit.h"
+
+#include "core/base/error_text.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstring>
+
+namespace kz::server {
+namespace {
+
+// The reactor syncs itself only where that costs less than waking another thread and coming back.
+constexpr Duration kFastDisk = std::chrono::microseconds(300);
+constexpr Duration kSlowSync = ms(1);
+constexpr size_t kInlineRecordsMax = 4;
+constexpr size_t kInlineBytesMax = 16384;
+constexpr Duration kDescriptorRetry = ms(100);  // when the process is out of descriptors
+
+}  // namespace
+
+GroupCommit::GroupCommit(net::Reactor& reactor, storage::zk::DataDir& data_dir, const zk::ZooConfig& config,
+                         zk::Metrics& metrics, std::function<void(Zxid)> on_durable,
+                         std::function<void(const std::string&)> on_failed)
+    : reactor_(reactor),
+      data_dir_(data_dir),
+      metrics_(metrics),
+      on_durable_(std::move(on_durable)),
+      on_failed_(std::move(on_failed)),
+      policy_(config),
+      warning_threshold_(ms(config.fsync_warning_threshold_ms)),
+      sync_thread_("kz-zk-sync", 1) {}
+
+GroupCommit::~GroupCommit() { *alive_ = false; }
+
+void GroupCommit::append(storage::zk::LogRecord record) {
+  pending_.push_back(std::move(record));
+  pending_since_.push_back(reactor_.now().mono);
+  metrics_.add(zk::Counter::kSyncProcessorRequestQueued);
+  schedule();
+}
+
+// Posted, so that it runs after the frames of all connections that are readable now.
+void GroupCommit::schedule() {
+  if (scheduled_ || in_flight_ || stopped_ || pending_.empty()) return;
+  const TimePoint due = policy_.due(pending_.size(), pending_since_.back(), last_flush_);
+  if (due > reactor_.now().mono) {
+    // One that fires too early, because more came meanwhile, is cheaper than cancelling it each time.
+    if (flush_timer_ != 0) return;
+    flush_timer_ = reactor_.at(due, [this, alive = alive_] {
+      if (!*alive) return;
+      flush_timer_ = 0;
+      schedule();
+    });
+    return;
+  }
+  scheduled_ = true;
+  reactor_.post([this, alive = alive_] {
+    if (!*alive) return;
+    scheduled_ = false;
+    flush();
+  });
+}
+
+size_t GroupCommit::take_batch() {
+  const size_t roll_at = std::exchange(roll_at_, kNoRoll);
+  if (pending_.size() <= policy_.batch_max()) {
+    writing_.swap(pending_);
+    writing_since_.swap(pending_since_);
+    return roll_at;
+  }
+  const auto take = [n = static_cast<std::ptrdiff_t>(policy_.batch_max())](auto& from, auto& to) {
+    std::move(from.begin(), from.begin() + n, std::back_inserter(to));
+    from.erase(from.begin(), from.begin() + n);
+  };
+  take(pending_, writing_);
+  take(pending_since_, writing_since_);
+  if (roll_at == kNoRoll || roll_at < writing_.size()) return roll_at;
+  roll_at_ = roll_at - writing_.size();
+  return kNoRoll;
+}
+
+void GroupCommit::flush() {
+  if (in_flight_ || stopped_ || pending_.empty()) return;
+  if (before_write_) before_write_();
+  const size_t roll_at = take_batch();
+  flush_started_ = reactor_.now().mono;
+  for (const TimePoint since : writing_since_) {
+    metrics_.add(zk::Percentile::kSyncProcessorQueueTimeMs, (flush_started_ - since).count() / 1'000'000);
+  }
+  metrics_.add(zk::Basic::kSyncProcessorBatchSize, std::ssize(writing_));
+  metrics_.add(zk::Basic::kSyncProcessorQueueSize, std::ssize(pending_));
+  const Zxid last = writing_.back().zxid;
+  size_t bytes = 0;
+  for (const auto& record : writing_) bytes += record.payload.size();
+  const bool small = writing_.size() <= kInlineRecordsMax && bytes <= kInlineBytesMax;
+  if (small && opened_ && roll_at == kNoRoll && recent_ < kFastDisk) {
+    const Outcome outcome = write(writing_, roll_at);
+    reactor_.refresh_now();
+    finished(outcome, roll_at, last);
+    return;
+  }
+  opened_ = true;
+  write_on_thread(roll_at, last);
+}
+
+void GroupCommit::write_on_thread(size_t roll_at, Zxid last) {
+  in_flight_ = true;
+  const bool taken = sync_thread_.run([this, roll_at] { return write(writing_, roll_at); }, reactor_,
+                                      [this, roll_at, last, alive = alive_](const Outcome& outcome) {
+                                        if (!*alive) return;
+                                        in_flight_ = false;
+                                        finished(outcome, roll_at, last);
+                                      });
+  KZ_ASSERT(taken);  // one batch at a time
+}
+
+GroupCommit::Outcome GroupCommit::write(const Batch& batch, size_t roll_at) {
+  using Clock = std::chrono::steady_clock;
+  auto& log = data_dir_.log();
+  const std::span<const storage::zk::LogRecord> all(batch);
+  const size_t first = std::min(roll_at, all.size());
+  Outcome outcome;
+  const auto write_up_to = [&](size_t end) {
+    if (written_ < end) outcome.status = log.append(all.subspan(written_, end - written_));
+    if (outcome.status) written_ = std::max(written_, end);
+  };
+  write_up_to(first);
+  if (outcome.status && written_ < all.size()) {
+    if (roll_at != kNoRoll) log.roll();
+    write_up_to(all.size());
+  }
+  const auto start = Clock::now();
+  if (outcome.status) outcome.status = log.sync();
+  outcome.took = Clock::now() - start;
+  return outcome;
+}
+
+void GroupCommit::count(const Outcome& outcome) {
+  metrics_.add(zk::Basic::kFsyncTime, outcome.took.count() / 1'000'000);
+  const TimePoint now = reactor_.now().mono;
+  metrics_.add(zk::Percentile::kSyncProcessorQueueFlushTimeMs, (now - flush_started_).count() / 1'000'000);
+  for (const TimePoint since : writing_since_) {
+    metrics_.add(zk::Percentile::kSyncProcessorQueueAndFlushTimeMs, (now - since).count() / 1'000'000);
+  }
+  writing_since_.clear();
+}
+
+void GroupCommit::finished(const Outcome& outcome, size_t roll_at, Zxid last) {
+  if (!outcome.status && outcome.status.error().code == Errc::kNoDescriptors && !stopped_) {
+    logger_.warn("The transaction log in {} waits: {}", data_dir_.log_dir(), error_text(outcome.status.error()));
+    in_flight_ = true;
+    retry_timer_ = reactor_.after(kDescriptorRetry, [this, roll_at, last, alive = alive_] {
+      if (!*alive) return;
+      retry_timer_ = 0;
+      write_on_thread(roll_at, last);
+    });
+    return;
+  }
+  writing_.clear();
+  written_ = 0;
+  count(outcome);
+  last_flush_ = reactor_.now().mono;
+  // A single slow sync (one in a hundred takes milliseconds) shall not cost the next hundred two wake-ups each; a disk
+  // that has become slow goes to the thread within a few.
+  recent_ += (std::min<Duration>(outcome.took, 2 * kSlowSync) - recent_) / 16;
+  if (outcome.took > warning_threshold_) {
+    ++slow_syncs_;
+    logger_.warn(
+        "fsync-ing the write ahead log in SyncThread took {}ms which will adversely effect operation latency. "
+        "File size is {} bytes. See the ZooKeeper troubleshooting guide",
+        outcome.took.count() / 1'000'000, data_dir_.log().file_bytes());
+  }
+  if (stopped_) return;
+  if (!outcome.status) {
+    stopped_ = true;
+    on_failed_(fmt::format("cannot write the transaction log in {}: {}", data_dir_.log_dir(),
+                           error_text(outcome.status.error())));
+    return;
+  }
+  on_durable_(last);
+  schedule();  // the answers have made room for more: what came in meanwhile goes as the next batch
+}
+
+void GroupCommit::stop() {
+  reactor_.cancel(std::exchange(flush_timer_, 0));
+  reactor_.cancel(std::exchange(retry_timer_, 0));
+  if (stopped_ && !in_flight_ && pending_.empty()) return;
+  sync_thread_.drain();
+  in_flight_ = false;
+  const bool failed = std::exchange(stopped_, true);
+  if (failed) return;
+  Status status;
+  if (written_ < writing_.size()) status = write(writing_, kNoRoll).status;  // it waited for descriptors
+  written_ = 0;
+  if (status && !pending_.empty()) status = write(pending_, std::exchange(roll_at_, kNoRoll)).status;
+  pending_.clear();
+  if (status) status = data_dir_.log().close();
+  if (!status)
+    logger_.error("Cannot close the transaction log in {}: {}", data_dir_.log_dir(), error_text(status.error()));
+}
+
+}  // namespace kz::server

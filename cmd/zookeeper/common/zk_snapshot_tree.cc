@@ -1,0 +1,82 @@
+#include "cmd/zookeeper/common/zk_snapshot_tree.h"
+
+#include <algorithm>
+#include <numeric>
+
+#include "cmd/cli/command.h"
+#include "core/base/error_text.h"
+#include "core/text/utf8.h"
+#include "storage/fs.h"
+#include "storage/zk/snapshot.h"
+
+namespace kz::cmd {
+namespace {
+
+std::u16string utf16(std::string_view text) {
+  std::u16string out;
+  each_utf16(text, [&out](char16_t c) { out += c; });
+  return out;
+}
+
+std::string reason(const Error& error, const std::string& path) {
+  switch (error.code) {
+    case Errc::kTruncated:
+      return "java.io.EOFException: " + path + " ends too early";
+    case Errc::kNotFound:
+      return "java.io.FileNotFoundException: " + path + " (No such file or directory)";
+    default:
+      return std::string("java.io.IOException: ") + path + ": " + error.what + " (" + error_text(error) + ")";
+  }
+}
+
+}  // namespace
+
+std::vector<size_t> java_hash_order(const std::vector<uint32_t>& hashes, size_t capacity) {
+  while (hashes.size() > capacity / 4 * 3) capacity *= 2;
+  std::vector<size_t> order(hashes.size());
+  std::iota(order.begin(), order.end(), size_t{0});
+  const auto bucket = [&](size_t i) { return (hashes[i] ^ hashes[i] >> 16) & (capacity - 1); };
+  std::stable_sort(order.begin(), order.end(), [&](size_t a, size_t b) { return bucket(a) < bucket(b); });
+  return order;
+}
+
+bool java_string_less(std::string_view a, std::string_view b) { return utf16(a) < utf16(b); }
+
+std::expected<std::unique_ptr<SnapshotTree>, std::string> SnapshotTree::read(const std::string& path) {
+  auto out = std::make_unique<SnapshotTree>();
+  const Status read = storage::zk::read_snapshot(storage::posix_fs(), path, out->tree, out->sessions);
+  // The checksum comes behind the nodes: all that the file has was read, and who looks into a damaged one wants to see
+  // it.
+  if (!read && read.error().code != Errc::kChecksum) return std::unexpected(reason(read.error(), path));
+  if (!read)
+    hint(path + " is damaged (its checksum does not match): no server takes it, and what is shown may be wrong");
+  zk::DataTree::Cursor cursor(out->tree);
+  while (const zk::Node* node = cursor.next()) {
+    if (const zk::Node* parent = out->tree.parent_of(*node)) out->children_[parent].push_back(node);
+  }
+  return out;
+}
+
+std::vector<const zk::Node*> SnapshotTree::children(const zk::Node& node) const {
+  const auto it = children_.find(&node);
+  if (it == children_.end()) return {};
+  std::vector<uint32_t> hashes;
+  for (const zk::Node* child : it->second) hashes.push_back(java_hash(child->name()));
+  std::vector<const zk::Node*> out;
+  for (const size_t i : java_hash_order(hashes, 8)) out.push_back(it->second[i]);
+  return out;
+}
+
+std::vector<std::pair<SessionId, int32_t>> SnapshotTree::session_list() const {
+  const std::vector<std::pair<SessionId, int32_t>> sorted(sessions.begin(), sessions.end());
+  std::vector<uint32_t> hashes;
+  for (const auto& [id, timeout] : sorted) {
+    const auto bits = static_cast<uint64_t>(id);
+    hashes.push_back(static_cast<uint32_t>(bits ^ bits >> 32));
+  }
+  std::vector<std::pair<SessionId, int32_t>> out;
+  for (const size_t i : java_hash_order(hashes, 16)) out.push_back(sorted[i]);
+  return out;
+}
+
+}  // namespace kz::cmd

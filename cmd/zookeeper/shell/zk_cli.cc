@@ -1,0 +1,348 @@
+#include "cmd/zookeeper/shell/zk_cli.h"
+
+#include <fmt/format.h>
+#include <pthread.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <iostream>
+
+#include "cmd/cli/help.h"
+#include "cmd/process/logging.h"
+#include "cmd/environment/system_properties.h"
+#include "cmd/zookeeper/shell/zk_cli_rows.h"
+#include "cmd/zookeeper/shell/zk_cli_shell.h"
+#include "cmd/environment/zk_login.h"
+#include "cmd/zookeeper/common/zk_script_env.h"
+#include "cmd/environment/zk_tls.h"
+#include "core/text/properties.h"
+#include "storage/fs.h"
+
+namespace kz::cmd {
+namespace {
+
+constexpr int32_t kDefaultTimeoutMs = 30000;  // ZooKeeperMain's -timeout
+constexpr int kInterruptedStatus = 130;       // as a JVM that SIGINT ended
+constexpr int kBadConfigurationStatus = 2;    // ExitCode.INVALID_INVOCATION
+
+struct CliOptions {
+  client::ZkClientConfig client;
+  net::ConnectorOptions connector;
+  bool wait = false;
+  std::vector<std::string> command;
+};
+
+// What of a client configuration means something here; the rest is named.
+int read_client_configuration(const std::string& file, ZkProperties& properties) {
+  const auto text = storage::posix_fs().read_file(file);
+  if (!text) {
+    fmt::print(stderr,
+               "org.apache.zookeeper.server.quorum.QuorumPeerConfig$ConfigException: Error processing {}\nCaused by: "
+               "java.lang.IllegalArgumentException: {} file is missing\n",
+               file, file);
+    return kBadConfigurationStatus;
+  }
+  const auto parsed = parse_properties(*text);
+  if (!parsed) {
+    fmt::print(stderr, "org.apache.zookeeper.server.quorum.QuorumPeerConfig$ConfigException: Error processing {}\n",
+               file);
+    return kBadConfigurationStatus;
+  }
+  std::string ignored;
+  for (const auto& [key, value] : to_map(*parsed)) {
+    if (key == "zookeeper.sasl.client" || key == "zookeeper.sasl.clientconfig" || key == "jute.maxbuffer" ||
+        key == "zookeeper.client.secure" || key == "zookeeper.clientCnxnSocket" || key.starts_with("zookeeper.ssl.")) {
+      properties[key] = value;
+    } else {
+      ignored += (ignored.empty() ? "" : ", ") + key;
+    }
+  }
+  if (!ignored.empty()) hint(file + ": no effect here: " + ignored);
+  return 0;
+}
+
+// Options stand before the command, with one dash. An exit status when the tool cannot go on.
+// kafka: called as Kafka's shell, which has other variables.
+std::optional<int> parse_options(const std::vector<std::string>& args, bool kafka, CliOptions& out) {
+  std::string timeout = std::to_string(kDefaultTimeoutMs);
+  std::string configuration, tls_file;
+  size_t i = 0;
+  for (; i < args.size() && args[i].starts_with("-"); ++i) {
+    std::string_view name(args[i]);
+    name.remove_prefix(name.starts_with("--") ? 2 : 1);
+    std::string* value = name == "server"                 ? &out.client.connect
+                         : name == "timeout"              ? &timeout
+                         : name == "client-configuration" ? &configuration
+                         : name == "zk-tls-config-file"   ? &tls_file
+                                                          : nullptr;
+    if (value != nullptr) {
+      if (i + 1 == args.size()) {
+        fmt::print(stderr, "Error: no argument found for option {}\n", args[i]);
+        return 1;
+      }
+      *value = args[++i];
+    } else if (name == "r") {
+      out.client.read_only = true;
+    } else if (name == "waitforconnection") {
+      out.wait = true;
+    } else {
+      hint(args[i] + " is no option of zk-cli; kz help zk-cli lists them");
+    }
+  }
+  out.command.assign(args.begin() + static_cast<std::ptrdiff_t>(i), args.end());
+  const auto timeout_ms = parse_java_int(timeout);
+  if (!timeout_ms || *timeout_ms <= 0) {
+    fmt::print(stderr, "{}\n",
+               timeout_ms ? "Exception in thread \"main\" java.lang.IllegalArgumentException: -timeout " + timeout
+                          : timeout_ms.error().message);
+    hint("-timeout takes milliseconds");
+    return 1;
+  }
+  if (!client::parse_zk_connect(out.client.connect)) {
+    fmt::print(stderr, "Exception in thread \"main\" java.lang.IllegalArgumentException: {}\n", out.client.connect);
+    hint("-server takes host:port[,host:port...][/chroot]");
+    return 1;
+  }
+  out.client.session_timeout_ms = *timeout_ms;
+  out.client.connection_timeout_ms = *timeout_ms;
+  out.client.fail_queued = !out.wait;
+  auto system = load_system_properties(kafka ? Launcher::kKafkaTool : Launcher::kZooKeeperTool);
+  if (!system) {
+    fmt::print(stderr, "{}\n", system.error());
+    return 1;
+  }
+  ZkProperties& properties = *system;
+  if (!configuration.empty()) {
+    const int bad = read_client_configuration(configuration, properties);
+    if (bad != 0) return bad;
+  }
+  auto read = tls_file.empty() ? std::expected<void, std::string>() : add_kafka_tls_file(tls_file, properties);
+  auto tls = read ? zk_client_tls(properties) : std::unexpected(read.error());
+  if (!tls) {
+    fmt::print(stderr, "{}\n", tls.error());
+    return 1;
+  }
+  out.connector.tls = std::move(*tls);
+  out.client.frame_max = zk_frame_max(properties, out.client.frame_max);
+  // Java's shell also goes on without a login that cannot be read.
+  const auto login = zk_client_login(properties);
+  if (!login) hint("no SASL for ZooKeeper: " + login.error());
+  out.client.sasl = login.value_or(std::nullopt);
+  return std::nullopt;
+}
+
+// ~/.local/state/kz/zk-cli_history, its directory made; empty when there is no home.
+std::string history_file() {
+  const char* state = std::getenv("XDG_STATE_HOME");
+  const char* home = std::getenv("HOME");
+  std::string directory;
+  if (state != nullptr && state[0] == '/') {
+    directory = state;
+  } else if (home != nullptr && home[0] == '/') {
+    directory = std::string(home) + "/.local/state";
+  } else {
+    return {};
+  }
+  directory += "/kz";
+  if (!storage::posix_fs().create_directories(directory)) return {};
+  return directory + "/zk-cli_history";
+}
+
+int edit_lines(ZkShell& shell, CliSession& session) {
+  LineEditor editor(
+      "kz", [&] { return shell.prompt(); }, [&](const std::string& before) { return shell.complete(before); });
+  const std::string file = history_file();
+  if (!file.empty()) editor.load_history(file);
+  std::string line;
+  auto result = LineEditor::Result::kLine;
+  while (!shell.quit()) {
+    session.console().set_editor([&](const std::string& text) { editor.show_above(text); });
+    result = editor.read(line);
+    session.console().set_editor({});
+    if (result != LineEditor::Result::kLine) break;
+    // Passwords do not go to a file.
+    if (!line.empty() && line.find("addauth") == std::string::npos) editor.add_history(line);
+    shell.execute_line(line);
+  }
+  if (!file.empty()) editor.save_history(file);
+  if (result != LineEditor::Result::kLine) session.console().print("\n");
+  return result == LineEditor::Result::kInterrupted ? kInterruptedStatus : shell.exit_status();
+}
+
+int read_lines(ZkShell& shell, bool prompt) {
+  std::string line;
+  while (!shell.quit()) {
+    if (prompt) fmt::print("{}", shell.prompt());
+    std::fflush(stdout);
+    if (!std::getline(std::cin, line)) break;
+    if (!line.empty() && line.back() == '\r') line.pop_back();
+    shell.execute_line(line);
+  }
+  return shell.exit_status();
+}
+
+// Signals of the terminal are for the thread that edits.
+class TerminalSignalsBlocked {
+ public:
+  TerminalSignalsBlocked() {
+    sigset_t signals;
+    sigemptyset(&signals);
+    for (const int s : {SIGINT, SIGTSTP, SIGCONT, SIGWINCH, SIGQUIT, SIGTERM, SIGHUP}) sigaddset(&signals, s);
+    pthread_sigmask(SIG_BLOCK, &signals, &before_);
+  }
+  ~TerminalSignalsBlocked() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+
+ private:
+  sigset_t before_{};
+};
+
+// server: where -server names none.
+int run_with(const Invocation& invocation, const std::vector<std::string>& words, bool kafka,
+             const std::string& server) {
+  start_tool_logging();
+  if (!words.empty() && words[0] == "--help") {
+    fmt::print("{}", command_help(*invocation.command));
+    return 0;
+  }
+  std::vector<std::string> others = words;
+  const auto format = take_format(others);
+  if (!format) {
+    fmt::print(stderr, "kz {}: {}\n", invocation.command->name, format.error());
+    return 1;
+  }
+  const bool rows = *format != Format::kClassic;
+  CliOptions options;
+  options.client.connect = server;
+  if (const auto status = parse_options(others, kafka, options)) return *status;
+  if (rows && options.command.empty()) {
+    fmt::print(stderr, "kz {}: -o goes with a command, such as ls /\n", invocation.command->name);
+    return 1;
+  }
+  auto blocked = std::make_unique<TerminalSignalsBlocked>();
+  ToolRuntime runtime(options.connector);
+  blocked.reset();
+  ZkConsole console;
+  if (rows) {
+    console.set_editor([](const std::string&) {});  // events are no rows
+  } else {
+    console.print("Connecting to " + options.client.connect + "\n");
+    console.flush();
+  }
+  CliSession session(runtime, console, options.client);
+  if (options.wait && !session.wait_for_connection(session.timeout_ms())) {
+    console.error(
+        "Exception in thread \"main\" java.io.IOException: "
+        "org.apache.zookeeper.KeeperException$ConnectionLossException: KeeperErrorCode = ConnectionLoss");
+    return 1;
+  }
+  if (rows) {
+    Output out;
+    const Outcome outcome = print_zk_rows(session, options.command, *format, out);
+    if (!outcome) console.error(outcome.error().message);
+    return finish_output(out, outcome ? 0 : outcome.error().status);
+  }
+  ZkShell shell(session);
+  int status = 0;
+  if (!options.command.empty()) {
+    shell.execute(options.command);
+    status = shell.exit_status();
+  } else {
+    const bool terminal = ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
+    const char* kind = std::getenv("TERM");
+    const bool edit = terminal && kind != nullptr && std::string_view(kind) != "dumb" && kind[0] != '\0';
+    console.print(std::string("Welcome to ZooKeeper!\nJLine support is ") + (edit ? "enabled" : "disabled") + "\n");
+    console.flush();
+    status = edit ? edit_lines(shell, session) : read_lines(shell, terminal);
+  }
+  session.close(false);
+  console.flush();
+  return console.failed() && status == 0 ? 1 : status;
+}
+
+int run_cli(const Invocation& invocation, const Parsed& parsed) {
+  Invocation bare = invocation;
+  bare.args.clear();  // none of them is zkEnv.sh's
+  export_client_flags(zk_script_env(bare));
+  return run_with(invocation, parsed.words(), false, parsed.get("server"));
+}
+
+// Kafka's zookeeper-shell.sh: the server comes first, without an option.
+int run_kafka_shell(const Invocation& invocation, const Parsed& parsed) {
+  std::vector<std::string> words = parsed.words();
+  if (words.empty()) {
+    fmt::print("USAGE: {} zookeeper_host:port[/path] [-zk-tls-config-file file] [args...]\n", invocation.script_name());
+    return 1;
+  }
+  if (words[0] != "--help") words.insert(words.begin(), "-server");
+  return run_with(invocation, words, true, "");
+}
+
+constexpr Option kCliOptions[] = {
+    {.name = "server",
+     .kind = ArgKind::kString,
+     .metavar = "HOSTS",
+     .help = "One or more servers (host:port,host:port), perhaps with a chroot behind them (/path).",
+     .default_value = "localhost:2181",
+     .one_dash = true},
+    {.name = "timeout",
+     .kind = ArgKind::kInt,
+     .metavar = "MS",
+     .help = "Session timeout to ask for.",
+     .default_value = "30000",
+     .one_dash = true},
+    {.name = "r", .help = "Take a server that has lost its quorum, for reading.", .one_dash = true},
+    {.name = "waitforconnection", .help = "Wait for a session before anything else.", .one_dash = true},
+    {.name = "client-configuration",
+     .kind = ArgKind::kString,
+     .metavar = "FILE",
+     .help = "Client properties: jute.maxbuffer, zookeeper.sasl.client, zookeeper.sasl.clientconfig, "
+             "zookeeper.client.secure and zookeeper.ssl.*; others are named and have no effect.",
+     .one_dash = true},
+    {.name = "output",
+     .kind = ArgKind::kString,
+     .metavar = "FORMAT",
+     .help = "Print what ls, get, stat and getAcl find as table, wide, json, jsonl or yaml, with keys that stay.",
+     .short_name = 'o',
+     .choices = kFormatNames},
+};
+
+}  // namespace
+
+const Command kZooKeeperShellCommand{
+    .name = "zookeeper-shell",
+    .aliases = {"zookeeper-shell.sh", "org.apache.zookeeper.ZooKeeperMainWithTlsSupportForKafka"},
+    .summary = "zk-cli as Kafka's scripts call it",
+    .synopsis = "HOST:PORT[,HOST:PORT...][/CHROOT] [COMMAND ARGS...]",
+    .description = "As zk-cli, with the server as the first argument.",
+    .options = {},
+    .grammar = Grammar::kRaw,
+    .run = run_kafka_shell};
+
+const Command kZkCliCommand{
+    .name = "zk-cli",
+    .aliases = {"zkCli", "zkCli.sh", "org.apache.zookeeper.ZooKeeperMain"},
+    .summary = "ZooKeeper commands: one from the arguments, several from a pipe, or a shell",
+    .synopsis =
+        "[-server HOST:PORT[,HOST:PORT...][/CHROOT]] [-timeout MS] [-r] [-waitforconnection] "
+        "[-client-configuration FILE] [COMMAND ARGS...] [-o FORMAT]",
+    .description =
+        "Without a command: a shell. On a terminal lines are edited, Tab completes commands and paths, the arrows and "
+        "Ctrl-R find earlier lines (kept in ~/.local/state/kz/zk-cli_history, except those with addauth), Ctrl-D or "
+        "quit ends it, Ctrl-C ends it with status 130. Events of watches are printed above the line that is being "
+        "edited.\n\n"
+        "With -Djava.security.auth.login.config=FILE in CLIENT_JVMFLAGS or JVMFLAGS it logs in by SASL, as the Client "
+        "section of that JAAS file says (DigestLoginModule).\n\n"
+        "Commands: addWatch, addauth, close, config, connect, create, delete, deleteall, delquota, get, getAcl, "
+        "getAllChildrenNumber, getEphemerals, history, listquota, ls, printwatches, quit, reconfig, redo, "
+        "removewatches, set, setAcl, setquota, stat, sync, version, whoami. An unknown one, such as help, lists them "
+        "with their arguments.\n\n"
+        "Exit status: of the last command: 0, 1 for an error, 127 for an unknown command.",
+    .options = kCliOptions,
+    .grammar = Grammar::kRaw,
+    .run = run_cli,
+    .examples =
+        "kz zk-cli ls /brokers/topics -o table\n"
+        "kz zk-cli -server zk1:2181 get -s /controller\n"};
+
+}  // namespace kz::cmd

@@ -1,0 +1,111 @@
+#include "cmd/zookeeper/shell/zk_cli_rows.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "cmd/zookeeper/common/zk_cli_text.h"
+#include "core/text/utf8.h"
+
+namespace kz::cmd {
+namespace {
+
+constexpr const char* kRowCommands = "ls, get, stat and getAcl";
+
+// Of ZooKeeper's stat, by its names; the last one for `get` alone.
+constexpr Column kNodeColumns[] = {{"path"},        {"num_children"},          {"data_length"},    {"version"},
+                                   {"mtime"},       {"ephemeral_owner", true}, {"ctime", true},    {"czxid", true},
+                                   {"mzxid", true}, {"pzxid", true},           {"cversion", true}, {"aversion", true},
+                                   {"data"}};
+constexpr std::span kStatColumns = std::span(kNodeColumns).first(std::size(kNodeColumns) - 1);
+
+template <class... Data>
+void add_node(Rows& rows, const std::string& path, const zk::Stat& s, const Data&... data) {
+  const auto id = [](int64_t v) { return fmt::format("{:#x}", static_cast<uint64_t>(v)); };
+  const auto owner = s.ephemeral_owner == 0 ? std::nullopt : std::optional(id(s.ephemeral_owner));
+  rows.add(path, s.num_children, s.data_length, s.version, s.mtime, owner, s.ctime, id(s.czxid), id(s.mzxid),
+           id(s.pzxid), s.cversion, s.aversion, data...);
+}
+
+// What is gone since it was listed is left out.
+Outcome add_existing(CliSession& session, const std::string& path, Rows& rows) {
+  zk::Stat stat;
+  const zk::KeeperCode code = session.exists(path, false, stat);
+  if (code == zk::KeeperCode::kOk) add_node(rows, path, stat);
+  return code == zk::KeeperCode::kNoNode ? Outcome() : outcome_of(code, path);
+}
+
+Outcome list_rows(CliSession& session, const ZkArgs& args, Rows& rows) {
+  const std::string& path = args.words[1];
+  const auto add = [&](const std::string& p) { return add_existing(session, p, rows); };
+  if (args.has("R")) return visit_tree(session, path, false, add);
+  zk::GetChildren2Response r;
+  if (Outcome o = outcome_of(session.children(path, false, r), path); !o) return o;
+  std::sort(r.children.begin(), r.children.end());
+  for (const std::string& name : r.children) {
+    if (Outcome o = add((path == "/" ? path : path + "/") + name); !o) return o;
+  }
+  return {};
+}
+
+}  // namespace
+
+std::expected<Format, std::string> take_format(Words& words) {
+  constexpr std::string_view kLong = "--output";
+  auto format = Format::kClassic;
+  for (size_t i = 0; i < words.size();) {
+    const bool joined = words[i].starts_with(std::string(kLong) + "=");
+    if (!joined && words[i] != "-o" && words[i] != kLong) {
+      ++i;
+      continue;
+    }
+    if (!joined && i + 1 == words.size()) return std::unexpected(words[i] + " needs one of " + kFormatNames);
+    const std::string name = joined ? words[i].substr(kLong.size() + 1) : words[i + 1];
+    format = format_of(name);
+    if (format == Format::kClassic)
+      return std::unexpected("-o takes one of " + std::string(kFormatNames) + ", not " + name);
+    const auto at = words.begin() + static_cast<std::ptrdiff_t>(i);
+    words.erase(at, at + (joined ? 1 : 2));
+  }
+  return format;
+}
+
+Outcome print_zk_rows(CliSession& session, const Words& words, Format format, Output& out) {
+  static constexpr ZkOption kOptions[] = {{"s"}, {"R"}};  // -s: rows have the stat anyway
+  static constexpr Column kAclColumns[] = {{"path"}, {"scheme"}, {"id"}, {"permissions"}};
+  const std::string name = words.empty() ? "" : words[0];
+  const ZkCommand* command = find_zk_command(name);
+  const bool acl = name == "getAcl", get = name == "get", list = name == "ls";
+  if (command == nullptr || (!acl && !get && !list && name != "stat")) {
+    return cli_error(std::string("kz zk-cli: -o is for ") + kRowCommands);
+  }
+  const auto args = parse_command(*command, words, std::span(kOptions).first(list ? 2 : 1), 2);
+  if (!args) return std::unexpected(args.error());
+  const std::string& path = args->words[1];
+  if (Outcome o = check_path(path); !o) return o;
+  Rows rows(format, acl   ? std::span<const Column>(kAclColumns)
+                    : get ? std::span<const Column>(kNodeColumns)
+                          : kStatColumns);
+  Outcome done;
+  if (list) {
+    done = list_rows(session, *args, rows);
+  } else if (get) {
+    zk::GetDataResponse r;
+    done = outcome_of(session.get(path, false, r), path);
+    if (done)
+      add_node(rows, path, r.stat, r.data ? std::optional(valid_utf8(std::string(r.data->text()))) : std::nullopt);
+  } else if (acl) {
+    zk::GetAclResponse r;
+    done = outcome_of(session.ask(zk::OpCode::kGetAcl, zk::GetAclRequest{session.full(path)}, r), path);
+    for (const auto& entry : r.acl) rows.add(path, entry.id.scheme, entry.id.id, perm_letters(entry.perms));
+  } else {
+    zk::Stat stat;
+    done = outcome_of(session.exists(path, false, stat), path);
+    if (done) add_node(rows, path, stat);
+  }
+  if (done) rows.print(out);
+  return done;
+}
+
+}  // namespace kz::cmd

@@ -1,0 +1,221 @@
+#include "core/broker/coordinator/coordinator_log.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/corruption.h"
+#include "core/base/error_text.h"
+#include "core/text/utf8.h"
+#include "core/base/planted_bugs.h"
+#include "core/kafka/record/builder.h"
+#include "core/kafka/record/legacy.h"
+
+namespace kz::broker {
+
+using kafka::ErrorCode;
+
+int32_t coordinator_partition(std::string_view key, int32_t partitions) {
+  const auto value = static_cast<int32_t>(java_hash(key));
+  if (value == INT32_MIN) return 0;
+  return (value < 0 ? -value : value) % partitions;
+}
+
+ErrorCode coordinator_error(kafka::ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kUnknownTopicOrPartition:
+    case ErrorCode::kNotEnoughReplicas:
+    case ErrorCode::kNotEnoughReplicasAfterAppend:
+      return ErrorCode::kCoordinatorNotAvailable;
+    case ErrorCode::kNotLeaderOrFollower:
+    case ErrorCode::kKafkaStorageError:
+      return ErrorCode::kNotCoordinator;
+    default:
+      return code;
+  }
+}
+
+StateTopic::StateTopic(std::string_view topic, int32_t partitions, ReplicaManager& replicas, Executor& executor)
+    : topic_(topic), partitions_(partitions), replicas_(replicas), executor_(executor) {}
+
+int32_t StateTopic::partition_of(std::string_view key) const {
+  const MetadataImagePtr image = replicas_.image();
+  const TopicInfo* topic = image->topic(topic_);
+  return coordinator_partition(key, topic ? topic->partition_count() : partitions_);
+}
+
+KafkaResult<TenurePtr> StateTopic::tenure(int32_t partition) const {
+  return owned_.with([&](const auto& all) -> KafkaResult<TenurePtr> {
+    const auto it = all.find(partition);
+    if (it == all.end() || !it->second.tenure) return std::unexpected(ErrorCode::kNotCoordinator);
+    if (it->second.loading) return std::unexpected(ErrorCode::kCoordinatorLoadInProgress);
+    return it->second.tenure;
+  });
+}
+
+bool StateTopic::loading() const {
+  return owned_.with(
+      [](const auto& all) { return std::ranges::any_of(all, [](const auto& p) { return p.second.loading; }); });
+}
+
+std::vector<StateTopic::Gained> StateTopic::gain(const ReplicaManager::LeadershipChange& change) {
+  std::vector<Gained> out;
+  owned_.with([&](auto& all) {
+    for (auto& [number, owned] : all) {
+      if (owned.put_off) out.push_back({std::exchange(owned.put_off, nullptr), owned.tenure});
+    }
+  });
+  for (const auto& partition : change.leaders) {
+    const TopicPartition& tp = partition->topic_partition();
+    if (tp.topic != topic_) continue;
+    const LeaderEpoch epoch = partition->state().leader_epoch;
+    const TenurePtr tenure = owned_.with([&](auto& all) -> TenurePtr {
+      Owned& owned = all[tp.partition];
+      if (owned.tenure) return nullptr;  // it goes on leading, in a later epoch
+      owned = {std::make_shared<Tenure>(tp.partition, epoch), true};
+      return owned.tenure;
+    });
+    if (tenure) out.push_back({partition, tenure});
+  }
+  return out;
+}
+
+void StateTopic::loaded(const Tenure& tenure) {
+  owned_.with([&](auto& all) {
+    Owned& owned = all[tenure.partition];
+    if (owned.tenure.get() == &tenure) owned = {owned.tenure, false};
+  });
+}
+
+void StateTopic::note_deleted(const std::vector<std::string>& topics) {
+  owned_.with([&](auto& all) {
+    for (auto& [number, owned] : all) {
+      if (owned.loading) owned.deleted_topics.insert(owned.deleted_topics.end(), topics.begin(), topics.end());
+    }
+  });
+}
+
+std::vector<std::string> StateTopic::deleted_while_loading(const Tenure& tenure) const {
+  return owned_.with([&](const auto& all) { return all.at(tenure.partition).deleted_topics; });
+}
+
+std::vector<TenurePtr> StateTopic::lose(const ReplicaManager::LeadershipChange& change) {
+  std::vector<TenurePtr> out;
+  for (const TopicPartition& tp : change.resigned) {
+    if (tp.topic != topic_) continue;
+    TenurePtr tenure = owned_.with([&](auto& all) { return std::exchange(all[tp.partition], Owned()).tenure; });
+    if (!tenure) continue;
+    tenure->over = true;
+    out.push_back(std::move(tenure));
+  }
+  return out;
+}
+
+void StateTopic::put_off(const Gained& gained) {
+  owned_.with([&](auto& all) { all[gained.tenure->partition].put_off = gained.partition; });
+}
+
+bool StateTopic::read_back(const Gained& gained, int32_t buffer_bytes, size_t& skipped, const Replay& each) {
+  PartitionLog& log = gained.partition->log();
+  // Records above the high watermark may have been acknowledged by the previous leader, so they must be loaded. They
+  // may also be missing on the next leader, so nothing may be answered or decided from them before they are committed.
+  const auto uncommitted = [&] { return log.high_watermark() < log.log_end_offset(); };
+  if (gained.partition->state().taking_over || (uncommitted() && !planted_bugs.load_to_high_watermark)) {
+    put_off(gained);
+    return false;
+  }
+  const Status read = replay(log, buffer_bytes, skipped, each);
+  if (read) return true;
+  const int32_t number = gained.tenure->partition;
+  const std::string why = fmt::format("Error loading {}-{}: {}", topic_, number, error_text(read.error()));
+  if (is_damage(read.error())) {
+    log_.error("{}; what was read is served", why);
+    return true;
+  }
+  const bool start_moved = read.error().code == Errc::kOutOfRange;
+  if (!start_moved && !log.offline()) log.storage_failed(read.error(), "loading a coordinator's states");
+  if (log.offline()) {
+    // No order takes an offline partition away, and clients look for another coordinator only when this is none.
+    owned_.with([&](auto& all) { all.erase(number); });
+    return false;
+  }
+  put_off(gained);
+  const bool first = owned_.with([&](auto& all) { return !std::exchange(all[number].warned, true); });
+  if (first) log_.warn("{}; it will be tried again", why);
+  return false;
+}
+
+Status StateTopic::replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipped, const Replay& each) const {
+  kafka::Decompressor decompressor;
+  const auto replay_batch = [&](const Slice& batch) {
+    const kafka::BatchView view(batch.bytes());
+    const auto body = kafka::uncompressed_body(batch, decompressor, static_cast<size_t>(INT32_MAX));
+    if (!body) {
+      ++skipped;
+      return;
+    }
+    kafka::RecordIterator records(view, body->bytes());
+    kafka::RecordView record;
+    while (records.next(record)) each(view, record);
+  };
+  // Brokers with a log.message.format.version below 0.11 have written messages: each counts as a batch of its own.
+  kafka::Decompressor outer;
+  const auto replay_message = [&](const Slice& message) {
+    const auto replay_one = [&](const kafka::LegacyRecord& r) {
+      const auto field = [](bool there, Bytes bytes) { return there ? std::optional(bytes) : std::nullopt; };
+      kafka::BatchBuilder one(kafka::BatchOptions{.base_offset = r.offset});
+      one.append(r.timestamp, field(r.has_key, r.key), field(r.has_value, r.value));
+      replay_batch(one.finish());
+      return true;
+    };
+    if (!kafka::for_each_legacy_record(message.bytes(), outer, static_cast<size_t>(INT32_MAX), replay_one)) ++skipped;
+  };
+  Offset at = log.log_start_offset();
+  const Offset end = planted_bugs.load_to_high_watermark ? log.high_watermark() : log.log_end_offset();
+  while (at < end) {
+    KZ_TRY(const LogReadInfo read, log.read(at, buffer_bytes, end, true));
+    if (read.records.empty()) break;
+    const Result<Slice> bytes = replicas_.store().load(read.records);
+    if (!bytes) return std::unexpected(bytes.error());
+    const Offset before = at;
+    size_t position = 0;
+    while (const auto size = kafka::batch_size_at(bytes->bytes().subspan(position))) {
+      if (static_cast<size_t>(*size) > bytes->size() - position) break;
+      const Slice batch = bytes->sub(position, static_cast<size_t>(*size));
+      position += static_cast<size_t>(*size);
+      if (kafka::magic_at(batch.bytes()) != 2) {
+        at = kafka::detail::load_be<int64_t>(batch.bytes().data()) + 1;  // of a set the last one's
+        replay_message(batch);
+        continue;
+      }
+      at = kafka::BatchView(batch.bytes()).last_offset() + 1;
+      replay_batch(batch);
+      if (position == bytes->size()) break;
+    }
+    if (at == before) return fail(Errc::kCorrupt, "record batch", at);
+  }
+  return {};
+}
+
+void StateTopic::append(const TenurePtr& tenure, Slice records, int16_t acks, Duration timeout, Caller from,
+                        Appended done) {
+  AppendOptions options;
+  options.acks = acks;
+  options.timeout = timeout;
+  options.origin = AppendOrigin::kCoordinator;
+  options.internal_topics_allowed = true;
+  std::vector<AppendEntry> entries;
+  AppendEntry& entry = entries.emplace_back();
+  entry.topic = topic_;
+  entry.partition = tenure->partition;
+  entry.records = std::move(records);
+  entry.over = &tenure->over;
+  const auto begin = [&](auto appended) {
+    replicas_.append(*from.executor, options, std::move(entries), from.now,
+                     [appended = std::move(appended)](std::vector<AppendOutcome> outcomes) mutable {
+                       appended(std::move(outcomes.at(0)));
+                     });
+  };
+  begin_then<AppendOutcome>(from, executor_, alive_, begin, std::move(done));
+}
+
+}  // namespace kz::broker

@@ -1,0 +1,155 @@
+#include "core/client/producer/transactions.h"
+
+#include <map>
+#include <utility>
+
+#include "core/client/find_coordinator.h"
+#include "core/kafka/message/add_partitions_to_txn.h"
+#include "core/kafka/message/end_txn.h"
+#include "core/kafka/message/init_producer_id.h"
+
+namespace kz::client {
+
+using kafka::ErrorCode;
+
+namespace {
+
+bool another_coordinator(ErrorCode code) {
+  return code == ErrorCode::kNotCoordinator || code == ErrorCode::kCoordinatorNotAvailable ||
+         code == ErrorCode::kNetworkException;
+}
+// The end of the transaction before is still being written.
+bool passes(ErrorCode code) {
+  return another_coordinator(code) || code == ErrorCode::kConcurrentTransactions || kafka::error_retriable(code);
+}
+
+}  // namespace
+
+Transactions::Transactions(KafkaClient& client, Config config)
+    : client_(client),
+      config_(std::move(config)),
+      log_("org.apache.kafka.clients.producer.internals.TransactionManager", client.config().log_prefix) {}
+
+Transactions::~Transactions() { *alive_ = false; }
+
+void Transactions::later(std::function<void()> fn) {
+  client_.executor().after(ms(config_.retry_backoff_ms), [alive = alive_, fn = std::move(fn)] {
+    if (*alive) fn();
+  });
+}
+
+void Transactions::with_coordinator(std::function<void(BrokerId)> fn) {
+  if (coordinator_ >= 0) return fn(coordinator_of(coordinator_));
+  const BrokerId node = client_.has_metadata() ? client_.pick_node() : kNoNode;
+  if (node == kNoNode) {
+    client_.request_metadata();
+    return later([this, fn = std::move(fn)] { with_coordinator(fn); });
+  }
+  find_coordinator(client_, node, kafka::CoordinatorType::kTransaction, config_.id, {},
+                   [this, alive = alive_, fn = std::move(fn)](Result<Coordinator> found) mutable {
+                     if (!*alive) return;
+                     const bool known =
+                         found && found->error == ErrorCode::kNone && client_.cluster().nodes.contains(found->node.id);
+                     if (known) coordinator_ = found->node.id;
+                     if (found && found->error != ErrorCode::kNone && !passes(found->error)) {
+                       log_.error("Could not find a coordinator with type TRANSACTION with key {}: {}", config_.id,
+                                  kafka::error_message(found->error));
+                     }
+                     if (!known) client_.request_metadata();
+                     known ? with_coordinator(std::move(fn))
+                           : later([this, fn = std::move(fn)] { with_coordinator(fn); });
+                   });
+}
+
+template <class Req, class Resp>
+void Transactions::ask(Req request, std::function<ErrorCode(const Resp&)> error_of,
+                       std::function<void(ErrorCode, const Resp*)> done) {
+  with_coordinator([this, request = std::move(request), error_of, done](BrokerId node) {
+    client_.send<Req, Resp>(node, request, {},
+                            [this, alive = alive_, request, error_of, done](Result<Resp> response, int16_t) {
+                              if (!*alive) return;
+                              const ErrorCode error = response ? error_of(*response) : ErrorCode::kNetworkException;
+                              if (another_coordinator(error)) coordinator_ = -1;
+                              if (!passes(error)) return done(error, response ? &*response : nullptr);
+                              later([this, request, error_of, done] { ask<Req, Resp>(request, error_of, done); });
+                            });
+  });
+}
+
+void Transactions::init(Initialised done) {
+  kafka::InitProducerIdRequest request;
+  request.transactional_id = config_.id;
+  request.transaction_timeout_ms = config_.timeout_ms;
+  request.producer_id = producer_id_;
+  request.producer_epoch = epoch_;
+  using Response = kafka::InitProducerIdResponse;
+  ask<kafka::InitProducerIdRequest, Response>(
+      std::move(request), [](const Response& r) { return r.error_code; },
+      [this, done = std::move(done)](ErrorCode error, const Response* r) {
+        if (error == ErrorCode::kNone) {
+          producer_id_ = r->producer_id;
+          epoch_ = r->producer_epoch;
+        }
+        done(error, producer_id_, epoch_);
+      });
+}
+
+bool Transactions::includes(const TopicPartition& tp) {
+  if (included_.contains(tp)) return true;
+  if (!asked_.contains(tp) && wanted_.insert(tp).second) {
+    // The others that begin now are told with it.
+    client_.executor().post([this, alive = alive_] {
+      if (*alive) add_partitions();
+    });
+  }
+  return false;
+}
+
+void Transactions::add_partitions() {
+  if (wanted_.empty() || !asked_.empty()) return;
+  asked_ = std::exchange(wanted_, {});
+  kafka::AddPartitionsToTxnRequest request;
+  request.transactional_id = config_.id;
+  request.producer_id = producer_id_;
+  request.producer_epoch = epoch_;
+  std::map<std::string, std::vector<int32_t>> topics;
+  for (const TopicPartition& tp : asked_) topics[tp.topic].push_back(tp.partition);
+  for (auto& [name, partitions] : topics) request.topics.push_back({name, std::move(partitions)});
+  using Response = kafka::AddPartitionsToTxnResponse;
+  const auto first_error = [](const Response& r) {
+    for (const auto& topic : r.results) {
+      for (const auto& p : topic.results) {
+        // Others were not tried because of one that has an error of its own.
+        if (p.error_code != ErrorCode::kNone && p.error_code != ErrorCode::kOperationNotAttempted) return p.error_code;
+      }
+    }
+    return ErrorCode::kNone;
+  };
+  ask<kafka::AddPartitionsToTxnRequest, Response>(std::move(request), first_error,
+                                                  [this, during = ended_](ErrorCode error, const Response*) {
+                                                    if (during != ended_) return;  // it says nothing of the next one
+                                                    if (error == ErrorCode::kNone) included_.merge(asked_);
+                                                    asked_.clear();
+                                                    add_partitions();
+                                                    if (changed_) changed_(error);
+                                                  });
+}
+
+void Transactions::end(bool commit, std::function<void(ErrorCode)> done) {
+  const bool begun = !included_.empty();
+  // A record failed while partitions were being added: the coordinator may have them already, or be about to.
+  const bool perhaps = !asked_.empty();
+  included_.clear();
+  wanted_.clear();
+  asked_.clear();
+  ++ended_;
+  if (!begun && !perhaps) return done(ErrorCode::kNone);
+  using Response = kafka::EndTxnResponse;
+  ask<kafka::EndTxnRequest, Response>(
+      {config_.id, producer_id_, epoch_, commit}, [](const Response& r) { return r.error_code; },
+      [done = std::move(done), begun](ErrorCode error, const Response*) {
+        done(!begun && error == ErrorCode::kInvalidTxnState ? ErrorCode::kNone : error);
+      });
+}
+
+}  // namespace kz::client

@@ -1,0 +1,55 @@
+#include "core/text/escape.h"
+
+#include <fmt/format.h>
+
+#include <cstdint>
+
+#include "core/text/utf8.h"
+
+namespace kz {
+namespace {
+
+// `character` is one valid UTF-8 sequence. All unsafe characters fit into one UTF-16 unit.
+char16_t last_utf16_unit(std::string_view character) {
+  char16_t unit = 0;
+  each_utf16(character, [&](char16_t c) { unit = c; });
+  return unit;
+}
+
+bool controls_terminal(char16_t c) {
+  if (c < ' ') return c != '\t' && c != '\n';
+  return (c >= 0x7f && c <= 0x9f) || (c >= 0x202a && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069);
+}
+
+}  // namespace
+
+size_t printable_prefix(std::string_view text) {
+  size_t at = 0;
+  while (at < text.size()) {
+    if (text[at] >= ' ' && text[at] <= '~') {
+      ++at;
+      continue;
+    }
+    const std::string_view rest = text.substr(at);
+    const size_t size = utf8_sequence_size(rest);
+    if (size == 0 || (controls_terminal(last_utf16_unit(rest.substr(0, size))) && !rest.starts_with("\r\n"))) break;
+    at += size;
+  }
+  return at;
+}
+
+std::string escape_controls(std::string_view text) {
+  std::string out;
+  while (true) {
+    const size_t safe = printable_prefix(text);
+    out += text.substr(0, safe);
+    text.remove_prefix(safe);
+    if (text.empty()) return out;
+    const size_t size = utf8_sequence_size(text);
+    out += size == 0 ? fmt::format("\\x{:02x}", static_cast<uint8_t>(text[0]))
+                     : fmt::format("\\u{:04x}", int{last_utf16_unit(text.substr(0, size))});
+    text.remove_prefix(size == 0 ? 1 : size);
+  }
+}
+
+}  // namespace kz

@@ -1,0 +1,114 @@
+#include "core/text/unicode.h"
+
+#include <algorithm>
+#include <boost/spirit/home/support/char_encoding/unicode/query.hpp>
+
+namespace kz {
+namespace {
+
+namespace ucd = boost::spirit::ucd;
+
+constexpr char32_t kStrayByte = 0xDC00;
+constexpr char32_t kLastCodePoint = 0x10FFFF;
+
+// The code point at the front of a text that starts with a multi-byte sequence of this size; null: ill-formed.
+std::optional<char32_t> decode_sequence(std::string_view text, size_t size) {
+  if (text.size() < size) return std::nullopt;
+  char32_t code = static_cast<unsigned char>(text[0]) & (0x7Fu >> size);
+  for (const char next : text.substr(1, size - 1)) {
+    if ((next & 0xC0) != 0x80) return std::nullopt;
+    code = code << 6 | (static_cast<unsigned char>(next) & 0x3Fu);
+  }
+  const char32_t least = size == 2 ? 0x80 : size == 3 ? 0x800 : 0x10000;
+  if (code < least || code > kLastCodePoint || (code >= 0xD800 && code <= 0xDFFF)) return std::nullopt;
+  return code;
+}
+
+bool is_cased(char32_t code) { return ucd::is_lowercase(code) || ucd::is_uppercase(code); }
+
+// The blocks that hold the unconditional mappings of SpecialCasing.txt.
+bool has_long_upper_case(char32_t code) {
+  constexpr std::pair<char32_t, char32_t> kRanges[] = {{0x149, 0x149},   {0x1F0, 0x1F0},   {0x390, 0x390},
+                                                       {0x3B0, 0x3B0},   {0x587, 0x587},   {0x1E96, 0x1E9A},
+                                                       {0x1F50, 0x1F56}, {0x1F80, 0x1FFC}, {0xFB00, 0xFB17}};
+  return std::ranges::any_of(kRanges, [code](auto range) { return code >= range.first && code <= range.second; });
+}
+
+}  // namespace
+
+std::u32string decode_utf8(std::string_view text) {
+  std::u32string out;
+  out.reserve(text.size());
+  while (!text.empty()) {
+    const auto lead = static_cast<unsigned char>(text[0]);
+    const size_t size = lead < 0xC0 || lead > 0xF7 ? 1 : lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4;
+    const auto code = size > 1 ? decode_sequence(text, size) : std::nullopt;
+    out += code ? *code : lead < 0x80 ? char32_t{lead} : static_cast<char32_t>(kStrayByte + lead);
+    text.remove_prefix(code ? size : 1);
+  }
+  return out;
+}
+
+void append_utf8(std::string& out, char32_t code) {
+  if (code < 0x80) {
+    out += static_cast<char>(code);
+    return;
+  }
+  int following = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+  out += static_cast<char>((0xFF80u >> following) | (code >> (6 * following)));
+  while (following-- > 0) out += static_cast<char>(0x80 | ((code >> (6 * following)) & 0x3F));
+}
+
+std::string encode_utf8(std::u32string_view text) {
+  std::string out;
+  for (const char32_t code : text) {
+    if (code >= kStrayByte + 0x80 && code <= kStrayByte + 0xFF) {
+      out += static_cast<char>(code - kStrayByte);
+    } else {
+      append_utf8(out, code);
+    }
+  }
+  return out;
+}
+
+std::string_view general_category(char32_t code) {
+  // Boost numbers the categories in groups of eight.
+  constexpr std::string_view kGroups[] = {"LuLlLtLmLo", "MnMeMc",         "NdNlNo",  "ZsZlZp",
+                                          "CcCfCoCsCn", "PdPsPePcPoPiPf", "SmScSkSo"};
+  if (code > kLastCodePoint) return "Cn";
+  const auto category = static_cast<size_t>(ucd::get_category(code));
+  // Its table has a zero, which reads as Lu, for code points that are not assigned.
+  if (category == 0 && !ucd::is_uppercase(code)) return "Cn";
+  return kGroups[category / 8].substr(category % 8 * 2, 2);
+}
+
+std::string to_lower_case(std::string_view text) {
+  const std::u32string in = decode_utf8(text);
+  std::u32string out;
+  for (size_t i = 0; i < in.size(); ++i) {
+    const bool ends_word = i > 0 && is_cased(in[i - 1]) && (i + 1 == in.size() || !is_cased(in[i + 1]));
+    if (in[i] == U'\u0130') {  // I with a dot keeps the dot
+      out += U"i\u0307";
+    } else if (in[i] == U'\u03A3' && ends_word) {  // final sigma
+      out += U'\u03C2';
+    } else {
+      out.push_back(ucd::to_lowercase(in[i]));
+    }
+  }
+  return encode_utf8(out);
+}
+
+std::optional<std::string> to_upper_case(std::string_view text) {
+  std::u32string out;
+  for (const char32_t code : decode_utf8(text)) {
+    if (has_long_upper_case(code)) return std::nullopt;
+    if (code == U'\u00DF') {
+      out += U"SS";
+    } else {
+      out.push_back(ucd::to_uppercase(code));
+    }
+  }
+  return encode_utf8(out);
+}
+
+}  // namespace kz

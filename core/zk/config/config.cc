@@ -1,0 +1,369 @@
+#include "core/zk/config/config.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <charconv>
+
+#include "core/text/properties.h"
+#include "core/text/text.h"
+#include "core/text/trailing_comment.h"
+#include "core/tls/settings.h"
+#include "core/zk/config/config_keys.h"
+#include "core/zk/config/dynamic_config.h"
+#include "core/zk/config/jvm_flags.h"
+#include "core/zk/config/sasl_config.h"
+
+namespace kz::zk {
+namespace {
+
+std::optional<int64_t> parse_number(std::string_view s) {
+  if (s.starts_with('+')) s.remove_prefix(1);
+  // As Java's Integer.getInteger: -Djute.maxbuffer=0x400000.
+  const bool hex = s.starts_with("0x") || s.starts_with("0X");
+  if (hex) s.remove_prefix(2);
+  int64_t value = 0;
+  const auto [end, error] = std::from_chars(s.data(), s.data() + s.size(), value, hex ? 16 : 10);
+  if (s.empty() || error != std::errc() || end != s.data() + s.size()) return std::nullopt;
+  return value;
+}
+
+// One assignment and where it stands: "zoo.cfg:7" or "-D flag".
+struct Assignment {
+  std::string key;
+  std::string value;
+  std::string where;
+};
+
+const KeyRow* row_of(std::string_view key) {
+  if (key.starts_with("ssl.") && !tls::is_zookeeper_tls_key(key.substr(key.starts_with("ssl.quorum.") ? 11 : 4)))
+    return nullptr;
+  for (const KeyRow& row : key_table()) {
+    const std::string_view name = row.name;
+    if (name.ends_with('*') ? key.starts_with(name.substr(0, name.size() - 1)) : key == name) return &row;
+  }
+  return nullptr;
+}
+
+std::string complain(const Assignment& a, std::string_view why, const KeyRow& row) {
+  return fmt::format("{}: {}={}: {} (allowed: {})", a.where, a.key, a.value, why, allowed_text(row));
+}
+
+template <class T>
+void store(ZooConfig& config, const KeyRow& row, const T& value) {
+  std::visit(
+      [&](auto target) {
+        using Target = decltype(target);
+        if constexpr (std::is_same_v<T, int64_t>) {
+          if constexpr (std::is_same_v<Target, void (*)(ZooConfig&, int64_t)>) {
+            target(config, value);
+          } else if constexpr (std::is_same_v<Target, std::optional<uint16_t> ZooConfig::*>) {
+            config.*target = value == 0 ? std::nullopt : std::optional(static_cast<uint16_t>(value));
+          } else if constexpr (std::is_same_v<Target, std::optional<int64_t> ZooConfig::*> ||
+                               std::is_same_v<Target, int64_t ZooConfig::*>) {
+            config.*target = value;
+          } else if constexpr (std::is_same_v<Target, int32_t ZooConfig::*>) {
+            config.*target = static_cast<int32_t>(value);
+          } else if constexpr (std::is_same_v<Target, uint16_t ZooConfig::*>) {
+            config.*target = static_cast<uint16_t>(value);
+          }
+        } else if constexpr (std::is_same_v<Target, T ZooConfig::*>) {
+          config.*target = value;
+        }
+      },
+      row.target);
+}
+
+// Empty when stored, else the complaint.
+std::string apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
+  const std::string_view value = a.value;
+  switch (row.kind) {
+    case ValueKind::kBool: {
+      const std::string text = lower(value);
+      if (text != "true" && text != "false") return complain(a, "not a boolean", row);
+      store(config, row, text == "true");
+      return {};
+    }
+    case ValueKind::kYesNo: {
+      const std::string text = lower(value);
+      if (text != "yes" && text != "no" && text != "true" && text != "false") return complain(a, "not yes or no", row);
+      // Apache's server knows the two words alone, in small letters: with forceSync=false it syncs, with skipACL=true
+      // it checks. Who comes from there must not lose that unasked.
+      static const ZooConfig kDefaults;
+      const bool known = value == "yes" || value == "no";
+      const bool on = known ? value == "yes" : kDefaults.*std::get<bool ZooConfig::*>(row.target);
+      if (!known) {
+        config.notices.push_back(
+            fmt::format("{}: {}={}: only yes and no count; it stays {}", a.where, a.key, value, on ? "yes" : "no"));
+      }
+      store(config, row, on);
+      return {};
+    }
+    case ValueKind::kNumber: {
+      const auto number = parse_number(value);
+      if (!number) return complain(a, "not a number", row);
+      if (*number < row.min || *number > row.max) return complain(a, "out of range", row);
+      store(config, row, *number);
+      return {};
+    }
+    case ValueKind::kReal: {
+      double number = 0;
+      const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
+      if (value.empty() || error != std::errc() || end != value.data() + value.size()) {
+        return complain(a, "not a number", row);
+      }
+      store(config, row, number);
+      return {};
+    }
+    case ValueKind::kChoice: {
+      const std::string text = lower(value);
+      const std::string choices = "|" + std::string(row.choices) + "|";
+      if (text.find('|') != std::string::npos || choices.find("|" + text + "|") == std::string::npos) {
+        return complain(a, "not one of the choices", row);
+      }
+      store(config, row, text);
+      return {};
+    }
+    case ValueKind::kList: {
+      std::vector<std::string> items;
+      for (std::string_view left = value;;) {
+        const size_t comma = left.find(',');
+        const std::string_view item = trim(left.substr(0, comma));
+        if (!item.empty()) items.emplace_back(item);
+        if (comma == std::string_view::npos) break;
+        left.remove_prefix(comma + 1);
+      }
+      store(config, row, items);
+      return {};
+    }
+    case ValueKind::kText:
+      store(config, row, a.value);
+      return {};
+  }
+  return {};
+}
+
+void note(ZooConfig& config, const KeyRow& row, const Assignment& a, bool quorum) {
+  const bool ensemble_key = row.use == KeyUse::kEnsemble || row.use == KeyUse::kEnsembleLater;
+  const bool later = row.use == KeyUse::kLater || row.use == KeyUse::kEnsembleLater;
+  // What the sample configuration has for one server too needs no word.
+  if (!quorum && (a.key == "initLimit" || a.key == "syncLimit")) return;
+  const char* why = ensemble_key && !quorum    ? "ignored: it concerns ensembles, and this is one server"
+                    : later                    ? "known but not honoured yet"
+                    : row.use == KeyUse::kJava ? row.why
+                                               : nullptr;
+  if (why) config.notices.push_back(fmt::format("{}: {}: {}", a.where, a.key, why));
+}
+
+std::vector<Assignment> jvm_assignments(std::string_view flags) {
+  std::vector<Assignment> out;
+  for (const auto& [key, value] : jvm_properties(split_jvm_options(flags, OptionSyntax::kQuoted))) {
+    out.push_back({key, value, "JVM flag -D" + key});
+  }
+  return out;
+}
+
+// The name without "zookeeper.": how the table and zoo.cfg name it.
+std::string canonical(std::string_view key) {
+  constexpr std::string_view kPrefix = "zookeeper.";
+  return std::string(key.starts_with(kPrefix) ? key.substr(kPrefix.size()) : key);
+}
+
+// Apache reads these keys with "zookeeper." in a -D flag and without it in the file. The other spelling has no effect
+// there, so it must not grant access here.
+void drop_misspelled_grants(std::vector<Assignment>& all, bool flags, std::vector<std::string>& notices) {
+  std::erase_if(all, [&](const Assignment& a) {
+    const std::string key = canonical(a.key), value = lower(a.value);
+    const bool grants = key.contains("superUser") || key.ends_with(".superDigest") || key.ends_with(".superPassword") ||
+                        key == "letAnySaslUserDoX" || (key == "skipACL" && value == "yes") ||
+                        (key == "allowSaslFailedClients" && value == "true") ||
+                        (key.ends_with(".clientAuth") && value != "need") ||
+                        (key.ends_with("ostnameVerification") && value != "true");
+    if (!grants || (key != a.key) == flags) return false;
+    notices.push_back(fmt::format("{}: {}: ignored, as by Apache's server; write {}{}", a.where, a.key,
+                                  flags ? "-Dzookeeper." : "", key));
+    return true;
+  });
+}
+
+std::expected<std::vector<Assignment>, ConfigError> file_assignments(const std::string& name, std::string_view text) {
+  const auto properties = parse_properties(text);
+  if (!properties) {
+    return std::unexpected(
+        ConfigError{fmt::format("{}:{}: {}", name, properties.error().detail, properties.error().what)});
+  }
+  std::vector<Assignment> out;
+  for (const Property& p : last_assignments(*properties)) {
+    out.push_back({std::string(trim(p.key)), std::string(trim(p.value)), fmt::format("{}:{}", name, p.line)});
+  }
+  return out;
+}
+
+bool quorum_key(std::string_view key) {
+  return key.starts_with("server.") || key.starts_with("group.") || key.starts_with("weight.");
+}
+
+// Stores one assignment. Returns the complaint, or empty.
+std::string store_assignment(ZooConfig& config, const Assignment& a) {
+  const std::string key = canonical(a.key);
+  const auto member = add_quorum_property(config.quorum, key, a.value);
+  if (!member) return fmt::format("{}: {}={}: {}", a.where, a.key, a.value, member.error());
+  config.values[key] = a.value;
+  const KeyRow* row = row_of(key);
+  if (*member || !row || row->use == KeyUse::kJava) return {};  // what has no effect can't be wrong
+  return apply(config, *row, a);
+}
+
+// Stores one assignment without a comment after its value, unless the value is free text. Appends to `problems`.
+void store_checking_comment(ZooConfig& config, Assignment a, std::vector<std::string>& problems) {
+  const KeyRow* row = row_of(canonical(a.key));
+  const auto comment = find_trailing_comment(a.value);
+  if (comment && row && row->use != KeyUse::kJava) {
+    const std::string_view takes = row->choices;
+    if (row->kind != ValueKind::kText || quorum_key(a.key) || takes == "a host" || takes == "a class name") {
+      problems.push_back(fmt::format("{}: {}={}: {}", a.where, a.key, a.value, kTrailingCommentMessage));
+      a.value = std::string(comment->value);
+    } else if (comment->after_space) {  // without the value, which may be a password
+      config.notices.push_back(fmt::format("{}: {}: {}", a.where, a.key, kTrailingCommentMessage));
+    }
+  }
+  if (std::string problem = store_assignment(config, a); !problem.empty()) problems.push_back(std::move(problem));
+}
+
+std::string check(ZooConfig& c) {
+  if (c.data_dir.empty()) return "dataDir is not set";
+  for (const std::string& dir : {c.data_dir, c.data_log_dir}) {
+    // Started from elsewhere, the server would be empty.
+    if (dir.empty() || dir.starts_with('/') || dir.starts_with("./")) continue;
+    c.notices.push_back(dir + " is relative. Prepend ./ to indicate that you're sure!");
+  }
+  if (c.data_log_dir.empty()) c.data_log_dir = c.data_dir;
+  if (!c.client_port && !c.client_port_address.empty()) return "clientPortAddress is set but clientPort is not set";
+  if (!c.secure_client_port && !c.secure_client_port_address.empty()) {
+    return "secureClientPortAddress is set but secureClientPort is not set";
+  }
+  // In 64 bits: tickTime may be large.
+  const auto ticks = [&](int64_t n) { return static_cast<int32_t>(std::min<int64_t>(n * c.tick_time_ms, INT32_MAX)); };
+  if (c.min_session_timeout_ms == -1) c.min_session_timeout_ms = ticks(2);
+  if (c.max_session_timeout_ms == -1) c.max_session_timeout_ms = ticks(20);
+  if (c.min_session_timeout_ms > c.max_session_timeout_ms) {
+    return fmt::format("minSessionTimeout ({}) must not be larger than maxSessionTimeout ({})",
+                       c.min_session_timeout_ms, c.max_session_timeout_ms);
+  }
+  if (c.max_write_queue_poll_ms == -1) c.max_write_queue_poll_ms = c.flush_delay_ms / 3;
+  if (c.autopurge_snap_retain_count < 3) {
+    c.notices.push_back(
+        fmt::format("Invalid autopurge.snapRetainCount: {}. Defaulting to 3", c.autopurge_snap_retain_count));
+    c.autopurge_snap_retain_count = 3;
+  }
+  if (c.snap_count < 2) {
+    c.notices.push_back("SnapCount should be 2 or more. Now, snapCount is reset to 2");
+    c.snap_count = 2;
+  }
+  if (c.large_request_threshold == 0) {
+    c.notices.push_back("Invalid large request threshold 0. It should be -1 or positive. Setting to -1");
+    c.large_request_threshold = -1;
+  }
+  if (!c.values.contains("jute.maxbuffer.extrasize")) c.jute.extra_size = std::max<int64_t>(c.jute.max_buffer, 1024);
+  if (std::string problem = resolve_auth(c); !problem.empty()) return problem;
+  // srvr is what zkServer.sh status asks.
+  auto& words = c.four_letter_whitelist;
+  if (std::find(words.begin(), words.end(), "srvr") == words.end()) words.push_back("srvr");
+  if (std::string problem = c.quorum.conflict(); !problem.empty()) return problem;
+  for (const auto& [id, server] : c.quorum.servers) {
+    if (server.addresses.size() > 1 && !c.multi_address_enabled) {
+      return fmt::format("Multiple address feature is disabled, but multiple addresses were specified for sid {}", id);
+    }
+  }
+  return check_quorum_config(c.quorum);
+}
+
+std::string check_ensemble(ZooConfig& c) {
+  const size_t voters = c.quorum.voters().size();
+  const size_t observers = c.quorum.observers().size();
+  if (voters == 0) {
+    if (observers > 0) return "Observers w/o participants is an invalid configuration";
+    if (!c.standalone_enabled) return "standaloneEnabled = false then number of participants should be >0";
+    return {};
+  }
+  if (voters == 1 && c.standalone_enabled) {
+    if (observers > 0) return "Observers w/o quorum is an invalid configuration";
+    c.notices.push_back("Invalid configuration, only one server specified (ignoring)");
+    return {};
+  }
+  if (c.init_limit == 0) return "initLimit is not set";
+  if (c.sync_limit == 0) return "syncLimit is not set";
+  return {};
+}
+
+}  // namespace
+
+bool ZooConfig::wants_quorum() const {
+  const size_t voters = quorum.voters().size();
+  return voters > 1 || (voters == 1 && !standalone_enabled);
+}
+
+std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& source) {
+  ZooConfig config;
+  auto from_file = file_assignments(source.file, source.text);
+  config.source_text = source.text;
+  if (!from_file) return std::unexpected(from_file.error());
+  // zoo.cfg wins over the flags: its keys become system properties after they were set.
+  std::vector<Assignment> all = jvm_assignments(source.jvm_flags);
+  // Of the flags only what is ZooKeeper's: a table key, or anything below "zookeeper.".
+  std::erase_if(all, [](const Assignment& a) { return !a.key.starts_with("zookeeper.") && row_of(a.key) == nullptr; });
+  drop_misspelled_grants(all, true, config.notices);
+  drop_misspelled_grants(*from_file, false, config.notices);
+  std::move(from_file->begin(), from_file->end(), std::back_inserter(all));
+  const bool dynamic =
+      std::any_of(all.begin(), all.end(), [](const Assignment& a) { return a.key == "dynamicConfigFile"; });
+  if (dynamic) {
+    for (const Assignment& a : all) {
+      if (!quorum_key(a.key)) continue;
+      return std::unexpected(
+          ConfigError{fmt::format("{}: parameter: {} must be in a separate dynamic config file", a.where, a.key)});
+    }
+    auto members = file_assignments(source.dynamic_file, source.dynamic_text);
+    if (!members) return std::unexpected(members.error());
+    for (Assignment& a : *members) {
+      if (a.key == "version") {
+        return std::unexpected(ConfigError{a.where + ": dynamic file shouldn't have version inside"});
+      }
+      if (quorum_key(a.key)) {
+        all.push_back(std::move(a));
+      } else {
+        return std::unexpected(ConfigError{
+            fmt::format("{}: {}: only server, group and weight lines may be in a dynamic file", a.where, a.key)});
+      }
+    }
+  }
+
+  std::vector<std::string> problems;
+  for (const Assignment& a : all) store_checking_comment(config, a, problems);
+  if (!problems.empty()) return std::unexpected(ConfigError{fmt::format("{}", fmt::join(problems, "\n"))});
+  if (dynamic) config.quorum.version = version_in_name(source.dynamic_file).value_or(0);
+  // Before the caller has read the dynamic file there are no members to check.
+  const bool unread = dynamic && source.dynamic_file.empty();
+  for (std::string problem : {check(config), unread ? std::string() : check_ensemble(config)}) {
+    if (!problem.empty()) return std::unexpected(ConfigError{fmt::format("{}: {}", source.file, problem)});
+  }
+  const bool quorum = config.wants_quorum();
+  for (const Assignment& a : all) {
+    const std::string key = canonical(a.key);
+    if (const KeyRow* row = row_of(key)) {
+      note(config, *row, a, quorum);
+    } else if (key != "version") {
+      config.notices.push_back(fmt::format("{}: {}: unknown key, ignored", a.where, a.key));
+    }
+  }
+  // A key given twice is said once.
+  std::vector<std::string> once;
+  for (std::string& notice : config.notices) {
+    if (std::find(once.begin(), once.end(), notice) == once.end()) once.push_back(std::move(notice));
+  }
+  config.notices = std::move(once);
+  return config;
+}
+
+}  // namespace kz::zk

@@ -1,0 +1,249 @@
+#include "core/zk/config/jaas.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "core/base/result.h"
+#include "core/text/text.h"
+#include "core/text/unicode.h"
+
+namespace kz::zk {
+namespace {
+
+enum class JaasSyntax : uint8_t { kFile, kKafkaProperty };
+
+struct JaasToken {
+  std::string text;
+  bool punctuation = false;  // one of { } ; =
+  int line = 0;
+};
+
+class JaasTokenizer {
+ public:
+  JaasTokenizer(std::string_view text, JaasSyntax syntax) : rest_(text), file_(syntax == JaasSyntax::kFile) {}
+
+  std::expected<std::vector<JaasToken>, std::string> tokens() {
+    std::vector<JaasToken> out;
+    for (bool after_space = true; !rest_.empty();) {
+      const char c = rest_.front();
+      const bool space = static_cast<unsigned char>(c) <= ' ';
+      if (space) {
+        skip(1);
+      } else if (rest_.starts_with("/*")) {
+        const size_t end = rest_.find("*/", 2);
+        if (end == std::string_view::npos) return error("a comment without its end");
+        skip(end + 2);
+      } else if (rest_.starts_with("//") || (after_space && (c == '/' || c == '#'))) {
+        // Java also takes a single slash inside a word for a comment, which truncates an unquoted password.
+        skip(rest_.find_first_of("\r\n"));
+      } else if (c == '{' || c == '}' || c == ';' || c == '=') {
+        out.push_back({std::string(1, c), true, line_});
+        skip(1);
+      } else if (c == '"' || (c == '\'' && !file_)) {
+        KZ_TRY(std::string text, quoted());
+        out.push_back({std::move(text), false, line_});
+      } else if (starts_word(c)) {
+        const auto size = std::ranges::find_if_not(rest_, [this](char next) { return continues_word(next); });
+        out.push_back({std::string(rest_.begin(), size), false, line_});
+        skip(out.back().text.size());
+      } else {
+        return error("a name or value that starts with a digit or contains punctuation needs double quotes");
+      }
+      after_space = space;
+    }
+    return out;
+  }
+
+ private:
+  bool starts_word(char c) const {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || static_cast<unsigned char>(c) >= 0x80 || c == '$' ||
+           c == '_' || (c == '*' && file_);
+  }
+  bool continues_word(char c) const { return starts_word(c) || (c >= '0' && c <= '9') || c == '.' || c == '-'; }
+
+  void skip(size_t size) {
+    const std::string_view skipped = rest_.substr(0, size);
+    line_ += static_cast<int>(std::ranges::count(skipped, '\n'));
+    rest_.remove_prefix(skipped.size());
+  }
+
+  std::expected<std::string, std::string> quoted() {
+    const char quote = rest_.front();
+    std::string out;
+    for (skip(1); !rest_.empty() && rest_.front() != '\n' && rest_.front() != '\r';) {
+      const char c = rest_.front();
+      skip(1);
+      if (c == quote) return out;
+      if (c == '\\' && !rest_.empty()) {
+        take_escape(out);
+      } else {
+        out += c;
+      }
+    }
+    return error("a quote without its end");
+  }
+
+  // What follows a backslash: up to three octal digits (at most 377), one of C's letters, or the character itself.
+  void take_escape(std::string& out) {
+    const char first = rest_.front();
+    const std::string_view head = rest_.substr(0, first <= '3' ? 3 : 2);
+    const std::string_view digits = head.substr(0, head.find_first_not_of("01234567"));
+    if (digits.empty()) {
+      const size_t letter = std::string_view("abfnrtv").find(first);
+      out += letter == std::string_view::npos ? first : "\a\b\f\n\r\t\v"[letter];
+      return skip(1);
+    }
+    char32_t code = 0;
+    for (const char digit : digits) code = code * 8 + static_cast<char32_t>(digit - '0');
+    append_utf8(out, code);
+    skip(digits.size());
+  }
+
+  std::unexpected<std::string> error(std::string_view what) const {
+    return std::unexpected(fmt::format("line {}: {}", line_, what));
+  }
+
+  std::string_view rest_;
+  const bool file_;
+  int line_ = 1;
+};
+
+class JaasParser {
+ public:
+  // properties: for ${name} in values; null: values are taken literally.
+  JaasParser(std::vector<JaasToken> tokens, const SystemProperties* properties)
+      : tokens_(std::move(tokens)), properties_(properties) {}
+
+  bool at_end() const { return at_ == tokens_.size(); }
+
+  std::expected<JaasFile, std::string> file() {
+    JaasFile out;
+    std::set<std::string> seen;
+    while (!at_end()) {
+      const int line = tokens_[at_].line;
+      KZ_TRY(const std::string section, take("a section's name"));
+      if (!seen.insert(section).second) {
+        return std::unexpected(fmt::format("line {}: a second section named '{}'; merge the two", line, section));
+      }
+      if (!punctuation('{')) return wrong("'{' after the section's name");
+      while (!punctuation('}')) {
+        KZ_TRY(JaasEntry entry, login_module());
+        out[section].push_back(std::move(entry));
+      }
+      if (!punctuation(';')) return wrong("';' behind '}'");
+    }
+    return out;
+  }
+
+  std::expected<JaasEntry, std::string> login_module() {
+    constexpr const char* kFlags = "required, requisite, sufficient or optional";
+    JaasEntry entry;
+    KZ_TRY(entry.module, take("a login module's class"));
+    KZ_TRY(const std::string flag, take(kFlags));
+    entry.flag = lower(flag);
+    if (entry.flag != "required" && entry.flag != "requisite" && entry.flag != "sufficient" &&
+        entry.flag != "optional") {
+      --at_;
+      return wrong(kFlags);
+    }
+    while (!punctuation(';')) {
+      KZ_TRY(const std::string key, take("';' behind the options"));
+      if (!punctuation('=')) return wrong("'=' after an option's name, or ';' behind the options");
+      KZ_TRY(entry.options[key], value_of(key));
+    }
+    return entry;
+  }
+
+ private:
+  std::expected<std::string, std::string> take(std::string_view wanted) {
+    if (at_end() || tokens_[at_].punctuation) return wrong(wanted);
+    return tokens_[at_++].text;
+  }
+
+  std::expected<std::string, std::string> value_of(const std::string& key) {
+    KZ_TRY(std::string text, take("an option's value"));
+    if (!properties_ || text.empty()) return text;
+    auto expanded = expand_properties(text, *properties_);
+    if (expanded && !expanded->empty()) return expanded;
+    // The name is not shown: it may be a part of a password that happens to contain "${".
+    return std::unexpected(
+        fmt::format("line {}: the value of {} refers to a system property, ${{NAME}}, that is {}; "
+                    "set it with -DNAME=VALUE",
+                    tokens_[at_ - 1].line, key, expanded ? "empty" : "not set"));
+  }
+
+  bool punctuation(char c) {
+    if (at_end() || !tokens_[at_].punctuation || tokens_[at_].text[0] != c) return false;
+    ++at_;
+    return true;
+  }
+
+  std::unexpected<std::string> wrong(std::string_view wanted) const {
+    if (at_end()) {
+      return std::unexpected(fmt::format("the {} ends where {} should stand", properties_ ? "file" : "value", wanted));
+    }
+    // What stands behind a '=' may be a password, or what a missing quote has left of it.
+    const auto here = tokens_.begin() + static_cast<std::ptrdiff_t>(at_);
+    const bool secret = std::any_of(tokens_.begin(), here, [](const JaasToken& t) { return t.text == "="; });
+    return std::unexpected(fmt::format("line {}: {} where {} should stand", here->line,
+                                       secret ? "something else" : "'" + here->text + "'", wanted));
+  }
+
+  const std::vector<JaasToken> tokens_;
+  const SystemProperties* const properties_;
+  size_t at_ = 0;
+};
+
+// The modules of a ZooKeeper section; null when there is no such section.
+std::expected<const std::vector<JaasEntry>*, std::string> password_modules(const JaasFile& file,
+                                                                           const std::string& section) {
+  const auto it = file.find(section);
+  if (it == file.end()) return nullptr;
+  const auto other = std::ranges::find_if_not(it->second, &JaasEntry::is_password_module);
+  if (other == it->second.end()) return &it->second;
+  return std::unexpected(
+      fmt::format("section {}: {} is not supported ({} is)", section, other->module, kDigestLoginModule));
+}
+
+}  // namespace
+
+std::expected<JaasFile, std::string> parse_jaas(std::string_view text, const SystemProperties& properties) {
+  KZ_TRY(auto tokens, JaasTokenizer(text, JaasSyntax::kFile).tokens());
+  return JaasParser(std::move(tokens), &properties).file();
+}
+
+std::expected<JaasEntry, std::string> parse_jaas_config(std::string_view text) {
+  KZ_TRY(auto tokens, JaasTokenizer(text, JaasSyntax::kKafkaProperty).tokens());
+  JaasParser parser(std::move(tokens), nullptr);
+  auto entry = parser.login_module();
+  if (entry && !parser.at_end()) return std::unexpected("text follows the semicolon that ends the login module");
+  return entry;
+}
+
+std::expected<std::optional<SaslUsers>, std::string> jaas_users(const JaasFile& file, const std::string& section) {
+  KZ_TRY(const auto* const entries, password_modules(file, section));
+  if (!entries) return std::nullopt;
+  SaslUsers users;
+  for (const JaasEntry& entry : *entries) {
+    for (const auto& [key, value] : entry.options) {
+      if (key.starts_with("user_")) users[key.substr(5)] = value;
+    }
+  }
+  return users;
+}
+
+std::expected<std::optional<SaslLogin>, std::string> jaas_login(const JaasFile& file, const std::string& section) {
+  KZ_TRY(const auto* const entries, password_modules(file, section));
+  if (!entries) return std::nullopt;
+  for (const JaasEntry& entry : *entries) {
+    const auto user = entry.options.find("username");
+    const auto password = entry.options.find("password");
+    if (user != entry.options.end() && password != entry.options.end())
+      return SaslLogin{user->second, password->second};
+  }
+  return std::unexpected(fmt::format("section {}: username=\"...\" and password=\"...\" are missing", section));
+}
+
+}  // namespace kz::zk

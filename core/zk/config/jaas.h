@@ -1,0 +1,56 @@
+// JAAS login configuration: files, and the value of Kafka's sasl.jaas.config.
+//   file   := { name "{" { module } "}" ";" }
+//   module := class flag { key "=" value } ";"
+//   Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="secret"; };
+// Tokens are those of java.io.StreamTokenizer: words, quoted strings with C escapes, // and /* */ comments. Text that
+// Java accepts has the same meaning here or is rejected. Unlike Java, a # after white space starts a comment.
+// Source: sun.security.provider.ConfigFile (OpenJDK 17); JaasConfig.java @ 3.4.0. Pure functions.
+#pragma once
+#include <expected>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/zk/protocol/digest_md5.h"
+#include "core/zk/config/jvm_flags.h"
+
+namespace kz::zk {
+
+inline constexpr std::string_view kDigestLoginModule = "org.apache.zookeeper.server.auth.DigestLoginModule";
+inline constexpr std::string_view kPlainLoginModule = "org.apache.kafka.common.security.plain.PlainLoginModule";
+inline constexpr std::string_view kScramLoginModule = "org.apache.kafka.common.security.scram.ScramLoginModule";
+inline constexpr std::string_view kOauthLoginModule =
+    "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule";
+
+struct JaasEntry {
+  std::string module;  // a Java class name
+  std::string flag;    // required, requisite, sufficient or optional
+  std::map<std::string, std::string> options;
+
+  // Whether the module only passes on a user name and a password. These modules are interchangeable for a login.
+  bool is_password_module() const {
+    return module == kDigestLoginModule || module == kPlainLoginModule || module == kScramLoginModule;
+  }
+};
+using JaasFile = std::map<std::string, std::vector<JaasEntry>>;  // by section; empty sections are left out
+
+// ${name} in a value is replaced with that system property. The error is one line ("line 3: ...") without any secret.
+std::expected<JaasFile, std::string> parse_jaas(std::string_view text, const SystemProperties& properties = {});
+
+// The value of sasl.jaas.config: exactly one module. As in Kafka, ${name} is not expanded and single quotes are
+// allowed.
+std::expected<JaasEntry, std::string> parse_jaas_config(std::string_view text);
+
+// The user_NAME="password" options of a ZooKeeper section; null when there is no such section. A module that is not a
+// password module (Kerberos, a custom class) is an error.
+std::expected<std::optional<SaslUsers>, std::string> jaas_users(const JaasFile& file, const std::string& section);
+
+struct SaslLogin {
+  std::string user, password;
+};
+// The username and password options of a ZooKeeper section; null when there is no such section.
+std::expected<std::optional<SaslLogin>, std::string> jaas_login(const JaasFile& file, const std::string& section);
+
+}  // namespace kz::zk

@@ -1,0 +1,178 @@
+#include "core/zk/pipeline/audit.h"
+
+#include <algorithm>
+#include <map>
+
+#include "core/base/log.h"
+#include "core/zk/protocol/multi.h"
+
+namespace kz::zk {
+namespace {
+
+// CreateMode's names in lower case.
+const char* create_mode(int32_t flags) {
+  static constexpr const char* kNames[] = {
+      "persistent", "ephemeral",           "persistent_sequential",         "ephemeral_sequential",
+      "container",  "persistent_with_ttl", "persistent_sequential_with_ttl"};
+  return flags >= 0 && flags < std::ssize(kNames) ? kNames[flags] : "";
+}
+
+std::string acl_text(const AclList& acl) {
+  static constexpr std::pair<int32_t, char> kLetters[] = {
+      {kPermCreate, 'c'}, {kPermDelete, 'd'}, {kPermRead, 'r'}, {kPermWrite, 'w'}, {kPermAdmin, 'a'}};
+  std::string out;
+  for (const Acl& one : acl) {
+    out += one.id.scheme + ":" + one.id.id + ":";
+    for (const auto& [perm, letter] : kLetters) {
+      if ((one.perms & perm) != 0) out += letter;
+    }
+  }
+  return out;
+}
+
+// The user ids of a client, of schemes that have a provider.
+std::string users_of(const Ids& ids, const ZooConfig& config) {
+  std::string out;
+  for (const Id& id : ids) {
+    const std::string user = config.auth_schemes.contains(id.scheme) ? Authenticator::client_info(id).user : "";
+    if (user.find_first_not_of(" \t") != std::string::npos) out += (out.empty() ? "" : ",") + user;
+  }
+  return out;
+}
+
+bool audited(OpCode op) {
+  switch (op) {
+    case OpCode::kCreate:
+    case OpCode::kCreate2:
+    case OpCode::kCreateContainer:
+    case OpCode::kDelete:
+    case OpCode::kSetData:
+    case OpCode::kSetAcl:
+    case OpCode::kMulti:
+    case OpCode::kReconfig:
+      return true;
+    default:
+      return false;
+  }
+}
+
+// Whatever the level of the server's log.
+void log_line(std::string_view line, bool failure) {
+  log::write({failure ? log::Level::kError : log::Level::kInfo, "", kAuditLogger, line});
+}
+
+}  // namespace
+
+struct Audit::Event {
+  std::string session, user, ip;
+  std::string_view operation;
+  std::string path{}, mode{}, acl{};
+  bool failed = false;
+};
+
+void Audit::write(const Event& e) const {
+  std::string line;
+  const auto field = [&](std::string_view name, std::string_view value) {
+    if (!value.empty()) line.append(name).append("=").append(value) += '\t';
+  };
+  field("session", e.session);
+  field("user", e.user);
+  field("ip", e.ip);
+  field("operation", e.operation);
+  field("znode", e.path);
+  field("znode_type", e.mode);
+  field("acl", e.acl);
+  log_line(line + (e.failed ? "result=failure" : "result=success"), e.failed);
+}
+
+void Audit::asked(SessionId session, int32_t cxid, OpCode op, const Slice& body, const Ids& ids, std::string ip) {
+  if (enabled() && audited(op)) asked_[{session, cxid}] = {op, body, users_of(ids, config_), std::move(ip)};
+}
+
+void Audit::applied(const Txn& txn, const TxnResult& result, const std::vector<std::string>& ephemerals) {
+  const std::string session = fmt::format("0x{:x}", static_cast<uint64_t>(txn.header.client_id));
+  for (const std::string& path : ephemerals) {
+    write({session, config_.process_user, "", "ephemeralZNodeDeletionOnSessionCloseOrExpire", path});
+  }
+  const auto it = asked_.find({txn.header.client_id, txn.header.cxid});
+  if (it == asked_.end()) return;
+  const Asked asked = std::move(it->second);
+  asked_.erase(it);
+  Event event{session, asked.users, asked.ip, "", result.path};
+  event.failed = static_cast<OpCode>(txn.header.type) == OpCode::kError || result.err != KeeperCode::kOk;
+  Reader r(asked.body);
+  // A transaction that failed names no path: the request does.
+  const auto read = [&](auto request) {
+    if (jute::read(r, request, config_.jute) && event.failed) event.path = request.path;
+    return request;
+  };
+  switch (asked.op) {
+    case OpCode::kDelete:
+      event.operation = "delete";
+      read(DeleteRequest{});
+      break;
+    case OpCode::kSetData:
+      event.operation = "setData";
+      read(SetDataRequest{});
+      break;
+    case OpCode::kSetAcl:
+      event.operation = "setAcl";
+      event.acl = acl_text(read(SetAclRequest{}).acl);
+      break;
+    case OpCode::kReconfig:
+      event.operation = "reconfig";
+      break;
+    case OpCode::kMulti:
+      return write_multi(asked, std::move(event), result);
+    default:
+      event.operation = "create";
+      event.mode = create_mode(read(CreateRequest{}).flags);
+  }
+  write(event);
+}
+
+void Audit::write_multi(const Asked& asked, Event event, const TxnResult& result) const {
+  std::map<std::string, const char*> modes;  // by the path that was asked for: a sequential node's is another
+  Reader r(asked.body);
+  if (const auto ops = decode_multi(r, config_.jute)) {
+    for (const MultiOp& op : *ops) {
+      if (const auto* create = std::get_if<CreateRequest>(&op.request))
+        modes[create->path] = create_mode(create->flags);
+    }
+  }
+  event.failed = event.failed ||
+                 std::ranges::any_of(result.multi, [](const TxnResult& one) { return one.type == OpCode::kError; });
+  if (event.failed) {
+    event.operation = "multiOperation";
+    return write(event);
+  }
+  for (const TxnResult& one : result.multi) {
+    event.path = one.path;
+    event.mode.clear();
+    switch (one.type) {
+      case OpCode::kCreate:
+      case OpCode::kCreate2:
+      case OpCode::kCreateTtl:
+      case OpCode::kCreateContainer:
+        event.operation = "create";
+        if (const auto mode = modes.find(one.path); mode != modes.end()) event.mode = mode->second;
+        break;
+      case OpCode::kDelete:
+      case OpCode::kDeleteContainer:
+        event.operation = "delete";
+        break;
+      case OpCode::kSetData:
+        event.operation = "setData";
+        break;
+      default:
+        continue;
+    }
+    write(event);
+  }
+}
+
+void audit_server(const std::string& user, std::string_view operation, std::string_view result) {
+  log_line(fmt::format("user={}\toperation={}\tresult={}", user, operation, result), result == "failure");
+}
+
+}  // namespace kz::zk

@@ -1,0 +1,260 @@
+#include "net/kafka/kafka_connection.h"
+
+#include <algorithm>
+#include <atomic>
+#include <utility>
+
+#include "core/base/check.h"
+#include "net/kafka/socket_server_impl.h"
+
+namespace kz::net {
+namespace {
+
+// Of one connection, while earlier requests wait for replicas: enough to fill a round trip between brokers, and no more
+// memory than a few large batches.
+constexpr uint32_t kOverlapMax = 10;
+constexpr size_t kOverlapBytesMax = 16 << 20;
+// One read can hold thousands of pipelined requests. After this time the reactor serves its other connections first.
+constexpr Duration kRequestTimeSlice = ms(10);
+
+// One request's answer. Inline on the connection's own reactor, else by a post.
+class ReplyOnce final : public Reply {
+ public:
+  ReplyOnce(std::shared_ptr<KafkaConnection> connection, uint32_t request)
+      : connection_(std::move(connection)), request_(request) {}
+  // A request that was lost would leave its client waiting for ever.
+  ~ReplyOnce() override {
+    if (!answered_.exchange(true)) complete(std::nullopt, true);
+  }
+  void let_next() override { connection_->let_next(request_); }
+  void park(size_t bytes) override {
+    KZ_ASSERT(connection_->reactor().on_thread());
+    connection_->park(request_, bytes);
+  }
+  void rest(Duration time) override { rest_ = time; }
+  void send(Chain body) override {
+    claim();
+    complete(std::move(body));
+  }
+  void send_last(Chain body) override {
+    claim();
+    complete(std::move(body), true);
+  }
+  void nothing() override {
+    claim();
+    complete(std::nullopt);
+  }
+  void close() override {
+    claim();
+    complete(std::nullopt, true);
+  }
+
+ private:
+  void claim() { KZ_ASSERT_MSG(!answered_.exchange(true), "a request was answered twice"); }
+  void complete(std::optional<Chain> body, bool close = false) {
+    KafkaConnection::Answer answer{request_, std::move(body), close, rest_};
+    Reactor& reactor = connection_->reactor();
+    if (reactor.on_thread()) {
+      connection_->complete(std::move(answer));
+    } else {
+      reactor.post(
+          [c = std::move(connection_), answer = std::move(answer)]() mutable { c->complete(std::move(answer)); });
+    }
+  }
+  std::shared_ptr<KafkaConnection> connection_;
+  const uint32_t request_;
+  Duration rest_{};
+  std::atomic<bool> answered_{false};
+};
+
+}  // namespace
+
+KafkaConnection::KafkaConnection(Reactor& reactor, SecuredSocket socket, ConnectionOptions options, ConnectionInfo info,
+                                 std::shared_ptr<KafkaLink::Impl> link, KafkaWorker& worker)
+    : Connection(reactor, socket.fd, info.id, options, std::move(socket.tls)),
+      frame_max_(options.frame_max),
+      info_(std::move(info)),
+      link_(std::move(link)),
+      worker_(worker),
+      session_(link_->service.on_open(info_)) {}
+
+void KafkaConnection::open() {
+  join_budget();
+  start();
+}
+
+std::string KafkaConnection::describe() const {
+  const std::string who = session_->describe();
+  return fmt::format("/{}:{} (listener {}{}{})", info_.client_address, info_.client_port, info_.listener,
+                     who.empty() ? "" : ", ", who);
+}
+
+void KafkaConnection::join_budget() {
+  traffic_class_ = session_->traffic_class();
+  KafkaLink::Impl::Budget& budget = link_->budget(traffic_class_);
+  // Before the login nothing waits for memory: frames count as retained, and the largest holders are evicted.
+  set_gate(traffic_class_ == TrafficClass::kUnauthenticated ? nullptr : &budget.frames);
+  account_.emplace(budget.retained, id(), RetainedMemory::Victim{&reactor(), weak_from_this()});
+}
+
+void KafkaConnection::update_account() {
+  if (!account_) return;
+  size_t bytes = buffered_bytes() + session_->retained_bytes() + (held_ ? held_->size() : 0);
+  for (const InFlight& request : in_flight_) bytes += request.parked_bytes;
+  for (const Answer& answer : early_) bytes += answer.body ? answer.body->size() : 0;
+  if (bytes == account_->bytes()) return;
+  for (RetainedMemory::Victim& victim : account_->set(bytes, reactor().now().mono)) {
+    auto evict_it = [weak = std::move(victim.connection)] {
+      if (const auto connection = weak.lock()) static_cast<KafkaConnection&>(*connection).evict();
+    };
+    // At once where possible: this reactor may have many more requests to answer before it runs posted work.
+    if (victim.reactor == &reactor()) {
+      evict_it();
+    } else {
+      victim.reactor->post(std::move(evict_it));
+    }
+  }
+}
+
+void KafkaConnection::evict() {
+  if (!account_) return;
+  const char* const budget = traffic_class_ == TrafficClass::kUnauthenticated ? "unauthenticated connections"
+                             : traffic_class_ == TrafficClass::kClient        ? "clients"
+                                                                              : "inter-broker traffic";
+  link_->logger.warn(
+      "Closing the connection from {}: the memory budget for {} ({} bytes) is exhausted, and this connection holds {} "
+      "bytes in unread responses and pending requests. Fix or block the client, or give the broker more memory",
+      describe(), budget, link_->budget(traffic_class_).retained.limit(), account_->bytes());
+  held_.reset();
+  drop();
+}
+
+void KafkaConnection::park(uint32_t request, size_t bytes) {
+  if (closed()) return;
+  InFlight& parked = in_flight_.at(request - first_waiting_);
+  release_frames(std::exchange(parked.frame_bytes, 0));
+  parked.parked_bytes = bytes;
+  if (!in_request_) update_account();
+}
+
+void KafkaConnection::on_starved() { link_->close_stalled(); }
+
+void KafkaConnection::on_closed(Error why, std::string) {
+  if (why.code == Errc::kTooLarge) {
+    link_->logger.warn(
+        "Unexpected error from /{} (listener {}, connection {}); closing connection: Invalid receive (size = {})",
+        info_.client_address, info_.listener, info_.id, why.detail);
+  }
+  account_.reset();
+  link_->gone(worker_, *this);
+}
+
+// Answers leave in the order of their requests.
+void KafkaConnection::complete(Answer answer) {
+  if (closed()) return;
+  if (answer.request != first_waiting_) {
+    early_.push_back(std::move(answer));
+    return update_account();
+  }
+  send(std::move(answer));
+  while (!early_.empty()) {
+    const auto next = std::ranges::find(early_, first_waiting_, &Answer::request);
+    if (next == early_.end()) break;
+    Answer due = std::move(*next);
+    early_.erase(next);
+    send(std::move(due));
+  }
+  if (account_ && account_->bytes() > 0) update_account();
+  go_on();
+}
+
+void KafkaConnection::send(Answer answer) {
+  ++first_waiting_;
+  release_frames(in_flight_.front().frame_bytes);
+  in_flight_.erase(in_flight_.begin());
+  if (answer.body) send_frame(std::move(*answer.body));
+  if (answer.rest > Duration{}) rest(answer.rest);
+  if (!answer.close) return;
+  if (answer.body) return end_after_send();
+  drop();
+}
+
+// What was sent last still reaches the client; to everybody else the connection is gone.
+void KafkaConnection::end_after_send() {
+  held_.reset();
+  close_after_send();
+  reactor().post([self = std::static_pointer_cast<KafkaConnection>(shared_from_this())] {
+    self->link_->gone(self->worker_, *self);
+  });
+}
+
+// The client was told to wait; one that does not is not heard (KIP-219). A peer that closes is noticed all the same.
+void KafkaConnection::rest(Duration time) {
+  const TimePoint until = reactor().now().mono + time;
+  if (closed() || until <= rest_until_) return;
+  rest_until_ = until;
+  pause(kExecuting);
+  reactor().at(until, [weak = weak_from_this()] {
+    if (const auto self = std::static_pointer_cast<KafkaConnection>(weak.lock())) self->go_on();
+  });
+}
+
+// Takes the next request if it may start now.
+void KafkaConnection::go_on() {
+  if (closed() || resting()) return;
+  if (held_) {
+    if (executing()) return;
+    // Not from here: the caller may be in the middle of another connection's frames.
+    reactor().post([self = std::static_pointer_cast<KafkaConnection>(shared_from_this())] {
+      if (self->closed() || self->resting() || !self->held_) return;
+      self->charge(self->held_->size());
+      self->execute(*std::exchange(self->held_, std::nullopt));
+      self->resume(kTurn);
+    });
+    return;
+  }
+  const bool room = next_request_ - first_waiting_ < kOverlapMax && frame_bytes() < kOverlapBytesMax;
+  if (!executing() || (next_may_start_ && room)) resume(kExecuting);
+}
+
+void KafkaConnection::on_frame(Slice frame) {
+  if (executing() && !session_->may_overlap(frame.bytes())) {
+    release_frames(frame.size());  // it may wait for long
+    held_ = std::move(frame);
+    pause(kTurn);
+    return;
+  }
+  execute(std::move(frame));
+}
+
+void KafkaConnection::execute(Slice frame) {
+  pause(kExecuting);
+  next_may_start_ = false;
+  const uint32_t number = next_request_++;
+  in_flight_.push_back({frame.size()});
+  auto self = std::static_pointer_cast<KafkaConnection>(shared_from_this());
+  IncomingRequest request;
+  request.frame = std::move(frame);
+  request.now = reactor().now();
+  request.reactor = &reactor();
+  request.reply = std::make_shared<ReplyOnce>(std::move(self), number);
+  const TimePoint event_start = request.now.mono;
+  in_request_ = true;
+  session_->on_request(std::move(request));
+  in_request_ = false;
+  if (closed()) return;
+  if (session_->traffic_class() != traffic_class_) join_budget();
+  yield_if_slow(event_start);
+  // A response that was just queued usually leaves with the flush that follows, which updates the account.
+  if (executing()) update_account();
+}
+
+void KafkaConnection::yield_if_slow(TimePoint event_start) {
+  if (reactor().clock() - event_start < kRequestTimeSlice) return;
+  pause(kYield);
+  reactor().after({}, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->resume(kYield);
+  });
+}
+
+}  // namespace kz::net

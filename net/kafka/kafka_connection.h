@@ -1,0 +1,95 @@
+// KafkaConnection: one client of a KafkaLink. Its requests run one after the other, or overlap where its session lets
+// them; answers leave in the order of the requests. Owner: the reactor of its worker.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/ports/net.h"
+#include "net/connection.h"
+#include "net/kafka/socket_server.h"
+#include "net/kafka/retained_memory.h"
+
+namespace kz::net {
+
+struct KafkaWorker;
+
+class KafkaConnection final : public Connection {
+ public:
+  KafkaConnection(Reactor& reactor, SecuredSocket socket, ConnectionOptions options, ConnectionInfo info,
+                  std::shared_ptr<KafkaLink::Impl> link, KafkaWorker& worker);
+  ~KafkaConnection() override { close(); }  // while link_ still holds the gate
+  // Joins the memory budget of its traffic class and starts reading.
+  void open();
+
+  bool executing() const { return first_waiting_ != next_request_; }
+  bool resting() const { return rest_until_ > reactor().now().mono; }
+  const ConnectionInfo& info() const { return info_; }
+  ClientSession& session() const { return *session_; }
+  // Address, listener and identity of the client, for log messages.
+  std::string describe() const;
+
+  // Of one request; owner thread. No body: nothing is sent, or the connection ends.
+  struct Answer {
+    uint32_t request;
+    std::optional<Chain> body;
+    bool close = false;
+    Duration rest{};  // behind it
+  };
+  void complete(Answer answer);
+  // Request was begun last and has let the next one start.
+  void let_next(uint32_t request) {
+    if (request + 1 != next_request_) return;
+    next_may_start_ = true;
+    go_on();
+  }
+  // See Reply::park.
+  void park(uint32_t request, size_t bytes);
+  void drop() {
+    fail_with({Errc::kCancelled, "closed by the broker"});
+    account_.reset();
+  }
+
+ private:
+  // The memory of a request whose response has not been queued yet.
+  struct InFlight {
+    size_t frame_bytes;       // charged to the gate
+    size_t parked_bytes = 0;  // charged to the account
+  };
+
+  void on_frame(Slice frame) override;
+  void on_buffers_changed() override { update_account(); }
+  void join_budget();
+  void update_account();
+  void evict();
+  void yield_if_slow(TimePoint event_start);
+  size_t frame_max() const override { return session_->frame_max(frame_max_); }
+  void on_starved() override;
+  void on_hung_up() override { session_->on_hung_up(); }
+  void on_closed(Error why, std::string first_bytes) override;
+  void execute(Slice frame);
+  void end_after_send();
+  void send(Answer answer);
+  void rest(Duration time);
+  void go_on();
+
+  const size_t frame_max_;
+  const ConnectionInfo info_;
+  const std::shared_ptr<KafkaLink::Impl> link_;
+  KafkaWorker& worker_;
+  const std::shared_ptr<ClientSession> session_;
+  uint32_t first_waiting_ = 0;  // the oldest request without its answer
+  uint32_t next_request_ = 0;
+  bool next_may_start_ = false;
+  std::vector<Answer> early_;  // answers whose turn has not come
+  std::optional<Slice> held_;  // a request that must wait for all answers
+  TimePoint rest_until_;
+  std::vector<InFlight> in_flight_;  // from first_waiting_ on
+  bool in_request_ = false;          // in ClientSession::on_request
+  TrafficClass traffic_class_ = TrafficClass::kClient;
+  std::optional<RetainedMemory::Account> account_;  // empty when closed
+};
+
+}  // namespace kz::net

@@ -1,0 +1,265 @@
+#include "net/kafka/socket_server.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/tls/x500_name.h"
+#include "net/kafka/socket_server_impl.h"
+
+namespace kz::net {
+namespace {
+
+// A connection that nobody serves, until it is closed.
+struct Unheard {
+  explicit Unheard(int accepted) : fd(accepted) {}
+  ~Unheard() { ::close(fd); }
+  Unheard(const Unheard&) = delete;
+  Unheard& operator=(const Unheard&) = delete;
+  const int fd;
+};
+
+}  // namespace
+
+void KafkaLink::Impl::accepted(int fd, const Address& peer, const PortPtr& port) {
+  const KafkaListenOptions& options = port->options;
+  const std::string ip = peer.ip();
+  if (const Duration wait = quota.too_soon(ip, reactors[0]->now().mono); wait > Duration{}) {
+    logger.debug("Delaying closing of connection from /{} for {} ms", ip, wait / ms(1));
+    reactors[0]->after(wait, [unheard = std::make_shared<Unheard>(fd)] {});
+    return;
+  }
+  if (const auto limit = quota.take(ip, options.name, reactors[0]->now().mono)) {
+    logger.info("Rejected connection from /{}, address already has the configured maximum of {} connections.", ip,
+                *limit);
+    ::close(fd);
+    review();
+    return;
+  }
+  count.fetch_add(1);
+  configure_stream(fd, peer, options.send_buffer_bytes);
+  KafkaWorker& worker = *workers[next_worker++ % in_use.load(std::memory_order_relaxed)];
+  if (&worker.reactor == reactors[0]) {
+    secure(worker, fd, peer, options, port);
+  } else {
+    worker.reactor.post([self = shared_from_this(), &worker, fd, peer, options, port] {
+      self->secure(worker, fd, peer, options, port);
+    });
+  }
+  review();
+}
+
+// The worker's thread: the connection is there once its handshake is done, at once without TLS.
+void KafkaLink::Impl::secure(KafkaWorker& worker, int fd, const Address& peer, const KafkaListenOptions& options,
+                             const PortPtr& port) {
+  if (!options.tls) return adopt(worker, {fd, nullptr}, peer, options);
+  if (!worker.handshakes) worker.handshakes = std::make_unique<TlsHandshakes>(worker.reactor);
+  worker.handshakes->start(fd, options.tls, {peer, {}},
+                           [this, &worker, peer, options, port](Result<SecuredSocket> socket) {
+                             if (socket && port->open) return adopt(worker, std::move(*socket), peer, options);
+                             if (socket) {
+                               socket->tls.reset();
+                               ::close(socket->fd);
+                             }
+                             give_back(peer.ip(), options.name);
+                           });
+}
+
+// Any thread: a place in the quota is free.
+void KafkaLink::Impl::give_back(const std::string& ip, const std::string& listener) {
+  quota.give_back(ip, listener);
+  count.fetch_sub(1);
+  reactors[0]->post([self = shared_from_this()] { self->review(); });
+}
+
+void KafkaLink::Impl::start(Bound& bound) {
+  review(bound);
+  bound.socket->start();
+}
+
+// First reactor's thread. Listeners without a place or a turn leave their connections in the backlog.
+void KafkaLink::Impl::review() {
+  for (Bound& bound : listeners) review(bound);
+}
+
+void KafkaLink::Impl::review(Bound& bound) {
+  const Duration wait = quota.wait(bound.port->options.name, reactors[0]->now().mono);
+  reactors[0]->cancel(std::exchange(bound.retry, 0));
+  if (wait <= Duration{}) {
+    if (std::exchange(bound.paused, false)) bound.socket->resume();
+    return;
+  }
+  bound.paused = true;
+  bound.socket->pause();
+  if (wait == ConnectionQuota::kUntilOneEnds) return;
+  bound.retry = reactors[0]->after(wait, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
+    for (Bound& b : self->listeners) b.retry = 0;
+    self->review();
+  });
+}
+
+void KafkaLink::Impl::adopt(KafkaWorker& worker, SecuredSocket socket, const Address& peer,
+                            const KafkaListenOptions& options) {
+  const ConnId id = next_conn_id();
+  ConnectionInfo info{id, peer.ip(), peer.port(), options.name, options.protocol, {}};
+  if (X509* const shown = socket.tls ? socket.tls->peer_certificate() : nullptr) {
+    info.certificate_name = tls::x500_name(X509_get_subject_name(shown));
+  }
+  ConnectionOptions connection;
+  connection.frame_max = options.frame_max;
+  connection.loopback_peer = peer.loopback();
+  connection.watch_paused = true;
+  connection.stall = ms(options.stall_ms);
+  auto c = std::make_shared<KafkaConnection>(worker.reactor, std::move(socket), connection, std::move(info),
+                                             shared_from_this(), worker);
+  worker.open.emplace(id, c);
+  c->open();
+  if (options.idle_ms >= 0 && !std::exchange(worker.sweeping, true)) sweep(worker, options.idle_ms);
+}
+
+// The worker's thread. Everything that ends an accepted connection comes through here once.
+void KafkaLink::Impl::gone(KafkaWorker& worker, KafkaConnection& connection) {
+  const auto entry = worker.open.extract(connection.id());
+  if (!entry) return;
+  connection.session().on_closed();
+  give_back(connection.info().client_address, connection.info().listener);
+}
+
+// Somebody waits for memory: those who hold some for a frame that they do not send make room. Any reactor's thread.
+void KafkaLink::Impl::close_stalled() {
+  const int64_t now = workers[0]->reactor.now().mono.ns;
+  int64_t last = stalled_checked_ns.load();
+  if (now - last < ms(1000).count() || !stalled_checked_ns.compare_exchange_strong(last, now)) return;
+  for (const auto& worker : workers) {
+    worker->reactor.post([self = shared_from_this(), w = worker.get()] {
+      std::vector<std::shared_ptr<KafkaConnection>> stalled;
+      for (const auto& [id, c] : w->open) {
+        if (c->stalled(w->reactor.now().mono)) stalled.push_back(c);
+      }
+      for (const auto& c : stalled) {
+        self->logger.warn("Closing the connection from {}: others wait for the memory of a request that does not come",
+                          c->describe());
+        c->drop();
+      }
+    });
+  }
+}
+
+// Closes what was idle too long; a connection that waits for its answer is not idle.
+void KafkaLink::Impl::sweep(KafkaWorker& worker, int64_t idle_ms) {
+  const TimePoint now = worker.reactor.now().mono;
+  std::vector<std::shared_ptr<KafkaConnection>> idle;
+  for (const auto& [id, c] : worker.open) {
+    if (!c->executing() && !c->resting() && now - c->last_activity() >= ms(idle_ms)) idle.push_back(c);
+  }
+  for (const auto& c : idle) {
+    logger.debug("About to close the idle connection from /{}:{}", c->info().client_address, c->info().client_port);
+    c->drop();
+  }
+  const int64_t period_ms = std::clamp<int64_t>(idle_ms / 10, 10, 30000);
+  worker.reactor.after(ms(period_ms), [weak = weak_from_this(), &worker, idle_ms] {
+    if (const auto self = weak.lock()) self->sweep(worker, idle_ms);
+  });
+}
+
+KafkaLink::KafkaLink(std::vector<Reactor*> reactors, RequestService& service, int32_t node_id)
+    : impl_(std::make_shared<Impl>(std::move(reactors), service, node_id)) {}
+
+KafkaLink::~KafkaLink() { close(); }
+
+// Every connection, or those of one listener. Returns when they are closed.
+void KafkaLink::Impl::close_all(const std::string& listener) {
+  for (const auto& worker : workers) {
+    worker->reactor.run_sync([&] {
+      if (listener.empty()) worker->handshakes.reset();
+      std::vector<std::shared_ptr<KafkaConnection>> all;
+      for (const auto& [id, c] : worker->open) {
+        if (listener.empty() || c->info().listener == listener) all.push_back(c);
+      }
+      for (const auto& c : all) {
+        c->close();
+        gone(*worker, *c);
+      }
+    });
+  }
+}
+
+Result<uint16_t> KafkaLink::bind(const KafkaListenOptions& options) {
+  KZ_TRY(const int fd, listen_socket(options.host, options.port, options.backlog, options.receive_buffer_bytes));
+  KZ_TRY(const uint16_t port, local_port(fd));
+  impl_->budget(TrafficClass::kUnauthenticated).retained.set_limit(options.unauthenticated_bytes_max);
+  for (const TrafficClass traffic : {TrafficClass::kClient, TrafficClass::kInterBroker}) {
+    impl_->budget(traffic).frames.set_limit(options.process_bytes_max);
+    impl_->budget(traffic).retained.set_limit(options.retained_bytes_max);
+  }
+  impl_->reactors[0]->run_sync([&] {
+    const auto listener = std::make_shared<Impl::Port>(options);
+    auto accepted = [impl = impl_.get(), listener](int f, const Address& peer) { impl->accepted(f, peer, listener); };
+    impl_->listeners.push_back(
+        {listener, std::make_unique<Listener>(*impl_->reactors[0], fd, std::move(accepted)), false, 0});
+    if (impl_->accepting) impl_->start(impl_->listeners.back());
+  });
+  return port;
+}
+
+void KafkaLink::unbind(const std::string& name, bool keep_connections) {
+  impl_->reactors[0]->run_sync([&] {
+    std::erase_if(impl_->listeners, [&](Impl::Bound& bound) {
+      if (bound.port->options.name != name) return false;
+      bound.port->open = keep_connections;
+      impl_->reactors[0]->cancel(bound.retry);
+      return true;
+    });
+  });
+  if (!keep_connections) impl_->close_all(name);
+}
+
+void KafkaLink::set_tls(const std::string& name, TlsUse tls) {
+  impl_->reactors[0]->run_sync([&] {
+    for (Impl::Bound& bound : impl_->listeners) {
+      if (bound.port->options.name == name) bound.port->options.tls = tls;
+    }
+  });
+}
+
+void KafkaLink::start_accepting() {
+  impl_->reactors[0]->run_sync([&] {
+    impl_->accepting = true;
+    for (Impl::Bound& bound : impl_->listeners) impl_->start(bound);
+  });
+}
+
+void KafkaLink::stop_accepting() {
+  impl_->reactors[0]->run_sync([&] {
+    impl_->accepting = false;
+    impl_->listeners.clear();
+  });
+}
+
+void KafkaLink::close() {
+  if (impl_->closed) return;
+  impl_->closed = true;
+  stop_accepting();
+  impl_->close_all("");
+}
+
+size_t KafkaLink::connections() const { return impl_->count.load(); }
+std::map<std::string, int32_t> KafkaLink::connections_by_listener() const { return impl_->quota.counts(); }
+int64_t KafkaLink::request_bytes_arriving() const { return impl_->budget(TrafficClass::kClient).frames.arriving(); }
+size_t KafkaLink::retained_bytes(TrafficClass traffic) const { return impl_->budget(traffic).retained.used(); }
+
+void KafkaLink::set_limits(ConnectionLimits limits) {
+  impl_->reactors[0]->post([impl = impl_, limits = std::move(limits)]() mutable {
+    impl->quota.set_limits(std::move(limits), impl->reactors[0]->now().mono);
+    impl->review();
+  });
+}
+
+void KafkaLink::set_reactors_in_use(size_t count) {
+  impl_->in_use = std::clamp<size_t>(count, 1, impl_->workers.size());
+}
+
+}  // namespace kz::net

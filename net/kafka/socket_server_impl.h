@@ -1,0 +1,83 @@
+// The inside of KafkaLink: its listeners, and the connections that they were dealt to the reactors.
+#pragma once
+#include <array>
+#include <atomic>
+#include <memory>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "core/base/log.h"
+#include "net/kafka/kafka_connection.h"
+#include "net/listener.h"
+#include "net/tls/tls_handshake.h"
+
+namespace kz::net {
+
+// What belongs to one reactor, and is touched on its thread only.
+struct KafkaWorker {
+  explicit KafkaWorker(Reactor& r) : reactor(r) {}
+  Reactor& reactor;
+  std::unordered_map<ConnId, std::shared_ptr<KafkaConnection>> open;
+  std::unique_ptr<TlsHandshakes> handshakes;  // made with the first
+  bool sweeping = false;
+};
+
+struct KafkaLink::Impl : std::enable_shared_from_this<KafkaLink::Impl> {
+  // A listener's options, shared with its connections until they are open. First reactor's thread, but for `open`.
+  struct Port {
+    KafkaListenOptions options;
+    std::atomic<bool> open{true};
+  };
+  using PortPtr = std::shared_ptr<Port>;
+
+  // A listening socket, and whether the quota lets it accept.
+  struct Bound {
+    PortPtr port;
+    std::unique_ptr<Listener> socket;
+    bool paused = false;
+    TimerId retry = 0;
+  };
+
+  // The memory of one traffic class. Clients and inter-broker traffic have the same limits but are counted apart.
+  struct Budget {
+    MemoryGate frames;
+    RetainedMemory retained;
+  };
+  Budget& budget(TrafficClass traffic) { return budgets[static_cast<size_t>(traffic)]; }
+
+  Impl(std::vector<Reactor*> r, RequestService& s, int32_t node_id)
+      : reactors(std::move(r)),
+        service(s),
+        logger("kafka.network.SocketServer", fmt::format("SocketServer listenerType=ZK_BROKER, nodeId={}", node_id)) {
+    for (Reactor* reactor : reactors) workers.push_back(std::make_unique<KafkaWorker>(*reactor));
+    in_use = workers.size();
+  }
+  void accepted(int fd, const Address& peer, const PortPtr& port);
+  void secure(KafkaWorker& worker, int fd, const Address& peer, const KafkaListenOptions& options, const PortPtr& port);
+  void adopt(KafkaWorker& worker, SecuredSocket socket, const Address& peer, const KafkaListenOptions& options);
+  void gone(KafkaWorker& worker, KafkaConnection& connection);
+  void give_back(const std::string& ip, const std::string& listener);
+  void close_all(const std::string& listener);
+  void start(Bound& bound);
+  void review();
+  void review(Bound& bound);
+  void close_stalled();
+  void sweep(KafkaWorker& worker, int64_t idle_ms);
+
+  std::vector<Reactor*> reactors;  // the first one accepts
+  RequestService& service;
+  log::Logger logger;
+  std::array<Budget, 3> budgets;
+  std::vector<std::unique_ptr<KafkaWorker>> workers;
+  std::vector<Bound> listeners;  // first reactor's thread
+  bool accepting = false;        // the same
+  size_t next_worker = 0;
+  bool closed = false;  // the thread that starts and stops
+  std::atomic<size_t> count{0};
+  std::atomic<size_t> in_use{1};  // workers that get new connections
+  ConnectionQuota quota;
+  std::atomic<int64_t> stalled_checked_ns{0};
+};
+
+}  // namespace kz::net

@@ -1,0 +1,316 @@
+// What an SSL_CTX is told. Source: X509Util.java, SSLContextAndOptions.java @ 3.8.0.
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <openssl/err.h>
+#include <openssl/x509v3.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include "core/base/guarded.h"
+#include "core/text/text.h"
+#include "core/tls/certificate_rules.h"
+#include "core/tls/key_store.h"
+#include "net/tls/tls.h"
+
+namespace kz::net {
+namespace {
+
+constexpr size_t kStoreMax = 16 << 20;
+
+// X509Util's GCM, then CBC.
+constexpr const char* kDefaultCiphers =
+    "ECDHE-ECDSA-AES128-GCM-SHA256:ECDHE-RSA-AES128-GCM-SHA256:ECDHE-ECDSA-AES256-GCM-SHA384:"
+    "ECDHE-RSA-AES256-GCM-SHA384:ECDHE-ECDSA-AES128-SHA256:ECDHE-RSA-AES128-SHA256:ECDHE-ECDSA-AES128-SHA:"
+    "ECDHE-RSA-AES128-SHA:ECDHE-ECDSA-AES256-SHA384:ECDHE-RSA-AES256-SHA384:ECDHE-ECDSA-AES256-SHA:"
+    "ECDHE-RSA-AES256-SHA";
+
+// OpenSSL's, with the cheapest first, as above.
+constexpr const char* kDefaultSuites = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
+
+std::expected<std::string, std::string> read_file(const std::string& path) {
+  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (fd < 0) return std::unexpected(std::strerror(errno));
+  std::string out;
+  char buffer[16384];
+  ssize_t n;
+  while ((n = ::read(fd, buffer, sizeof buffer)) > 0 && out.size() < kStoreMax) out.append(buffer, size_t(n));
+  const int error = errno;
+  ::close(fd);
+  if (n < 0) return std::unexpected(std::strerror(error));
+  return out;
+}
+
+Guarded<tls::JvmDefaults>& jvm_defaults() {
+  static Guarded<tls::JvmDefaults> defaults;
+  return defaults;
+}
+
+// parse(content, type, password) reads the store. key: what names the store's location in messages.
+template <class Parse>
+auto load(const std::string& key, const tls::StoreSettings& store, Parse parse) -> decltype(parse(Bytes(), "", "")) {
+  const auto failed = [&](const std::string& why) {
+    return std::unexpected(
+        fmt::format("{}{}={}: {}", key, key.starts_with("-D") ? "" : ".location", store.location, why));
+  };
+  if (!store.pem.empty()) {
+    auto read = parse(as_bytes(store.pem), "PEM", store.password);
+    if (!read) return std::unexpected(fmt::format("the PEM text of {}: {}", key, read.error()));
+    return read;
+  }
+  std::string type = store.type;
+  if (type.empty()) type = tls::store_type(store.location);
+  if (type.empty()) {
+    return failed(fmt::format("its name ends neither in .jks, .p12 nor .pem: say what it is by {}.type", key));
+  }
+  std::string password = store.password;
+  if (!store.password_path.empty()) {
+    auto read = read_file(store.password_path);
+    if (!read) {
+      return std::unexpected(fmt::format("{}.passwordPath={}: {}", key, store.password_path, read.error()));
+    }
+    password = std::move(*read);
+    while (password.ends_with('\n') || password.ends_with('\r')) password.pop_back();
+  }
+  const auto file = read_file(store.location);
+  if (!file) return failed(file.error());
+  auto read = parse(as_bytes(*file), type, password);
+  if (!read) return failed(read.error());
+  return read;
+}
+
+// What SSL_CTX_set_min_proto_version and its like take; 0: unknown.
+int version_of(std::string_view protocol) {
+  if (equals_ignore_case(protocol, "TLSv1.3")) return TLS1_3_VERSION;
+  if (equals_ignore_case(protocol, "TLSv1.2")) return TLS1_2_VERSION;
+  return 0;
+}
+
+// Java knows these names and skips them: jdk.tls.disabledAlgorithms of Java 17.
+bool is_disabled_protocol(std::string_view name) {
+  return name == "TLSv1.1" || name == "TLSv1" || name == "SSLv3" || name == "SSLv2Hello";
+}
+bool is_disabled_suite(std::string_view name) {
+  constexpr std::string_view kParts[] = {"_RC4_", "_DES_", "_DES40_", "_3DES_", "_anon_", "_NULL_", "_ECDH_", "_SCSV"};
+  return std::ranges::any_of(kParts, [name](std::string_view part) { return name.contains(part); });
+}
+
+using KeyEntries = std::vector<tls::KeyEntry>;
+
+// Where an SSL_CTX holds the keys among which a client chooses. Connections may outlive the TlsContext.
+int client_keys_slot() {
+  static const int slot = SSL_CTX_get_ex_new_index(
+      0, nullptr, nullptr, nullptr,
+      [](void*, void* keys, CRYPTO_EX_DATA*, int, long, void*) { delete static_cast<KeyEntries*>(keys); });
+  return slot;
+}
+
+bool issued_by_one_of(const tls::KeyEntry& entry, const STACK_OF(X509_NAME) * authorities) {
+  for (const tls::Certificate& certificate : entry.chain) {
+    for (int i = 0; i < sk_X509_NAME_num(authorities); ++i) {
+      if (X509_NAME_cmp(X509_get_issuer_name(certificate.get()), sk_X509_NAME_value(authorities, i)) == 0) return true;
+    }
+  }
+  return false;
+}
+
+// Shows the first key that an authority named by the server has issued. Without one it shows the first key, so that the
+// server's log tells what is wrong with it.
+int choose_client_key(SSL* ssl, void* argument) {
+  const KeyEntries& keys = *static_cast<const KeyEntries*>(argument);
+  auto chosen =
+      std::ranges::find_if(keys, [ssl](const auto& key) { return issued_by_one_of(key, SSL_get0_peer_CA_list(ssl)); });
+  if (chosen == keys.end()) chosen = keys.begin();
+  SSL_certs_clear(ssl);
+  if (SSL_use_cert_and_key(ssl, chosen->chain[0].get(), chosen->key.get(), nullptr, 1) != 1) return 0;
+  for (size_t i = 1; i < chosen->chain.size(); ++i) SSL_add1_chain_cert(ssl, chosen->chain[i].get());
+  return 1;
+}
+
+// Replaces the context's key of the same type. The error is one line.
+std::expected<void, std::string> use_key(SSL_CTX* context, const tls::KeyEntry& entry) {
+  bool usable = SSL_CTX_use_certificate(context, entry.chain[0].get()) == 1 &&
+                SSL_CTX_use_PrivateKey(context, entry.key.get()) == 1 && SSL_CTX_clear_chain_certs(context) == 1;
+  for (size_t i = 1; usable && i < entry.chain.size(); ++i)
+    usable = SSL_CTX_add1_chain_cert(context, entry.chain[i].get()) == 1;
+  if (usable) return {};
+  const unsigned long error = ERR_peek_last_error();
+  if (ERR_GET_REASON(error) == SSL_R_CA_MD_TOO_WEAK)
+    return std::unexpected(tls::verify_error_text(X509_V_ERR_CA_MD_TOO_WEAK));
+  const char* const why = ERR_reason_error_string(error);
+  return std::unexpected(why ? why : "unusable key");
+}
+
+}  // namespace
+
+TlsContext::TlsContext(tls::Settings settings, TlsSide side)
+    : settings_(std::move(settings)),
+      side_(side),
+      context_(SSL_CTX_new(side == TlsSide::kServer ? TLS_server_method() : TLS_client_method())) {
+  SSL_CTX_set_mode(context_,
+                   SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
+  // Each message that is no data comes back to TlsTransport::receive, which counts them.
+  SSL_CTX_clear_mode(context_, SSL_MODE_AUTO_RETRY);
+  SSL_CTX_set_options(context_, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE);
+  // Java's limits on keys and signatures, which Debian's default goes beyond.
+  SSL_CTX_set_security_level(context_, 1);
+  SSL_CTX_set_dh_auto(context_, 1);  // for TLS_DHE_* suites, if they are listed
+  // Clients that resume name no session of ours: each connection shows its certificate.
+  SSL_CTX_set_session_cache_mode(context_, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_num_tickets(context_, 0);
+  SSL_CTX_set_options(context_, SSL_OP_NO_TICKET);
+}
+
+std::expected<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(const tls::Settings& settings,
+                                                                               TlsSide side) {
+  std::string unsupported = jvm_defaults().with([](const tls::JvmDefaults& jvm) { return jvm.unsupported; });
+  if (!unsupported.empty()) return std::unexpected(std::move(unsupported));
+  std::shared_ptr<TlsContext> made(new TlsContext(settings, side));
+  for (const auto step :
+       {&TlsContext::set_protocols, &TlsContext::set_ciphers, &TlsContext::set_key, &TlsContext::set_trust}) {
+    if (auto done = (made.get()->*step)(); !done) {
+      ERR_clear_error();
+      return std::unexpected(std::move(done.error()));
+    }
+  }
+  for (tls::StoreSettings* store : {&made->settings_.key_store, &made->settings_.trust_store}) {
+    for (std::string* secret : {&store->password, &store->key_password, &store->pem}) secret->clear();
+  }
+  return made;
+}
+
+std::expected<void, std::string> TlsContext::set_protocols() {
+  const auto unknown = [this](const char* key, const std::string& value) {
+    return std::unexpected(fmt::format("{}{}={}: it is TLSv1.2 or TLSv1.3", settings_.prefix, key, value));
+  };
+  // The names of Java's SSLContext only choose the default for the enabled protocols.
+  const int protocol = version_of(settings_.protocol);
+  const bool all = equals_ignore_case(settings_.protocol, "TLS") || equals_ignore_case(settings_.protocol, "SSL");
+  const bool listed = !settings_.enabled_protocols.empty();
+  if (protocol == 0 && !all && !(listed && is_disabled_protocol(settings_.protocol))) {
+    return unknown(settings_.names.protocol, settings_.protocol);
+  }
+  // Java's client with TLSv1.3 speaks the one before as well.
+  int least = all || side_ == TlsSide::kClient ? TLS1_2_VERSION : protocol, most = all ? TLS1_3_VERSION : protocol;
+  if (listed) {
+    least = TLS1_3_VERSION;
+    most = 0;
+  }
+  for (const std::string& name : settings_.enabled_protocols) {
+    if (is_disabled_protocol(name)) continue;
+    const int version = version_of(name);
+    if (version == 0) return unknown(settings_.names.enabled_protocols, name);
+    least = std::min(least, version);
+    most = std::max(most, version);
+  }
+  if (most == 0) return unknown(settings_.names.enabled_protocols, settings_.enabled_protocols[0]);
+  SSL_CTX_set_min_proto_version(context_, least);
+  SSL_CTX_set_max_proto_version(context_, most);
+  return {};
+}
+
+std::expected<void, std::string> TlsContext::set_ciphers() {
+  std::string before, since_13;
+  for (const std::string& name : settings_.cipher_suites) {
+    if (is_disabled_suite(name)) continue;
+    // Java's older names begin with SSL_.
+    const std::string standard = name.starts_with("SSL_") ? "TLS_" + name.substr(4) : name;
+    const std::string ours = OPENSSL_cipher_name(standard.c_str());
+    if (ours == "(NONE)") {
+      return std::unexpected(
+          fmt::format("{}{}: {} is not known; names are such as "
+                      "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
+                      settings_.prefix, settings_.names.cipher_suites, name));
+    }
+    std::string& list = ours.starts_with("TLS_") ? since_13 : before;
+    list += (list.empty() ? "" : ":") + ours;
+  }
+  if (settings_.cipher_suites.empty()) {
+    before = kDefaultCiphers;
+    since_13 = kDefaultSuites;
+  }
+  if (before.empty() && since_13.empty()) {
+    return std::unexpected(settings_.prefix + settings_.names.cipher_suites +
+                           ": all are obsolete and disabled, as in Java");
+  }
+  // As in Java, a version of which no suite is listed is not spoken.
+  if (before.empty()) SSL_CTX_set_min_proto_version(context_, TLS1_3_VERSION);
+  if (since_13.empty()) SSL_CTX_set_max_proto_version(context_, TLS1_2_VERSION);
+  if (SSL_CTX_get_min_proto_version(context_) > SSL_CTX_get_max_proto_version(context_)) {
+    return std::unexpected(fmt::format("{0}{1}: all are of {2}, which is off; add it to {0}{3}", settings_.prefix,
+                                       settings_.names.cipher_suites, before.empty() ? "TLSv1.3" : "TLSv1.2",
+                                       settings_.names.enabled_protocols));
+  }
+  SSL_CTX_set_ciphersuites(context_, since_13.c_str());
+  if (!before.empty() && SSL_CTX_set_cipher_list(context_, before.c_str()) != 1) {
+    return std::unexpected(settings_.prefix + settings_.names.cipher_suites + ": OpenSSL has none of them");
+  }
+  return {};
+}
+
+std::expected<void, std::string> TlsContext::set_key() {
+  const std::string name = settings_.prefix + settings_.names.key_store;
+  if (!settings_.key_store.given()) {
+    if (side_ == TlsSide::kClient) return {};
+    return std::unexpected(name + ".location is not set: a TLS port needs a key and its certificate");
+  }
+  const auto parse = [this](Bytes content, std::string_view type, const std::string& password) {
+    return tls::read_key_store(content, type, password, settings_.key_store.key_password);
+  };
+  KZ_TRY(KeyEntries keys, load(name, settings_.key_store, parse));
+  const auto failed = [&](std::string_view why) {
+    if (!settings_.key_store.pem.empty()) return std::unexpected(fmt::format("the PEM text of {}: {}", name, why));
+    return std::unexpected(fmt::format("{}.location={}: {}", name, settings_.key_store.location, why));
+  };
+  if (keys.empty()) return failed("no private key with its certificate in it");
+  // Backwards, so that the first key of each type remains. A server chooses among the types by the client's algorithms.
+  for (auto entry = keys.rbegin(); entry != keys.rend(); ++entry) {
+    if (const auto used = use_key(context_, *entry); !used) return failed(used.error());
+  }
+  if (side_ == TlsSide::kClient && keys.size() > 1) {
+    auto* const held = new KeyEntries(std::move(keys));
+    SSL_CTX_set_ex_data(context_, client_keys_slot(), held);
+    SSL_CTX_set_cert_cb(context_, &choose_client_key, held);
+  }
+  return {};
+}
+
+void TlsContext::set_jvm_defaults(tls::JvmDefaults defaults) {
+  jvm_defaults().with([&](tls::JvmDefaults& jvm) { jvm = std::move(defaults); });
+}
+
+int TlsContext::verify(int accepted, X509_STORE_CTX* chain) {
+  const auto* const ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  const SSL_CIPHER* const cipher = SSL_is_server(ssl) ? nullptr : SSL_get_pending_cipher(ssl);
+  return tls::apply_java_usage_rules(accepted == 1, chain, cipher && SSL_CIPHER_get_kx_nid(cipher) == NID_kx_rsa);
+}
+
+std::expected<void, std::string> TlsContext::set_trust() {
+  const bool own = settings_.trust_store.given();
+  const std::string name = own ? settings_.prefix + settings_.names.trust_store : "-Djavax.net.ssl.trustStore";
+  const tls::StoreSettings store =
+      own ? settings_.trust_store : jvm_defaults().with([](const tls::JvmDefaults& jvm) { return jvm.trust_store; });
+  if (!store.given()) {
+    SSL_CTX_set_default_verify_paths(context_);  // those of the system, as Java takes its own
+  } else {
+    KZ_TRY(const auto certificates, load(name, store, tls::read_trust_store));
+    X509_STORE* const trusted = SSL_CTX_get_cert_store(context_);
+    for (const tls::Certificate& certificate : certificates) {
+      X509_STORE_add_cert(trusted, certificate.get());
+      if (side_ == TlsSide::kServer) SSL_CTX_add_client_CA(context_, certificate.get());
+    }
+    // A certificate that is listed itself is trusted, whoever signed it.
+    X509_STORE_set_flags(trusted, X509_V_FLAG_PARTIAL_CHAIN);
+  }
+  int mode = SSL_VERIFY_PEER;
+  if (side_ == TlsSide::kServer) {
+    if (settings_.client_auth == tls::ClientAuth::kNone) mode = SSL_VERIFY_NONE;
+    if (settings_.client_auth == tls::ClientAuth::kNeed) mode |= SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
+  }
+  SSL_CTX_set_verify(context_, mode, &verify);
+  return {};
+}
+
+}  // namespace kz::net

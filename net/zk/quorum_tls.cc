@@ -1,0 +1,91 @@
+#include "net/zk/quorum_tls.h"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include "core/base/log.h"
+
+namespace kz::net {
+namespace {
+
+const log::Logger& quorum_tls_log() {
+  static const log::Logger l("QuorumTls");
+  return l;
+}
+
+// Another text when one of the files is another one; empty while one is missing, as between `rm` and `mv`.
+std::string stamp_of(const tls::Settings& settings) {
+  std::string out;
+  for (const tls::StoreSettings* store : {&settings.key_store, &settings.trust_store}) {
+    for (const std::string* path : {&store->location, &store->password_path}) {
+      if (path->empty()) continue;
+      struct stat info{};
+      if (::stat(path->c_str(), &info) != 0) return {};
+      out += fmt::format("{}/{}/{}.{} ", info.st_ino, info.st_size, info.st_mtim.tv_sec, info.st_mtim.tv_nsec);
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+std::expected<std::shared_ptr<const QuorumTls>, std::string> QuorumTls::make(Reactor& reactor,
+                                                                             QuorumTlsOptions options) {
+  const auto made = std::make_shared<QuorumTls>();
+  made->options_ = std::move(options);
+  made->seen_ = stamp_of(made->options_.settings);
+  if (auto loaded = made->load(); !loaded) return std::unexpected(std::move(loaded.error()));
+  if (made->options_.reload) {
+    made->reactor_ = &reactor;
+    made->look_again();
+  }
+  return made;
+}
+
+QuorumTls::~QuorumTls() {
+  if (reactor_) reactor_->cancel(timer_);
+}
+
+std::expected<void, std::string> QuorumTls::load() {
+  auto port = TlsContext::make(options_.settings, TlsSide::kServer);
+  if (!port) return std::unexpected(std::move(port.error()));
+  if (options_.encrypted) {
+    auto own = TlsContext::make(options_.settings, TlsSide::kClient);
+    if (!own) return std::unexpected(std::move(own.error()));
+    connecting_.context = std::move(*own);
+  }
+  accepting_ = {std::move(*port), options_.plain_too};
+  return {};
+}
+
+// Not by inotify, which does not see what a symbolic link in the path comes to name: that is how secrets are renewed in
+// containers.
+void QuorumTls::look_again() {
+  timer_ = reactor_->after(options_.look, [this] {
+    look_again();
+    std::string now = stamp_of(options_.settings);
+    if (now.empty() || now == seen_) return;
+    seen_ = std::move(now);
+    if (const auto loaded = load(); loaded) {
+      quorum_tls_log().info("The key and trust stores have changed: new connections between servers use them");
+    } else {
+      quorum_tls_log().error("{}; connections between servers go on with what was read before", loaded.error());
+    }
+  });
+}
+
+void QuorumAcceptor::accept(int fd, const Address& from) {
+  configure_stream(fd, from);
+  handshakes_.start(fd, tls_->accepting(), {from, ""}, [this, from](Result<SecuredSocket> socket) {
+    if (!socket) return;
+    // Whoever changes an ensemble over wants to know who still has to follow.
+    if (!socket->tls && tls_->connecting()) {
+      quorum_tls_log().info("A connection from /{} is plain: portUnification lets it in", from.ip());
+    }
+    on_stream_(std::make_shared<Stream>(reactor_, std::move(*socket), from.loopback()), from.ip());
+  });
+}
+
+bool begins_tls(Bytes first) { return first.size() >= 2 && first[0] == std::byte{0x16} && first[1] == std::byte{0x03}; }
+
+}  // namespace kz::net

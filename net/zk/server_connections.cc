@@ -1,0 +1,291 @@
+#include "net/zk/server_connections.h"
+
+#include <unistd.h>
+
+#include <map>
+#include <ranges>
+#include <unordered_map>
+
+#include "core/base/log.h"
+#include "core/tls/x500_name.h"
+#include "net/connection.h"
+#include "net/listener.h"
+
+namespace kz::net {
+namespace {
+
+const log::Logger& zk_link_log() {
+  static const log::Logger l("NIOServerCnxnFactory");
+  return l;
+}
+
+// For one connection, beside a frame; and for all that are closing together.
+constexpr size_t kUnsentBytesMax = 64 << 20;
+
+class ZkConnection;
+
+}  // namespace
+
+struct ZkLink::Impl : std::enable_shared_from_this<ZkLink::Impl> {
+  Impl(Reactor& r, ZkLinkHandler& h) : reactor(r), handler(h) {}
+  void accepted(int fd, const Address& peer, const ZkListenOptions& options);
+  void open_connection(SecuredSocket socket, const Address& peer, size_t frame_max);
+  std::shared_ptr<ZkConnection> find(ConnId conn) const;
+  void forget(ConnId conn);
+  void close_after_send(const std::shared_ptr<ZkConnection>& c);
+  void leave(const std::string& ip);
+
+  Reactor& reactor;
+  ZkLinkHandler& handler;
+  void close_stalled();
+
+  MemoryGate gate;
+  std::vector<std::unique_ptr<Listener>> listeners;
+  std::unordered_map<ConnId, std::shared_ptr<ZkConnection>> open;
+  std::vector<std::weak_ptr<ZkConnection>> closing;
+  std::map<std::string, int32_t> per_ip;  // handshakes included
+  ZkLinkCounts counts;
+  TlsHandshakes handshakes{reactor};
+};
+
+namespace {
+
+class ZkConnection final : public Connection {
+ public:
+  ZkConnection(Reactor& reactor, SecuredSocket socket, ConnId id, ConnectionOptions options,
+               std::weak_ptr<ZkLink::Impl> link)
+      : Connection(reactor, socket.fd, id, options, std::move(socket.tls)), link_(std::move(link)) {}
+  ZkConnStats stats;
+
+  // Not reading its requests stops answers, but not the events of its watches.
+  void fail_if_far_behind() {
+    if (bytes_to_send() <= kUnsentBytesMax + frame_max()) return;
+    zk_link_log().warn("Closing the connection from /{}:{}: {} bytes wait for it; it has to read faster or watch less",
+                       stats.ip, stats.port, bytes_to_send());
+    fail_with({Errc::kTimeout, "a client that does not read"});
+  }
+
+ private:
+  void on_frame(Slice frame) override {
+    ++stats.received;
+    release_frames();  // from here on the handler counts
+    if (const auto link = link_.lock()) link->handler.on_frame(id(), std::move(frame));
+  }
+  void on_starved() override {
+    if (const auto link = link_.lock()) link->close_stalled();
+  }
+  void on_word(std::string word, std::string args) override {
+    if (const auto link = link_.lock()) link->handler.on_four_letter(id(), word, args);
+  }
+  void on_closed(Error why, std::string first_bytes) override {
+    const auto link = link_.lock();
+    if (!link || !link->find(id())) return;
+    if (why.code == Errc::kTooLarge && !secure() && first_bytes.starts_with("\x16\x03")) {
+      zk_link_log().warn(
+          "A TLS client at /{}:{} on a plain port: it belongs on secureClientPort, or client.portUnification=true",
+          stats.ip, stats.port);
+    } else if (why.code == Errc::kTooLarge) {
+      zk_link_log().warn("Exception causing close of session 0x{:x}: Len error {} (client /{}:{})", stats.session_id,
+                         why.detail, stats.ip, stats.port);
+    }
+    link->forget(id());
+    link->handler.on_closed(id(), why);
+  }
+  std::weak_ptr<ZkLink::Impl> link_;
+};
+
+}  // namespace
+
+std::shared_ptr<ZkConnection> ZkLink::Impl::find(ConnId conn) const {
+  const auto it = open.find(conn);
+  return it == open.end() ? nullptr : it->second;
+}
+
+void ZkLink::Impl::forget(ConnId conn) {
+  const auto it = open.find(conn);
+  if (it == open.end()) return;
+  leave(it->second->stats.ip);
+  open.erase(it);
+}
+
+// No limit of connections counts those that are closing: the oldest make room.
+void ZkLink::Impl::close_after_send(const std::shared_ptr<ZkConnection>& c) {
+  forget(c->id());
+  c->close_after_send();
+  if (c->closed()) return;
+  size_t bytes = 0;
+  for (const auto& weak : std::views::reverse(closing)) {
+    const auto older = weak.lock();
+    if (!older) continue;
+    if (bytes > kUnsentBytesMax) older->close();
+    bytes += older->bytes_to_send();
+  }
+  std::erase_if(closing, [](const auto& weak) { return weak.expired(); });
+  closing.push_back(c);
+}
+
+// Somebody waits for memory: those who hold some for a frame that they do not send make room.
+void ZkLink::Impl::close_stalled() {
+  std::vector<std::shared_ptr<ZkConnection>> stalled;
+  for (const auto& [id, c] : open) {
+    if (c->stalled(reactor.now().mono)) stalled.push_back(c);
+  }
+  for (const auto& c : stalled) {
+    zk_link_log().warn("Closing the connection from /{}:{}: others wait for the memory of a request that does not come",
+                       c->stats.ip, c->stats.port);
+    c->fail_with({Errc::kTimeout, "a frame that does not come"});
+  }
+}
+
+void ZkLink::Impl::leave(const std::string& ip) {
+  if (const auto n = per_ip.find(ip); n != per_ip.end() && --n->second <= 0) per_ip.erase(n);
+}
+
+void ZkLink::Impl::accepted(int fd, const Address& peer, const ZkListenOptions& options) {
+  const std::string ip = peer.ip();
+  int32_t& count = per_ip[ip];
+  if (options.max_total > 0 && open.size() + handshakes.size() >= static_cast<size_t>(options.max_total)) {
+    ++counts.rejected;
+    zk_link_log().error("Error while accepting connection: Too many connections max allowed is {}", options.max_total);
+    ::close(fd);
+    if (count == 0) per_ip.erase(ip);
+    return;
+  }
+  if (options.max_per_ip > 0 && count >= options.max_per_ip) {
+    ++counts.rejected;
+    zk_link_log().warn("Error accepting new connection: Too many connections from /{} - max is {}", ip,
+                       options.max_per_ip);
+    ::close(fd);
+    return;
+  }
+  if (options.tls && options.handshakes_max > 0 && handshakes.size() >= static_cast<size_t>(options.handshakes_max)) {
+    ++counts.handshakes_rejected;
+    ::close(fd);
+    if (count == 0) per_ip.erase(ip);
+    return;
+  }
+  ++count;
+  configure_stream(fd, peer);
+  set_keep_alive(fd, options.keep_alive);
+  // The port may be gone when the handshake ends; the link is not.
+  handshakes.start(fd, options.tls, {peer, ""},
+                   [this, peer, ip, max = options.frame_max](Result<SecuredSocket> socket) {
+                     if (socket) return open_connection(std::move(*socket), peer, max);
+                     ++counts.handshakes_failed;
+                     leave(ip);
+                   });
+}
+
+void ZkLink::Impl::open_connection(SecuredSocket socket, const Address& peer, size_t frame_max) {
+  const ConnId id = next_conn_id();
+  const bool secure = socket.tls != nullptr;
+  const X509* const certificate = secure ? socket.tls->peer_certificate() : nullptr;
+  const std::string subject = certificate ? tls::x500_name(X509_get_subject_name(certificate)) : "";
+  ConnectionOptions connection;
+  connection.frame_max = frame_max;
+  connection.loopback_peer = peer.loopback();
+  connection.detect_words = true;
+  connection.gate = &gate;
+  auto c = std::make_shared<ZkConnection>(reactor, std::move(socket), id, connection, weak_from_this());
+  c->stats.ip = peer.ip();
+  c->stats.port = peer.port();
+  c->stats.established_wall_ms = reactor.now().wall_ms;
+  open.emplace(id, c);
+  handler.on_accept(id, c->stats.ip, peer.port());
+  if (secure) handler.on_secured(id, subject);
+  c->start();
+}
+
+ZkLink::ZkLink(Reactor& reactor, ZkLinkHandler& handler) : impl_(std::make_shared<Impl>(reactor, handler)) {}
+
+ZkLink::~ZkLink() {
+  impl_->listeners.clear();
+  for (auto& [id, c] : impl_->open) c->close();
+  impl_->open.clear();
+}
+
+Result<uint16_t> ZkLink::listen(const ZkListenOptions& options) {
+  KZ_TRY(const int fd, listen_socket(options.host, options.port, options.backlog, -1));
+  KZ_TRY(const uint16_t port, local_port(fd));
+  impl_->gate.set_limit(options.arriving_bytes_max);
+  auto accepted = [impl = impl_.get(), options](int f, const Address& peer) { impl->accepted(f, peer, options); };
+  impl_->listeners.push_back(std::make_unique<Listener>(impl_->reactor, fd, std::move(accepted)));
+  impl_->listeners.back()->start();
+  return port;
+}
+
+void ZkLink::stop_accepting() { impl_->listeners.clear(); }
+
+void ZkLink::send(ConnId conn, Slice body) {
+  const auto c = impl_->find(conn);
+  if (!c) return;
+  ++c->stats.sent;
+  c->fail_if_far_behind();
+  c->send_frame(Chain(std::move(body)));
+}
+
+void ZkLink::send_raw(ConnId conn, Chain bytes, uint64_t frames) {
+  const auto c = impl_->find(conn);
+  if (!c) return;
+  c->stats.sent += frames;
+  c->fail_if_far_behind();
+  c->send_raw(std::move(bytes));
+}
+
+void ZkLink::send_text_and_close(ConnId conn, std::string text) {
+  const auto c = impl_->find(conn);
+  if (!c) return;
+  c->send_raw(Chain(Slice::copy_of(text)));
+  impl_->close_after_send(c);
+}
+
+void ZkLink::close(ConnId conn) {
+  const auto c = impl_->find(conn);
+  if (!c) return;
+  impl_->forget(conn);
+  c->close();
+}
+
+void ZkLink::close_after_send(ConnId conn) {
+  if (const auto c = impl_->find(conn)) impl_->close_after_send(c);
+}
+
+void ZkLink::pause(ConnId conn) {
+  if (const auto c = impl_->find(conn)) c->pause(Connection::kOwner);
+}
+
+void ZkLink::resume(ConnId conn) {
+  if (const auto c = impl_->find(conn)) c->resume(Connection::kOwner);
+}
+
+ZkConnStats* ZkLink::stats(ConnId conn) {
+  const auto c = impl_->find(conn);
+  if (!c) return nullptr;
+  c->stats.bytes_queued = c->bytes_to_send();
+  return &c->stats;
+}
+
+void ZkLink::for_each(const std::function<void(ConnId, const ZkConnStats&)>& fn) {
+  for (const auto& [id, c] : impl_->open) {
+    c->stats.bytes_queued = c->bytes_to_send();
+    fn(id, c->stats);
+  }
+}
+
+void ZkLink::reset_stats() {
+  for (const auto& [id, c] : impl_->open) {
+    ZkConnStats& s = c->stats;
+    s.received = s.sent = s.latency_count = 0;
+    s.last_latency_ms = s.min_latency_ms = s.max_latency_ms = s.latency_sum_ms = 0;
+    s.last_operation = "NA";
+    s.last_cxid = s.last_zxid = s.last_response_wall_ms = 0;
+  }
+}
+
+ZkLinkCounts ZkLink::take_counts() { return std::exchange(impl_->counts, {}); }
+
+size_t ZkLink::handshakes() const { return impl_->handshakes.size(); }
+
+size_t ZkLink::connections() const { return impl_->open.size(); }
+
+}  // namespace kz::net
