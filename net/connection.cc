@@ -147,7 +147,7 @@ size_t Connection::buffered_bytes() const {
   return out_.memory_bytes() + (backlog_.empty() ? 0 : backlog_slab_bytes_) + (place_ ? 0 : partial_.size());
 }
 
-void Connection::set_gate(MemoryGate* gate) {
+void Connection::set_gate(MemoryPool* gate) {
   if (options_.gate) options_.gate->release(charged_);
   options_.gate = gate;
   if (gate) gate->charge(charged_);

@@ -26,7 +26,7 @@ struct ConnectionOptions {
   bool loopback_peer = true;
   bool detect_words = false;    // ZooKeeper's four-letter words
   bool watch_paused = false;    // a peer that closes while its request is executed ends the connection at once
-  MemoryGate* gate = nullptr;   // outlives the connection
+  MemoryPool* gate = nullptr;   // outlives the connection
   Duration stall = ms(10'000);  // stalled(): for each eighth of a frame; a fifth of it without any byte
 };
 
@@ -78,7 +78,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Memory in the connection's own buffers that the gate does not account for: unsent frames and unprocessed input.
   size_t buffered_bytes() const;
   // Moves the connection and its charges to another gate (null: none). Not while it waits for memory.
-  void set_gate(MemoryGate* gate);
+  void set_gate(MemoryPool* gate);
   void charge(size_t bytes);
   // Bytes of frames not yet given back to the gate; the owner calls release_frames() when requests are done.
   void release_frames(size_t bytes = SIZE_MAX);
@@ -126,7 +126,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   size_t charged_ = 0;
   Slice partial_;  // of the frame's size; while it has no place in the gate, only what has arrived
   bool in_frame_ = false;
-  MemoryGate* place_ = nullptr;    // the gate in which the frame has its place, for frame_size_
+  MemoryPool* place_ = nullptr;    // the gate in which the frame has its place, for frame_size_
   Slice backlog_;                  // received behind a frame that is still executing
   size_t backlog_slab_bytes_ = 0;  // of the slab that backlog_ is a part of
   TimePoint last_activity_;

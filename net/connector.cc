@@ -261,7 +261,7 @@ void TcpConnector::close(ConnId conn) {
   if (connection) connection->close();
 }
 
-void TcpConnector::set_tls(TlsUse tls) { impl_->options.tls = std::move(tls); }
+void TcpConnector::set_tls(TlsConfig tls) { impl_->options.tls = std::move(tls); }
 
 std::string TcpConnector::peer(ConnId conn) const {
   const auto it = impl_->open.find(conn);

@@ -17,7 +17,7 @@ struct ConnectorOptions {
   Duration connect_timeout_max{};
   int32_t send_buffer_bytes = -1;  // -1 = the kernel's choice
   int32_t receive_buffer_bytes = -1;
-  TlsUse tls;  // of every connection; a connection is told of after its handshake
+  TlsConfig tls;  // of every connection; a connection is told of after its handshake
 };
 
 class TcpConnector final : public Connector {
@@ -30,7 +30,7 @@ class TcpConnector final : public Connector {
   void close(ConnId conn) override;
   std::string peer(ConnId conn) const override;
   // For connections that open from now on.
-  void set_tls(TlsUse tls);
+  void set_tls(TlsConfig tls);
 
   struct Impl;
 

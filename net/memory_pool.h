@@ -1,4 +1,4 @@
-// MemoryGate: the memory of requests over all connections of a process, bounded on both sides of their last byte. Those
+// MemoryPool: the memory of requests over all connections of a process, bounded on both sides of their last byte. Those
 // that are executed: above the limit no connection starts a new frame until others are answered. Those that still
 // arrive: a frame has its place before it has its memory, so that what clients announce is never too much. The two are
 // apart, for slow or silent senders must not stop those whose requests are there. Thread-safe.
@@ -8,9 +8,9 @@
 
 namespace kz::net {
 
-class MemoryGate {
+class MemoryPool {
  public:
-  explicit MemoryGate(int64_t limit_bytes = 0) : limit_(limit_bytes) {}  // 0 = no limit
+  explicit MemoryPool(int64_t limit_bytes = 0) : limit_(limit_bytes) {}  // 0 = no limit
   void set_limit(int64_t bytes) { limit_.store(bytes, std::memory_order_relaxed); }
 
   void charge(size_t bytes) { used_.fetch_add(static_cast<int64_t>(bytes), std::memory_order_relaxed); }

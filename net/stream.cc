@@ -121,7 +121,7 @@ std::string stream_error_text(const Error& why) {
 
 // One target: its addresses in order.
 struct Dial::Attempt : std::enable_shared_from_this<Dial::Attempt> {
-  Attempt(Reactor& r, Target t, Duration limit, TlsUse u, Done d)
+  Attempt(Reactor& r, Target t, Duration limit, TlsConfig u, Done d)
       : reactor(r),
         target(std::move(t)),
         timeout(limit),
@@ -139,7 +139,7 @@ struct Dial::Attempt : std::enable_shared_from_this<Dial::Attempt> {
   Reactor& reactor;
   Target target;
   Duration timeout;
-  TlsUse tls;
+  TlsConfig tls;
   Done done;
   std::vector<Address> addresses;
   size_t address = 0;
@@ -259,7 +259,7 @@ void Dial::Attempt::stop() {
 
 // The race of the targets.
 struct Dial::Impl : std::enable_shared_from_this<Dial::Impl> {
-  Impl(Reactor& r, std::vector<Target> t, Duration limit, Done d, Duration s, TlsUse u)
+  Impl(Reactor& r, std::vector<Target> t, Duration limit, Done d, Duration s, TlsConfig u)
       : reactor(r), targets(std::move(t)), timeout(limit), stagger(s), tls(std::move(u)), done(std::move(d)) {}
   void start_next();
   void ended(Result<std::shared_ptr<Stream>> result);
@@ -269,7 +269,7 @@ struct Dial::Impl : std::enable_shared_from_this<Dial::Impl> {
   std::vector<Target> targets;
   Duration timeout;
   Duration stagger;
-  TlsUse tls;
+  TlsConfig tls;
   Done done;
   std::vector<std::shared_ptr<Attempt>> attempts;
   size_t failed = 0;
@@ -317,7 +317,7 @@ void Dial::Impl::stop() {
   for (const auto& attempt : attempts) attempt->stop();
 }
 
-Dial::Dial(Reactor& reactor, std::vector<Target> targets, Duration timeout, Done done, Duration stagger, TlsUse tls)
+Dial::Dial(Reactor& reactor, std::vector<Target> targets, Duration timeout, Done done, Duration stagger, TlsConfig tls)
     : impl_(std::make_shared<Impl>(reactor, std::move(targets), timeout, std::move(done), stagger, std::move(tls))) {
   reactor.post([weak = std::weak_ptr(impl_)] {
     if (const auto self = weak.lock()) self->start_next();

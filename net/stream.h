@@ -72,7 +72,7 @@ class Dial {
   // and the first that answers is taken. timeout: per address, and as long again for the TLS handshake, after which the
   // stream comes.
   Dial(Reactor& reactor, std::vector<Target> targets, Duration timeout, Done done, Duration stagger = {},
-       TlsUse tls = {});
+       TlsConfig tls = {});
   ~Dial();
 
  private:

@@ -10,7 +10,7 @@ std::optional<std::string> file_of_url(const std::string& url) {
 }
 
 IssuerKeys::IssuerKeys(net::Reactor& reactor, broker::Credentials& credentials, const broker::TokenIssuer& issuer,
-                       net::TlsUse tls)
+                       net::TlsConfig tls)
     : reactor_(reactor), credentials_(credentials), issuer_(issuer), tls_(std::move(tls)) {
   read();
 }

@@ -19,7 +19,7 @@ class IssuerKeys {
  public:
   // tls: how the provider's certificate is judged. All outlive the object.
   IssuerKeys(net::Reactor& reactor, broker::Credentials& credentials, const broker::TokenIssuer& issuer,
-             net::TlsUse tls);
+             net::TlsConfig tls);
   ~IssuerKeys() { reactor_.cancel(timer_); }
   IssuerKeys(const IssuerKeys&) = delete;
   IssuerKeys& operator=(const IssuerKeys&) = delete;
@@ -32,7 +32,7 @@ class IssuerKeys {
   net::Reactor& reactor_;
   broker::Credentials& credentials_;
   const broker::TokenIssuer issuer_;
-  const net::TlsUse tls_;
+  const net::TlsConfig tls_;
   int failures_ = 0;
   TimerId timer_ = 0;
   std::unique_ptr<net::HttpExchange> request_;

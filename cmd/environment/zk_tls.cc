@@ -68,9 +68,9 @@ std::expected<void, std::string> add_kafka_tls_file(const std::string& file, ZkP
   return {};
 }
 
-std::expected<net::TlsUse, std::string> zk_client_tls(const ZkProperties& properties) {
+std::expected<net::TlsConfig, std::string> zk_client_tls(const ZkProperties& properties) {
   const auto secure = properties.find("zookeeper.client.secure");
-  if (secure == properties.end() || !equals_ignore_case(trim(secure->second), "true")) return net::TlsUse{};
+  if (secure == properties.end() || !equals_ignore_case(trim(secure->second), "true")) return net::TlsConfig{};
   const auto named = [](const std::string& problem) {
     return std::unexpected(problem.starts_with("ssl.") ? "zookeeper." + problem : problem);
   };
@@ -81,7 +81,7 @@ std::expected<net::TlsUse, std::string> zk_client_tls(const ZkProperties& proper
   if (!settings) return named(settings.error());
   auto context = net::TlsContext::make(*settings, net::TlsSide::kClient);
   if (!context) return named(context.error());
-  return net::TlsUse{std::move(*context)};
+  return net::TlsConfig{std::move(*context)};
 }
 
 }  // namespace kz::cmd

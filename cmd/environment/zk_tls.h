@@ -19,6 +19,6 @@ void add_kafka_properties(const std::map<std::string, std::string>& kafka, ZkPro
 // The file of -zk-tls-config-file. The error is one line.
 std::expected<void, std::string> add_kafka_tls_file(const std::string& file, ZkProperties& properties);
 // No context: TLS is not asked for. The error is one line that names the property.
-std::expected<net::TlsUse, std::string> zk_client_tls(const ZkProperties& properties);
+std::expected<net::TlsConfig, std::string> zk_client_tls(const ZkProperties& properties);
 
 }  // namespace kz::cmd

@@ -152,9 +152,9 @@ int cannot_start(const std::string& problem) {
 // log_dir: for the log files; "" = standard output only.
 int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
   server::BrokerOptions options = std::move(setup.options);
-  std::unique_ptr<LastWill> will;
+  std::unique_ptr<SessionWatchdog> will;
   if (const char* wanted = std::getenv("KZ_LAST_WILL"); wanted == nullptr || std::string_view(wanted) != "off") {
-    will = LastWill::make(server::zookeeper_of(setup.loaded.config, options), options.zookeeper_tls);
+    will = SessionWatchdog::make(server::zookeeper_of(setup.loaded.config, options), options.zookeeper_tls);
   }
   if (will) options.on_session = [&will](const broker::ZkClientPort::SavedSession& s) { will->remember(s); };
   add_to_title(kBrokerTitle);

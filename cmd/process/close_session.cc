@@ -6,7 +6,7 @@
 
 namespace kz::server {
 
-void close_session(const broker::ZkClientPort::Config& zookeeper, const net::TlsUse& tls,
+void close_session(const broker::ZkClientPort::Config& zookeeper, const net::TlsConfig& tls,
                    const broker::ZkClientPort::SavedSession& session) {
   net::Reactor reactor("close-session");
   Rng rng(static_cast<uint64_t>(session.id));

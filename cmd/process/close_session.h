@@ -7,7 +7,7 @@ namespace kz::server {
 
 // Blocks until the session is closed or unknown to ZooKeeper, at most for the session timeout. Not on a reactor's
 // thread.
-void close_session(const broker::ZkClientPort::Config& zookeeper, const net::TlsUse& tls,
+void close_session(const broker::ZkClientPort::Config& zookeeper, const net::TlsConfig& tls,
                    const broker::ZkClientPort::SavedSession& session);
 
 }  // namespace kz::server

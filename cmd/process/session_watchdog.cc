@@ -23,7 +23,7 @@ struct Word {
   std::array<char, 16> password{};
 };
 
-[[noreturn]] void wait_for_the_end(int socket, const broker::ZkClientPort::Config& zookeeper, const net::TlsUse& tls,
+[[noreturn]] void wait_for_the_end(int socket, const broker::ZkClientPort::Config& zookeeper, const net::TlsConfig& tls,
                                    pid_t broker) {
   // Whatever ends the broker's process group, terminal or script must not end this before it has spoken.
   ::setsid();
@@ -53,7 +53,7 @@ void tell(int socket, const Word& word) {
 
 }  // namespace
 
-std::unique_ptr<LastWill> LastWill::make(const broker::ZkClientPort::Config& zookeeper, const net::TlsUse& tls) {
+std::unique_ptr<SessionWatchdog> SessionWatchdog::make(const broker::ZkClientPort::Config& zookeeper, const net::TlsConfig& tls) {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return nullptr;
   const pid_t broker = ::getpid();
@@ -63,19 +63,19 @@ std::unique_ptr<LastWill> LastWill::make(const broker::ZkClientPort::Config& zoo
     wait_for_the_end(ends[1], zookeeper, tls, broker);
   }
   ::close(ends[1]);
-  if (child > 0) return std::unique_ptr<LastWill>(new LastWill(ends[0], child));
+  if (child > 0) return std::unique_ptr<SessionWatchdog>(new SessionWatchdog(ends[0], child));
   ::close(ends[0]);
   return nullptr;
 }
 
-LastWill::~LastWill() {
+SessionWatchdog::~SessionWatchdog() {
   tell(socket_, {});
   ::kill(pid_, SIGKILL);  // it may be stopped, and would never read that
   ::close(socket_);
   ::waitpid(pid_, nullptr, 0);
 }
 
-void LastWill::remember(const broker::ZkClientPort::SavedSession& session) const {
+void SessionWatchdog::remember(const broker::ZkClientPort::SavedSession& session) const {
   Word word{session.id, {}};
   std::memcpy(word.password.data(), session.password.data(), std::min(session.password.size(), word.password.size()));
   tell(socket_, word);

@@ -1,4 +1,4 @@
-// LastWill: closes a broker's ZooKeeper session at once when the broker is killed. Without it the cluster learns of the
+// SessionWatchdog: closes a broker's ZooKeeper session at once when the broker is killed. Without it the cluster learns of the
 // death when the session expires, 18 seconds later by default. A second process holds the session's id and password and
 // the other end of a socket: when that closes without a farewell, it resumes the session and ends it, the broker's
 // ephemeral nodes go, and the controller elects new leaders.
@@ -12,19 +12,19 @@
 
 namespace kz::cmd {
 
-class LastWill {
+class SessionWatchdog {
  public:
   // Forks; before there are threads. Null: no process could be made, which is told in the log by whoever cares.
-  static std::unique_ptr<LastWill> make(const broker::ZkClientPort::Config& zookeeper, const net::TlsUse& tls);
-  ~LastWill();  // the farewell: the broker ended its session itself
-  LastWill(const LastWill&) = delete;
-  LastWill& operator=(const LastWill&) = delete;
+  static std::unique_ptr<SessionWatchdog> make(const broker::ZkClientPort::Config& zookeeper, const net::TlsConfig& tls);
+  ~SessionWatchdog();  // the farewell: the broker ended its session itself
+  SessionWatchdog(const SessionWatchdog&) = delete;
+  SessionWatchdog& operator=(const SessionWatchdog&) = delete;
 
   // The session to be closed from now on. Any thread, one at a time.
   void remember(const broker::ZkClientPort::SavedSession& session) const;
 
  private:
-  LastWill(int socket, int pid) : socket_(socket), pid_(pid) {}
+  SessionWatchdog(int socket, int pid) : socket_(socket), pid_(pid) {}
   const int socket_;
   const int pid_;
 };

@@ -13,7 +13,7 @@ namespace kz {
 // alive: once it has expired the callback may be dropped after all, and the executor gone. The other answer comes by a
 // post, for a drop may happen anywhere.
 template <class... Args>
-std::move_only_function<void(Args...)> sure_answer(Executor& executor, std::weak_ptr<int> alive,
+std::move_only_function<void(Args...)> guard_completion(Executor& executor, std::weak_ptr<int> alive,
                                                    std::move_only_function<void(Args...)> done,
                                                    std::type_identity_t<Args>... otherwise) {
   struct State {

@@ -37,7 +37,7 @@ BrokerSession::BrokerSession(KafkaApis& apis, ConnectionInfo connection)
     traffic_class_ = TrafficClass::kUnauthenticated;
   } else if (listener->mapper && connection_.certificate_name) {
     const auto name = listener->mapper->map(*connection_.certificate_name);
-    refused_ = !name;
+    rejected_ = !name;
     if (name) principal_ = "User:" + *name;
   }
 }
@@ -65,7 +65,7 @@ size_t BrokerSession::frame_max(size_t configured) const {
 }
 
 bool BrokerSession::let_in(IncomingRequest& request) {
-  if (refused_) {
+  if (rejected_) {
     apis_.log_failed_login(*this, "no rule of ssl.principal.mapping.rules fits " + *connection_.certificate_name);
     request.reply->close();
     return false;

@@ -65,7 +65,7 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
 
   // When the client asked for metadata before this time; nothing: never.
   std::optional<TimePoint> asked_metadata(TimePoint now) { return std::exchange(asked_metadata_, now); }
-  RefusedBatches& refused_batches() { return refused_batches_; }
+  RejectedBatches& refused_batches() { return refused_batches_; }
 
   void on_request(IncomingRequest request) override;
   bool may_overlap(Bytes frame) const override;
@@ -75,7 +75,7 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
   std::string describe() const override;
   void on_hung_up() override {
     for (const auto& waiting : std::vector(pending_)) {
-      if (const auto operation = waiting.lock()) operation->hurry();
+      if (const auto operation = waiting.lock()) operation->force_complete();
     }
   }
   void on_closed() override {
@@ -95,11 +95,11 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
   TrafficClass traffic_class_ = TrafficClass::kClient;
   std::atomic<bool> closed_{false};
   bool by_token_ = false;
-  bool refused_ = false;                          // no rule knows its certificate
+  bool rejected_ = false;                          // no rule knows its certificate
   std::unique_ptr<Authenticator> authenticator_;  // null: nobody has to log in
   std::vector<std::weak_ptr<DelayedOperation>> pending_;
   std::optional<TimePoint> asked_metadata_;
-  RefusedBatches refused_batches_;
+  RejectedBatches refused_batches_;
 };
 
 }  // namespace kz::broker

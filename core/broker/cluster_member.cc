@@ -11,11 +11,11 @@ namespace {
 // From the controller to the broker of its own process.
 class OwnChannel final : public BrokerChannel {
  public:
-  explicit OwnChannel(ControlOrders& orders) : orders_(orders) {}
+  explicit OwnChannel(ControlRequestHandler& orders) : orders_(orders) {}
   void send(ControlRequest request, Done done) override { orders_.take(std::move(request), std::move(done)); }
 
  private:
-  ControlOrders& orders_;
+  ControlRequestHandler& orders_;
 };
 
 }  // namespace

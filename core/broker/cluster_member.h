@@ -79,7 +79,7 @@ class ClusterMember : private ZkPort::Listener {
   const GroupCoordinator& groups() const { return groups_; }
   TransactionCoordinator& transactions() { return transactions_; }
   const TransactionCoordinator& transactions() const { return transactions_; }
-  ControlOrders& orders() { return orders_; }
+  ControlRequestHandler& orders() { return orders_; }
   // What requests act on, as far as it is the member's.
   Services services();
 
@@ -115,7 +115,7 @@ class ClusterMember : private ZkPort::Listener {
   ZkOffsetStore zk_offsets_;
   MarkerSender markers_;
   TransactionCoordinator transactions_;
-  ControlOrders orders_;
+  ControlRequestHandler orders_;
   Controller controller_;
   AdminManager admin_;
   std::unique_ptr<AclStore> acls_;      // null: without an authorizer

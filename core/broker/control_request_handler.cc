@@ -50,14 +50,14 @@ std::vector<std::string> deleted_topics(const MetadataUpdate& update) {
 
 }  // namespace
 
-ControlOrders::ControlOrders(Broker& broker, ConfigChanges& configs, Executor& executor, Host host)
+ControlRequestHandler::ControlRequestHandler(Broker& broker, ConfigChanges& configs, Executor& executor, Host host)
     : broker_(broker),
       configs_(configs),
       executor_(executor),
       host_(std::move(host)),
       log_("state.change.logger", fmt::format("Broker id={}", broker.id())) {}
 
-void ControlOrders::take(ControlRequest order, Done done) {
+void ControlRequestHandler::take(ControlRequest order, Done done) {
   // Never from inside the controller's step.
   auto request = std::make_shared<const ControlRequest>(std::move(order));
   executor_.post([this, w = std::weak_ptr<int>(alive_), request = std::move(request), d = std::move(done)]() mutable {
@@ -70,7 +70,7 @@ void ControlOrders::take(ControlRequest order, Done done) {
   });
 }
 
-void ControlOrders::remind() {
+void ControlRequestHandler::remind() {
   executor_.post([this, w = std::weak_ptr<int>(alive_)] {
     if (w.expired() || std::exchange(reminding_, true)) return;
     reminder_pause_ = std::clamp(2 * reminder_pause_, kReminderPauseMin, kReminderPauseMax);
@@ -82,13 +82,13 @@ void ControlOrders::remind() {
   });
 }
 
-void ControlOrders::stop() {
+void ControlRequestHandler::stop() {
   stopped_ = true;
   queue_.clear();
   work_.reset();
 }
 
-Task<> ControlOrders::work() {
+Task<> ControlRequestHandler::work() {
   while (!queue_.empty()) {
     Order order = std::move(queue_.front());
     queue_.pop_front();
@@ -99,7 +99,7 @@ Task<> ControlOrders::work() {
   busy_ = false;
 }
 
-Task<LeadershipResult> ControlOrders::carry_out(RequestPtr order) {
+Task<LeadershipResult> ControlRequestHandler::carry_out(RequestPtr order) {
   LeadershipResult result;
   result.code = fence(*order);
   if (result.code != ErrorCode::kNone) co_return result;
@@ -118,13 +118,13 @@ Task<LeadershipResult> ControlOrders::carry_out(RequestPtr order) {
   co_return result;
 }
 
-bool ControlOrders::first_refusal(const ControlRequest& order) {
+bool ControlRequestHandler::first_refusal(const ControlRequest& order) {
   const Sender sender = sender_of(order);
   const std::tuple now(sender.controller_id, sender.controller_epoch, order.broker_epoch);
-  return std::exchange(refused_, now) != now;
+  return std::exchange(rejected_, now) != now;
 }
 
-ErrorCode ControlOrders::fence(const ControlRequest& order) {
+ErrorCode ControlRequestHandler::fence(const ControlRequest& order) {
   const Sender sender = sender_of(order);
   // A newer epoch than the known one: the controller has heard of the registration before its answer came here.
   if (order.broker_epoch != -1 && order.broker_epoch < broker_epoch_) {
@@ -151,7 +151,7 @@ ErrorCode ControlOrders::fence(const ControlRequest& order) {
   return ErrorCode::kNone;
 }
 
-Task<bool> ControlOrders::read_configs(const RequestPtr& order) {
+Task<bool> ControlRequestHandler::read_configs(const RequestPtr& order) {
   std::set<std::string> unread;
   if (const auto* leadership = std::get_if<LeaderAndIsrUpdate>(&order->body)) {
     for (const LeaderAndIsrPartition& p : leadership->partitions) {
@@ -161,7 +161,7 @@ Task<bool> ControlOrders::read_configs(const RequestPtr& order) {
   return configs_.reload_topics(unread);
 }
 
-Answer<LeadershipResult> ControlOrders::apply(RequestPtr order) {
+Answer<LeadershipResult> ControlRequestHandler::apply(RequestPtr order) {
   Answer<LeadershipResult> answer;
   auto job = [&broker = broker_, &executor = executor_, &told = host_.on_leadership_change, order = std::move(order),
               done = answer.callback()]() mutable {
@@ -181,7 +181,7 @@ Answer<LeadershipResult> ControlOrders::apply(RequestPtr order) {
   return answer;
 }
 
-void ControlOrders::run(std::move_only_function<void()> job) const {
+void ControlRequestHandler::run(std::move_only_function<void()> job) const {
   if (host_.run) {
     host_.run(std::move(job));
   } else {

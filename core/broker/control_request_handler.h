@@ -22,7 +22,7 @@
 namespace kz::broker {
 
 // Thread rule: take() and remind() from any thread, everything else on the executor.
-class ControlOrders {
+class ControlRequestHandler {
  public:
   struct Host {
     // Runs a job that creates and deletes logs, on a thread that may wait for disks; one after the other.
@@ -36,7 +36,7 @@ class ControlOrders {
     std::function<void()> on_metadata;
   };
   // All outlive the object and the jobs given to run.
-  ControlOrders(Broker& broker, ConfigChanges& configs, Executor& executor, Host host);
+  ControlRequestHandler(Broker& broker, ConfigChanges& configs, Executor& executor, Host host);
 
   // code other than kNone: nothing was applied. Once, on the executor.
   using Done = std::move_only_function<void(LeadershipResult)>;
@@ -73,7 +73,7 @@ class ControlOrders {
   log::Logger log_;
   std::atomic<int64_t> broker_epoch_ = -1;
   int32_t controller_epoch_ = -1;                                  // the highest heard of
-  std::optional<std::tuple<BrokerId, int32_t, int64_t>> refused_;  // the last one: controller, its epoch, this broker's
+  std::optional<std::tuple<BrokerId, int32_t, int64_t>> rejected_;  // the last one: controller, its epoch, this broker's
   std::deque<Order> queue_;
   Duration reminder_pause_{};
   bool reminding_ = false;

@@ -14,32 +14,32 @@ bool sent_again(ErrorCode code) {
 size_t refusal_bytes(const TopicPartition& tp) { return 96 + tp.topic.size(); }
 }  // namespace
 
-bool RefusedBatches::concerns(ErrorCode outcome) {
+bool RejectedBatches::concerns(ErrorCode outcome) {
   return outcome == ErrorCode::kOutOfOrderSequenceNumber || sent_again(outcome);
 }
 
-bool RefusedBatches::note_batch(const TopicPartition& tp) {
-  const auto found = refused_.find(tp);
-  if (found == refused_.end()) return false;
+bool RejectedBatches::note_batch(const TopicPartition& tp) {
+  const auto found = rejected_.find(tp);
+  if (found == rejected_.end()) return false;
   if (++found->second.later_batches < kUnansweredMax) return true;
   bytes_ -= refusal_bytes(tp);
-  refused_.erase(found);
+  rejected_.erase(found);
   return false;
 }
 
-void RefusedBatches::forget_old() {
-  std::erase_if(refused_, [&](const auto& e) {
+void RejectedBatches::forget_old() {
+  std::erase_if(rejected_, [&](const auto& e) {
     if (requests_ - e.second.request < kSweepEvery) return false;
     bytes_ -= refusal_bytes(e.first);
     return true;
   });
 }
 
-ErrorCode RefusedBatches::settle(const TopicPartition& tp, ErrorCode outcome) {
-  if (sent_again(outcome) && refused_.insert_or_assign(tp, Refusal{outcome, requests_}).second)
+ErrorCode RejectedBatches::settle(const TopicPartition& tp, ErrorCode outcome) {
+  if (sent_again(outcome) && rejected_.insert_or_assign(tp, Rejection{outcome, requests_}).second)
     bytes_ += refusal_bytes(tp);
-  const auto before = outcome == ErrorCode::kOutOfOrderSequenceNumber ? refused_.find(tp) : refused_.end();
-  return before == refused_.end() ? outcome : before->second.code;
+  const auto before = outcome == ErrorCode::kOutOfOrderSequenceNumber ? rejected_.find(tp) : rejected_.end();
+  return before == rejected_.end() ? outcome : before->second.code;
 }
 
 }  // namespace kz::broker

@@ -1,4 +1,4 @@
-// RefusedBatches: which partitions of a connection's idempotent producer lack a batch that this broker has refused, so
+// RejectedBatches: which partitions of a connection's idempotent producer lack a batch that this broker has refused, so
 // that the ones sent behind it are not taken for a gap.
 // A producer numbers its batches for each partition and has up to five requests under way. When the first comes before
 // this broker leads and the second just after, the second has the wrong sequence through no fault of its client, which
@@ -14,7 +14,7 @@
 
 namespace kz::broker {
 
-class RefusedBatches {
+class RejectedBatches {
  public:
   // The most batches that an idempotent producer has in flight for one partition. Whatever comes later was sent by a
   // client that knew of the rejection, and a gap is a gap. Requests for other partitions do not count: librdkafka sends
@@ -25,7 +25,7 @@ class RefusedBatches {
   void begin_request() {
     if (++requests_ % kSweepEvery == 0) forget_old();
   }
-  bool any() const { return !refused_.empty(); }
+  bool any() const { return !rejected_.empty(); }
   // An estimate of the memory held.
   size_t bytes() const { return bytes_; }
   // Counts a batch for this partition. True if it may have been sent behind a rejected one.
@@ -36,14 +36,14 @@ class RefusedBatches {
   static bool concerns(kafka::ErrorCode outcome);
 
  private:
-  struct Refusal {
+  struct Rejection {
     kafka::ErrorCode code;
     uint32_t request;            // the last one that had begun
     uint32_t later_batches = 0;  // for the same partition
   };
   static constexpr uint32_t kSweepEvery = 4096;  // requests; for partitions that get no further batch
   void forget_old();
-  std::map<TopicPartition, Refusal> refused_;
+  std::map<TopicPartition, Rejection> rejected_;
   uint32_t requests_ = 0;
   size_t bytes_ = 0;
 };

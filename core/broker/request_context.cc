@@ -54,7 +54,7 @@ std::shared_ptr<RequestCost> RequestContext::measure() {
   return time_;
 }
 
-bool RequestContext::may_change(int32_t partitions, bool strict) {
+bool RequestContext::check_mutation_quota(int32_t partitions, bool strict) {
   const auto mutation = quotas().mutate(quota_client(), partitions, strict, request_.reactor->now().mono);
   slow_down(QuotaKind::kMutation, mutation.wait_ms);
   return mutation.allowed;

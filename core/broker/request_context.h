@@ -83,7 +83,7 @@ class RequestContext {
   // Before the handler: what else the answer has to say, or must not. change(response) or change(response, context),
   // on the thread that answers.
   template <class Response, class F>
-  void amend(F change) {
+  void set_response_filter(F change) {
     amendment_ =
         std::make_unique<Amendment>([change = std::move(change)](void* response, RequestContext& self) mutable {
           if constexpr (std::is_invocable_v<F&, Response&, RequestContext&>) {
@@ -101,8 +101,8 @@ class RequestContext {
     }
   }
   // Before the answer, on the reactor: the connection's next request may overlap this one's wait.
-  void let_next() {
-    if (request_.reply) request_.reply->let_next();
+  void allow_pipelining() {
+    if (request_.reply) request_.reply->allow_pipelining();
   }
   // acks=0: nothing is sent, the connection's next request is read.
   void no_response() {
@@ -138,11 +138,11 @@ class RequestContext {
   }
   // Partitions are about to be created or deleted for the client. False: it has overdrawn its quota, and must not; only
   // if strict.
-  bool may_change(int32_t partitions, bool strict);
+  bool check_mutation_quota(int32_t partitions, bool strict);
   // Counts towards request_percentage from now on: the handler begins. Null: there is no such quota.
   std::shared_ptr<RequestCost> measure();
   // The time of this request is nobody's.
-  void forget_time() {
+  void exempt_from_request_quota() {
     if (const auto time = std::exchange(time_, nullptr)) time->forget();
   }
   // Before the handler: tells how long the answer took.

@@ -51,7 +51,7 @@ void Admin::list_topics(AdminDone<std::map<std::string, TopicInfo>> done) {
         request.topics.reset();
         return request;
       },
-      [this, done = std::move(done)](AdminResult<Answer<kafka::MetadataResponse>> answer) mutable {
+      [this, done = std::move(done)](AdminResult<TypedResponse<kafka::MetadataResponse>> answer) mutable {
         if (!answer) return done(std::unexpected(answer.error()));
         // The client gets to know the brokers; a second copy of all partitions would serve nobody.
         auto topics = std::exchange(answer->body.topics, {});
@@ -69,7 +69,7 @@ void Admin::describe_topics(std::vector<std::string> names, AdminDone<std::map<s
         for (const auto& name : names) request.topics->emplace_back().name = name;
         return request;
       },
-      [this, done = std::move(done)](AdminResult<Answer<kafka::MetadataResponse>> answer) mutable {
+      [this, done = std::move(done)](AdminResult<TypedResponse<kafka::MetadataResponse>> answer) mutable {
         if (!answer) return done(std::unexpected(answer.error()));
         auto topics = std::exchange(answer->body.topics, {});
         calls_.client().adopt(std::move(answer->body));

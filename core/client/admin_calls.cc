@@ -63,7 +63,7 @@ int64_t AdminCalls::left_ms(const Call& call) const {
 }
 
 void AdminCalls::ask(const char* name, Route route, int16_t min_version, AnyRequest request,
-                     AdminDone<AnyAnswer> done) {
+                     AdminDone<AnyResponse> done) {
   auto call = std::make_shared<Call>();
   call->name = name;
   call->route = std::move(route);
@@ -84,11 +84,11 @@ void AdminCalls::ask(const char* name, Route route, int16_t min_version, AnyRequ
 }
 
 void AdminCalls::ask_each(const char* name, int16_t min_version, std::map<BrokerId, AnyRequest> requests,
-                          AdminDone<AnyAnswers> done) {
+                          AdminDone<AnyResponses> done) {
   struct Collected {
-    AnyAnswers answers;
+    AnyResponses answers;
     size_t missing = 0;
-    AdminDone<AnyAnswers> done;
+    AdminDone<AnyResponses> done;
   };
   auto all = std::make_shared<Collected>(Collected{{}, requests.size(), std::move(done)});
   if (requests.empty()) {
@@ -97,14 +97,14 @@ void AdminCalls::ask_each(const char* name, int16_t min_version, std::map<Broker
     });
   }
   for (auto& [id, request] : requests) {
-    ask(name, Route::to_broker(id), min_version, std::move(request), [all, id = id](AdminResult<AnyAnswer> answer) {
+    ask(name, Route::to_broker(id), min_version, std::move(request), [all, id = id](AdminResult<AnyResponse> answer) {
       all->answers.emplace(id, std::move(answer));
       if (--all->missing == 0) all->done(std::move(all->answers));
     });
   }
 }
 
-void AdminCalls::ask_all(const char* name, int16_t min_version, AnyRequest request, AdminDone<AnyAnswers> done) {
+void AdminCalls::ask_all(const char* name, int16_t min_version, AnyRequest request, AdminDone<AnyResponses> done) {
   find_brokers(name, [this, name, min_version, request = std::move(request),
                       done = std::move(done)](AdminResult<std::vector<BrokerId>> found) mutable {
     if (!found) return done(std::unexpected(std::move(found.error())));
@@ -126,7 +126,7 @@ void AdminCalls::attempt(const CallPtr& call) {
   send(call, node, {std::min(request_ms, std::max(client_ms - kAnswerGraceMs, client_ms / 2)), client_ms});
 }
 
-void AdminCalls::send(const CallPtr& call, BrokerId node, Patience wait) {
+void AdminCalls::send(const CallPtr& call, BrokerId node, Timeouts wait) {
   auto encode = [this, call, wait](int16_t version, int32_t correlation_id) {
     return call->request.encode(version, correlation_id, client_.connections().config().client_id, wait.server_ms);
   };
@@ -141,7 +141,7 @@ void AdminCalls::send(const CallPtr& call, BrokerId node, Patience wait) {
                                    call->sent = true;
                                    if (call->request.is_elsewhere(call->route, response->get()))
                                      return look_again(call);
-                                   call->done(AnyAnswer{std::move(*response), version, call->answer_lost, node});
+                                   call->done(AnyResponse{std::move(*response), version, call->answer_lost, node});
                                  });
 }
 
@@ -182,7 +182,7 @@ void AdminCalls::on_failure(const CallPtr& call, BrokerId node, const Error& err
 }
 
 AdminError AdminCalls::timed_out(const Call& call) const {
-  if (refusal_) return {ErrorCode::kSaslAuthenticationFailed, refusal_->exception, refusal_->message};
+  if (rejection_) return {ErrorCode::kSaslAuthenticationFailed, rejection_->exception, rejection_->message};
   if (!call.sent) return timeout_error("Timed out waiting for a node assignment. Call: " + call.name);
   const std::string tries = std::to_string(call.tries);
   return timeout_error("Call(callName=" + call.name + ", deadlineMs=" + std::to_string(call.deadline_wall_ms) +
@@ -199,23 +199,23 @@ void AdminCalls::find_brokers(const char* name, AdminDone<std::vector<BrokerId>>
   });
 }
 
-void AdminCalls::ask_nodes(const char* name, AdminDone<Answer<kafka::MetadataResponse>> done) {
+void AdminCalls::ask_nodes(const char* name, AdminDone<TypedResponse<kafka::MetadataResponse>> done) {
   AnyRequest request = client_.config().controllers ? controllers_request()
                                                     : AnyRequest::of<kafka::MetadataRequest, kafka::MetadataResponse>(
                                                           [](int16_t) { return kafka::MetadataRequest{}; });
-  ask(name, Route::any(), 1, std::move(request), [this, done = std::move(done)](AdminResult<AnyAnswer> any) mutable {
+  ask(name, Route::any(), 1, std::move(request), [this, done = std::move(done)](AdminResult<AnyResponse> any) mutable {
     auto answer = typed<kafka::MetadataResponse>(std::move(any));
     if (answer) client_.adopt(answer->body);
     done(std::move(answer));
   });
 }
 
-void AdminCalls::find_informed_broker(AdminDone<Answer<kafka::MetadataResponse>> done) {
-  using Found = AdminResult<Answer<kafka::MetadataResponse>>;
+void AdminCalls::find_informed_broker(AdminDone<TypedResponse<kafka::MetadataResponse>> done) {
+  using Found = AdminResult<TypedResponse<kafka::MetadataResponse>>;
   struct Search {
     size_t pending = 0;
     std::optional<Found> best;
-    AdminDone<Answer<kafka::MetadataResponse>> done;
+    AdminDone<TypedResponse<kafka::MetadataResponse>> done;
   };
   std::vector<Route> routes;
   for (size_t i = 0; i < client_.config().bootstrap.size(); ++i) {
@@ -244,9 +244,9 @@ void AdminCalls::find_informed_broker(AdminDone<Answer<kafka::MetadataResponse>>
   }
 }
 
-void AdminCalls::give_up(std::optional<Refusal> refusal) {
+void AdminCalls::give_up(std::optional<Rejection> rejection) {
   given_up_ = true;
-  refusal_ = std::move(refusal);
+  rejection_ = std::move(rejection);
   for (size_t i = 0; i < client_.config().bootstrap.size(); ++i) {
     client_.connections().disconnect(-1 - static_cast<BrokerId>(i));
   }

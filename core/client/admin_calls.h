@@ -56,7 +56,7 @@ struct Route {
 };
 
 template <class Resp>
-struct Answer {
+struct TypedResponse {
   Resp body;
   int16_t version = 0;
   // The answer to an earlier try was lost: what this one finds may be that try's doing.
@@ -105,21 +105,21 @@ struct AnyRequest {
             }};
   }
 };
-using AnyAnswer = Answer<std::shared_ptr<void>>;
-using AnyAnswers = std::map<BrokerId, AdminResult<AnyAnswer>>;
+using AnyResponse = TypedResponse<std::shared_ptr<void>>;
+using AnyResponses = std::map<BrokerId, AdminResult<AnyResponse>>;
 template <class Resp>
-using AllAnswers = std::map<BrokerId, AdminResult<Answer<Resp>>>;
+using BrokerResponses = std::map<BrokerId, AdminResult<TypedResponse<Resp>>>;
 
 // The answer to a request that was made for Resp.
 template <class Resp>
-AdminResult<Answer<Resp>> typed(AdminResult<AnyAnswer> answer) {
+AdminResult<TypedResponse<Resp>> typed(AdminResult<AnyResponse> answer) {
   if (!answer) return std::unexpected(std::move(answer.error()));
-  return Answer<Resp>{std::move(*static_cast<Resp*>(answer->body.get())), answer->version, answer->repeated,
+  return TypedResponse<Resp>{std::move(*static_cast<Resp*>(answer->body.get())), answer->version, answer->repeated,
                       answer->broker};
 }
 template <class Resp>
-AllAnswers<Resp> typed(AnyAnswers answers) {
-  AllAnswers<Resp> out;
+BrokerResponses<Resp> typed(AnyResponses answers) {
+  BrokerResponses<Resp> out;
   for (auto& [id, answer] : answers) out.emplace_hint(out.end(), id, typed<Resp>(std::move(answer)));
   return out;
 }
@@ -135,17 +135,17 @@ class AdminCalls {
   // Where the request has a timeout for the broker (timeout_ms), that is set here, and the client waits longer, so that
   // the broker's own word arrives. name: Java's of the call, for messages. An answer by which another broker is to be
   // asked does not reach done; all other errors in it are the caller's to read.
-  void ask(const char* name, Route route, int16_t min_version, AnyRequest request, AdminDone<AnyAnswer> done);
+  void ask(const char* name, Route route, int16_t min_version, AnyRequest request, AdminDone<AnyResponse> done);
   template <class Req, class Resp, class Make>
-  void ask(const char* name, Route route, int16_t min_version, Make make, AdminDone<Answer<Resp>> done) {
+  void ask(const char* name, Route route, int16_t min_version, Make make, AdminDone<TypedResponse<Resp>> done) {
     ask(name, std::move(route), min_version, AnyRequest::of<Req, Resp>(std::move(make)),
-        [done = std::move(done)](AdminResult<AnyAnswer> answer) mutable { done(typed<Resp>(std::move(answer))); });
+        [done = std::move(done)](AdminResult<AnyResponse> answer) mutable { done(typed<Resp>(std::move(answer))); });
   }
   // Several brokers at once; each has an answer or an error of its own.
   void ask_each(const char* name, int16_t min_version, std::map<BrokerId, AnyRequest> requests,
-                AdminDone<AnyAnswers> done);
+                AdminDone<AnyResponses> done);
   // Every broker there is.
-  void ask_all(const char* name, int16_t min_version, AnyRequest request, AdminDone<AnyAnswers> done);
+  void ask_all(const char* name, int16_t min_version, AnyRequest request, AdminDone<AnyResponses> done);
 
   // A call that is refused without being asked.
   template <class T>
@@ -156,22 +156,22 @@ class AdminCalls {
   }
 
   // Who is there, be it brokers or controllers; the client knows it then.
-  void ask_nodes(const char* name, AdminDone<Answer<kafka::MetadataResponse>> done);
+  void ask_nodes(const char* name, AdminDone<TypedResponse<kafka::MetadataResponse>> done);
 
   // Like ask_nodes(), for tools that must work while a broker is cut off from the controller. Queries all bootstrap
   // servers at once and takes the first response that names a controller, else the best one. That broker is preferred.
-  void find_informed_broker(AdminDone<Answer<kafka::MetadataResponse>> done);
+  void find_informed_broker(AdminDone<TypedResponse<kafka::MetadataResponse>> done);
   // Requests for any broker go to this one, until it fails.
   void prefer(BrokerId node) { preferred_ = node; }
 
   void set_timeout(int32_t api_timeout_ms) { api_timeout_ms_ = api_timeout_ms; }
   // Nobody can answer: calls under way and later ones end as if their time were over, or with the refusal.
-  void give_up(std::optional<Refusal> refusal = {});
+  void give_up(std::optional<Rejection> rejection = {});
   KafkaClient& client() { return client_; }
 
  private:
   // How long the broker may take, and how long it is waited for.
-  struct Patience {
+  struct Timeouts {
     int32_t server_ms = 0;
     int32_t client_ms = 0;
   };
@@ -183,7 +183,7 @@ class AdminCalls {
     Route route;
     int16_t min_version = 0;
     AnyRequest request;
-    AdminDone<AnyAnswer> done;
+    AdminDone<AnyResponse> done;
     TimePoint deadline;
     int64_t deadline_wall_ms = 0;
     int tries = 0;
@@ -195,7 +195,7 @@ class AdminCalls {
 
   void find_brokers(const char* name, AdminDone<std::vector<BrokerId>> done);
   void attempt(const CallPtr& call);
-  void send(const CallPtr& call, BrokerId node, Patience wait);
+  void send(const CallPtr& call, BrokerId node, Timeouts wait);
   void retry(const CallPtr& call);  // later
   void look_again(const CallPtr& call);
   void on_failure(const CallPtr& call, BrokerId node, const Error& error, const char* request);
@@ -213,7 +213,7 @@ class AdminCalls {
   int32_t api_timeout_ms_;
   BrokerId preferred_ = kNoNode;
   bool given_up_ = false;
-  std::optional<Refusal> refusal_;
+  std::optional<Rejection> rejection_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

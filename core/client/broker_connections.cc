@@ -292,14 +292,14 @@ void BrokerConnections::on_versions(Node& n, const Slice& frame) {
 void BrokerConnections::log_in(Node& n) {
   const bool renewed = n.state == State::kReady;
   n.state = State::kLoggingIn;
-  config_.login(*this, n.id, [this, alive = alive_, conn = n.conn, renewed](std::expected<int64_t, Refusal> outcome) {
+  config_.login(*this, n.id, [this, alive = alive_, conn = n.conn, renewed](std::expected<int64_t, Rejection> outcome) {
     Node* same = *alive ? by_conn(conn) : nullptr;  // none: the connection was lost in the middle of it
     if (same == nullptr || same->state != State::kLoggingIn) return;
     logged_in(*same, std::move(outcome), renewed);
   });
 }
 
-void BrokerConnections::logged_in(Node& n, std::expected<int64_t, Refusal> outcome, bool renewed) {
+void BrokerConnections::logged_in(Node& n, std::expected<int64_t, Rejection> outcome, bool renewed) {
   if (!outcome) {
     log_.error("Connection to node {} ({}) failed authentication due to: {}", n.id, connector_.peer(n.conn),
                outcome.error().message);
@@ -354,20 +354,20 @@ void BrokerConnections::on_closed(ConnId conn, Error why, std::string first_byte
   if (Node* n = by_conn(conn)) lose(*n, why, std::move(first_bytes));
 }
 
-void BrokerConnections::drop(Node& n, Error why, std::string first_bytes, std::optional<Refusal> refusal) {
+void BrokerConnections::drop(Node& n, Error why, std::string first_bytes, std::optional<Rejection> rejection) {
   connector_.close(n.conn);
-  lose(n, why, std::move(first_bytes), std::move(refusal));
+  lose(n, why, std::move(first_bytes), std::move(rejection));
 }
 
-void BrokerConnections::lose(Node& n, Error why, std::string first_bytes, std::optional<Refusal> refusal) {
-  if (why.code == Errc::kPermission && !refusal) {
+void BrokerConnections::lose(Node& n, Error why, std::string first_bytes, std::optional<Rejection> rejection) {
+  if (why.code == Errc::kPermission && !rejection) {
     log_.error("Connection to node {} ({}) failed authentication due to: SSL handshake failed: {}", n.id,
                connector_.peer(n.conn), why.what);
-    refusal = {"org.apache.kafka.common.errors.SslAuthenticationException",
+    rejection = {"org.apache.kafka.common.errors.SslAuthenticationException",
                std::string("SSL handshake failed: ") + why.what};
   }
   // Java says it at each attempt, some seventy times a minute; here the first, second, fourth, eighth... do.
-  if (n.state == State::kConnecting && !refusal && why.code != Errc::kTimeout && why.code != Errc::kResolve &&
+  if (n.state == State::kConnecting && !rejection && why.code != Errc::kTimeout && why.code != Errc::kResolve &&
       std::has_single_bit(static_cast<unsigned>(n.failures + 1))) {
     log_.warn("Connection to node {} ({}) could not be established. Broker may not be available.", n.id,
               connector_.peer(n.conn));
@@ -377,7 +377,7 @@ void BrokerConnections::lose(Node& n, Error why, std::string first_bytes, std::o
                       : n.state == State::kReady    ? Stage::kReady
                                                     : Stage::kSetUp;
   take_down(n, why);
-  if (lost_) lost_({n.id, n.address, why, stage, n.failures, std::move(refusal), std::move(first_bytes)});
+  if (lost_) lost_({n.id, n.address, why, stage, n.failures, std::move(rejection), std::move(first_bytes)});
 }
 
 void BrokerConnections::take_down(Node& n, Error why) {

@@ -46,14 +46,14 @@ struct SendOptions {
 
 class BrokerConnections;
 // A broker that does not accept us, or we not it: what Java throws.
-struct Refusal {
+struct Rejection {
   std::string exception;  // full class name
   std::string message;
 };
 // What a connection goes through once its versions are known and before its first request: SASL. Asks by send() with
 // SendOptions::login and calls done once: with how long the login holds in ms, 0 for ever, after which it is renewed;
 // a refusal closes the connection. TLS comes before all of this and is the Connector's.
-using LoginDone = std::move_only_function<void(std::expected<int64_t, Refusal>)>;
+using LoginDone = std::move_only_function<void(std::expected<int64_t, Rejection>)>;
 using Login = std::function<void(BrokerConnections&, BrokerId, LoginDone done)>;
 
 struct ConnectionsConfig {
@@ -73,7 +73,7 @@ struct ConnectionLoss {
   Error why;
   enum class Stage : uint8_t { kConnecting, kSetUp /* connected, not ready */, kReady } stage = Stage::kConnecting;
   int attempts = 1;                  // in a row that did not get as far as ready
-  std::optional<Refusal> refusal{};  // trying again will not help
+  std::optional<Rejection> rejection{};  // trying again will not help
   std::string first_bytes;           // of a peer that does not speak Kafka's protocol
 };
 
@@ -200,14 +200,14 @@ class BrokerConnections final : private ConnectionHandler {
   void negotiate(Node& n);
   void on_versions(Node& n, const Slice& frame);
   void log_in(Node& n);
-  void logged_in(Node& n, std::expected<int64_t, Refusal> outcome, bool renewed);
+  void logged_in(Node& n, std::expected<int64_t, Rejection> outcome, bool renewed);
   void become_ready(Node& n);
   void send_queued(Node& n);
   void transmit(Node& n, Request request);
   // Closes a connection that is of no use.
-  void drop(Node& n, Error why, std::string first_bytes = {}, std::optional<Refusal> refusal = {});
+  void drop(Node& n, Error why, std::string first_bytes = {}, std::optional<Rejection> rejection = {});
   // One that ended without the owner's wish.
-  void lose(Node& n, Error why, std::string first_bytes, std::optional<Refusal> refusal = {});
+  void lose(Node& n, Error why, std::string first_bytes, std::optional<Rejection> rejection = {});
   void take_down(Node& n, Error why);  // what all ends have in common
   void fail_requests(Node& n, Error why);
   void arm_deadline(Node& n);

@@ -2,7 +2,7 @@
 
 namespace kz::client {
 
-std::string refusal(const std::string& topic, kafka::ErrorCode error) {
+std::string rejection(const std::string& topic, kafka::ErrorCode error) {
   if (error == kafka::ErrorCode::kInvalidTopicException) return "Invalid topics: [" + topic + "]";
   if (error == kafka::ErrorCode::kTopicAuthorizationFailed) return "Not authorized to access topics: [" + topic + "]";
   return {};

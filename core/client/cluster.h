@@ -60,7 +60,7 @@ struct Cluster {
 
 // What Java's Metadata throws for a topic that asking again does not give: illegal names, missing rights. "" for
 // others.
-std::string refusal(const std::string& topic, kafka::ErrorCode error);
+std::string rejection(const std::string& topic, kafka::ErrorCode error);
 // They take the answer apart: given away, it does not stand beside what is made of it.
 TopicInfo topic_info(kafka::MetadataResponse::MetadataResponseTopic topic);
 std::map<std::string, TopicInfo> topics_from(std::vector<kafka::MetadataResponse::MetadataResponseTopic> topics);

@@ -33,8 +33,8 @@ std::map<std::string, std::string> extensions_of(const zk::JaasEntry& login) {
   return out;
 }
 
-std::unexpected<Refusal> refused(ErrorCode code, std::string message) {
-  return std::unexpected(Refusal{std::string(kafka::error_exception(code)), std::move(message)});
+std::unexpected<Rejection> refused(ErrorCode code, std::string message) {
+  return std::unexpected(Rejection{std::string(kafka::error_exception(code)), std::move(message)});
 }
 
 // One login under way; kept alive by the callbacks of its requests.

@@ -131,7 +131,7 @@ Status BatchCleaner::clean_current(const BatchView& batch, Buffer& out) {
         runs_.push_back(record.bytes);
     }
     if (tombstones && !batch.has_delete_horizon())
-      kept.new_horizon = later_by(rules_.now_ms, rules_.delete_retention_ms);
+      kept.new_horizon = saturating_add(rules_.now_ms, rules_.delete_retention_ms);
   }
   records_kept_ += kept.count;
   if (kept.count > 0 && kept.count == batch.count() && !kept.new_horizon) {

@@ -59,12 +59,12 @@ struct ConnectionInfo {
 enum class TrafficClass : uint8_t { kUnauthenticated, kClient, kInterBroker };
 
 // Answers one request, exactly once, from any thread. The next frame of the connection is handled after that, or after
-// let_next(); answers are sent in the order of the requests either way.
+// allow_pipelining(); answers are sent in the order of the requests either way.
 class Reply {
  public:
   virtual ~Reply() = default;
   // The connection's reactor, before the answer: the next request may start if its session says so (may_overlap).
-  virtual void let_next() {}
+  virtual void allow_pipelining() {}
   // The connection's reactor, before the response: the request may now wait for long. Its frame is no longer charged;
   // `bytes` are charged to the connection instead until the response. A later call replaces the amount.
   virtual void park(size_t /*bytes*/) {}

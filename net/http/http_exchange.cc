@@ -38,7 +38,7 @@ HttpExchange::HttpExchange(Reactor& reactor, What what, Done done)
   dial_.emplace(
       reactor_, std::vector<Dial::Target>{{what_.url.host, what_.url.port}}, what_.timeout,
       [this](Result<std::shared_ptr<Stream>> stream) { connected(std::move(stream)); }, Duration{},
-      what_.url.tls ? what_.tls : TlsUse{});
+      what_.url.tls ? what_.tls : TlsConfig{});
 }
 
 HttpExchange::~HttpExchange() {

@@ -28,7 +28,7 @@ class HttpExchange {
     HttpUrl url;
     std::string headers;  // lines with \r\n behind each
     std::string body;     // not empty: POST
-    TlsUse tls;           // of https
+    TlsConfig tls;           // of https
     Duration timeout = ms(10'000);
   };
   // The body of an answer with status 200; else one line for people. Called once, unless the object is destroyed.

@@ -124,7 +124,7 @@ struct HttpServer::Impl : std::enable_shared_from_this<HttpServer::Impl> {
   std::unordered_map<uint64_t, Client> clients;
   uint64_t last_id = 0;
   TimerId idle_timer = 0;
-  TlsUse tls;
+  TlsConfig tls;
   TlsHandshakes handshakes{reactor};
   int64_t plain_connections = 0;
 };
@@ -317,7 +317,7 @@ HttpServer::~HttpServer() {
 
 int64_t HttpServer::take_plain_connections() { return std::exchange(impl_->plain_connections, 0); }
 
-Result<uint16_t> HttpServer::listen(const std::string& host, uint16_t port, TlsUse tls) {
+Result<uint16_t> HttpServer::listen(const std::string& host, uint16_t port, TlsConfig tls) {
   KZ_TRY(const int fd, listen_socket(host == "0.0.0.0" ? "" : host, port, -1, -1));
   KZ_TRY(const uint16_t bound, local_port(fd));
   impl_->tls = std::move(tls);

@@ -40,7 +40,7 @@ class HttpServer {
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
   // Binds; host "" or "0.0.0.0": every address; port 0: any free one. The port in use.
-  Result<uint16_t> listen(const std::string& host, uint16_t port, TlsUse tls = {});
+  Result<uint16_t> listen(const std::string& host, uint16_t port, TlsConfig tls = {});
   // With port unification: connections without TLS since the last call.
   int64_t take_plain_connections();
 

@@ -26,7 +26,7 @@ class ReplyOnce final : public Reply {
   ~ReplyOnce() override {
     if (!answered_.exchange(true)) complete(std::nullopt, true);
   }
-  void let_next() override { connection_->let_next(request_); }
+  void allow_pipelining() override { connection_->allow_pipelining(request_); }
   void park(size_t bytes) override {
     KZ_ASSERT(connection_->reactor().on_thread());
     connection_->park(request_, bytes);
@@ -70,7 +70,7 @@ class ReplyOnce final : public Reply {
 }  // namespace
 
 KafkaConnection::KafkaConnection(Reactor& reactor, SecuredSocket socket, ConnectionOptions options, ConnectionInfo info,
-                                 std::shared_ptr<KafkaLink::Impl> link, KafkaWorker& worker)
+                                 std::shared_ptr<SocketServer::Impl> link, KafkaWorker& worker)
     : Connection(reactor, socket.fd, info.id, options, std::move(socket.tls)),
       frame_max_(options.frame_max),
       info_(std::move(info)),
@@ -91,7 +91,7 @@ std::string KafkaConnection::describe() const {
 
 void KafkaConnection::join_budget() {
   traffic_class_ = session_->traffic_class();
-  KafkaLink::Impl::Budget& budget = link_->budget(traffic_class_);
+  SocketServer::Impl::Budget& budget = link_->budget(traffic_class_);
   // Before the login nothing waits for memory: frames count as retained, and the largest holders are evicted.
   set_gate(traffic_class_ == TrafficClass::kUnauthenticated ? nullptr : &budget.frames);
   account_.emplace(budget.retained, id(), RetainedMemory::Victim{&reactor(), weak_from_this()});

@@ -1,4 +1,4 @@
-// KafkaConnection: one client of a KafkaLink. Its requests run one after the other, or overlap where its session lets
+// KafkaConnection: one client of a SocketServer. Its requests run one after the other, or overlap where its session lets
 // them; answers leave in the order of the requests. Owner: the reactor of its worker.
 #pragma once
 #include <cstdint>
@@ -19,7 +19,7 @@ struct KafkaWorker;
 class KafkaConnection final : public Connection {
  public:
   KafkaConnection(Reactor& reactor, SecuredSocket socket, ConnectionOptions options, ConnectionInfo info,
-                  std::shared_ptr<KafkaLink::Impl> link, KafkaWorker& worker);
+                  std::shared_ptr<SocketServer::Impl> link, KafkaWorker& worker);
   ~KafkaConnection() override { close(); }  // while link_ still holds the gate
   // Joins the memory budget of its traffic class and starts reading.
   void open();
@@ -40,7 +40,7 @@ class KafkaConnection final : public Connection {
   };
   void complete(Answer answer);
   // Request was begun last and has let the next one start.
-  void let_next(uint32_t request) {
+  void allow_pipelining(uint32_t request) {
     if (request + 1 != next_request_) return;
     next_may_start_ = true;
     go_on();
@@ -77,7 +77,7 @@ class KafkaConnection final : public Connection {
 
   const size_t frame_max_;
   const ConnectionInfo info_;
-  const std::shared_ptr<KafkaLink::Impl> link_;
+  const std::shared_ptr<SocketServer::Impl> link_;
   KafkaWorker& worker_;
   const std::shared_ptr<ClientSession> session_;
   uint32_t first_waiting_ = 0;  // the oldest request without its answer

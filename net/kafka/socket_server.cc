@@ -12,22 +12,22 @@ namespace kz::net {
 namespace {
 
 // A connection that nobody serves, until it is closed.
-struct Unheard {
-  explicit Unheard(int accepted) : fd(accepted) {}
-  ~Unheard() { ::close(fd); }
-  Unheard(const Unheard&) = delete;
-  Unheard& operator=(const Unheard&) = delete;
+struct RejectedConnection {
+  explicit RejectedConnection(int accepted) : fd(accepted) {}
+  ~RejectedConnection() { ::close(fd); }
+  RejectedConnection(const RejectedConnection&) = delete;
+  RejectedConnection& operator=(const RejectedConnection&) = delete;
   const int fd;
 };
 
 }  // namespace
 
-void KafkaLink::Impl::accepted(int fd, const Address& peer, const PortPtr& port) {
+void SocketServer::Impl::accepted(int fd, const Address& peer, const PortPtr& port) {
   const KafkaListenOptions& options = port->options;
   const std::string ip = peer.ip();
   if (const Duration wait = quota.too_soon(ip, reactors[0]->now().mono); wait > Duration{}) {
     logger.debug("Delaying closing of connection from /{} for {} ms", ip, wait / ms(1));
-    reactors[0]->after(wait, [unheard = std::make_shared<Unheard>(fd)] {});
+    reactors[0]->after(wait, [unheard = std::make_shared<RejectedConnection>(fd)] {});
     return;
   }
   if (const auto limit = quota.take(ip, options.name, reactors[0]->now().mono)) {
@@ -51,7 +51,7 @@ void KafkaLink::Impl::accepted(int fd, const Address& peer, const PortPtr& port)
 }
 
 // The worker's thread: the connection is there once its handshake is done, at once without TLS.
-void KafkaLink::Impl::secure(KafkaWorker& worker, int fd, const Address& peer, const KafkaListenOptions& options,
+void SocketServer::Impl::secure(KafkaWorker& worker, int fd, const Address& peer, const KafkaListenOptions& options,
                              const PortPtr& port) {
   if (!options.tls) return adopt(worker, {fd, nullptr}, peer, options);
   if (!worker.handshakes) worker.handshakes = std::make_unique<TlsHandshakes>(worker.reactor);
@@ -67,23 +67,23 @@ void KafkaLink::Impl::secure(KafkaWorker& worker, int fd, const Address& peer, c
 }
 
 // Any thread: a place in the quota is free.
-void KafkaLink::Impl::give_back(const std::string& ip, const std::string& listener) {
+void SocketServer::Impl::give_back(const std::string& ip, const std::string& listener) {
   quota.give_back(ip, listener);
   count.fetch_sub(1);
   reactors[0]->post([self = shared_from_this()] { self->review(); });
 }
 
-void KafkaLink::Impl::start(Bound& bound) {
+void SocketServer::Impl::start(Bound& bound) {
   review(bound);
   bound.socket->start();
 }
 
 // First reactor's thread. Listeners without a place or a turn leave their connections in the backlog.
-void KafkaLink::Impl::review() {
+void SocketServer::Impl::review() {
   for (Bound& bound : listeners) review(bound);
 }
 
-void KafkaLink::Impl::review(Bound& bound) {
+void SocketServer::Impl::review(Bound& bound) {
   const Duration wait = quota.wait(bound.port->options.name, reactors[0]->now().mono);
   reactors[0]->cancel(std::exchange(bound.retry, 0));
   if (wait <= Duration{}) {
@@ -101,7 +101,7 @@ void KafkaLink::Impl::review(Bound& bound) {
   });
 }
 
-void KafkaLink::Impl::adopt(KafkaWorker& worker, SecuredSocket socket, const Address& peer,
+void SocketServer::Impl::adopt(KafkaWorker& worker, SecuredSocket socket, const Address& peer,
                             const KafkaListenOptions& options) {
   const ConnId id = next_conn_id();
   ConnectionInfo info{id, peer.ip(), peer.port(), options.name, options.protocol, {}};
@@ -121,7 +121,7 @@ void KafkaLink::Impl::adopt(KafkaWorker& worker, SecuredSocket socket, const Add
 }
 
 // The worker's thread. Everything that ends an accepted connection comes through here once.
-void KafkaLink::Impl::gone(KafkaWorker& worker, KafkaConnection& connection) {
+void SocketServer::Impl::gone(KafkaWorker& worker, KafkaConnection& connection) {
   const auto entry = worker.open.extract(connection.id());
   if (!entry) return;
   connection.session().on_closed();
@@ -129,7 +129,7 @@ void KafkaLink::Impl::gone(KafkaWorker& worker, KafkaConnection& connection) {
 }
 
 // Somebody waits for memory: those who hold some for a frame that they do not send make room. Any reactor's thread.
-void KafkaLink::Impl::close_stalled() {
+void SocketServer::Impl::close_stalled() {
   const int64_t now = workers[0]->reactor.now().mono.ns;
   int64_t last = stalled_checked_ns.load();
   if (now - last < ms(1000).count() || !stalled_checked_ns.compare_exchange_strong(last, now)) return;
@@ -149,7 +149,7 @@ void KafkaLink::Impl::close_stalled() {
 }
 
 // Closes what was idle too long; a connection that waits for its answer is not idle.
-void KafkaLink::Impl::sweep(KafkaWorker& worker, int64_t idle_ms) {
+void SocketServer::Impl::sweep(KafkaWorker& worker, int64_t idle_ms) {
   const TimePoint now = worker.reactor.now().mono;
   std::vector<std::shared_ptr<KafkaConnection>> idle;
   for (const auto& [id, c] : worker.open) {
@@ -165,13 +165,13 @@ void KafkaLink::Impl::sweep(KafkaWorker& worker, int64_t idle_ms) {
   });
 }
 
-KafkaLink::KafkaLink(std::vector<Reactor*> reactors, RequestService& service, int32_t node_id)
+SocketServer::SocketServer(std::vector<Reactor*> reactors, RequestService& service, int32_t node_id)
     : impl_(std::make_shared<Impl>(std::move(reactors), service, node_id)) {}
 
-KafkaLink::~KafkaLink() { close(); }
+SocketServer::~SocketServer() { close(); }
 
 // Every connection, or those of one listener. Returns when they are closed.
-void KafkaLink::Impl::close_all(const std::string& listener) {
+void SocketServer::Impl::close_all(const std::string& listener) {
   for (const auto& worker : workers) {
     worker->reactor.run_sync([&] {
       if (listener.empty()) worker->handshakes.reset();
@@ -187,7 +187,7 @@ void KafkaLink::Impl::close_all(const std::string& listener) {
   }
 }
 
-Result<uint16_t> KafkaLink::bind(const KafkaListenOptions& options) {
+Result<uint16_t> SocketServer::bind(const KafkaListenOptions& options) {
   KZ_TRY(const int fd, listen_socket(options.host, options.port, options.backlog, options.receive_buffer_bytes));
   KZ_TRY(const uint16_t port, local_port(fd));
   impl_->budget(TrafficClass::kUnauthenticated).retained.set_limit(options.unauthenticated_bytes_max);
@@ -205,7 +205,7 @@ Result<uint16_t> KafkaLink::bind(const KafkaListenOptions& options) {
   return port;
 }
 
-void KafkaLink::unbind(const std::string& name, bool keep_connections) {
+void SocketServer::unbind(const std::string& name, bool keep_connections) {
   impl_->reactors[0]->run_sync([&] {
     std::erase_if(impl_->listeners, [&](Impl::Bound& bound) {
       if (bound.port->options.name != name) return false;
@@ -217,7 +217,7 @@ void KafkaLink::unbind(const std::string& name, bool keep_connections) {
   if (!keep_connections) impl_->close_all(name);
 }
 
-void KafkaLink::set_tls(const std::string& name, TlsUse tls) {
+void SocketServer::set_tls(const std::string& name, TlsConfig tls) {
   impl_->reactors[0]->run_sync([&] {
     for (Impl::Bound& bound : impl_->listeners) {
       if (bound.port->options.name == name) bound.port->options.tls = tls;
@@ -225,40 +225,40 @@ void KafkaLink::set_tls(const std::string& name, TlsUse tls) {
   });
 }
 
-void KafkaLink::start_accepting() {
+void SocketServer::start_accepting() {
   impl_->reactors[0]->run_sync([&] {
     impl_->accepting = true;
     for (Impl::Bound& bound : impl_->listeners) impl_->start(bound);
   });
 }
 
-void KafkaLink::stop_accepting() {
+void SocketServer::stop_accepting() {
   impl_->reactors[0]->run_sync([&] {
     impl_->accepting = false;
     impl_->listeners.clear();
   });
 }
 
-void KafkaLink::close() {
+void SocketServer::close() {
   if (impl_->closed) return;
   impl_->closed = true;
   stop_accepting();
   impl_->close_all("");
 }
 
-size_t KafkaLink::connections() const { return impl_->count.load(); }
-std::map<std::string, int32_t> KafkaLink::connections_by_listener() const { return impl_->quota.counts(); }
-int64_t KafkaLink::request_bytes_arriving() const { return impl_->budget(TrafficClass::kClient).frames.arriving(); }
-size_t KafkaLink::retained_bytes(TrafficClass traffic) const { return impl_->budget(traffic).retained.used(); }
+size_t SocketServer::connections() const { return impl_->count.load(); }
+std::map<std::string, int32_t> SocketServer::connections_by_listener() const { return impl_->quota.counts(); }
+int64_t SocketServer::request_bytes_arriving() const { return impl_->budget(TrafficClass::kClient).frames.arriving(); }
+size_t SocketServer::retained_bytes(TrafficClass traffic) const { return impl_->budget(traffic).retained.used(); }
 
-void KafkaLink::set_limits(ConnectionLimits limits) {
+void SocketServer::set_limits(ConnectionLimits limits) {
   impl_->reactors[0]->post([impl = impl_, limits = std::move(limits)]() mutable {
     impl->quota.set_limits(std::move(limits), impl->reactors[0]->now().mono);
     impl->review();
   });
 }
 
-void KafkaLink::set_reactors_in_use(size_t count) {
+void SocketServer::set_reactors_in_use(size_t count) {
   impl_->in_use = std::clamp<size_t>(count, 1, impl_->workers.size());
 }
 

@@ -20,7 +20,7 @@ namespace kz::net {
 struct KafkaListenOptions {
   std::string name = "PLAINTEXT";         // listener name, as in listeners=
   std::string protocol = "PLAINTEXT";     // what it speaks; told to the sessions
-  TlsUse tls;                             // of SSL and SASL_SSL
+  TlsConfig tls;                             // of SSL and SASL_SSL
   std::string host;                       // "" = all addresses
   uint16_t port = 9092;                   // 0 = any free one
   size_t frame_max = 104857600;           // socket.request.max.bytes
@@ -36,10 +36,10 @@ struct KafkaListenOptions {
 
 // start/stop calls from one thread at a time, any thread. The service and the reactors outlive the link, and the
 // reactors run while it is used.
-class KafkaLink {
+class SocketServer {
  public:
-  KafkaLink(std::vector<Reactor*> reactors, RequestService& service, int32_t node_id);
-  ~KafkaLink();  // close()
+  SocketServer(std::vector<Reactor*> reactors, RequestService& service, int32_t node_id);
+  ~SocketServer();  // close()
 
   // Binds; connections wait in the backlog until start_accepting(). After that too, and then they are accepted at once.
   // Returns the port in use.
@@ -47,7 +47,7 @@ class KafkaLink {
   // Closes the listener of that name, and the connections that came through it unless they are kept.
   void unbind(const std::string& name, bool keep_connections = false);
   // New connections of the listener go by other keys and certificates.
-  void set_tls(const std::string& name, TlsUse tls);
+  void set_tls(const std::string& name, TlsConfig tls);
   void start_accepting();
   void stop_accepting();  // closes the listening sockets
   // stop_accepting, then closes every connection; its session hears of it. Returns when all are closed.

@@ -1,4 +1,4 @@
-// The inside of KafkaLink: its listeners, and the connections that they were dealt to the reactors.
+// The inside of SocketServer: its listeners, and the connections that they were dealt to the reactors.
 #pragma once
 #include <array>
 #include <atomic>
@@ -23,7 +23,7 @@ struct KafkaWorker {
   bool sweeping = false;
 };
 
-struct KafkaLink::Impl : std::enable_shared_from_this<KafkaLink::Impl> {
+struct SocketServer::Impl : std::enable_shared_from_this<SocketServer::Impl> {
   // A listener's options, shared with its connections until they are open. First reactor's thread, but for `open`.
   struct Port {
     KafkaListenOptions options;
@@ -41,7 +41,7 @@ struct KafkaLink::Impl : std::enable_shared_from_this<KafkaLink::Impl> {
 
   // The memory of one traffic class. Clients and inter-broker traffic have the same limits but are counted apart.
   struct Budget {
-    MemoryGate frames;
+    MemoryPool frames;
     RetainedMemory retained;
   };
   Budget& budget(TrafficClass traffic) { return budgets[static_cast<size_t>(traffic)]; }

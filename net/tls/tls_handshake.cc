@@ -30,7 +30,7 @@ const log::Logger& handshake_log() {
   return l;
 }
 
-bool names(const TlsUse& use, X509* certificate, const std::string& host) {
+bool names(const TlsConfig& use, X509* certificate, const std::string& host) {
   using enum tls::CommonNameRule;
   return tls::certificate_names_host(certificate, host,
                                      use.context->settings().dialled_name_only ? kWithoutDnsNames : kWithoutAltNames);
@@ -46,7 +46,7 @@ std::string name_of(const Address& address) {
 
 struct TlsHandshakes::Attempt : std::enable_shared_from_this<Attempt> {
   uint64_t id = 0;
-  TlsUse use;
+  TlsConfig use;
   TlsPeer peer;
   Done done;
   std::optional<Watch> watch;
@@ -65,7 +65,7 @@ TlsHandshakes::~TlsHandshakes() {
   }
 }
 
-void TlsHandshakes::start(int fd, const TlsUse& use, TlsPeer peer, Done done) {
+void TlsHandshakes::start(int fd, const TlsConfig& use, TlsPeer peer, Done done) {
   if (!use) return done(SecuredSocket{fd, nullptr});
   const uint64_t id = ++last_id_;
   const auto attempt = std::make_shared<Attempt>();

@@ -16,7 +16,7 @@
 namespace kz::net {
 
 // How a port takes its connections, or a client makes them.
-struct TlsUse {
+struct TlsConfig {
   std::shared_ptr<const TlsContext> context;  // null: plain
   bool plain_too = false;                     // port unification
   explicit operator bool() const { return context != nullptr; }
@@ -45,7 +45,7 @@ class TlsHandshakes {
   TlsHandshakes& operator=(const TlsHandshakes&) = delete;
 
   // fd: connected, non-blocking; taken over. Without TLS, done is called here and now; else in a later event.
-  void start(int fd, const TlsUse& use, TlsPeer peer, Done done);
+  void start(int fd, const TlsConfig& use, TlsPeer peer, Done done);
   size_t size() const { return attempts_.size(); }  // under way
 
  private:

@@ -12,7 +12,7 @@ const log::Logger& guests_log() {
 
 }  // namespace
 
-ElectionGuests::ElectionGuests(Reactor& reactor, const QuorumCnxOptions& options, Known known)
+PendingElectionConnections::PendingElectionConnections(Reactor& reactor, const QuorumCnxOptions& options, Known known)
     : reactor_(reactor),
       options_(options),
       known_(std::move(known)),
@@ -20,14 +20,14 @@ ElectionGuests::ElectionGuests(Reactor& reactor, const QuorumCnxOptions& options
       acceptor_(reactor, options.tls,
                 [this](std::shared_ptr<Stream> s, const std::string& ip) { accepted(std::move(s), ip); }) {}
 
-ElectionGuests::~ElectionGuests() {
+PendingElectionConnections::~PendingElectionConnections() {
   for (auto& [key, g] : guests_) {
     reactor_.cancel(g.timer);
     g.stream->close();
   }
 }
 
-void ElectionGuests::accepted(std::shared_ptr<Stream> stream, const std::string& ip) {
+void PendingElectionConnections::accepted(std::shared_ptr<Stream> stream, const std::string& ip) {
   const uint64_t key = next_++;
   Guest& g = guests_[key];
   g.ip = ip;
@@ -40,7 +40,7 @@ void ElectionGuests::accepted(std::shared_ptr<Stream> stream, const std::string&
   g.stream->start([this, key](Bytes b) { bytes(key, b); }, [forget](Error) { forget(); });
 }
 
-void ElectionGuests::bytes(uint64_t key, Bytes bytes) {
+void PendingElectionConnections::bytes(uint64_t key, Bytes bytes) {
   const auto it = guests_.find(key);
   if (it == guests_.end()) return;
   it->second.in.append(as_text(bytes));

@@ -1,4 +1,4 @@
-// ElectionGuests: the connections that come to the election port, until it is known which server each is: TLS, the
+// PendingElectionConnections: the connections that come to the election port, until it is known which server each is: TLS, the
 // greeting, and the password where one is wanted. Who is turned away is in the log.
 // Source: QuorumCnxManager.receiveConnection @ 3.8.0. All on the reactor's thread.
 #pragma once
@@ -13,14 +13,14 @@
 
 namespace kz::net {
 
-class ElectionGuests {
+class PendingElectionConnections {
  public:
   // rest: bytes behind the greeting that were read already.
   using Known = std::function<void(const std::string& ip, const election::Greeting& greeting,
                                    std::shared_ptr<Stream> stream, std::string rest)>;
   // options outlive it.
-  ElectionGuests(Reactor& reactor, const QuorumCnxOptions& options, Known known);
-  ~ElectionGuests();
+  PendingElectionConnections(Reactor& reactor, const QuorumCnxOptions& options, Known known);
+  ~PendingElectionConnections();
   void accept(int fd, const Address& from) { acceptor_.accept(fd, from); }
 
  private:

@@ -84,7 +84,7 @@ struct QuorumCnx::Impl : std::enable_shared_from_this<QuorumCnx::Impl> {
   std::map<ServerId, Peer> peers;
   std::set<std::string> twins;  // addresses of servers with our own id: each is named once
   Handshakes handshakes{reactor};
-  ElectionGuests guests;
+  PendingElectionConnections guests;
   AddressListeners listeners;
 };
 

@@ -32,8 +32,8 @@ class QuorumTls {
   QuorumTls(const QuorumTls&) = delete;
   QuorumTls& operator=(const QuorumTls&) = delete;
 
-  const TlsUse& accepting() const { return accepting_; }
-  const TlsUse& connecting() const { return connecting_; }
+  const TlsConfig& accepting() const { return accepting_; }
+  const TlsConfig& connecting() const { return connecting_; }
 
  private:
   std::expected<void, std::string> load();
@@ -41,7 +41,7 @@ class QuorumTls {
 
   Reactor* reactor_ = nullptr;  // null: no files to look at
   QuorumTlsOptions options_;
-  TlsUse accepting_, connecting_;
+  TlsConfig accepting_, connecting_;
   std::string seen_;  // the files when they were last read
   TimerId timer_ = 0;
 };

@@ -26,7 +26,7 @@ class ZkConnection;
 
 }  // namespace
 
-struct ZkLink::Impl : std::enable_shared_from_this<ZkLink::Impl> {
+struct ZkServerConnections::Impl : std::enable_shared_from_this<ZkServerConnections::Impl> {
   Impl(Reactor& r, ZkLinkHandler& h) : reactor(r), handler(h) {}
   void accepted(int fd, const Address& peer, const ZkListenOptions& options);
   void open_connection(SecuredSocket socket, const Address& peer, size_t frame_max);
@@ -39,7 +39,7 @@ struct ZkLink::Impl : std::enable_shared_from_this<ZkLink::Impl> {
   ZkLinkHandler& handler;
   void close_stalled();
 
-  MemoryGate gate;
+  MemoryPool gate;
   std::vector<std::unique_ptr<Listener>> listeners;
   std::unordered_map<ConnId, std::shared_ptr<ZkConnection>> open;
   std::vector<std::weak_ptr<ZkConnection>> closing;
@@ -53,7 +53,7 @@ namespace {
 class ZkConnection final : public Connection {
  public:
   ZkConnection(Reactor& reactor, SecuredSocket socket, ConnId id, ConnectionOptions options,
-               std::weak_ptr<ZkLink::Impl> link)
+               std::weak_ptr<ZkServerConnections::Impl> link)
       : Connection(reactor, socket.fd, id, options, std::move(socket.tls)), link_(std::move(link)) {}
   ZkConnStats stats;
 
@@ -91,17 +91,17 @@ class ZkConnection final : public Connection {
     link->forget(id());
     link->handler.on_closed(id(), why);
   }
-  std::weak_ptr<ZkLink::Impl> link_;
+  std::weak_ptr<ZkServerConnections::Impl> link_;
 };
 
 }  // namespace
 
-std::shared_ptr<ZkConnection> ZkLink::Impl::find(ConnId conn) const {
+std::shared_ptr<ZkConnection> ZkServerConnections::Impl::find(ConnId conn) const {
   const auto it = open.find(conn);
   return it == open.end() ? nullptr : it->second;
 }
 
-void ZkLink::Impl::forget(ConnId conn) {
+void ZkServerConnections::Impl::forget(ConnId conn) {
   const auto it = open.find(conn);
   if (it == open.end()) return;
   leave(it->second->stats.ip);
@@ -109,7 +109,7 @@ void ZkLink::Impl::forget(ConnId conn) {
 }
 
 // No limit of connections counts those that are closing: the oldest make room.
-void ZkLink::Impl::close_after_send(const std::shared_ptr<ZkConnection>& c) {
+void ZkServerConnections::Impl::close_after_send(const std::shared_ptr<ZkConnection>& c) {
   forget(c->id());
   c->close_after_send();
   if (c->closed()) return;
@@ -125,7 +125,7 @@ void ZkLink::Impl::close_after_send(const std::shared_ptr<ZkConnection>& c) {
 }
 
 // Somebody waits for memory: those who hold some for a frame that they do not send make room.
-void ZkLink::Impl::close_stalled() {
+void ZkServerConnections::Impl::close_stalled() {
   std::vector<std::shared_ptr<ZkConnection>> stalled;
   for (const auto& [id, c] : open) {
     if (c->stalled(reactor.now().mono)) stalled.push_back(c);
@@ -137,11 +137,11 @@ void ZkLink::Impl::close_stalled() {
   }
 }
 
-void ZkLink::Impl::leave(const std::string& ip) {
+void ZkServerConnections::Impl::leave(const std::string& ip) {
   if (const auto n = per_ip.find(ip); n != per_ip.end() && --n->second <= 0) per_ip.erase(n);
 }
 
-void ZkLink::Impl::accepted(int fd, const Address& peer, const ZkListenOptions& options) {
+void ZkServerConnections::Impl::accepted(int fd, const Address& peer, const ZkListenOptions& options) {
   const std::string ip = peer.ip();
   int32_t& count = per_ip[ip];
   if (options.max_total > 0 && open.size() + handshakes.size() >= static_cast<size_t>(options.max_total)) {
@@ -176,7 +176,7 @@ void ZkLink::Impl::accepted(int fd, const Address& peer, const ZkListenOptions& 
                    });
 }
 
-void ZkLink::Impl::open_connection(SecuredSocket socket, const Address& peer, size_t frame_max) {
+void ZkServerConnections::Impl::open_connection(SecuredSocket socket, const Address& peer, size_t frame_max) {
   const ConnId id = next_conn_id();
   const bool secure = socket.tls != nullptr;
   const X509* const certificate = secure ? socket.tls->peer_certificate() : nullptr;
@@ -196,15 +196,15 @@ void ZkLink::Impl::open_connection(SecuredSocket socket, const Address& peer, si
   c->start();
 }
 
-ZkLink::ZkLink(Reactor& reactor, ZkLinkHandler& handler) : impl_(std::make_shared<Impl>(reactor, handler)) {}
+ZkServerConnections::ZkServerConnections(Reactor& reactor, ZkLinkHandler& handler) : impl_(std::make_shared<Impl>(reactor, handler)) {}
 
-ZkLink::~ZkLink() {
+ZkServerConnections::~ZkServerConnections() {
   impl_->listeners.clear();
   for (auto& [id, c] : impl_->open) c->close();
   impl_->open.clear();
 }
 
-Result<uint16_t> ZkLink::listen(const ZkListenOptions& options) {
+Result<uint16_t> ZkServerConnections::listen(const ZkListenOptions& options) {
   KZ_TRY(const int fd, listen_socket(options.host, options.port, options.backlog, -1));
   KZ_TRY(const uint16_t port, local_port(fd));
   impl_->gate.set_limit(options.arriving_bytes_max);
@@ -214,9 +214,9 @@ Result<uint16_t> ZkLink::listen(const ZkListenOptions& options) {
   return port;
 }
 
-void ZkLink::stop_accepting() { impl_->listeners.clear(); }
+void ZkServerConnections::stop_accepting() { impl_->listeners.clear(); }
 
-void ZkLink::send(ConnId conn, Slice body) {
+void ZkServerConnections::send(ConnId conn, Slice body) {
   const auto c = impl_->find(conn);
   if (!c) return;
   ++c->stats.sent;
@@ -224,7 +224,7 @@ void ZkLink::send(ConnId conn, Slice body) {
   c->send_frame(Chain(std::move(body)));
 }
 
-void ZkLink::send_raw(ConnId conn, Chain bytes, uint64_t frames) {
+void ZkServerConnections::send_raw(ConnId conn, Chain bytes, uint64_t frames) {
   const auto c = impl_->find(conn);
   if (!c) return;
   c->stats.sent += frames;
@@ -232,47 +232,47 @@ void ZkLink::send_raw(ConnId conn, Chain bytes, uint64_t frames) {
   c->send_raw(std::move(bytes));
 }
 
-void ZkLink::send_text_and_close(ConnId conn, std::string text) {
+void ZkServerConnections::send_text_and_close(ConnId conn, std::string text) {
   const auto c = impl_->find(conn);
   if (!c) return;
   c->send_raw(Chain(Slice::copy_of(text)));
   impl_->close_after_send(c);
 }
 
-void ZkLink::close(ConnId conn) {
+void ZkServerConnections::close(ConnId conn) {
   const auto c = impl_->find(conn);
   if (!c) return;
   impl_->forget(conn);
   c->close();
 }
 
-void ZkLink::close_after_send(ConnId conn) {
+void ZkServerConnections::close_after_send(ConnId conn) {
   if (const auto c = impl_->find(conn)) impl_->close_after_send(c);
 }
 
-void ZkLink::pause(ConnId conn) {
+void ZkServerConnections::pause(ConnId conn) {
   if (const auto c = impl_->find(conn)) c->pause(Connection::kOwner);
 }
 
-void ZkLink::resume(ConnId conn) {
+void ZkServerConnections::resume(ConnId conn) {
   if (const auto c = impl_->find(conn)) c->resume(Connection::kOwner);
 }
 
-ZkConnStats* ZkLink::stats(ConnId conn) {
+ZkConnStats* ZkServerConnections::stats(ConnId conn) {
   const auto c = impl_->find(conn);
   if (!c) return nullptr;
   c->stats.bytes_queued = c->bytes_to_send();
   return &c->stats;
 }
 
-void ZkLink::for_each(const std::function<void(ConnId, const ZkConnStats&)>& fn) {
+void ZkServerConnections::for_each(const std::function<void(ConnId, const ZkConnStats&)>& fn) {
   for (const auto& [id, c] : impl_->open) {
     c->stats.bytes_queued = c->bytes_to_send();
     fn(id, c->stats);
   }
 }
 
-void ZkLink::reset_stats() {
+void ZkServerConnections::reset_stats() {
   for (const auto& [id, c] : impl_->open) {
     ZkConnStats& s = c->stats;
     s.received = s.sent = s.latency_count = 0;
@@ -282,10 +282,10 @@ void ZkLink::reset_stats() {
   }
 }
 
-ZkLinkCounts ZkLink::take_counts() { return std::exchange(impl_->counts, {}); }
+ZkLinkCounts ZkServerConnections::take_counts() { return std::exchange(impl_->counts, {}); }
 
-size_t ZkLink::handshakes() const { return impl_->handshakes.size(); }
+size_t ZkServerConnections::handshakes() const { return impl_->handshakes.size(); }
 
-size_t ZkLink::connections() const { return impl_->open.size(); }
+size_t ZkServerConnections::connections() const { return impl_->open.size(); }
 
 }  // namespace kz::net

@@ -58,7 +58,7 @@ struct ZkListenOptions {
   int32_t max_total = 0;       // maxCnxns; 0 = no limit
   int32_t backlog = -1;        // clientPortListenBacklog; -1 = the system's limit
   bool keep_alive = false;     // clientTcpKeepAlive
-  TlsUse tls;
+  TlsConfig tls;
   int32_t handshakes_max = 0;      // at a time; 0 = no limit
   int64_t arriving_bytes_max = 0;  // frames that are not whole yet, of all connections; 0 = no limit
 };
@@ -71,10 +71,10 @@ struct ZkLinkCounts {
 };
 
 // All calls on the reactor's thread. The handler outlives the link.
-class ZkLink {
+class ZkServerConnections {
  public:
-  ZkLink(Reactor& reactor, ZkLinkHandler& handler);
-  ~ZkLink();  // closes everything without on_closed
+  ZkServerConnections(Reactor& reactor, ZkLinkHandler& handler);
+  ~ZkServerConnections();  // closes everything without on_closed
   // Binds and starts to accept; the port in use. kAddressInUse, kPermission, kResolve. May be called for several
   // addresses.
   Result<uint16_t> listen(const ZkListenOptions& options);

@@ -187,7 +187,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   Result<TimestampOffset> search_timestamp(int64_t timestamp, std::shared_ptr<Segment>& in);
   void tell_damage(Segment& segment, const Error& error, uint64_t layout);
   template <class Look>
-  auto despite_changes(Look look);
+  auto retry_if_segments_changed(Look look);
   struct Change {
     std::move_only_function<Finish()> run;  // what it returns is called when the writer's role is free again
     bool many_files = false;                // never on a reactor
@@ -223,7 +223,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   Result<bool> take_files(Log& copy, int64_t rest_max_bytes, Now now, const Place& place);
   Result<bool> copy_rest(Log& copy, int64_t max_bytes, Now now);
   void enqueue(Job job);
-  void work_off(bool on_disk_thread);
+  void drain_queue(bool on_disk_thread);
   bool goes_on();
   bool hand_over();
   std::optional<AppendFailure> refused(LeaderEpoch epoch, bool as_leader) const;  // under mutex_

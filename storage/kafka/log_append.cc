@@ -93,8 +93,8 @@ std::optional<AppendResult> Log::judge(const log_state::ProducerBatchInfo& batch
   if (origin == AppendOrigin::kClient) {
     if (const auto known = producers_.find_duplicate(batch)) return duplicate_of(*known);
   }
-  if (auto refusal = producers_.check(batch, origin, tp_name_))
-    return refuse(refusal->code, std::move(refusal->message));
+  if (auto rejection = producers_.check(batch, origin, tp_name_))
+    return refuse(rejection->code, std::move(rejection->message));
   return std::nullopt;
 }
 

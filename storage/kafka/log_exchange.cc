@@ -2,7 +2,7 @@
 // WithFutureReplica @ 3.4.0; KIP-113. The log stays the object that everybody holds: only its files are others then.
 #include <utility>
 
-#include "core/log/common_end.h"
+#include "core/log/log_divergence.h"
 #include "storage/kafka/log.h"
 #include "storage/read_chain.h"
 
@@ -59,7 +59,7 @@ Result<bool> Log::take_files(Log& copy, int64_t rest_max_bytes, Now now, const P
 Result<bool> Log::copy_rest(Log& copy, int64_t max_bytes, Now now) {
   for (;;) {
     const Offset have = copy.log_end_offset();
-    if (log_state::common_end(*this, copy) != have || have < log_start_offset()) return false;
+    if (log_state::find_divergence(*this, copy) != have || have < log_start_offset()) return false;
     if (have == log_end_offset()) return true;
     KZ_TRY(const LogReadInfo rest, read(have, max_bytes, INT64_MAX, true));
     if (rest.records.empty()) return true;  // offsets that no record has

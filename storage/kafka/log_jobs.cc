@@ -21,9 +21,9 @@ void Log::enqueue(Job job) {
     if (std::exchange(working_, true)) return;
   }
   if (env().slow_writes_left.load(std::memory_order_relaxed) > 0 && env().slow_lane &&
-      env().slow_lane([self = shared_from_this()] { self->work_off(true); }))
+      env().slow_lane([self = shared_from_this()] { self->drain_queue(true); }))
     return;
-  work_off(false);
+  drain_queue(false);
 }
 
 // After a job: whether the role is kept for the next one.
@@ -35,11 +35,11 @@ bool Log::goes_on() {
 
 // The writer's role goes to a disk thread, unless they have too much to do.
 bool Log::hand_over() {
-  return env().background([self = shared_from_this()] { self->work_off(true); });
+  return env().background([self = shared_from_this()] { self->drain_queue(true); });
 }
 
 // With the writer's role. The answers come after it was given back, so that whoever they wake finds the log idle.
-void Log::work_off(bool on_disk_thread) {
+void Log::drain_queue(bool on_disk_thread) {
   int jobs = 0;
   for (bool more = true; more;) {
     if (!on_disk_thread && ++jobs > kJobsInTurn && env().background) {

@@ -31,7 +31,7 @@ int64_t LogManager::wall_ms() const {
 
 void LogManager::later(int64_t delay_ms, std::move_only_function<void()> job) {
   std::lock_guard lock(due_mutex_);
-  due_.push_back({later_by(wall_ms(), delay_ms), std::move(job)});
+  due_.push_back({saturating_add(wall_ms(), delay_ms), std::move(job)});
 }
 
 void LogManager::remove_due(int64_t wall_ms) {

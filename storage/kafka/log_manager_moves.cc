@@ -9,7 +9,7 @@
 #include <set>
 
 #include "core/base/error_text.h"
-#include "core/log/common_end.h"
+#include "core/log/log_divergence.h"
 #include "storage/kafka/log_manager.h"
 #include "storage/kafka/names.h"
 
@@ -22,7 +22,7 @@ bool covers(const Log& log, const Log& other) {
   const kafka::Uuid id = log.topic_id();
   const kafka::Uuid other_id = other.topic_id();
   if (!id.is_zero() && !other_id.is_zero() && id != other_id) return false;
-  return log_state::common_end(log, other) == other.log_end_offset();
+  return log_state::find_divergence(log, other) == other.log_end_offset();
 }
 
 }  // namespace

@@ -28,7 +28,7 @@ void Log::layout_changed() {
 // Readers hold segments but no descriptors, and nobody waits for them. A file that went or was cut under one says
 // nothing about the disk: it looks again. kCancelled: the log is in the middle of a cut, or deleted.
 template <class Look>
-auto Log::despite_changes(Look look) {
+auto Log::retry_if_segments_changed(Look look) {
   uint64_t layout = layout_;
   std::shared_ptr<Segment> segment;  // the last one that was looked into
   auto out = look(segment);
@@ -89,13 +89,13 @@ bool holds_scarce_descriptor(Chain& records) {
 }  // namespace
 
 Result<LogReadInfo> Log::read(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) {
-  return despite_changes([&](auto& in) { return read_from(from, max_bytes, upper_bound, at_least_one, in, nullptr); });
+  return retry_if_segments_changed([&](auto& in) { return read_from(from, max_bytes, upper_bound, at_least_one, in, nullptr); });
 }
 
 Result<LogReadInfo> Log::read_committed(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) {
   Segments segments;
   const auto look = [&](auto& in) { return read_from(from, max_bytes, upper_bound, at_least_one, in, &segments); };
-  KZ_TRY(LogReadInfo out, despite_changes(look));
+  KZ_TRY(LogReadInfo out, retry_if_segments_changed(look));
   if (out.records.empty()) return out;
   const Offset end = out.end_offset >= 0 ? std::min(out.end_offset, upper_bound) : upper_bound;
   out.aborted = without_ends(aborted_in(segments, from, end));
@@ -187,7 +187,7 @@ Result<LogReadInfo> Log::read_from(Offset from, int64_t max_bytes, Offset upper_
 }
 
 Result<TimestampOffset> Log::find_by_timestamp(int64_t timestamp) {
-  return despite_changes([&](auto& in) { return search_timestamp(timestamp, in); });
+  return retry_if_segments_changed([&](auto& in) { return search_timestamp(timestamp, in); });
 }
 
 Result<TimestampOffset> Log::search_timestamp(int64_t timestamp, std::shared_ptr<Segment>& in) {
@@ -205,7 +205,7 @@ Result<TimestampOffset> Log::search_timestamp(int64_t timestamp, std::shared_ptr
 }
 
 Result<TimestampOffset> Log::find_max_timestamp() {
-  return despite_changes([&](std::shared_ptr<Segment>& in) -> Result<TimestampOffset> {
+  return retry_if_segments_changed([&](std::shared_ptr<Segment>& in) -> Result<TimestampOffset> {
     if (offline()) return fail(Errc::kIo, "log directory is offline");
     TimestampOffset best;
     for (const auto& segment : segment_list()) {

@@ -245,7 +245,7 @@ std::expected<int, ToolError> renew_token(Tool& tool) {
 std::expected<int, ToolError> expire_token(Tool& tool) {
   const int64_t ms = tool.options.number("expiry-time-period");
   if (const auto status =
-          tool.held_back("let the token expire " + (ms <= 0 ? "now" : "in " + std::to_string(ms) + " ms")))
+          tool.confirm("let the token expire " + (ms <= 0 ? "now" : "in " + std::to_string(ms) + " ms")))
     return *status;
   return change_end<kafka::ExpireDelegationTokenRequest, kafka::ExpireDelegationTokenResponse>(
       tool, "expireDelegationToken", "expire", " , expire-time-period : " + std::to_string(ms),

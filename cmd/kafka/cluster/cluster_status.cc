@@ -328,7 +328,7 @@ std::expected<ClusterStatus, ToolError> ask_cluster_status(AdminSession& session
   return status;
 }
 
-std::optional<Problem> missing_rights(const Unseen& unseen) {
+std::optional<Problem> missing_rights(const MissingPermissions& unseen) {
   std::vector<std::string> what;
   std::string on;
   const auto add = [&](bool missing, const char* name, const char* option) {

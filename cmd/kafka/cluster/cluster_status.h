@@ -31,7 +31,7 @@ struct GroupStatus {
   std::optional<int64_t> lag;  // as GroupLag::total()
 };
 // What the user may not describe. Lists leave it out without a word, so that a cluster looks empty.
-struct Unseen {
+struct MissingPermissions {
   bool cluster = false;
   bool topics = false;
   bool groups = false;
@@ -57,7 +57,7 @@ struct ClusterStatus {
   std::vector<LogDirStatus> log_dirs;
   std::vector<ZooKeeperStatus> zookeeper;  // none: the cluster has no ZooKeeper, or does not tell
   std::vector<GroupStatus> groups;         // largest lag first
-  Unseen unseen;
+  MissingPermissions unseen;
   std::vector<std::string> unanswered;  // "the groups: Timed out ...": what could not be looked at, and why
   std::string trouble;                  // why the controller changes nothing, in its words
   std::set<BrokerId> cut_off;           // registered, but without metadata from the controller
@@ -93,7 +93,7 @@ struct Problem {
   std::string advice;  // what to do next
 };
 // Which rights are missing, and how they are given.
-std::optional<Problem> missing_rights(const Unseen& unseen);
+std::optional<Problem> missing_rights(const MissingPermissions& unseen);
 // Causes come before their consequences. Pure.
 std::vector<Problem> problems_of(const ClusterStatus& status);
 // What works now but needs attention; without ClusterStatus::unchecked. Pure.

@@ -198,7 +198,7 @@ std::expected<int, ToolError> list_endpoints(Tool& tool) {
 
 std::expected<int, ToolError> unregister_broker(Tool& tool) {
   const auto id = static_cast<int32_t>(tool.options.number("id"));
-  if (const auto status = tool.held_back("unregister broker " + std::to_string(id))) return *status;
+  if (const auto status = tool.confirm("unregister broker " + std::to_string(id))) return *status;
   const auto answer = tool.session.ask<kafka::UnregisterBrokerRequest, kafka::UnregisterBrokerResponse>(
       "unregisterBroker", client::Route::any(), 0, [&](int16_t) { return kafka::UnregisterBrokerRequest{id}; });
   if (!answer && answer.error().code == ErrorCode::kUnsupportedVersion) {
@@ -216,7 +216,7 @@ std::expected<int, ToolError> unregister_broker(Tool& tool) {
 
 std::expected<int, ToolError> unregister_listed_controller(Tool& tool) {
   const auto id = static_cast<BrokerId>(tool.options.number("id"));
-  if (const auto status = tool.held_back("unregister controller " + std::to_string(id))) return *status;
+  if (const auto status = tool.confirm("unregister controller " + std::to_string(id))) return *status;
   const auto done = unregister_controller(tool.session, id);
   if (!done && done.error().code == ErrorCode::kUnsupportedVersion && tool.format == Format::kClassic) {
     tool.out.line("The target cluster does not support the controller unregistration API.");

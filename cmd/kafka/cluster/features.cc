@@ -210,7 +210,7 @@ std::expected<int, ToolError> change_features(Tool& tool) {
     for (const auto& [name, level] : *updates)
       changes.push_back(disable ? name : name + " to " + feature_level_text(name, level));
     const char* cost = tool.options.has("unsafe") ? ", which may lose metadata" : ", perhaps for good";
-    if (const auto status = tool.held_back(verb + " " + joined(changes, ", ") + cost)) return *status;
+    if (const auto status = tool.confirm(verb + " " + joined(changes, ", ") + cost)) return *status;
   }
   const auto refused = update_features(tool, *updates);
   for (const auto& [name, level] : *updates) {

@@ -50,7 +50,7 @@ std::expected<std::string, ToolError> cluster_id(AdminSession& session) {
 }
 
 template <class Response>
-Done done_with(const client::AdminResult<client::Answer<Response>>& answer) {
+Done done_with(const client::AdminResult<client::TypedResponse<Response>>& answer) {
   if (!answer) return std::unexpected(execution_exception(answer.error()));
   if (answer->body.error_code == ErrorCode::kNone) return {};
   return std::unexpected(
@@ -139,7 +139,7 @@ std::expected<int, ToolError> remove_controller(Tool& tool) {
     if (unregister) tool.out.line("DRY RUN of unregistering " + name);
     return 0;
   }
-  if (const auto status = tool.held_back("remove " + what + (unregister ? " and unregister it" : ""))) return *status;
+  if (const auto status = tool.confirm("remove " + what + (unregister ? " and unregister it" : ""))) return *status;
   const auto cluster = cluster_id(tool.session);
   if (!cluster) return std::unexpected(cluster.error());
   using Request = kafka::RemoveRaftVoterRequest;

@@ -31,7 +31,7 @@ const char* config_class(ClientKind kind) {
   return "";
 }
 
-Uncaught config_exception(std::string message, std::string hint = {}) {
+JavaException config_exception(std::string message, std::string hint = {}) {
   return {"org.apache.kafka.common.config.ConfigException", std::move(message), {}, std::move(hint)};
 }
 
@@ -60,19 +60,19 @@ ClientConfig::ClientConfig(ClientKind kind) : kind_(kind) {
   }
 }
 
-int report(const Uncaught& e) {
+int report(const JavaException& e) {
   std::fputs("Exception in thread \"main\" ", stderr);
   return report_trace(e);
 }
 
-int report_trace(const Uncaught& e) {
+int report_trace(const JavaException& e) {
   std::fprintf(stderr, "%s%s%s\n", e.exception.c_str(), e.message.empty() ? "" : ": ", e.message.c_str());
   if (!e.cause.empty()) std::fprintf(stderr, "Caused by: %s\n", e.cause.c_str());
   if (!e.hint.empty()) hint(e.hint);
   return 1;
 }
 
-std::expected<void, Uncaught> ClientConfig::load(const std::string& path) {
+std::expected<void, JavaException> ClientConfig::load(const std::string& path) {
   auto properties = read_properties_file(path);
   if (!properties) return std::unexpected(properties.error());
   if (auto ok = resolve_variables(*properties); !ok)
@@ -81,7 +81,7 @@ std::expected<void, Uncaught> ClientConfig::load(const std::string& path) {
   return {};
 }
 
-std::expected<void, Uncaught> ClientConfig::check() const {
+std::expected<void, JavaException> ClientConfig::check() const {
   const log::Logger logger(config_class(kind_));
   std::string unknown;
   for (const auto& [key, value] : values_) {
@@ -110,8 +110,8 @@ std::expected<void, Uncaught> ClientConfig::check() const {
   return {};
 }
 
-std::expected<net::TlsUse, std::string> ClientConfig::tls() const {
-  if (!text("security.protocol").ends_with("SSL")) return net::TlsUse{};
+std::expected<net::TlsConfig, std::string> ClientConfig::tls() const {
+  if (!text("security.protocol").ends_with("SSL")) return net::TlsConfig{};
   KZ_CHECK(load_system_properties(Launcher::kKafkaTool));  // for the default trust store
   const auto settings = tls::read_kafka_settings("", [this](const std::string& key) -> std::optional<std::string> {
     return has(key) ? std::optional(text(key)) : std::nullopt;
@@ -119,7 +119,7 @@ std::expected<net::TlsUse, std::string> ClientConfig::tls() const {
   if (!settings) return std::unexpected(settings.error());
   auto context = net::TlsContext::make(*settings, net::TlsSide::kClient);
   if (!context) return std::unexpected(context.error());
-  return net::TlsUse{std::move(*context)};
+  return net::TlsConfig{std::move(*context)};
 }
 
 std::expected<std::optional<client::SaslAccount>, std::string> ClientConfig::sasl() const {
@@ -167,7 +167,7 @@ int64_t ClientConfig::number(const std::string& key) const {
 
 std::vector<std::string> ClientConfig::list(const std::string& key) const { return comma_list(text(key)); }
 
-std::expected<std::vector<client::HostPort>, Uncaught> ClientConfig::bootstrap() const {
+std::expected<std::vector<client::HostPort>, JavaException> ClientConfig::bootstrap() const {
   const std::string value = text("bootstrap.servers");
   auto parsed = client::parse_bootstrap(value);
   if (!parsed.bad.empty()) {

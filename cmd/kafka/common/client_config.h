@@ -17,16 +17,16 @@ namespace kz::cmd {
 enum class ClientKind : uint8_t { kAdmin = 1, kProducer = 2, kConsumer = 4 };
 
 // A Java exception that ends a tool before it did anything.
-struct Uncaught {
+struct JavaException {
   std::string exception;  // full class name
   std::string message;
   std::string cause;  // "Caused by: ..." without the prefix, or empty
   std::string hint;
 };
 // `Exception in thread "main" CLASS: MESSAGE`, the cause, one hint line; on stderr. Returns the exit status 1.
-int report(const Uncaught& e);
+int report(const JavaException& e);
 // The same for tools that print the trace themselves: without `Exception in thread "main" `.
-int report_trace(const Uncaught& e);
+int report_trace(const JavaException& e);
 
 // Options such as --property KEY=VALUE, given more than once.
 std::map<std::string, std::string> key_values(const std::vector<std::string>& items);
@@ -41,7 +41,7 @@ class ClientConfig {
  public:
   explicit ClientConfig(ClientKind kind);
   // Assignments of a .properties file; earlier ones are replaced.
-  std::expected<void, Uncaught> load(const std::string& path);
+  std::expected<void, JavaException> load(const std::string& path);
   void set(const std::string& key, std::string value) { values_[key] = std::move(value); }
   void set_default(const std::string& key, std::string value) { values_.emplace(key, std::move(value)); }
   bool has(const std::string& key) const { return values_.contains(key); }
@@ -52,7 +52,7 @@ class ClientConfig {
   }
   // Checks every value against its type and range; warns of keys that nobody knows and of those that have no effect
   // here. Refuses what would not be secured as asked.
-  std::expected<void, Uncaught> check() const;
+  std::expected<void, JavaException> check() const;
 
   // After check(): the value or the default. The key is one of the client's.
   std::string text(const std::string& key) const;
@@ -63,9 +63,9 @@ class ClientConfig {
   const std::map<std::string, std::string>& values() const { return values_; }
 
   // bootstrap.servers parsed and resolved, or Java's ConfigException (its class and text alone).
-  std::expected<std::vector<client::HostPort>, Uncaught> bootstrap() const;
+  std::expected<std::vector<client::HostPort>, JavaException> bootstrap() const;
   // Keys and certificates of security.protocol=SSL and SASL_SSL; plain otherwise.
-  std::expected<net::TlsUse, std::string> tls() const;
+  std::expected<net::TlsConfig, std::string> tls() const;
   // The part that all clients share.
   client::KafkaClientConfig client_config(std::vector<client::HostPort> bootstrap) const;
 

@@ -41,7 +41,7 @@ ClientSession::~ClientSession() {
   });
 }
 
-std::expected<std::unique_ptr<AdminSession>, Uncaught> AdminSession::open(const std::string& servers,
+std::expected<std::unique_ptr<AdminSession>, JavaException> AdminSession::open(const std::string& servers,
                                                                           const std::string& config_file,
                                                                           bool controllers) {
   share_memory_among_threads();
@@ -54,8 +54,8 @@ std::expected<std::unique_ptr<AdminSession>, Uncaught> AdminSession::open(const 
   if (auto ok = config.check(); !ok) return std::unexpected(ok.error());
   auto bootstrap = config.bootstrap();
   if (!bootstrap) {
-    const Uncaught& cause = bootstrap.error();
-    return std::unexpected(Uncaught{"org.apache.kafka.common.KafkaException", "Failed to create new KafkaAdminClient",
+    const JavaException& cause = bootstrap.error();
+    return std::unexpected(JavaException{"org.apache.kafka.common.KafkaException", "Failed to create new KafkaAdminClient",
                                     cause.exception + ": " + cause.message, cause.hint});
   }
   auto client = config.client_config(std::move(*bootstrap));
@@ -66,7 +66,7 @@ std::expected<std::unique_ptr<AdminSession>, Uncaught> AdminSession::open(const 
 AdminSession::AdminSession(const ClientConfig& config, client::KafkaClientConfig client)
     : session_(connector_options(config), std::move(client), [this](PeerProblem problem) {
         wrong_peer_ = problem;
-        if (admin_) admin_->calls().give_up(std::move(problem.refusal));
+        if (admin_) admin_->calls().give_up(std::move(problem.rejection));
       }) {
   const int32_t timeout_ms = config.number32("default.api.timeout.ms");
   session_.runtime().on_reactor([&] { admin_ = std::make_unique<client::Admin>(session_.kafka(), timeout_ms); });
@@ -76,29 +76,29 @@ AdminSession::~AdminSession() {
   session_.runtime().on_reactor([&] { admin_.reset(); });
 }
 
-client::AdminResult<client::AnyAnswer> AdminSession::ask(const char* name, client::Route route, int16_t min_version,
+client::AdminResult<client::AnyResponse> AdminSession::ask(const char* name, client::Route route, int16_t min_version,
                                                          client::AnyRequest request) {
-  return wait<client::AnyAnswer>([&](client::AdminDone<client::AnyAnswer> done) {
+  return wait<client::AnyResponse>([&](client::AdminDone<client::AnyResponse> done) {
     admin_->calls().ask(name, std::move(route), min_version, std::move(request), std::move(done));
   });
 }
 
-client::AdminResult<client::AnyAnswers> AdminSession::ask_all(const char* name, int16_t min_version,
+client::AdminResult<client::AnyResponses> AdminSession::ask_all(const char* name, int16_t min_version,
                                                               client::AnyRequest request) {
-  return wait<client::AnyAnswers>([&](client::AdminDone<client::AnyAnswers> done) {
+  return wait<client::AnyResponses>([&](client::AdminDone<client::AnyResponses> done) {
     admin_->calls().ask_all(name, min_version, std::move(request), std::move(done));
   });
 }
 
-client::AnyAnswers AdminSession::ask_each(const char* name, int16_t min_version,
+client::AnyResponses AdminSession::ask_each(const char* name, int16_t min_version,
                                           std::map<BrokerId, client::AnyRequest> requests) {
-  return *wait<client::AnyAnswers>([&](client::AdminDone<client::AnyAnswers> done) {
+  return *wait<client::AnyResponses>([&](client::AdminDone<client::AnyResponses> done) {
     admin_->calls().ask_each(name, min_version, std::move(requests), std::move(done));
   });
 }
 
 client::AdminResult<client::ClusterDescription> AdminSession::find_cluster() {
-  using Metadata = client::Answer<kafka::MetadataResponse>;
+  using Metadata = client::TypedResponse<kafka::MetadataResponse>;
   KZ_TRY(Metadata found, wait<Metadata>([&](auto done) { admin_->calls().find_informed_broker(std::move(done)); }));
   if (found.body.controller_id >= 0 && found.body.brokers.size() > 1) {
     auto direct = ask<kafka::MetadataRequest, kafka::MetadataResponse>(

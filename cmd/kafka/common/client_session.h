@@ -39,7 +39,7 @@ class AdminSession {
  public:
   // servers and config_file: --bootstrap-server and --command-config ("" = none). The error is what Java's tool would
   // end with. controllers: servers are those of --bootstrap-controller.
-  static std::expected<std::unique_ptr<AdminSession>, Uncaught> open(const std::string& servers,
+  static std::expected<std::unique_ptr<AdminSession>, JavaException> open(const std::string& servers,
                                                                      const std::string& config_file,
                                                                      bool controllers = false);
   ~AdminSession();
@@ -56,14 +56,14 @@ class AdminSession {
   }
   // Any other request, to the broker that the route says; see client::AdminCalls.
   template <class Req, class Resp, class Make>
-  client::AdminResult<client::Answer<Resp>> ask(const char* name, client::Route route, int16_t min_version, Make make) {
+  client::AdminResult<client::TypedResponse<Resp>> ask(const char* name, client::Route route, int16_t min_version, Make make) {
     return client::typed<Resp>(
         ask(name, std::move(route), min_version, client::AnyRequest::of<Req, Resp>(std::move(make))));
   }
 
   // Every broker is asked.
   template <class Req, class Resp, class Make>
-  client::AdminResult<client::AllAnswers<Resp>> ask_all(const char* name, int16_t min_version, Make make) {
+  client::AdminResult<client::BrokerResponses<Resp>> ask_all(const char* name, int16_t min_version, Make make) {
     auto answers = ask_all(name, min_version, client::AnyRequest::of<Req, Resp>(std::move(make)));
     if (!answers) return std::unexpected(std::move(answers.error()));
     return client::typed<Resp>(std::move(*answers));
@@ -71,7 +71,7 @@ class AdminSession {
 
   // A request of its own to each of these brokers, all at once.
   template <class Req, class Resp>
-  client::AllAnswers<Resp> ask_each(const char* name, int16_t min_version, std::map<BrokerId, Req> requests) {
+  client::BrokerResponses<Resp> ask_each(const char* name, int16_t min_version, std::map<BrokerId, Req> requests) {
     std::map<BrokerId, client::AnyRequest> any;
     for (auto& [id, request] : requests) {
       any.emplace(id, client::AnyRequest::of<Req, Resp>([request = std::move(request)](int16_t) { return request; }));
@@ -92,10 +92,10 @@ class AdminSession {
 
  private:
   AdminSession(const ClientConfig& config, client::KafkaClientConfig client);
-  client::AdminResult<client::AnyAnswer> ask(const char* name, client::Route route, int16_t min_version,
+  client::AdminResult<client::AnyResponse> ask(const char* name, client::Route route, int16_t min_version,
                                              client::AnyRequest request);
-  client::AdminResult<client::AnyAnswers> ask_all(const char* name, int16_t min_version, client::AnyRequest request);
-  client::AnyAnswers ask_each(const char* name, int16_t min_version, std::map<BrokerId, client::AnyRequest> requests);
+  client::AdminResult<client::AnyResponses> ask_all(const char* name, int16_t min_version, client::AnyRequest request);
+  client::AnyResponses ask_each(const char* name, int16_t min_version, std::map<BrokerId, client::AnyRequest> requests);
   template <class T, class Start>
   client::AdminResult<T> wait(Start start) {
     return session_.runtime().wait<client::AdminResult<T>>([&](auto done) { start(client::AdminDone<T>(done)); });

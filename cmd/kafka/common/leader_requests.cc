@@ -67,7 +67,7 @@ bool LeaderSearch::learn_topics() {
   if (wanted.empty()) return true;
   auto found = find_topics(session_, wanted);
   if (!found) {
-    for (const auto& tp : open_) refused_.emplace(tp, found.error());
+    for (const auto& tp : open_) rejected_.emplace(tp, found.error());
     return false;
   }
   topics_.merge(std::move(*found));
@@ -84,19 +84,19 @@ std::map<BrokerId, std::deque<TopicPartition>> LeaderSearch::next() {
     for (TopicPartition& tp : open_) {
       const client::TopicInfo& topic = topics_[tp.topic];
       const auto found = topic.partitions.find(tp.partition);
-      ErrorCode refusal = topic.error;
-      if (refusal == ErrorCode::kNone && found != topic.partitions.end() && found->second.leader >= 0) {
+      ErrorCode rejection = topic.error;
+      if (rejection == ErrorCode::kNone && found != topic.partitions.end() && found->second.leader >= 0) {
         leaders[found->second.leader].push_back(std::move(tp));
         continue;
       }
-      const bool wait = refusal == ErrorCode::kLeaderNotAvailable ||
+      const bool wait = rejection == ErrorCode::kLeaderNotAvailable ||
                         (found != topic.partitions.end() && can_have_leader(found->second));
       if (wait && std::chrono::steady_clock::now() < give_up_) {
         later.push_back(std::move(tp));
         continue;
       }
-      if (refusal == ErrorCode::kNone) refusal = ErrorCode::kLeaderNotAvailable;
-      refused_.emplace(std::move(tp), client::AdminError::of(refusal));
+      if (rejection == ErrorCode::kNone) rejection = ErrorCode::kLeaderNotAvailable;
+      rejected_.emplace(std::move(tp), client::AdminError::of(rejection));
     }
     open_ = std::move(later);
     topics_.clear();  // whoever is asked for again has moved

@@ -35,7 +35,7 @@ class LeaderSearch {
   // Whether the answer means that another leader is to be asked: next() has the partition again.
   bool has_moved(const TopicPartition& tp, kafka::ErrorCode code);
   // What has no leader to ask.
-  const std::map<TopicPartition, client::AdminError>& refused() const { return refused_; }
+  const std::map<TopicPartition, client::AdminError>& refused() const { return rejected_; }
 
  private:
   bool learn_topics();
@@ -43,7 +43,7 @@ class LeaderSearch {
   AdminSession& session_;
   std::vector<TopicPartition> open_;
   Topics topics_;
-  std::map<TopicPartition, client::AdminError> refused_;
+  std::map<TopicPartition, client::AdminError> rejected_;
   std::chrono::steady_clock::time_point give_up_;
   bool first_ = true;
 };

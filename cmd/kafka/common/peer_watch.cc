@@ -15,8 +15,8 @@ constexpr Duration kPeerPatience = ms(1000);
 }  // namespace
 
 void tell(const PeerProblem& problem) {
-  if (problem.refusal) {
-    report_trace({problem.refusal->exception, problem.refusal->message, {}, {}});
+  if (problem.rejection) {
+    report_trace({problem.rejection->exception, problem.rejection->message, {}, {}});
   } else {
     hint(problem.hint);
   }
@@ -43,8 +43,8 @@ PeerWatch::~PeerWatch() {
 
 void PeerWatch::on_loss(const client::ConnectionLoss& loss) {
   using Stage = client::ConnectionLoss::Stage;
-  if (loss.refusal) {
-    if (!std::exchange(told_, true)) wrong_peer_({client::PeerKind::kUnknown, {}, loss.refusal});
+  if (loss.rejection) {
+    if (!std::exchange(told_, true)) wrong_peer_({client::PeerKind::kUnknown, {}, loss.rejection});
     return;
   }
   // Versions are told to everybody; whoever does not log in hears nothing more.
@@ -58,10 +58,10 @@ void PeerWatch::on_loss(const client::ConnectionLoss& loss) {
   if (kind != client::PeerKind::kUnknown) return recognised(kind, loss.address.text());
   reached_ = reached_ || loss.stage != Stage::kConnecting;
   if (loss.stage == Stage::kSetUp && loss.why.code == Errc::kDisconnected) return probe(loss.address);
-  if (reached_ || loss.why.code != Errc::kRefused || !refused_.insert(loss.address.text()).second) return;
-  if (refused_.size() < client_.config().bootstrap.size()) return;
+  if (reached_ || loss.why.code != Errc::kRefused || !rejected_.insert(loss.address.text()).second) return;
+  if (rejected_.size() < client_.config().bootstrap.size()) return;
   std::string addresses;
-  for (const std::string& address : refused_) addresses += (addresses.empty() ? "" : ", ") + address;
+  for (const std::string& address : rejected_) addresses += (addresses.empty() ? "" : ", ") + address;
   hint("nobody listens at " + addresses + ": is the broker running, and is this its address? Still trying");
 }
 

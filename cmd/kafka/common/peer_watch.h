@@ -18,7 +18,7 @@ namespace kz::cmd {
 struct PeerProblem {
   client::PeerKind kind = client::PeerKind::kUnknown;
   std::string hint;                        // what it is and what to try
-  std::optional<client::Refusal> refusal;  // instead of both
+  std::optional<client::Rejection> rejection;  // instead of both
 };
 void tell(const PeerProblem& problem);  // on standard error
 using WrongPeer = std::function<void(PeerProblem)>;
@@ -42,7 +42,7 @@ class PeerWatch {
   client::PeerProbe probe_;
   client::PeerProbe others_probe_;  // the first may still be at work
   WrongPeer wrong_peer_;
-  std::set<std::string> refused_;  // bootstrap addresses where nobody listens
+  std::set<std::string> rejected_;  // bootstrap addresses where nobody listens
   bool reached_ = false;           // somebody took a connection
   bool told_ = false;
   TimerId patience_ = 0;

@@ -52,17 +52,17 @@ int tell_plainly(const Invocation& invocation, std::string_view exception, std::
   return 1;
 }
 
-int tell_plainly(const Invocation& invocation, const Uncaught& e) {
+int tell_plainly(const Invocation& invocation, const JavaException& e) {
   // This one tells only which client could not be made.
   const bool of_client = e.exception == "org.apache.kafka.common.KafkaException" && !e.cause.empty();
   return tell_plainly(invocation, e.exception, of_client ? e.cause.substr(0, e.cause.find('\n')) : e.message, e.hint);
 }
 
-int report(const Invocation& invocation, const Uncaught& e) {
+int report(const Invocation& invocation, const JavaException& e) {
   return invocation.by_own_name() ? tell_plainly(invocation, e) : report(e);
 }
 
-int report_trace(const Invocation& invocation, const Uncaught& e) {
+int report_trace(const Invocation& invocation, const JavaException& e) {
   return invocation.by_own_name() ? tell_plainly(invocation, e) : report_trace(e);
 }
 

@@ -5,12 +5,12 @@
 namespace kz::cmd {
 namespace {
 
-struct Newcomer {
+struct ApiIntroducedIn {
   std::string_view constant;  // as the error names the request
   const char* release;        // "" = brokers with ZooKeeper never have it
 };
 // Source: the schemas at the tags from 2.8.0 to 4.4.0.
-constexpr Newcomer kNewcomers[] = {
+constexpr ApiIntroducedIn kNewcomers[] = {
     {"DESCRIBE_PRODUCERS", "2.8"}, {"DESCRIBE_TRANSACTIONS", "3.0"}, {"LIST_TRANSACTIONS", "3.0"},
     {"DESCRIBE_CLUSTER", "2.8"},   {"LIST_CONFIG_RESOURCES", "3.7"}, {"CONSUMER_GROUP_DESCRIBE", "3.8"},
     {"UNREGISTER_BROKER", ""},     {"DESCRIBE_QUORUM", ""},          {"UNREGISTER_CONTROLLER", "4.4"}};
@@ -25,7 +25,7 @@ std::string how_to_allow(const std::string& options) {
 std::string release_hint(const client::AdminError& error) {
   if (error.code != kafka::ErrorCode::kUnsupportedVersion) return {};
   const auto api = std::find_if(std::begin(kNewcomers), std::end(kNewcomers),
-                                [&](const Newcomer& a) { return error.message.ends_with(a.constant); });
+                                [&](const ApiIntroducedIn& a) { return error.message.ends_with(a.constant); });
   const std::string here = error.broker_release.empty() ? "older" : "Kafka " + error.broker_release;
   if (api == std::end(kNewcomers)) {
     return error.broker_release.empty() ? "" : "the broker is " + here + ", and this needs what came with Kafka 2.7";

@@ -54,12 +54,12 @@ ToolError::ToolError(const client::AdminError& e)
   if (!e.parts.empty()) hint = e.parts + (hint.empty() ? "" : "; " + hint);
 }
 
-void Dialogue::remark(std::string_view line) {
+void CommandContext::remark(std::string_view line) {
   if (format == Format::kClassic) return out.line(line);
   Output(STDERR_FILENO).line(line);
 }
 
-std::optional<int> Dialogue::held_back(const std::string& action) {
+std::optional<int> CommandContext::confirm(const std::string& action) {
   if (options.has("dry-run")) {
     remark("Would " + action + ".");
     return 0;
@@ -90,7 +90,7 @@ void Tool::tell_of_waiting_for(BrokerId id) {
   if (const auto missing = missing_broker(id)) hint(*missing + "; waiting for it");
 }
 
-bool Dialogue::strict() const { return format != Format::kClassic || strict_exit(invocation); }
+bool CommandContext::strict() const { return format != Format::kClassic || strict_exit(invocation); }
 
 bool strict_exit(const Invocation& invocation) { return invocation.by_own_name() || strict_exit_wanted(); }
 
@@ -127,7 +127,7 @@ int run_steps(const Invocation& invocation, const Parsed& options, const std::st
   Output out;
   const Format format = format_of(options.get("output"));
   if (!session) {
-    const Uncaught& e = session.error();
+    const JavaException& e = session.error();
     if (!as_the_original(invocation, format)) return tell_plainly(invocation, e);
     ToolError error(e.exception, e.message, e.hint);
     if (!e.cause.empty()) error.trace = "Caused by: " + e.cause + "\n";
@@ -143,8 +143,8 @@ int run_steps(const Invocation& invocation, const Parsed& options, const std::st
   }
   if (result.error().hint.empty()) result.error().hint = peer;
   // Some of Java's messages say only that no broker was found.
-  const auto refusal = (*session)->wrong_peer().refusal;
-  if (refusal && invocation.command->grammar == Grammar::kPlain) result.error().message = refusal->message;
+  const auto rejection = (*session)->wrong_peer().rejection;
+  if (rejection && invocation.command->grammar == Grammar::kPlain) result.error().message = rejection->message;
   session->reset();  // says nothing behind the error
   return end_with_error(invocation, out, tool.format, result.error(), print_error);
 }

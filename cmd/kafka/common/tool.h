@@ -76,7 +76,7 @@ inline constexpr Option kDryRunOption{
     .name = "dry-run", .help = "Say what would be done, and do nothing.", .own = true};
 
 // A tool and its user: what was asked for, and where the answer goes. All that the --zookeeper forms have of a Tool.
-struct Dialogue {
+struct CommandContext {
   const Invocation& invocation;
   const Parsed& options;
   Output& out;
@@ -85,14 +85,14 @@ struct Dialogue {
   // Before what cannot be undone. action: "delete 3 topics: a, b, c". With --dry-run it is only told; on a terminal it
   // is asked for, unless the tool was called by the original's name or with --yes. The exit status when the tool is to
   // end here.
-  std::optional<int> held_back(const std::string& action);
+  std::optional<int> confirm(const std::string& action);
   // Whether what failed in part ends with status 1 where the original has 0.
   bool strict() const;
   // A line for people. With --output it goes to standard error: programs read the other.
   void remark(std::string_view line);
 };
 // A tool while it asks brokers.
-struct Tool : Dialogue {
+struct Tool : CommandContext {
   AdminSession& session;
 
   // A sentence that says so, if the cluster has no such broker.

@@ -7,7 +7,7 @@
 
 namespace kz::cmd {
 
-Uncaught thrown_by_value(const UsageError& error) { return {error.exception, error.message, error.cause, error.hint}; }
+JavaException thrown_by_value(const UsageError& error) { return {error.exception, error.message, error.cause, error.hint}; }
 
 int report_value_error(const UsageError& error) { return report(thrown_by_value(error)); }
 
@@ -26,14 +26,14 @@ bool is_of_client(const UsageError& error) {
          error.message.find("option command-config,") != std::string::npos;
 }
 
-std::expected<int64_t, Uncaught> late_number(const Parsed& options, const char* name, int64_t largest) {
+std::expected<int64_t, JavaException> late_number(const Parsed& options, const char* name, int64_t largest) {
   const std::string text = options.get(name);
   const char* first = text.c_str() + (text.size() > 1 && text[0] == '+' ? 1 : 0);
   const char* last = text.c_str() + text.size();
   int64_t value = 0;
   const auto [end, bad] = std::from_chars(first, last, value);
   if (bad == std::errc{} && end == last && value <= largest && value >= -largest - 1) return value;
-  return std::unexpected(Uncaught{"joptsimple.OptionArgumentConversionException",
+  return std::unexpected(JavaException{"joptsimple.OptionArgumentConversionException",
                                   "Cannot parse argument '" + text + "' of option " + name, no_number(text),
                                   "a whole number is needed"});
 }

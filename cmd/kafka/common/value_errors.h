@@ -10,7 +10,7 @@
 
 namespace kz::cmd {
 
-Uncaught thrown_by_value(const UsageError& error);
+JavaException thrown_by_value(const UsageError& error);
 int report_value_error(const UsageError& error);  // for Command::value_error
 // The same where the original catches it with all that goes wrong once its client is made.
 int print_value_error(const UsageError& error, const PrintError& print_error);
@@ -18,7 +18,7 @@ int print_value_error(const UsageError& error, const PrintError& print_error);
 bool is_of_client(const UsageError& error);
 
 // The number of an option that the original looks at only when it needs it: in the table it is a string.
-std::expected<int64_t, Uncaught> late_number(const Parsed& options, const char* name,
+std::expected<int64_t, JavaException> late_number(const Parsed& options, const char* name,
                                              int64_t largest = std::numeric_limits<int64_t>::max());
 
 }  // namespace kz::cmd

@@ -131,7 +131,7 @@ std::expected<int, ToolError> change_metrics(Tool& tool) {
     }
   }
   if (remove || o.has("dry-run")) {
-    if (const auto status = tool.held_back((remove ? "delete" : "alter") + (" the client metrics config " + name)))
+    if (const auto status = tool.confirm((remove ? "delete" : "alter") + (" the client metrics config " + name)))
       return *status;
   }
   if (auto done = change_configs(tool.session, kafka::config_resource::kClientMetrics, name, changes); !done) {

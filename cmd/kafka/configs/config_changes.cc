@@ -22,7 +22,7 @@ void add_changes(IncrementalAlterConfigsRequest& request, int8_t type, std::stri
   for (const auto& [key, value] : values) resource.configs.push_back({key, value ? kSet : kDelete, value});
 }
 
-Done first_refusal(const client::AdminResult<client::Answer<IncrementalAlterConfigsResponse>>& answer) {
+Done first_refusal(const client::AdminResult<client::TypedResponse<IncrementalAlterConfigsResponse>>& answer) {
   if (!answer) return std::unexpected(execution_exception(answer.error()));
   for (const auto& r : answer->body.responses) {
     if (r.error_code == kafka::ErrorCode::kNone) continue;

@@ -76,7 +76,7 @@ int run_configs(const Invocation& invocation, const Parsed& parsed) {
   auto request = read_config_request(parsed, invocation.args, format == Format::kClassic ? out : aside);
   aside.flush();
   if (request && parsed.has("zookeeper")) {
-    Dialogue user{invocation, parsed, out, format};
+    CommandContext user{invocation, parsed, out, format};
     user.remark("Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.");
     user.remark("Use --bootstrap-server instead to specify a broker to connect to.");
     const auto done = configs_in_zookeeper(user, *request);

@@ -39,7 +39,7 @@ std::expected<int, ToolError> alter_resource_configs(Tool& tool, const ConfigReq
 std::expected<int, ToolError> describe_client_configs(Tool& tool, const ConfigRequest& request);
 std::expected<int, ToolError> alter_client_configs(Tool& tool, const ConfigRequest& request);
 // Through ZooKeeper; brokers that run are asked themselves instead.
-std::expected<int, ToolError> configs_in_zookeeper(Dialogue& user, const ConfigRequest& request);
+std::expected<int, ToolError> configs_in_zookeeper(CommandContext& user, const ConfigRequest& request);
 
 // "change topic t: retention.ms=1000 (now 500)", for --dry-run; secrets by their keys alone. now: what is set.
 std::string planned_changes(const ConfigRequest& request, const std::map<std::string, std::string>& now);

@@ -169,7 +169,7 @@ Done alter_quotas(Tool& tool, const ConfigRequest& r) {
   if (!current->empty()) {
     for (const auto& value : (*current)[0].values) now[value.key] = zk::java_double_text(value.value);
   }
-  tool.held_back(planned_changes(r, now));
+  tool.confirm(planned_changes(r, now));
   return {};
 }
 
@@ -189,7 +189,7 @@ Done alter_scram(Tool& tool, const ConfigRequest& r) {
         sasl::salted_password(*sasl::scram_mechanism(mechanism), password->password, salt, password->iterations));
   }
   if (tool.options.has("dry-run")) {  // the brokers cannot be asked whether they would take it
-    tool.held_back(planned_changes(r, {}));
+    tool.confirm(planned_changes(r, {}));
     return {};
   }
   const auto answer =

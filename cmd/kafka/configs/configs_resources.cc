@@ -272,7 +272,7 @@ std::expected<int, ToolError> alter_resource_configs(Tool& tool, const ConfigReq
   for (const ConfigLine& line : current) {
     if (line.value) now[line.name] = *line.value;
   }
-  return *tool.held_back(planned_changes(r, now));
+  return *tool.confirm(planned_changes(r, now));
 }
 
 }  // namespace kz::cmd

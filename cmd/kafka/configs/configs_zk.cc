@@ -73,7 +73,7 @@ bool only_quotas(const ConfigRequest& r) {
 
 class ZkConfigs {
  public:
-  ZkConfigs(Znodes& znodes, const ConfigRequest& request, Dialogue& user) : zk_(znodes), r_(request), user_(user) {}
+  ZkConfigs(Znodes& znodes, const ConfigRequest& request, CommandContext& user) : zk_(znodes), r_(request), user_(user) {}
 
   Done describe() {
     const ZkEntities wanted = entities_of(r_);
@@ -220,12 +220,12 @@ class ZkConfigs {
 
   Znodes& zk_;
   const ConfigRequest& r_;
-  Dialogue& user_;
+  CommandContext& user_;
 };
 
 }  // namespace
 
-std::expected<int, ToolError> configs_in_zookeeper(Dialogue& user, const ConfigRequest& request) {
+std::expected<int, ToolError> configs_in_zookeeper(CommandContext& user, const ConfigRequest& request) {
   const Parsed& parsed = user.options;
   ZkProperties tls;
   if (parsed.has("zk-tls-config-file")) {

@@ -88,7 +88,7 @@ std::expected<int, ToolError> delete_groups(GroupTool& t) {
   const auto groups = t.groups();
   if (!groups) return std::unexpected(groups.error());
   if (t.options().has("dry-run")) KZ_CHECK(verify_groups(t, *groups, true));
-  if (const auto status = t.tool.held_back("delete " + std::to_string(groups->size()) +
+  if (const auto status = t.tool.confirm("delete " + std::to_string(groups->size()) +
                                            (groups->size() == 1 ? " group with its" : " groups with their") +
                                            " offsets: " + quoted(*groups))) {
     return *status;
@@ -144,7 +144,7 @@ std::expected<int, ToolError> delete_group_offsets(GroupTool& t) {
     if (!results.empty()) return std::unexpected(no_such_partition({results.begin()->first.topic, 0}));
     KZ_CHECK(verify_partitions(t.tool.session, {wanted.begin(), wanted.end()}));
   }
-  if (const auto status = t.tool.held_back("delete the offsets of group '" + group + "' for " + joined(named, ", "))) {
+  if (const auto status = t.tool.confirm("delete the offsets of group '" + group + "' for " + joined(named, ", "))) {
     return *status;
   }
   const auto answer = t.tool.session.ask<kafka::OffsetDeleteRequest, kafka::OffsetDeleteResponse>(

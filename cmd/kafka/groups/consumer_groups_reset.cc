@@ -23,7 +23,7 @@ using kafka::ErrorCode;
 using Partitions = std::vector<TopicPartition>;
 using Planned = std::expected<NewOffsets, ToolError>;
 
-ToolError thrown(const Uncaught& e) {
+ToolError thrown(const JavaException& e) {
   ToolError out(e.exception, e.message, e.hint);
   out.trace = "Caused by: " + e.cause + "\n";
   return out;
@@ -55,19 +55,19 @@ class OffsetReset {
       if (!offsets) return std::unexpected(offsets.error());
       if (description->state == "Dead" && t_.options().has("all-topics") && offsets->empty()) {
         hint("there is no group '" + group + "', so --all-topics names no topic; " + kShowGroups);
-        refused_ = true;
+        rejected_ = true;
       }
       out[group] = std::move(*offsets);
     }
     return out;
   }
   // Whether a group was left out.
-  bool refused() const { return refused_; }
+  bool refused() const { return rejected_; }
 
  private:
   void refuse(const std::string& why) {
     remark("Error: " + why);
-    refused_ = true;
+    rejected_ = true;
   }
   void remark(const std::string& line) { t_.tool.remark(t_.classic() ? "\n" + line : line); }
 
@@ -133,7 +133,7 @@ class OffsetReset {
     if (!offsets) return std::unexpected(offsets.error());
     const std::map<TopicPartition, int64_t> current(offsets->begin(), offsets->end());
     const bool shift = t_.options().has("shift-by");
-    std::expected<int64_t, Uncaught> distance = 0;
+    std::expected<int64_t, JavaException> distance = 0;
     if (shift) distance = late_number(t_.options(), "shift-by");
     if (!distance) return std::unexpected(thrown(distance.error()));
     NewOffsets out;
@@ -209,7 +209,7 @@ class OffsetReset {
 
   GroupTool& t_;
   ResetPlan from_file_;
-  bool refused_ = false;
+  bool rejected_ = false;
 };
 
 void print_plan(GroupTool& t, const ResetPlan& plan) {
@@ -232,7 +232,7 @@ void print_plan(GroupTool& t, const ResetPlan& plan) {
   }
 }
 
-// An action for Dialogue::held_back; empty where nothing changes.
+// An action for CommandContext::confirm; empty where nothing changes.
 std::string reset_action(const ResetPlan& plan) {
   std::vector<std::string> groups;
   size_t count = 0;
@@ -291,7 +291,7 @@ std::expected<int, ToolError> reset_group_offsets(GroupTool& t) {
     return std::unexpected(plan.error());
   }
   if (const std::string action = reset_action(*plan); t.options().has("execute") && !action.empty()) {
-    if (const auto status = t.tool.held_back(action)) return *status;
+    if (const auto status = t.tool.confirm(action)) return *status;
     std::vector<std::string> changed;
     for (const auto& [group, offsets] : *plan) {
       if (offsets.empty()) continue;

@@ -117,7 +117,7 @@ class StreamsReset {
 
   std::expected<int, ToolError> run() {
     if (!o_.has("dry-run")) {  // which has a text of its own
-      const auto status = tool_.held_back("reset the offsets of '" + group_ + "' and delete its internal topics");
+      const auto status = tool_.confirm("reset the offsets of '" + group_ + "' and delete its internal topics");
       if (status) return *status;
     }
     if (Done done = empty_group(); !done) return std::unexpected(done.error());

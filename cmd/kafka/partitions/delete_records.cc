@@ -57,7 +57,7 @@ std::expected<int, ToolError> delete_records(Tool& tool) {
             (offset == -1 ? std::string(" (all)") : " (before " + std::to_string(offset) + ")");
   }
   if (tool.options.has("dry-run")) KZ_CHECK(verify_offsets(tool.session, partitions, *offsets));
-  if (const auto status = tool.held_back("delete records of " + what)) return *status;
+  if (const auto status = tool.confirm("delete records of " + what)) return *status;
   const bool classic = tool.format == Format::kClassic;
   if (classic) tool.out.line("Executing records delete operation");
   tool.out.flush();

@@ -169,7 +169,7 @@ std::expected<int, ToolError> elect(Tool& tool, ElectionType type) {
   if (type == ElectionType::kUnclean || tool.options.has("dry-run")) {
     const std::string cost =
         type == ElectionType::kUnclean ? ", among replicas that may lack records, which are lost" : "";
-    if (const auto status = tool.held_back("elect leaders of " + which + cost)) return *status;
+    if (const auto status = tool.confirm("elect leaders of " + which + cost)) return *status;
   }
   const auto elections = elect_leaders(tool.session, type, partitions);
   if (!elections) return whole_failure(tool, elections.error());

@@ -389,7 +389,7 @@ int run_reassign(const Invocation& invocation, const Parsed& parsed) {
   if (!problem.empty()) return usage_and_die(invocation, problem);
   if (!parsed.has("bootstrap-server")) {
     Output out;
-    Dialogue user{invocation, parsed, out, Format::kClassic};
+    CommandContext user{invocation, parsed, out, Format::kClassic};
     const auto done = reassign_through_zookeeper(user, action);
     if (done) return finish_output(out, *done);
     return end_with_error(invocation, out, Format::kClassic, done.error(), print_reassign_error);
@@ -411,9 +411,9 @@ ToolError terse_failure(std::string message, std::string hint_text) {
   return {kTerse, std::move(message), std::move(hint_text)};
 }
 
-std::optional<int> moves_held_back(Dialogue& user, const ReplicaMap& current, const ReplicaMap& proposed) {
+std::optional<int> moves_held_back(CommandContext& user, const ReplicaMap& current, const ReplicaMap& proposed) {
   if (!user.options.has("dry-run")) {
-    return user.held_back("move " + std::to_string(proposed.size()) +
+    return user.confirm("move " + std::to_string(proposed.size()) +
                           (proposed.size() == 1 ? " partition" : " partitions"));
   }
   for (const auto& [tp, replicas] : proposed) {

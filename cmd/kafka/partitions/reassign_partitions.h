@@ -41,8 +41,8 @@ void put_started(Output& out, const ReplicaMap& partitions);
 void put_throttle(Output& out, int64_t bytes_per_second);
 void put_cleared_brokers(Output& out, const std::set<BrokerId>& brokers);
 void put_cleared_topics(Output& out, const std::set<std::string>& topics);
-// Dialogue::held_back for --execute; a dry run names each move.
-std::optional<int> moves_held_back(Dialogue& user, const ReplicaMap& current, const ReplicaMap& proposed);
+// CommandContext::confirm for --execute; a dry run names each move.
+std::optional<int> moves_held_back(CommandContext& user, const ReplicaMap& current, const ReplicaMap& proposed);
 
 // Throttles of brokers and topics: ReplicationQuotas of DynamicConfig.scala, LogConfig.scala.
 inline constexpr const char* kLeaderRate = "leader.replication.throttled.rate";
@@ -52,6 +52,6 @@ inline constexpr const char* kLeaderReplicas = "leader.replication.throttled.rep
 inline constexpr const char* kFollowerReplicas = "follower.replication.throttled.replicas";
 
 // The --zookeeper generation (reassign_zk.cc).
-std::expected<int, ToolError> reassign_through_zookeeper(Dialogue& user, const std::string& action);
+std::expected<int, ToolError> reassign_through_zookeeper(CommandContext& user, const std::string& action);
 
 }  // namespace kz::cmd

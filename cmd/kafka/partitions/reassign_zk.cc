@@ -12,7 +12,7 @@ namespace zkpath = broker::zkpath;
 
 class ZkReassignments {
  public:
-  ZkReassignments(Znodes& znodes, Dialogue& user) : zk_(znodes), user_(user), o_(user.options), out_(user.out) {}
+  ZkReassignments(Znodes& znodes, CommandContext& user) : zk_(znodes), user_(user), o_(user.options), out_(user.out) {}
 
   Done generate() {
     const auto options = read_generate_options(o_);
@@ -162,14 +162,14 @@ class ZkReassignments {
   }
 
   Znodes& zk_;
-  Dialogue& user_;
+  CommandContext& user_;
   const Parsed& o_;
   Output& out_;
 };
 
 }  // namespace
 
-std::expected<int, ToolError> reassign_through_zookeeper(Dialogue& user, const std::string& action) {
+std::expected<int, ToolError> reassign_through_zookeeper(CommandContext& user, const std::string& action) {
   for (const char* name : {"additional", "cancel", "command-config", "replica-alter-log-dirs-throttle", "list",
                            "timeout", "output", "watch"}) {
     if (!user.options.has(name)) continue;

@@ -183,7 +183,7 @@ class ReplicaVerification {
   }
 
   // Nothing is compared in their partitions, so the others would answer the next round at once.
-  void note_silent(const client::AllAnswers<kafka::FetchResponse>& answers) {
+  void note_silent(const client::BrokerResponses<kafka::FetchResponse>& answers) {
     for (const auto& [broker, partitions] : held_) {
       if (const auto answer = answers.find(broker); answer != answers.end() && answer->second) {
         silent_.erase(broker);

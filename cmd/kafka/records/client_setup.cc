@@ -6,15 +6,15 @@
 namespace kz::cmd {
 namespace {
 
-std::unexpected<Uncaught> not_constructed(const char* client, const Uncaught& cause) {
-  return std::unexpected(Uncaught{"org.apache.kafka.common.KafkaException",
+std::unexpected<JavaException> not_constructed(const char* client, const JavaException& cause) {
+  return std::unexpected(JavaException{"org.apache.kafka.common.KafkaException",
                                   std::string("Failed to construct kafka ") + client,
                                   cause.exception + ": " + cause.message, cause.hint});
 }
 
 }  // namespace
 
-std::expected<client::ProducerConfig, Uncaught> producer_config(const ClientConfig& c) {
+std::expected<client::ProducerConfig, JavaException> producer_config(const ClientConfig& c) {
   client::ProducerConfig p;
   const std::string acks = c.text("acks");
   p.acks = acks == "all" ? int16_t{-1} : static_cast<int16_t>(std::strtol(acks.c_str(), nullptr, 10));
@@ -31,7 +31,7 @@ std::expected<client::ProducerConfig, Uncaught> producer_config(const ClientConf
   p.ignore_keys = c.boolean("partitioner.ignore.keys");
   p.idempotence = c.boolean("enable.idempotence");
   const auto refuse = [](std::string message) {
-    return std::unexpected(Uncaught{"org.apache.kafka.common.config.ConfigException", std::move(message), {}, {}});
+    return std::unexpected(JavaException{"org.apache.kafka.common.config.ConfigException", std::move(message), {}, {}});
   };
   const int64_t least = int64_t{p.linger_ms} + p.request_timeout_ms;
   if (p.delivery_timeout_ms < least) {
@@ -55,7 +55,7 @@ std::expected<client::ProducerConfig, Uncaught> producer_config(const ClientConf
   return p;
 }
 
-std::expected<client::ConsumerConfig, Uncaught> consumer_config(const ClientConfig& c) {
+std::expected<client::ConsumerConfig, JavaException> consumer_config(const ClientConfig& c) {
   client::ConsumerConfig out;
   out.group.group_id = c.text("group.id");
   if (const std::string id = c.text("group.instance.id"); !id.empty()) out.group.instance_id = id;
@@ -67,7 +67,7 @@ std::expected<client::ConsumerConfig, Uncaught> consumer_config(const ClientConf
   for (const auto& name : c.list("partition.assignment.strategy")) {
     const auto strategy = client::strategy_from_class(name);
     if (!strategy) {
-      return std::unexpected(Uncaught{"org.apache.kafka.common.KafkaException",
+      return std::unexpected(JavaException{"org.apache.kafka.common.KafkaException",
                                       name + " ClassNotFoundException exception occurred\nCaused by: " +
                                           "java.lang.ClassNotFoundException: " + name,
                                       {},
@@ -78,11 +78,11 @@ std::expected<client::ConsumerConfig, Uncaught> consumer_config(const ClientConf
   }
   if (out.group.strategies.empty()) {
     return std::unexpected(
-        Uncaught{"org.apache.kafka.common.config.ConfigException", "partition.assignment.strategy is empty", {}, {}});
+        JavaException{"org.apache.kafka.common.config.ConfigException", "partition.assignment.strategy is empty", {}, {}});
   }
   if (out.group.heartbeat_interval_ms >= out.group.session_timeout_ms) {
     return std::unexpected(
-        Uncaught{"java.lang.IllegalArgumentException", "Heartbeat must be set lower than the session timeout", {}, {}});
+        JavaException{"java.lang.IllegalArgumentException", "Heartbeat must be set lower than the session timeout", {}, {}});
   }
   const std::string reset = c.text("auto.offset.reset");
   out.reset = reset == "earliest" ? client::OffsetReset::kEarliest
@@ -100,14 +100,14 @@ std::expected<client::ConsumerConfig, Uncaught> consumer_config(const ClientConf
   return out;
 }
 
-std::expected<ProducerSetup, Uncaught> producer_setup(const ClientConfig& config) {
+std::expected<ProducerSetup, JavaException> producer_setup(const ClientConfig& config) {
   auto producer = producer_config(config);
   auto bootstrap = config.bootstrap();
   if (!producer || !bootstrap) return not_constructed("producer", producer ? bootstrap.error() : producer.error());
   return ProducerSetup{std::move(*producer), config.client_config(std::move(*bootstrap))};
 }
 
-std::expected<ConsumerSetup, Uncaught> consumer_setup(const ClientConfig& config) {
+std::expected<ConsumerSetup, JavaException> consumer_setup(const ClientConfig& config) {
   auto consumer = consumer_config(config);
   auto bootstrap = config.bootstrap();
   if (!consumer || !bootstrap) return not_constructed("consumer", consumer ? bootstrap.error() : consumer.error());

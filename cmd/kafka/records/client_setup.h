@@ -10,8 +10,8 @@
 namespace kz::cmd {
 
 // What the properties mean; refuses what contradicts itself.
-std::expected<client::ProducerConfig, Uncaught> producer_config(const ClientConfig& config);
-std::expected<client::ConsumerConfig, Uncaught> consumer_config(const ClientConfig& config);
+std::expected<client::ProducerConfig, JavaException> producer_config(const ClientConfig& config);
+std::expected<client::ConsumerConfig, JavaException> consumer_config(const ClientConfig& config);
 
 struct ProducerSetup {
   client::ProducerConfig producer;
@@ -22,7 +22,7 @@ struct ConsumerSetup {
   client::KafkaClientConfig kafka;
 };
 // The same with the brokers to start from. What is refused comes as the cause of a KafkaException.
-std::expected<ProducerSetup, Uncaught> producer_setup(const ClientConfig& config);
-std::expected<ConsumerSetup, Uncaught> consumer_setup(const ClientConfig& config);
+std::expected<ProducerSetup, JavaException> producer_setup(const ClientConfig& config);
+std::expected<ConsumerSetup, JavaException> consumer_setup(const ClientConfig& config);
 
 }  // namespace kz::cmd

@@ -162,7 +162,7 @@ class Printer {
 
 using Properties = std::map<std::string, std::string>;
 
-std::expected<std::unique_ptr<MessageFormatter>, Uncaught> formatter_of(const Parsed& parsed) {
+std::expected<std::unique_ptr<MessageFormatter>, JavaException> formatter_of(const Parsed& parsed) {
   Properties properties;
   if (const std::string path = parsed.get("formatter-config"); !path.empty()) {
     auto loaded = read_properties_file(path);
@@ -226,7 +226,7 @@ std::expected<ClientConfig, std::string> console_properties(const Parsed& parsed
   return config;
 }
 
-int consumer_start_error(const Invocation& invocation, const Uncaught& e) {
+int consumer_start_error(const Invocation& invocation, const JavaException& e) {
   if (invocation.by_own_name()) return tell_plainly(invocation, e);
   log_exception("Unknown error when running consumer: ", e.exception, e.message);
   if (!e.cause.empty()) std::fprintf(stderr, "Caused by: %s\n", e.cause.c_str());

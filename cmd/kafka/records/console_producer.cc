@@ -209,7 +209,7 @@ int read_lines(const Invocation& invocation, Feed& feed, const LineReaderOptions
   ParsedLine line;
   std::string repaired;
   int64_t number = 0;
-  std::optional<Uncaught> error;
+  std::optional<JavaException> error;
   const auto take = [&](std::string_view raw) {
     if (error || (sync && feed.ended())) return;
     ++number;
@@ -230,17 +230,17 @@ int read_lines(const Invocation& invocation, Feed& feed, const LineReaderOptions
       feed.flush();
       if (feed.failed() && !feed.ended()) {
         const std::string cause = feed.last_error();
-        error = Uncaught{"java.util.concurrent.ExecutionException", cause, cause, feed.last_hint()};
+        error = JavaException{"java.util.concurrent.ExecutionException", cause, cause, feed.last_hint()};
       }
     }
-    if (prompt && write(1, ">", 1) != 1) error = Uncaught{"java.io.IOException", std::strerror(errno), {}, {}};
+    if (prompt && write(1, ">", 1) != 1) error = JavaException{"java.io.IOException", std::strerror(errno), {}, {}};
   };
   if (prompt && write(1, ">", 1) != 1) return 1;
   while (!error && input_ready()) {
     const ssize_t n = read(0, input.data(), input.size());
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) {
-      error = Uncaught{"java.io.IOException", std::strerror(errno), {}, "cannot read standard input"};
+      error = JavaException{"java.io.IOException", std::strerror(errno), {}, "cannot read standard input"};
       break;
     }
     if (n == 0) {

@@ -93,7 +93,7 @@ constexpr Option kConsumerPerfOptions[] = {
      .help = "REQUIRED without --include: the topic to read."},
 };
 
-std::expected<ClientConfig, Uncaught> consumer_perf_properties(const Parsed& parsed) {
+std::expected<ClientConfig, JavaException> consumer_perf_properties(const Parsed& parsed) {
   ClientConfig config(ClientKind::kConsumer);
   if (const std::string file = parsed.get("consumer.config"); !file.empty()) {
     if (auto ok = config.load(file); !ok) return std::unexpected(ok.error());

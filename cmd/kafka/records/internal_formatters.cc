@@ -9,12 +9,12 @@
 namespace kz::cmd {
 namespace {
 
-using Written = std::expected<void, Uncaught>;
+using Written = std::expected<void, JavaException>;
 
 std::string option(const std::optional<std::string>& value) { return value ? "Some(" + *value + ")" : "None"; }
 
-std::unexpected<Uncaught> cannot_read(const std::string& message) {
-  return std::unexpected(Uncaught{"java.lang.IllegalStateException", message, {}, {}});
+std::unexpected<JavaException> cannot_read(const std::string& message) {
+  return std::unexpected(JavaException{"java.lang.IllegalStateException", message, {}, {}});
 }
 int16_t version_of(Bytes bytes) {
   if (bytes.size() < 2) return -1;

@@ -8,12 +8,12 @@
 namespace kz::cmd {
 namespace {
 
-Uncaught kafka_exception(std::string message) {
+JavaException kafka_exception(std::string message) {
   return {"org.apache.kafka.common.KafkaException", std::move(message), {}, {}};
 }
 
 // The text from `from` up to the mark; nullopt when there is none. Fails unless errors are to be ignored.
-std::expected<std::optional<std::string_view>, Uncaught> cut(const LineReaderOptions& o, std::string_view line,
+std::expected<std::optional<std::string_view>, JavaException> cut(const LineReaderOptions& o, std::string_view line,
                                                              size_t from, const std::string& mark, const char* name,
                                                              int64_t number) {
   const size_t at = line.find(mark, from);
@@ -25,7 +25,7 @@ std::expected<std::optional<std::string_view>, Uncaught> cut(const LineReaderOpt
 
 }  // namespace
 
-std::expected<LineReaderOptions, Uncaught> line_reader_options(const std::map<std::string, std::string>& properties,
+std::expected<LineReaderOptions, JavaException> line_reader_options(const std::map<std::string, std::string>& properties,
                                                                std::vector<std::string>& unknown) {
   LineReaderOptions o;
   for (const auto& [key, value] : properties) {
@@ -72,7 +72,7 @@ std::expected<LineReaderOptions, Uncaught> line_reader_options(const std::map<st
   }
   auto between = JavaRegex::compile(o.headers_separator);
   if (!between) {
-    return std::unexpected(Uncaught{"java.util.regex.PatternSyntaxException",
+    return std::unexpected(JavaException{"java.util.regex.PatternSyntaxException",
                                     between.error() + ": " + o.headers_separator,
                                     {},
                                     "headers.separator is a regular expression: put a backslash before . | * + ( [ {"});
@@ -81,7 +81,7 @@ std::expected<LineReaderOptions, Uncaught> line_reader_options(const std::map<st
   return o;
 }
 
-std::expected<void, Uncaught> parse_line(const LineReaderOptions& o, std::string_view line, int64_t number,
+std::expected<void, JavaException> parse_line(const LineReaderOptions& o, std::string_view line, int64_t number,
                                          ParsedLine& out) {
   out.key.reset();
   out.headers.clear();

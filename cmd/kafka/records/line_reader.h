@@ -26,7 +26,7 @@ struct LineReaderOptions {
   std::optional<std::string> null_marker;
 };
 // From the reader's properties; refuses separators that cannot be told apart. unknown: keys that nobody reads.
-std::expected<LineReaderOptions, Uncaught> line_reader_options(const std::map<std::string, std::string>& properties,
+std::expected<LineReaderOptions, JavaException> line_reader_options(const std::map<std::string, std::string>& properties,
                                                                std::vector<std::string>& unknown);
 
 // The parts of one line; views into it.
@@ -35,7 +35,7 @@ struct ParsedLine {
   std::optional<std::string_view> value;
   std::vector<std::pair<std::string_view, std::optional<std::string_view>>> headers;
 };
-std::expected<void, Uncaught> parse_line(const LineReaderOptions& options, std::string_view line, int64_t number,
+std::expected<void, JavaException> parse_line(const LineReaderOptions& options, std::string_view line, int64_t number,
                                          ParsedLine& out);
 
 // Cuts a stream of bytes into lines at \n, \r and \r\n.

@@ -31,7 +31,7 @@ class Deserializer {
     kBoolean
   };
 
-  static std::expected<Deserializer, Uncaught> parse(std::string_view class_name) {
+  static std::expected<Deserializer, JavaException> parse(std::string_view class_name) {
     static constexpr std::pair<std::string_view, Kind> kKinds[] = {
         {"StringDeserializer", Kind::kString},
         {"LongDeserializer", Kind::kLong},
@@ -51,14 +51,14 @@ class Deserializer {
         if (class_name.substr(kSerializationPackage.size()) == name) return Deserializer(kind);
       }
     }
-    return std::unexpected(Uncaught{"java.lang.ClassNotFoundException",
+    return std::unexpected(JavaException{"java.lang.ClassNotFoundException",
                                     std::string(class_name),
                                     {},
                                     "the deserializers are those of org.apache.kafka.common.serialization"});
   }
   Deserializer() = default;
 
-  std::expected<void, Uncaught> append(Bytes bytes, std::string& out) {
+  std::expected<void, JavaException> append(Bytes bytes, std::string& out) {
     Reader r(bytes);
     switch (kind_) {
       case Kind::kRaw:
@@ -101,7 +101,7 @@ class Deserializer {
       case Kind::kBoolean:
         if (bytes.size() != 1) return wrong_size("BooleanDeserializer", 1);
         if (bytes[0] > std::byte{1}) {
-          return std::unexpected(Uncaught{
+          return std::unexpected(JavaException{
               "org.apache.kafka.common.errors.SerializationException",
               "Unexpected byte received by BooleanDeserializer: " + std::to_string(std::to_integer<int8_t>(bytes[0])),
               {},
@@ -113,13 +113,13 @@ class Deserializer {
         break;
     }
     return std::unexpected(
-        Uncaught{"java.lang.IllegalArgumentException", "Data should be null for a VoidDeserializer.", {}, {}});
+        JavaException{"java.lang.IllegalArgumentException", "Data should be null for a VoidDeserializer.", {}, {}});
   }
 
  private:
   explicit Deserializer(Kind kind) : kind_(kind) {}
-  static std::unexpected<Uncaught> wrong_size(const char* name, int size) {
-    return std::unexpected(Uncaught{"org.apache.kafka.common.errors.SerializationException",
+  static std::unexpected<JavaException> wrong_size(const char* name, int size) {
+    return std::unexpected(JavaException{"org.apache.kafka.common.errors.SerializationException",
                                     "Size of data received by " + std::string(name) + " is not " + std::to_string(size),
                                     {},
                                     {}});
@@ -142,7 +142,7 @@ class Deserializer {
 
 class DefaultFormatter final : public MessageFormatter {
  public:
-  std::expected<void, Uncaught> configure(const std::map<std::string, std::string>& properties,
+  std::expected<void, JavaException> configure(const std::map<std::string, std::string>& properties,
                                           std::vector<std::string>& unknown) {
     const std::pair<std::string_view, bool*> flags[] = {
         {"print.epoch", &epoch_},     {"print.delivery", &delivery_}, {"print.timestamp", &timestamp_},
@@ -176,7 +176,7 @@ class DefaultFormatter final : public MessageFormatter {
     return {};
   }
 
-  std::expected<void, Uncaught> write(const std::string&, int32_t partition, const client::ConsumedRecord& r,
+  std::expected<void, JavaException> write(const std::string&, int32_t partition, const client::ConsumedRecord& r,
                                       std::string& out) override {
     using Time = client::ConsumedRecord::Time;
     const auto end = [&](bool more) { out += more ? separator_ : line_end_; };
@@ -222,7 +222,7 @@ class DefaultFormatter final : public MessageFormatter {
   }
 
  private:
-  std::expected<void, Uncaught> write_headers(const client::ConsumedRecord& r, std::string& out) {
+  std::expected<void, JavaException> write_headers(const client::ConsumedRecord& r, std::string& out) {
     if (r.view == nullptr || r.view->header_count == 0) {
       out += "NO_HEADERS";
       return {};
@@ -246,7 +246,7 @@ class DefaultFormatter final : public MessageFormatter {
 
 class NoOpFormatter final : public MessageFormatter {
  public:
-  std::expected<void, Uncaught> write(const std::string&, int32_t, const client::ConsumedRecord&,
+  std::expected<void, JavaException> write(const std::string&, int32_t, const client::ConsumedRecord&,
                                       std::string&) override {
     return {};
   }
@@ -254,7 +254,7 @@ class NoOpFormatter final : public MessageFormatter {
 
 }  // namespace
 
-std::expected<std::unique_ptr<MessageFormatter>, Uncaught> make_formatter(
+std::expected<std::unique_ptr<MessageFormatter>, JavaException> make_formatter(
     const std::string& class_name, const std::map<std::string, std::string>& properties,
     std::vector<std::string>& unknown) {
   std::string_view name = class_name;
@@ -265,7 +265,7 @@ std::expected<std::unique_ptr<MessageFormatter>, Uncaught> make_formatter(
   if (auto internal = make_internal_formatter(class_name)) return internal;
   // The logging one prints the same; its log lines are INFO, which tools do not show.
   if (name == class_name || (name != "DefaultMessageFormatter" && name != "LoggingMessageFormatter")) {
-    return std::unexpected(Uncaught{"java.lang.ClassNotFoundException",
+    return std::unexpected(JavaException{"java.lang.ClassNotFoundException",
                                     class_name,
                                     {},
                                     "kz has kafka.tools.DefaultMessageFormatter, LoggingMessageFormatter and "

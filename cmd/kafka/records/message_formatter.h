@@ -17,12 +17,12 @@ class MessageFormatter {
  public:
   virtual ~MessageFormatter() = default;
   // Appends the record's text. The error is Java's exception; out may hold a part of the line then.
-  virtual std::expected<void, Uncaught> write(const std::string& topic, int32_t partition,
+  virtual std::expected<void, JavaException> write(const std::string& topic, int32_t partition,
                                               const client::ConsumedRecord& record, std::string& out) = 0;
 };
 
 // By Java's class name. unknown: properties that the formatter does not read.
-std::expected<std::unique_ptr<MessageFormatter>, Uncaught> make_formatter(
+std::expected<std::unique_ptr<MessageFormatter>, JavaException> make_formatter(
     const std::string& class_name, const std::map<std::string, std::string>& properties,
     std::vector<std::string>& unknown);
 

@@ -79,7 +79,7 @@ log::Logger thread_log(int64_t thread) {
 }
 
 // log4j has what was thrown behind the line.
-void tell_thread_failure(int64_t thread, const Uncaught& why) {
+void tell_thread_failure(int64_t thread, const JavaException& why) {
   thread_log(thread).error("Mirror maker thread failure due to ");
   report_trace(why);
 }
@@ -263,7 +263,7 @@ void warn_of_deprecation() {
   mirror_log().warn("This tool is deprecated and may be removed in a future major release.");
 }
 
-int original_start_error(Uncaught e) {
+int original_start_error(JavaException e) {
   const std::string hint_text = std::exchange(e.hint, {});
   mirror_log().error("Exception when starting mirror maker.");
   report_trace(e);
@@ -276,7 +276,7 @@ int original_start_error(Uncaught e) {
        hint_text});
 }
 
-int mirror_start_error(const Invocation& invocation, const Uncaught& e) {
+int mirror_start_error(const Invocation& invocation, const JavaException& e) {
   return invocation.by_own_name() ? tell_plainly(invocation, e) : original_start_error(e);
 }
 
@@ -286,7 +286,7 @@ int mirror_usage_error(const UsageError& e) {
   return original_start_error(thrown_by_value(e));
 }
 
-int subscription_refused(const Invocation& invocation, const std::string& include, const Uncaught& why) {
+int subscription_refused(const Invocation& invocation, const std::string& include, const JavaException& why) {
   if (invocation.by_own_name()) {
     tell_plainly(invocation, why);
   } else {
@@ -298,7 +298,7 @@ int subscription_refused(const Invocation& invocation, const std::string& includ
 }
 
 // The producer's configuration. No record is lost and none overtakes another, unless the file wants it so.
-std::expected<ClientConfig, Uncaught> mirror_writing(const std::string& file, MirrorPlan& plan) {
+std::expected<ClientConfig, JavaException> mirror_writing(const std::string& file, MirrorPlan& plan) {
   ClientConfig config(ClientKind::kProducer);
   if (auto ok = config.load(file); !ok) return std::unexpected(ok.error());
   plan.sync = config.take("producer.type") == "sync";

@@ -26,11 +26,11 @@ Payloads Payloads::of_numbers() {
   return p;
 }
 
-std::expected<Payloads, Uncaught> Payloads::of_file(const std::string& path, const std::string& delimiter,
+std::expected<Payloads, JavaException> Payloads::of_file(const std::string& path, const std::string& delimiter,
                                                     int64_t seed) {
   const auto refuse = [](std::string message, std::string hint_text) {
     return std::unexpected(
-        Uncaught{"java.lang.IllegalArgumentException", std::move(message), {}, std::move(hint_text)});
+        JavaException{"java.lang.IllegalArgumentException", std::move(message), {}, std::move(hint_text)});
   };
   auto text = storage::posix_fs().read_file(path);
   if (!text || text->empty()) {

@@ -18,7 +18,7 @@ class Payloads {
   static Payloads of_size(size_t bytes, int64_t seed = 0);
   static Payloads of_numbers();  // "0", "1", ...
   // Java's exception for a file that cannot be used.
-  static std::expected<Payloads, Uncaught> of_file(const std::string& path, const std::string& delimiter,
+  static std::expected<Payloads, JavaException> of_file(const std::string& path, const std::string& delimiter,
                                                    int64_t seed = 0);
   size_t count() const { return lines_.size(); }  // of a file
   // Until the next call. The first ones are byte for byte the original's; making new ones for each record would cost

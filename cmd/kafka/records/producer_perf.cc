@@ -143,7 +143,7 @@ Metrics load_metrics(const LoadPart& total, const std::string& client_id, const 
   return out;
 }
 
-std::expected<ClientConfig, Uncaught> perf_properties(const Parsed& parsed) {
+std::expected<ClientConfig, JavaException> perf_properties(const Parsed& parsed) {
   ClientConfig config(ClientKind::kProducer);
   if (const std::string file = parsed.get("producer.config"); !file.empty()) {
     if (auto ok = config.load(file); !ok) return std::unexpected(ok.error());
@@ -151,7 +151,7 @@ std::expected<ClientConfig, Uncaught> perf_properties(const Parsed& parsed) {
   for (const std::string& item : parsed.all("producer-props")) {
     const size_t eq = item.find('=');
     if (eq == std::string::npos || eq + 1 == item.size() || item.find('=', eq + 1) != std::string::npos) {
-      return std::unexpected(Uncaught{
+      return std::unexpected(JavaException{
           "java.lang.IllegalArgumentException", "Invalid property: " + item, {}, "properties are given as name=value"});
     }
     config.set(item.substr(0, eq), item.substr(eq + 1));
@@ -162,13 +162,13 @@ std::expected<ClientConfig, Uncaught> perf_properties(const Parsed& parsed) {
   return config;
 }
 
-std::expected<Payloads, Uncaught> make_payloads(const Parsed& parsed, Output& out) {
+std::expected<Payloads, JavaException> make_payloads(const Parsed& parsed, Output& out) {
   const int64_t seed = parsed.number("random-seed");
   if (parsed.has("payload-monotonic")) return Payloads::of_numbers();
   if (!parsed.has("payload-file")) {
     const int64_t bytes = parsed.number("record-size");
     if (bytes >= 0) return Payloads::of_size(static_cast<size_t>(bytes), seed);
-    return std::unexpected(Uncaught{
+    return std::unexpected(JavaException{
         "java.lang.NegativeArraySizeException", std::to_string(bytes), {}, "--record-size is a number of bytes"});
   }
   const std::string path = parsed.get("payload-file");

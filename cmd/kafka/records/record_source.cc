@@ -11,7 +11,7 @@ RecordSource::RecordSource(net::ConnectorOptions connector, client::KafkaClientC
     : session_(std::move(connector), std::move(client), [this](PeerProblem problem) {
         std::lock_guard lock(mutex_);
         wrong_peer_ = std::move(problem.hint);
-        if (problem.refusal) failure_ = {problem.refusal->exception, problem.refusal->message};
+        if (problem.rejection) failure_ = {problem.rejection->exception, problem.rejection->message};
         arrived_.notify_one();
       }) {
   runtime().on_reactor([&] {

@@ -83,10 +83,10 @@ std::string partition_list(const std::vector<TopicPartition>& partitions) {
   return out + "]";
 }
 
-class Witness {
+class EventPrinter {
  public:
   // poll_max: max.poll.records. The original tells of each poll().
-  Witness(RecordSource& source, Output& out, const Parsed& parsed, int64_t poll_max)
+  EventPrinter(RecordSource& source, Output& out, const Parsed& parsed, int64_t poll_max)
       : source_(source),
         out_(out),
         poll_max_(poll_max),
@@ -236,7 +236,7 @@ int run_verifiable_consumer(const Invocation& invocation, const Parsed& parsed) 
   RecordSource source(
       connector_options(config), std::move(setup->kafka), setup->consumer,
       [&](client::Consumer& c, client::KafkaClient&) { c.subscribe({parsed.get("topic")}); }, true);
-  Witness witness(source, out, parsed, config.number("max.poll.records"));
+  EventPrinter witness(source, out, parsed, config.number("max.poll.records"));
   int status = witness.run();
   source.stop([&](const RecordSource::GroupChange& change) { witness.tell(change); });
   witness.end();

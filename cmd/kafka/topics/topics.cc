@@ -109,7 +109,7 @@ class ApiTopics {
         return std::unexpected(valid.error());
       }
     }
-    if (const auto status = tool_.held_back(growth_of(*topics, *o_.partitions))) return *status;
+    if (const auto status = tool_.confirm(growth_of(*topics, *o_.partitions))) return *status;
     const auto result = session_.call(&Admin::create_partitions, std::move(wanted));
     if (!result) return std::unexpected(result.error());
     return 0;
@@ -119,7 +119,7 @@ class ApiTopics {
     auto topics = existing_names();
     if (!topics) return std::unexpected(topics.error());
     if (topics->empty()) return 0;
-    if (const auto status = tool_.held_back(deletion_of(*topics))) return *status;
+    if (const auto status = tool_.confirm(deletion_of(*topics))) return *status;
     const auto result = session_.call(&Admin::delete_topics, *topics);
     if (!result) return std::unexpected(result.error());
     return 0;
@@ -262,7 +262,7 @@ int run_zk(const Invocation& invocation, const Parsed& parsed, const std::string
                                           "--zookeeper takes host:port[,host:port...][/chroot]"});
   }
   const auto options = read_topic_options(parsed, out);
-  Dialogue user{invocation, parsed, out, format_of(parsed.get("output"))};
+  CommandContext user{invocation, parsed, out, format_of(parsed.get("output"))};
   const auto done = options ? run_topics_zk(connect, action, *options, user) : std::unexpected(options.error());
   if (done) return finish_output(out, *done);
   return end_with_error(invocation, out, user.format, done.error(), print_error);

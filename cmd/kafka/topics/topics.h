@@ -65,7 +65,7 @@ void describe(Rows& rows, const TopicView& topic, const TopicOptions& options, c
 // For --list with --output: name, partitions, replication factor, id.
 Rows topic_rows(Format format);
 
-// Actions for Dialogue::held_back.
+// Actions for CommandContext::confirm.
 std::string deletion_of(const std::vector<std::string>& topics);
 std::string growth_of(const std::vector<std::string>& topics, int32_t partitions);
 
@@ -84,6 +84,6 @@ std::expected<std::vector<std::string>, ToolError> select_topics(const std::vect
 
 // The --zookeeper generation (topics_zk.cc). action: "list", "create"...
 std::expected<int, ToolError> run_topics_zk(const std::string& connect, const std::string& action,
-                                            const TopicOptions& options, Dialogue& user);
+                                            const TopicOptions& options, CommandContext& user);
 
 }  // namespace kz::cmd

@@ -46,7 +46,7 @@ std::unexpected<ToolError> api_error(const broker::ApiError& e) {
 
 class ZkTopics {
  public:
-  ZkTopics(Znodes& zk, const TopicOptions& options, Dialogue& user)
+  ZkTopics(Znodes& zk, const TopicOptions& options, CommandContext& user)
       : zk_(zk), o_(options), user_(user), out_(user.out) {}
 
   Step list() {
@@ -122,7 +122,7 @@ class ZkTopics {
     for (const auto& t : *topics) {  // the original deletes those before it first
       if (kafka::is_internal_topic(t) && (dry_run() || user_.invocation.by_own_name())) return refused(t);
     }
-    if (const auto status = user_.held_back(deletion_of(*topics))) return *status;
+    if (const auto status = user_.confirm(deletion_of(*topics))) return *status;
     for (const auto& t : *topics) {
       if (kafka::is_internal_topic(t)) return refused(t);
       const KeeperCode code = zk_.create(zkpath::delete_topic(t), "");
@@ -142,7 +142,7 @@ class ZkTopics {
     auto topics = existing();
     if (!topics) return std::unexpected(topics.error());
     if (o_.partitions && !topics->empty() && !dry_run()) {
-      if (const auto status = user_.held_back(growth_of(*topics, *o_.partitions))) return *status;
+      if (const auto status = user_.confirm(growth_of(*topics, *o_.partitions))) return *status;
     }
     for (const auto& t : *topics) {
       if (!o_.configs.empty() || !o_.delete_configs.empty()) {
@@ -240,7 +240,7 @@ class ZkTopics {
     for (const auto& k : o_.delete_configs) map.erase(k);
     if (auto valid = broker::validate_topic_config(map, stored); !valid)
       return std::unexpected(config_error(valid.error()));
-    if (dry_run() && user_.held_back("change the configuration of topic " + t)) return {};
+    if (dry_run() && user_.confirm("change the configuration of topic " + t)) return {};
     if (auto done = zk_.change_config("topics", t, map); !done) return done;
     out_.line("Updated config for topic " + t + ".");
     return {};
@@ -289,7 +289,7 @@ class ZkTopics {
       for (const auto& b : *brokers) available.push_back(b.id);
       if (auto e = broker::check_added_assignment(added, first.size(), available); !e.ok()) return api_error(e);
     }
-    if (dry_run() && user_.held_back(growth_of({t}, *o_.partitions))) return {};
+    if (dry_run() && user_.confirm(growth_of({t}, *o_.partitions))) return {};
     for (auto& [index, ids] : added) node->partitions[index].replicas = ids;
     const std::string path = zkpath::topic(t);
     if (auto c = zk_.set_or_create(path, broker::encode_topic(*node)); c != KeeperCode::kOk) return keeper(c, path);
@@ -299,14 +299,14 @@ class ZkTopics {
 
   Znodes& zk_;
   const TopicOptions& o_;
-  Dialogue& user_;
+  CommandContext& user_;
   Output& out_;
 };
 
 }  // namespace
 
 std::expected<int, ToolError> run_topics_zk(const std::string& connect, const std::string& action,
-                                            const TopicOptions& options, Dialogue& user) {
+                                            const TopicOptions& options, CommandContext& user) {
   auto znodes = Znodes::open(connect);
   if (!znodes) return std::unexpected(znodes.error());
   ZkTopics topics(**znodes, options, user);

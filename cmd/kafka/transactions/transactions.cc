@@ -286,7 +286,7 @@ std::expected<int, ToolError> abort_transaction(Tool& tool) {
   const auto t = transaction_to_abort(tool, tp);
   if (!t) return std::unexpected(t.error());
   if (const auto status =
-          tool.held_back("abort the transaction of producer " + std::to_string(t->producer_id) + " on " + tp.text())) {
+          tool.confirm("abort the transaction of producer " + std::to_string(t->producer_id) + " on " + tp.text())) {
     return *status;
   }
   using Request = kafka::WriteTxnMarkersRequest;
@@ -321,7 +321,7 @@ std::expected<int, ToolError> abort_transaction(Tool& tool) {
 
 std::expected<int, ToolError> force_terminate_transaction(Tool& tool) {
   const std::string id = tool.options.get("transactionalId");
-  if (const auto status = tool.held_back("abort the transaction of " + id + " and shut its producer out")) {
+  if (const auto status = tool.confirm("abort the transaction of " + id + " and shut its producer out")) {
     return *status;
   }
   if (const auto fenced = fence_producer(tool.session, id); !fenced) {

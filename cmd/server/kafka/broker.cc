@@ -82,7 +82,7 @@ class BrokerServer::Impl {
   std::expected<PeerAccess, std::string> peer_access(const broker::PeerLogin& login);
   void serve();
   void end_service(bool clean);
-  void let_go();
+  void release_resources();
 
   unsigned cores() const { return options_.cores ? *options_.cores : std::thread::hardware_concurrency(); }
 
@@ -107,7 +107,7 @@ class BrokerServer::Impl {
   BrokerMemory memory_;
   bool logs_read_ = false, serving_ = false, service_ended_ = false, gone_ = false;
 
-  std::unique_ptr<BrokerPages> pages_;  // null: nobody has asked for them
+  std::unique_ptr<MetricsServer> pages_;  // null: nobody has asked for them
 
   // In order of construction; destroyed the other way round, those of the control reactor on it.
   net::Reactor control_;
@@ -122,9 +122,9 @@ class BrokerServer::Impl {
   std::unique_ptr<broker::ClusterMember> member_;
   std::optional<HostLookups> host_lookups_;
   std::unique_ptr<broker::KafkaApis> apis_;
-  std::unique_ptr<net::KafkaLink> link_;
+  std::unique_ptr<net::SocketServer> link_;
   std::optional<BrokerListeners> listeners_;
-  std::optional<ConfigFollower> follower_;                  // control reactor
+  std::optional<DynamicConfigListener> follower_;                  // control reactor
   std::vector<std::unique_ptr<ProviderToken>> own_tokens_;  // control reactor
 };
 
@@ -144,7 +144,7 @@ Started BrokerServer::Impl::configure() {
   authorizer_ = std::move(*authorizer);
   const broker::KafkaConfig& config = loaded_->config;
   if (config.kz_metrics_port) {
-    auto pages = BrokerPages::open(fs_, config.kz_metrics_host, static_cast<uint16_t>(*config.kz_metrics_port));
+    auto pages = MetricsServer::open(fs_, config.kz_metrics_host, static_cast<uint16_t>(*config.kz_metrics_port));
     if (!pages) return std::unexpected(std::move(pages.error()));
     pages_ = std::move(*pages);
   }
@@ -297,10 +297,10 @@ Started BrokerServer::Impl::bind() {
   }
   host_lookups_.emplace(control_);
   apis_ = std::make_unique<broker::KafkaApis>(services());
-  link_ = std::make_unique<net::KafkaLink>(std::move(pointers), *apis_, id_);
+  link_ = std::make_unique<net::SocketServer>(std::move(pointers), *apis_, id_);
   listeners_.emplace(*link_, *broker_, memory_, options_.properties.values);
   control_.run_sync([this] {
-    follower_.emplace(ConfigFollower::Parts{control_, *broker_, *member_, *peers_, *storage_, *link_, *listeners_,
+    follower_.emplace(DynamicConfigListener::Parts{control_, *broker_, *member_, *peers_, *storage_, *link_, *listeners_,
                                             *host_lookups_, cores(), network_.size()});
     follower_->follow();
   });
@@ -405,7 +405,7 @@ void BrokerServer::Impl::end_service(bool clean) {
   if (storage_) storage_->stop(clean);
 }
 
-void BrokerServer::Impl::let_go() {
+void BrokerServer::Impl::release_resources() {
   if (std::exchange(gone_, true)) return;
   // The network reactors stop before what their connections refer to goes; the control reactor's objects go on it.
   link_.reset();
@@ -449,7 +449,7 @@ Task<> BrokerServer::Impl::stop_all(bool clean, std::move_only_function<void()> 
     auto closing = zookeeper_->close(*home_, clean);
     co_await closing;
   }
-  let_go();
+  release_resources();
   log_.info("shut down completed");
   done();
 }
@@ -490,7 +490,7 @@ BrokerDryRunResult BrokerServer::dry_run(storage::FileSystem& fs, BrokerOptions 
 BrokerServer::Impl::~Impl() {
   task_.reset();  // one that waits holds what belongs to the parts
   end_service(false);
-  let_go();
+  release_resources();
 }
 
 BrokerServer::BrokerServer(storage::FileSystem& fs, BrokerOptions options)

@@ -37,7 +37,7 @@ struct BrokerOptions {
   std::function<void(const broker::ZkClientPort::SavedSession&)> on_session;
   std::optional<size_t> zookeeper_frame_max;     // jute.maxbuffer of the broker as a client
   std::optional<zk::SaslLogin> zookeeper_login;  // of the broker at its ZooKeeper
-  net::TlsUse zookeeper_tls;                     // towards it
+  net::TlsConfig zookeeper_tls;                     // towards it
   zk::JaasFile jaas;                             // users and logins of listeners that have no sasl.jaas.config
   // For those who want the same run again: of everything that is drawn, and how many cores to count with.
   std::optional<uint64_t> seed;

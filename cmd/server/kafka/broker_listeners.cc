@@ -89,7 +89,7 @@ std::string bind_failure(const broker::Endpoint& endpoint, const Error& error) {
 
 struct LoadedListener {
   broker::ListenerSecurity clients;
-  net::TlsUse tls;
+  net::TlsConfig tls;
   std::shared_ptr<const sasl::KeySet> issuer_keys;  // null: they are in no file
   std::string store_times;
 };
@@ -148,7 +148,7 @@ std::string unusable_store(const broker::BrokerConfigs& now, const broker::Broke
   return cuts_off(endpoint, tried.error(), "Add the new authority to the trust stores first, then change the keys");
 }
 
-std::expected<net::TlsUse, std::string> BrokerListeners::secure(const broker::Endpoint& endpoint) {
+std::expected<net::TlsConfig, std::string> BrokerListeners::secure(const broker::Endpoint& endpoint) {
   broker::Security& security = broker_.security();
   KZ_TRY(LoadedListener loaded, load_listener(broker_.configs(), security.jaas, endpoint));
   if (loaded.issuer_keys) security.credentials().set_issuer_keys(loaded.clients.issuer->keys_url, loaded.issuer_keys);

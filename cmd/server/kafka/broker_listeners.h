@@ -38,7 +38,7 @@ std::expected<void, std::string> try_listener(const broker::BrokerConfigs& confi
 class BrokerListeners {
  public:
   // The link and the broker outlive the object. file: server.properties, for keys whose defaults are not Kafka's here.
-  BrokerListeners(net::KafkaLink& link, broker::Broker& broker, const BrokerMemory& memory,
+  BrokerListeners(net::SocketServer& link, broker::Broker& broker, const BrokerMemory& memory,
                   const broker::ConfigMap& file)
       : link_(link), broker_(broker), memory_(memory), file_(file) {}
 
@@ -58,10 +58,10 @@ class BrokerListeners {
  private:
   std::expected<void, std::string> bind(const broker::Endpoint& endpoint, const broker::KafkaConfig& config);
   // Sets up who its clients are, and gives the keys and certificates that it shows.
-  std::expected<net::TlsUse, std::string> secure(const broker::Endpoint& endpoint);
+  std::expected<net::TlsConfig, std::string> secure(const broker::Endpoint& endpoint);
   void secure_again(const broker::Endpoint& endpoint);
 
-  net::KafkaLink& link_;
+  net::SocketServer& link_;
   broker::Broker& broker_;
   const BrokerMemory memory_;
   const broker::ConfigMap& file_;

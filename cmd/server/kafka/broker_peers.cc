@@ -179,7 +179,7 @@ void BrokerPeers::start(broker::ClusterMember& member) {
   });
 }
 
-void BrokerPeers::set_tls(const std::optional<net::TlsUse>& tls, const std::optional<net::TlsUse>& control) {
+void BrokerPeers::set_tls(const std::optional<net::TlsConfig>& tls, const std::optional<net::TlsConfig>& control) {
   if (control) control_connector_->set_tls(*control);
   reactor_.post([this, tls, control] {
     if (connector_ && tls) connector_->set_tls(*tls);

@@ -28,7 +28,7 @@ namespace kz::server {
 
 // How this broker is let in by the others.
 struct PeerAccess {
-  net::TlsUse tls;
+  net::TlsConfig tls;
   client::Login login;  // null: without
   // Reads keys and certificates. token: with OAUTHBEARER. The error is one line for the user.
   static std::expected<PeerAccess, std::string> make(const broker::PeerLogin& login, TokenSource token = {});
@@ -48,7 +48,7 @@ class BrokerPeers {
   void start(broker::ClusterMember& member);
   // What this broker shows to others, from the next connection on; null: as before. control: on the listener for what a
   // controller and brokers tell each other. Control reactor.
-  void set_tls(const std::optional<net::TlsUse>& tls, const std::optional<net::TlsUse>& control);
+  void set_tls(const std::optional<net::TlsConfig>& tls, const std::optional<net::TlsConfig>& control);
   // What changes while a broker runs: num.replica.fetchers. From start() to stop().
   void follow(const broker::KafkaConfig& config);
   // From start() to stop().

@@ -5,7 +5,7 @@
 namespace kz::server {
 namespace {
 
-net::ConnectorOptions connector_options(const net::TlsUse& tls) {
+net::ConnectorOptions connector_options(const net::TlsConfig& tls) {
   net::ConnectorOptions out;
   out.tls = tls;
   return out;

@@ -11,12 +11,12 @@ namespace {
 constexpr Duration kCertificatesLook = ms(30000);  // whether their files were renewed
 }
 
-ConfigFollower::ConfigFollower(const Parts& parts)
+DynamicConfigListener::DynamicConfigListener(const Parts& parts)
     : parts_(parts),
       limited_hosts_(parts.lookups, [this] { follow_limits(); }),
       log_("kafka.server.KafkaServer", fmt::format("KafkaServer id={}", parts.broker.id())) {}
 
-void ConfigFollower::follow() {
+void DynamicConfigListener::follow() {
   const std::shared_ptr<const broker::KafkaConfig> config = parts_.broker.configs().current();
   const size_t threads = broker::network_threads(config->num_network_threads, parts_.cores);
   const bool changed = std::exchange(network_threads_, config->num_network_threads) != config->num_network_threads;
@@ -36,17 +36,17 @@ void ConfigFollower::follow() {
   parts_.member.set_endpoints(parts_.listeners.advertised(*config));
 }
 
-void ConfigFollower::follow_limits() {
+void DynamicConfigListener::follow_limits() {
   parts_.link.set_limits(connection_limits(parts_.broker.configs(), parts_.broker.quotas(), limited_hosts_));
 }
 
-void ConfigFollower::begin_service() {
+void DynamicConfigListener::begin_service() {
   watch_certificates();
   serving_ = true;
   follow();  // it may have changed since the listeners were bound
 }
 
-void ConfigFollower::watch_certificates() {
+void DynamicConfigListener::watch_certificates() {
   certificates_timer_ = parts_.control.after(kCertificatesLook, [this] {
     if (parts_.listeners.look_at_certificates()) renew_peer_tls();
     watch_certificates();
@@ -54,8 +54,8 @@ void ConfigFollower::watch_certificates() {
 }
 
 // What is wrong with the stores was told for the listener that has the same.
-void ConfigFollower::renew_peer_tls() {
-  const auto tls_of = [this](const std::string& listener) -> std::optional<net::TlsUse> {
+void DynamicConfigListener::renew_peer_tls() {
+  const auto tls_of = [this](const std::string& listener) -> std::optional<net::TlsConfig> {
     const auto login = broker::peer_login(parts_.broker.configs(), parts_.broker.security().jaas, listener);
     if (!login || !login->tls || !net::try_handshake(*login->tls, *login->tls)) return std::nullopt;
     const auto access = PeerAccess::make(*login);
@@ -65,7 +65,7 @@ void ConfigFollower::renew_peer_tls() {
   parts_.peers.set_tls(tls_of(config->inter_broker_listener), tls_of(config->control_listener));
 }
 
-void ConfigFollower::follow_issuers() {
+void DynamicConfigListener::follow_issuers() {
   const auto issuers = parts_.broker.security().remote_issuers();
   std::erase_if(issuers_, [&](const auto& known) { return !issuers.contains(known.first); });
   for (const auto& [url, issuer] : issuers) {
@@ -80,7 +80,7 @@ void ConfigFollower::follow_issuers() {
       continue;
     }
     issuers_.emplace(url, std::make_unique<IssuerKeys>(parts_.control, parts_.broker.security().credentials(), issuer,
-                                                       net::TlsUse{std::move(*context)}));
+                                                       net::TlsConfig{std::move(*context)}));
   }
 }
 

@@ -1,4 +1,4 @@
-// ConfigFollower: what a broker does when its configuration changes while it runs, or the quotas of addresses, or its
+// DynamicConfigListener: what a broker does when its configuration changes while it runs, or the quotas of addresses, or its
 // certificates' files, beside topics' defaults, which the logs follow by themselves.
 // Source: DynamicBrokerConfig.scala @ 3.4.0. Thread rule: the control reactor.
 #pragma once
@@ -18,7 +18,7 @@
 
 namespace kz::server {
 
-class ConfigFollower {
+class DynamicConfigListener {
  public:
   // All outlive the object.
   struct Parts {
@@ -27,16 +27,16 @@ class ConfigFollower {
     broker::ClusterMember& member;
     BrokerPeers& peers;
     BrokerStorage& storage;
-    net::KafkaLink& link;
+    net::SocketServer& link;
     BrokerListeners& listeners;
     HostLookups& lookups;
     unsigned cores;
     size_t reactors;  // of the link
   };
-  explicit ConfigFollower(const Parts& parts);
-  ~ConfigFollower() { parts_.control.cancel(certificates_timer_); }
-  ConfigFollower(const ConfigFollower&) = delete;
-  ConfigFollower& operator=(const ConfigFollower&) = delete;
+  explicit DynamicConfigListener(const Parts& parts);
+  ~DynamicConfigListener() { parts_.control.cancel(certificates_timer_); }
+  DynamicConfigListener(const DynamicConfigListener&) = delete;
+  DynamicConfigListener& operator=(const DynamicConfigListener&) = delete;
 
   void follow();
   void follow_limits();

@@ -80,7 +80,7 @@ class IdleShare {
 
 }  // namespace
 
-class BrokerPages::Impl {
+class MetricsServer::Impl {
  public:
   explicit Impl(storage::FileSystem& fs) : fs_(fs) {
     reactor_.start_thread();
@@ -214,10 +214,10 @@ class BrokerPages::Impl {
     figures.process.connections = parts_->link.connections_by_listener();
     figures.process.disk_bytes = disk_bytes(fs_);
     auto asked = broker::ends_to_ask(figures, *broker.image());
-    const auto ends = std::make_shared<broker::PeerEnds>(asked.size());
+    const auto ends = std::make_shared<broker::RemoteLogEndOffsets>(asked.size());
     for (auto& [leader, partitions] : asked) {
       parts_->peers.ask_for_ends(leader, std::move(partitions),
-                                 [ends](broker::PeerEnds::Ends found) { ends->answer(std::move(found)); });
+                                 [ends](broker::RemoteLogEndOffsets::Ends found) { ends->answer(std::move(found)); });
     }
     if (!asked.empty()) reactor_.after(kPeersAnswer, [ends] { ends->give_up(); });
     return std::make_unique<broker::BrokerPage>(std::move(figures), ends);
@@ -241,25 +241,25 @@ class BrokerPages::Impl {
   broker::RecentRequests recent_;
 };
 
-std::expected<std::unique_ptr<BrokerPages>, std::string> BrokerPages::open(storage::FileSystem& fs,
+std::expected<std::unique_ptr<MetricsServer>, std::string> MetricsServer::open(storage::FileSystem& fs,
                                                                            const std::string& host, uint16_t port) {
   auto impl = std::make_unique<Impl>(fs);
   if (auto opened = impl->open(host, port); !opened) return std::unexpected(std::move(opened.error()));
-  return std::unique_ptr<BrokerPages>(new BrokerPages(std::move(impl)));
+  return std::unique_ptr<MetricsServer>(new MetricsServer(std::move(impl)));
 }
 
-BrokerPages::BrokerPages(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-BrokerPages::~BrokerPages() = default;
-uint16_t BrokerPages::port() const { return impl_->port(); }
-void BrokerPages::set_waiting(const std::string& what) {
+MetricsServer::MetricsServer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+MetricsServer::~MetricsServer() = default;
+uint16_t MetricsServer::port() const { return impl_->port(); }
+void MetricsServer::set_waiting(const std::string& what) {
   impl_->set_state(broker::BrokerState::kStarting, "it starts, and waits for " + what);
 }
-void BrokerPages::attach(Parts parts) {
+void MetricsServer::attach(Parts parts) {
   impl_->attach(std::move(parts));
   impl_->set_state(broker::BrokerState::kRunning, "");
 }
-void BrokerPages::leave() { impl_->set_state(broker::BrokerState::kPendingShutdown, "it is shutting down"); }
-void BrokerPages::detach() {
+void MetricsServer::leave() { impl_->set_state(broker::BrokerState::kPendingShutdown, "it is shutting down"); }
+void MetricsServer::detach() {
   impl_->set_state(broker::BrokerState::kShuttingDown, "it is shutting down");
   impl_->detach();
 }

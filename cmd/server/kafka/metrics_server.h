@@ -1,4 +1,4 @@
-// BrokerPages: what monitors read of a broker over HTTP, where kz.metrics.port says:
+// MetricsServer: what monitors read of a broker over HTTP, where kz.metrics.port says:
 //   /metrics  for Prometheus
 //   /live     200, or 503 when a thread that clients or the cluster need has been stuck for long: start it anew
 //   /ready    200 when the broker is registered and all its partitions are loaded, else 503 and what is missing
@@ -21,12 +21,12 @@
 
 namespace kz::server {
 
-class BrokerPages {
+class MetricsServer {
  public:
   // port 0: any free one. The error is one line for the user. fs outlives the object.
-  static std::expected<std::unique_ptr<BrokerPages>, std::string> open(storage::FileSystem& fs, const std::string& host,
+  static std::expected<std::unique_ptr<MetricsServer>, std::string> open(storage::FileSystem& fs, const std::string& host,
                                                                        uint16_t port);
-  ~BrokerPages();
+  ~MetricsServer();
   uint16_t port() const;
 
   // The broker starts, and waits for this.
@@ -36,7 +36,7 @@ class BrokerPages {
     broker::Broker& broker;
     broker::ClusterMember& member;
     BrokerPeers& peers;
-    net::KafkaLink& link;
+    net::SocketServer& link;
     std::vector<net::Reactor*> network;  // threads of clients
     net::Reactor& control;
     std::vector<const storage::DiskPool*> pools;  // that requests wait for
@@ -50,7 +50,7 @@ class BrokerPages {
 
  private:
   class Impl;
-  explicit BrokerPages(std::unique_ptr<Impl> impl);
+  explicit MetricsServer(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;
 };
 

@@ -32,7 +32,7 @@ std::optional<zk::HostPort> plain_client_address(const zk::ZooConfig& config) {
   return zk::HostPort{config.client_port_address, *config.client_port};
 }
 
-std::expected<uint16_t, StartFailure> open_client_ports(net::ZkLink& link, const zk::ZooConfig& config,
+std::expected<uint16_t, StartFailure> open_client_ports(net::ZkServerConnections& link, const zk::ZooConfig& config,
                                                         const std::optional<zk::HostPort>& plain) {
   net::ZkListenOptions options;
   options.frame_max = static_cast<size_t>(config.jute.max_buffer);
@@ -51,7 +51,7 @@ std::expected<uint16_t, StartFailure> open_client_ports(net::ZkLink& link, const
     context = std::move(*made);
   }
   const auto listen = [&](const std::string& host, uint16_t port, const char* key,
-                          net::TlsUse tls) -> std::expected<uint16_t, StartFailure> {
+                          net::TlsConfig tls) -> std::expected<uint16_t, StartFailure> {
     options.host = host;
     options.port = port;
     options.tls = std::move(tls);
@@ -70,7 +70,7 @@ std::expected<uint16_t, StartFailure> open_client_ports(net::ZkLink& link, const
   uint16_t port = 0;
   if (plain) {
     const auto bound = listen(plain->host, plain->port, "clientPort",
-                              config.client_port_unification ? net::TlsUse{context, true} : net::TlsUse{});
+                              config.client_port_unification ? net::TlsConfig{context, true} : net::TlsConfig{});
     if (!bound) return bound;
     port = *bound;
   }

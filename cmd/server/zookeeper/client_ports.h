@@ -13,7 +13,7 @@ namespace kz::server {
 
 // Binds what is configured; plain: the address of clientPort, empty when there is none. Gives clientPort as it is
 // bound, 0 when there is none. On the link's reactor; again after stop_accepting().
-std::expected<uint16_t, StartFailure> open_client_ports(net::ZkLink& link, const zk::ZooConfig& config,
+std::expected<uint16_t, StartFailure> open_client_ports(net::ZkServerConnections& link, const zk::ZooConfig& config,
                                                         const std::optional<zk::HostPort>& plain);
 // clientPort, where zoo.cfg has one. A member of an ensemble may have none, and then takes no clients.
 std::optional<zk::HostPort> plain_client_address(const zk::ZooConfig& config);

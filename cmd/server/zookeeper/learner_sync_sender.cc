@@ -19,19 +19,19 @@ constexpr size_t kQueueMax = 8 << 20;                       // of one learner, n
 }  // namespace
 
 // Belongs to the disk thread while a job runs.
-struct LearnerSends::LogReading {
+struct LearnerSyncSender::LogReading {
   Zxid last;
   Zxid before;
   std::optional<storage::zk::TxnLogReader> reader;
 };
 
-struct LearnerSends::Piece {
+struct LearnerSyncSender::Piece {
   Status status;
   Slice bytes;
   bool last = false;
 };
 
-struct LearnerSends::Stream {
+struct LearnerSyncSender::Stream {
   net::LearnerLink& port;
   ConnId link;
   uint64_t generation;
@@ -41,24 +41,24 @@ struct LearnerSends::Stream {
   size_t queued = 0;  // when last looked at
 };
 
-LearnerSends::LearnerSends(net::Reactor& reactor, storage::FileSystem& fs, std::string log_dir,
+LearnerSyncSender::LearnerSyncSender(net::Reactor& reactor, storage::FileSystem& fs, std::string log_dir,
                            LearnerSendsEvents events)
     : reactor_(reactor), fs_(fs), log_dir_(std::move(log_dir)), events_(std::move(events)) {}
 
-LearnerSends::~LearnerSends() { *alive_ = false; }
+LearnerSyncSender::~LearnerSyncSender() { *alive_ = false; }
 
-storage::DiskPool& LearnerSends::disk() {
+storage::DiskPool& LearnerSyncSender::disk() {
   if (!disk_thread_) disk_thread_ = std::make_unique<storage::DiskPool>("kz-zk-read", 1);
   return *disk_thread_;
 }
 
-void LearnerSends::begin_snapshot(net::LearnerLink& port, ConnId link, std::unique_ptr<zk::SnapshotWriter> writer) {
+void LearnerSyncSender::begin_snapshot(net::LearnerLink& port, ConnId link, std::unique_ptr<zk::SnapshotWriter> writer) {
   auto& stream = streams_[link];
   stream = std::make_unique<Stream>(Stream{port, link, ++generation_, std::move(writer), nullptr, {}, 0});
   again(*stream, Duration{0});
 }
 
-void LearnerSends::begin_log(net::LearnerLink& port, ConnId link, Zxid after, Zxid before) {
+void LearnerSyncSender::begin_log(net::LearnerLink& port, ConnId link, Zxid after, Zxid before) {
   auto& stream = streams_[link];
   auto log = std::make_shared<LogReading>(LogReading{after, before, std::nullopt});
   stream = std::make_unique<Stream>(Stream{port, link, ++generation_, nullptr, std::move(log), {}, 0});
@@ -67,12 +67,12 @@ void LearnerSends::begin_log(net::LearnerLink& port, ConnId link, Zxid after, Zx
   again(*stream, Duration{0});
 }
 
-Chain* LearnerSends::behind(ConnId link) {
+Chain* LearnerSyncSender::behind(ConnId link) {
   const auto it = streams_.find(link);
   return it == streams_.end() ? nullptr : &it->second->behind;
 }
 
-void LearnerSends::search(const storage::zk::LogSearch& search, std::function<void(std::optional<Zxid>)> done) {
+void LearnerSyncSender::search(const storage::zk::LogSearch& search, std::function<void(std::optional<Zxid>)> done) {
   const bool taken =
       disk().run([this, search] { return storage::zk::find_in_log(fs_, log_dir_, search); }, reactor_,
                  [this, search, done = std::move(done), alive = alive_](const Result<std::optional<Zxid>>& found) {
@@ -85,11 +85,11 @@ void LearnerSends::search(const storage::zk::LogSearch& search, std::function<vo
   KZ_ASSERT(taken);
 }
 
-void LearnerSends::drop(ConnId link) { streams_.erase(link); }
+void LearnerSyncSender::drop(ConnId link) { streams_.erase(link); }
 
-void LearnerSends::clear() { streams_.clear(); }
+void LearnerSyncSender::clear() { streams_.clear(); }
 
-void LearnerSends::again(Stream& stream, Duration rest) {
+void LearnerSyncSender::again(Stream& stream, Duration rest) {
   auto next = [this, link = stream.link, generation = stream.generation, alive = alive_] {
     if (!*alive) return;
     const auto it = streams_.find(link);
@@ -103,21 +103,21 @@ void LearnerSends::again(Stream& stream, Duration rest) {
 }
 
 // Whether the learner keeps up; tells of bytes that its host took.
-bool LearnerSends::room(Stream& stream) {
+bool LearnerSyncSender::room(Stream& stream) {
   const size_t queued = stream.port.bytes_to_send(stream.link);
   if (queued < stream.queued || queued == 0) events_.on_progress(stream.link);
   stream.queued = queued;
   return queued < kQueueMax;
 }
 
-void LearnerSends::turn(ConnId link) {
+void LearnerSyncSender::turn(ConnId link) {
   Stream& stream = *streams_.at(link);
   if (!room(stream)) return again(stream, kFullRest);
   if (stream.snapshot) return snapshot_turn(stream);
   read_more(stream);
 }
 
-void LearnerSends::snapshot_turn(Stream& stream) {
+void LearnerSyncSender::snapshot_turn(Stream& stream) {
   Buffer buffer;
   bool more = true;
   const int64_t until = steady_ns() + kTurn.count();
@@ -132,7 +132,7 @@ void LearnerSends::snapshot_turn(Stream& stream) {
   again(stream, events_.serving() ? kRest : Duration{0});
 }
 
-void LearnerSends::read_more(Stream& stream) {
+void LearnerSyncSender::read_more(Stream& stream) {
   auto job = [this, log = stream.log]() -> Piece {
     Buffer out;
     bool last = false;
@@ -178,7 +178,7 @@ void LearnerSends::read_more(Stream& stream) {
   KZ_ASSERT(disk().run(std::move(job), reactor_, std::move(done)));
 }
 
-void LearnerSends::finish(Stream& stream, Chain last) {
+void LearnerSyncSender::finish(Stream& stream, Chain last) {
   last.append(std::move(stream.behind));
   net::LearnerLink& port = stream.port;
   const ConnId link = stream.link;

@@ -1,4 +1,4 @@
-// LearnerSends: what a leader streams to its learners: a snapshot of the living tree, or a part of the log on disk. It
+// LearnerSyncSender: what a leader streams to its learners: a snapshot of the living tree, or a part of the log on disk. It
 // goes in pieces, beside the clients' requests; whatever is sent to that learner meanwhile waits behind it.
 // Source: LearnerHandler.syncFollower @ 3.8.0. Owned by the server; all calls on its reactor.
 #pragma once
@@ -24,11 +24,11 @@ struct LearnerSendsEvents {
   std::function<void(ConnId)> on_unreadable;  // the log cannot be read; the stream is dropped
 };
 
-class LearnerSends {
+class LearnerSyncSender {
  public:
   // log_dir: with version-2.
-  LearnerSends(net::Reactor& reactor, storage::FileSystem& fs, std::string log_dir, LearnerSendsEvents events);
-  ~LearnerSends();
+  LearnerSyncSender(net::Reactor& reactor, storage::FileSystem& fs, std::string log_dir, LearnerSendsEvents events);
+  ~LearnerSyncSender();
 
   // The SNAP packet has been sent; the database outlives the stream (or clear() is called).
   void begin_snapshot(net::LearnerLink& port, ConnId link, std::unique_ptr<zk::SnapshotWriter> writer);

@@ -61,7 +61,7 @@ std::string Monitoring::open_admin(net::Reactor& reactor) {
     return fmt::format("Problem starting AdminServer on address {}, port {} and command URL {}: {}",
                        config_.admin_address, config_.admin_port, config_.admin_command_url, why);
   };
-  net::TlsUse tls{nullptr, !config_.admin_force_https};
+  net::TlsConfig tls{nullptr, !config_.admin_force_https};
   if (config_.admin_port_unification || config_.admin_force_https) {
     // With the keys of the quorum's ports, and no question for the browser's.
     auto settings = tls_settings(config_, "ssl.quorum.");
@@ -118,7 +118,7 @@ void Monitoring::recovered(const storage::zk::DataDir::Recovery& recovery, const
 }
 
 const zk::ServerEnvironment& Monitoring::refresh(std::string_view word, const storage::zk::DataDir& data_dir,
-                                                 const GroupCommit& commit, net::ZkLink& clients, uint16_t port) {
+                                                 const GroupCommit& commit, net::ZkServerConnections& clients, uint16_t port) {
   refresh_environment(environment_, word, fs_, data_dir);
   environment_.client_port = port;
   environment_.fsync_threshold_exceeded = commit.slow_syncs();

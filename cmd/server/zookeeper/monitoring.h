@@ -38,7 +38,7 @@ class Monitoring {
   void recovered(const storage::zk::DataDir::Recovery& recovery, const zk::Database& database);
   // The environment as of now, as far as `word` (or an admin command's word) shows it.
   const zk::ServerEnvironment& refresh(std::string_view word, const storage::zk::DataDir& data_dir,
-                                       const GroupCommit& commit, net::ZkLink& clients, uint16_t port);
+                                       const GroupCommit& commit, net::ZkServerConnections& clients, uint16_t port);
   // stmk sets the trace mask. False: the word came without it, and the connection is to be closed.
   bool take_arguments(std::string_view word, std::string_view args);
 

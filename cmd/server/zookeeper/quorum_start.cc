@@ -59,7 +59,7 @@ std::expected<void, StartFailure> QuorumZooKeeperServer::Impl::open() {
       [this](const std::string& why) { fatal(why); });
   // Proposals are on their way before the reactor waits for its own disk.
   commit_->before_write([this] { flush_all(); });
-  sends_ = std::make_unique<LearnerSends>(
+  sends_ = std::make_unique<LearnerSyncSender>(
       reactor_, fs_, data_dir_->log_dir(),
       LearnerSendsEvents{[this] { return pipeline_ != nullptr; },
                          [this](ConnId link) { peer_->on_progress(link, reactor_.now().mono); },
@@ -71,7 +71,7 @@ std::expected<void, StartFailure> QuorumZooKeeperServer::Impl::open() {
   if (!last_seen) return std::unexpected(last_seen.error());
 
   client_address_ = own_client_address();
-  client_link_ = std::make_unique<net::ZkLink>(reactor_, *this);
+  client_link_ = std::make_unique<net::ZkServerConnections>(reactor_, *this);
   if (auto opened = monitoring_.open(reactor_, monitoring_source(), false); !opened) return opened;
   if (auto bound = bind_clients(); !bound) return bound;
 

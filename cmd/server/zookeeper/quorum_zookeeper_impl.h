@@ -256,7 +256,7 @@ class QuorumZooKeeperServer::Impl final : public net::ZkLinkHandler,
   bool leading_ = false;                    // of the pipeline
   std::unique_ptr<GroupCommit> commit_;
   std::unique_ptr<Snapshots> snapshots_;
-  std::unique_ptr<net::ZkLink> client_link_;
+  std::unique_ptr<net::ZkServerConnections> client_link_;
   std::unique_ptr<net::QuorumCnx> election_port_;
   std::unique_ptr<net::LearnerLink> quorum_port_;
 
@@ -264,7 +264,7 @@ class QuorumZooKeeperServer::Impl final : public net::ZkLinkHandler,
   bool running_effects_ = false;
   std::map<LinkId, Packets> outgoing_packets_;
   bool flush_scheduled_ = false;
-  std::unique_ptr<LearnerSends> sends_;
+  std::unique_ptr<LearnerSyncSender> sends_;
   std::unique_ptr<Incoming> incoming_;
   Zxid appended_ = 0;
   Zxid durable_ = 0;

@@ -50,7 +50,7 @@ class ZooKeeperServer::Impl final : public net::ZkLinkHandler {
         [this](const std::string& why) { fatal(why); });
     snapshots_ = std::make_unique<Snapshots>(reactor_, *data_dir_, options_.config, rng_, monitoring_.metrics());
     snapshots_->recovered(*recovery, pipeline_->database());
-    link_ = std::make_unique<net::ZkLink>(reactor_, *this);
+    link_ = std::make_unique<net::ZkServerConnections>(reactor_, *this);
     step([this](Now now, zk::Effects& out) { pipeline_->start(now, out); });
     if (auto opened = monitoring_.open(reactor_, source(), true); !opened) return opened;
     auto bound = open_client_ports(*link_, options_.config, plain_client_address(options_.config));
@@ -203,7 +203,7 @@ class ZooKeeperServer::Impl final : public net::ZkLinkHandler {
   std::unique_ptr<zk::Pipeline> pipeline_;
   std::unique_ptr<GroupCommit> commit_;
   std::unique_ptr<Snapshots> snapshots_;
-  std::unique_ptr<net::ZkLink> link_;
+  std::unique_ptr<net::ZkServerConnections> link_;
   zk::Effects effects_;
   boost::unordered_flat_map<ConnId, Outgoing> outgoing_;
   TimerId tick_timer_ = 0;

@@ -9,7 +9,7 @@
 namespace kz::cmd {
 
 Result<std::string> ask_four_letter_word(const std::string& host, uint16_t port, const std::string& word,
-                                         const net::TlsUse& tls, int timeout_ms) {
+                                         const net::TlsConfig& tls, int timeout_ms) {
   net::Reactor reactor("kz-word");
   reactor.start_thread();
   std::promise<Result<std::string>> promise;

@@ -11,7 +11,7 @@ namespace kz::cmd {
 
 // Blocks for at most timeout_ms in all. host: a name or an address; each of its addresses is tried.
 Result<std::string> ask_four_letter_word(const std::string& host, uint16_t port, const std::string& word,
-                                         const net::TlsUse& tls = {}, int timeout_ms = 5000);
+                                         const net::TlsConfig& tls = {}, int timeout_ms = 5000);
 
 // Whether this response to `srvr` or `stat` comes from a server that is not part of a quorum.
 inline bool lacks_quorum(std::string_view response) { return response.contains("not currently serving requests"); }

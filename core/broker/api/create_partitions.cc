@@ -49,7 +49,7 @@ void handle(const Services& services, RequestContext& context, CreatePartitionsR
     answer({});
   } else {
     // Whoever asks with version 3 understands a refusal (KIP-599).
-    auto may = [later, strict = later->version() >= 3](int32_t n) { return later->may_change(n, strict); };
+    auto may = [later, strict = later->version() >= 3](int32_t n) { return later->check_mutation_quota(n, strict); };
     services.admin->create_partitions(std::move(wanted), request.validate_only, request.timeout_ms, std::move(may),
                                       std::move(answer));
   }

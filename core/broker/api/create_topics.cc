@@ -94,7 +94,7 @@ void handle(const Services& services, RequestContext& context, CreateTopicsReque
   services.admin->create_topics(
       wanted, validate_only, request.timeout_ms,
       [later, strict = later->version() >= kStrictQuota](int32_t partitions) {
-        return later->may_change(partitions, strict);
+        return later->check_mutation_quota(partitions, strict);
       },
       [&broker, later, response = std::move(response), wanted, places](std::vector<CreatedTopic> created) mutable {
         for (size_t i = 0; i < created.size(); ++i) {

@@ -67,7 +67,7 @@ void handle(const Services& services, RequestContext& context, DeleteTopicsReque
   }
   auto later = std::make_shared<RequestContext>(context.respond_later());
   // Whoever asks with version 5 or a later one understands a refusal (KIP-599).
-  auto may = [later, strict = later->version() >= 5](int32_t n) { return later->may_change(n, strict); };
+  auto may = [later, strict = later->version() >= 5](int32_t n) { return later->check_mutation_quota(n, strict); };
   services.admin->delete_topics(
       std::move(doomed), request.timeout_ms, std::move(may),
       [later, response = std::move(response)](const AdminManager::TopicErrors& errors) mutable {

@@ -127,7 +127,7 @@ void fill_configs(ResourceResult& result, std::vector<ConfigEntry> entries, cons
 void answer_configs(Broker& broker, RequestContext& context, const DescribeConfigsRequest& request,
                     const AdminManager::TopicConfigs& read) {
   DescribeConfigsResponse response;
-  Repeats repeats(context);
+  DuplicateEntryLimit repeats(context);
   for (const auto& resource : request.resources) {
     ResourceResult& result = response.results.emplace_back();
     result.resource_type = resource.resource_type;

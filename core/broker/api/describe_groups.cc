@@ -10,7 +10,7 @@ namespace kz::broker {
 
 void handle(const Services& services, RequestContext& context, kafka::DescribeGroupsRequest&& request) {
   kafka::DescribeGroupsResponse response;
-  Repeats repeats(context);
+  DuplicateEntryLimit repeats(context);
   for (std::string& id : request.groups) {
     GroupCoordinator::Description described = services.groups->describe(id);
     auto& out = response.groups.emplace_back();

@@ -14,7 +14,7 @@ using kafka::ErrorCode;
 
 void handle(const Services& services, RequestContext& context, kafka::DescribeProducersRequest&& request) {
   kafka::DescribeProducersResponse response;
-  Repeats repeats(context);
+  DuplicateEntryLimit repeats(context);
   for (auto& topic : request.topics) {
     auto& out = response.topics.emplace_back();
     const auto problem = topic_name_problem(topic.name);

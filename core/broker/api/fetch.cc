@@ -29,7 +29,7 @@ void handle(const Services& services, RequestContext& context, kafka::FetchReque
   FetchOperation::Options options;
   options.max_bytes = std::min(request.max_bytes, broker.config().fetch_max_bytes);
   if (request.replica_id >= 0) {
-    context.forget_time();
+    context.exempt_from_request_quota();
   } else if (broker.quotas().any(QuotaKind::kFetch)) {
     options.max_bytes = std::min(options.max_bytes, broker.quotas().fetch_bytes_max(context.quota_client()));
   }

@@ -100,7 +100,7 @@ void handle(const Services& services, RequestContext& context, kafka::ListOffset
       if (!seen.emplace(topic.name, p.partition_index).second) duplicates.emplace(topic.name, p.partition_index);
     }
   }
-  Repeats repeats(context);
+  DuplicateEntryLimit repeats(context);
   std::vector<TimestampSearch> searches;
   for (auto& topic : request.topics) {
     auto& out = response.topics.emplace_back();

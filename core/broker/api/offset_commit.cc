@@ -54,7 +54,7 @@ void handle(const Services& services, RequestContext& context, OffsetCommitReque
   OffsetCommitResponse response;
   const auto when = [&](CommittedOffset& value, const auto& partition) {
     value.commit_ms = partition.commit_timestamp == -1 ? now_ms : partition.commit_timestamp;
-    if (request.retention_time_ms >= 0) value.expire_ms = later_by(now_ms, request.retention_time_ms);
+    if (request.retention_time_ms >= 0) value.expire_ms = saturating_add(now_ms, request.retention_time_ms);
   };
   OffsetMap offsets = take_offsets(*services.broker.image(), request, response, when);
   if (offsets.empty()) {

@@ -72,7 +72,7 @@ void handle(const Services& services, RequestContext& context, OffsetFetchReques
   const int16_t version = context.version();
   if (version == 0) return fetch_from_zookeeper(services, context, request);
   if (version >= 8) {
-    Repeats repeats(context);
+    DuplicateEntryLimit repeats(context);
     for (auto& group : request.groups) {
       Fetched fetched;
       auto& out = response.groups.emplace_back();

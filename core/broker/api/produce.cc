@@ -65,13 +65,13 @@ void respond(Pending& pending, std::vector<AppendOutcome> outcomes) {
 
 // Any thread.
 void finish(const std::shared_ptr<Pending>& pending, std::vector<AppendOutcome> outcomes) {
-  const auto concerns = [](const AppendOutcome& outcome) { return RefusedBatches::concerns(outcome.code); };
+  const auto concerns = [](const AppendOutcome& outcome) { return RejectedBatches::concerns(outcome.code); };
   if (!pending->has_sequences || std::ranges::none_of(outcomes, concerns)) {
     respond(*pending, std::move(outcomes));
     return;
   }
   pending->context.reactor().post([pending, outcomes = std::move(outcomes)]() mutable {
-    RefusedBatches& refused = pending->context.session().refused_batches();
+    RejectedBatches& refused = pending->context.session().refused_batches();
     size_t i = 0;
     for (const auto& topic : pending->response.responses) {
       for (const auto& partition : topic.partition_responses) {
@@ -109,7 +109,7 @@ bool idempotent(const kafka::BatchView& batch) { return batch.has_producer_id();
 void seal_appends(Pending& pending, const std::shared_ptr<AppendOperation>& operation) {
   // The connection's next batches need not wait for this answer: the log keeps the order of the appends. With sequences
   // they wait until these are in it, for what comes behind a refused batch must be refused, too.
-  if (!pending.has_sequences) pending.context.let_next();
+  if (!pending.has_sequences) pending.context.allow_pipelining();
   BrokerSession& session = pending.context.session();
   operation->seal();
   if (operation->options().acks == -1) session.add_pending(operation);
@@ -198,7 +198,7 @@ bool has_transactional_records(const ProduceRequest& request) {
 }
 
 void handle(const Services& services, RequestContext& context, ProduceRequest&& request) {
-  if (request.acks == 0) context.forget_time();
+  if (request.acks == 0) context.exempt_from_request_quota();
   if (!request.transactional_id && has_transactional_records(request)) {
     return refuse_produce(context, request, ErrorCode::kTransactionalIdAuthorizationFailed);
   }
@@ -216,7 +216,7 @@ void handle(const Services& services, RequestContext& context, ProduceRequest&& 
   // Not parked yet: the frame is charged until its batches are written, which slows down reading if the disk is slow.
   auto pending = std::make_shared<Pending>(Pending{std::move(context), {}, request.acks == 0, has_sequences});
   BrokerSession& session = pending->context.session();
-  RefusedBatches& refused = session.refused_batches();
+  RejectedBatches& refused = session.refused_batches();
   if (has_sequences) refused.begin_request();
   std::vector<AppendEntry> entries;
   entries.reserve(request.topic_data.size() == 1 ? request.topic_data.front().partition_data.size() : 16);
@@ -240,7 +240,7 @@ void handle(const Services& services, RequestContext& context, ProduceRequest&& 
   auto done = [pending](std::vector<AppendOutcome> outcomes) { finish(pending, std::move(outcomes)); };
   auto on_wait = [waiting = pending.get()](bool all_written) {  // kept alive by `done`
     waiting->context.park();
-    if (waiting->has_sequences && all_written) waiting->context.let_next();
+    if (waiting->has_sequences && all_written) waiting->context.allow_pipelining();
   };
   auto operation =
       std::make_shared<AppendOperation>(pending->context.reactor(), options, entries.size(), std::move(done), on_wait);

@@ -6,7 +6,7 @@
 
 namespace kz::broker {
 
-bool Repeats::allow_copy(size_t bytes) {
+bool DuplicateEntryLimit::allow_copy(size_t bytes) {
   constexpr size_t kCopiedBytesMax = size_t{16} << 20;
   constexpr size_t kCopyBytesMin = 1024;  // a short answer may have taken long to find
   // Asked before this one is added: whatever its size, one thing can be named twice.

@@ -11,9 +11,9 @@
 namespace kz::broker {
 
 // Lives in a handler while that builds its answer.
-class Repeats {
+class DuplicateEntryLimit {
  public:
-  explicit Repeats(RequestContext& context) : context_(context) {}
+  explicit DuplicateEntryLimit(RequestContext& context) : context_(context) {}
 
   // `part` of the response is about `name`. False: the connection has been closed, and the handler is to return.
   template <class Part>

@@ -9,7 +9,7 @@ class AclStore;
 class AdminManager;
 class Broker;
 class Controller;
-class ControlOrders;
+class ControlRequestHandler;
 class GroupCoordinator;
 class IsrChanges;
 class LogDirMoves;
@@ -25,7 +25,7 @@ struct Services {
   TopicAdmin* topics = nullptr;  // makes topics that clients ask for
   AdminManager* admin = nullptr;
   Controller* controller = nullptr;
-  ControlOrders* orders = nullptr;
+  ControlRequestHandler* orders = nullptr;
   GroupCoordinator* groups = nullptr;
   ZkOffsetStore* zk_offsets = nullptr;
   TransactionCoordinator* transactions = nullptr;

@@ -78,7 +78,7 @@ void handle(const Services& services, RequestContext& context, kafka::ListTransa
 
 void handle(const Services& services, RequestContext& context, kafka::DescribeTransactionsRequest&& request) {
   kafka::DescribeTransactionsResponse response;
-  Repeats repeats(context);
+  DuplicateEntryLimit repeats(context);
   for (std::string& id : request.transactional_ids) {
     auto& out = response.transaction_states.emplace_back();
     if (const auto found = services.transactions->describe(id)) {

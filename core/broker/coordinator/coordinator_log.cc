@@ -34,16 +34,16 @@ ErrorCode coordinator_error(kafka::ErrorCode code) {
   }
 }
 
-StateTopic::StateTopic(std::string_view topic, int32_t partitions, ReplicaManager& replicas, Executor& executor)
+CoordinatorLog::CoordinatorLog(std::string_view topic, int32_t partitions, ReplicaManager& replicas, Executor& executor)
     : topic_(topic), partitions_(partitions), replicas_(replicas), executor_(executor) {}
 
-int32_t StateTopic::partition_of(std::string_view key) const {
+int32_t CoordinatorLog::partition_of(std::string_view key) const {
   const MetadataImagePtr image = replicas_.image();
   const TopicInfo* topic = image->topic(topic_);
   return coordinator_partition(key, topic ? topic->partition_count() : partitions_);
 }
 
-KafkaResult<TenurePtr> StateTopic::tenure(int32_t partition) const {
+KafkaResult<TenurePtr> CoordinatorLog::tenure(int32_t partition) const {
   return owned_.with([&](const auto& all) -> KafkaResult<TenurePtr> {
     const auto it = all.find(partition);
     if (it == all.end() || !it->second.tenure) return std::unexpected(ErrorCode::kNotCoordinator);
@@ -52,12 +52,12 @@ KafkaResult<TenurePtr> StateTopic::tenure(int32_t partition) const {
   });
 }
 
-bool StateTopic::loading() const {
+bool CoordinatorLog::loading() const {
   return owned_.with(
       [](const auto& all) { return std::ranges::any_of(all, [](const auto& p) { return p.second.loading; }); });
 }
 
-std::vector<StateTopic::Gained> StateTopic::gain(const ReplicaManager::LeadershipChange& change) {
+std::vector<CoordinatorLog::Gained> CoordinatorLog::gain(const ReplicaManager::LeadershipChange& change) {
   std::vector<Gained> out;
   owned_.with([&](auto& all) {
     for (auto& [number, owned] : all) {
@@ -71,7 +71,7 @@ std::vector<StateTopic::Gained> StateTopic::gain(const ReplicaManager::Leadershi
     const TenurePtr tenure = owned_.with([&](auto& all) -> TenurePtr {
       Owned& owned = all[tp.partition];
       if (owned.tenure) return nullptr;  // it goes on leading, in a later epoch
-      owned = {std::make_shared<Tenure>(tp.partition, epoch), true};
+      owned = {std::make_shared<CoordinatorEpoch>(tp.partition, epoch), true};
       return owned.tenure;
     });
     if (tenure) out.push_back({partition, tenure});
@@ -79,14 +79,14 @@ std::vector<StateTopic::Gained> StateTopic::gain(const ReplicaManager::Leadershi
   return out;
 }
 
-void StateTopic::loaded(const Tenure& tenure) {
+void CoordinatorLog::loaded(const CoordinatorEpoch& tenure) {
   owned_.with([&](auto& all) {
     Owned& owned = all[tenure.partition];
     if (owned.tenure.get() == &tenure) owned = {owned.tenure, false};
   });
 }
 
-void StateTopic::note_deleted(const std::vector<std::string>& topics) {
+void CoordinatorLog::note_deleted(const std::vector<std::string>& topics) {
   owned_.with([&](auto& all) {
     for (auto& [number, owned] : all) {
       if (owned.loading) owned.deleted_topics.insert(owned.deleted_topics.end(), topics.begin(), topics.end());
@@ -94,11 +94,11 @@ void StateTopic::note_deleted(const std::vector<std::string>& topics) {
   });
 }
 
-std::vector<std::string> StateTopic::deleted_while_loading(const Tenure& tenure) const {
+std::vector<std::string> CoordinatorLog::deleted_while_loading(const CoordinatorEpoch& tenure) const {
   return owned_.with([&](const auto& all) { return all.at(tenure.partition).deleted_topics; });
 }
 
-std::vector<TenurePtr> StateTopic::lose(const ReplicaManager::LeadershipChange& change) {
+std::vector<TenurePtr> CoordinatorLog::lose(const ReplicaManager::LeadershipChange& change) {
   std::vector<TenurePtr> out;
   for (const TopicPartition& tp : change.resigned) {
     if (tp.topic != topic_) continue;
@@ -110,11 +110,11 @@ std::vector<TenurePtr> StateTopic::lose(const ReplicaManager::LeadershipChange& 
   return out;
 }
 
-void StateTopic::put_off(const Gained& gained) {
+void CoordinatorLog::put_off(const Gained& gained) {
   owned_.with([&](auto& all) { all[gained.tenure->partition].put_off = gained.partition; });
 }
 
-bool StateTopic::read_back(const Gained& gained, int32_t buffer_bytes, size_t& skipped, const Replay& each) {
+bool CoordinatorLog::read_back(const Gained& gained, int32_t buffer_bytes, size_t& skipped, const Replay& each) {
   PartitionLog& log = gained.partition->log();
   // Records above the high watermark may have been acknowledged by the previous leader, so they must be loaded. They
   // may also be missing on the next leader, so nothing may be answered or decided from them before they are committed.
@@ -144,7 +144,7 @@ bool StateTopic::read_back(const Gained& gained, int32_t buffer_bytes, size_t& s
   return false;
 }
 
-Status StateTopic::replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipped, const Replay& each) const {
+Status CoordinatorLog::replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipped, const Replay& each) const {
   kafka::Decompressor decompressor;
   const auto replay_batch = [&](const Slice& batch) {
     const kafka::BatchView view(batch.bytes());
@@ -196,7 +196,7 @@ Status StateTopic::replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipp
   return {};
 }
 
-void StateTopic::append(const TenurePtr& tenure, Slice records, int16_t acks, Duration timeout, Caller from,
+void CoordinatorLog::append(const TenurePtr& tenure, Slice records, int16_t acks, Duration timeout, Caller from,
                         Appended done) {
   AppendOptions options;
   options.acks = acks;

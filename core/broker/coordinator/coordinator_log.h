@@ -25,20 +25,20 @@ int32_t coordinator_partition(std::string_view key, int32_t partitions);
 kafka::ErrorCode coordinator_error(kafka::ErrorCode code);
 
 // The time for which this broker is responsible for a partition, from loading it until another broker leads.
-struct Tenure {
-  Tenure(int32_t number, LeaderEpoch since) : partition(number), epoch(since) {}
+struct CoordinatorEpoch {
+  CoordinatorEpoch(int32_t number, LeaderEpoch since) : partition(number), epoch(since) {}
   const int32_t partition;
   const LeaderEpoch epoch;  // with which it began: the coordinator's epoch in the markers of transactions
   std::atomic<bool> over{false};
 };
-using TenurePtr = std::shared_ptr<Tenure>;
+using TenurePtr = std::shared_ptr<CoordinatorEpoch>;
 
 // Thread-safe. Leadership changes come from one thread at a time.
-class StateTopic {
+class CoordinatorLog {
  public:
   // partitions: until the topic exists. Both references outlive the object; what comes later than a call runs on
   // `executor`.
-  StateTopic(std::string_view topic, int32_t partitions, ReplicaManager& replicas, Executor& executor);
+  CoordinatorLog(std::string_view topic, int32_t partitions, ReplicaManager& replicas, Executor& executor);
 
   int32_t partition_of(std::string_view key) const;
   // kCoordinatorLoadInProgress, kNotCoordinator.
@@ -54,10 +54,10 @@ class StateTopic {
   // Partitions whose states are to be loaded. Until loaded(), their keys are answered with kCoordinatorLoadInProgress.
   // Those that read_back() has put off are among them again, whatever the change.
   std::vector<Gained> gain(const ReplicaManager::LeadershipChange& change);
-  void loaded(const Tenure& tenure);
+  void loaded(const CoordinatorEpoch& tenure);
   // Partitions that are loading keep the names, for states that are not there yet to hear of them.
   void note_deleted(const std::vector<std::string>& topics);
-  std::vector<std::string> deleted_while_loading(const Tenure& tenure) const;
+  std::vector<std::string> deleted_while_loading(const CoordinatorEpoch& tenure) const;
   // Tenures that ended: they are over, and nothing of theirs is appended any more.
   std::vector<TenurePtr> lose(const ReplicaManager::LeadershipChange& change);
 

@@ -17,7 +17,7 @@
 #include "core/base/log.h"
 #include "core/base/rng.h"
 #include "core/broker/coordinator/coordinator_log.h"
-#include "core/broker/coordinator/states.h"
+#include "core/broker/coordinator/state_cache.h"
 #include "core/broker/group/group.h"
 #include "core/broker/replica/replica_manager.h"
 #include "core/kafka/record/batch.h"
@@ -124,7 +124,7 @@ class GroupCoordinator {
     bool draining = false;
     TimePoint armed = TimePoint::max();
   };
-  using Groups = States<Slot>;
+  using Groups = CoordinatorStateCache<Slot>;
   using SlotPtr = Groups::Ptr;
   struct Loaded;
 
@@ -151,7 +151,7 @@ class GroupCoordinator {
   void store(const SlotPtr& slot, const std::string& member, const std::optional<std::string>& instance,
              int32_t generation, std::optional<TxnProducer> producer, OffsetMap offsets, Caller from,
              Group::CommitDone done);
-  void load(const StateTopic::Gained& gained);
+  void load(const CoordinatorLog::Gained& gained);
   void begin_serving(const TenurePtr& tenure);
   void forget_topics(const SlotPtr& slot, const std::vector<std::string>& topics);
   void unload(const TenurePtr& tenure);
@@ -166,7 +166,7 @@ class GroupCoordinator {
   Guarded<Rng> rng_;
   log::Logger log_;
   std::atomic<bool> active_{false};
-  StateTopic topic_;
+  CoordinatorLog topic_;
   Groups groups_;
   // Groups with offsets that wait for the end of a producer's transaction, by producer id.
   Guarded<std::map<int64_t, std::set<std::string>>> in_txn_;

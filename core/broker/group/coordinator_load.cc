@@ -22,7 +22,7 @@ void GroupCoordinator::on_leadership_change(const ReplicaManager::LeadershipChan
   for (const auto& gained : topic_.gain(change)) load(gained);
 }
 
-void GroupCoordinator::load(const StateTopic::Gained& gained) {
+void GroupCoordinator::load(const CoordinatorLog::Gained& gained) {
   const TenurePtr& tenure = gained.tenure;
   // This thread has no clock; states keep the times of their records, and sessions begin on the executor.
   const Now now{};

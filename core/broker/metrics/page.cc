@@ -107,7 +107,7 @@ int64_t count_of(const Things& things, F fits) {
 
 }  // namespace
 
-BrokerPage::BrokerPage(BrokerFigures figures, std::shared_ptr<const PeerEnds> ends)
+BrokerPage::BrokerPage(BrokerFigures figures, std::shared_ptr<const RemoteLogEndOffsets> ends)
     : figures_(std::move(figures)), ends_(std::move(ends)) {
   add_broker();
   add_replicas();

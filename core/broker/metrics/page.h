@@ -18,7 +18,7 @@ namespace kz::broker {
 class BrokerPage {
  public:
   // ends: of partitions that other brokers lead; may come while the page is being written.
-  BrokerPage(BrokerFigures figures, std::shared_ptr<const PeerEnds> ends);
+  BrokerPage(BrokerFigures figures, std::shared_ptr<const RemoteLogEndOffsets> ends);
   BrokerPage(const BrokerPage&) = delete;  // its families refer to its figures
   BrokerPage& operator=(const BrokerPage&) = delete;
 
@@ -66,7 +66,7 @@ class BrokerPage {
   void add_groups();
 
   const BrokerFigures figures_;
-  const std::shared_ptr<const PeerEnds> ends_;
+  const std::shared_ptr<const RemoteLogEndOffsets> ends_;
   std::vector<Request> requests_;
   std::vector<Committed> committed_;
   std::vector<GroupTopic> group_topics_;

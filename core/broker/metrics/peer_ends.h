@@ -1,4 +1,4 @@
-// PeerEnds: where partitions end that other brokers lead, as those answer: what consumer groups lag behind.
+// RemoteLogEndOffsets: where partitions end that other brokers lead, as those answer: what consumer groups lag behind.
 // Thread-safe: the answers come on another thread than that of the page which waits for them.
 #pragma once
 #include <map>
@@ -11,11 +11,11 @@
 
 namespace kz::broker {
 
-class PeerEnds {
+class RemoteLogEndOffsets {
  public:
   using Ends = std::map<TopicPartition, Offset>;
 
-  explicit PeerEnds(size_t answers) : state_(State{answers, {}}) {}
+  explicit RemoteLogEndOffsets(size_t answers) : state_(State{answers, {}}) {}
   // One broker's; empty: it gave none.
   void answer(Ends ends) {
     state_.with([&](State& s) {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/base/guarded.h"
-#include "core/broker/quota/quota_book.h"
+#include "core/broker/quota/quota_manager.h"
 #include "core/broker/quota/token_bucket.h"
 #include "core/config/kafka_config.h"
 
@@ -67,12 +67,12 @@ class ClientQuotas {
   }
 
  private:
-  using Rates = QuotaBook<SampledRate>;
+  using Rates = QuotaManager<SampledRate>;
   const Rates& book(QuotaKind kind) const { return rates_[static_cast<size_t>(kind)]; }
   Rates& book(QuotaKind kind) { return rates_[static_cast<size_t>(kind)]; }
 
   std::array<Rates, 3> rates_;
-  QuotaBook<TokenBucket> mutations_;
+  QuotaManager<TokenBucket> mutations_;
   Guarded<std::map<std::string, int32_t>> address_rates_;
 };
 

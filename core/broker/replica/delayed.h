@@ -28,7 +28,7 @@ class DelayedOperation : public std::enable_shared_from_this<DelayedOperation> {
   // Executor thread. Drops the operation without completing it (its connection is gone).
   void cancel();
   // Executor thread. Ends a wait that is only for more to tell; one for what was promised goes on.
-  virtual void hurry() {}
+  virtual void force_complete() {}
   bool finished() const { return finished_; }
   Executor& executor() const { return executor_; }
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/broker/replica/old_readers.h"
-#include "core/broker/replica/read_replica.h"
+#include "core/broker/replica/down_conversion.h"
+#include "core/broker/replica/replica_selector.h"
 #include "core/broker/security/access.h"
 
 namespace kz::broker {
@@ -164,7 +164,7 @@ void FetchOperation::note_follower() {
   }
 }
 
-std::optional<BrokerId> FetchOperation::better_replica(const Slot& slot) const {
+std::optional<BrokerId> FetchOperation::preferred_read_replica(const Slot& slot) const {
   if (options_.rack.empty()) return std::nullopt;
   const auto followers = slot.partition->followers(true);
   if (!followers || followers->empty()) return std::nullopt;
@@ -191,7 +191,7 @@ void FetchOperation::read_all() {
       continue;
     }
     PartitionReadRequest read = slot.read;
-    const auto elsewhere = better_replica(slot);
+    const auto elsewhere = preferred_read_replica(slot);
     const bool nothing = elsewhere || held_back(slot);
     read.max_bytes = nothing ? 0 : std::min(read.max_bytes, limit);
     read.at_least_one = at_least_one && !nothing;

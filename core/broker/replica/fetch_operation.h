@@ -30,7 +30,7 @@ class FetchOperation final : public DelayedOperation {
 
   // Answers now if it can (or must); else waits. The operation keeps itself alive through its partitions and timer.
   static void run(std::shared_ptr<FetchOperation> operation);
-  void hurry() override { check(true); }
+  void force_complete() override { check(true); }
   // An estimate of the memory that an operation for this request holds.
   static size_t memory_bytes(const kafka::FetchRequest& request);
 
@@ -48,7 +48,7 @@ class FetchOperation final : public DelayedOperation {
   void read_all();
   // What the leader learns of a follower from its request: once, as soon as it has taken over.
   void note_follower();
-  std::optional<BrokerId> better_replica(const Slot& slot) const;
+  std::optional<BrokerId> preferred_read_replica(const Slot& slot) const;
   // A follower that has to be slow gets nothing of this partition now.
   bool held_back(const Slot& slot) const;
   bool enough() const;

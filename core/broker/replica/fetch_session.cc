@@ -164,7 +164,7 @@ void FetchSessions::finish(const Context& context, const FetchRequest& request, 
     bytes += topic.partitions.size() * followed_bytes(topic.topic);
   }
   if (bytes > bytes_max_) return;
-  const Worth worth{context.follower, partitions};
+  const EvictionKey worth{context.follower, partitions};
   std::shared_ptr<Guarded<FetchSession>> session;
   cache_.with([&](Cache& cache) {
     while (cache.entries.size() >= slots_ || cache.bytes() + bytes > bytes_max_) {
@@ -214,7 +214,7 @@ void FetchSessions::skip(const Context& context, FetchResponse& response) const 
 
 // FetchSessionCache.tryEvict: whoever was idle for long goes first; then the least worth, unless it is young and the
 // newcomer no follower.
-bool FetchSessions::make_room(Cache& cache, Worth worth, TimePoint now) const {
+bool FetchSessions::make_room(Cache& cache, EvictionKey worth, TimePoint now) const {
   if (cache.entries.empty()) return false;
   const auto idle = std::ranges::min_element(cache.entries, {}, [](const auto& e) { return e.second.used; });
   if (now - idle->second.used > kEvictionAge) {

@@ -88,14 +88,14 @@ class FetchSessions {
 
  private:
   // Followers come before consumers, many partitions before few.
-  struct Worth {
+  struct EvictionKey {
     bool follower = false;
     size_t partitions = 0;
-    friend auto operator<=>(const Worth&, const Worth&) = default;
+    friend auto operator<=>(const EvictionKey&, const EvictionKey&) = default;
   };
   struct Entry {
     std::shared_ptr<Guarded<FetchSession>> session;
-    Worth worth;
+    EvictionKey worth;
     TimePoint created;
     TimePoint used;
     size_t bytes = 0;
@@ -105,7 +105,7 @@ class FetchSessions {
     Rng rng;
     size_t bytes() const;
   };
-  bool make_room(Cache& cache, Worth worth, TimePoint now) const;
+  bool make_room(Cache& cache, EvictionKey worth, TimePoint now) const;
   void close(int32_t id);
 
   const size_t slots_;

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/log/common_end.h"
+#include "core/log/log_divergence.h"
 
 namespace kz::broker {
 
@@ -25,7 +25,7 @@ void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_p
   const Offset end = log.log_end_offset();
   const LeaderEpoch last_epoch = log.epoch_for_offset(end - 1);
   const Offset have = copy->log_end_offset();
-  const Offset common = log_state::common_end(log, *copy);
+  const Offset common = log_state::find_divergence(log, *copy);
   const Offset start = log.log_start_offset();
   if (common < start || common < have) {
     auto cut = [done = std::move(done)](Status ok) mutable {
@@ -45,7 +45,7 @@ void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_p
     return done({Next::kEnd, 0, ""});
   }
   Result<Slice> records = store.load(read->records);
-  // Behind records of a newer epoch, common_end() would never find those that were cut off meanwhile.
+  // Behind records of a newer epoch, find_divergence() would never find those that were cut off meanwhile.
   if (log.log_end_offset() < end || log.epoch_for_offset(end - 1) != last_epoch) return done({});
   if (!records) return done({Next::kRest, 0, "the log cannot be read"});
   const auto bytes = static_cast<int64_t>(records->size());

@@ -14,7 +14,7 @@
 #include "core/broker/metrics/partition_figures.h"
 #include "core/broker/metrics/traffic.h"
 #include "core/broker/replica/delayed.h"
-#include "core/broker/replica/hidden_bytes.h"
+#include "core/broker/replica/uncommitted_bytes.h"
 #include "core/broker/replica/isr.h"
 #include "core/broker/replica/leadership.h"
 #include "core/kafka/error.h"
@@ -173,7 +173,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     Isr followers;
     Waiters waiters;           // for the high watermark
     Waiters follower_waiters;  // for the log's end
-    HiddenBytes hidden;
+    UncommittedBytes hidden;
     size_t adding = 0;  // replicas of a reassignment in flight
     bool reassigning = false;
     Offset behind = 0;  // a follower: records that it lacks

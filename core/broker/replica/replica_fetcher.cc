@@ -97,7 +97,7 @@ ReplicaFetcher::Followed* ReplicaFetcher::current(const TopicPartition& tp, uint
 
 void ReplicaFetcher::want(const TopicPartition& tp, const Followed& f) {
   const PartitionLog& log = f.partition->log();
-  FetchAsker::Want want{.topic_id = log.topic_id(), .ask = {}};
+  FetchSessionHandler::Want want{.topic_id = log.topic_id(), .ask = {}};
   want.ask.partition = tp.partition;
   want.ask.current_leader_epoch = f.epoch;
   want.ask.fetch_offset = log.log_end_offset();

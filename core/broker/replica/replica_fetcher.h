@@ -11,7 +11,7 @@
 
 #include "core/base/executor.h"
 #include "core/base/log.h"
-#include "core/broker/replica/fetch_asker.h"
+#include "core/broker/replica/fetch_session_handler.h"
 #include "core/broker/replica/lost_leaders.h"
 #include "core/broker/replica/partition.h"
 #include "core/broker/replica/replication_quota.h"
@@ -96,7 +96,7 @@ class ReplicaFetcher {
   Executor& executor_;
   log::Logger log_;
   std::map<TopicPartition, Followed> followed_;
-  FetchAsker asker_;
+  FetchSessionHandler asker_;
   uint64_t turns_ = 0;
   bool under_way_ = false;  // a request, or the writing of its answer
   int failures_ = 0;        // of the connection, in a row

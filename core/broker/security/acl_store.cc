@@ -82,7 +82,7 @@ Task<> AclStore::load(std::move_only_function<void(ZkCode)> done) {
     if (done) done(made.code);
     co_return;
   }
-  for (ChangeNotes* notes : {&literal_notes_, &prefixed_notes_}) {
+  for (ZkChangeNotifications* notes : {&literal_notes_, &prefixed_notes_}) {
     Task<std::vector<std::string>> reading = notes->read();
     co_await reading;
   }
@@ -135,7 +135,7 @@ void AclStore::hold(const AclResource& resource, std::string_view why) {
 
 void AclStore::on_watch(ZkWatch what, const std::string& path) {
   if (!started_ || what != ZkWatch::kChildrenChanged) return;
-  for (ChangeNotes* notes : {&literal_notes_, &prefixed_notes_}) {
+  for (ZkChangeNotifications* notes : {&literal_notes_, &prefixed_notes_}) {
     if (path == notes->path()) queue_.add([this, notes] { return follow(notes); });
   }
 }
@@ -144,7 +144,7 @@ void AclStore::load_again() {
   if (started_) queue_.add([this] { return load(nullptr); });
 }
 
-Task<> AclStore::follow(ChangeNotes* notes) {
+Task<> AclStore::follow(ZkChangeNotifications* notes) {
   Task<std::vector<std::string>> reading = notes->read();
   const std::vector<std::string> changes = co_await reading;
   std::set<AclResource> resources;
@@ -181,7 +181,7 @@ Task<ApiError> AclStore::update(AclResource resource, Change change, bool mend) 
     } else {
       write = ZkOp::create(path, encode_acls(next));
     }
-    ChangeNotes& notes = resource.pattern == PatternType::kPrefixed ? prefixed_notes_ : literal_notes_;
+    ZkChangeNotifications& notes = resource.pattern == PatternType::kPrefixed ? prefixed_notes_ : literal_notes_;
     Answer<ZkResult> writing = notes.write(std::move(write), encode_acl_change(resource));
     const ZkResult written = co_await writing;
     if (written.ok()) {

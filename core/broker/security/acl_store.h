@@ -17,7 +17,7 @@
 #include "core/base/task.h"
 #include "core/broker/api_error.h"
 #include "core/broker/security/authorizer.h"
-#include "core/broker/zk/change_notes.h"
+#include "core/broker/zk/change_notifications.h"
 #include "core/broker/zk/task_queue.h"
 #include "core/broker/zk/zk_port.h"
 
@@ -48,7 +48,7 @@ class AclStore final : private ZkPort::Listener {
   void on_session_ready() override { load_again(); }
   void load_again();
   Task<> load(std::move_only_function<void(ZkCode)> done);
-  Task<> follow(ChangeNotes* notes);
+  Task<> follow(ZkChangeNotifications* notes);
   Task<> reload(std::vector<AclResource> resources);
   void hold(const AclResource& resource, std::string_view why);
   // change: what the list is to be, from what it is. A list that could not be read is written anew when it changes, and
@@ -63,7 +63,7 @@ class AclStore final : private ZkPort::Listener {
   Executor& executor_;
   Authorizer& authorizer_;
   log::Logger log_{"kafka.security.authorizer.AclAuthorizer"};
-  ChangeNotes literal_notes_, prefixed_notes_;
+  ZkChangeNotifications literal_notes_, prefixed_notes_;
   bool started_ = false;
   TaskQueue queue_;
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);

@@ -1,5 +1,5 @@
 // Which right each request needs: asked before its handler, when there is an authorizer. A guard takes out of the
-// request what the sender may not do or know of, and has the answer say so (RequestContext::amend); handlers see only
+// request what the sender may not do or know of, and has the answer say so (RequestContext::set_response_filter); handlers see only
 // the rest. False: the request was answered as a whole. Fetch and the requests about delegation tokens ask by
 // themselves, for what they are about is known only there.
 // Source: KafkaApis.scala, AclApis.scala, the getErrorResponse of each request @ 3.4.0.

@@ -158,7 +158,7 @@ bool guard(const Access& access, kafka::DescribeClusterRequest& request) {
   const int32_t operations = access.cluster(AclOperation::kDescribe)
                                  ? access.allowed_operations(kafka::ResourceType::kCluster, kafka::kClusterName)
                                  : 0;
-  access.context.amend<kafka::DescribeClusterResponse>(
+  access.context.set_response_filter<kafka::DescribeClusterResponse>(
       [operations](auto& response) { response.cluster_authorized_operations = operations; });
   return true;
 }

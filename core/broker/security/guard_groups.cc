@@ -55,7 +55,7 @@ template <class Response, class Topics>
 void refuse_topics(const Access& access, Topics& topics, AclOperation operation) {
   auto refused = take_refused(topics, [&](const auto& topic) { return access.topic(operation, topic.name); });
   if (refused.empty()) return;
-  access.context.amend<Response>([refused = std::move(refused)](Response& response) {
+  access.context.set_response_filter<Response>([refused = std::move(refused)](Response& response) {
     if constexpr (requires { response.error_code; }) {
       if (response.error_code != ErrorCode::kNone) return;  // an error of the whole group stands alone
     }
@@ -104,7 +104,7 @@ bool guard(const Access& access, kafka::FindCoordinatorRequest& request) {
     }
   };
   if (!request.coordinator_keys.empty()) {
-    access.context.amend<kafka::FindCoordinatorResponse>(add);
+    access.context.set_response_filter<kafka::FindCoordinatorResponse>(add);
     return true;
   }
   add(response);
@@ -195,7 +195,7 @@ bool guard_offsets_of_one(const Access& access, kafka::OffsetFetchRequest& reque
   const bool all = !request.topics;
   auto refused = take_hidden_offsets<FetchedOffsets::OffsetFetchResponseTopic>(access, request.topics);
   if (!all && refused.empty()) return true;
-  access.context.amend<FetchedOffsets>(
+  access.context.set_response_filter<FetchedOffsets>(
       [all, refused = std::move(refused), &broker = access.broker](FetchedOffsets& response, RequestContext& context) {
         if (response.error_code != ErrorCode::kNone && context.version() >= 2) return;
         hide_offsets(Access(broker, context), all, refused, response.topics);
@@ -221,7 +221,7 @@ bool guard(const Access& access, kafka::OffsetFetchRequest& request) {
   }
   std::vector<FetchedGroup> refusals;
   for (const auto& group : refused) refusals.push_back({group.group_id, {}, ErrorCode::kGroupAuthorizationFailed});
-  access.context.amend<FetchedOffsets>([hidden = std::move(hidden), refusals = std::move(refusals),
+  access.context.set_response_filter<FetchedOffsets>([hidden = std::move(hidden), refusals = std::move(refusals),
                                         &broker = access.broker](FetchedOffsets& response, RequestContext& context) {
     const Access later(broker, context);
     for (size_t i = 0; i < hidden.size() && i < response.groups.size(); ++i) {
@@ -254,7 +254,7 @@ bool guard(const Access& access, kafka::DescribeGroupsRequest& request) {
     }
   }
   if (refused.empty() && operations.empty()) return true;
-  access.context.amend<kafka::DescribeGroupsResponse>(
+  access.context.set_response_filter<kafka::DescribeGroupsResponse>(
       [refused = std::move(refused), operations = std::move(operations)](auto& response) {
         for (auto& group : response.groups) {
           const auto allowed = operations.find(group.group_id);
@@ -274,7 +274,7 @@ bool guard(const Access& access, kafka::DescribeGroupsRequest& request) {
 // Who may describe the cluster sees all groups.
 bool guard(const Access& access, kafka::ListGroupsRequest&) {
   if (access.cluster(AclOperation::kDescribe, Access::Audit::kAllowedOnly)) return true;
-  access.context.amend<kafka::ListGroupsResponse>(
+  access.context.set_response_filter<kafka::ListGroupsResponse>(
       [&broker = access.broker](kafka::ListGroupsResponse& response, RequestContext& context) {
         const Access later(broker, context);
         std::erase_if(response.groups, [&](const auto& group) {
@@ -289,7 +289,7 @@ bool guard(const Access& access, kafka::DeleteGroupsRequest& request) {
       take_refused(request.groups_names, [&](const auto& id) { return access.group(AclOperation::kDelete, id); });
   std::set<std::string> refused(refusals.begin(), refusals.end());
   if (refused.empty()) return true;
-  access.context.amend<kafka::DeleteGroupsResponse>([refused = std::move(refused)](auto& response) {
+  access.context.set_response_filter<kafka::DeleteGroupsResponse>([refused = std::move(refused)](auto& response) {
     for (const std::string& id : refused) response.results.push_back({id, ErrorCode::kGroupAuthorizationFailed});
   });
   return true;
@@ -355,7 +355,7 @@ bool guard(const Access& access, kafka::TxnOffsetCommitRequest& request) {
 bool guard(const Access& access, kafka::DescribeTransactionsRequest& request) {
   auto refused = take_refused(request.transactional_ids,
                               [&](const auto& id) { return access.transactional_id(AclOperation::kDescribe, id); });
-  access.context.amend<kafka::DescribeTransactionsResponse>(
+  access.context.set_response_filter<kafka::DescribeTransactionsResponse>(
       [refused = std::move(refused), &broker = access.broker](kafka::DescribeTransactionsResponse& response,
                                                               RequestContext& context) {
         const Access later(broker, context);
@@ -373,7 +373,7 @@ bool guard(const Access& access, kafka::DescribeTransactionsRequest& request) {
 }
 
 bool guard(const Access& access, kafka::ListTransactionsRequest&) {
-  access.context.amend<kafka::ListTransactionsResponse>(
+  access.context.set_response_filter<kafka::ListTransactionsResponse>(
       [&broker = access.broker](kafka::ListTransactionsResponse& response, RequestContext& context) {
         const Access later(broker, context);
         std::erase_if(response.transaction_states, [&](const auto& state) {

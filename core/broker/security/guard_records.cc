@@ -30,7 +30,7 @@ bool guard(const Access& access, kafka::ProduceRequest& request) {
   if (refused.empty()) return true;
   std::vector<kafka::ProduceResponse::TopicProduceResponse> answers;
   for (const auto& topic : refused) answers.push_back(refused_topic(topic, ErrorCode::kTopicAuthorizationFailed));
-  access.context.amend<kafka::ProduceResponse>([answers = std::move(answers)](kafka::ProduceResponse& response) {
+  access.context.set_response_filter<kafka::ProduceResponse>([answers = std::move(answers)](kafka::ProduceResponse& response) {
     response.responses.insert(response.responses.end(), answers.begin(), answers.end());
   });
   return true;
@@ -40,7 +40,7 @@ bool guard(const Access& access, kafka::ListOffsetsRequest& request) {
   auto refused = take_refused(request.topics,
                               [&](const auto& topic) { return access.topic(AclOperation::kDescribe, topic.name); });
   if (refused.empty()) return true;
-  access.context.amend<kafka::ListOffsetsResponse>([refused = std::move(refused)](auto& response) {
+  access.context.set_response_filter<kafka::ListOffsetsResponse>([refused = std::move(refused)](auto& response) {
     for (const auto& topic : refused) {
       auto& out = response.topics.emplace_back();
       out.name = topic.name;
@@ -59,7 +59,7 @@ bool guard(const Access& access, kafka::OffsetForLeaderEpochRequest& request) {
   auto refused = take_refused(request.topics,
                               [&](const auto& topic) { return access.topic(AclOperation::kDescribe, topic.topic); });
   if (refused.empty()) return true;
-  access.context.amend<kafka::OffsetForLeaderEpochResponse>([refused = std::move(refused)](auto& response) {
+  access.context.set_response_filter<kafka::OffsetForLeaderEpochResponse>([refused = std::move(refused)](auto& response) {
     for (const auto& topic : refused) {
       auto& out = response.topics.emplace_back();
       out.topic = topic.topic;
@@ -75,7 +75,7 @@ bool guard(const Access& access, kafka::DeleteRecordsRequest& request) {
   auto refused =
       take_refused(request.topics, [&](const auto& topic) { return access.topic(AclOperation::kDelete, topic.name); });
   if (refused.empty()) return true;
-  access.context.amend<kafka::DeleteRecordsResponse>([refused = std::move(refused)](auto& response) {
+  access.context.set_response_filter<kafka::DeleteRecordsResponse>([refused = std::move(refused)](auto& response) {
     for (const auto& topic : refused) {
       auto& out = response.topics.emplace_back();
       out.name = topic.name;
@@ -92,7 +92,7 @@ bool guard(const Access& access, kafka::DescribeProducersRequest& request) {
     return !valid_topic_name(topic.name) || access.topic(AclOperation::kRead, topic.name);
   });
   if (refused.empty()) return true;
-  access.context.amend<kafka::DescribeProducersResponse>([refused = std::move(refused)](auto& response) {
+  access.context.set_response_filter<kafka::DescribeProducersResponse>([refused = std::move(refused)](auto& response) {
     for (const auto& topic : refused) {
       auto& out = response.topics.emplace_back();
       out.name = topic.name;

@@ -104,7 +104,7 @@ bool guard(const Access& access, kafka::MetadataRequest& request) {
     view.none = request.topics->empty();  // which version 0 takes for all
   }
   if (!view.all && view.refused.empty() && !view.cluster_operations && !view.topic_operations) return true;
-  access.context.amend<kafka::MetadataResponse>(
+  access.context.set_response_filter<kafka::MetadataResponse>(
       [view = std::move(view), &broker = access.broker](kafka::MetadataResponse& response, RequestContext& context) {
         amend_metadata(view, Access(broker, context), response);
       });
@@ -123,7 +123,7 @@ bool guard(const Access& access, kafka::CreateTopicsRequest& request) {
       request.topics, [&](const auto& topic) { return all || access.topic(AclOperation::kCreate, topic.name); });
   if (refused.empty() && hidden.empty()) return true;
   const ErrorCode code = refused_by_controller(access);
-  access.context.amend<kafka::CreateTopicsResponse>([refused = std::move(refused), hidden, code](auto& response) {
+  access.context.set_response_filter<kafka::CreateTopicsResponse>([refused = std::move(refused), hidden, code](auto& response) {
     for (auto& topic : response.topics) {
       if (topic.error_code != ErrorCode::kNone || !hidden.contains(topic.name)) continue;
       topic.topic_config_error_code = ErrorCode::kTopicAuthorizationFailed;
@@ -168,7 +168,7 @@ bool guard(const Access& access, kafka::DeleteTopicsRequest& request) {
     return true;
   });
   if (refused.responses.empty()) return true;
-  access.context.amend<kafka::DeleteTopicsResponse>([refused = std::move(refused.responses)](auto& response) {
+  access.context.set_response_filter<kafka::DeleteTopicsResponse>([refused = std::move(refused.responses)](auto& response) {
     response.responses.insert(response.responses.end(), refused.begin(), refused.end());
   });
   return true;
@@ -179,7 +179,7 @@ bool guard(const Access& access, kafka::CreatePartitionsRequest& request) {
       take_refused(request.topics, [&](const auto& topic) { return access.topic(AclOperation::kAlter, topic.name); });
   if (refused.empty()) return true;
   const ErrorCode code = refused_by_controller(access);
-  access.context.amend<kafka::CreatePartitionsResponse>([refused = std::move(refused), code](auto& response) {
+  access.context.set_response_filter<kafka::CreatePartitionsResponse>([refused = std::move(refused), code](auto& response) {
     for (const auto& topic : refused) {
       response.results.push_back({topic.name, code, message_of_refusal(code, "The topic authorization is failed.")});
     }
@@ -214,7 +214,7 @@ void guard_alterations(const Access& access, Request& request) {
     return code.has_value();
   });
   if (refused.responses.empty()) return;
-  access.context.amend<Response>([refused = std::move(refused.responses)](Response& response) {
+  access.context.set_response_filter<Response>([refused = std::move(refused.responses)](Response& response) {
     response.responses.insert(response.responses.end(), refused.begin(), refused.end());
   });
 }
@@ -242,7 +242,7 @@ bool guard(const Access& access, kafka::DescribeConfigsRequest& request) {
     return code.has_value();
   });
   if (refused.results.empty()) return true;
-  access.context.amend<kafka::DescribeConfigsResponse>([refused = std::move(refused.results)](auto& response) {
+  access.context.set_response_filter<kafka::DescribeConfigsResponse>([refused = std::move(refused.results)](auto& response) {
     response.results.insert(response.results.end(), refused.begin(), refused.end());
   });
   return true;

@@ -201,8 +201,8 @@ Task<> TokenStore::do_create(DelegationToken token, CreateDone done) {
       token.max_ms <= 0 ? config_.lifetime_max_ms : std::min(token.max_ms, config_.lifetime_max_ms);
   token.id = kafka::Uuid::random(rng_).to_string();
   token.issued_ms = now;
-  token.max_ms = later_by(now, lifetime);
-  token.expires_ms = std::min(token.max_ms, later_by(now, config_.expiry_ms));
+  token.max_ms = saturating_add(now, lifetime);
+  token.expires_ms = std::min(token.max_ms, saturating_add(now, config_.expiry_ms));
   Task<bool> storing = store(token);
   const bool stored = co_await storing;
   if (stored) log_.info("Created a delegation token: {} for owner: {}", token.id, token.owner);
@@ -234,7 +234,7 @@ Task<> TokenStore::do_change(bool renew, std::string principal, std::string hmac
   }
   const bool at_once = !renew && period_ms < 0;
   const int64_t period = renew && period_ms < 0 ? config_.expiry_ms : period_ms;
-  token->expires_ms = at_once ? now : std::min(token->max_ms, later_by(now, period));
+  token->expires_ms = at_once ? now : std::min(token->max_ms, saturating_add(now, period));
   const int64_t expires = token->expires_ms;
   Task<bool> changing = at_once ? remove(token->id) : store(*token);
   const bool changed = co_await changing;

@@ -15,7 +15,7 @@
 #include "core/base/rng.h"
 #include "core/base/task.h"
 #include "core/broker/security/credentials.h"
-#include "core/broker/zk/change_notes.h"
+#include "core/broker/zk/change_notifications.h"
 #include "core/broker/zk/task_queue.h"
 #include "core/broker/zk/zk_port.h"
 #include "core/config/kafka_config.h"
@@ -75,7 +75,7 @@ class TokenStore final : private ZkPort::Listener {
   Credentials& credentials_;
   const std::function<bool()> is_controller_;
   log::Logger log_{"kafka.server.DelegationTokenManager"};
-  ChangeNotes notes_;
+  ZkChangeNotifications notes_;
   bool started_ = false;
   TimerId check_timer_ = 0;
   TaskQueue queue_;

@@ -274,7 +274,7 @@ void TransactionCoordinator::on_leadership_change(const ReplicaManager::Leadersh
   for (const auto& gained : topic_.gain(change)) load(gained);
 }
 
-void TransactionCoordinator::load(const StateTopic::Gained& gained) {
+void TransactionCoordinator::load(const CoordinatorLog::Gained& gained) {
   const TenurePtr& tenure = gained.tenure;
   std::map<std::string, Transaction> found;
   size_t skipped = 0;

@@ -13,7 +13,7 @@
 #include "core/base/executor.h"
 #include "core/base/log.h"
 #include "core/broker/coordinator/coordinator_log.h"
-#include "core/broker/coordinator/states.h"
+#include "core/broker/coordinator/state_cache.h"
 #include "core/broker/producer_ids.h"
 #include "core/broker/txn/marker_sender.h"
 #include "core/broker/txn/transaction.h"
@@ -71,7 +71,7 @@ class TransactionCoordinator {
   void expire(Caller from);
 
  private:
-  using Ids = States<Transaction>;
+  using Ids = CoordinatorStateCache<Transaction>;
   using IdPtr = Ids::Ptr;
 
   KafkaResult<TenurePtr> responsible(const std::string& id) const;
@@ -83,7 +83,7 @@ class TransactionCoordinator {
   void append(const IdPtr& id, const kafka::TransactionLogValue& value, Caller from);
   void append_later(const IdPtr& id);
   void init_with(const std::string& id, TxnInit input, Caller from, Transaction::InitDone done);
-  void load(const StateTopic::Gained& gained);
+  void load(const CoordinatorLog::Gained& gained);
   void forget(const TenurePtr& tenure, std::vector<IdPtr> idle, Caller from);
   void repeat(TimerId& timer, int32_t interval_ms, void (TransactionCoordinator::*work)(Caller));
 
@@ -93,7 +93,7 @@ class TransactionCoordinator {
   Executor& executor_;
   log::Logger log_;
   std::atomic<bool> active_{false};
-  StateTopic topic_;
+  CoordinatorLog topic_;
   Ids ids_;
   TimerId abort_timer_ = 0;
   TimerId expiry_timer_ = 0;

@@ -13,7 +13,7 @@
 
 #include "core/base/executor.h"
 #include "core/base/log.h"
-#include "core/broker/zk/change_notes.h"
+#include "core/broker/zk/change_notifications.h"
 #include "core/broker/zk/payloads.h"
 #include "core/broker/zk/task_queue.h"
 #include "core/broker/zk/zk_batch.h"
@@ -67,7 +67,7 @@ class ConfigChanges final : private ZkPort::Listener {
   Executor& executor_;
   Apply apply_;
   log::Logger log_{"kafka.common.ZkNodeChangeNotificationListener"};
-  ChangeNotes notes_;
+  ZkChangeNotifications notes_;
   bool following_ = false;
   std::map<std::string, Zxid> known_;  // by entity: the change of its znode that is applied
   Entities unreadable_;

@@ -53,7 +53,7 @@ void Consumer::fail(std::string exception, std::string message) {
 
 void Consumer::check_topics() {
   for (const auto& [name, info] : client_.cluster().topics) {
-    std::string why = refusal(name, info.error);
+    std::string why = rejection(name, info.error);
     if (!why.empty()) return fail(std::string(kafka::error_exception(info.error)), std::move(why));
   }
   for (const auto& [tp, p] : partitions_) {
@@ -281,7 +281,7 @@ void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
       log_.info("Fetch position {} is out of range for partition {}, resetting offset", p.position, tp.text());
       return reset(tp, p);
     case ErrorCode::kTopicAuthorizationFailed:
-      return fail("org.apache.kafka.common.errors.TopicAuthorizationException", refusal(tp.topic, data.error_code));
+      return fail("org.apache.kafka.common.errors.TopicAuthorizationException", rejection(tp.topic, data.error_code));
     default:
       if (kafka::error_retriable(data.error_code) || data.error_code == ErrorCode::kFencedLeaderEpoch ||
           data.error_code == ErrorCode::kUnknownServerError) {

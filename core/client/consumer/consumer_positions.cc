@@ -119,7 +119,7 @@ void Consumer::ask_resets() {
             }
             if (answer != answers.end() && answer->second.first == ErrorCode::kTopicAuthorizationFailed) {
               return fail("org.apache.kafka.common.errors.TopicAuthorizationException",
-                          refusal(tp.topic, answer->second.first));
+                          rejection(tp.topic, answer->second.first));
             }
             p.not_before = now() + ms(config_.retry_backoff_ms);
             client_.request_metadata();

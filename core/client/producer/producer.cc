@@ -159,7 +159,7 @@ void Producer::release_waiting() {
     if (t->waiting.empty()) continue;
     if (!refresh(*t)) {
       const TopicInfo* info = client_.cluster().topic(name);
-      std::string why = info == nullptr ? "" : refusal(name, info->error);
+      std::string why = info == nullptr ? "" : rejection(name, info->error);
       if (!why.empty()) {
         std::vector<DeliveredRecord> records;
         size_t bytes = 0;

@@ -131,7 +131,7 @@ void ZkClient::give_up_session() {
   executor_.cancel(std::exchange(connect_timer_, 0));
   ZkSession::Output out;
   session_.abandon(out);
-  out.happened = ZkSession::Happened::kExpired;
+  out.happened = ZkSession::SessionEvent::kExpired;
   run(std::move(out));
 }
 
@@ -253,22 +253,22 @@ void ZkClient::run(ZkSession::Output out) {
     for (Slice& f : out.frames) connector_.send(conn_, Chain(std::move(f)));
   }
   const auto happened = out.happened;
-  using Happened = ZkSession::Happened;
-  if (happened == Happened::kClosed) return finish_close(std::move(out));
-  if (happened == Happened::kExpired || happened == Happened::kAuthFailed) {
+  using SessionEvent = ZkSession::SessionEvent;
+  if (happened == SessionEvent::kClosed) return finish_close(std::move(out));
+  if (happened == SessionEvent::kExpired || happened == SessionEvent::kAuthFailed) {
     if (conn_ != 0) connector_.close(std::exchange(conn_, 0));
     tcp_up_ = false;
     started_ = false;
     executor_.cancel(std::exchange(timer_, 0));
     restart_pause_ = pause_after_connection();
   }
-  if (happened == Happened::kConnected) {
+  if (happened == SessionEvent::kConnected) {
     tried_ = 0;
     attempt_deadline_ = TimePoint::max();
   }
   if (started_) arm_timer();
   auto alive = alive_;
-  if (happened == Happened::kConnected) {
+  if (happened == SessionEvent::kConnected) {
     emit(ZkEvent::kConnected);
     if (!*alive) return;
   }
@@ -276,13 +276,13 @@ void ZkClient::run(ZkSession::Output out) {
     call();
     if (!*alive) return;
   }
-  if ((happened == Happened::kExpired || happened == Happened::kAuthFailed) && closing_) {
+  if ((happened == SessionEvent::kExpired || happened == SessionEvent::kAuthFailed) && closing_) {
     finish_close({});
-  } else if (happened == Happened::kExpired) {
+  } else if (happened == SessionEvent::kExpired) {
     emit(ZkEvent::kExpired);
-  } else if (happened == Happened::kAuthFailed) {
+  } else if (happened == SessionEvent::kAuthFailed) {
     emit(ZkEvent::kAuthFailed);
-  } else if (happened == Happened::kBroken) {
+  } else if (happened == SessionEvent::kBroken) {
     lost(out.why);
   }
 }

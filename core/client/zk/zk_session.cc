@@ -100,7 +100,7 @@ void ZkSession::on_frame(const Slice& bytes, TimePoint now, Output& out) {
   const int64_t zxid = r.i64();
   const auto err = static_cast<zk::KeeperCode>(r.i32());
   if (!r.ok()) {
-    out.happened = Happened::kBroken;
+    out.happened = SessionEvent::kBroken;
     out.why = "reply header ends too early";
     return;
   }
@@ -118,7 +118,7 @@ void ZkSession::on_frame(const Slice& bytes, TimePoint now, Output& out) {
       auth_pending_.pop_front();
     }
     if (done) out.calls.emplace_back([done = std::move(done), err]() mutable { done(err); });
-    if (err != zk::KeeperCode::kOk) end(zk::KeeperCode::kAuthFailed, Happened::kAuthFailed, out);
+    if (err != zk::KeeperCode::kOk) end(zk::KeeperCode::kAuthFailed, SessionEvent::kAuthFailed, out);
     return;
   }
   if (zxid > 0) last_zxid_ = std::max(last_zxid_, zxid);
@@ -128,12 +128,12 @@ void ZkSession::on_frame(const Slice& bytes, TimePoint now, Output& out) {
 void ZkSession::on_connect_response(const Slice& bytes, TimePoint now, Output& out) {
   const auto decoded = zk::decode_connect_response(bytes);
   if (!decoded) {
-    out.happened = Happened::kBroken;
+    out.happened = SessionEvent::kBroken;
     out.why = "connect response is malformed";
     return;
   }
   const zk::ConnectResponse& response = *decoded;
-  if (response.timeout_ms <= 0) return end(zk::KeeperCode::kSessionExpired, Happened::kExpired, out);
+  if (response.timeout_ms <= 0) return end(zk::KeeperCode::kSessionExpired, SessionEvent::kExpired, out);
   resumed_ = id_ != 0 && id_ == response.session_id;
   id_ = response.session_id;
   password_ = response.password ? std::string(response.password->text()) : std::string(16, '\0');
@@ -165,13 +165,13 @@ void ZkSession::on_sasl(zk::KeeperCode err, const Slice& body, TimePoint now, Ou
     case zk::SaslStep::Kind::kFailed:
       sasl_.reset();
       out.why = step.why.empty() ? "the server refused the SASL login" : "the server's SASL answer is wrong";
-      return end(zk::KeeperCode::kAuthFailed, Happened::kAuthFailed, out);
+      return end(zk::KeeperCode::kAuthFailed, SessionEvent::kAuthFailed, out);
   }
 }
 
 void ZkSession::established(TimePoint now, Output& out) {
   phase_ = Phase::kConnected;
-  out.happened = Happened::kConnected;
+  out.happened = SessionEvent::kConnected;
   for (Auth& auth : auths_) {
     send_auth(auth, now, out);
     auth_pending_.push_back(std::move(auth.done));
@@ -224,7 +224,7 @@ void ZkSession::tell(std::vector<ZkWatches::Event>& events, Output& out) {
 void ZkSession::on_event(const Slice& body, Output& out) {
   const auto decoded = zk::jute::decode<zk::WatcherEvent>(body);
   if (!decoded) {
-    out.happened = Happened::kBroken;
+    out.happened = SessionEvent::kBroken;
     out.why = "watch event is malformed";
     return;
   }
@@ -270,7 +270,7 @@ void ZkSession::finish(Request& request, zk::KeeperCode err, Slice body, Output&
 
 void ZkSession::on_reply(int32_t xid, zk::KeeperCode err, Slice body, Output& out) {
   if (pending_.empty() || pending_.front().xid != xid) {
-    out.happened = Happened::kBroken;
+    out.happened = SessionEvent::kBroken;
     out.why = "answer out of order";
     return;
   }
@@ -278,7 +278,7 @@ void ZkSession::on_reply(int32_t xid, zk::KeeperCode err, Slice body, Output& ou
   pending_.pop_front();
   const bool closed = request.type == zk::OpCode::kCloseSession;
   finish(request, err, std::move(body), out);
-  if (closed) end(zk::KeeperCode::kSessionExpired, Happened::kClosed, out);
+  if (closed) end(zk::KeeperCode::kSessionExpired, SessionEvent::kClosed, out);
 }
 
 void ZkSession::on_transport_lost(Output& out) {
@@ -323,7 +323,7 @@ void ZkSession::fail_queued(zk::KeeperCode code, Output& out) {
   queued_.clear();
 }
 
-void ZkSession::end(zk::KeeperCode code, Happened happened, Output& out) {
+void ZkSession::end(zk::KeeperCode code, SessionEvent happened, Output& out) {
   for (Pending& p : pending_) finish(p.request, code, {}, out);
   pending_.clear();
   fail_queued(code, out);
@@ -332,7 +332,7 @@ void ZkSession::end(zk::KeeperCode code, Happened happened, Output& out) {
   out.happened = happened;
 }
 
-void ZkSession::abandon(Output& out) { end(zk::KeeperCode::kSessionExpired, Happened::kNothing, out); }
+void ZkSession::abandon(Output& out) { end(zk::KeeperCode::kSessionExpired, SessionEvent::kNothing, out); }
 
 void ZkSession::request_close(TimePoint now, Output& out) {
   Request request;
@@ -345,14 +345,14 @@ void ZkSession::request_close(TimePoint now, Output& out) {
 void ZkSession::on_tick(TimePoint now, Output& out) {
   if (phase_ == Phase::kHandshake || phase_ == Phase::kSasl) {
     if (now - last_heard_ >= ms(asked_ms_)) {
-      out.happened = Happened::kBroken;
+      out.happened = SessionEvent::kBroken;
       out.why = "no answer to the connect request";
     }
     return;
   }
   if (phase_ != Phase::kConnected) return;
   if (now - last_heard_ >= ms(int64_t{negotiated_ms_} * 2 / 3)) {
-    out.happened = Happened::kBroken;
+    out.happened = SessionEvent::kBroken;
     out.why = "server has not been heard from";
     return;
   }

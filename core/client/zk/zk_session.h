@@ -41,12 +41,12 @@ class ZkSession {
   };
   static constexpr size_t kLargeBytes = 64 * 1024;  // no server is set to take less (jute.maxbuffer is 1 MiB)
   static constexpr int kLossesMax = 3;
-  enum class Happened : uint8_t { kNothing, kConnected, kExpired, kAuthFailed, kClosed, kBroken };
+  enum class SessionEvent : uint8_t { kNothing, kConnected, kExpired, kAuthFailed, kClosed, kBroken };
   // What a step wants. Calls run after frames are sent, in order; the owner runs them outside the machine.
   struct Output {
     std::vector<Slice> frames;
     std::vector<std::move_only_function<void()>> calls;
-    Happened happened = Happened::kNothing;
+    SessionEvent happened = SessionEvent::kNothing;
     const char* why = "";  // of kBroken: the connection is to be dropped
   };
 
@@ -114,7 +114,7 @@ class ZkSession {
   void frame(int32_t xid, zk::OpCode type, Bytes body, TimePoint now, Output& out);
   void send_auth(const Auth& auth, TimePoint now, Output& out);
   void rearm_watches(TimePoint now, Output& out);
-  void end(zk::KeeperCode code, Happened happened, Output& out);
+  void end(zk::KeeperCode code, SessionEvent happened, Output& out);
   // The request that the server seems to refuse for its length, answered.
   void refuse_largest(std::deque<Request>& kept, Output& out);
   static void tell(std::vector<ZkWatches::Event>& events, Output& out);

@@ -139,15 +139,15 @@ TEST_CASE("a partition number that no topic has sizes nothing") {
 
 TEST_CASE("a state that no partition has makes no log") {
   Node n;
-  const auto refusal = [&](const kafka::LeaderAndIsrRequest& request) {
+  const auto rejection = [&](const kafka::LeaderAndIsrRequest& request) {
     return n.ask<kafka::LeaderAndIsrResponse>(request).topics.at(0).partition_errors.at(0).error_code;
   };
-  CHECK(refusal(lead("w", 0, -5)) == ErrorCode::kStaleControllerEpoch);
+  CHECK(rejection(lead("w", 0, -5)) == ErrorCode::kStaleControllerEpoch);
   auto leader_out_of_sync = lead("w", 0), twice = lead("w", 0);
   leader_out_of_sync.topic_states[0].partition_states[0].isr.clear();
   twice.topic_states[0].partition_states[0].replicas.push_back(kSelf);
-  CHECK(refusal(leader_out_of_sync) == ErrorCode::kInvalidRequest);
-  CHECK(refusal(twice) == ErrorCode::kInvalidRequest);
+  CHECK(rejection(leader_out_of_sync) == ErrorCode::kInvalidRequest);
+  CHECK(rejection(twice) == ErrorCode::kInvalidRequest);
   CHECK(n.data.store.logs.empty());
 }
 

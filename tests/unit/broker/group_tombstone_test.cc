@@ -86,7 +86,7 @@ TEST_CASE("a coordinator loads behind the last append of its time as a follower"
   c.boot();
   CHECK(c.groups->loading());
   log.append_as_follower(last, 1, c.f.reactor.now(), [](const AppendResult&) {});
-  log.work_off();
+  log.drain_queue();
   c.groups->on_leadership_change({});
   CHECK(c.committed() == 7);
 }

@@ -203,7 +203,7 @@ TEST_CASE("a follower asks for nothing until the cut of the epoch before has end
   f.order(0, 1, 7);
   f.order(1, 1, 7);
   copy.truncate_to(2, 6, [](Status) {});
-  copy.work_off();
+  copy.drain_queue();
   f.executor.advance(ms(10));
   CHECK(offsets == std::vector<Offset>{2, 0});
 }

@@ -33,7 +33,7 @@ TEST_CASE("states of before record batches are read back with the others, in ord
   test::FakeStore store;
   ReplicaManager replicas(1, store, ms(1000), QuotaWindow{});
   kz::test::ManualExecutor executor;
-  StateTopic topic("__consumer_offsets", 1, replicas, executor);
+  CoordinatorLog topic("__consumer_offsets", 1, replicas, executor);
   const auto gained = topic.gain({{std::make_shared<Partition>(1, log->topic_partition(), log)}, {}});
   std::string seen;
   size_t skipped = 0;

@@ -105,12 +105,12 @@ TEST_CASE("unreadable: a configuration is not altered, but can be replaced") {
   n.write(n.kOfTopic, n.kSlip);
   kafka::IncrementalAlterConfigsRequest alter;
   alter.resources.push_back({2, "t", {{"segment.ms", 0, "9"}}});
-  const auto refusal = [&] {
+  const auto rejection = [&] {
     return text(n.ask<kafka::IncrementalAlterConfigsResponse>(alter).responses.at(0).error_message);
   };
-  CHECK(refusal().contains("kz zk-cli set"));
+  CHECK(rejection().contains("kz zk-cli set"));
   n.session->lose_get = n.kOfTopic;
-  CHECK(refusal().contains("SESSIONEXPIRED"));
+  CHECK(rejection().contains("SESSIONEXPIRED"));
   CHECK(n.zk.data(n.kOfTopic) == n.kSlip);
   kafka::AlterConfigsRequest replace;
   replace.resources.push_back({2, "t", {{"retention.ms", "6"}}});

@@ -204,7 +204,7 @@ TEST_CASE("the owner hears of losses that it did not ask for") {
 }
 
 // A login with one SaslHandshake, as a mechanism would begin.
-using Verdict = std::expected<int64_t, Refusal>;
+using Verdict = std::expected<int64_t, Rejection>;
 Login handshake(std::function<Verdict(const kafka::SaslHandshakeResponse&)> judge) {
   return [judge = std::move(judge)](BrokerConnections& links, BrokerId node, LoginDone done) {
     kafka::SaslHandshakeRequest request;
@@ -233,15 +233,15 @@ TEST_CASE("a login comes before the first request; a refused one closes the conn
   f.executor.advance(ms(100));
   std::vector<ConnectionLoss> losses;
   f.links->set_loss_listener([&](const ConnectionLoss& loss) { losses.push_back(loss); });
-  verdict = std::unexpected(Refusal{"x.SaslAuthenticationException", "Authentication failed"});
+  verdict = std::unexpected(Rejection{"x.SaslAuthenticationException", "Authentication failed"});
   f.ask();
   f.executor.settle();
   CHECK(f.errors() == std::vector{Errc::kInternal, Errc::kUnreachable});
   CHECK_FALSE(f.connector.conn(f.connector.last()).open);
   CHECK(f.brokers.seen.back().first == 17);
   REQUIRE(losses.size() == 1);
-  REQUIRE(losses[0].refusal);
-  CHECK(losses[0].refusal->message == "Authentication failed");
+  REQUIRE(losses[0].rejection);
+  CHECK(losses[0].rejection->message == "Authentication failed");
 }
 
 TEST_CASE("a login that ends is renewed on the same connection, and requests wait for it") {

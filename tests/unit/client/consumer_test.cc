@@ -86,7 +86,7 @@ TEST_CASE("a group that has read nothing goes on where it began") {
 }
 
 TEST_CASE("the last commit is tried again while the coordinator moves") {
-  for (const ErrorCode refusal : {ErrorCode::kNotCoordinator, ErrorCode::kCoordinatorLoadInProgress}) {
+  for (const ErrorCode rejection : {ErrorCode::kNotCoordinator, ErrorCode::kCoordinatorLoadInProgress}) {
     ConsumerFixture f({.reset = OffsetReset::kEarliest});
     f.data[{0, 0}] = batch_of(0, {"a"});
     f.consumer->subscribe({"t"});
@@ -94,7 +94,7 @@ TEST_CASE("the last commit is tried again while the coordinator moves") {
     int refusals = 3;
     f.brokers.on<kafka::OffsetCommitRequest, kafka::OffsetCommitResponse>(
         [&](const kafka::OffsetCommitRequest& r, int16_t) {
-          const ErrorCode code = refusals > 0 ? refusal : ErrorCode::kNone;
+          const ErrorCode code = refusals > 0 ? rejection : ErrorCode::kNone;
           if (refusals-- <= 0) f.committed[0] = r.topics.at(0).partitions.at(0).committed_offset;
           kafka::OffsetCommitResponse response;
           response.topics.push_back({"t", {{0, code}}});

@@ -11,14 +11,14 @@ namespace {
 using zk::KeeperCode;
 using zk::OpCode;
 
-struct Dialogue {
+struct CommandContext {
   ZkSession session{false};
   zk::SaslUsers users{{"bob", "pw"}};
   zk::DigestMd5Server server{zk::kClientSaslService, users, "server nonce"};
   ZkSession::Output out;
   int32_t xid = 0;
 
-  explicit Dialogue(const char* password) {
+  explicit CommandContext(const char* password) {
     session.set_login({"bob", password}, [] { return std::string("client nonce"); });
     session.begin(0, {}, 6000);
     session.add_auth("digest", "u:p", [](KeeperCode) {}, {}, out);
@@ -54,7 +54,7 @@ struct Dialogue {
 }  // namespace
 
 TEST_CASE("SASL first, then credentials and requests") {
-  Dialogue d("pw");
+  CommandContext d("pw");
   CHECK_FALSE(d.session.connected());
   const std::string first = d.token();
   CHECK(first.empty());
@@ -63,28 +63,28 @@ TEST_CASE("SASL first, then credentials and requests") {
   REQUIRE(end.kind == zk::SaslStep::Kind::kDone);
   d.answer(KeeperCode::kOk, Slice::copy_of(end.token));
   CHECK(d.session.connected());
-  CHECK(d.out.happened == ZkSession::Happened::kConnected);
+  CHECK(d.out.happened == ZkSession::SessionEvent::kConnected);
   CHECK(d.out.frames.size() == 2);  // auth, sync
 }
 
 TEST_CASE("a refused login, a server without SASL, a server that does not know the password") {
-  Dialogue refused("wrong");
+  CommandContext refused("wrong");
   refused.answer(KeeperCode::kOk, Slice::copy_of(refused.server.step(refused.token()).token));
   CHECK(refused.server.step(refused.token()).kind == zk::SaslStep::Kind::kFailed);
   refused.answer(KeeperCode::kAuthFailed, {});
-  CHECK(refused.out.happened == ZkSession::Happened::kAuthFailed);
+  CHECK(refused.out.happened == ZkSession::SessionEvent::kAuthFailed);
   CHECK(refused.session.over());
 
-  Dialogue without("pw");
+  CommandContext without("pw");
   CHECK(without.token().empty());
   without.answer(KeeperCode::kOk, {});
-  CHECK(without.out.happened == ZkSession::Happened::kAuthFailed);
+  CHECK(without.out.happened == ZkSession::SessionEvent::kAuthFailed);
 
-  Dialogue liar("pw");
+  CommandContext liar("pw");
   liar.answer(KeeperCode::kOk, Slice::copy_of(liar.server.step(liar.token()).token));
   CHECK_FALSE(liar.token().empty());
   liar.answer(KeeperCode::kOk, Slice::copy_of(std::string_view("rspauth=00000000000000000000000000000000")));
-  CHECK(liar.out.happened == ZkSession::Happened::kAuthFailed);
+  CHECK(liar.out.happened == ZkSession::SessionEvent::kAuthFailed);
 }
 
 }  // namespace kz::client

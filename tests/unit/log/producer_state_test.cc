@@ -35,8 +35,8 @@ ProducerBatchInfo marker(int64_t id, int16_t epoch, Offset offset, kafka::Contro
   return b;
 }
 ErrorCode check(const ProducerStateTable& t, const ProducerBatchInfo& b, AppendOrigin origin = AppendOrigin::kClient) {
-  const auto refusal = t.check(b, origin, "t-0");
-  return refusal ? refusal->code : ErrorCode::kNone;
+  const auto rejection = t.check(b, origin, "t-0");
+  return rejection ? rejection->code : ErrorCode::kNone;
 }
 
 }  // namespace

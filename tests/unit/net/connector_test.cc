@@ -25,7 +25,7 @@ struct Echo final : ZkLinkHandler {
     link->send(c, f);
   }
   void on_closed(ConnId, Error) override {}
-  ZkLink* link = nullptr;
+  ZkServerConnections* link = nullptr;
 };
 
 struct Client final : ConnectionHandler {
@@ -46,7 +46,7 @@ struct ConnectorFixture {
   ConnectorFixture() {
     reactor.start_thread();
     reactor.run_sync([&] {
-      link = std::make_unique<ZkLink>(reactor, echo);
+      link = std::make_unique<ZkServerConnections>(reactor, echo);
       echo.link = link.get();
       ZkListenOptions options;
       options.host = "127.0.0.1";
@@ -84,7 +84,7 @@ struct ConnectorFixture {
   }
   Echo echo;
   Reactor reactor{"net"};
-  std::unique_ptr<ZkLink> link;
+  std::unique_ptr<ZkServerConnections> link;
   std::unique_ptr<TcpConnector> connector;
   uint16_t port = 0;
 };

@@ -1,4 +1,4 @@
-// A KafkaLink with a service that does what the first byte of each request says.
+// A SocketServer with a service that does what the first byte of each request says.
 #pragma once
 #include <doctest/doctest.h>
 #include <fcntl.h>
@@ -54,7 +54,7 @@ class EchoService final : public RequestService {
     switch (text.empty() ? 'e' : text[0]) {
       case 'p':
       case 'o':
-        text[0] == 'p' ? r.reply->park(text.size()) : r.reply->let_next();
+        text[0] == 'p' ? r.reply->park(text.size()) : r.reply->allow_pipelining();
         [[fallthrough]];
       case 'h': {
         std::lock_guard lock(mutex_);
@@ -151,7 +151,7 @@ struct KafkaLinkFixture {
   }
   Reactor one{"one"}, two{"two"};
   EchoService service;  // goes before them: it may hold requests that nobody answered
-  KafkaLink link{{&one, &two}, service, 0};
+  SocketServer link{{&one, &two}, service, 0};
   uint16_t port = 0;
 };
 

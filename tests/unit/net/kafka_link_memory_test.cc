@@ -1,4 +1,4 @@
-// KafkaLink's memory budgets: parked requests, unread responses, and the separation of traffic classes.
+// SocketServer's memory budgets: parked requests, unread responses, and the separation of traffic classes.
 #include "net/memory_pool.h"
 #include "tests/unit/net/echo_service.h"
 
@@ -98,7 +98,7 @@ TEST_CASE("slow pipelined requests of one connection let others have a turn") {
 }
 
 TEST_CASE("a large frame that arrives slowly leaves room for small ones") {
-  MemoryGate gate(64'000);
+  MemoryPool gate(64'000);
   CHECK(gate.enter(64'000));
   CHECK_FALSE(gate.enter(2000));
   CHECK(gate.enter(1000));

@@ -1,4 +1,4 @@
-// KafkaLink: which requests of a connection run at once, and in which order they are answered.
+// SocketServer: which requests of a connection run at once, and in which order they are answered.
 #include "tests/unit/net/echo_service.h"
 
 using namespace kz;
@@ -42,7 +42,7 @@ TEST_CASE("a request that comes just when the one before the last is answered do
   Reactor reactor("r");
   reactor.start_thread();
   EchoService service;
-  KafkaLink link{{&reactor}, service, 0};
+  SocketServer link{{&reactor}, service, 0};
   KafkaListenOptions options;
   options.host = "127.0.0.1";
   const uint16_t port = link.bind(options).value();

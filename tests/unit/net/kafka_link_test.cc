@@ -1,4 +1,4 @@
-// KafkaLink over real loopback sockets: framing, answers from anywhere, limits, closing.
+// SocketServer over real loopback sockets: framing, answers from anywhere, limits, closing.
 #include "net/lookup.h"
 #include "tests/unit/net/echo_service.h"
 #include "tests/unit/net/unused_port.h"

@@ -1,4 +1,4 @@
-// A KafkaLink's connections over TLS, which takes more from the socket than a frame needs.
+// A SocketServer's connections over TLS, which takes more from the socket than a frame needs.
 #include <openssl/ssl.h>
 
 #include "tests/unit/net/certificates.h"

@@ -1,4 +1,4 @@
-// Framed connections over TLS: TcpConnector to a ZkLink. What the socket has given and the frames have not yet taken
+// Framed connections over TLS: TcpConnector to a ZkServerConnections. What the socket has given and the frames have not yet taken
 // must come, whatever is paused meanwhile.
 #include <doctest/doctest.h>
 
@@ -31,7 +31,7 @@ struct Server final : ZkLinkHandler {
   }
   void on_closed(ConnId, Error) override { ++closed; }
   Reactor* reactor = nullptr;
-  ZkLink* link = nullptr;
+  ZkServerConnections* link = nullptr;
   int accepted = 0, closed = 0;
   std::vector<std::string> subjects;
 };
@@ -45,7 +45,7 @@ struct TlsLinkClient final : ConnectionHandler {
   std::vector<std::string> frames;
 };
 
-TlsUse use(const tls::StoreSettings& key, const tls::StoreSettings& trust, TlsSide side) {
+TlsConfig use(const tls::StoreSettings& key, const tls::StoreSettings& trust, TlsSide side) {
   tls::Settings settings;
   settings.key_store = key;
   settings.trust_store = trust;
@@ -57,7 +57,7 @@ struct TlsLinkFixture {
   TlsLinkFixture() {
     reactor.start_thread();
     reactor.run_sync([&] {
-      link = std::make_unique<ZkLink>(reactor, server);
+      link = std::make_unique<ZkServerConnections>(reactor, server);
       server.reactor = &reactor;
       server.link = link.get();
       ZkListenOptions options;
@@ -87,7 +87,7 @@ struct TlsLinkFixture {
   Authority ca;
   Reactor reactor{"tls-link"};
   Server server;
-  std::unique_ptr<ZkLink> link;
+  std::unique_ptr<ZkServerConnections> link;
   std::unique_ptr<TcpConnector> connector;
   uint16_t port = 0;
 };

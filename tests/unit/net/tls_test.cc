@@ -17,7 +17,7 @@ using net::test::SocketClient;
 
 namespace {
 
-TlsUse use_tls(const tls::StoreSettings& key, const tls::StoreSettings& trust, TlsSide side, auto change) {
+TlsConfig use_tls(const tls::StoreSettings& key, const tls::StoreSettings& trust, TlsSide side, auto change) {
   tls::Settings settings;
   settings.key_store = key;
   settings.trust_store = trust;
@@ -26,7 +26,7 @@ TlsUse use_tls(const tls::StoreSettings& key, const tls::StoreSettings& trust, T
   REQUIRE_MESSAGE(context, context.error());
   return {std::move(*context)};
 }
-TlsUse use_tls(const tls::StoreSettings& key, const tls::StoreSettings& trust, TlsSide side) {
+TlsConfig use_tls(const tls::StoreSettings& key, const tls::StoreSettings& trust, TlsSide side) {
   return use_tls(key, trust, side, [](tls::Settings&) {});
 }
 
@@ -42,7 +42,7 @@ struct TlsEnd {
 };
 
 struct Port {
-  explicit Port(TlsUse tls) {
+  explicit Port(TlsConfig tls) {
     reactor.start_thread();
     on([&] {
       const int fd = listen_socket("127.0.0.1", 0, 10, -1).value();
@@ -77,7 +77,7 @@ struct Port {
     return eventually_on(reactor, condition);
   }
   // Why not, or nothing.
-  std::optional<Error> connect(const TlsUse& tls, const std::string& host = "127.0.0.1") {
+  std::optional<Error> connect(const TlsConfig& tls, const std::string& host = "127.0.0.1") {
     bool done = false;
     std::optional<Error> failure;
     on([&] {
@@ -99,7 +99,7 @@ struct Port {
     return failure;
   }
   // A client with TLS 1.3 learns of its refusal with the first bytes.
-  std::string refusal_of(const TlsUse& client) {
+  std::string refusal_of(const TlsConfig& client) {
     refused.clear();
     connect(client);
     REQUIRE(until([&] { return !refused.empty(); }));
@@ -203,7 +203,7 @@ TEST_CASE("a client looks whether the certificate names the server, by its addre
 TEST_CASE("with port unification one port takes TLS and plain connections; a silent one is plain after a while") {
   Authority ca;
   const auto unified = [&](Duration detection) {
-    TlsUse both = use_tls(ca.issue("server", kHere), ca.trust(), TlsSide::kServer,
+    TlsConfig both = use_tls(ca.issue("server", kHere), ca.trust(), TlsSide::kServer,
                           [&](tls::Settings& s) { s.detection_timeout = detection; });
     both.plain_too = true;
     return both;

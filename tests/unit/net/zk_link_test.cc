@@ -1,4 +1,4 @@
-// ZkLink over real loopback sockets: words, frames, limits, closing after the last answer.
+// ZkServerConnections over real loopback sockets: words, frames, limits, closing after the last answer.
 #include "net/zk/server_connections.h"
 
 #include <doctest/doctest.h>
@@ -21,7 +21,7 @@ struct ZkLinkServer final : ZkLinkHandler {
     options.port = 0;
     reactor.start_thread();
     reactor.run_sync([&] {
-      link = std::make_unique<ZkLink>(reactor, *this);
+      link = std::make_unique<ZkServerConnections>(reactor, *this);
       port = link->listen(options).value();
     });
   }
@@ -59,7 +59,7 @@ struct ZkLinkServer final : ZkLinkHandler {
   }
 
   Reactor reactor{"zk"};
-  std::unique_ptr<ZkLink> link;
+  std::unique_ptr<ZkServerConnections> link;
   uint16_t port = 0;
   ConnId paused = 0;
   std::vector<std::string> events;

@@ -41,7 +41,7 @@ TEST_CASE("keys are read again soon after a token of another one was shown, not 
       return response;
     });
     issuer.keys_url = "http://127.0.0.1:" + std::to_string(*provider->listen("127.0.0.1", 0)) + "/keys";
-    keys = std::make_unique<server::IssuerKeys>(reactor, credentials, issuer, net::TlsUse{});
+    keys = std::make_unique<server::IssuerKeys>(reactor, credentials, issuer, net::TlsConfig{});
   });
   CHECK(eventually([&] { return credentials.issuer_keys(issuer.keys_url) != nullptr; }));
   std::this_thread::sleep_for(std::chrono::milliseconds(100));

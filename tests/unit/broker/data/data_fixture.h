@@ -98,7 +98,7 @@ struct Answer {
 class TestReply final : public Reply {
  public:
   explicit TestReply(std::shared_ptr<Answer> answer) : answer_(std::move(answer)) {}
-  void let_next() override { answer_->next_may_start = true; }
+  void allow_pipelining() override { answer_->next_may_start = true; }
   void rest(Duration time) override { answer_->rest = time; }
   void send(Chain body) override {
     REQUIRE(answer_->pending());

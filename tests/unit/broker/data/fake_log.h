@@ -116,7 +116,7 @@ class FakeLog final : public PartitionLog {
     if (!busy) return done(end_);
     held.emplace_back([this, done = std::move(done)]() mutable { done(end_); });
   }
-  void work_off() {
+  void drain_queue() {
     busy = false;
     for (auto& job : std::exchange(held, {})) job();
   }
@@ -186,8 +186,8 @@ class FakeLog final : public PartitionLog {
     batch.set_leader_epoch(epoch);
     if (sequences && batch.has_producer_id()) {
       const auto producer = log_state::producer_batch_info(valid->batch.bytes());
-      if (auto refusal = sequences->check(*producer, AppendOrigin::kClient, name))
-        return std::unexpected(AppendFailure{refusal->code, refusal->message, {}});
+      if (auto rejection = sequences->check(*producer, AppendOrigin::kClient, name))
+        return std::unexpected(AppendFailure{rejection->code, rejection->message, {}});
       sequences->apply(*producer);
     }
     LogAppendInfo info;

@@ -1,6 +1,6 @@
 // The asking side of incremental fetch sessions (KIP-227), held against the answering side of fetch_session.h; and
 // where logs part (KIP-279).
-#include "core/broker/replica/fetch_asker.h"
+#include "core/broker/replica/fetch_session_handler.h"
 
 #include <doctest/doctest.h>
 
@@ -13,8 +13,8 @@ using namespace kz::broker;
 
 namespace {
 
-FetchAsker::Want at(int32_t partition, Offset offset, kafka::Uuid id = {1, 1}) {
-  FetchAsker::Want want{id, {}};
+FetchSessionHandler::Want at(int32_t partition, Offset offset, kafka::Uuid id = {1, 1}) {
+  FetchSessionHandler::Want want{id, {}};
   want.ask.partition = partition;
   want.ask.fetch_offset = offset;
   return want;
@@ -25,7 +25,7 @@ struct Leader {
   FetchSessions sessions{10, 1, RequestLimits{}.fetch_sessions};
   std::map<int32_t, Offset> understood;
 
-  kafka::FetchResponse answer(FetchAsker& asker, int16_t version = 13) {
+  kafka::FetchResponse answer(FetchSessionHandler& asker, int16_t version = 13) {
     kafka::FetchRequest request;
     request.replica_id = 1;
     asker.fill(request, version >= 13);
@@ -55,7 +55,7 @@ struct Leader {
 }  // namespace
 
 TEST_CASE("fetch asker: after the first request only what changed is named, and the leader knows the whole") {
-  FetchAsker asker;
+  FetchSessionHandler asker;
   Leader leader;
   for (int32_t p = 0; p < 4; ++p) asker.want({"t", p}, at(p, 10 * p));
   CHECK(asker.answered(leader.answer(asker)));
@@ -76,7 +76,7 @@ TEST_CASE("fetch asker: after the first request only what changed is named, and 
 }
 
 TEST_CASE("fetch asker: a lost answer or a forgotten session makes the next request whole") {
-  FetchAsker asker;
+  FetchSessionHandler asker;
   Leader leader;
   asker.want({"t", 0}, at(0, 1));
   asker.want({"t", 1}, at(1, 1));

@@ -324,7 +324,7 @@ TEST_CASE("a gap is told as such: at once, or when its producer must have known 
   s.lead(false);
   CHECK(s.send(1) == ErrorCode::kNotLeaderOrFollower);
   s.lead(true);
-  for (uint32_t i = 1; i < RefusedBatches::kUnansweredMax; ++i) CHECK(s.send(2) == ErrorCode::kNotLeaderOrFollower);
+  for (uint32_t i = 1; i < RejectedBatches::kUnansweredMax; ++i) CHECK(s.send(2) == ErrorCode::kNotLeaderOrFollower);
   CHECK(s.send(2) == ErrorCode::kOutOfOrderSequenceNumber);
 }
 

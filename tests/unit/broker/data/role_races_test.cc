@@ -67,7 +67,7 @@ TEST_CASE("a follower's fetch waits until the new leader's log has ended its las
   SUBCASE("a cut: the follower does not count for what takes the place") {
     const auto answer = f.fetch(kPeer, 2);
     f.cut(1);
-    f.log().work_off();
+    f.log().drain_queue();
     f.produce();
     f.reactor.run();
     CHECK(!f.produced);
@@ -77,7 +77,7 @@ TEST_CASE("a follower's fetch waits until the new leader's log has ended its las
     const auto answer = f.fetch(kPeer, 3);
     CHECK(answer->pending());
     f.land();
-    f.log().work_off();
+    f.log().drain_queue();
     f.reactor.run();
     CHECK(f.log().high_watermark() == 3);
   }
@@ -95,7 +95,7 @@ TEST_CASE("a new leader that is alone in sync commits the append that was still 
   f.log().busy = true;
   f.order(kHere, 2, {kHere});
   f.land();
-  f.log().work_off();
+  f.log().drain_queue();
   CHECK(f.log().high_watermark() == 1);
 }
 
@@ -113,7 +113,7 @@ TEST_CASE("an append is acknowledged in a later epoch only if the replica has le
     expected = ErrorCode::kNotLeaderOrFollower;
   }
   f.order(kHere, 2, {kHere});
-  slow.work_off();
+  slow.drain_queue();
   f.reactor.advance(ms(30000));
   CHECK(f.produced == expected);
   CHECK(f.partition().after_append(0, 1, 0).code == expected);
@@ -163,7 +163,7 @@ TEST_CASE("a reader is woken when its bytes are committed in several steps") {
 }
 
 TEST_CASE("hidden bytes do not pile up while followers stay one step behind") {
-  HiddenBytes hidden;
+  UncommittedBytes hidden;
   for (Offset end = 2; end < 10; ++end) {
     hidden.add(100);
     CHECK(hidden.reveal(end - 1, end) <= 200);

@@ -103,7 +103,7 @@ TEST_CASE("leadership orders: epochs, ids and assignment") {
   orders.controller_epoch = 5;
   orders.partitions.push_back({{"t", 0}, {1, 1}, 5, 7, 3, {7}, 0, {7}, true});
   CHECK(f.broker->become_leader_or_follower(orders).partitions.at(0).code == ErrorCode::kNone);
-  // The same epoch again, an older one. (The controller's epoch is ControlOrders' to check.)
+  // The same epoch again, an older one. (The controller's epoch is ControlRequestHandler' to check.)
   CHECK(f.broker->become_leader_or_follower(orders).partitions.at(0).code == ErrorCode::kStaleControllerEpoch);
   orders.partitions[0].leader_epoch = 2;
   CHECK(f.broker->become_leader_or_follower(orders).partitions.at(0).code == ErrorCode::kStaleControllerEpoch);

@@ -48,7 +48,7 @@ struct ReadPage {
   }
 };
 
-std::string whole(BrokerFigures figures, std::shared_ptr<const PeerEnds> ends = std::make_shared<PeerEnds>(0)) {
+std::string whole(BrokerFigures figures, std::shared_ptr<const RemoteLogEndOffsets> ends = std::make_shared<RemoteLogEndOffsets>(0)) {
   BrokerPage page(std::move(figures), std::move(ends));
   std::string out;
   while (true) {
@@ -129,7 +129,7 @@ TEST_CASE("groups lag behind their partitions' leaders, whose answers the page w
   f.id = 0;
   f.groups.push_back({"g", GroupState::kStable, 2, {{{"a", 0}, 3}, {{"a", 1}, 8}, {{"b", 0}, 5}}});
   f.ends[{"a", 0}] = 10;
-  const auto ends = std::make_shared<PeerEnds>(2);
+  const auto ends = std::make_shared<RemoteLogEndOffsets>(2);
   BrokerPage written(std::move(f), ends);
   std::string text;
   CHECK(written.write(text) == BrokerPage::Next::kMore);
@@ -175,7 +175,7 @@ TEST_CASE("ten thousand partitions come in pieces") {
     r.leads = true;
     f.replicas.push_back(std::move(r));
   }
-  BrokerPage page(std::move(f), std::make_shared<PeerEnds>(0));
+  BrokerPage page(std::move(f), std::make_shared<RemoteLogEndOffsets>(0));
   size_t pieces = 0, lines = 0;
   for (auto next = BrokerPage::Next::kMore; next != BrokerPage::Next::kLast; ++pieces) {
     std::string piece;

@@ -1,4 +1,4 @@
-// HiddenBytes: what a leader has appended above its high watermark, for readers that wait for an amount. It may say too
+// UncommittedBytes: what a leader has appended above its high watermark, for readers that wait for an amount. It may say too
 // much, which costs them a look, never too little. Two sums, so that it stays small where followers never reach the
 // end. A value; its owner guards it.
 #pragma once
@@ -9,7 +9,7 @@
 
 namespace kz::broker {
 
-class HiddenBytes {
+class UncommittedBytes {
  public:
   void add(int64_t bytes) { newer_ += bytes; }
   // The high watermark has risen: how much that shows at most.

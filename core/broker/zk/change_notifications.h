@@ -1,4 +1,4 @@
-// ChangeNotes: notes that brokers leave each other below a znode, one numbered child a change, as under
+// ZkChangeNotifications: notes that brokers leave each other below a znode, one numbered child a change, as under
 // /kafka-acl-changes. Every broker reads all of them; those older than 15 minutes are removed, so that whoever gets a
 // new session must read everything that notes could have told of.
 // Source: ZkNodeChangeNotificationListener.scala @ 3.4.0. Thread rule: the executor of the ZooKeeper session.
@@ -17,14 +17,14 @@
 
 namespace kz::broker {
 
-class ChangeNotes {
+class ZkChangeNotifications {
  public:
   // prefix: of the children, with the path: "/kafka-acl-changes/acl_changes_".
   // read_all: a change may have been missed; the owner calls read(), and then reads everything.
-  ChangeNotes(ZkPort& zk, Executor& executor, std::string prefix, std::function<void()> read_all);
-  ~ChangeNotes();
-  ChangeNotes(const ChangeNotes&) = delete;
-  ChangeNotes& operator=(const ChangeNotes&) = delete;
+  ZkChangeNotifications(ZkPort& zk, Executor& executor, std::string prefix, std::function<void()> read_all);
+  ~ZkChangeNotifications();
+  ZkChangeNotifications(const ZkChangeNotifications&) = delete;
+  ZkChangeNotifications& operator=(const ZkChangeNotifications&) = delete;
 
   const std::string& path() const { return path_; }
   // What was noted since the last call, the oldest first. Sets the watch on the children of path().

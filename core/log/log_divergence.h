@@ -7,6 +7,6 @@ namespace kz::log_state {
 
 // The records of `copy` below this offset are those of `log` (or would be, had it not deleted them); from there on it
 // has others, or none. By leader epochs; records of before leader epochs count by their offsets alone.
-Offset common_end(const PartitionLog& log, const PartitionLog& copy);
+Offset find_divergence(const PartitionLog& log, const PartitionLog& copy);
 
 }  // namespace kz::log_state

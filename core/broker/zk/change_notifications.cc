@@ -1,4 +1,4 @@
-#include "core/broker/zk/change_notes.h"
+#include "core/broker/zk/change_notifications.h"
 
 #include <algorithm>
 #include <utility>
@@ -13,16 +13,16 @@ namespace {
 constexpr int64_t kNoteAgeMaxMs = 15 * 60 * 1000;
 }
 
-ChangeNotes::ChangeNotes(ZkPort& zk, Executor& executor, std::string prefix, std::function<void()> read_all)
+ZkChangeNotifications::ZkChangeNotifications(ZkPort& zk, Executor& executor, std::string prefix, std::function<void()> read_all)
     : zk_(zk),
       executor_(executor),
       prefix_(std::move(prefix)),
       path_(prefix_.substr(0, prefix_.rfind('/'))),
       read_all_(std::move(read_all)) {}
 
-ChangeNotes::~ChangeNotes() { executor_.cancel(pause_); }
+ZkChangeNotifications::~ZkChangeNotifications() { executor_.cancel(pause_); }
 
-Task<std::vector<std::string>> ChangeNotes::read() {
+Task<std::vector<std::string>> ZkChangeNotifications::read() {
   ZkResult found = co_await zk_ask(zk_, ZkRequest::children(path_, true));
   if (read_failed(found)) missed(found);
   std::vector<std::string> names = std::move(found.children);
@@ -44,7 +44,7 @@ Task<std::vector<std::string>> ChangeNotes::read() {
   co_return out;
 }
 
-void ChangeNotes::purge() {
+void ZkChangeNotifications::purge() {
   std::erase_if(ctimes_, [this, now_ms = executor_.now().wall_ms](const auto& note) {
     if (now_ms - note.second <= kNoteAgeMaxMs) return false;
     zk_.remove(note.first, -1, [](const ZkResult&) {});
@@ -52,7 +52,7 @@ void ChangeNotes::purge() {
   });
 }
 
-void ChangeNotes::missed(const ZkResult& failed) {
+void ZkChangeNotifications::missed(const ZkResult& failed) {
   if (session_ended(failed) || pause_ != 0) return;
   log_.error("Changes may reach this broker late. {}", read_failure(failed));
   pause_ = executor_.after(kReadAgainAfter, [this] {
@@ -61,7 +61,7 @@ void ChangeNotes::missed(const ZkResult& failed) {
   });
 }
 
-Answer<ZkResult> ChangeNotes::write(std::optional<ZkOp> change, std::string text) {
+Answer<ZkResult> ZkChangeNotifications::write(std::optional<ZkOp> change, std::string text) {
   std::vector<ZkOp> ops;
   if (change) ops.push_back(std::move(*change));
   ops.push_back(ZkOp::create(prefix_, std::move(text), ZkMode::kPersistentSequential));

@@ -1,4 +1,4 @@
-// QuotaBook: limits of one kind, and what each client has used of them. Meter: SampledRate or TokenBucket.
+// QuotaManager: limits of one kind, and what each client has used of them. Meter: SampledRate or TokenBucket.
 // Thread-safe.
 #pragma once
 #include <atomic>
@@ -18,9 +18,9 @@ struct QuotaClient {
 };
 
 template <class Meter>
-class QuotaBook {
+class QuotaManager {
  public:
-  explicit QuotaBook(SampleWindow window) : window_(window) {}
+  explicit QuotaManager(SampleWindow window) : window_(window) {}
 
   const SampleWindow& window() const { return window_; }
   // Whether there is a limit for anybody; one plain read.

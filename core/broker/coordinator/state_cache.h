@@ -15,7 +15,7 @@
 namespace kz::broker {
 
 template <class T>
-class States {
+class CoordinatorStateCache {
  public:
   struct Held : Guarded<T> {
     template <class... A>

@@ -1,4 +1,4 @@
-#include "core/broker/replica/old_readers.h"
+#include "core/broker/replica/down_conversion.h"
 
 #include <algorithm>
 #include <utility>

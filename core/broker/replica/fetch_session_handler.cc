@@ -1,4 +1,4 @@
-#include "core/broker/replica/fetch_asker.h"
+#include "core/broker/replica/fetch_session_handler.h"
 
 #include <utility>
 
@@ -8,7 +8,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-void ask_for(kafka::FetchRequest& request, const TopicPartition& tp, const FetchAsker::Want& want) {
+void ask_for(kafka::FetchRequest& request, const TopicPartition& tp, const FetchSessionHandler::Want& want) {
   if (request.topics.empty() || request.topics.back().topic != tp.topic) {
     request.topics.push_back({tp.topic, want.topic_id, {}});
   }
@@ -23,7 +23,7 @@ void forget(kafka::FetchRequest& request, const TopicPartition& tp, const kafka:
 
 }  // namespace
 
-void FetchAsker::want(const TopicPartition& tp, const Want& want) {
+void FetchSessionHandler::want(const TopicPartition& tp, const Want& want) {
   Entry& e = wanted_[tp];
   if (std::exchange(e.dropped, false)) --dropped_;
   // A topic that was made anew has another id, and is another partition to the session.
@@ -34,7 +34,7 @@ void FetchAsker::want(const TopicPartition& tp, const Want& want) {
   news_.push_back(tp);
 }
 
-void FetchAsker::drop(const TopicPartition& tp) {
+void FetchSessionHandler::drop(const TopicPartition& tp) {
   const auto it = wanted_.find(tp);
   if (it == wanted_.end() || it->second.dropped) return;
   if (!it->second.known) {
@@ -46,7 +46,7 @@ void FetchAsker::drop(const TopicPartition& tp) {
   news_.push_back(tp);
 }
 
-void FetchAsker::fill(kafka::FetchRequest& request, bool by_id) {
+void FetchSessionHandler::fill(kafka::FetchRequest& request, bool by_id) {
   if (by_id != by_id_) epoch_ = 0;
   by_id_ = by_id;
   request.session_epoch = epoch_;
@@ -77,7 +77,7 @@ void FetchAsker::fill(kafka::FetchRequest& request, bool by_id) {
   }
 }
 
-bool FetchAsker::answered(const kafka::FetchResponse& response) {
+bool FetchSessionHandler::answered(const kafka::FetchResponse& response) {
   if (response.error_code != ErrorCode::kNone) {
     if (response.error_code == ErrorCode::kFetchSessionIdNotFound) session_id_ = 0;
     epoch_ = 0;
@@ -89,7 +89,7 @@ bool FetchAsker::answered(const kafka::FetchResponse& response) {
   return true;
 }
 
-const std::string& FetchAsker::name_of(const kafka::Uuid& id) const {
+const std::string& FetchSessionHandler::name_of(const kafka::Uuid& id) const {
   static const std::string kNone;
   const auto it = names_.find(id);
   return it == names_.end() ? kNone : it->second;

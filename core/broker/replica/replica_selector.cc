@@ -1,4 +1,4 @@
-#include "core/broker/replica/read_replica.h"
+#include "core/broker/replica/replica_selector.h"
 
 #include <tuple>
 

@@ -13,7 +13,7 @@
 
 namespace kz::broker {
 
-class FetchAsker {
+class FetchSessionHandler {
  public:
   struct Want {
     kafka::Uuid topic_id;

@@ -1,10 +1,10 @@
-#include "core/log/common_end.h"
+#include "core/log/log_divergence.h"
 
 #include <algorithm>
 
 namespace kz::log_state {
 
-Offset common_end(const PartitionLog& log, const PartitionLog& copy) {
+Offset find_divergence(const PartitionLog& log, const PartitionLog& copy) {
   const Offset start = copy.log_start_offset();
   Offset end = copy.log_end_offset();
   while (end > start) {
