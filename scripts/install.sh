@@ -42,7 +42,7 @@ remove() {
   echo "$samples" | while read -r name directory; do
     file=$dest$directory/$name
     if [ ! -e "$file" ]; then continue; fi
-    if cmp -s "$here/cmd/config/$name" "$file"; then rm "$file"; else echo "kept: $file"; fi
+    if cmp -s "$here/packaging/config/$name" "$file"; then rm "$file"; else echo "kept: $file"; fi
   done
   rm -f "$dest$prefix/bin/kz" "$dest$kafka/bin/kz" "$dest$zookeeper/bin/kz" "$man/kz.1" "$man"/kz-*.1 "$bash/kz" "$zsh/_kz" "$fish/kz.fish"
   # Data, logs and other people's files stay where they are.
@@ -94,7 +94,7 @@ link() {  # DIRECTORY NAME
 done
 echo "$samples" | while read -r name directory; do
   case $name in *.sh) mode=755 ;; *) mode=644 ;; esac
-  [ -e "$dest$directory/$name" ] || install -D -m "$mode" "$here/cmd/config/$name" "$dest$directory/$name"
+  [ -e "$dest$directory/$name" ] || install -D -m "$mode" "$here/packaging/config/$name" "$dest$directory/$name"
 done
 for old in "$dest$kafka/bin"/*."$aside" "$dest$zookeeper/bin"/*."$aside"; do
   if there "$old"; then

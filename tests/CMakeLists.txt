@@ -1,134 +1,68 @@
-# Tests import whole namespaces: fewer of them get on with each other.
-if(KZ_UNITY GREATER 14)
-  set(KZ_UNITY 14)
-endif()
+find_package(doctest REQUIRED)
 
-# One test program a layer, so that a change rebuilds little. Every .cc below a folder is a test: none can be left out.
+# Unit tests are compiled once and run once, so they are not optimized.
 add_library(kz_test_main OBJECT unit/main.cc)
-target_link_libraries(kz_test_main PUBLIC kz_flags)
-target_compile_options(kz_test_main PRIVATE ${KZ_OPTIONS_cold})
+target_link_libraries(kz_test_main PUBLIC kz_options doctest::doctest)
+target_compile_options(kz_test_main PUBLIC -O0)
+# Tests run in the root of the repository.
+target_compile_definitions(kz_test_main PUBLIC KZ_SOURCE_DIR=".")
+target_precompile_headers(kz_test_main PRIVATE ../core/precompiled.h <doctest/doctest.h> <filesystem> <fstream> <future>)
+set_source_files_properties(unit/main.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+target_sources(kz_test_main PRIVATE unit/precompiled.cc)
+set_target_properties(kz_test_main PROPERTIES UNITY_BUILD OFF)
 
-# The simulated disk, network and clock, shared by unit tests and kz_sim.
-file(GLOB KZ_SIM_LIB CONFIGURE_DEPENDS sim/lib/*.cc)
-kz_compile_as(hot ${KZ_SIM_LIB})
-add_library(kz_simlib STATIC ${KZ_SIM_LIB})
-target_link_libraries(kz_simlib PUBLIC kz_storage kz_zab)
+# The simulated disk, network and clock.
+kz_library(kz_simlib FOLDERS sim/lib LINKS kz_storage kz_zab)
 
-# Whole servers on simulated machines: the reactor, the disk threads, the system calls on sockets and the clocks are the
-# simulator's; the linker puts them in the place of the real ones.
-file(GLOB KZ_SIM_OS CONFIGURE_DEPENDS sim/os/*.cc)
-kz_compile_as(hot ${KZ_SIM_OS})
-file(GLOB KZ_ENSEMBLE CONFIGURE_DEPENDS sim/ensemble/*.cc)
-kz_sources(KZ_ENSEMBLE kz_ensemble ${KZ_ENSEMBLE})
-add_library(kz_ensemble OBJECT ${KZ_SIM_OS} ${KZ_ENSEMBLE})
-target_link_libraries(kz_ensemble PUBLIC kz_server kz_simlib)
-foreach(symbol socket close bind listen getsockname accept4 connect setsockopt getsockopt recv sendmsg
-    _ZNSt6chrono3_V212steady_clock3nowEv _ZNSt6chrono3_V212system_clock3nowEv _ZN2kz3net12next_conn_idEv)
-  target_link_options(kz_ensemble INTERFACE -Wl,--wrap=${symbol})
-endforeach()
-
-# Whole Kafka clusters on the same machines. Who links it names kz_ensemble as well: objects do not travel on.
-file(GLOB KZ_CLUSTER CONFIGURE_DEPENDS sim/cluster/*.cc)
-kz_sources(KZ_CLUSTER kz_cluster ${KZ_CLUSTER})
-add_library(kz_cluster OBJECT ${KZ_CLUSTER})
-target_link_libraries(kz_cluster PUBLIC kz_server kz_simlib)
-
+# kz_unit(FOLDER LIBRARY...): one test program from every .cc file below unit/FOLDER.
 function(kz_unit name)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/${name}/*.cc)
-  if(NOT sources)
-    return()
-  endif()
-  if(name STREQUAL zab)  # whose tests use namespaces with names in common
-    kz_compile_as(test ${sources})
-  else()
-    kz_sources(sources kz_test_${name} ${sources})
-  endif()
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS unit/${name}/*.cc)
   add_executable(kz_test_${name} ${sources})
   target_link_libraries(kz_test_${name} PRIVATE kz_test_main ${ARGN})
-  # Run from the top of the repository: no path of one checkout in the objects, so that the compiler cache serves them all.
-  target_compile_definitions(kz_test_${name} PRIVATE KZ_SOURCE_DIR=".")
-  add_test(NAME unit_${name} COMMAND kz_test_${name} ${KZ_ARGUMENTS_${name}} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  target_precompile_headers(kz_test_${name} REUSE_FROM kz_test_main)
+  set_target_properties(kz_test_${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 14)
+  add_test(NAME unit_${name} COMMAND kz_test_${name} ${arguments_${name}} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 endfunction()
 
+if(KZ_SANITIZE STREQUAL thread)  # these cases take minutes and have only one thread
+  set(arguments_storage "--source-file-exclude=*failed_operations*,*power_loss*,*losses*,*zk_snapshot*")
+endif()
 kz_unit(base kz_bytes)
 kz_unit(tls kz_tls)
 kz_unit(sasl kz_sasl)
 kz_unit(kafka kz_kafka)
 kz_unit(log kz_log)
-kz_unit(zk kz_zk kz_simlib)
+kz_unit(zk kz_simlib)
 kz_unit(election kz_election)
-kz_unit(zab kz_zab kz_simlib)
-kz_unit(ensemble kz_ensemble)
-kz_unit(cluster kz_cluster kz_ensemble)
-if(KZ_SANITIZE STREQUAL thread)  # these take minutes, and have one thread
-  set(KZ_ARGUMENTS_storage "--source-file-exclude=*failed_operations*,*power_loss*,*losses*,*zk_snapshot*")
-endif()
-kz_unit(storage kz_storage kz_simlib)
+kz_unit(zab kz_simlib)
+set_target_properties(kz_test_zab PROPERTIES UNITY_BUILD OFF)  # its files import namespaces that share names
+kz_unit(storage kz_simlib)
 kz_unit(net kz_net)
-kz_unit(client kz_client)
+kz_unit(client kz_admin)
 kz_unit(broker kz_broker kz_simlib)
 kz_unit(server kz_server kz_simlib)
 kz_unit(cmd kz_cmd)
-if(NOT KZ_SANITIZE)  # it reads the sources, and runs nothing of them
-  kz_unit(tidy kz_base)
-endif()
-set_tests_properties(unit_cluster PROPERTIES COST 100)  # the longest begins first
 
-file(GLOB KZ_SIM_MAIN CONFIGURE_DEPENDS sim/*.cc)
-if(KZ_SIM_MAIN)
-  kz_compile_as(cold ${KZ_SIM_MAIN})
-  add_executable(kz_sim ${KZ_SIM_MAIN})
-  target_link_libraries(kz_sim PRIVATE kz_cluster kz_ensemble)
-endif()
-
-# Each fuzz entry is a plain function: libFuzzer's under clang, replayed over its corpus under g++.
-file(GLOB KZ_FUZZ_ENTRIES CONFIGURE_DEPENDS fuzz/*_fuzz.cc)
-# What an entry needs of the program: those of the ensemble's protocols are built without the broker.
-function(kz_fuzz_library entry)
-  if(entry MATCHES "^(jks|quorum_packet|election|sasl|zk_config|zk_reconfig|zk_request|zk_txn)_fuzz$")
-    target_link_libraries(${ARGV1} PRIVATE kz_zab)
-  else()
-    target_link_libraries(${ARGV1} PRIVATE kz_server)
-  endif()
-  if(entry MATCHES "^kafka_(log_dir|broker)_fuzz$")
-    target_link_libraries(${ARGV1} PRIVATE kz_simlib)
-  endif()
-endfunction()
-if(NOT KZ_FUZZ)
-  kz_compile_as(cold ${KZ_FUZZ_ENTRIES} fuzz/replay_main.cc)
-  add_library(kz_fuzz_replay OBJECT fuzz/replay_main.cc)
-  target_link_libraries(kz_fuzz_replay PUBLIC kz_base)
-  foreach(entry ${KZ_FUZZ_ENTRIES})
-    get_filename_component(stem ${entry} NAME_WE)
-    if(NOT stem STREQUAL canary_fuzz)
-      add_executable(replay_${stem} ${entry})
-      target_link_libraries(replay_${stem} PRIVATE kz_fuzz_replay)
-      kz_fuzz_library(${stem} replay_${stem})
-      set(golden)
-      if(stem STREQUAL kafka_request_fuzz)
-        set(golden --golden-requests ${CMAKE_CURRENT_SOURCE_DIR}/golden/kafka_messages)
-      elseif(stem STREQUAL kafka_response_fuzz)
-        set(golden --golden-responses ${CMAKE_CURRENT_SOURCE_DIR}/golden/kafka_messages)
-      elseif(stem STREQUAL kafka_broker_fuzz)
-        set(golden --mutations 300)  # each starts a broker
-      endif()
-      set(effort)
-      if(KZ_SANITIZE AND stem MATCHES "^(java_syntax|broker_config)_fuzz$")  # 20,000 mutations take minutes there
-        set(effort --mutations 2000)
-      endif()
-      add_test(NAME replay_${stem} COMMAND replay_${stem} ${effort} ${golden} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${stem})
-    endif()
+# Whole servers on simulated hosts. The linker replaces the reactor, the disk threads, the socket calls and the clocks by
+# the simulator's, which is why this is an object library.
+if(KZ_PLANTED_BUGS)
+  add_library(kz_simulator OBJECT)
+  kz_sources(kz_simulator sim/os sim/ensemble sim/cluster)
+  target_link_libraries(kz_simulator PUBLIC kz_server kz_admin kz_simlib)
+  target_precompile_headers(kz_simulator REUSE_FROM kz_base)
+  foreach(symbol socket close bind listen getsockname accept4 connect setsockopt getsockopt recv sendmsg
+          _ZNSt6chrono3_V212steady_clock3nowEv _ZNSt6chrono3_V212system_clock3nowEv _ZN2kz3net12next_conn_idEv)
+    target_link_options(kz_simulator INTERFACE LINKER:--wrap=${symbol})
   endforeach()
-else()
-  foreach(entry ${KZ_FUZZ_ENTRIES})
-    get_filename_component(stem ${entry} NAME_WE)
-    add_executable(${stem} ${entry})
-    target_compile_options(${stem} PRIVATE -fsanitize=fuzzer)
-    target_link_options(${stem} PRIVATE -fsanitize=fuzzer)
-    kz_fuzz_library(${stem} ${stem})
-  endforeach()
+
+  add_executable(kz_sim sim/main.cc)
+  target_link_libraries(kz_sim PRIVATE kz_simulator)
+  kz_unit(ensemble kz_simulator)
+  kz_unit(cluster kz_simulator)
+  set_tests_properties(unit_cluster PROPERTIES COST 100)  # start the longest test first
 endif()
 
+add_subdirectory(fuzz)
 if(NOT KZ_SANITIZE)
   add_subdirectory(bench)
 endif()

@@ -1,6 +1,7 @@
 #include "cmd/cli/config_toml.h"
 
 #include <fmt/format.h>
+#include <toml++/toml.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,9 +9,6 @@
 #include <cstdlib>
 #include <optional>
 #include <string_view>
-
-#define TOML_EXCEPTIONS 0
-#include <toml++/toml.h>
 
 #include "cmd/kafka/common/client_config.h"
 
@@ -73,17 +71,19 @@ void flatten(const toml::table& table, const std::string& prefix,
 
 bool is_dev(const Command& command) { return std::string_view(command.name) == "dev"; }
 
-// An error is the whole message.
+// The error is a complete message, with the file name and line.
 std::expected<toml::table, std::string> read_toml(const std::string& path) {
-  toml::parse_result parsed = toml::parse_file(path);
-  if (parsed) return std::move(parsed).table();
-  const std::string problem(parsed.error().description());
-  const bool bare = std::ranges::any_of(
-      std::array{"parsing value", "time", "date", "integer", "floating-point", "boolean"}, [&](const char* what) {
-        return problem.find(what) != std::string::npos;  // what a word without quotes is taken for
-      });
-  return std::unexpected(path + ":" + std::to_string(parsed.error().source().begin.line) + ": " + problem +
-                         (bare ? "; text stands in quotes: \"localhost:9092\"" : ""));
+  try {
+    return toml::parse_file(path);
+  } catch (const toml::parse_error& error) {
+    const std::string problem(error.description());
+    // toml++ takes an unquoted word for one of these, and has no error codes.
+    const bool unquoted =
+        std::ranges::any_of(std::array{"parsing value", "time", "date", "integer", "floating-point", "boolean"},
+                            [&](const char* what) { return problem.find(what) != std::string::npos; });
+    return std::unexpected(path + ":" + std::to_string(error.source().begin.line) + ": " + problem +
+                           (unquoted ? "; text stands in quotes: \"localhost:9092\"" : ""));
+  }
 }
 
 // $KZ_CONTEXT, the one that the file names, or its only one; empty: none.

@@ -174,7 +174,6 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   options.give_up = stop_requested;
 
   hold_stop_signals();
-  load_libraries();
   std::string log;
   if (!parsed.has("verbose")) {
     // The log file lives in the directory, which must be ours before anything is written to it; --fresh keeps the lock

@@ -166,7 +166,6 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
   options.give_up = stop_requested;
   if (daemon != nullptr) options.on_waiting = [daemon](const std::string& what) { daemon->report_waiting(what); };
   hold_stop_signals();
-  load_libraries();
   const log::Logger log("kafka.server.KafkaServer");
   if (!start_broker_logging(log::Level::kInfo, log_dir)) {
     log.warn("{}: no log file can be written there; log lines go to standard output only", log_dir);

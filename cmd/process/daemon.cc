@@ -2,7 +2,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <openssl/crypto.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/file.h>
@@ -219,8 +218,6 @@ void hold_stop_signals() {
   ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
   ::signal(SIGPIPE, SIG_IGN);
 }
-
-void load_libraries() { OPENSSL_version_major(); }
 
 int wait_for_stop_signal() {
   const sigset_t set = stop_signals();

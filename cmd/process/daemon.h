@@ -73,8 +73,6 @@ bool wait_for_end(pid_t pid, int timeout_ms);
 // SIGTERM, SIGINT and, but for daemons and under nohup, SIGHUP are kept for wait_for_stop_signal() from here on, in
 // this thread and all that it starts; SIGPIPE is ignored.
 void hold_stop_signals();
-// A server's first step as well: what a tool loads when it needs it (cmd/dynamic/) may find no descriptor later.
-void load_libraries();
 // Blocks until one arrives; its number. Free memory goes back to the system meanwhile.
 int wait_for_stop_signal();
 // A JVM that a signal ended exits with this and its number: 143 after SIGTERM. So do our servers.

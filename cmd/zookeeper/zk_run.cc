@@ -162,7 +162,6 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string&
 int run_zookeeper(const std::string& config_file, zk::ZooConfig config, ServerLog log, Daemon* daemon) {
   add_to_title(kZooKeeperTitle);
   hold_stop_signals();
-  load_libraries();
   const bool ensemble = config.wants_quorum();
   // A standalone server may have the file too, and shows it then.
   const auto myid = server::read_myid(storage::posix_fs(), config.data_dir);

@@ -1,22 +1,29 @@
-// Known bugs that the simulator of clusters must find (tests/sim/cluster). Tests alone set them, before a broker runs.
+// Switches for known bugs, which show that the cluster simulator (tests/sim/cluster) can find them.
+// They exist only in builds with KZ_PLANTED_BUGS. In all other builds they are compile-time false.
+// Thread rule: the simulator sets them before it starts a server.
 #pragma once
 
-namespace kz::broker {
+namespace kz {
 
 struct PlantedBugs {
-  bool truncate_to_high_watermark = false;  // a new follower does, instead of asking by epoch (before KIP-101)
-  bool commit_before_isr = false;           // the high watermark does not wait for those in sync
-  bool accept_stale_controller = false;     // orders of a former controller are carried out
-  bool append_after_resigning = false;      // a replica that follows goes on taking records of clients
-  bool ignore_isr_version = false;          // a controller records an ISR that was made from an older one
-  bool commit_with_recorded_isr = false;    // who is about to join the ISR, perhaps recorded already, does not count
-  bool forget_fence = false;                // a new transactional producer gets the epoch of the one before
-  bool skip_marker = false;                 // one partition of a transaction never hears of its end
-  bool expose_undecided = false;            // readers of committed records get those of open transactions
-  bool forget_producers = false;            // the cleaner takes a live producer's last batch away
-  bool load_to_high_watermark = false;      // a new coordinator does not read the newest records of its topic
-  bool skip_restart_fence = false;          // a restarted broker keeps the roles that no controller took from it
+  bool truncate_to_high_watermark = false;  // a new follower ignores leader epochs, as before KIP-101
+  bool commit_before_isr = false;           // the high watermark does not wait for the ISR
+  bool accept_stale_controller = false;     // a broker applies control requests of a former controller
+  bool append_after_resigning = false;      // a follower still accepts produce requests
+  bool ignore_isr_version = false;          // the controller accepts an AlterPartition with a stale partition epoch
+  bool commit_with_recorded_isr = false;    // the high watermark uses the committed ISR instead of the maximal ISR
+  bool forget_fence = false;                // InitProducerId does not bump the producer epoch
+  bool skip_marker = false;                 // one partition of a transaction gets no marker
+  bool expose_undecided = false;            // read_committed consumers get records of open transactions
+  bool forget_producers = false;            // the cleaner removes the last batch of an active producer
+  bool load_to_high_watermark = false;      // a new coordinator skips the records above the high watermark
+  bool skip_restart_fence = false;          // a restarted broker keeps its leaderships and stays in its ISRs
 };
-inline constinit PlantedBugs planted_bugs;
 
-}  // namespace kz::broker
+#if KZ_PLANTED_BUGS
+inline constinit PlantedBugs planted_bugs;
+#else
+inline constexpr PlantedBugs planted_bugs;
+#endif
+
+}  // namespace kz

@@ -108,7 +108,7 @@ Result<std::optional<CleanedSegment>> CleaningPass::next() {
 }
 
 Status CleaningPass::clean_into(Segment& cleaned, std::span<const std::shared_ptr<Segment>> sources) {
-  if (!broker::planted_bugs.forget_producers) batches_->set_producers(log_->last_records());
+  if (!planted_bugs.forget_producers) batches_->set_producers(log_->last_records());
   Buffer out;
   const auto clean = [&](Bytes batch) -> Result<bool> {
     KZ_CHECK(batches_->clean(batch, out));

@@ -1,4 +1,4 @@
-# Programs of `make bench`: the null broker and the load clients. Left out where the clients' libraries are missing.
+# Programs for `make bench`. The load generators are skipped if their client libraries are missing.
 add_executable(kz_null_broker null_broker.cc)
 target_link_libraries(kz_null_broker PRIVATE kz_net)
 
@@ -9,18 +9,17 @@ add_executable(kz_log_cleaner log_cleaner.cc)
 target_link_libraries(kz_log_cleaner PRIVATE kz_storage)
 
 add_executable(kz_zk_pump zk_pump.cc)
-target_link_libraries(kz_zk_pump PRIVATE kz_flags)
+target_link_libraries(kz_zk_pump PRIVATE kz_options)
 
-find_package(PkgConfig REQUIRED)
 pkg_check_modules(RDKAFKA IMPORTED_TARGET rdkafka)
 if(RDKAFKA_FOUND)
   add_executable(kz_kafka_load kafka_load.cc)
-  target_link_libraries(kz_kafka_load PRIVATE kz_flags PkgConfig::RDKAFKA Threads::Threads)
+  target_link_libraries(kz_kafka_load PRIVATE kz_options PkgConfig::RDKAFKA Threads::Threads)
 endif()
 find_library(ZOOKEEPER_MT zookeeper_mt)
 find_path(ZOOKEEPER_INCLUDE zookeeper/zookeeper.h)
 if(ZOOKEEPER_MT AND ZOOKEEPER_INCLUDE)
   add_executable(kz_zk_load zk_load.cc)
-  target_link_libraries(kz_zk_load PRIVATE kz_flags ${ZOOKEEPER_MT} Threads::Threads)
+  target_link_libraries(kz_zk_load PRIVATE kz_options ${ZOOKEEPER_MT} Threads::Threads)
   target_compile_definitions(kz_zk_load PRIVATE THREADED)
 endif()

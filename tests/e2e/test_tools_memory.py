@@ -1,6 +1,5 @@
 """What the tools take of a machine that has other things to do: little, however large the cluster."""
 import os
-import pathlib
 import re
 import subprocess
 
@@ -66,15 +65,3 @@ def test_a_hundred_thousand_offsets_fit_as_well(own_dev, tmp_path):
                  *(word for group in groups for word in ("--group", group)), check=0)
     taken = most_memory(own_dev, GROUP_LOOKS, tmp_path / "output")
     assert max(taken.values()) < LIMIT_KB, taken
-
-
-def test_openssl_is_loaded_by_servers_and_not_by_a_plain_tool(dev):
-    dev.create_topic("t")
-    consumer = kzlib.Process([dev.kz, "console-consumer", "--bootstrap-server", dev.bootstrap, "--topic", "t", "--from-beginning"], dev.dir / "read")
-    try:
-        dev.tool("console-producer", "--topic", "t", input="there\n", check=0)
-        kzlib.wait_for("the record", lambda: "there" in consumer.output())
-        assert "libcrypto" not in pathlib.Path(f"/proc/{consumer.pid}/maps").read_text()
-        assert "libcrypto" in pathlib.Path(f"/proc/{dev.process.pid}/maps").read_text()
-    finally:
-        consumer.kill()

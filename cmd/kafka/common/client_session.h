@@ -11,7 +11,7 @@
 #include "cmd/kafka/common/client_config.h"
 #include "cmd/kafka/common/peer_watch.h"
 #include "cmd/process/tool_runtime.h"
-#include "core/client/admin.h"
+#include "core/admin/admin.h"
 
 namespace kz::cmd {
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/client/admin_calls.h"
+#include "core/admin/admin_calls.h"
 
 namespace kz::cmd {
 

@@ -14,7 +14,7 @@
 #include "core/base/rng.h"
 #include "core/base/topic_partition.h"
 #include "core/broker/admin/topic_rules.h"
-#include "core/client/admin.h"
+#include "core/admin/admin.h"
 
 namespace kz::cmd {
 

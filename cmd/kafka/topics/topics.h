@@ -13,7 +13,7 @@
 #include "cmd/kafka/common/tool.h"
 #include "cmd/terminal/output.h"
 #include "core/text/java_regex.h"
-#include "core/client/admin.h"
+#include "core/admin/admin.h"
 
 namespace kz::cmd {
 

@@ -38,7 +38,7 @@ ClusterSim::ClusterSim(uint64_t seed, ClusterScenario scenario)
       world_(seed),
       network_(world_),
       faults_(world_, network_, brokers_, zookeepers_, order_, scenario_) {
-  broker::planted_bugs = scenario_.bugs;
+  kz::planted_bugs = scenario_.bugs;
   for (ServerId id = 1; id <= scenario_.zookeepers; ++id)
     zookeepers_.push_back(std::make_unique<SimServer>(world_, network_, order_, ensemble_, id));
   for (BrokerId id = 0; id < scenario_.brokers; ++id) {
@@ -69,7 +69,7 @@ ClusterSim::ClusterSim(uint64_t seed, ClusterScenario scenario)
 
 ClusterSim::~ClusterSim() {
   log::set_sink(nullptr);
-  broker::planted_bugs = {};
+  kz::planted_bugs = {};
 }
 
 void ClusterSim::on_trace(std::function<void(const std::string&)> line, bool logs) {

@@ -36,7 +36,7 @@ struct ClusterScenario {
   int groups = 0;               // whose members commit offsets
   bool cut_links = false;       // brokers are also cut off from each other alone
   bool lossy_restarts = false;  // most faults are restarts with a lost tail, an empty disk or an old one
-  broker::PlantedBugs bugs;
+  PlantedBugs bugs;
 
   // Their machines from kFirstClient on: the producers, the transactors, the groups' members and, where there are
   // transactors, a reader.

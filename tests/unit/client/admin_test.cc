@@ -1,6 +1,6 @@
 // Admin and its calls: who is asked, what is asked again, and what an answer that was lost may have done.
 // Facts: KafkaAdminClient.java @ 3.4.0.
-#include "core/client/admin.h"
+#include "core/admin/admin.h"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 // Kafka prints them, and encode to the same bytes; so do the headers.
 #include <doctest/doctest.h>
 
-#include <boost/json/src.hpp>
+#include <boost/json.hpp>
 #include <fstream>
 #include <map>
 

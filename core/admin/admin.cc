@@ -1,4 +1,4 @@
-#include "core/client/admin.h"
+#include "core/admin/admin.h"
 
 #include "core/kafka/config_resource.h"
 #include "core/kafka/message/create_partitions.h"

@@ -1,5 +1,6 @@
-// What most units include of libraries, compiled once (units.cmake). Nothing of kz's: no change of a source makes it
-// stale. Sources still name what they use; clang-tidy reads them without this.
+// The library headers that most sources include. CMake precompiles them; no source includes this file.
+// It lists no header of kz, so that editing kz never invalidates it.
+#pragma once
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -15,23 +16,13 @@
 #include <deque>
 #include <expected>
 #include <functional>
-#include <future>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <span>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <unordered_map>
 #include <variant>
 #include <vector>
-
-#ifdef KZ_WITH_DOCTEST
-#include <doctest/doctest.h>
-
-#include <filesystem>
-#include <fstream>
-#endif

@@ -1,6 +1,6 @@
 // How KRaft's controllers tell of each other: they know no Metadata, but DescribeCluster (KIP-919).
 #pragma once
-#include "core/client/admin_calls.h"
+#include "core/admin/admin_calls.h"
 
 namespace kz::client {
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/client/admin_calls.h"
+#include "core/admin/admin_calls.h"
 #include "core/client/cluster.h"
 
 namespace kz::client {

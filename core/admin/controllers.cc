@@ -1,4 +1,4 @@
-#include "core/client/controllers.h"
+#include "core/admin/controllers.h"
 
 #include "core/kafka/kraft/describe_endpoints.h"
 #include "core/kafka/message/metadata.h"

@@ -1,9 +1,9 @@
-#include "core/client/admin_calls.h"
+#include "core/admin/admin_calls.h"
 
 #include <algorithm>
 
 #include "core/client/broker_release.h"
-#include "core/client/controllers.h"
+#include "core/admin/controllers.h"
 #include "core/kafka/kraft/describe_endpoints.h"
 #include "core/kafka/message/metadata.h"
 

@@ -1,0 +1,17 @@
+kz_library(kz_process FOLDERS process environment LINKS kz_net kz_storage kz_client ${KZ_SPDLOG_AND_TOML})
+kz_library(kz_server FOLDERS server LINKS kz_process kz_broker)
+kz_library(kz_cmd FOLDERS cli terminal kafka zookeeper dev doctor LINKS kz_server kz_admin CLI11::CLI11 PkgConfig::libedit)
+target_sources(kz_cmd PRIVATE table.cc jvm_only.cc)
+
+# string(TIMESTAMP) honors SOURCE_DATE_EPOCH. Only one small object depends on the date.
+string(TIMESTAMP built_on "%Y-%m-%d 00:00 UTC" UTC)
+set_source_files_properties(process/release.cc PROPERTIES COMPILE_DEFINITIONS KZ_BUILT_ON="${built_on}" SKIP_PRECOMPILE_HEADERS ON)
+
+add_executable(kz main.cc)
+target_link_libraries(kz PRIVATE kz_cmd)
+set_target_properties(kz PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR} UNITY_BUILD OFF)
+if(KZ_STATIC)
+  target_sources(kz PRIVATE static/system.cc)
+  target_link_options(kz PRIVATE -static-pie)
+endif()
+install(TARGETS kz)

@@ -1,0 +1,30 @@
+# Installs everything but the binary. `make docs` generates the man pages, the completions and script-names.txt.
+set(bash_dir ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
+set(fish_dir ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
+
+install(DIRECTORY ../man/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
+install(FILES ../completions/kz.bash DESTINATION ${bash_dir} RENAME kz)
+install(FILES ../completions/kz.fish DESTINATION ${fish_dir})
+install(FILES ../completions/_kz DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
+install(DIRECTORY config/ DESTINATION ${CMAKE_INSTALL_DATADIR}/kz/config USE_SOURCE_PERMISSIONS)
+install(FILES ../README.md ../CHANGELOG.md ../LICENSE ../NOTICE TYPE DOC)
+
+function(install_link name target directory)
+  set(link ${CMAKE_CURRENT_BINARY_DIR}/links/${directory}/${name})
+  cmake_path(GET link PARENT_PATH parent)
+  file(MAKE_DIRECTORY ${parent})
+  file(CREATE_LINK ${target} ${link} SYMBOLIC)
+  install(FILES ${link} DESTINATION ${directory})
+endfunction()
+
+# kz runs the command that its link is named after. bash and fish look up completions by that name.
+option(KZ_INSTALL_SCRIPT_LINKS "Install kafka-topics.sh, zkServer.sh and the other script names as links to kz" ON)
+if(KZ_INSTALL_SCRIPT_LINKS)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS script-names.txt)
+  file(STRINGS script-names.txt scripts)
+  foreach(script ${scripts})
+    install_link(${script} kz ${CMAKE_INSTALL_BINDIR})
+    install_link(${script} kz ${bash_dir})
+    install_link(${script}.fish kz.fish ${fish_dir})
+  endforeach()
+endif()

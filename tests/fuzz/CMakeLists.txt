@@ -1,0 +1,33 @@
+# Each NAME_fuzz.cc is a libFuzzer target with KZ_FUZZ. Otherwise it becomes a test that replays and mutates its corpus.
+set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+set(CMAKE_UNITY_BUILD OFF)
+
+set(arguments_kafka_request_fuzz --golden-requests ${PROJECT_SOURCE_DIR}/tests/golden/kafka_messages)
+set(arguments_kafka_response_fuzz --golden-responses ${PROJECT_SOURCE_DIR}/tests/golden/kafka_messages)
+set(arguments_kafka_broker_fuzz --mutations 300)  # each input starts a broker
+if(KZ_SANITIZE)  # the default of 20,000 takes minutes
+  set(arguments_java_syntax_fuzz --mutations 2000)
+  set(arguments_broker_config_fuzz --mutations 2000)
+endif()
+
+add_library(kz_fuzz_replay OBJECT replay_main.cc)
+target_link_libraries(kz_fuzz_replay PUBLIC kz_base)
+
+file(GLOB entries CONFIGURE_DEPENDS *_fuzz.cc)
+foreach(entry ${entries})
+  cmake_path(GET entry STEM name)
+  if(KZ_FUZZ)
+    set(target ${name})
+    add_executable(${target} ${entry})
+    target_link_options(${target} PRIVATE -fsanitize=fuzzer)
+  elseif(name STREQUAL canary_fuzz)  # crashes on purpose, to show that libFuzzer works
+    continue()
+  else()
+    set(target replay_${name})
+    add_executable(${target} ${entry})
+    target_link_libraries(${target} PRIVATE kz_fuzz_replay)
+    add_test(NAME ${target} COMMAND ${target} ${arguments_${name}} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+  endif()
+  target_link_libraries(${target} PRIVATE kz_server kz_simlib)
+  target_precompile_headers(${target} REUSE_FROM kz_base)
+endforeach()

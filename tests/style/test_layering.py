@@ -1,0 +1,128 @@
+"""Checks the dependency rules of docs/internals/architecture.md against the #include lines. Needs no build."""
+import collections
+import graphlib
+import pathlib
+import re
+
+import pytest
+
+REPO = pathlib.Path(__file__).resolve().parents[2]
+SOURCES = {str(path.relative_to(REPO)): path.read_text()
+           for top in ("core", "storage", "net", "cmd") for path in sorted((REPO / top).rglob("*")) if path.suffix in (".h", ".cc")}
+INCLUDES = [(path, header) for path, text in SOURCES.items() for header in re.findall(r'^#include "(.+)"', text, re.M)]
+SYSTEM_INCLUDES = [(path, header) for path, text in SOURCES.items() for header in re.findall(r"^#include <(.+)>", text, re.M)]
+
+# The layers that each layer may include, directly or through those listed. A file belongs to the longest matching layer.
+LAYERS = {
+    "core/base": [],
+    "core/text": ["core/base"],
+    "core/bytes": ["core/text"],
+    "core/tls": ["core/bytes"],
+    "core/sasl": ["core/bytes"],
+    "core/kafka": ["core/bytes"],
+    "core/ports": ["core/kafka"],
+    "core/log": ["core/ports"],
+    "core/config": ["core/ports"],
+    "core/zk": ["core/tls"],
+    "core/election": ["core/zk"],
+    "core/zab": ["core/election"],
+    "core/client": ["core/ports", "core/zk", "core/sasl"],
+    "core/admin": ["core/client", "core/config"],
+    "core/broker": ["core/client", "core/config", "core/log"],
+    "storage": ["core/log", "core/zk"],
+    "net": ["core/ports", "core/zab"],
+    "cmd": ["core/admin", "core/broker", "storage", "net"],
+}
+
+# Headers that take seconds to compile stay in one place.
+HEAVY_HEADERS = {"boost/asio": "net/", "boost/beast": "net/http/", "spdlog/": "cmd/process/logging.cc", "CLI/": "cmd/cli/", "toml++/": "cmd/cli/"}
+BANNED_IN_CORE = {"thread", "filesystem", "fstream", "iostream", "random", "unistd.h", "fcntl.h", "sys/socket.h", "netinet/in.h",
+                  "sys/epoll.h", "sys/stat.h", "pthread.h"}
+
+# Folders with one file per message or handler.
+LONG_FOLDERS = {"core/kafka/message", "core/broker/api"}
+MODULES_MAX = 28
+
+
+def layer_of(path):
+    layers = [layer for layer in LAYERS if path.startswith(layer + "/")]
+    assert layers, f"{path} belongs to no layer"
+    return max(layers, key=len)
+
+
+def reachable(layer):
+    return {layer}.union(*(reachable(lower) for lower in LAYERS[layer]))
+
+
+def folder_of(path):
+    return path.rpartition("/")[0]
+
+
+def test_each_layer_includes_only_lower_layers():
+    assert [f"{path} includes {header}" for path, header in INCLUDES if layer_of(header) not in reachable(layer_of(path))] == []
+
+
+@pytest.mark.parametrize("parent", sorted({str(p) for path in SOURCES for p in pathlib.PurePath(path).parents} - {"."}))
+def test_no_include_cycle_inside_a_folder(parent):
+    """The nodes are the subfolders and the modules (a header and its .cc file) of one folder."""
+    def node(path):
+        return re.sub(r"\.(h|cc)$", "", path.removeprefix(parent + "/").partition("/")[0]) + "/" * (folder_of(path) != parent)
+
+    def is_private_helper(path, header):
+        """A .cc file may use a helper in its folder that needs its header, except where the large parts are wired together."""
+        return path.endswith(".cc") and folder_of(path) == folder_of(header) == parent and parent not in ("cmd", "core/broker")
+
+    edges = collections.defaultdict(dict)
+    for path, header in INCLUDES:
+        if path.startswith(parent + "/") and header.startswith(parent + "/") and node(path) != node(header):
+            if not is_private_helper(path, header):
+                edges[node(path)][node(header)] = f"{path} includes {header}"
+    try:
+        graphlib.TopologicalSorter(edges).prepare()
+    except graphlib.CycleError as error:
+        cycle = error.args[1]
+        pytest.fail("\n".join(edges[a][b] for b, a in zip(cycle, cycle[1:])), pytrace=False)
+
+
+def test_no_command_is_another_commands_library():
+    """Kafka's tools share code through core/admin and cmd/kafka/common, ZooKeeper's through cmd/zookeeper/common."""
+    def command_folder(path):
+        return re.match(r"cmd/(kafka|zookeeper)/(?!common/)\w+/", path)
+
+    def forbidden(path, header):
+        if command_folder(header):
+            return folder_of(path) not in ("cmd", folder_of(header))
+        return re.match(r"cmd/kafka/\w+/", path) and header.startswith(("cmd/server/", "cmd/zookeeper/"))
+
+    assert [f"{path} includes {header}" for path, header in INCLUDES if forbidden(path, header)] == []
+
+
+def test_servers_know_no_command_line_or_terminal():
+    assert [f"{path} includes {header}" for path, header in INCLUDES
+            if path.startswith("cmd/server/") and header.startswith(("cmd/cli/", "cmd/terminal/"))] == []
+
+
+def test_no_command_builds_a_wire_request():
+    assert [f"{path} includes {header}" for path, header in INCLUDES
+            if path.startswith(("cmd/kafka/", "cmd/doctor/", "cmd/dev/")) and header.startswith(("core/kafka/message/", "core/kafka/kraft/"))] == []
+
+
+def test_core_has_no_sockets_files_threads_or_clocks():
+    assert [f"{path} includes <{header}>" for path, header in SYSTEM_INCLUDES if path.startswith("core/") and
+            (header in BANNED_IN_CORE or (header == "mutex" and path != "core/base/guarded.h"))] == []
+    assert [path for path, text in SOURCES.items() if path.startswith("core/") and re.search("_clock::now|random_device", text)] == []
+
+
+def test_heavy_headers_stay_in_one_place():
+    assert [f"{path} includes <{header}>" for path, header in SYSTEM_INCLUDES for prefix, place in HEAVY_HEADERS.items()
+            if header.startswith(prefix) and not path.startswith(place)] == []
+
+
+def test_folders_are_small():
+    modules = collections.Counter(folder_of(stem) for stem in {path.rpartition(".")[0] for path in SOURCES})
+    assert {folder: count for folder, count in modules.items() if count > MODULES_MAX and folder not in LONG_FOLDERS} == {}
+
+
+def test_headers_are_guarded_and_no_markers_are_left():
+    assert [path for path, text in SOURCES.items() if path.endswith(".h") and "\n#pragma once\n" not in "\n" + text] == []
+    assert [path for path, text in SOURCES.items() if re.search(r"\b(TODO|FIXME|XXX|HACK)\b", text)] == []
