@@ -173,7 +173,7 @@ std::optional<BrokerId> FetchOperation::preferred_read_replica(const Slot& slot)
 }
 
 // ReplicaManager.shouldLeaderThrottle: those in sync are never slowed down.
-bool FetchOperation::held_back(const Slot& slot) const {
+bool FetchOperation::confirm(const Slot& slot) const {
   if (request_.replica_id < 0 || !slot.partition->throttled_as_leader()) return false;
   if (!broker_.replicas().leader_quota().exceeded(executor().now().mono)) return false;
   const auto in_sync = slot.partition->followers(true);
@@ -192,7 +192,7 @@ void FetchOperation::read_all() {
     }
     PartitionReadRequest read = slot.read;
     const auto elsewhere = preferred_read_replica(slot);
-    const bool nothing = elsewhere || held_back(slot);
+    const bool nothing = elsewhere || confirm(slot);
     read.max_bytes = nothing ? 0 : std::min(read.max_bytes, limit);
     read.at_least_one = at_least_one && !nothing;
     slot.result = slot.partition->read(read);

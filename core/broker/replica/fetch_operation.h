@@ -50,7 +50,7 @@ class FetchOperation final : public DelayedOperation {
   void note_follower();
   std::optional<BrokerId> preferred_read_replica(const Slot& slot) const;
   // A follower that has to be slow gets nothing of this partition now.
-  bool held_back(const Slot& slot) const;
+  bool confirm(const Slot& slot) const;
   bool enough() const;
   void answer();
   // Returns the slot whose first batch is too expensive for the reactor if nothing else was converted, else null.

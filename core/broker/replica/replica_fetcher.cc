@@ -248,13 +248,13 @@ void ReplicaFetcher::appended(const TopicPartition& tp, uint64_t turn, const App
   f->partition->follow_high_watermark(f->epoch, leaders_watermark);
   PartitionLog& log = f->partition->log();
   if (leaders_start > log.log_start_offset()) static_cast<void>(log.set_log_start_offset(leaders_start));
-  f->slowed = held_back(*f, leaders_watermark);
+  f->slowed = confirm(*f, leaders_watermark);
   if (f->slowed) return rest(tp, *f);
   want(tp, *f);
 }
 
 // AbstractFetcherThread's shouldFollowerThrottle: who has what is committed is never slowed down.
-bool ReplicaFetcher::held_back(const Followed& f, Offset leaders_watermark) const {
+bool ReplicaFetcher::confirm(const Followed& f, Offset leaders_watermark) const {
   return config_.quota && f.partition->throttled_as_follower() &&
          f.partition->log().log_end_offset() < leaders_watermark && config_.quota->exceeded(executor_.now().mono);
 }

@@ -80,7 +80,7 @@ class ReplicaFetcher {
   void rest(const TopicPartition& tp, Followed& f) { rest(tp, f, config_.backoff); }
   void rest(const TopicPartition& tp, Followed& f, Duration pause);
   void rest_briefly(const TopicPartition& tp, Followed& f);
-  bool held_back(const Followed& f, Offset leaders_watermark) const;
+  bool confirm(const Followed& f, Offset leaders_watermark) const;
   void cut(const TopicPartition& tp, Followed& f, Offset offset);
   void cut_all(const TopicPartition& tp, Followed& f, Offset start);
   void go_on(const TopicPartition& tp, uint64_t turn, Status cut);

@@ -33,7 +33,7 @@ void ZabSim::transmit(uint64_t link, ServerId from, std::function<void(Node&)> a
   if (it == links_.end()) return;
   const int direction = it->second.learner == from ? 1 : 0;
   const ServerId to = direction == 1 ? it->second.leader : it->second.learner;
-  auto& held = it->second.held_back[direction];
+  auto& held = it->second.confirm[direction];
   if (!held.empty() || !reachable(from, to)) {
     held.push_back(std::move(arrive));
     return;
@@ -49,8 +49,8 @@ void ZabSim::reconnect_network() {
   cut_.clear();
   for (auto& [link, l] : links_) {
     for (int direction : {0, 1}) {
-      auto held = std::move(l.held_back[direction]);
-      l.held_back[direction].clear();
+      auto held = std::move(l.confirm[direction]);
+      l.confirm[direction].clear();
       for (auto& arrive : held) transmit(link, direction == 1 ? l.learner : l.leader, std::move(arrive));
     }
   }

@@ -47,7 +47,7 @@ struct ZabSim::Link {
   ServerId learner = 0;
   ServerId leader = 0;
   TimePoint last_delivery[2];                           // to the learner, to the leader
-  std::deque<std::function<void(Node&)>> held_back[2];  // sent into a cut network: TCP sends it again until it arrives
+  std::deque<std::function<void(Node&)>> confirm[2];  // sent into a cut network: TCP sends it again until it arrives
 };
 
 inline zk::QuorumServer member(ServerId id, bool observer) {
