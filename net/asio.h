@@ -1,4 +1,4 @@
-// The one place that includes Asio (3 s of compile time per file): only reactor.cc and watch.cc need it.
+// Includes Boost.Asio. Only reactor.cc and watch.cc use this header, because Asio adds 3 s of compile time per file.
 #pragma once
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"

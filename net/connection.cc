@@ -12,14 +12,14 @@
 namespace kz::net {
 namespace {
 
-constexpr size_t kReadAheadLarge = 16 << 10;  // scratch used when frames are large
-constexpr size_t kFlushAt = 256 << 10;        // answers to pipelined requests are sent at this size at the latest
-constexpr size_t kSendQueueMax = 1 << 20;     // a slow reader's next request waits
-constexpr int kReadsPerEvent = 4;             // then other connections have their turn
+constexpr size_t kReadAheadLarge = 16 << 10;  // bytes of the scratch buffer to use when frames are large
+constexpr size_t kFlushAt = 256 << 10;  // deferred responses are flushed when they exceed this size
+constexpr size_t kSendQueueMax = 1 << 20;  // reading pauses while more than this is unsent
+constexpr int kReadsPerEvent = 4;  // limits how long one connection occupies the reactor
 constexpr Duration kMemoryRetry = ms(5);
 constexpr Duration kMemoryRetryMax = ms(100);
-constexpr Duration kStarved = ms(500);  // a wait for memory
-constexpr size_t kProgressSteps = 8;    // of a frame: to hold more memory one has to send faster
+constexpr Duration kStarved = ms(500);  // on_starved() is called after waiting this long for memory
+constexpr size_t kProgressSteps = 8;  // a frame must arrive in this many steps, so larger frames must arrive faster
 constexpr Duration kLinger = ms(5000);
 
 constexpr Duration kHangUpLook = ms(1000);
@@ -53,15 +53,15 @@ void Connection::start() {
 void Connection::readable() {
   const auto self = shared_from_this();
   if (paused_ == 0) {
-    // What came before waits for resume()'s turn, which reads on.
+    // If there is a backlog, the task posted by resume() parses it first and then continues reading.
     if (backlog_.empty()) read_some();
   } else if (options_.watch_paused && (paused_ & kExecuting) != 0) {
     look_at_peer();
   }
 }
 
-// Nothing is read now. What the peer sent before it closed still counts, and what it has not taken yet: only one that
-// has nothing more to say and only waits is gone.
+// Detects a disconnect while reading is paused. The connection is closed only if there is no unread input and no unsent
+// output: requests sent before the disconnect are still processed.
 void Connection::look_at_peer() {
   if (!out_.empty() || closing_) return;
   if (!backlog_.empty() || (tls_ && tls_->holds_received())) return await_hang_up();
@@ -69,10 +69,10 @@ void Connection::look_at_peer() {
   const ssize_t n = ::recv(watch_->fd(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
   if (n > 0) return await_hang_up();
   if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return watch_->arm_read();
-  fail_with({Errc::kDisconnected, "closed while its request was executed", n < 0 ? errno : 0});
+  fail_with({Errc::kDisconnected, "closed while its request was being processed", n < 0 ? errno : 0});
 }
 
-// Behind bytes that are not read no event tells of the stream's end.
+// Polls for a disconnect, because unread input hides the end of the stream from readiness events.
 void Connection::await_hang_up() {
   if (std::exchange(hang_up_wait_, true)) return;
   reactor_.after(kHangUpLook, [weak = weak_from_this()] {
@@ -103,7 +103,7 @@ void Connection::release_frames(size_t bytes) {
   charged_ -= released;
 }
 
-// A frame that does not come at once: it waits for its place in the gate before the rest of it is read.
+// Starts a frame that has not arrived completely. The rest is read only after memory has been reserved for it.
 void Connection::begin_partial(Bytes first) {
   in_frame_ = true;
   large_frames_ = frame_size_ > 4 * kReadAheadLarge;
@@ -119,7 +119,8 @@ void Connection::begin_partial(Bytes first) {
   partial_have_ = first.size();
 }
 
-// Memory for the frame, with what has arrived already. False: it has to wait, or the connection has failed.
+// Reserves and allocates memory for the whole frame and copies the received part into it. Returns false if the pool is
+// exhausted or the connection has failed.
 bool Connection::take_place() {
   if (options_.gate && !options_.gate->enter(frame_size_)) return false;
   place_ = options_.gate;
@@ -127,7 +128,7 @@ bool Connection::take_place() {
     Slice whole = Slice::allocate(frame_size_);
     if (partial_have_ > 0) std::memcpy(whole.mutable_bytes().data(), partial_.data(), partial_have_);
     partial_ = std::move(whole);
-    last_activity_ = last_progress_ = reactor_.now().mono;  // a wait for memory was not the peer's
+    last_activity_ = last_progress_ = reactor_.now().mono;  // do not blame the peer for our wait
   } catch (const std::bad_alloc&) {
     fail_with({Errc::kTooLarge, "no memory for a frame", static_cast<int64_t>(frame_size_)});
     return false;
@@ -156,21 +157,21 @@ void Connection::set_gate(MemoryPool* gate) {
 void Connection::read_some() {
   busy_ = true;
   for (int i = 0; i < kReadsPerEvent && watch_ && paused_ == 0; ++i) {
-    size_t asked;
-    size_t got;
+    size_t requested;
+    size_t received;
     if (in_frame_) {
       const MutableBytes space = partial_.mutable_bytes().subspan(partial_have_);
-      asked = space.size();
+      requested = space.size();
       auto n = tls_ ? tls_->receive(space) : plain_.receive(space);
       if (!n) {
         fail_with(n.error());
         break;
       }
-      got = *n;
+      received = *n;
       const size_t step = frame_size_ / kProgressSteps + 1;
-      if (partial_have_ % step + got >= step) last_progress_ = reactor_.now().mono;
-      partial_have_ += got;
-      if (got > 0) last_activity_ = reactor_.now().mono;
+      if (partial_have_ % step + received >= step) last_progress_ = reactor_.now().mono;
+      partial_have_ += received;
+      if (received > 0) last_activity_ = reactor_.now().mono;
       if (partial_have_ == frame_size_) {
         in_frame_ = false;
         header_have_ = 0;
@@ -185,23 +186,23 @@ void Connection::read_some() {
       }
       MutableBytes space = reactor_.receive_scratch();
       if (large_frames_) space = space.first(kReadAheadLarge);
-      asked = space.size();
+      requested = space.size();
       auto n = tls_ ? tls_->receive(space) : plain_.receive(space);
       if (!n) {
         fail_with(n.error());
         break;
       }
-      got = *n;
-      if (got > 0) last_activity_ = reactor_.now().mono;
-      parse(space.first(got), nullptr);
+      received = *n;
+      if (received > 0) last_activity_ = reactor_.now().mono;
+      parse(space.first(received), nullptr);
     }
-    if (got < asked) break;  // a short read has emptied the socket
+    if (received < requested) break;  // a short read means that the socket is drained
   }
   busy_ = false;
   finish_events();
 }
 
-// Cuts frames from data; with `owner` they share its slab, else they are copied.
+// Splits `data` into frames. The frames share the slab of `owner` if it is given, and are copied otherwise.
 void Connection::parse(Bytes data, const Slice* owner) {
   size_t at = 0;
   while (at < data.size() && watch_ && !word_seen_) {
@@ -233,7 +234,7 @@ void Connection::parse(Bytes data, const Slice* owner) {
   }
 }
 
-// The length is known: checks it. False: no frame follows.
+// Validates the length prefix. Returns false if no frame follows.
 bool Connection::begin_frame(Bytes rest) {
   uint32_t be;
   std::memcpy(&be, header_.data(), 4);
@@ -247,7 +248,7 @@ bool Connection::begin_frame(Bytes rest) {
   first_frame_ = false;
   if (size < 0 || static_cast<size_t>(size) > frame_max()) {
     first_bytes_ = std::string(as_text(header_)) + std::string(as_text(rest.first(std::min<size_t>(rest.size(), 60))));
-    flush();  // the frames before it have their answers
+    flush();  // send the responses to the earlier frames
     fail_with({Errc::kTooLarge, "frame length", size});
     return false;
   }
@@ -260,7 +261,7 @@ void Connection::deliver(Slice frame) {
   on_frame(std::move(frame));
 }
 
-// After the frames at hand: what they answered is sent, and reading goes on if it may.
+// Flushes the responses to the frames just processed, and continues reading unless paused.
 void Connection::finish_events() {
   if (!watch_) return;
   if (!out_.empty() || closing_) {
@@ -284,7 +285,7 @@ void Connection::resume(Pause reason) {
   paused_ = static_cast<uint8_t>(paused_ & ~reason);
   if (busy_ || !watch_) return;
   if (paused_ != 0 || backlog_.empty()) return await_peer();
-  // Not from here: the caller may be in the middle of another connection's frames.
+  // Parse in a later event, because the caller may be processing the frames of another connection.
   reactor_.post([self = shared_from_this()] {
     if (self->paused_ != 0 || self->busy_ || !self->watch_) return;
     const Slice data = std::exchange(self->backlog_, {});
@@ -360,7 +361,7 @@ void Connection::close_after_send() {
   if (!watch_) return;
   closing_ = true;
   pause(kOwner);
-  leave_place();  // the gate may go before the last answer has
+  leave_place();  // the pool may be destroyed before the last response is sent
   release_frames();
   keep_ = shared_from_this();
   if (!busy_) flush();

@@ -1,7 +1,9 @@
-// Connection: one framed TCP stream on its reactor, the part that both protocols and both directions share. Frames in
-// (int32 length, then bytes), chains out. An idle connection holds no buffer: reads go to the reactor's scratch, a
-// frame that is not whole moves to a slab of its own and the rest of it is read straight into that.
-// Owner: the reactor's thread. Kept alive by its link; a closed one stays harmless until the last reference goes.
+// Connection is a TCP or TLS connection that carries length-prefixed frames (an int32 length, then the bytes). It is
+// the base class for Kafka and ZooKeeper connections, both accepted and outgoing.
+// An idle connection holds no buffer. Reads go to the reactor's scratch buffer. An incomplete frame is moved to its own
+// slab, and the rest of the frame is read directly into that slab.
+// Use it only on the reactor's thread. The server or connector that created it keeps it alive. Calls on a closed
+// connection are safe.
 #pragma once
 #include <array>
 #include <cstdint>
@@ -24,18 +26,20 @@ namespace kz::net {
 struct ConnectionOptions {
   size_t frame_max = 0;
   bool loopback_peer = true;
-  bool detect_words = false;    // ZooKeeper's four-letter words
-  bool watch_paused = false;    // a peer that closes while its request is executed ends the connection at once
-  MemoryPool* gate = nullptr;   // outlives the connection
-  Duration stall = ms(10'000);  // stalled(): for each eighth of a frame; a fifth of it without any byte
+  bool detect_words = false;  // recognize ZooKeeper's four-letter words
+  bool watch_paused = false;  // close at once if the peer disconnects while its request is being processed
+  MemoryPool* gate = nullptr;  // must outlive the connection
+  // The time allowed for each eighth of a frame. A fifth of it is allowed without any input. See stalled().
+  Duration stall = ms(10'000);
 };
 
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
-  // Why reading stands still; several reasons may hold at once.
+  // The reasons for which reading can be paused. Several may apply at once.
   enum Pause : uint8_t { kExecuting = 1, kSendQueue = 2, kMemory = 4, kOwner = 8, kTurn = 16, kYield = 32 };
 
-  // fd: connected, non-blocking; taken over. tls: of that socket, its handshake done; null: plain.
+  // Takes ownership of `fd`, which must be connected and non-blocking. `tls` has completed its handshake on that
+  // socket, or is null for plaintext.
   Connection(Reactor& reactor, int fd, ConnId id, ConnectionOptions options, std::unique_ptr<TlsTransport> tls = {});
   virtual ~Connection();
   void start();
@@ -46,41 +50,42 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool secure() const { return tls_ != nullptr; }
   TimePoint last_activity() const { return last_activity_; }
   size_t bytes_to_send() const { return out_.bytes(); }
-  // Holds the memory of a frame whose bytes do not come, or only in drops.
+  // Returns true if the connection has reserved memory for a frame that is arriving too slowly or not at all.
   bool stalled(TimePoint now) const;
 
-  // Sends at once as far as the socket takes it; inside on_frame only after the frames at hand are done, so that
-  // answers to pipelined requests share a packet. Ignored when closed.
+  // Sends as much as the socket accepts and queues the rest. Inside on_frame(), sending is deferred until the frames
+  // already received have been processed, so that responses to pipelined requests share a packet. Does nothing if the
+  // connection is closed.
   void send_frame(Chain body);
   void send_raw(Chain bytes);
   void pause(Pause reason) { paused_ |= reason; }
   void resume(Pause reason);
-  // Closes without on_closed, now or once everything is sent.
+  // Close the connection, immediately or after all queued data is sent. Neither calls on_closed().
   void close();
   void close_after_send();
-  // Closes and calls on_closed(why) in a later event.
+  // Closes the connection and calls on_closed(why) in a later event.
   void fail_with(Error why);
 
  protected:
   virtual void on_frame(Slice frame) = 0;
-  // The longest frame that may come now.
+  // The maximum size of the next frame, in bytes.
   virtual size_t frame_max() const { return options_.frame_max; }
-  // The first bytes were a word of four lower-case letters (detect_words); nothing more is read.
+  // Called if detect_four_letter_words is set and the stream starts with four lowercase letters. Reading stops.
   virtual void on_word(std::string word, std::string args);
-  // first_bytes: with kTooLarge, what came first on the stream or in place of the length.
+  // For kTooLarge, `first_bytes` holds the invalid length prefix and up to 60 bytes that followed it.
   virtual void on_closed(Error why, std::string first_bytes) = 0;
-  // This connection has been waiting for memory for a while: the owner may end those that are stalled.
+  // Called when this connection has waited a long time for memory. The owner may close stalled connections.
   virtual void on_starved() {}
-  // With watch_paused: the peer has closed its side behind frames that wait for the one that is executed.
+  // Called if watch_paused is set and the peer has closed its side while unread frames wait for the current request.
   virtual void on_hung_up() {}
-  // buffered_bytes() may have changed. The connection may be closed from here.
+  // Called when buffered_bytes() may have changed. The override may close the connection.
   virtual void on_buffers_changed() {}
-  // Memory in the connection's own buffers that the gate does not account for: unsent frames and unprocessed input.
+  // Bytes of unsent frames and unprocessed input. The memory pool does not account for these.
   size_t buffered_bytes() const;
-  // Moves the connection and its charges to another gate (null: none). Not while it waits for memory.
+  // Moves the connection and its charges to another pool (null for none). Do not call it while waiting for memory.
   void set_gate(MemoryPool* gate);
   void charge(size_t bytes);
-  // Bytes of frames not yet given back to the gate; the owner calls release_frames() when requests are done.
+  // Returns the bytes of received frames to the pool. The owner calls it when requests complete.
   void release_frames(size_t bytes = SIZE_MAX);
   size_t frame_bytes() const { return charged_; }
 
@@ -106,33 +111,34 @@ class Connection : public std::enable_shared_from_this<Connection> {
   const ConnId id_;
   ConnectionOptions options_;
   PlainTransport plain_;
-  std::unique_ptr<TlsTransport> tls_;  // null: plain
+  std::unique_ptr<TlsTransport> tls_;  // null for plaintext
   std::optional<Watch> watch_;         // empty when closed
   SendQueue out_;
 
   std::array<std::byte, 4> header_{};
   uint8_t header_have_ = 0;
   uint8_t paused_ = 0;
-  bool busy_ = false;  // in read_some() or parse(): sends wait for its end
+  bool busy_ = false;  // true inside read_some() and parse(), which defer sends
   bool first_frame_ = true;
   bool word_seen_ = false;
   bool closing_ = false;
-  bool large_frames_ = false;  // the last frame did not fit the scratch: read less ahead, copy less
+  bool large_frames_ = false;  // the last frame was large, so read ahead less to avoid copying
   bool memory_wait_ = false;
   bool hang_up_wait_ = false;
   TimePoint memory_wait_since_;
-  size_t frame_size_ = 0;  // of the partial frame
+  size_t frame_size_ = 0;  // the size of the incomplete frame
   size_t partial_have_ = 0;
   size_t charged_ = 0;
-  Slice partial_;  // of the frame's size; while it has no place in the gate, only what has arrived
+  // The incomplete frame. It has the full frame size once memory is reserved, and holds only the received bytes before.
+  Slice partial_;
   bool in_frame_ = false;
-  MemoryPool* place_ = nullptr;    // the gate in which the frame has its place, for frame_size_
-  Slice backlog_;                  // received behind a frame that is still executing
-  size_t backlog_slab_bytes_ = 0;  // of the slab that backlog_ is a part of
+  MemoryPool* place_ = nullptr;  // the pool in which frame_size_ bytes are reserved
+  Slice backlog_;  // input that was received but not parsed because reading is paused
+  size_t backlog_slab_bytes_ = 0;  // the size of the slab that contains backlog_
   TimePoint last_activity_;
-  TimePoint last_progress_;  // the partial frame got its place, or another eighth of its bytes
+  TimePoint last_progress_;  // when the incomplete frame got its reservation or another eighth of its bytes
   std::string first_bytes_;
-  std::shared_ptr<Connection> keep_;  // while closing_: its link has let go already
+  std::shared_ptr<Connection> keep_;  // keeps a closing connection alive after its owner has released it
 };
 
 }  // namespace kz::net

@@ -18,12 +18,12 @@ namespace {
 class OutConnection;
 }
 
-// Also the meeting point with lookups, which may outlive the connector: they hold it by a weak pointer, and
-// the reactor only while `mutex` is held and `gone` is false.
+// DNS lookups may outlive the connector. They hold Impl by a weak pointer, and use the reactor only while `mutex` is
+// held and `destroyed` is false.
 struct TcpConnector::Impl : std::enable_shared_from_this<TcpConnector::Impl> {
   Impl(Reactor& r, ConnectorOptions o) : reactor(r), options(std::move(o)) {}
 
-  // From open() to the end of connecting.
+  // The state of a connection that is not yet established.
   struct Attempt {
     std::string host;
     uint16_t port;
@@ -33,7 +33,7 @@ struct TcpConnector::Impl : std::enable_shared_from_this<TcpConnector::Impl> {
     size_t next = 0;
     std::optional<Watch> watch;
     TimerId timer = 0;
-    Error last{Errc::kUnreachable, "no address"};
+    Error last_error{Errc::kUnreachable, "no address"};
   };
   struct Open {
     std::unique_ptr<Attempt> attempt;
@@ -45,7 +45,7 @@ struct TcpConnector::Impl : std::enable_shared_from_this<TcpConnector::Impl> {
   void resolved(ConnId id, Result<std::vector<Address>> addresses);
   void connect_next(ConnId id);
   void connect_finished(ConnId id);
-  void secure(ConnId id, int fd, const Address& address);
+  void start_tls(ConnId id, int fd, const Address& address);
   void established(ConnId id, SecuredSocket socket, const Address& address);
   void failed(ConnId id, Error why);
   Duration connect_timeout(const Attempt& attempt) const;
@@ -53,10 +53,10 @@ struct TcpConnector::Impl : std::enable_shared_from_this<TcpConnector::Impl> {
   Reactor& reactor;
   ConnectorOptions options;
   std::unordered_map<ConnId, Open> open;
-  std::map<std::pair<std::string, uint16_t>, int> silent;  // by host: attempts without an answer since the last one
+  std::map<std::pair<std::string, uint16_t>, int> timeouts;  // consecutive connect timeouts per host
   TlsHandshakes handshakes{reactor};
   std::mutex mutex;
-  bool gone = false;  // guarded by mutex
+  bool destroyed = false;  // guarded by mutex
 };
 
 namespace {
@@ -95,7 +95,7 @@ void TcpConnector::Impl::resolve_then_connect(ConnId id, Attempt& attempt) {
     const auto self = weak.lock();
     if (!self) return;
     std::lock_guard lock(self->mutex);
-    if (self->gone) return;
+    if (self->destroyed) return;
     self->reactor.post([weak, id, addresses] {
       if (const auto impl = weak.lock()) impl->resolved(id, addresses);
     });
@@ -118,13 +118,13 @@ void TcpConnector::Impl::connect_next(ConnId id) {
     const Address& address = attempt.addresses[attempt.next++];
     const int fd = ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) {
-      attempt.last = {Errc::kIo, "socket", errno};
+      attempt.last_error = {Errc::kIo, "socket", errno};
       continue;
     }
     configure_stream(fd, address, options.send_buffer_bytes, options.receive_buffer_bytes);
-    if (::connect(fd, address.get(), address.size) == 0) return secure(id, fd, address);
+    if (::connect(fd, address.get(), address.size) == 0) return start_tls(id, fd, address);
     if (errno != EINPROGRESS) {
-      attempt.last = error_of_connect(errno);
+      attempt.last_error = error_of_connect(errno);
       ::close(fd);
       continue;
     }
@@ -136,19 +136,19 @@ void TcpConnector::Impl::connect_next(ConnId id) {
       const auto found = self->open.find(id);
       if (found == self->open.end() || !found->second.attempt) return;
       found->second.attempt->timer = 0;
-      ++self->silent[{found->second.attempt->host, found->second.attempt->port}];
+      ++self->timeouts[{found->second.attempt->host, found->second.attempt->port}];
       found->second.attempt->watch.reset();
-      found->second.attempt->last = {Errc::kTimeout, "connect"};
+      found->second.attempt->last_error = {Errc::kTimeout, "connect"};
       self->connect_next(id);
     });
     return;
   }
-  failed(id, attempt.last);
+  failed(id, attempt.last_error);
 }
 
 Duration TcpConnector::Impl::connect_timeout(const Attempt& attempt) const {
-  const auto known = silent.find({attempt.host, attempt.port});
-  if (known == silent.end() || options.connect_timeout_max <= options.connect_timeout) return options.connect_timeout;
+  const auto known = timeouts.find({attempt.host, attempt.port});
+  if (known == timeouts.end() || options.connect_timeout_max <= options.connect_timeout) return options.connect_timeout;
   return std::min(options.connect_timeout * (int64_t{1} << std::min(known->second, 20)), options.connect_timeout_max);
 }
 
@@ -158,12 +158,12 @@ void TcpConnector::Impl::connect_finished(ConnId id) {
   if (it == open.end() || !it->second.attempt || !it->second.attempt->watch) return;
   Attempt& attempt = *it->second.attempt;
   reactor.cancel(std::exchange(attempt.timer, 0));
-  silent.erase({attempt.host, attempt.port});
+  timeouts.erase({attempt.host, attempt.port});
   int e = 0;
   socklen_t size = sizeof e;
   ::getsockopt(attempt.watch->fd(), SOL_SOCKET, SO_ERROR, &e, &size);
   if (e != 0) {
-    attempt.last = error_of_connect(e);
+    attempt.last_error = error_of_connect(e);
     attempt.watch.reset();
     connect_next(id);
     return;
@@ -171,20 +171,20 @@ void TcpConnector::Impl::connect_finished(ConnId id) {
   const Address address = attempt.addresses[attempt.next - 1];
   const int fd = attempt.watch->release();
   attempt.watch.reset();
-  secure(id, fd, address);
+  start_tls(id, fd, address);
 }
 
-void TcpConnector::Impl::secure(ConnId id, int fd, const Address& address) {
+void TcpConnector::Impl::start_tls(ConnId id, int fd, const Address& address) {
   handshakes.start(fd, options.tls, {address, open.at(id).attempt->host},
                    [this, id, address](Result<SecuredSocket> socket) {
                      const auto self = shared_from_this();
                      const auto it = open.find(id);
-                     if (it == open.end()) {  // closed meanwhile
+                     if (it == open.end()) {  // closed during the handshake
                        if (socket) ::close(socket->fd);
                        return;
                      }
                      if (socket) return established(id, std::move(*socket), address);
-                     it->second.attempt->last = socket.error();
+                     it->second.attempt->last_error = socket.error();
                      connect_next(id);
                    });
 }
@@ -195,7 +195,7 @@ void TcpConnector::Impl::established(ConnId id, SecuredSocket socket, const Addr
   ConnectionOptions connection;
   connection.frame_max = attempt->frame_max;
   connection.loopback_peer = address.loopback();
-  // Java's InetSocketAddress: the host as given, then the address; "/127.0.0.1" when no name was given.
+  // Format like Java's InetSocketAddress: "host/127.0.0.1:9092", or "/127.0.0.1:9092" if the host is an IP address.
   const std::string ip = address.ip();
   o.peer = fmt::format("{}/{}:{}", attempt->host == ip ? "" : attempt->host, ip, attempt->port);
   o.connection =
@@ -211,7 +211,7 @@ void TcpConnector::Impl::failed(ConnId id, Error why) {
   const Attempt& attempt = *it->second.attempt;
   ConnectionHandler* handler = attempt.handler;
   reactor.cancel(attempt.timer);
-  // The handler may still ask for the peer: clients name the address that refused them.
+  // The handler may still call peer() to log the address that failed.
   if (!attempt.addresses.empty()) {
     const std::string ip = attempt.addresses.back().ip();
     it->second.peer = fmt::format("{}/{}:{}", attempt.host == ip ? "" : attempt.host, ip, attempt.port);
@@ -226,7 +226,7 @@ TcpConnector::TcpConnector(Reactor& reactor, ConnectorOptions options)
 TcpConnector::~TcpConnector() {
   {
     std::lock_guard lock(impl_->mutex);
-    impl_->gone = true;
+    impl_->destroyed = true;
   }
   for (auto& [id, o] : impl_->open) {
     if (o.attempt) impl_->reactor.cancel(o.attempt->timer);

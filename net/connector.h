@@ -1,5 +1,6 @@
-// The Connector port over TCP, or TLS: resolves on a helper thread, tries every address, frames both ways.
-// Owner: the reactor given; every call on its thread. The connector outlives no reactor.
+// TcpConnector implements the Connector interface over TCP or TLS. It resolves the host on a helper thread, tries each
+// address in turn, and exchanges length-prefixed frames.
+// Use it only on the reactor's thread. The reactor must outlive it.
 #pragma once
 #include <memory>
 #include <string>
@@ -12,24 +13,25 @@ namespace kz::net {
 
 struct ConnectorOptions {
   Duration connect_timeout = ms(10000);  // per address; socket.connection.setup.timeout.ms
-  // It doubles up to this with every address of a host that did not answer in time:
-  // socket.connection.setup.timeout.max.ms; zero: it stays.
+  // socket.connection.setup.timeout.max.ms. The timeout for a host doubles after each attempt that times out, up to
+  // this value. Zero keeps the timeout constant.
   Duration connect_timeout_max{};
-  int32_t send_buffer_bytes = -1;  // -1 = the kernel's choice
+  int32_t send_buffer_bytes = -1;  // -1 uses the kernel's default
   int32_t receive_buffer_bytes = -1;
-  TlsConfig tls;  // of every connection; a connection is told of after its handshake
+  TlsConfig tls;  // applies to all connections; on_connected() is called after the handshake
 };
 
 class TcpConnector final : public Connector {
  public:
   explicit TcpConnector(Reactor& reactor, ConnectorOptions options = {});
-  ~TcpConnector() override;  // on the reactor's thread, or after it stopped; closes all without calls
+  // Closes all connections without callbacks. Call it on the reactor's thread or after the reactor has stopped.
+  ~TcpConnector() override;
 
   ConnId open(const std::string& host, uint16_t port, ConnectionHandler& handler, size_t frame_max) override;
   void send(ConnId conn, Chain body) override;
   void close(ConnId conn) override;
   std::string peer(ConnId conn) const override;
-  // For connections that open from now on.
+  // Applies only to connections that are opened later.
   void set_tls(TlsConfig tls);
 
   struct Impl;

@@ -1,5 +1,5 @@
-// linger: how a Connection or a Stream ends behind its last answer. A slow peer gets all of it; one that takes nothing
-// more for `limit` is not waited for.
+// linger() limits how long a closing Connection or Stream keeps sending its queued data. A slow peer receives all of
+// it. The connection is closed if the peer reads nothing for `limit`.
 #pragma once
 #include <memory>
 

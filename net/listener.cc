@@ -12,8 +12,8 @@
 namespace kz::net {
 namespace {
 constexpr int kAcceptsPerEvent = 64;
-constexpr Duration kAcceptRetry = ms(100);  // when the process is out of descriptors
-constexpr Duration kSayAcceptAgain = ms(60'000);
+constexpr Duration kAcceptRetry = ms(100);  // when the process is out of file descriptors
+constexpr Duration kAcceptWarningInterval = ms(60'000);
 const log::Logger& listener_log() {
   static const log::Logger l("kz.net.Listener");
   return l;
@@ -50,12 +50,13 @@ void Listener::accept_some() {
     }
     if (errno == EAGAIN || errno == EWOULDBLOCK) break;
     if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) return wait_for_descriptors(errno);
-    // ECONNABORTED and the network errors of accept(2): that connection is gone, the next may be fine.
+    // ECONNABORTED and the network errors of accept(2) affect only one connection, so continue with the next.
   }
   if (!paused_) watch_.arm_read();
 }
 
-// The kernel gives the lowest free number: one above the limit for connections says that so many are in use.
+// The kernel always allocates the lowest free file descriptor. If that is at or above the limit for connections, all
+// lower ones are in use.
 bool Listener::descriptors_left() const {
   if (descriptors().limit() == DescriptorBudget::kNoLimit) return true;
   const int lowest = ::fcntl(watch_.fd(), F_DUPFD_CLOEXEC, 0);
@@ -66,15 +67,15 @@ bool Listener::descriptors_left() const {
 
 void Listener::wait_for_descriptors(int error_number) {
   const TimePoint now = reactor_.now().mono;
-  if (!waiting_ && (last_complaint_ == TimePoint{} || now - last_complaint_ > kSayAcceptAgain)) {
+  if (!waiting_ && (last_complaint_ == TimePoint{} || now - last_complaint_ > kAcceptWarningInterval)) {
     last_complaint_ = now;
     if (error_number == EMFILE) {
       listener_log().warn(
-          "Too many open files: new connections wait until others end. {} descriptors are allowed, {} of them kept for "
-          "files; raise the limit (ulimit -n, LimitNOFILE=)",
+          "Too many open files: new connections wait until others are closed. The limit is {} file descriptors, of "
+          "which {} are reserved for files; raise the limit (ulimit -n, LimitNOFILE=)",
           descriptors().limit(), descriptors().limit() - descriptors().for_clients());
     } else {
-      listener_log().warn("New connections wait until others end: {}", std::strerror(error_number));
+      listener_log().warn("Cannot accept new connections until others are closed: {}", std::strerror(error_number));
     }
   }
   waiting_ = true;

@@ -1,6 +1,7 @@
-// Listener: a listening socket on its reactor; hands out accepted, configured descriptors. Stops before the descriptors
-// that files need (core/base/descriptors.h); who comes then waits in the backlog.
-// Owner: the reactor's thread, except the constructor.
+// Listener accepts connections on a listening socket and passes the non-blocking file descriptors to a callback. It
+// stops accepting when only the file descriptors reserved for log files are left (core/base/descriptors.h). New
+// connections then wait in the listen backlog.
+// Except for the constructor, use it only on the reactor's thread.
 #pragma once
 #include <functional>
 #include <memory>
@@ -15,9 +16,9 @@ class Listener {
  public:
   using Accepted = std::function<void(int fd, const Address& peer)>;
   enum class For : uint8_t { kClients, kServers /* of the same ensemble */ };
-  // fd: from listen_socket(), taken over.
+  // Takes ownership of `fd`, which comes from listen_socket().
   Listener(Reactor& reactor, int fd, Accepted accepted, For whom = For::kClients);
-  void start();  // until then connections wait in the backlog
+  void start();  // connections wait in the backlog until this is called
   void pause() { paused_ = true; }
   void resume();
 
@@ -31,7 +32,7 @@ class Listener {
   Watch watch_;
   bool started_ = false, paused_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  bool waiting_ = false;  // for descriptors
+  bool waiting_ = false;  // waiting for free file descriptors
   TimePoint last_complaint_;
 
  public:

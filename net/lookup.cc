@@ -12,10 +12,10 @@ namespace {
 
 using Name = std::pair<std::string, uint16_t>;
 
-// Never destroyed: its threads are detached and may outlive main().
+// Never destroyed, because its threads are detached and may outlive main().
 struct Lookups {
   std::mutex mutex;
-  std::map<Name, std::vector<OnLookup>> waiting;  // asked or queued
+  std::map<Name, std::vector<OnLookup>> waiting;  // callbacks of running and queued lookups
   std::deque<Name> queue;
   size_t threads = 0;
   Result<std::vector<Address>> (*resolver)(const std::string&, uint16_t) = nullptr;
@@ -25,9 +25,9 @@ struct Lookups {
     while (!queue.empty()) {
       const Name name = std::move(queue.front());
       queue.pop_front();
-      const auto ask = resolver ? resolver : &resolve;
+      const auto resolve_name = resolver ? resolver : &resolve;
       lock.unlock();
-      const auto found = ask(name.first, name.second);
+      const auto found = resolve_name(name.first, name.second);
       lock.lock();
       const auto it = waiting.find(name);
       const std::vector<OnLookup> callers = std::move(it->second);
@@ -60,7 +60,7 @@ void look_up(const std::string& host, uint16_t port, OnLookup done) {
         std::thread([&all] { all.work(); }).detach();
         ++all.threads;
       } catch (const std::system_error&) {
-        // No thread to be had: one that is there will come to it.
+        // An existing thread, if there is one, will handle the lookup.
       }
     }
     if (all.threads > 0) {

@@ -1,7 +1,7 @@
-// MemoryPool: the memory of requests over all connections of a process, bounded on both sides of their last byte. Those
-// that are executed: above the limit no connection starts a new frame until others are answered. Those that still
-// arrive: a frame has its place before it has its memory, so that what clients announce is never too much. The two are
-// apart, for slow or silent senders must not stop those whose requests are there. Thread-safe.
+// MemoryPool limits the memory that requests use across all connections. The limit applies separately to:
+// - Requests being processed (charge, release). At the limit, no connection starts to read a new frame.
+// - Requests being received (try_reserve, unreserve). A frame's announced size is reserved before it is allocated.
+// The two are counted separately so that slow senders cannot block requests that have already arrived. Thread-safe.
 #pragma once
 #include <atomic>
 #include <cstdint>
@@ -21,9 +21,9 @@ class MemoryPool {
   }
   int64_t used() const { return used_.load(std::memory_order_relaxed); }
 
-  // A place for a frame of so many bytes, to be left when it is whole or lost. False: it has to wait. One that is above
-  // the limit by itself gets it when it is alone. Small frames may exceed the limit by a quarter, so that a few large
-  // ones that arrive slowly do not block them.
+  // Reserves memory for an incoming frame, or returns false if the caller has to wait. Call unreserve() when the frame
+  // is complete or abandoned. A frame larger than the limit is admitted if there is no other reservation. Small frames
+  // may exceed the limit by a quarter, so that a few large frames that arrive slowly do not block them.
   bool enter(size_t frame_bytes) {
     const auto bytes = static_cast<int64_t>(frame_bytes);
     int64_t limit = limit_.load(std::memory_order_relaxed);

@@ -49,7 +49,7 @@ void Reactor::Impl::drain() noexcept {
   for (Work& work : batch) {
     if (stopping.load(std::memory_order_relaxed)) break;
     work();
-    work = nullptr;  // what it holds goes before the next one runs
+    work = nullptr;  // destroy its captures before the next task runs
   }
   batch.clear();
 }
@@ -65,8 +65,9 @@ void Reactor::Impl::drop_cancelled() {
   }
 }
 
-// Arms the one Asio timer for the earliest deadline. A cancelled earlier one is left to fire for nothing: fetches
-// arm and cancel long deadlines all the time, and this way only the first costs a system call.
+// Arms the single Asio timer for the earliest deadline. If that deadline is canceled, the Asio timer still fires and
+// does nothing. Fetch requests set and cancel long deadlines constantly, and this way only the first costs a system
+// call.
 void Reactor::Impl::arm_timer() {
   if (heap.empty() || heap.front().when >= armed) return;
   armed = heap.front().when;
@@ -83,7 +84,7 @@ void Reactor::Impl::fire_timers() noexcept {
   const TimerId newest = last_timer;
   while (!heap.empty() && heap.front().when <= until && !stopping.load(std::memory_order_relaxed)) {
     const TimerId id = heap.front().id;
-    if (id > newest) break;  // sockets and posts first: a timer with a period of 0 would be all that runs
+    if (id > newest) break;  // yield, so that a timer with a period of 0 cannot starve sockets and posted tasks
     std::pop_heap(heap.begin(), heap.end());
     heap.pop_back();
     if (auto node = timers.extract(id)) node.mapped()();
@@ -97,7 +98,8 @@ Reactor::Reactor(std::string name) : impl_(std::make_unique<Impl>(std::move(name
 Reactor::~Reactor() {
   stop();
   join();
-  // Work may own connections, whose descriptors need the context: it goes first. What it owns may post once more.
+  // Destroy pending tasks before the io_context, because they may own connections that need it. Their destructors may
+  // post more tasks.
   while (!impl_->inbox.empty() || !impl_->local.empty() || !impl_->timers.empty()) {
     const auto inbox = std::exchange(impl_->inbox, {});
     const auto local = std::exchange(impl_->local, {});

@@ -1,5 +1,7 @@
-// Reactor: one thread, one io_context(1), its timers and its posted work. Connections live on one reactor for life.
-// Everything but post(), stop() and on_thread() belongs to the owner thread: the one inside run().
+// Reactor is a single-threaded event loop (an Asio io_context) with timers and posted tasks. A connection stays on one
+// reactor for its lifetime.
+// The thread inside run() is the owner thread. Only post(), stop() and on_thread() may be called from other threads,
+// unless a function's comment says otherwise.
 #pragma once
 #include <chrono>
 #include <memory>
@@ -12,40 +14,43 @@ namespace kz::net {
 
 class Reactor final : public Executor {
  public:
-  // name: the thread's name, shown by ps and in logs; at most 15 characters are kept by the kernel.
+  // `name` is the thread name shown by ps and in logs. The kernel keeps at most 15 characters.
   explicit Reactor(std::string name);
-  ~Reactor() override;  // stops and joins; work not yet run is destroyed unrun
+  ~Reactor() override;  // stops and joins the thread; pending tasks are destroyed without running
   Reactor(const Reactor&) = delete;
   Reactor& operator=(const Reactor&) = delete;
 
-  // The calling thread becomes the owner until stop().
+  // Runs the event loop on the calling thread until stop() is called.
   void run();
-  // Starts a thread that runs. join() waits for it; both happen at most once.
+  // start_thread() calls run() on a new thread, and join() waits for that thread. Call each at most once.
   void start_thread();
   void join();
-  // Any thread; idempotent. run() returns after the current event.
+  // Makes run() return after the current event. Thread-safe and idempotent.
   void stop();
 
-  // Posts from the owner cost no lock; posts from others are batched: one wake-up for all that arrive meanwhile.
+  // Posts from the owner thread take no lock. Posts from other threads are batched and share one wake-up.
   void post(Work work) override;
   TimerId at(TimePoint when, Work work) override;
   void cancel(TimerId id) override;
-  // On its thread as of the current event, also after long work (see refresh_now()); elsewhere by the clocks.
+  // On the owner thread, returns the time cached at the start of the current event (see refresh_now()). On other
+  // threads, reads the clocks.
   Now now() const override;
   TimePoint clock() const override { return {std::chrono::steady_clock::now().time_since_epoch().count()}; }
-  // Reads the clocks again; every event does so on entry.
+  // Updates the cached time. This happens automatically at the start of each event.
   void refresh_now();
 
   bool on_thread() const;
   const std::string& name() const;
-  // Posts and runs fn on the owner and waits for its end; inline when called there. For start and stop of compositions.
+  // Runs `fn` on the owner thread and blocks until it returns. Runs it inline if called on that thread. Intended for
+  // startup and shutdown.
   void run_sync(Work fn);
 
-  // Shared by the connections of this reactor, each use ends with its event: what recv fills, and what pread fills.
+  // Buffers for recv and pread that all connections of this reactor share. Their contents are valid only during the
+  // current event.
   MutableBytes receive_scratch();
   MutableBytes send_scratch();
 
-  struct Impl;  // reactor_impl.h, for watch.cc
+  struct Impl;  // defined in reactor_impl.h for use by watch.cc
   Impl& impl() { return *impl_; }
 
  private:

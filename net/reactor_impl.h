@@ -1,4 +1,4 @@
-// The inside of a Reactor, seen by watch.cc as well. Private to net/.
+// The internal state of a Reactor, shared with watch.cc. Private to net/.
 #pragma once
 #include <condition_variable>
 #include <mutex>
@@ -17,7 +17,7 @@ struct Reactor::Impl {
   struct Deadline {
     TimePoint when;
     TimerId id;
-    // std::push_heap keeps the greatest first; the earliest deadline, then the oldest timer, shall be first.
+    // Reversed because std::push_heap builds a max-heap. The earliest deadline comes first, then the oldest timer.
     friend bool operator<(const Deadline& a, const Deadline& b) {
       return a.when != b.when ? a.when > b.when : a.id > b.id;
     }
@@ -40,13 +40,13 @@ struct Reactor::Impl {
   Now now;
 
   std::mutex inbox_mutex;
-  std::vector<Work> inbox;         // guarded by inbox_mutex; from other threads
+  std::vector<Work> inbox;  // tasks from other threads; guarded by inbox_mutex
   bool inbox_wake_sent = false;    // guarded by inbox_mutex
-  std::vector<Work> local, batch;  // owner's own posts; what drain() is running
-  bool drain_scheduled = false;    // owner only
+  std::vector<Work> local, batch;  // tasks from the owner thread; tasks that drain() is running
+  bool drain_scheduled = false;  // owner thread only
 
   std::vector<Deadline> heap;
-  std::unordered_map<TimerId, Work> timers;  // live ones; the heap may hold cancelled ids
+  std::unordered_map<TimerId, Work> timers;  // active timers; the heap may also hold canceled IDs
   TimerId last_timer = 0;
   TimePoint armed = TimePoint::max();
 

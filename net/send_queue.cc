@@ -99,12 +99,12 @@ void SendQueue::consume(size_t n) {
       }
       n -= static_cast<size_t>(file.size);
     }
-    item = Slice();  // what it kept alive goes now
+    item = Slice();  // release the buffer or file immediately
     ++head_;
   }
   if (head_ == items_.size()) {
     memory_ = current_memory_ = 0;
-    // An idle connection keeps no more than a small vector.
+    // An idle connection keeps only a small vector.
     if (items_.capacity() > 16) {
       items_ = decltype(items_)();
     } else {
@@ -131,7 +131,7 @@ Status SendQueue::flush(Transport& transport, MutableBytes scratch) {
     if (batch.count == 0) continue;
     KZ_TRY(const size_t n, transport.send({batch.pieces.data(), batch.count}, batch.more));
     consume(n);
-    const bool socket_full = n < batch.bytes;  // to try again would only read the file's bytes again
+    const bool socket_full = n < batch.bytes;  // retrying now would only read the file again
     if (socket_full || bytes_ == 0) {
       KZ_TRY(held_, transport.flush());
       return {};

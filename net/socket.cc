@@ -27,10 +27,10 @@ Error error_of_bind(int e) {
 
 void set_int(int fd, int level, int option, int value) { ::setsockopt(fd, level, option, &value, sizeof value); }
 
-// Nothing is congested on loopback, but where BBR is the system's choice it sets a timer for each packet there too:
-// two thirds of a broker's time in a fetch. Reno is in every kernel, and anybody may ask for it. A socket that was
-// accepted under BBR keeps some of the timers; one whose listener has left it has none.
-void leave_bbr(int fd) {
+// Loopback has no congestion, but if BBR is the system default, it still sets a pacing timer for each packet. That took
+// two thirds of a broker's time in fetches. Reno is in every kernel and needs no privileges. Listening sockets use it
+// too, because a socket that was accepted under BBR keeps some of the timers.
+void disable_pacing(int fd) {
   constexpr std::string_view kUnpaced = "reno";
   ::setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, kUnpaced.data(), kUnpaced.size());
 }
@@ -41,7 +41,7 @@ Result<int> listen_at(const Address& address, int backlog, int receive_buffer_by
   set_int(fd, SOL_SOCKET, SO_REUSEADDR, 1);
   if (address.storage.ss_family == AF_INET6) set_int(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
   if (receive_buffer_bytes > 0) set_int(fd, SOL_SOCKET, SO_RCVBUF, receive_buffer_bytes);
-  if (address.loopback()) leave_bbr(fd);
+  if (address.loopback()) disable_pacing(fd);
   if (::bind(fd, address.get(), address.size) != 0 || ::listen(fd, backlog < 0 ? INT_MAX : backlog) != 0) {
     const int e = errno;
     ::close(fd);
@@ -105,7 +105,7 @@ Result<std::vector<Address>> resolve(const std::string& host, uint16_t port) {
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* list = nullptr;
   const int rc = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &list);
-  if (rc != 0 && host == "localhost") {  // a system without /etc/hosts: RFC 6761, 6.3
+  if (rc != 0 && host == "localhost") {  // for systems without /etc/hosts (RFC 6761, section 6.3)
     return std::vector{parse_numeric("127.0.0.1", port)[0], parse_numeric("::1", port)[0]};
   }
   if (rc != 0) return fail(Errc::kResolve, "getaddrinfo", rc);
@@ -114,7 +114,7 @@ Result<std::vector<Address>> resolve(const std::string& host, uint16_t port) {
     Address a;
     std::memcpy(&a.storage, i->ai_addr, i->ai_addrlen);
     a.size = i->ai_addrlen;
-    // IPv4 first, as Java's clients prefer it.
+    // Put IPv4 first, as the Java clients do.
     if (i->ai_family == AF_INET) {
       auto at = out.begin();
       while (at != out.end() && at->storage.ss_family == AF_INET) ++at;
@@ -135,7 +135,7 @@ const char* listen_error_text(const Error& error) {
 Result<int> listen_socket(const std::string& host, uint16_t port, int backlog, int receive_buffer_bytes) {
   if (host.empty()) {
     auto any = listen_at(parse_numeric("::", port)[0], backlog, receive_buffer_bytes);
-    // A machine without IPv6 refuses the family or the address.
+    // Fall back to IPv4 on a machine without IPv6.
     if (any || any.error().code != Errc::kIo) return any;
     return listen_at(parse_numeric("0.0.0.0", port)[0], backlog, receive_buffer_bytes);
   }
@@ -155,7 +155,7 @@ void configure_stream(int fd, const Address& peer, int send_buffer_bytes, int re
   set_int(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
   if (send_buffer_bytes > 0) set_int(fd, SOL_SOCKET, SO_SNDBUF, send_buffer_bytes);
   if (receive_buffer_bytes > 0) set_int(fd, SOL_SOCKET, SO_RCVBUF, receive_buffer_bytes);
-  if (peer.loopback()) leave_bbr(fd);
+  if (peer.loopback()) disable_pacing(fd);
 }
 
 void set_keep_alive(int fd, bool on) { set_int(fd, SOL_SOCKET, SO_KEEPALIVE, on ? 1 : 0); }

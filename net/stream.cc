@@ -42,7 +42,7 @@ void Stream::readable() {
     const MutableBytes space = reactor_.receive_scratch();
     const auto n = tls_ ? tls_->receive(space) : plain_.receive(space);
     if (!n) return fail_with(n.error());
-    // A copy: the callee may hand the stream to another owner.
+    // Copy the callback, because it may hand the stream to another owner and be replaced.
     if (const OnBytes callback = on_bytes_; *n > 0 && !closing_) callback(space.first(*n));
     if (*n < space.size()) break;
   }
@@ -112,14 +112,14 @@ std::string stream_error_text(const Error& why) {
     case Errc::kResolve:
       return "Unknown host";
     case kTlsRefused:
-      // OpenSSL's numbers for what the other side sent: "tlsv1 alert unknown ca".
-      return (why.detail >= SSL_AD_REASON_OFFSET ? "refused by the other side: " : "") + std::string(why.what);
+      // Reason codes from this offset up are alerts that the peer sent, such as "tlsv1 alert unknown ca".
+      return (why.detail >= SSL_AD_REASON_OFFSET ? "rejected by the peer: " : "") + std::string(why.what);
     default:
       return error_text(why);
   }
 }
 
-// One target: its addresses in order.
+// Tries the addresses of one target in order.
 struct Dial::Attempt : std::enable_shared_from_this<Dial::Attempt> {
   Attempt(Reactor& r, Target t, Duration limit, TlsConfig u, Done d)
       : reactor(r),
@@ -133,8 +133,8 @@ struct Dial::Attempt : std::enable_shared_from_this<Dial::Attempt> {
   void stop();
   void resolved(Result<std::vector<Address>> found);
   void next_address();
-  void finished();
-  void give(Result<std::shared_ptr<Stream>> result);
+  void on_connect_done();
+  void complete(Result<std::shared_ptr<Stream>> result);
 
   Reactor& reactor;
   Target target;
@@ -148,7 +148,7 @@ struct Dial::Attempt : std::enable_shared_from_this<Dial::Attempt> {
   std::optional<TlsHandshakes> handshake;
   Error last{Errc::kUnreachable, "no address"};
   std::mutex mutex;
-  bool gone = false;  // guarded by mutex: lookups outlive the dial, and must not post to a reactor that is gone
+  bool canceled = false;  // Guarded by mutex. A lookup may outlive the Dial, and must not post to a destroyed reactor.
 };
 
 void Dial::Attempt::start() {
@@ -158,9 +158,9 @@ void Dial::Attempt::start() {
     const auto self = weak.lock();
     if (!self) return;
     std::lock_guard lock(self->mutex);
-    if (self->gone) return;
+    if (self->canceled) return;
     self->reactor.post([weak, found] {
-      if (const auto impl = weak.lock(); impl && !impl->gone) impl->resolved(found);
+      if (const auto impl = weak.lock(); impl && !impl->canceled) impl->resolved(found);
     });
   });
 }
@@ -190,11 +190,11 @@ void Dial::Attempt::next_address() {
       ::close(fd);
       continue;
     }
-    watch.emplace(reactor, fd, [] {}, [this] { finished(); });
+    watch.emplace(reactor, fd, [] {}, [this] { on_connect_done(); });
     watch->arm_write();
     timer = reactor.after(timeout, [weak = weak_from_this()] {
       const auto self = weak.lock();
-      if (!self || self->gone) return;
+      if (!self || self->canceled) return;
       self->timer = 0;
       self->watch.reset();
       self->last = {Errc::kTimeout, "connect"};
@@ -202,10 +202,10 @@ void Dial::Attempt::next_address() {
     });
     return;
   }
-  give(std::unexpected(last));
+  complete(std::unexpected(last));
 }
 
-void Dial::Attempt::finished() {
+void Dial::Attempt::on_connect_done() {
   const auto self = shared_from_this();
   reactor.cancel(std::exchange(timer, 0));
   int e = 0;
@@ -220,10 +220,10 @@ void Dial::Attempt::finished() {
   watch.reset();
   const Address& to = addresses[address - 1];
   if (tls) {
-    // A server that is stopped still takes connections, and says nothing.
+    // A suspended process still accepts connections but never responds, so the handshake needs its own timeout.
     timer = reactor.after(timeout, [weak = weak_from_this()] {
       const auto me = weak.lock();
-      if (!me || me->gone) return;
+      if (!me || me->canceled) return;
       me->timer = 0;
       me->handshake.emplace(me->reactor);
       me->last = {Errc::kTimeout, "TLS handshake"};
@@ -235,13 +235,13 @@ void Dial::Attempt::finished() {
                      const auto me = weak.lock();
                      if (!me) return;
                      me->reactor.cancel(std::exchange(me->timer, 0));
-                     if (socket) return me->give(std::make_shared<Stream>(me->reactor, std::move(*socket), loopback));
+                     if (socket) return me->complete(std::make_shared<Stream>(me->reactor, std::move(*socket), loopback));
                      me->last = socket.error();
                      me->next_address();
                    });
 }
 
-void Dial::Attempt::give(Result<std::shared_ptr<Stream>> result) {
+void Dial::Attempt::complete(Result<std::shared_ptr<Stream>> result) {
   if (!done) return;
   auto callback = std::move(done);
   done = nullptr;
@@ -250,19 +250,19 @@ void Dial::Attempt::give(Result<std::shared_ptr<Stream>> result) {
 
 void Dial::Attempt::stop() {
   std::lock_guard lock(mutex);
-  gone = true;
+  canceled = true;
   done = nullptr;
   reactor.cancel(std::exchange(timer, 0));
   watch.reset();
   handshake.reset();
 }
 
-// The race of the targets.
+// Runs the attempts for all targets and reports the first success.
 struct Dial::Impl : std::enable_shared_from_this<Dial::Impl> {
   Impl(Reactor& r, std::vector<Target> t, Duration limit, Done d, Duration s, TlsConfig u)
       : reactor(r), targets(std::move(t)), timeout(limit), stagger(s), tls(std::move(u)), done(std::move(d)) {}
   void start_next();
-  void ended(Result<std::shared_ptr<Stream>> result);
+  void on_attempt_done(Result<std::shared_ptr<Stream>> result);
   void stop();
 
   Reactor& reactor;
@@ -281,12 +281,12 @@ void Dial::Impl::start_next() {
   reactor.cancel(std::exchange(timer, 0));
   if (attempts.size() == targets.size()) {
     if (failed < attempts.size() || !done) return;
-    auto tell = std::exchange(done, nullptr);
-    return tell(std::unexpected(last));
+    auto callback_once = std::exchange(done, nullptr);
+    return callback_once(std::unexpected(last));
   }
   attempts.push_back(std::make_shared<Attempt>(reactor, targets[attempts.size()], timeout, tls,
                                                [weak = weak_from_this()](Result<std::shared_ptr<Stream>> result) {
-                                                 if (const auto self = weak.lock()) self->ended(std::move(result));
+                                                 if (const auto self = weak.lock()) self->on_attempt_done(std::move(result));
                                                }));
   if (stagger > Duration{} && attempts.size() < targets.size()) {
     timer = reactor.after(stagger, [weak = weak_from_this()] {
@@ -299,12 +299,12 @@ void Dial::Impl::start_next() {
   attempts.back()->start();
 }
 
-void Dial::Impl::ended(Result<std::shared_ptr<Stream>> result) {
+void Dial::Impl::on_attempt_done(Result<std::shared_ptr<Stream>> result) {
   if (!done) return;
   if (result) {
-    auto tell = std::exchange(done, nullptr);
+    auto callback_once = std::exchange(done, nullptr);
     reactor.cancel(std::exchange(timer, 0));
-    return tell(std::move(result));
+    return callback_once(std::move(result));
   }
   ++failed;
   last = result.error();

@@ -1,5 +1,5 @@
-// Stream: one TCP connection as plain bytes, for protocols whose messages have no common frame (election and quorum
-// ports), and dial(), which makes one. Owner: the reactor's thread.
+// Stream is a TCP or TLS connection without framing, used for HTTP and for the election and quorum ports. Dial opens an
+// outgoing Stream. Use both only on the reactor's thread.
 #pragma once
 #include <functional>
 #include <memory>
@@ -18,25 +18,25 @@
 
 namespace kz::net {
 
-// Kept alive by its owner; after close() or on_closed no callback comes.
+// The owner keeps the stream alive. No callback is called after close() or on_closed.
 class Stream : public std::enable_shared_from_this<Stream> {
  public:
-  using OnBytes = std::function<void(Bytes)>;  // valid during the call
+  using OnBytes = std::function<void(Bytes)>;  // the bytes are valid only during the call
   using OnClosed = std::function<void(Error)>;
   Stream(Reactor& reactor, SecuredSocket socket, bool loopback_peer);
   ~Stream();
-  // on_drained (may be empty): called each time everything queued has gone to the kernel.
+  // Starts reading. The optional `on_drained` is called whenever all queued data has been written to the socket.
   void start(OnBytes on_bytes, OnClosed on_closed, std::function<void()> on_drained = {});
-  // Sends at once as far as the socket takes it.
+  // Sends as much as the socket accepts and queues the rest.
   void send(Chain bytes);
   size_t bytes_to_send() const { return out_.bytes(); }
   void close();
   void close_after_send();
   bool closed() const { return !watch_; }
-  const TlsTransport* tls() const { return tls_.get(); }  // null: plain
-  // The connection is lost when what was sent stays unacknowledged for so long.
+  const TlsTransport* tls() const { return tls_.get(); }  // null for plaintext
+  // Fails the connection if sent data stays unacknowledged for this long (TCP_USER_TIMEOUT).
   void limit_silence(Duration limit);
-  void keep_alive(bool on);  // probes of the kernel's
+  void keep_alive(bool on);  // SO_KEEPALIVE
 
  private:
   void arm_read() { watch_->arm_read(tls_ ? tls_->read_when() : Watch::When::kReadable); }
@@ -46,21 +46,21 @@ class Stream : public std::enable_shared_from_this<Stream> {
 
   Reactor& reactor_;
   PlainTransport plain_;
-  std::unique_ptr<TlsTransport> tls_;  // null: plain
+  std::unique_ptr<TlsTransport> tls_;  // null for plaintext
   std::optional<Watch> watch_;
   SendQueue out_;
   OnBytes on_bytes_;
   OnClosed on_closed_;
   std::function<void()> drained_;
   bool closing_ = false;
-  std::shared_ptr<Stream> keep_;  // while closing_
+  std::shared_ptr<Stream> keep_;  // keeps a closing stream alive after its owner has released it
 };
 
-// Why a Dial failed or a Stream ended, for logs: in Java's words where it has some.
+// Describes why a Dial failed or a Stream was closed, for logs. Uses Java's wording where it exists.
 std::string stream_error_text(const Error& why);
 
-// One attempt: resolves (on a helper thread, anew each time), tries every address, gives the first stream or why not.
-// Destroying it cancels.
+// Dial is one attempt to connect. It resolves the targets on a helper thread (without caching), tries each address, and
+// passes the first established stream or the last error to the callback. Destroying it cancels the attempt.
 class Dial {
  public:
   struct Target {
@@ -68,9 +68,9 @@ class Dial {
     uint16_t port = 0;
   };
   using Done = std::move_only_function<void(Result<std::shared_ptr<Stream>>)>;
-  // Targets are tried in order, the next when one has failed; with a stagger also when it has been silent for so long,
-  // and the first that answers is taken. timeout: per address, and as long again for the TLS handshake, after which the
-  // stream comes.
+  // Targets are tried in order, each after the previous one has failed. With a nonzero `stagger`, the next target is
+  // also tried after that delay, and the first to connect wins. `timeout` applies to each address, and again to the TLS
+  // handshake. `done` is called after the handshake.
   Dial(Reactor& reactor, std::vector<Target> targets, Duration timeout, Done done, Duration stagger = {},
        TlsConfig tls = {});
   ~Dial();

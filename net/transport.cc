@@ -32,7 +32,7 @@ Result<size_t> PlainTransport::send(std::span<const iovec> pieces, bool more) {
   return outcome(::sendmsg(fd_, &message, MSG_NOSIGNAL | (more ? MSG_MORE : 0)), "send");
 }
 
-// On loopback small pieces cost less when they are gathered into one call, large ones when they are not copied twice.
+// On loopback, small pieces are cheaper to copy into one sendmsg call. Large pieces are cheaper with sendfile.
 bool PlainTransport::sends_file(int64_t bytes) const {
   constexpr int64_t kLarge = 128 << 10;
   return !loopback_peer_ || bytes >= kLarge;
@@ -46,8 +46,8 @@ Result<size_t> PlainTransport::send_file(int fd, int64_t position, size_t size) 
 }
 
 bool PlainTransport::hung_up() const {
-  pollfd asked{fd_, POLLRDHUP, 0};
-  return ::poll(&asked, 1, 0) > 0 && (asked.revents & POLLRDHUP) != 0;
+  pollfd request{fd_, POLLRDHUP, 0};
+  return ::poll(&request, 1, 0) > 0 && (request.revents & POLLRDHUP) != 0;
 }
 
 }  // namespace kz::net

@@ -8,9 +8,9 @@
 namespace kz::client {
 namespace {
 
-// Connecting is bounded by the connector; this bounds what follows until the connection is ready.
+// Limits version negotiation and authentication. The connector has its own timeout for connecting.
 constexpr int32_t kSetUpTimeoutMs = 30000;
-constexpr int64_t kLoginMaxMs = int64_t{1} << 40;  // 35 years: what a broker says is not trusted with arithmetic
+constexpr int64_t kLoginMaxMs = int64_t{1} << 40;  // 35 years; caps the broker's value to prevent overflow
 
 const VersionRange* find_range(const std::vector<std::pair<int16_t, VersionRange>>& versions, int16_t api_key) {
   auto it = std::lower_bound(versions.begin(), versions.end(), api_key,
@@ -74,7 +74,7 @@ void BrokerConnections::forget(BrokerId id) {
   Node* n = find(id);
   if (n == nullptr) return;
   disconnect(id);
-  fail_requests(*n, Error{Errc::kDisconnected, "the broker is gone", 0});
+  fail_requests(*n, Error{Errc::kDisconnected, "the broker was removed", 0});
   executor_.cancel(n->connect_timer);
   executor_.cancel(n->deadline_timer);
   nodes_.erase(id);
@@ -154,7 +154,7 @@ void BrokerConnections::send_raw(BrokerId id, int16_t api_key, VersionRange ours
   request.deadline = now() + ms(options.timeout_ms > 0 ? options.timeout_ms : config_.request_timeout_ms);
   if (options.login) {
     if (n->state != State::kLoggingIn) {
-      return fail_later(std::move(request.done), Error{Errc::kDisconnected, "the login is over", 0});
+      return fail_later(std::move(request.done), Error{Errc::kDisconnected, "authentication is no longer in progress", 0});
     }
     transmit(*n, std::move(request));
   } else if (n->state == State::kReady && n->queued.empty()) {
@@ -167,12 +167,12 @@ void BrokerConnections::send_raw(BrokerId id, int16_t api_key, VersionRange ours
 }
 
 void BrokerConnections::transmit(Node& n, Request request) {
-  const VersionRange* theirs = find_range(n.versions, request.api_key);
-  if (theirs == nullptr || theirs->max < request.ours.min || theirs->min > request.ours.max) {
+  const VersionRange* broker_range = find_range(n.versions, request.api_key);
+  if (broker_range == nullptr || broker_range->max < request.ours.min || broker_range->min > request.ours.max) {
     return fail_later(std::move(request.done),
                       Error{Errc::kUnsupportedVersion, "the broker does not support this request", request.api_key});
   }
-  request.version = std::min(theirs->max, request.ours.max);
+  request.version = std::min(broker_range->max, request.ours.max);
   request.correlation_id = next_correlation_;
   auto frame = request.encode(request.version, request.correlation_id);
   if (!frame) return fail_later(std::move(request.done), frame.error());
@@ -194,7 +194,7 @@ void BrokerConnections::on_frame(ConnId conn, Slice frame) {
   Node* n = by_conn(conn);
   if (n == nullptr) return;
   if (n->state == State::kNegotiating) return on_versions(*n, frame);
-  if (n->in_flight.empty()) return drop(*n, Error{Errc::kMalformed, "an answer to nothing", 0});
+  if (n->in_flight.empty()) return drop(*n, Error{Errc::kMalformed, "response without a request", 0});
   Reader reader(frame);
   const Request& head = n->in_flight.front();
   auto id = kafka::decode_response_header(reader, head.api_key, head.version);
@@ -205,7 +205,7 @@ void BrokerConnections::on_frame(ConnId conn, Slice frame) {
   n->in_flight.pop_front();
   n->traffic.count_response(frame.size(), now() - request.sent);
   Slice body = frame.sub(reader.position());
-  frame = {};  // whoever reads the answer ends it
+  frame = {};  // let the callback free the buffer as soon as it is done with it
   request.done(std::move(body), request.version);
 }
 
@@ -260,10 +260,10 @@ void BrokerConnections::on_versions(Node& n, const Slice& frame) {
   Reader reader(frame);
   auto id = kafka::decode_response_header(reader, kafka::ApiVersionsRequest::kApiKey, n.api_versions_version);
   if (!id || *id != n.negotiation_id) {
-    return drop(n, Error{Errc::kMalformed, "not an answer to ApiVersions", 0}, std::string(frame.text().substr(0, 64)));
+    return drop(n, Error{Errc::kMalformed, "invalid ApiVersions response", 0}, std::string(frame.text().substr(0, 64)));
   }
   n.traffic.count_response(frame.size(), now() - n.negotiated_since);
-  // A broker that does not know the version asked for answers in version 0, whatever was asked (KIP-511).
+  // A broker that does not support the requested version responds in version 0 (KIP-511).
   Reader peek(frame.sub(reader.position()));
   const bool too_new = static_cast<kafka::ErrorCode>(peek.i16()) == kafka::ErrorCode::kUnsupportedVersion;
   auto response = kafka::decode_body<kafka::ApiVersionsResponse>(reader, too_new ? int16_t{0} : n.api_versions_version);
@@ -293,7 +293,7 @@ void BrokerConnections::log_in(Node& n) {
   const bool renewed = n.state == State::kReady;
   n.state = State::kLoggingIn;
   config_.login(*this, n.id, [this, alive = alive_, conn = n.conn, renewed](std::expected<int64_t, Rejection> outcome) {
-    Node* same = *alive ? by_conn(conn) : nullptr;  // none: the connection was lost in the middle of it
+    Node* same = *alive ? by_conn(conn) : nullptr;  // null if the connection was lost during authentication
     if (same == nullptr || same->state != State::kLoggingIn) return;
     logged_in(*same, std::move(outcome), renewed);
   });
@@ -306,16 +306,16 @@ void BrokerConnections::logged_in(Node& n, std::expected<int64_t, Rejection> out
     return drop(n, Error{Errc::kPermission, "failed authentication", 0}, {}, std::move(outcome.error()));
   }
   if (*outcome > 0) {
-    // KIP-368: at 85% to 95% of its time. What is asked meanwhile waits.
+    // KIP-368: re-authenticate at 85% to 95% of the session lifetime. New requests are queued in the meantime.
     const int64_t lifetime = std::min(*outcome, kLoginMaxMs);
     n.login_timer = executor_.after(ms(lifetime * rng_.between(85, 95) / 100), [this, id = n.id] {
       Node& again = *find(id);
       again.login_timer = 0;
-      const Duration patience = ms(std::min(config_.request_timeout_ms, kSetUpTimeoutMs));
-      again.set_up_deadline = now() + patience;
-      // The broker answers what was asked before first, and may be told to wait.
+      const Duration set_up_timeout = ms(std::min(config_.request_timeout_ms, kSetUpTimeoutMs));
+      again.set_up_deadline = now() + set_up_timeout;
+      // The broker responds to the requests in flight first, and those may be long polls.
       for (const Request& r : again.in_flight)
-        again.set_up_deadline = std::max(again.set_up_deadline, r.deadline + patience);
+        again.set_up_deadline = std::max(again.set_up_deadline, r.deadline + set_up_timeout);
       log_in(again);
       arm_deadline(again);
     });
@@ -341,7 +341,7 @@ void BrokerConnections::become_ready(Node& n) {
   if (ready_) ready_(n.id);
 }
 
-// ---- losing a connection ----
+// ---- connection loss ----
 
 void BrokerConnections::disconnect(BrokerId id) {
   Node* n = find(id);
@@ -366,7 +366,7 @@ void BrokerConnections::lose(Node& n, Error why, std::string first_bytes, std::o
     rejection = {"org.apache.kafka.common.errors.SslAuthenticationException",
                std::string("SSL handshake failed: ") + why.what};
   }
-  // Java says it at each attempt, some seventy times a minute; here the first, second, fourth, eighth... do.
+  // Java logs every attempt, about 70 times per minute. We log only attempts 1, 2, 4, 8 and so on.
   if (n.state == State::kConnecting && !rejection && why.code != Errc::kTimeout && why.code != Errc::kResolve &&
       std::has_single_bit(static_cast<unsigned>(n.failures + 1))) {
     log_.warn("Connection to node {} ({}) could not be established. Broker may not be available.", n.id,
@@ -384,7 +384,7 @@ void BrokerConnections::take_down(Node& n, Error why) {
   n.state = State::kDown;
   executor_.cancel(std::exchange(n.login_timer, 0));
   by_conn_.erase(std::exchange(n.conn, 0));
-  // KIP-144: 50 ms, doubling to 1 s, 20% of jitter either way.
+  // KIP-144: exponential backoff, by default from 50 ms to 1 s, with 20% jitter.
   const int64_t base = std::min<int64_t>(int64_t{config_.reconnect_backoff_ms} << std::min(n.failures, 16),
                                          std::max(config_.reconnect_backoff_max_ms, config_.reconnect_backoff_ms));
   ++n.failures;
@@ -396,7 +396,7 @@ void BrokerConnections::fail_requests(Node& n, Error why) {
   const TimePoint at = now();
   for (Request& r : n.in_flight) {
     const bool late = r.deadline <= at;
-    fail_later(std::move(r.done), late ? Error{Errc::kTimeout, "no answer in time", r.api_key} : why, r.version);
+    fail_later(std::move(r.done), late ? Error{Errc::kTimeout, "request timed out", r.api_key} : why, r.version);
   }
   for (Request& r : n.queued) {
     fail_later(std::move(r.done), Error{Errc::kUnreachable, "no connection to the broker", why.detail});
@@ -408,7 +408,7 @@ void BrokerConnections::fail_requests(Node& n, Error why) {
 void BrokerConnections::arm_deadline(Node& n) {
   TimePoint first = TimePoint::max();
   if (n.state == State::kNegotiating || n.state == State::kLoggingIn) first = n.set_up_deadline;
-  // Few are in flight; of those that wait for the connection the ends are enough, check_deadlines() looks at all.
+  // For queued requests, the first and the last are enough to set the timer. check_deadlines() examines all of them.
   for (const Request& r : n.in_flight) first = std::min(first, r.deadline);
   if (!n.queued.empty()) first = std::min({first, n.queued.front().deadline, n.queued.back().deadline});
   if (first == TimePoint::max() || (n.deadline_timer != 0 && n.deadline_at <= first)) return;
@@ -427,7 +427,7 @@ void BrokerConnections::check_deadlines(Node& n) {
   const bool setting_up = n.state == State::kNegotiating || n.state == State::kLoggingIn;
   if (std::any_of(n.in_flight.begin(), n.in_flight.end(), late) || (setting_up && n.set_up_deadline <= at)) {
     log_.info("Disconnecting from node {} due to request timeout.", n.id);
-    return drop(n, Error{Errc::kTimeout, "no answer in time", 0});
+    return drop(n, Error{Errc::kTimeout, "request timed out", 0});
   }
   for (Request& r : n.queued) {
     if (late(r)) fail_later(std::move(r.done), Error{Errc::kUnreachable, "no connection in time", r.api_key});

@@ -1,9 +1,8 @@
-// BrokerConnections: one connection to each broker that its owner names, with versions negotiated, a login where one is
-// asked for, several requests in flight, deadlines and a back-off between attempts. It knows nothing of metadata: the
-// owner says where a broker is, and says so again when it moves. The clients stand on it (KafkaClient), and so does
-// whatever a broker asks of other brokers.
-// Follows NetworkClient.java, ClusterConnectionStates.java @ 3.4.0; KIP-35, KIP-144, KIP-511.
-// Owner: one executor; every call and callback on its thread, and no callback inside a call. Not thread-safe.
+// BrokerConnections keeps one connection to each broker. It negotiates API versions, authenticates if configured,
+// pipelines requests, enforces timeouts and backs off between connection attempts. It does not use cluster metadata:
+// the owner sets and updates each broker's address. KafkaClient and the inter-broker clients are built on it.
+// Source: NetworkClient.java, ClusterConnectionStates.java @ 3.4.0; KIP-35, KIP-144, KIP-511.
+// Not thread-safe. All calls and callbacks run on one executor, and a callback never runs inside a call.
 #pragma once
 #include <cstdint>
 #include <deque>
@@ -35,57 +34,58 @@ struct VersionRange {
   int16_t max = -1;
 };
 
-// How one request is to be treated. Versions are cut to what the broker has.
+// Options for one request. The version range is intersected with the range that the broker supports.
 struct SendOptions {
   int16_t min_version = 0;
   int16_t max_version = INT16_MAX;
-  int32_t timeout_ms = 0;       // 0 = request_timeout_ms; counts from the call, connecting included
-  bool expect_response = true;  // false: acks=0; done is called with an empty frame once the request is handed over
-  bool login = false;           // a request of the login itself: goes before the connection is ready
+  int32_t timeout_ms = 0;  // measured from the call, including connecting; 0 = request_timeout_ms
+  bool expect_response = true;  // false for acks=0: the callback gets an empty body after the request is sent
+  bool login = false;  // an authentication request, which is sent before the connection is ready
 };
 
 class BrokerConnections;
-// A broker that does not accept us, or we not it: what Java throws.
+// A SASL or TLS authentication failure, described as the exception that the Java client throws.
 struct Rejection {
   std::string exception;  // full class name
   std::string message;
 };
-// What a connection goes through once its versions are known and before its first request: SASL. Asks by send() with
-// SendOptions::login and calls done once: with how long the login holds in ms, 0 for ever, after which it is renewed;
-// a refusal closes the connection. TLS comes before all of this and is the Connector's.
+// Login authenticates a connection (SASL) after version negotiation and before the first request. It sends its requests
+// with SendOptions::login and calls `done` once. The result is the session lifetime in ms, which schedules
+// re-authentication (0 = unlimited), or a Rejection, which closes the connection. The Connector handles TLS earlier.
 using LoginDone = std::move_only_function<void(std::expected<int64_t, Rejection>)>;
 using Login = std::function<void(BrokerConnections&, BrokerId, LoginDone done)>;
 
 struct ConnectionsConfig {
   std::string client_id;
-  std::string log_prefix;                   // "Producer clientId=console-producer": stands in brackets before each line
-  int32_t request_timeout_ms = 30000;       // of a request without one of its own, and of the steps until ready
-  int32_t reconnect_backoff_ms = 50;        // doubles with each failure...
-  int32_t reconnect_backoff_max_ms = 1000;  // ...up to this, a fifth more or less
+  std::string log_prefix;  // for example "Producer clientId=console-producer"; logged in brackets
+  int32_t request_timeout_ms = 30000;  // the default for requests; also limits connection setup
+  int32_t reconnect_backoff_ms = 50;  // doubles with each failure
+  int32_t reconnect_backoff_max_ms = 1000;  // the maximum backoff, before 20% jitter
   size_t frame_max = size_t{512} * 1024 * 1024;
-  Login login;  // none: ready as soon as the versions are known
+  Login login;  // if empty, a connection is ready after version negotiation
 };
 
-// A connection that ended or could not be made, but not by the owner's wish.
+// Describes a connection that failed or was closed without the owner requesting it.
 struct ConnectionLoss {
   BrokerId node = -1;
   HostPort address;
   Error why;
   enum class Stage : uint8_t { kConnecting, kSetUp /* connected, not ready */, kReady } stage = Stage::kConnecting;
-  int attempts = 1;                  // in a row that did not get as far as ready
-  std::optional<Rejection> rejection{};  // trying again will not help
-  std::string first_bytes;           // of a peer that does not speak Kafka's protocol
+  int attempts = 1;  // consecutive failed attempts
+  std::optional<Rejection> rejection{};  // set if authentication failed, which is not retriable
+  std::string first_bytes;  // the first bytes from a peer that does not use the Kafka protocol
 };
 
 class BrokerConnections final : private ConnectionHandler {
  public:
-  // Errors. Never sent: kUnreachable (no connection was to be had, or not in time), kUnsupportedVersion (detail = api
-  // key), kNotFound (the node has no address). Sent, and perhaps acted upon: kDisconnected, kTimeout, kMalformed. The
-  // frame is the body's, header read; version is the one used.
+  // Receives the response body without its header, and the API version that was used.
+  // The request was not sent if the error is kUnreachable (no connection in time), kUnsupportedVersion (Error::detail
+  // is the API key) or kNotFound (the node has no address).
+  // The request may have been processed if the error is kDisconnected, kTimeout or kMalformed.
   using RawDone = std::move_only_function<void(Result<Slice> body, int16_t version)>;
   template <class Resp>
   using Done = std::move_only_function<void(Result<Resp>, int16_t version)>;
-  // Makes the whole request frame for the version chosen.
+  // Encodes the complete request frame for the negotiated version.
   using EncodeFn = std::move_only_function<Result<Chain>(int16_t version, int32_t correlation_id)>;
 
   BrokerConnections(ConnectionsConfig config, Connector& connector, Executor& executor, Rng& rng);
@@ -93,22 +93,22 @@ class BrokerConnections final : private ConnectionHandler {
   BrokerConnections(const BrokerConnections&) = delete;
   BrokerConnections& operator=(const BrokerConnections&) = delete;
 
-  // Where the broker is. Another address than before ends the connection to the old one, and the next attempt does not
-  // wait. Connects when there is something to send.
+  // Sets a broker's address. Changing the address closes the existing connection and resets the backoff. The connection
+  // is opened when there is a request to send.
   void set_address(BrokerId node, const HostPort& address);
-  // Ends its connection; what it was asked fails as by a lost connection.
+  // Removes the node and closes its connection. Its requests fail as if the connection had been lost.
   void forget(BrokerId node);
   bool knows(BrokerId node) const { return nodes_.contains(node); }
 
-  // Sends in the order of the calls. A node without a connection gets one; the request waits for it.
+  // Requests are sent in call order. If the node has no connection, the request is queued while one is opened.
   void send_raw(BrokerId node, int16_t api_key, VersionRange ours, EncodeFn encode, SendOptions options, RawDone done);
-  // The highest common version of Req.
+  // Sends the request in the highest version that both sides support.
   template <class Req, class Resp>
   void send(BrokerId node, Req request, SendOptions options, Done<Resp> done) {
     send_made<Req, Resp>(
         node, [request = std::move(request)](int16_t) mutable { return std::move(request); }, options, std::move(done));
   }
-  // The same, the request made once the version is known.
+  // Like send(), but calls make(version) to build the request after the version is known.
   template <class Req, class Resp, class Make>
   void send_made(BrokerId node, Make make, SendOptions options, Done<Resp> done) {
     EncodeFn encode = [this, make = std::move(make)](int16_t version, int32_t id) mutable -> Result<Chain> {
@@ -125,30 +125,30 @@ class BrokerConnections final : private ConnectionHandler {
              });
   }
 
-  // Begins to connect, respecting the back-off, unless a connection exists. The ready listener hears of success.
+  // Starts connecting, after any backoff, unless a connection exists. The ready listener is called on success.
   void connect(BrokerId node);
-  // Ends the connection; its requests fail.
+  // Closes the connection and fails its requests.
   void disconnect(BrokerId node);
   bool ready(BrokerId node) const;
   bool any_ready() const;
-  bool any_open() const;  // connected at all, ready or not
-  // Requests without an answer yet, those that wait for the connection included.
+  bool any_open() const;  // true if any node is connected, even if it is not ready
+  // The number of requests without a response, including those that wait for the connection.
   size_t in_flight(BrokerId node) const;
-  // The range that a ready node advertised for an api; nullopt when it is not ready or lacks the api.
+  // The versions that the node supports for an API, or nullopt if the node is not ready or lacks the API.
   std::optional<VersionRange> versions(BrokerId node, int16_t api_key) const;
-  // As NetworkClient.leastLoadedNode: the ready one with the fewest requests, then one that is connecting, then the one
-  // tried longest ago; nullopt when all are backing off.
+  // Like NetworkClient.leastLoadedNode, prefers the ready node with the fewest requests, then a connecting node, then
+  // the least recently tried node. Returns nullopt if all nodes are backing off.
   std::optional<BrokerId> least_loaded(std::span<const BrokerId> among);
-  // Of every node that was asked something and not forgotten.
+  // Statistics for each current node that has been sent a request.
   std::map<BrokerId, NodeTraffic> traffic() const;
-  // The correlation id of the request that is being encoded, or else of the next one.
+  // The correlation ID of the request that is being encoded, or otherwise of the next request.
   int32_t next_correlation_id() const { return next_correlation_; }
 
   void set_ready_listener(std::function<void(BrokerId)> listener) { ready_ = std::move(listener); }
   // Called before the requests of the lost connection fail.
   void set_loss_listener(std::function<void(const ConnectionLoss&)> listener) { lost_ = std::move(listener); }
 
-  // Closes all connections; nothing is called any more.
+  // Closes all connections. No callback is called afterward.
   void close();
 
   const ConnectionsConfig& config() const { return config_; }
@@ -174,7 +174,7 @@ class BrokerConnections final : private ConnectionHandler {
     int failures = 0;
     TimePoint not_before;
     TimePoint last_attempt;
-    std::vector<std::pair<int16_t, VersionRange>> versions;  // by api key, sorted
+    std::vector<std::pair<int16_t, VersionRange>> versions;  // sorted by API key
     int16_t api_versions_version = 3;
     int32_t negotiation_id = 0;
     TimePoint negotiated_since;
@@ -182,7 +182,7 @@ class BrokerConnections final : private ConnectionHandler {
     std::deque<Request> queued;
     std::deque<Request> in_flight;
     TimerId connect_timer = 0;
-    TimerId login_timer = 0;  // when the login is to be renewed
+    TimerId login_timer = 0;  // schedules re-authentication
     TimerId deadline_timer = 0;
     TimePoint deadline_at;
     NodeTraffic traffic;
@@ -204,11 +204,11 @@ class BrokerConnections final : private ConnectionHandler {
   void become_ready(Node& n);
   void send_queued(Node& n);
   void transmit(Node& n, Request request);
-  // Closes a connection that is of no use.
+  // Closes the connection after an error and calls handle_connection_loss().
   void drop(Node& n, Error why, std::string first_bytes = {}, std::optional<Rejection> rejection = {});
-  // One that ended without the owner's wish.
+  // Logs the loss, resets the node and notifies the loss listener.
   void lose(Node& n, Error why, std::string first_bytes, std::optional<Rejection> rejection = {});
-  void take_down(Node& n, Error why);  // what all ends have in common
+  void take_down(Node& n, Error why);  // resets the node, starts the backoff and fails its requests
   void fail_requests(Node& n, Error why);
   void arm_deadline(Node& n);
   void check_deadlines(Node& n);

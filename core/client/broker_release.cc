@@ -9,9 +9,9 @@ namespace {
 struct Mark {
   const char* release;
   int16_t api_key;
-  int16_t version;  // came with the release
+  int16_t version;  // introduced in that release
 };
-// Newest first. Source: validVersions of the schemas at 2.7.1, 2.8.2, 3.0.2, ... 4.4.0; requests that every broker has.
+// Newest first, using APIs that every broker serves. Source: validVersions in the schemas at 2.7.1, 2.8.2, ... 4.4.0.
 constexpr Mark kMarks[] = {
     {"4.4", 42, 3},  // DeleteGroups
     {"4.3", 35, 5},  // DescribeLogDirs
@@ -23,7 +23,7 @@ constexpr Mark kMarks[] = {
     {"3.7", 0, 10},  // Produce
     {"3.6", 24, 4},  // AddPartitionsToTxn
     {"3.5", 1, 15},  // Fetch
-    {"3.4", 5, 4},   // StopReplica; with ZooKeeper alone
+    {"3.4", 5, 4},  // StopReplica; ZooKeeper mode only
     {"3.3", 35, 4},  // DescribeLogDirs
     {"3.2", 11, 9},  // JoinGroup
     {"3.1", 1, 13},  // Fetch

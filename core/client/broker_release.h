@@ -1,4 +1,4 @@
-// Which release of Kafka a broker is, by the requests that it takes: it does not tell. Pure.
+// Infers a broker's Kafka release from the API versions that it supports, because brokers do not report their release.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -6,7 +6,7 @@
 
 namespace kz::client {
 
-// newest: the highest version that the broker has of an api key, -1 for none. "3.4"; "2.6 or older".
+// `newest` returns the broker's highest version of an API key, or -1. The result looks like "3.4" or "2.6 or older".
 std::string broker_release(const std::function<int16_t(int16_t api_key)>& newest);
 
 }  // namespace kz::client

@@ -1,5 +1,5 @@
-// What a client knows of the cluster: brokers, topics and leaders, from Metadata responses. Source: Cluster.java
-// @ 3.4.0.
+// A client's view of the cluster, built from Metadata responses: brokers, topics and partition leaders.
+// Source: Cluster.java @ 3.4.0.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -47,7 +47,7 @@ struct Cluster {
     auto partition = topic->second.partitions.find(tp.partition);
     return partition == topic->second.partitions.end() ? nullptr : &partition->second;
   }
-  // Leader of a partition, -1 when not known.
+  // Returns the leader of the partition, or -1 if it is unknown.
   BrokerId leader(const TopicPartition& tp) const {
     const PartitionInfo* p = find(tp);
     return p == nullptr ? -1 : p->leader;
@@ -58,10 +58,10 @@ struct Cluster {
   }
 };
 
-// What Java's Metadata throws for a topic that asking again does not give: illegal names, missing rights. "" for
-// others.
+// Returns the message that Java's Metadata class throws for a non-retriable topic error (an invalid name or missing
+// permissions). Returns "" for other errors.
 std::string rejection(const std::string& topic, kafka::ErrorCode error);
-// They take the answer apart: given away, it does not stand beside what is made of it.
+// These move data out of their argument. Pass it with std::move to avoid holding two copies of large metadata.
 TopicInfo topic_info(kafka::MetadataResponse::MetadataResponseTopic topic);
 std::map<std::string, TopicInfo> topics_from(std::vector<kafka::MetadataResponse::MetadataResponseTopic> topics);
 Cluster cluster_from(kafka::MetadataResponse response);

@@ -19,13 +19,13 @@ void find_coordinator(KafkaClient& client, BrokerId node, kafka::CoordinatorType
       options,
       [done = std::move(done)](Result<kafka::FindCoordinatorResponse> response, int16_t version) mutable {
         if (!response) return done(std::unexpected(response.error()));
-        const auto answer = [](const auto& r) {
+        const auto to_coordinator = [](const auto& r) {
           return Coordinator{r.error_code, r.error_message.value_or(""),
                              ClusterNode{r.node_id, r.host, static_cast<uint16_t>(r.port), std::nullopt}};
         };
-        if (version < 4) return done(answer(*response));
-        if (response->coordinators.empty()) return done(fail(Errc::kMalformed, "FindCoordinator without an answer"));
-        done(answer(response->coordinators[0]));
+        if (version < 4) return done(to_coordinator(*response));
+        if (response->coordinators.empty()) return done(fail(Errc::kMalformed, "empty FindCoordinator response"));
+        done(to_coordinator(response->coordinators[0]));
       });
 }
 

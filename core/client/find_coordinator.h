@@ -1,4 +1,4 @@
-// Who coordinates a group or a transactional id: one FindCoordinator request, the same to its askers in every version.
+// Finds the coordinator of a group or a transactional ID, and hides the differences between FindCoordinator versions.
 #pragma once
 #include <functional>
 #include <string>
@@ -10,11 +10,11 @@ namespace kz::client {
 
 struct Coordinator {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
-  std::string message;  // the broker's own, or empty
+  std::string message;  // the broker's error message, if any
   ClusterNode node;
 };
 
-// Asks `node`. done is called once, with the errors of BrokerConnections.
+// Sends the request to `node` and calls `done` once. Transport errors are those of BrokerConnections.
 void find_coordinator(KafkaClient& client, BrokerId node, kafka::CoordinatorType type, std::string key,
                       SendOptions options, std::move_only_function<void(Result<Coordinator>)> done);
 

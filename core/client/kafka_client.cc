@@ -6,7 +6,7 @@
 namespace kz::client {
 namespace {
 
-// Java's InvalidMetadataException family: what a later request may cure.
+// The errors of Java's InvalidMetadataException family, which a metadata refresh may resolve.
 bool stale(kafka::ErrorCode code) {
   using kafka::ErrorCode;
   switch (code) {
@@ -30,7 +30,7 @@ bool stale(const kafka::MetadataResponse::MetadataResponseTopic& topic) {
 
 BrokerId bootstrap_id(size_t index) { return -1 - static_cast<BrokerId>(index); }
 
-// Leader epochs only grow: an answer of a broker that lags must not take us back (KIP-320).
+// Ignores partition metadata with an older leader epoch, which comes from a lagging broker (KIP-320).
 void keep_newer_leaders(const Cluster& known, Cluster& fresh) {
   for (auto& [name, topic] : fresh.topics) {
     const TopicInfo* old = known.topic(name);
@@ -186,22 +186,22 @@ void KafkaClient::warn_of_errors(const kafka::MetadataResponse& response) {
   if (errors.empty()) return;
   log_.warn("Error while fetching metadata with correlation id {} : {{{}}}", metadata_correlation_, errors);
   const log::Logger metadata("org.apache.kafka.clients.Metadata", config_.log_prefix);
-  const auto tell = [&](kafka::ErrorCode code, const char* what) {
+  const auto log_topics = [&](kafka::ErrorCode code, const char* what) {
     std::string names;
     for (const auto& topic : response.topics) {
       if (topic.error_code == code) names += (names.empty() ? "" : ", ") + topic.name.value_or("null");
     }
     if (!names.empty()) metadata.error("{} [{}]", what, names);
   };
-  tell(kafka::ErrorCode::kInvalidTopicException, "Metadata response reported invalid topics");
-  tell(kafka::ErrorCode::kTopicAuthorizationFailed, "Topic authorization failed for topics");
+  log_topics(kafka::ErrorCode::kInvalidTopicException, "Metadata response reported invalid topics");
+  log_topics(kafka::ErrorCode::kTopicAuthorizationFailed, "Topic authorization failed for topics");
 }
 
 void KafkaClient::on_metadata(Result<kafka::MetadataResponse> response) {
   metadata_running_ = false;
   const TimePoint at = now();
   if (!metadata_changed_) metadata_not_before_ = at + ms(config_.retry_backoff_ms);
-  // A broker that is still starting answers without brokers: not an answer yet.
+  // A broker that is still starting returns an empty broker list. Treat that as a failed attempt.
   const bool ok = response && !response->brokers.empty();
   if (response) warn_of_errors(*response);
   metadata_wanted_ |= !ok || std::any_of(response->topics.begin(), response->topics.end(),

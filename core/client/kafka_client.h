@@ -1,7 +1,8 @@
-// KafkaClient: the brokers of one cluster, found through its bootstrap addresses, and the metadata that says who leads
-// what. The connections themselves are BrokerConnections'. Follows NetworkClient.DefaultMetadataUpdater, Metadata.java
-// @ 3.4.0; KIP-320, KIP-580. The WARN lines are Java's: people and scripts look for them.
-// Owner: one executor; every call and callback on its thread, and no callback inside a call. Not thread-safe.
+// KafkaClient discovers the brokers of a cluster from its bootstrap servers and keeps the cluster metadata up to date.
+// BrokerConnections manages the connections. The WARN messages match the Java client's, because scripts search for
+// them.
+// Source: NetworkClient.DefaultMetadataUpdater, Metadata.java @ 3.4.0; KIP-320, KIP-580.
+// Not thread-safe. All calls and callbacks run on one executor, and a callback never runs inside a call.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -19,15 +20,15 @@ namespace kz::client {
 
 struct KafkaClientConfig : ConnectionsConfig {
   std::vector<HostPort> bootstrap;
-  bool controllers = false;        // those of a KRaft cluster are spoken to, not its brokers; for AdminCalls alone
-  int32_t retry_backoff_ms = 100;  // between metadata requests too
+  bool controllers = false;  // connect to KRaft controllers instead of brokers; admin client only
+  int32_t retry_backoff_ms = 100;  // also the minimum interval between metadata requests
   int32_t metadata_max_age_ms = 300000;
   bool allow_auto_topic_creation = true;
-  bool warn_bootstrap = true;  // "Bootstrap broker ... disconnected" (producer and consumer; not the admin client)
+  bool warn_bootstrap = true;  // log "Bootstrap broker ... disconnected", as producers and consumers do
 };
 
-// Node ids: brokers' own; -1, -2... are the bootstrap servers; coordinator_of(id) is a second connection to broker id,
-// so that group requests do not wait behind a long-polling fetch (as Java's).
+// A node ID is a broker ID, or -1, -2, ... for the bootstrap servers. As in Java, coordinator_of(id) identifies a
+// second connection to the same broker, so that group requests are not blocked by a long-polling fetch.
 inline constexpr BrokerId kNoNode = INT32_MIN;
 constexpr BrokerId coordinator_of(BrokerId id) { return INT32_MAX - id; }
 
@@ -38,7 +39,7 @@ class KafkaClient {
   KafkaClient(const KafkaClient&) = delete;
   KafkaClient& operator=(const KafkaClient&) = delete;
 
-  // As BrokerConnections'.
+  // See BrokerConnections::send().
   template <class Req, class Resp>
   void send(BrokerId node, Req request, SendOptions options, BrokerConnections::Done<Resp> done) {
     connections_.send<Req, Resp>(node, std::move(request), options, std::move(done));
@@ -48,21 +49,21 @@ class KafkaClient {
     connections_.send_made<Req, Resp>(node, std::move(make), options, std::move(done));
   }
   BrokerConnections& connections() { return connections_; }
-  // A connected node with few requests outstanding, or one that may be tried; kNoNode when all are backing off.
+  // Returns the least loaded node, or kNoNode if all nodes are backing off.
   BrokerId pick_node();
 
   const Cluster& cluster() const { return cluster_; }
   bool has_metadata() const { return has_metadata_; }
   uint64_t metadata_updates() const { return updates_; }
-  // Which topics to keep track of. A topic not yet known triggers a request.
+  // These select the topics to fetch metadata for. Adding an unknown topic triggers a Metadata request.
   void add_topic(const std::string& topic);
   void set_topics(std::set<std::string> topics);
   void want_all_topics(bool all);
-  void request_metadata();  // soon, respecting the back-off
-  // What a Metadata response to another question says of the cluster and of the topics in it.
+  void request_metadata();  // requests an update after the backoff
+  // Merges a Metadata response that the caller requested itself into the cached metadata.
   void adopt(kafka::MetadataResponse response);
 
-  // After each Metadata response and after each failed attempt (ok = false).
+  // Called after each Metadata response, and with ok = false after each failed attempt.
   using MetadataListener = std::function<void(bool ok)>;
   void set_metadata_listener(MetadataListener listener) { metadata_listener_ = std::move(listener); }
   void set_ready_listener(std::function<void(BrokerId)> listener) { ready_listener_ = std::move(listener); }
@@ -76,7 +77,7 @@ class KafkaClient {
   TimePoint now() const { return executor_.now().mono; }
   void on_loss(const ConnectionLoss& loss);
   void update_addresses();
-  void want_now();  // the topics changed: asked for without the back-off
+  void want_now();  // skips the backoff; used when the topics change
   void pump_metadata();
   void on_metadata(Result<kafka::MetadataResponse> response);
   void warn_of_errors(const kafka::MetadataResponse& response);
@@ -94,9 +95,9 @@ class KafkaClient {
   bool all_topics_ = false;
   bool metadata_wanted_ = false;
   bool metadata_running_ = false;
-  bool metadata_changed_ = false;  // the set of topics changed while a request was running
+  bool metadata_changed_ = false;  // the set of topics changed while a request was in flight
   int32_t metadata_correlation_ = 0;
-  TimePoint metadata_at_;  // last success
+  TimePoint metadata_at_;  // the time of the last successful update
   TimePoint metadata_not_before_;
   TimerId metadata_timer_ = 0;
   MetadataListener metadata_listener_;

@@ -1,5 +1,5 @@
-// What went over the connections to one broker, whatever the number of them. Sizes have the frames' lengths in them, as
-// Java's clients count.
+// Traffic statistics for one broker, accumulated across reconnects. As in the Java clients, sizes include the length
+// prefix.
 #pragma once
 #include <algorithm>
 #include <cstddef>
@@ -13,7 +13,7 @@ struct NodeTraffic {
   int64_t requests = 0, responses = 0;
   int64_t sent_bytes = 0, received_bytes = 0;
   int64_t request_bytes_max = 0;
-  Duration latency{};  // of all responses together
+  Duration latency{};  // the sum over all responses
   Duration latency_max{};
 
   void count_request(size_t frame_bytes) {

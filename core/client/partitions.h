@@ -1,5 +1,5 @@
-// What a client knows of a topic's partitions, by index: the interface of a std::map in one block of memory, since
-// tools keep those of whole clusters.
+// The metadata of a topic's partitions, by partition index. Partitions is a sorted vector with the interface of a
+// std::map, which saves memory when a tool loads the metadata of a whole cluster.
 #pragma once
 #include <algorithm>
 #include <cstddef>
@@ -46,7 +46,7 @@ class Partitions {
     const auto at = std::ranges::lower_bound(all_, index, {}, &value_type::first);
     return at != all_.end() && at->first == index ? at : all_.end();
   }
-  // Made when it is not there.
+  // Inserts a default entry if the index is missing.
   PartitionInfo& operator[](int32_t index) {
     auto at = std::ranges::lower_bound(all_, index, {}, &value_type::first);
     if (at == all_.end() || at->first != index) at = all_.insert(at, value_type{index, {}});
@@ -54,7 +54,7 @@ class Partitions {
   }
 
  private:
-  std::vector<value_type> all_;  // sorted
+  std::vector<value_type> all_;  // sorted by partition index
 };
 
 }  // namespace kz::client

@@ -16,10 +16,10 @@ std::string peer_hint(PeerKind kind, const std::string& host_port, std::string_v
     case PeerKind::kTls:
       if (expected == "ZooKeeper") {
         return host_port +
-               " speaks TLS: use its plain port, or zookeeper.client.secure=true and zookeeper.ssl.* for this client";
+               " uses TLS: connect to its plaintext port, or set zookeeper.client.secure=true and zookeeper.ssl.* for this client";
       }
       return host_port +
-             " speaks TLS: set security.protocol=SSL (SASL_SSL with a login) in the client's properties, or use the "
+             " uses TLS: set security.protocol=SSL (or SASL_SSL) in the client's properties, or use the "
              "address of a PLAINTEXT listener";
     case PeerKind::kHttp:
       return host_port + " is an HTTP server, not " + std::string(expected) + ": check the port";
@@ -39,10 +39,10 @@ std::string zookeeper_peer_hint(const std::string& host_port, const Error& why, 
   if (why.code == Errc::kResolve)
     return host_port + ": this name does not resolve; check its spelling, DNS and /etc/hosts";
   if (why.code == Errc::kRefused) return host_port + ": connection refused; no server listens there";
-  // A broker takes the first message of a ZooKeeper client for a record that nobody wants to hear of.
+  // A Kafka broker parses a ZooKeeper connect request as a produce request with acks=0, so it never responds.
   const bool brokers_port = host_port.size() > 5 && host_port.compare(host_port.size() - 5, 4, ":909") == 0;
   if (why.code == Errc::kTimeout && brokers_port) {
-    return host_port + " does not answer: is it a Kafka broker's address? ZooKeeper's port is mostly 2181";
+    return host_port + " does not respond: is it a Kafka broker's address? ZooKeeper usually listens on port 2181";
   }
   return peer_hint(recognise_peer(first_bytes), host_port, "ZooKeeper");
 }

@@ -1,4 +1,4 @@
-// Recognises what answers on a port where a Kafka broker was expected, from the first bytes it sent.
+// Identifies the protocol of an unexpected peer from its first bytes, and builds a hint for the error message.
 #pragma once
 #include <string>
 #include <string_view>
@@ -7,13 +7,14 @@
 
 namespace kz::client {
 
-enum class PeerKind : unsigned char { kUnknown, kTls, kHttp, kZooKeeper, kSsh, kNobody /* listens any more */ };
+enum class PeerKind : unsigned char { kUnknown, kTls, kHttp, kZooKeeper, kSsh, kNobody /* nothing is listening */ };
 
-// first_bytes: what the peer sent first, a length prefix included.
+// `first_bytes` is the start of the peer's output, including the bytes that were read as a length prefix.
 PeerKind recognise_peer(std::string_view first_bytes);
-// What it is and what to try, for a hint line; empty for kUnknown. expected: "Kafka" or "ZooKeeper".
+// Returns a hint that says what the peer is and what to try, or "" if it is unknown. `expected` is "Kafka" or
+// "ZooKeeper".
 std::string peer_hint(PeerKind kind, const std::string& host_port, std::string_view expected);
-// The same for a ZooKeeper client whose connection ended so: nobody there, TLS that was refused, or another protocol.
+// Returns a hint for a failed ZooKeeper connection: no listener, a TLS failure, or another protocol.
 std::string zookeeper_peer_hint(const std::string& host_port, const Error& why, std::string_view first_bytes);
 
 }  // namespace kz::client

@@ -23,7 +23,7 @@ void PeerProbe::ask(const std::string& host, uint16_t port, std::function<void(P
 void PeerProbe::open(Stage stage) {
   stage_ = stage;
   reached_ = false;
-  // ZooKeeper writes a new session to its disk, which may be busy.
+  // ZooKeeper gets more time because it writes a new session to disk, and the disk may be busy.
   timer_ = executor_.after(stage == Stage::kZooKeeper ? ms(3000) : ms(1000), [this] {
     timer_ = 0;
     next();
@@ -34,7 +34,7 @@ void PeerProbe::open(Stage stage) {
 void PeerProbe::on_connected(ConnId conn) {
   reached_ = true;
   if (stage_ == Stage::kHttp) {
-    // The length prefix in front makes it a bad request; servers say so in words.
+    // The length prefix makes this an invalid request, but an HTTP server still responds with a recognizable error.
     return connector_.send(conn, Chain(Slice::copy_of(std::string_view("GET / HTTP/1.0\r\n\r\n"))));
   }
   zk::ConnectRequest request;
@@ -50,11 +50,11 @@ void PeerProbe::on_frame(ConnId conn, Slice frame) {
   if (!response || response->protocol_version != 0 || !response->password || response->password->size() != 16) {
     return next();
   }
-  // The session is not to live until its timeout.
+  // Close the session so that it does not remain until its timeout.
   Buffer close;
   close.i32(1);
   close.i32(static_cast<int32_t>(zk::OpCode::kCloseSession));
-  // Closing the connection now would drop the request unsent.
+  // Wait for the response, because closing the connection now would discard the unsent request.
   stage_ = Stage::kClosingSession;
   connector_.send(conn, Chain(close.to_slice()));
 }

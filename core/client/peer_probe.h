@@ -1,5 +1,5 @@
-// Finds out what listens on a port where a broker was expected and that does not answer as one: asks in ZooKeeper's
-// protocol, then in HTTP. For hints only. Owner: one executor; not thread-safe.
+// PeerProbe identifies the service on a port that did not respond like a Kafka broker. It tries the ZooKeeper protocol
+// and then HTTP. The result is used only for hints in error messages. Not thread-safe; use it on one executor.
 #pragma once
 #include <functional>
 #include <string>
@@ -14,7 +14,7 @@ class PeerProbe final : private ConnectionHandler {
  public:
   PeerProbe(Connector& connector, Executor& executor) : connector_(connector), executor_(executor) {}
   ~PeerProbe() override;
-  // One at a time; done is called once, within three seconds.
+  // Calls `done` once, within four seconds. The call is ignored if a probe is already running.
   void ask(const std::string& host, uint16_t port, std::function<void(PeerKind)> done);
 
  private:
@@ -32,7 +32,7 @@ class PeerProbe final : private ConnectionHandler {
   uint16_t port_ = 0;
   Stage stage_ = Stage::kZooKeeper;
   ConnId conn_ = 0;
-  bool reached_ = false;  // somebody took the connection
+  bool reached_ = false;  // the connection was established
   TimerId timer_ = 0;
   std::function<void(PeerKind)> done_;
 };

@@ -33,11 +33,11 @@ std::map<std::string, std::string> extensions_of(const zk::JaasEntry& login) {
   return out;
 }
 
-std::unexpected<Rejection> refused(ErrorCode code, std::string message) {
+std::unexpected<Rejection> rejected(ErrorCode code, std::string message) {
   return std::unexpected(Rejection{std::string(kafka::error_exception(code)), std::move(message)});
 }
 
-// One login under way; kept alive by the callbacks of its requests.
+// One authentication in progress. The callbacks of its requests keep it alive.
 struct Exchange : std::enable_shared_from_this<Exchange> {
   Exchange(BrokerConnections& c, BrokerId n, LoginDone d, std::unique_ptr<sasl::Client> client, std::string name)
       : connections(c), node(n), done(std::move(d)), mechanism(std::move(client)), mechanism_name(std::move(name)) {}
@@ -51,13 +51,13 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
   void begin() {
     kafka::SaslHandshakeRequest request;
     request.mechanism = mechanism_name;
-    // Errors of the connection are told by its loss.
+    // Connection errors are reported through the loss listener, not here.
     connections.send<kafka::SaslHandshakeRequest, kafka::SaslHandshakeResponse>(
         node, std::move(request), {.min_version = 1, .login = true},
         [self = shared_from_this()](Result<kafka::SaslHandshakeResponse> response, int16_t) {
           if (response) return self->on_handshake(*response);
           if (response.error().code != Errc::kUnsupportedVersion) return;
-          self->done(refused(ErrorCode::kUnsupportedVersion, "The broker does not know SaslHandshake version 1"));
+          self->done(rejected(ErrorCode::kUnsupportedVersion, "The broker does not support SaslHandshake version 1"));
         });
   }
 
@@ -66,33 +66,33 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
     std::string offered;
     for (const std::string& name : response.mechanisms) offered += (offered.empty() ? "" : ", ") + name;
     if (response.error_code == ErrorCode::kUnsupportedSaslMechanism) {
-      return done(refused(response.error_code, "Client SASL mechanism '" + mechanism_name +
+      return done(rejected(response.error_code, "Client SASL mechanism '" + mechanism_name +
                                                    "' not enabled in the server, enabled mechanisms are [" + offered +
                                                    "]"));
     }
-    done(refused(response.error_code, "Unexpected handshake request with client mechanism " + mechanism_name +
+    done(rejected(response.error_code, "Unexpected handshake request with client mechanism " + mechanism_name +
                                           ", enabled mechanisms are [" + offered + "]"));
   }
 
-  // lifetime_ms: with the server's last word.
+  // `lifetime_ms` is the session lifetime from the broker's last response.
   void advance(std::string_view challenge, int64_t lifetime_ms = 0) {
     const sasl::Step step = mechanism->step(challenge);
-    if (step.kind == sasl::Step::Kind::kFailed) return done(refused(ErrorCode::kSaslAuthenticationFailed, step.why));
+    if (step.kind == sasl::Step::Kind::kFailed) return done(rejected(ErrorCode::kSaslAuthenticationFailed, step.why));
     if (step.kind == sasl::Step::Kind::kDone) return done(lifetime_ms);
     kafka::SaslAuthenticateRequest request;
     request.auth_bytes = Slice::copy_of(step.token);
     connections.send<kafka::SaslAuthenticateRequest, kafka::SaslAuthenticateResponse>(
         node, std::move(request), {.login = true},
         [self = shared_from_this()](Result<kafka::SaslAuthenticateResponse> response, int16_t) {
-          if (response) self->on_answer(*response);
+          if (response) self->on_authenticate_response(*response);
         });
   }
 
-  void on_answer(const kafka::SaslAuthenticateResponse& response) {
+  void on_authenticate_response(const kafka::SaslAuthenticateResponse& response) {
     if (response.error_code != ErrorCode::kNone) {
       const std::string text = response.error_message.value_or("");
       return done(
-          refused(response.error_code, text.empty() ? std::string(kafka::error_message(response.error_code)) : text));
+          rejected(response.error_code, text.empty() ? std::string(kafka::error_message(response.error_code)) : text));
     }
     advance(response.auth_bytes.text(), response.session_lifetime_ms);
   }
@@ -105,7 +105,7 @@ std::expected<SaslAccount, std::string> sasl_account(const std::string& mechanis
   if (!login) {
     return std::unexpected(
         "sasl.jaas.config: " + login.error() +
-        "; it is one login module with its options and a semicolon behind them, such as "
+        "; expected one login module with its options, followed by a semicolon, such as "
         "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"alice\" password=\"...\";");
   }
   return sasl_account(mechanism, std::move(*login));
@@ -115,7 +115,7 @@ std::expected<SaslAccount, std::string> sasl_account(const std::string& mechanis
   if (mechanism == "OAUTHBEARER") return SaslAccount{mechanism, std::move(login), {}};
   if (mechanism != "PLAIN" && !sasl::scram_mechanism(mechanism)) {
     return std::unexpected("sasl.mechanism=" + mechanism +
-                           ": it is not served (allowed: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER)");
+                           ": unsupported mechanism (allowed: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER)");
   }
   if (!login.options.contains("username") || !login.options.contains("password")) {
     return std::unexpected("sasl.jaas.config: username=\"...\" and password=\"...\" are missing");
@@ -134,7 +134,7 @@ Login sasl_login(SaslAccount account, RandomBytes random) {
           std::make_unique<sasl::ScramClient>(*scram, user, password, token, to_base64(random(kClientNonceRandom)));
     } else if (account.token) {
       auto token = account.token();
-      if (!token) return done(refused(ErrorCode::kSaslAuthenticationFailed, "no OAuth token: " + token.error()));
+      if (!token) return done(rejected(ErrorCode::kSaslAuthenticationFailed, "no OAuth token: " + token.error()));
       mechanism = std::make_unique<sasl::OauthClient>(std::move(*token), extensions_of(account.login));
     } else {
       mechanism = std::make_unique<sasl::PlainClient>(user, password);

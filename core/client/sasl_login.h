@@ -1,4 +1,4 @@
-// The SASL login of a client's connections: SaslHandshake, then SaslAuthenticate until both sides are satisfied.
+// SASL authentication for client connections: SaslHandshake, then SaslAuthenticate until the mechanism completes.
 // Source: SaslClientAuthenticator.java, LoginManager.java @ 3.4.0; KIP-152, KIP-368.
 #pragma once
 #include <expected>
@@ -13,15 +13,15 @@ namespace kz::client {
 
 struct SaslAccount {
   std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER
-  zk::JaasEntry login;    // its options: username, password, tokenauth
-  // A token that is valid now, for OAUTHBEARER; asked for at each login. The error is one line.
+  zk::JaasEntry login;  // the JAAS options: username, password, tokenauth
+  // Returns a valid OAUTHBEARER token or a one-line error message. Called for each authentication.
   std::function<std::expected<std::string, std::string>()> token{};
 };
-// sasl.jaas.config: one login module with its options. The error is one line for the user.
+// Parses sasl.jaas.config, which holds one login module with its options. The error is a one-line message.
 std::expected<SaslAccount, std::string> sasl_account(const std::string& mechanism, const std::string& jaas_config);
 std::expected<SaslAccount, std::string> sasl_account(const std::string& mechanism, zk::JaasEntry login);
 
-// random: called on the connections' executor.
+// Returns a value for ConnectionsConfig::login. `random` is called on the connections' executor.
 Login sasl_login(SaslAccount account, RandomBytes random);
 
 }  // namespace kz::client

@@ -1,5 +1,5 @@
-// HttpResponseParser: the body of one HTTP/1.x response (RFC 9112) from the bytes of a connection, whether it is framed
-// by Content-Length, by chunks or by the end of the connection. No I/O; one thread at a time.
+// HttpResponseParser extracts the body of one HTTP/1.x response (RFC 9112) using Boost.Beast. The body may be delimited
+// by Content-Length, by chunked encoding or by the end of the connection. It does no I/O and is not thread-safe.
 #pragma once
 #include <expected>
 #include <memory>
@@ -11,15 +11,15 @@ namespace kz::net {
 
 class HttpResponseParser {
  public:
-  // The body if the status is 200, else one line for people.
+  // The body if the status is 200, and otherwise a one-line error message.
   using Outcome = std::expected<std::string, std::string>;
   static constexpr size_t kBodyMax = 1 << 20;  // bytes
 
   HttpResponseParser();
   ~HttpResponseParser();
-  // Null: more bytes are needed. After an outcome, neither function may be called again.
+  // Returns nullopt if more bytes are needed. After an outcome is returned, do not call feed() or finish() again.
   std::optional<Outcome> feed(std::string_view bytes);
-  // The connection has ended.
+  // Call when the connection has been closed.
   Outcome finish();
 
  private:

@@ -24,10 +24,10 @@ namespace {
 
 namespace http = boost::beast::http;
 
-constexpr uint32_t kHeaderMax = 8192;  // Jetty's
-constexpr uint64_t kBodyMax = 65536;   // read and thrown away: no page takes one
+constexpr uint32_t kHeaderMax = 8192;  // the same as Jetty
+constexpr uint64_t kBodyMax = 65536;  // request bodies are read and discarded
 constexpr size_t kConnectionsMax = 200;
-constexpr size_t kUnsentMax = 4 << 20;  // of a client that asks and does not read
+constexpr size_t kUnsentMax = 4 << 20;  // limits the output queued for a client that does not read
 constexpr Duration kLaterPause = ms(10);
 
 int hex_digit(char c) {
@@ -66,7 +66,7 @@ std::string url_decode(std::string_view text, bool query) {
 }
 
 HttpRequest parse_target(std::string_view target) {
-  // A proxy's form: scheme://host/path.
+  // The absolute form that proxies send: scheme://host/path.
   if (const size_t scheme = target.find("://"); !target.starts_with('/') && scheme != std::string_view::npos) {
     const size_t slash = target.find('/', scheme + 3);
     target = slash == std::string_view::npos ? "/" : target.substr(slash);
@@ -92,28 +92,28 @@ struct HttpServer::Impl : std::enable_shared_from_this<HttpServer::Impl> {
   struct Client {
     std::shared_ptr<Stream> stream;
     std::unique_ptr<http::request_parser<http::string_body>> parser;
-    std::string rest;  // received and not yet taken by the parser
+    std::string unparsed;  // received but not yet parsed
     TimePoint active;
     bool closing = false;
-    // Of an answer that is being sent; empty: none is.
+    // Produces the response that is being streamed. Empty if there is none.
     std::function<HttpPiece(std::string&)> pieces{};
-    bool chunked = false;      // HTTP/1.1; else the connection's end is that of the body
-    bool ends = false;         // the connection ends behind it
-    bool next_is_due = false;  // send_piece will be called
+    bool chunked = false;  // HTTP/1.1; otherwise closing the connection ends the body
+    bool close_after_response = false;  // close the connection after this response
+    bool piece_scheduled = false;  // a call to send_piece() is scheduled
   };
 
   Impl(Reactor& r, Duration idle_time, Handler h) : reactor(r), idle(idle_time), handler(std::move(h)) {}
 
   void accepted(SecuredSocket socket, bool loopback);
   void received(uint64_t id, Bytes bytes);
-  // False: the client is gone or waits for more.
-  bool take_request(Client& client);
-  void answer(Client& client);
+  // Returns false if the connection is closing or more input is needed.
+  bool process_request(Client& client);
+  void respond(Client& client);
   void send(Client& client, const HttpResponse& response, bool head, bool keep_alive, unsigned version,
             std::string_view extra = {});
   void send_piece(uint64_t id);
   void schedule_piece(uint64_t id, Client& client);
-  void take_requests(uint64_t id, Client& client);
+  void process_requests(uint64_t id, Client& client);
   void drop(uint64_t id);
   void check_idle();
 
@@ -162,7 +162,7 @@ void HttpServer::Impl::drop(uint64_t id) {
   stream->close();
 }
 
-// One timer for all: a connection goes between one and two idle times after its last byte.
+// One timer serves all connections, so a connection is closed one to two idle timeouts after its last activity.
 void HttpServer::Impl::check_idle() {
   idle_timer = 0;
   std::vector<uint64_t> old;
@@ -182,22 +182,22 @@ void HttpServer::Impl::received(uint64_t id, Bytes bytes) {
   Client& client = it->second;
   const auto keep = client.stream;
   client.active = reactor.now().mono;
-  client.rest.append(as_text(bytes));
-  // Who asks on and on while an answer is under way is not listened to for ever.
-  if (client.pieces && client.rest.size() > kHeaderMax + kBodyMax) return drop(id);
-  take_requests(id, client);
+  client.unparsed.append(as_text(bytes));
+  // Limit the pipelined input that is buffered while a response is being streamed.
+  if (client.pieces && client.unparsed.size() > kHeaderMax + kBodyMax) return drop(id);
+  process_requests(id, client);
 }
 
-void HttpServer::Impl::take_requests(uint64_t id, Client& client) {
-  while (!client.closing && !client.pieces && take_request(client)) {
+void HttpServer::Impl::process_requests(uint64_t id, Client& client) {
+  while (!client.closing && !client.pieces && process_request(client)) {
   }
   if (client.pieces) schedule_piece(id, client);
-  // After its last answer the stream closes itself; here nothing is known of it any more.
+  // The stream closes itself after sending the last response.
   if (client.closing) clients.erase(id);
 }
 
 void HttpServer::Impl::schedule_piece(uint64_t id, Client& client) {
-  if (std::exchange(client.next_is_due, true)) return;
+  if (std::exchange(client.piece_scheduled, true)) return;
   reactor.post([weak = weak_from_this(), id] {
     if (const auto self = weak.lock()) self->send_piece(id);
   });
@@ -208,12 +208,12 @@ void HttpServer::Impl::send_piece(uint64_t id) {
   if (at == clients.end()) return;
   Client& client = at->second;
   const auto keep = client.stream;
-  client.next_is_due = false;
-  if (!client.pieces || keep->bytes_to_send() > 0) return;  // it comes when that is sent
+  client.piece_scheduled = false;
+  if (!client.pieces || keep->bytes_to_send() > 0) return;  // called again when the stream has drained
   std::string piece;
   const HttpPiece what = client.pieces(piece);
   if (what == HttpPiece::kLater) {
-    client.next_is_due = true;
+    client.piece_scheduled = true;
     reactor.after(kLaterPause, [weak = weak_from_this(), id] {
       if (const auto self = weak.lock()) self->send_piece(id);
     });
@@ -230,14 +230,14 @@ void HttpServer::Impl::send_piece(uint64_t id) {
     if (keep->bytes_to_send() == 0) schedule_piece(id, client);
     return;
   }
-  if (!client.ends) return take_requests(id, client);
+  if (!client.close_after_response) return process_requests(id, client);
   client.closing = true;
   keep->close_after_send();
   clients.erase(id);
 }
 
-bool HttpServer::Impl::take_request(Client& client) {
-  if (client.rest.empty()) return false;
+bool HttpServer::Impl::process_request(Client& client) {
+  if (client.unparsed.empty()) return false;
   if (!client.parser) {
     client.parser = std::make_unique<http::request_parser<http::string_body>>();
     client.parser->header_limit(kHeaderMax);
@@ -245,8 +245,8 @@ bool HttpServer::Impl::take_request(Client& client) {
     client.parser->eager(true);
   }
   boost::beast::error_code error;
-  const size_t used = client.parser->put(boost::asio::buffer(client.rest), error);
-  client.rest.erase(0, used);
+  const size_t used = client.parser->put(boost::asio::buffer(client.unparsed), error);
+  client.unparsed.erase(0, used);
   if (error == http::error::need_more) return false;
   if (error) {
     const bool large = error == http::error::header_limit;
@@ -254,12 +254,12 @@ bool HttpServer::Impl::take_request(Client& client) {
     return false;
   }
   if (!client.parser->is_done()) return used > 0;
-  answer(client);
+  respond(client);
   client.parser.reset();
   return true;
 }
 
-void HttpServer::Impl::answer(Client& client) {
+void HttpServer::Impl::respond(Client& client) {
   const auto& request = client.parser->get();
   const bool keep_alive = request.keep_alive();
   const bool head = request.method() == http::verb::head;
@@ -270,7 +270,7 @@ void HttpServer::Impl::answer(Client& client) {
                   request.version());
     case http::verb::options:
       return send(client, {}, false, keep_alive, request.version(), "Allow: GET, HEAD, OPTIONS\r\n");
-    case http::verb::trace:  // Jetty is told to forbid it
+    case http::verb::trace:  // ZooKeeper configures Jetty to forbid TRACE
       return send(client, error_page(403), false, keep_alive, request.version());
     default:
       return send(client, error_page(405), false, keep_alive, request.version(), "Allow: GET, HEAD, OPTIONS\r\n");
@@ -285,7 +285,7 @@ void HttpServer::Impl::send(Client& client, const HttpResponse& response, bool h
       fmt::format("HTTP/1.1 {} {}\r\nDate: {}\r\n", response.status, reason, http_date(reactor.now().wall_ms));
   if (!response.content_type.empty()) text += fmt::format("Content-Type: {}\r\n", response.content_type);
   text += extra;
-  // Jetty's SecureRequestCustomizer with ZooKeeper's day.
+  // The header of Jetty's SecureRequestCustomizer, with ZooKeeper's max-age of one day.
   if (client.stream->tls()) text += "Strict-Transport-Security: max-age=86400; includeSubDomains\r\n";
   if (!keep_alive) text += "Connection: close\r\n";
   if (keep_alive && version < 11) text += "Connection: keep-alive\r\n";
@@ -297,7 +297,7 @@ void HttpServer::Impl::send(Client& client, const HttpResponse& response, bool h
   if (response.pieces && !head) {
     client.pieces = response.pieces;
     client.chunked = version >= 11;
-    client.ends = !keep_alive;
+    client.close_after_response = !keep_alive;
     return;
   }
   if (keep_alive && client.stream->bytes_to_send() <= kUnsentMax) return;

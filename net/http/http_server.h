@@ -1,6 +1,6 @@
-// HttpServer: a small HTTP/1.1 server for pages that people and monitors read: admin commands, metrics. GET and HEAD;
-// requests are answered on the reactor, one after the other; large bodies in pieces; keep-alive, pipelining, an idle
-// time after which a connection goes. Parsing by Boost.Beast. All calls on the reactor's thread.
+// HttpServer is a small HTTP/1.1 server for the admin commands and the metrics endpoint. It serves GET and HEAD, and
+// supports keep-alive, pipelining, chunked responses and an idle timeout. Boost.Beast parses the requests.
+// Use it only on the reactor's thread. Handlers run on that thread, one at a time.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -17,18 +17,18 @@ namespace kz::net {
 
 struct HttpRequest {
   std::string path;                               // decoded, without the query
-  std::map<std::string, std::string> parameters;  // of the query, decoded; the first of a name counts
+  std::map<std::string, std::string> parameters;  // decoded query parameters; the first value of a name wins
 };
 
-// What became of a request for the next piece of a body: there is more, that was the last, or nothing is there yet.
+// The result of producing a piece of a streamed body: more follows, this was the last piece, or no data is ready yet.
 enum class HttpPiece : uint8_t { kMore, kLast, kLater };
 
 struct HttpResponse {
   int status = 200;
-  std::string content_type;  // empty: none is said
+  std::string content_type;  // if empty, the header is omitted
   std::string body;
-  // Instead of a body that is large: appends its next piece. Called on the reactor, between other work, as fast as the
-  // client takes them.
+  // Set this instead of `body` to stream a large response. It appends the next piece to `out`. It is called on the
+  // reactor's thread, no faster than the client reads.
   std::function<HttpPiece(std::string& out)> pieces{};
 };
 
@@ -36,12 +36,12 @@ class HttpServer {
  public:
   using Handler = std::function<HttpResponse(const HttpRequest&)>;
   HttpServer(Reactor& reactor, Duration idle_timeout, Handler handler);
-  ~HttpServer();  // closes everything
+  ~HttpServer();  // closes all connections
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
-  // Binds; host "" or "0.0.0.0": every address; port 0: any free one. The port in use.
+  // Binds and returns the port in use. A host of "" or "0.0.0.0" means all addresses. Port 0 picks a free port.
   Result<uint16_t> listen(const std::string& host, uint16_t port, TlsConfig tls = {});
-  // With port unification: connections without TLS since the last call.
+  // Returns the number of plaintext connections that port unification has accepted since the last call.
   int64_t take_plain_connections();
 
   struct Impl;
@@ -50,7 +50,7 @@ class HttpServer {
   std::shared_ptr<Impl> impl_;
 };
 
-// %XX and, in queries, '+': what cannot be decoded stays as it is.
+// Decodes %XX, and '+' if `query` is set. Invalid escapes are left unchanged.
 std::string url_decode(std::string_view text, bool query);
 HttpRequest parse_target(std::string_view target);
 

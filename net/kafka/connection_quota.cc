@@ -6,7 +6,7 @@
 namespace kz::net {
 namespace {
 constexpr double kBurstSeconds = 10;
-constexpr size_t kIpsWithoutLook = 100;  // so many may be remembered for nothing
+constexpr size_t kIpCleanupThreshold = 100;  // expired rates are removed when this many addresses are tracked
 }  // namespace
 
 void ConnectionQuota::Rate::set(int32_t rate, TimePoint now) {
@@ -52,7 +52,7 @@ Duration ConnectionQuota::too_soon(const std::string& ip, TimePoint now) {
   auto limit = limits_.per_second_of_ip.find(ip);
   if (limit == limits_.per_second_of_ip.end()) limit = limits_.per_second_of_ip.find("");
   if (limit == limits_.per_second_of_ip.end() || limit->second == ConnectionLimits::kNone) return {};
-  if (rates_of_ips_.size() >= kIpsWithoutLook && !rates_of_ips_.contains(ip)) {
+  if (rates_of_ips_.size() >= kIpCleanupThreshold && !rates_of_ips_.contains(ip)) {
     const Duration whole = ms(limits_.window.whole_ms());
     std::erase_if(rates_of_ips_, [&](const auto& known) { return now - known.second.last_record() > whole; });
   }
@@ -60,7 +60,7 @@ Duration ConnectionQuota::too_soon(const std::string& ip, TimePoint now) {
   rate.record(limits_.window, 1, now);
   const int64_t wait_ms = rate.wait_ms(limits_.window, limit->second, now);
   if (wait_ms == 0) return {};
-  rate.record(limits_.window, -1, now);  // it does not count, for it is not served
+  rate.record(limits_.window, -1, now);  // a throttled connection does not use up the quota
   return ms(std::min(wait_ms, limits_.window.length_ms()));
 }
 

@@ -1,6 +1,6 @@
-// ConnectionQuota: how many connections there may be in all, per listener and per address, and how fast new ones may
-// come. Source: ConnectionQuotas in SocketServer.scala @ 3.4.0; KIP-402, KIP-612.
-// Thread-safe.
+// ConnectionQuota limits the number of connections and their creation rate, broker-wide, per listener and per IP
+// address. Thread-safe.
+// Source: ConnectionQuotas in SocketServer.scala @ 3.4.0; KIP-402, KIP-612.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -22,31 +22,33 @@ struct ConnectionLimits {
   int32_t total = kNone;                              // max.connections
   int32_t per_second = kNone;                         // max.connection.creation.rate
   int32_t per_ip = kNone;                             // max.connections.per.ip
-  std::map<std::string, int32_t> per_ip_overrides{};  // max.connections.per.ip.overrides, by numeric address
+  std::map<std::string, int32_t> per_ip_overrides{};  // max.connections.per.ip.overrides, by IP address
   std::map<std::string, Listener, std::less<>> listeners{};
-  // connection_creation_rate of ips, by numeric address; "" for all others.
+  // The connection_creation_rate quotas, by IP address. The key "" holds the default.
   std::map<std::string, int32_t> per_second_of_ip{};
-  SampleWindow window{};             // over which that is taken: quota.window.*
-  std::string unlimited_listener{};  // `total` does not stop it: the brokers' own, where there are others; "" = none
+  SampleWindow window{};  // the window for those quotas (quota.window.*)
+  // The inter-broker listener, which is exempt from `total`. Empty if it is the only listener.
+  std::string unlimited_listener{};
 };
 
 class ConnectionQuota {
  public:
   void set_limits(ConnectionLimits limits, TimePoint now);
-  // A connection was just accepted. How long it is to be left without a word, and then closed, for its address opens
-  // too many; zero: it may stay.
+  // Records a new connection against the creation rate of its IP address. Returns zero if the connection may be served.
+  // Otherwise returns how long to leave it unserved before closing it.
   Duration too_soon(const std::string& ip, TimePoint now);
-  // Counts a connection just accepted. The limit of its address if that is reached; then it is not counted.
+  // Counts a new connection. If its IP address is at the limit, does not count it and returns that limit.
   std::optional<int32_t> take(const std::string& ip, const std::string& listener, TimePoint now);
   void give_back(const std::string& ip, const std::string& listener);
   std::map<std::string, int32_t> counts();  // by listener
-  // How long the listener must accept nothing; zero: it may; kUntilOneEnds: until a place is free or limits change.
+  // wait() returns how long the listener must pause before it accepts a connection, or zero. kUntilSlotIsFree means
+  // until a connection is closed or the limits change.
   static constexpr Duration kUntilOneEnds = Duration::max();
   Duration wait(const std::string& listener, TimePoint now);
 
  private:
-  // Tokens of new connections: as many may come at once as ten seconds bring, which is what Kafka's average over
-  // eleven samples of a second lets through.
+  // A token bucket for new connections. It allows a burst of ten seconds' worth, which matches Kafka's average over
+  // eleven one-second samples.
   struct Rate {
     int32_t per_second = ConnectionLimits::kNone;
     double tokens = 0;
@@ -61,12 +63,12 @@ class ConnectionQuota {
     Rate rate;
   };
 
-  std::mutex mutex_;  // all
+  std::mutex mutex_;  // guards all members
   ConnectionLimits limits_;
   int32_t count_ = 0;
   Rate rate_;
   std::map<std::string, int32_t> per_ip_;
-  std::map<std::string, SampledRate> rates_of_ips_;  // of those with a limit
+  std::map<std::string, SampledRate> rates_of_ips_;  // only addresses that have a quota
   std::map<std::string, PerListener, std::less<>> listeners_;
 };
 

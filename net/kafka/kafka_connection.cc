@@ -10,28 +10,28 @@
 namespace kz::net {
 namespace {
 
-// Of one connection, while earlier requests wait for replicas: enough to fill a round trip between brokers, and no more
-// memory than a few large batches.
+// Limits on the pipelined requests of one connection, such as produce requests that wait for replication. They cover a
+// round trip between brokers and use no more memory than a few large batches.
 constexpr uint32_t kOverlapMax = 10;
 constexpr size_t kOverlapBytesMax = 16 << 20;
 // One read can hold thousands of pipelined requests. After this time the reactor serves its other connections first.
 constexpr Duration kRequestTimeSlice = ms(10);
 
-// One request's answer. Inline on the connection's own reactor, else by a post.
+// Completes one request: inline on the connection's reactor, and by posting from any other thread.
 class ReplyOnce final : public Reply {
  public:
   ReplyOnce(std::shared_ptr<KafkaConnection> connection, uint32_t request)
       : connection_(std::move(connection)), request_(request) {}
-  // A request that was lost would leave its client waiting for ever.
+  // Close the connection if the request was dropped, because the client would otherwise wait forever.
   ~ReplyOnce() override {
-    if (!answered_.exchange(true)) complete(std::nullopt, true);
+    if (!completed_.exchange(true)) complete(std::nullopt, true);
   }
   void allow_pipelining() override { connection_->allow_pipelining(request_); }
   void park(size_t bytes) override {
     KZ_ASSERT(connection_->reactor().on_thread());
     connection_->park(request_, bytes);
   }
-  void rest(Duration time) override { rest_ = time; }
+  void rest(Duration time) override { throttle_time_ = time; }
   void send(Chain body) override {
     claim();
     complete(std::move(body));
@@ -50,9 +50,9 @@ class ReplyOnce final : public Reply {
   }
 
  private:
-  void claim() { KZ_ASSERT_MSG(!answered_.exchange(true), "a request was answered twice"); }
+  void claim() { KZ_ASSERT_MSG(!completed_.exchange(true), "a request was completed twice"); }
   void complete(std::optional<Chain> body, bool close = false) {
-    KafkaConnection::Answer answer{request_, std::move(body), close, rest_};
+    KafkaConnection::Answer answer{request_, std::move(body), close, throttle_time_};
     Reactor& reactor = connection_->reactor();
     if (reactor.on_thread()) {
       connection_->complete(std::move(answer));
@@ -63,8 +63,8 @@ class ReplyOnce final : public Reply {
   }
   std::shared_ptr<KafkaConnection> connection_;
   const uint32_t request_;
-  Duration rest_{};
-  std::atomic<bool> answered_{false};
+  Duration throttle_time_{};
+  std::atomic<bool> completed_{false};
 };
 
 }  // namespace
@@ -84,15 +84,16 @@ void KafkaConnection::open() {
 }
 
 std::string KafkaConnection::describe() const {
-  const std::string who = session_->describe();
+  const std::string identity = session_->describe();
   return fmt::format("/{}:{} (listener {}{}{})", info_.client_address, info_.client_port, info_.listener,
-                     who.empty() ? "" : ", ", who);
+                     identity.empty() ? "" : ", ", identity);
 }
 
 void KafkaConnection::join_budget() {
   traffic_class_ = session_->traffic_class();
   SocketServer::Impl::Budget& budget = link_->budget(traffic_class_);
-  // Before the login nothing waits for memory: frames count as retained, and the largest holders are evicted.
+  // Unauthenticated connections never wait for memory. Their frames count as retained memory, and the largest holders
+  // are evicted.
   set_gate(traffic_class_ == TrafficClass::kUnauthenticated ? nullptr : &budget.frames);
   account_.emplace(budget.retained, id(), RetainedMemory::Victim{&reactor(), weak_from_this()});
 }
@@ -107,7 +108,7 @@ void KafkaConnection::update_account() {
     auto evict_it = [weak = std::move(victim.connection)] {
       if (const auto connection = weak.lock()) static_cast<KafkaConnection&>(*connection).evict();
     };
-    // At once where possible: this reactor may have many more requests to answer before it runs posted work.
+    // Evict immediately if possible, because this reactor may process many more requests before it runs posted tasks.
     if (victim.reactor == &reactor()) {
       evict_it();
     } else {
@@ -149,7 +150,7 @@ void KafkaConnection::on_closed(Error why, std::string) {
   link_->gone(worker_, *this);
 }
 
-// Answers leave in the order of their requests.
+// Responses are sent in request order.
 void KafkaConnection::complete(Answer answer) {
   if (closed()) return;
   if (answer.request != first_waiting_) {
@@ -173,13 +174,13 @@ void KafkaConnection::send(Answer answer) {
   release_frames(in_flight_.front().frame_bytes);
   in_flight_.erase(in_flight_.begin());
   if (answer.body) send_frame(std::move(*answer.body));
-  if (answer.rest > Duration{}) rest(answer.rest);
+  if (answer.throttle_time > Duration{}) mute_for(answer.throttle_time);
   if (!answer.close) return;
   if (answer.body) return end_after_send();
   drop();
 }
 
-// What was sent last still reaches the client; to everybody else the connection is gone.
+// Delivers the last response to the client, but removes the connection from the server right away.
 void KafkaConnection::end_after_send() {
   held_.reset();
   close_after_send();
@@ -188,8 +189,8 @@ void KafkaConnection::end_after_send() {
   });
 }
 
-// The client was told to wait; one that does not is not heard (KIP-219). A peer that closes is noticed all the same.
-void KafkaConnection::rest(Duration time) {
+// Mutes the connection in case the client ignores throttle_time_ms (KIP-219). A disconnect is still detected.
+void KafkaConnection::mute_for(Duration time) {
   const TimePoint until = reactor().now().mono + time;
   if (closed() || until <= rest_until_) return;
   rest_until_ = until;
@@ -199,12 +200,12 @@ void KafkaConnection::rest(Duration time) {
   });
 }
 
-// Takes the next request if it may start now.
+// Starts the next request if that is allowed now.
 void KafkaConnection::go_on() {
   if (closed() || resting()) return;
   if (held_) {
     if (executing()) return;
-    // Not from here: the caller may be in the middle of another connection's frames.
+    // Run it in a later event, because the caller may be processing the frames of another connection.
     reactor().post([self = std::static_pointer_cast<KafkaConnection>(shared_from_this())] {
       if (self->closed() || self->resting() || !self->held_) return;
       self->charge(self->held_->size());
@@ -213,13 +214,13 @@ void KafkaConnection::go_on() {
     });
     return;
   }
-  const bool room = next_request_ - first_waiting_ < kOverlapMax && frame_bytes() < kOverlapBytesMax;
-  if (!executing() || (next_may_start_ && room)) resume(kExecuting);
+  const bool below_limits = next_request_ - first_waiting_ < kOverlapMax && frame_bytes() < kOverlapBytesMax;
+  if (!executing() || (next_may_start_ && below_limits)) resume(kExecuting);
 }
 
 void KafkaConnection::on_frame(Slice frame) {
   if (executing() && !session_->may_overlap(frame.bytes())) {
-    release_frames(frame.size());  // it may wait for long
+    release_frames(frame.size());  // it may wait a long time, so do not block the pool
     held_ = std::move(frame);
     pause(kTurn);
     return;
@@ -245,7 +246,7 @@ void KafkaConnection::execute(Slice frame) {
   if (closed()) return;
   if (session_->traffic_class() != traffic_class_) join_budget();
   yield_if_slow(event_start);
-  // A response that was just queued usually leaves with the flush that follows, which updates the account.
+  // A response that was just queued is usually sent by the flush that follows, which updates the account.
   if (executing()) update_account();
 }
 

@@ -1,5 +1,6 @@
-// KafkaConnection: one client of a SocketServer. Its requests run one after the other, or overlap where its session lets
-// them; answers leave in the order of the requests. Owner: the reactor of its worker.
+// KafkaConnection is one client connection of a SocketServer. It processes requests one at a time, unless the session
+// allows pipelining. Responses are sent in request order.
+// Use it only on the thread of its worker's reactor.
 #pragma once
 #include <cstdint>
 #include <memory>
@@ -20,7 +21,7 @@ class KafkaConnection final : public Connection {
  public:
   KafkaConnection(Reactor& reactor, SecuredSocket socket, ConnectionOptions options, ConnectionInfo info,
                   std::shared_ptr<SocketServer::Impl> link, KafkaWorker& worker);
-  ~KafkaConnection() override { close(); }  // while link_ still holds the gate
+  ~KafkaConnection() override { close(); }  // close while server_ still keeps the memory pool alive
   // Joins the memory budget of its traffic class and starts reading.
   void open();
 
@@ -31,15 +32,15 @@ class KafkaConnection final : public Connection {
   // Address, listener and identity of the client, for log messages.
   std::string describe() const;
 
-  // Of one request; owner thread. No body: nothing is sent, or the connection ends.
+  // The outcome of one request. Without a body, nothing is sent.
   struct Answer {
     uint32_t request;
     std::optional<Chain> body;
     bool close = false;
-    Duration rest{};  // behind it
+    Duration throttle_time{};  // how long to mute the connection after the response
   };
   void complete(Answer answer);
-  // Request was begun last and has let the next one start.
+  // Lets the next request start. Has an effect only if `request` is the most recently started one.
   void allow_pipelining(uint32_t request) {
     if (request + 1 != next_request_) return;
     next_may_start_ = true;
@@ -55,7 +56,7 @@ class KafkaConnection final : public Connection {
  private:
   // The memory of a request whose response has not been queued yet.
   struct InFlight {
-    size_t frame_bytes;       // charged to the gate
+    size_t frame_bytes;  // charged to the memory pool
     size_t parked_bytes = 0;  // charged to the account
   };
 
@@ -72,7 +73,7 @@ class KafkaConnection final : public Connection {
   void execute(Slice frame);
   void end_after_send();
   void send(Answer answer);
-  void rest(Duration time);
+  void mute_for(Duration time);
   void go_on();
 
   const size_t frame_max_;
@@ -80,14 +81,14 @@ class KafkaConnection final : public Connection {
   const std::shared_ptr<SocketServer::Impl> link_;
   KafkaWorker& worker_;
   const std::shared_ptr<ClientSession> session_;
-  uint32_t first_waiting_ = 0;  // the oldest request without its answer
+  uint32_t first_waiting_ = 0;  // the oldest request that has no response yet
   uint32_t next_request_ = 0;
   bool next_may_start_ = false;
-  std::vector<Answer> early_;  // answers whose turn has not come
-  std::optional<Slice> held_;  // a request that must wait for all answers
+  std::vector<Answer> early_;  // responses that wait for an earlier response
+  std::optional<Slice> held_;  // a request that must wait until all earlier requests complete
   TimePoint rest_until_;
   std::vector<InFlight> in_flight_;  // from first_waiting_ on
-  bool in_request_ = false;          // in ClientSession::on_request
+  bool in_request_ = false;  // true inside ClientSession::on_request
   TrafficClass traffic_class_ = TrafficClass::kClient;
   std::optional<RetainedMemory::Account> account_;  // empty when closed
 };

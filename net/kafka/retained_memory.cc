@@ -51,7 +51,7 @@ std::vector<RetainedMemory::Victim> RetainedMemory::choose_victims(const Reactor
     if (account->evicted_) {
       if (account->owner_.reactor == caller) victims.push_back(account->owner_);
     } else if (bytes > 0) {
-      // Age counts up to a factor of 11: a response that is being read loses against one that was left unread.
+      // Age multiplies the score by up to 11, so an unread response is evicted before one that is being read.
       const TimePoint since{account->since_ns_.load(std::memory_order_relaxed)};
       const double seconds = std::clamp(std::chrono::duration<double>(now - since).count(), 0.0, 10.0);
       holders.push_back({account, bytes, static_cast<double>(bytes) * (1 + seconds)});

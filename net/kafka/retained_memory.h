@@ -1,8 +1,7 @@
-// RetainedMemory: the budget for memory that a connection holds for as long as its client likes: unread responses,
-// parked requests, pipelined input and login state. Waiting for such memory would let one client block all others, so
-// nobody waits: when the budget is exceeded, the connections that hold the most are evicted (as with Redis's
-// maxmemory-clients). The largest holder is not counted, so that one response above the limit can still be delivered.
-// Thread-safe.
+// RetainedMemory limits the memory that clients can pin indefinitely: unread responses, parked requests, pipelined
+// input and authentication state. Waiting for such memory would let one client block all others. Instead, when the
+// budget is exceeded, the connections that hold the most are evicted (like Redis's maxmemory-clients). The largest
+// holder is not counted, so that one response above the limit can still be delivered. Thread-safe.
 #pragma once
 #include <atomic>
 #include <cstdint>
@@ -27,7 +26,7 @@ class RetainedMemory {
     std::weak_ptr<Connection> connection;
   };
 
-  // What one connection holds. Used on the connection's reactor; the budget outlives it.
+  // The memory that one connection holds. Use it on the connection's reactor. The budget must outlive it.
   class Account {
    public:
     Account(RetainedMemory& budget, ConnId id, Victim owner);

@@ -11,7 +11,7 @@
 namespace kz::net {
 namespace {
 
-// A connection that nobody serves, until it is closed.
+// Holds a throttled connection open, without serving it, until its delay has passed.
 struct RejectedConnection {
   explicit RejectedConnection(int accepted) : fd(accepted) {}
   ~RejectedConnection() { ::close(fd); }
@@ -27,7 +27,7 @@ void SocketServer::Impl::accepted(int fd, const Address& peer, const PortPtr& po
   const std::string ip = peer.ip();
   if (const Duration wait = quota.too_soon(ip, reactors[0]->now().mono); wait > Duration{}) {
     logger.debug("Delaying closing of connection from /{} for {} ms", ip, wait / ms(1));
-    reactors[0]->after(wait, [unheard = std::make_shared<RejectedConnection>(fd)] {});
+    reactors[0]->after(wait, [rejected = std::make_shared<RejectedConnection>(fd)] {});
     return;
   }
   if (const auto limit = quota.take(ip, options.name, reactors[0]->now().mono)) {
@@ -50,7 +50,7 @@ void SocketServer::Impl::accepted(int fd, const Address& peer, const PortPtr& po
   review();
 }
 
-// The worker's thread: the connection is there once its handshake is done, at once without TLS.
+// Runs the TLS handshake, if any, and then registers the connection. Called on the worker's thread.
 void SocketServer::Impl::secure(KafkaWorker& worker, int fd, const Address& peer, const KafkaListenOptions& options,
                              const PortPtr& port) {
   if (!options.tls) return adopt(worker, {fd, nullptr}, peer, options);
@@ -66,7 +66,7 @@ void SocketServer::Impl::secure(KafkaWorker& worker, int fd, const Address& peer
                            });
 }
 
-// Any thread: a place in the quota is free.
+// Releases a connection's slot in the quota. Thread-safe.
 void SocketServer::Impl::give_back(const std::string& ip, const std::string& listener) {
   quota.give_back(ip, listener);
   count.fetch_sub(1);
@@ -78,7 +78,7 @@ void SocketServer::Impl::start(Bound& bound) {
   bound.socket->start();
 }
 
-// First reactor's thread. Listeners without a place or a turn leave their connections in the backlog.
+// Pauses the listeners that have reached a connection limit and resumes the others. Called on the first reactor.
 void SocketServer::Impl::review() {
   for (Bound& bound : listeners) review(bound);
 }
@@ -105,8 +105,8 @@ void SocketServer::Impl::adopt(KafkaWorker& worker, SecuredSocket socket, const 
                             const KafkaListenOptions& options) {
   const ConnId id = next_conn_id();
   ConnectionInfo info{id, peer.ip(), peer.port(), options.name, options.protocol, {}};
-  if (X509* const shown = socket.tls ? socket.tls->peer_certificate() : nullptr) {
-    info.certificate_name = tls::x500_name(X509_get_subject_name(shown));
+  if (X509* const certificate = socket.tls ? socket.tls->peer_certificate() : nullptr) {
+    info.certificate_name = tls::x500_name(X509_get_subject_name(certificate));
   }
   ConnectionOptions connection;
   connection.frame_max = options.frame_max;
@@ -120,7 +120,7 @@ void SocketServer::Impl::adopt(KafkaWorker& worker, SecuredSocket socket, const 
   if (options.idle_ms >= 0 && !std::exchange(worker.sweeping, true)) sweep(worker, options.idle_ms);
 }
 
-// The worker's thread. Everything that ends an accepted connection comes through here once.
+// Unregisters a closed connection. Every connection ends here, on its worker's thread. Repeated calls do nothing.
 void SocketServer::Impl::gone(KafkaWorker& worker, KafkaConnection& connection) {
   const auto entry = worker.open.extract(connection.id());
   if (!entry) return;
@@ -128,7 +128,8 @@ void SocketServer::Impl::gone(KafkaWorker& worker, KafkaConnection& connection) 
   give_back(connection.info().client_address, connection.info().listener);
 }
 
-// Somebody waits for memory: those who hold some for a frame that they do not send make room. Any reactor's thread.
+// Called on any reactor when a connection is starved of memory. Closes the connections that hold memory for a stalled
+// request.
 void SocketServer::Impl::close_stalled() {
   const int64_t now = workers[0]->reactor.now().mono.ns;
   int64_t last = stalled_checked_ns.load();
@@ -140,15 +141,15 @@ void SocketServer::Impl::close_stalled() {
         if (c->stalled(w->reactor.now().mono)) stalled.push_back(c);
       }
       for (const auto& c : stalled) {
-        self->logger.warn("Closing the connection from {}: others wait for the memory of a request that does not come",
-                          c->describe());
+        self->logger.warn("Closing the connection from {}: its request has stalled while other connections wait for memory",
+        c->describe());
         c->drop();
       }
     });
   }
 }
 
-// Closes what was idle too long; a connection that waits for its answer is not idle.
+// Closes idle connections. A connection that is throttled or waiting for a response is not idle.
 void SocketServer::Impl::sweep(KafkaWorker& worker, int64_t idle_ms) {
   const TimePoint now = worker.reactor.now().mono;
   std::vector<std::shared_ptr<KafkaConnection>> idle;
@@ -170,7 +171,7 @@ SocketServer::SocketServer(std::vector<Reactor*> reactors, RequestService& servi
 
 SocketServer::~SocketServer() { close(); }
 
-// Every connection, or those of one listener. Returns when they are closed.
+// Closes the connections of one listener, or all connections if `listener` is empty. Blocks until they are closed.
 void SocketServer::Impl::close_all(const std::string& listener) {
   for (const auto& worker : workers) {
     worker->reactor.run_sync([&] {

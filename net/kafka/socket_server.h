@@ -1,5 +1,5 @@
-// Kafka's listeners: accepted connections are dealt to the reactors in turn, frames go to a RequestService, one request
-// of a connection at a time; answers may come from any thread.
+// SocketServer runs the broker's listeners. It assigns accepted connections to the reactors round-robin and passes
+// their requests to a RequestService. Responses may be sent from any thread.
 // Source: SocketServer.scala, Selector.java @ 3.4.0.
 #pragma once
 #include <atomic>
@@ -19,47 +19,47 @@ namespace kz::net {
 
 struct KafkaListenOptions {
   std::string name = "PLAINTEXT";         // listener name, as in listeners=
-  std::string protocol = "PLAINTEXT";     // what it speaks; told to the sessions
-  TlsConfig tls;                             // of SSL and SASL_SSL
+  std::string protocol = "PLAINTEXT";  // the security protocol, passed to the sessions
+  TlsConfig tls;  // for SSL and SASL_SSL
   std::string host;                       // "" = all addresses
-  uint16_t port = 9092;                   // 0 = any free one
+  uint16_t port = 9092;  // 0 = any free port
   size_t frame_max = 104857600;           // socket.request.max.bytes
-  int32_t send_buffer_bytes = 102400;     // socket.send.buffer.bytes; -1 = the kernel's choice
-  int32_t receive_buffer_bytes = 102400;  // socket.receive.buffer.bytes; -1 = the kernel's choice
+  int32_t send_buffer_bytes = 102400;     // socket.send.buffer.bytes; -1 = the kernel's default
+  int32_t receive_buffer_bytes = 102400;  // socket.receive.buffer.bytes; -1 = the kernel's default
   int32_t backlog = -1;                   // socket.listen.backlog.size; -1 = the system's limit
   int64_t idle_ms = 600000;               // connections.max.idle.ms; negative: never
   int64_t process_bytes_max = 0;          // queued.max.request.bytes: request bytes in memory; 0 = no limit
   size_t retained_bytes_max = 0;          // unread responses and parked requests (RetainedMemory); 0 = no limit
-  size_t unauthenticated_bytes_max = 0;   // everything that connections hold before their login; 0 = no limit
-  int64_t stall_ms = 10000;               // who takes longer for an eighth of a request makes room for others
+  size_t unauthenticated_bytes_max = 0;  // all memory held by unauthenticated connections; 0 = no limit
+  int64_t stall_ms = 10000;  // time allowed per eighth of a request while others wait for memory
 };
 
-// start/stop calls from one thread at a time, any thread. The service and the reactors outlive the link, and the
-// reactors run while it is used.
+// The functions that start and stop listeners may be called from any thread, but not concurrently. The service and the
+// reactors must outlive the server, and the reactors must be running while it is in use.
 class SocketServer {
  public:
   SocketServer(std::vector<Reactor*> reactors, RequestService& service, int32_t node_id);
-  ~SocketServer();  // close()
+  ~SocketServer();  // calls close()
 
-  // Binds; connections wait in the backlog until start_accepting(). After that too, and then they are accepted at once.
-  // Returns the port in use.
+  // Binds a listener and returns the port in use. Connections wait in the backlog until start_accepting() is called. A
+  // listener that is bound after that call accepts immediately.
   Result<uint16_t> bind(const KafkaListenOptions& options);
-  // Closes the listener of that name, and the connections that came through it unless they are kept.
+  // Closes the named listener. Also closes its connections, unless `keep_connections` is set.
   void unbind(const std::string& name, bool keep_connections = false);
-  // New connections of the listener go by other keys and certificates.
+  // Replaces the listener's keys and certificates for new connections.
   void set_tls(const std::string& name, TlsConfig tls);
   void start_accepting();
   void stop_accepting();  // closes the listening sockets
-  // stop_accepting, then closes every connection; its session hears of it. Returns when all are closed.
+  // Stops accepting, closes all connections and notifies their sessions. Blocks until all are closed.
   void close();
 
   size_t connections() const;
   std::map<std::string, int32_t> connections_by_listener() const;
-  int64_t request_bytes_arriving() const;             // announced by frames that are not whole yet
+  int64_t request_bytes_arriving() const;  // memory reserved for incomplete client requests
   size_t retained_bytes(TrafficClass traffic) const;  // see RetainedMemory
-  // Any thread, at any time. New connections only: nobody is closed for a limit that was lowered.
+  // Thread-safe. Applies only to new connections: lowering a limit does not close existing ones.
   void set_limits(ConnectionLimits limits);
-  // New connections are dealt to the first `count` reactors; at least 1, at most all.
+  // Assigns new connections to the first `count` reactors. `count` is clamped to between 1 and the number of reactors.
   void set_reactors_in_use(size_t count);
   struct Impl;
 

@@ -1,4 +1,4 @@
-// The inside of SocketServer: its listeners, and the connections that they were dealt to the reactors.
+// The internal state of a SocketServer: its listeners and the connections on each reactor. Private to net/kafka.
 #pragma once
 #include <array>
 #include <atomic>
@@ -14,24 +14,25 @@
 
 namespace kz::net {
 
-// What belongs to one reactor, and is touched on its thread only.
+// The state of one reactor. Accessed only on that reactor's thread.
 struct KafkaWorker {
   explicit KafkaWorker(Reactor& r) : reactor(r) {}
   Reactor& reactor;
   std::unordered_map<ConnId, std::shared_ptr<KafkaConnection>> open;
-  std::unique_ptr<TlsHandshakes> handshakes;  // made with the first
+  std::unique_ptr<TlsHandshakes> handshakes;  // created for the first TLS connection
   bool sweeping = false;
 };
 
 struct SocketServer::Impl : std::enable_shared_from_this<SocketServer::Impl> {
-  // A listener's options, shared with its connections until they are open. First reactor's thread, but for `open`.
+  // A listener's options, shared with its connections until they are registered. Except for `open`, accessed only on
+  // the first reactor's thread.
   struct Port {
     KafkaListenOptions options;
     std::atomic<bool> open{true};
   };
   using PortPtr = std::shared_ptr<Port>;
 
-  // A listening socket, and whether the quota lets it accept.
+  // A listening socket and whether the connection quota has paused it.
   struct Bound {
     PortPtr port;
     std::unique_ptr<Listener> socket;
@@ -39,7 +40,7 @@ struct SocketServer::Impl : std::enable_shared_from_this<SocketServer::Impl> {
     TimerId retry = 0;
   };
 
-  // The memory of one traffic class. Clients and inter-broker traffic have the same limits but are counted apart.
+  // The memory of one traffic class. Clients and inter-broker traffic have the same limits but are counted separately.
   struct Budget {
     MemoryPool frames;
     RetainedMemory retained;
@@ -65,17 +66,17 @@ struct SocketServer::Impl : std::enable_shared_from_this<SocketServer::Impl> {
   void close_stalled();
   void sweep(KafkaWorker& worker, int64_t idle_ms);
 
-  std::vector<Reactor*> reactors;  // the first one accepts
+  std::vector<Reactor*> reactors;  // the first reactor accepts connections
   RequestService& service;
   log::Logger logger;
   std::array<Budget, 3> budgets;
   std::vector<std::unique_ptr<KafkaWorker>> workers;
-  std::vector<Bound> listeners;  // first reactor's thread
-  bool accepting = false;        // the same
+  std::vector<Bound> listeners;  // first reactor's thread only
+  bool accepting = false;  // first reactor's thread only
   size_t next_worker = 0;
-  bool closed = false;  // the thread that starts and stops
+  bool closed = false;  // accessed only by the thread that stops the server
   std::atomic<size_t> count{0};
-  std::atomic<size_t> in_use{1};  // workers that get new connections
+  std::atomic<size_t> in_use{1};  // the number of workers that get new connections
   ConnectionQuota quota;
   std::atomic<int64_t> stalled_checked_ns{0};
 };

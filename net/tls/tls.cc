@@ -12,8 +12,8 @@
 namespace kz::net {
 namespace {
 
-constexpr size_t kRecord = 16384;   // the most that one TLS record carries
-constexpr int kOthersPerRead = 32;  // changes of keys and the like; then other connections have their turn
+constexpr size_t kRecord = 16384;  // the maximum payload of a TLS record
+constexpr int kControlMessagesPerRead = 32;  // limits key updates and similar messages per receive() call
 constexpr Error kEndOfStream{Errc::kDisconnected, "end of stream"};
 
 std::string subject_of(const X509* certificate) {
@@ -39,7 +39,7 @@ TlsTransport::TlsTransport(const TlsContext& context, int fd) : socket_(fd), ssl
   }
 }
 
-// OpenSSL forgets the certificate that it refuses.
+// Saves the subject for the log, because OpenSSL discards a certificate that it rejects.
 int TlsTransport::note_refused(int accepted, X509_STORE_CTX* chain) {
   if (TlsContext::verify(accepted, chain) == 1) return 1;
   const int index = SSL_get_ex_data_X509_STORE_CTX_idx();
@@ -94,7 +94,7 @@ Result<TlsTransport::Step> TlsTransport::handshake() {
 Result<size_t> TlsTransport::receive(MutableBytes into) {
   if (failed_) return std::unexpected(failure_);
   size_t have = 0;
-  int others = 0;  // messages that are no data
+  int control_messages = 0;  // messages without application data
   ERR_clear_error();
   while (have < into.size()) {
     size_t n = 0;
@@ -105,20 +105,20 @@ Result<size_t> TlsTransport::receive(MutableBytes into) {
     }
     const int why = SSL_get_error(ssl_, result);
     if (why == SSL_ERROR_WANT_READ && socket_.unread() > 0) {
-      if (++others < kOthersPerRead) continue;
+      if (++control_messages < kControlMessagesPerRead) continue;
       read_when_ = Watch::When::kNow;
       return have;
     }
     if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) {
-      // To write: a change of keys has to be answered before anything more is read.
+      // WANT_WRITE means that the response to a key update must be sent before reading can continue.
       read_when_ = why == SSL_ERROR_WANT_READ ? Watch::When::kReadable : Watch::When::kWritable;
       return have;
     }
-    // Behind the peer's goodbye its answers still go out, as after the end of a plain stream.
+    // Responses can still be sent after the peer's close_notify, as they can after a TCP half-close.
     const Error e = why == SSL_ERROR_ZERO_RETURN ? kEndOfStream : error_of(why);
     read_when_ = Watch::When::kNow;
     if (have == 0) return std::unexpected(e);
-    return have;  // the next call tells
+    return have;  // the next call reports the error
   }
   read_when_ = Watch::When::kNow;
   return have;
@@ -126,9 +126,9 @@ Result<size_t> TlsTransport::receive(MutableBytes into) {
 
 Result<size_t> TlsTransport::send(std::span<const iovec> pieces, bool) {
   if (failed_) return std::unexpected(failure_);
-  // A record each would cost 29 bytes and an encryption; small pieces share one.
+  // Merge small pieces into one record, because each record costs 29 bytes and one encryption.
   static thread_local std::array<std::byte, kRecord> gathered;
-  size_t sent = 0, at = 0, skip = 0;  // skip: of pieces[at]
+  size_t sent = 0, at = 0, skip = 0;  // skip: bytes of pieces[at] already sent
   ERR_clear_error();
   while (at < pieces.size()) {
     if (socket_.full()) {
@@ -152,9 +152,9 @@ Result<size_t> TlsTransport::send(std::span<const iovec> pieces, bool) {
     if (result != 1) {
       const int why = SSL_get_error(ssl_, result);
       if (why == SSL_ERROR_WANT_READ && SSL_is_server(ssl_)) {
-        // OpenSSL sends nothing before it has the rest, and no readiness of the socket to write tells of that. Clients
-        // have no message for this time that needs two records.
-        return std::unexpected(broken({kTlsRefused, "data is due in the middle of a handshake message"}));
+        // OpenSSL sends nothing until it has the rest of the handshake message, and waiting for a writable socket would
+        // spin. No legitimate client message after the handshake spans two records.
+        return std::unexpected(broken({kTlsRefused, "cannot send data while a handshake message is incomplete"}));
       }
       if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) return sent;
       return std::unexpected(error_of(why));
@@ -174,7 +174,7 @@ Result<size_t> TlsTransport::flush() {
   return left;
 }
 
-Result<size_t> TlsTransport::send_file(int, int64_t, size_t) { return fail(Errc::kInternal, "TLS sends no files"); }
+Result<size_t> TlsTransport::send_file(int, int64_t, size_t) { return fail(Errc::kInternal, "TLS does not support sendfile"); }
 
 void TlsTransport::say_goodbye() {
   if (failed_ || !SSL_is_init_finished(ssl_)) return;

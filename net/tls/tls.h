@@ -1,5 +1,5 @@
-// TLS by OpenSSL: TlsContext is what a port or a client is set up with once, TlsTransport is one connection's end of
-// it. How a socket becomes one is in tls_handshake.h.
+// TLS on top of OpenSSL. TlsContext holds the configuration of a listener or a client. TlsTransport encrypts one
+// connection. tls_handshake.h runs the handshake on a new socket.
 #pragma once
 #include <openssl/ssl.h>
 
@@ -14,20 +14,21 @@
 
 namespace kz::net {
 
-// One side does not accept the other: its certificate, its protocol, its bytes. Error::what is the reason.
+// The error code for any TLS failure, such as a rejected certificate or a protocol mismatch. Error::what is the reason.
 inline constexpr Errc kTlsRefused = Errc::kPermission;
 
-inline constexpr const char* kNoTls = "the other side does not speak TLS";
+inline constexpr const char* kNoTls = "the peer does not use TLS";
 
 enum class TlsSide : uint8_t { kServer, kClient };
 
-// Immutable; shared by all threads.
+// Immutable and thread-safe.
 class TlsContext {
  public:
-  // Reads the stores. The error is one line that names the key, its value and the remedy.
+  // Loads the key store and the trust store. The error is one line that names the configuration key, its value and the
+  // fix.
   static std::expected<std::shared_ptr<const TlsContext>, std::string> make(const tls::Settings& settings,
                                                                             TlsSide side);
-  // Applies to the contexts that are made from now on, in the whole process. Any thread.
+  // Applies to all contexts that the process creates afterward. Thread-safe.
   static void set_jvm_defaults(tls::JvmDefaults defaults);
   // The verify callback of every context.
   static int verify(int accepted, X509_STORE_CTX* chain);
@@ -51,38 +52,38 @@ class TlsContext {
   SSL_CTX* context_;
 };
 
-// Bytes cross after handshake() said kDone. Renegotiation is refused.
+// Data can be exchanged after handshake() has returned kDone. Renegotiation is rejected. Not thread-safe.
 class TlsTransport final : public Transport {
  public:
-  // The descriptor is a connected, non-blocking stream socket owned by the caller. The context may go before.
+  // `fd` is a connected, non-blocking stream socket that the caller owns. The context may be destroyed first.
   TlsTransport(const TlsContext& context, int fd);
   ~TlsTransport() override { SSL_free(ssl_); }
   TlsTransport(const TlsTransport&) = delete;
   TlsTransport& operator=(const TlsTransport&) = delete;
 
-  // Before the handshake, as a client: which of the names behind the address is meant.
+  // Sets the server name indication (SNI). Clients call it before the handshake.
   void ask_for(const std::string& host);
 
   enum class Step : uint8_t { kDone, kWaitsToRead, kWaitsToWrite };
-  // kTlsRefused with the reason, kDisconnected.
+  // Advances the handshake. Fails with kTlsRejected and the reason, or with kDisconnected.
   Result<Step> handshake();
 
-  // A short read is followed by a wait, as without TLS. The socket's next event may not tell of what is left here: wait
-  // as read_when() says.
+  // Input may remain buffered here without the socket being readable. After each call, wait for the event that
+  // read_when() returns.
   Result<size_t> receive(MutableBytes into) override;
   Watch::When read_when() const { return read_when_; }
-  // Bytes that the socket no longer has and receive() has not given yet.
+  // Returns true if input has been read from the socket but not yet returned by receive().
   bool holds_received() const { return socket_.unread() > 0 || SSL_pending(ssl_) > 0; }
-  // Encrypts and holds what the buffer of the socket has room for; flush() sends it.
+  // Encrypts as much as fits into the output buffer. flush() writes the buffer to the socket.
   Result<size_t> send(std::span<const iovec> pieces, bool more) override;
   Result<size_t> flush() override;
   Result<size_t> send_file(int fd, int64_t position, size_t size) override;
   bool sends_file(int64_t) const override { return false; }
-  // Tells the peer that this is the end, if the socket takes it at once. The descriptor must still be open.
+  // Sends close_notify if that is possible without blocking. The file descriptor must still be open.
   void say_goodbye();
 
-  X509* peer_certificate() const { return SSL_get0_peer_certificate(ssl_); }  // null: none
-  std::string peer_subject() const;  // as openssl prints it, for logs; also when it was not accepted
+  X509* peer_certificate() const { return SSL_get0_peer_certificate(ssl_); }  // null if the peer sent none
+  std::string peer_subject() const;  // in OpenSSL's format, for logs; also available for a rejected certificate
   const char* protocol() const { return SSL_get_version(ssl_); }
   const char* cipher() const { return SSL_get_cipher_name(ssl_); }
 
@@ -93,7 +94,7 @@ class TlsTransport final : public Transport {
 
   TlsSocket socket_;
   SSL* ssl_;
-  Watch::When read_when_ = Watch::When::kNow;  // the handshake may have read beyond its end
+  Watch::When read_when_ = Watch::When::kNow;  // the handshake may have buffered application data
   bool failed_ = false;
   Error failure_;
   std::string refused_subject_;

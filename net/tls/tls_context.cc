@@ -1,4 +1,4 @@
-// What an SSL_CTX is told. Source: X509Util.java, SSLContextAndOptions.java @ 3.8.0.
+// Configures an SSL_CTX from the TLS settings. Source: X509Util.java, SSLContextAndOptions.java @ 3.8.0.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <openssl/err.h>
@@ -20,14 +20,14 @@ namespace {
 
 constexpr size_t kStoreMax = 16 << 20;
 
-// X509Util's GCM, then CBC.
+// The defaults of X509Util: GCM first, then CBC.
 constexpr const char* kDefaultCiphers =
     "ECDHE-ECDSA-AES128-GCM-SHA256:ECDHE-RSA-AES128-GCM-SHA256:ECDHE-ECDSA-AES256-GCM-SHA384:"
     "ECDHE-RSA-AES256-GCM-SHA384:ECDHE-ECDSA-AES128-SHA256:ECDHE-RSA-AES128-SHA256:ECDHE-ECDSA-AES128-SHA:"
     "ECDHE-RSA-AES128-SHA:ECDHE-ECDSA-AES256-SHA384:ECDHE-RSA-AES256-SHA384:ECDHE-ECDSA-AES256-SHA:"
     "ECDHE-RSA-AES256-SHA";
 
-// OpenSSL's, with the cheapest first, as above.
+// OpenSSL's default TLS 1.3 suites, with the fastest first.
 constexpr const char* kDefaultSuites = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 
 std::expected<std::string, std::string> read_file(const std::string& path) {
@@ -48,7 +48,7 @@ Guarded<tls::JvmDefaults>& jvm_defaults() {
   return defaults;
 }
 
-// parse(content, type, password) reads the store. key: what names the store's location in messages.
+// Loads a store with parse(content, type, password). `key` is the store's configuration key, for error messages.
 template <class Parse>
 auto load(const std::string& key, const tls::StoreSettings& store, Parse parse) -> decltype(parse(Bytes(), "", "")) {
   const auto failed = [&](const std::string& why) {
@@ -63,7 +63,7 @@ auto load(const std::string& key, const tls::StoreSettings& store, Parse parse) 
   std::string type = store.type;
   if (type.empty()) type = tls::store_type(store.location);
   if (type.empty()) {
-    return failed(fmt::format("its name ends neither in .jks, .p12 nor .pem: say what it is by {}.type", key));
+    return failed(fmt::format("the file extension is not .jks, .p12 or .pem; set {}.type", key));
   }
   std::string password = store.password;
   if (!store.password_path.empty()) {
@@ -81,14 +81,14 @@ auto load(const std::string& key, const tls::StoreSettings& store, Parse parse) 
   return read;
 }
 
-// What SSL_CTX_set_min_proto_version and its like take; 0: unknown.
+// Returns the OpenSSL constant for a protocol name, or 0 if the name is unknown.
 int version_of(std::string_view protocol) {
   if (equals_ignore_case(protocol, "TLSv1.3")) return TLS1_3_VERSION;
   if (equals_ignore_case(protocol, "TLSv1.2")) return TLS1_2_VERSION;
   return 0;
 }
 
-// Java knows these names and skips them: jdk.tls.disabledAlgorithms of Java 17.
+// Java accepts these names but ignores them (jdk.tls.disabledAlgorithms in Java 17).
 bool is_disabled_protocol(std::string_view name) {
   return name == "TLSv1.1" || name == "TLSv1" || name == "SSLv3" || name == "SSLv2Hello";
 }
@@ -99,7 +99,7 @@ bool is_disabled_suite(std::string_view name) {
 
 using KeyEntries = std::vector<tls::KeyEntry>;
 
-// Where an SSL_CTX holds the keys among which a client chooses. Connections may outlive the TlsContext.
+// The ex_data index of a client's candidate keys. The SSL_CTX owns them because connections may outlive the TlsContext.
 int client_keys_slot() {
   static const int slot = SSL_CTX_get_ex_new_index(
       0, nullptr, nullptr, nullptr,
@@ -116,8 +116,8 @@ bool issued_by_one_of(const tls::KeyEntry& entry, const STACK_OF(X509_NAME) * au
   return false;
 }
 
-// Shows the first key that an authority named by the server has issued. Without one it shows the first key, so that the
-// server's log tells what is wrong with it.
+// Presents the first certificate issued by a CA that the server accepts. If there is none, presents the first
+// certificate, so that the server logs why it is rejected.
 int choose_client_key(SSL* ssl, void* argument) {
   const KeyEntries& keys = *static_cast<const KeyEntries*>(argument);
   auto chosen =
@@ -129,7 +129,7 @@ int choose_client_key(SSL* ssl, void* argument) {
   return 1;
 }
 
-// Replaces the context's key of the same type. The error is one line.
+// Replaces the context's key of the same type. The error is a one-line message.
 std::expected<void, std::string> use_key(SSL_CTX* context, const tls::KeyEntry& entry) {
   bool usable = SSL_CTX_use_certificate(context, entry.chain[0].get()) == 1 &&
                 SSL_CTX_use_PrivateKey(context, entry.key.get()) == 1 && SSL_CTX_clear_chain_certs(context) == 1;
@@ -151,13 +151,13 @@ TlsContext::TlsContext(tls::Settings settings, TlsSide side)
       context_(SSL_CTX_new(side == TlsSide::kServer ? TLS_server_method() : TLS_client_method())) {
   SSL_CTX_set_mode(context_,
                    SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
-  // Each message that is no data comes back to TlsTransport::receive, which counts them.
+  // Return to TlsTransport::receive after each message without application data, so that it can limit them.
   SSL_CTX_clear_mode(context_, SSL_MODE_AUTO_RETRY);
   SSL_CTX_set_options(context_, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE);
-  // Java's limits on keys and signatures, which Debian's default goes beyond.
+  // Match Java's minimum key and signature strength. Debian's default is stricter.
   SSL_CTX_set_security_level(context_, 1);
   SSL_CTX_set_dh_auto(context_, 1);  // for TLS_DHE_* suites, if they are listed
-  // Clients that resume name no session of ours: each connection shows its certificate.
+  // Disable session resumption, so that every connection presents its certificate.
   SSL_CTX_set_session_cache_mode(context_, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context_, 0);
   SSL_CTX_set_options(context_, SSL_OP_NO_TICKET);
@@ -167,85 +167,85 @@ std::expected<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(c
                                                                                TlsSide side) {
   std::string unsupported = jvm_defaults().with([](const tls::JvmDefaults& jvm) { return jvm.unsupported; });
   if (!unsupported.empty()) return std::unexpected(std::move(unsupported));
-  std::shared_ptr<TlsContext> made(new TlsContext(settings, side));
+  std::shared_ptr<TlsContext> created(new TlsContext(settings, side));
   for (const auto step :
        {&TlsContext::set_protocols, &TlsContext::set_ciphers, &TlsContext::set_key, &TlsContext::set_trust}) {
-    if (auto done = (made.get()->*step)(); !done) {
+    if (auto done = (created.get()->*step)(); !done) {
       ERR_clear_error();
       return std::unexpected(std::move(done.error()));
     }
   }
-  for (tls::StoreSettings* store : {&made->settings_.key_store, &made->settings_.trust_store}) {
+  for (tls::StoreSettings* store : {&created->settings_.key_store, &created->settings_.trust_store}) {
     for (std::string* secret : {&store->password, &store->key_password, &store->pem}) secret->clear();
   }
-  return made;
+  return created;
 }
 
 std::expected<void, std::string> TlsContext::set_protocols() {
   const auto unknown = [this](const char* key, const std::string& value) {
-    return std::unexpected(fmt::format("{}{}={}: it is TLSv1.2 or TLSv1.3", settings_.prefix, key, value));
+    return std::unexpected(fmt::format("{}{}={}: must be TLSv1.2 or TLSv1.3", settings_.prefix, key, value));
   };
-  // The names of Java's SSLContext only choose the default for the enabled protocols.
+  // As with Java's SSLContext, the protocol name only selects the default for the enabled protocols.
   const int protocol = version_of(settings_.protocol);
   const bool all = equals_ignore_case(settings_.protocol, "TLS") || equals_ignore_case(settings_.protocol, "SSL");
   const bool listed = !settings_.enabled_protocols.empty();
   if (protocol == 0 && !all && !(listed && is_disabled_protocol(settings_.protocol))) {
     return unknown(settings_.names.protocol, settings_.protocol);
   }
-  // Java's client with TLSv1.3 speaks the one before as well.
-  int least = all || side_ == TlsSide::kClient ? TLS1_2_VERSION : protocol, most = all ? TLS1_3_VERSION : protocol;
+  // A Java client configured for TLSv1.3 also supports TLSv1.2.
+  int min_version = all || side_ == TlsSide::kClient ? TLS1_2_VERSION : protocol, max_version = all ? TLS1_3_VERSION : protocol;
   if (listed) {
-    least = TLS1_3_VERSION;
-    most = 0;
+    min_version = TLS1_3_VERSION;
+    max_version = 0;
   }
   for (const std::string& name : settings_.enabled_protocols) {
     if (is_disabled_protocol(name)) continue;
     const int version = version_of(name);
     if (version == 0) return unknown(settings_.names.enabled_protocols, name);
-    least = std::min(least, version);
-    most = std::max(most, version);
+    min_version = std::min(min_version, version);
+    max_version = std::max(max_version, version);
   }
-  if (most == 0) return unknown(settings_.names.enabled_protocols, settings_.enabled_protocols[0]);
-  SSL_CTX_set_min_proto_version(context_, least);
-  SSL_CTX_set_max_proto_version(context_, most);
+  if (max_version == 0) return unknown(settings_.names.enabled_protocols, settings_.enabled_protocols[0]);
+  SSL_CTX_set_min_proto_version(context_, min_version);
+  SSL_CTX_set_max_proto_version(context_, max_version);
   return {};
 }
 
 std::expected<void, std::string> TlsContext::set_ciphers() {
-  std::string before, since_13;
+  std::string tls12_suites, tls13_suites;
   for (const std::string& name : settings_.cipher_suites) {
     if (is_disabled_suite(name)) continue;
     // Java's older names begin with SSL_.
     const std::string standard = name.starts_with("SSL_") ? "TLS_" + name.substr(4) : name;
-    const std::string ours = OPENSSL_cipher_name(standard.c_str());
-    if (ours == "(NONE)") {
+    const std::string openssl_name = OPENSSL_cipher_name(standard.c_str());
+    if (openssl_name == "(NONE)") {
       return std::unexpected(
-          fmt::format("{}{}: {} is not known; names are such as "
+          fmt::format("{}{}: unknown cipher suite {}; use a name such as "
                       "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
                       settings_.prefix, settings_.names.cipher_suites, name));
     }
-    std::string& list = ours.starts_with("TLS_") ? since_13 : before;
-    list += (list.empty() ? "" : ":") + ours;
+    std::string& list = openssl_name.starts_with("TLS_") ? tls13_suites : tls12_suites;
+    list += (list.empty() ? "" : ":") + openssl_name;
   }
   if (settings_.cipher_suites.empty()) {
-    before = kDefaultCiphers;
-    since_13 = kDefaultSuites;
+    tls12_suites = kDefaultCiphers;
+    tls13_suites = kDefaultSuites;
   }
-  if (before.empty() && since_13.empty()) {
+  if (tls12_suites.empty() && tls13_suites.empty()) {
     return std::unexpected(settings_.prefix + settings_.names.cipher_suites +
-                           ": all are obsolete and disabled, as in Java");
+                           ": all listed cipher suites are obsolete and disabled, as in Java");
   }
-  // As in Java, a version of which no suite is listed is not spoken.
-  if (before.empty()) SSL_CTX_set_min_proto_version(context_, TLS1_3_VERSION);
-  if (since_13.empty()) SSL_CTX_set_max_proto_version(context_, TLS1_2_VERSION);
+  // As in Java, a protocol version is disabled if none of its cipher suites is listed.
+  if (tls12_suites.empty()) SSL_CTX_set_min_proto_version(context_, TLS1_3_VERSION);
+  if (tls13_suites.empty()) SSL_CTX_set_max_proto_version(context_, TLS1_2_VERSION);
   if (SSL_CTX_get_min_proto_version(context_) > SSL_CTX_get_max_proto_version(context_)) {
-    return std::unexpected(fmt::format("{0}{1}: all are of {2}, which is off; add it to {0}{3}", settings_.prefix,
-                                       settings_.names.cipher_suites, before.empty() ? "TLSv1.3" : "TLSv1.2",
+    return std::unexpected(fmt::format("{0}{1}: all listed cipher suites require {2}, which is disabled; add it to {0}{3}", settings_.prefix,
+                                       settings_.names.cipher_suites, tls12_suites.empty() ? "TLSv1.3" : "TLSv1.2",
                                        settings_.names.enabled_protocols));
   }
-  SSL_CTX_set_ciphersuites(context_, since_13.c_str());
-  if (!before.empty() && SSL_CTX_set_cipher_list(context_, before.c_str()) != 1) {
-    return std::unexpected(settings_.prefix + settings_.names.cipher_suites + ": OpenSSL has none of them");
+  SSL_CTX_set_ciphersuites(context_, tls13_suites.c_str());
+  if (!tls12_suites.empty() && SSL_CTX_set_cipher_list(context_, tls12_suites.c_str()) != 1) {
+    return std::unexpected(settings_.prefix + settings_.names.cipher_suites + ": OpenSSL supports none of the listed cipher suites");
   }
   return {};
 }
@@ -264,8 +264,8 @@ std::expected<void, std::string> TlsContext::set_key() {
     if (!settings_.key_store.pem.empty()) return std::unexpected(fmt::format("the PEM text of {}: {}", name, why));
     return std::unexpected(fmt::format("{}.location={}: {}", name, settings_.key_store.location, why));
   };
-  if (keys.empty()) return failed("no private key with its certificate in it");
-  // Backwards, so that the first key of each type remains. A server chooses among the types by the client's algorithms.
+  if (keys.empty()) return failed("it contains no private key with a certificate");
+  // Iterate in reverse so that the first key of each type wins. A server picks the type from the client's algorithms.
   for (auto entry = keys.rbegin(); entry != keys.rend(); ++entry) {
     if (const auto used = use_key(context_, *entry); !used) return failed(used.error());
   }
@@ -293,7 +293,7 @@ std::expected<void, std::string> TlsContext::set_trust() {
   const tls::StoreSettings store =
       own ? settings_.trust_store : jvm_defaults().with([](const tls::JvmDefaults& jvm) { return jvm.trust_store; });
   if (!store.given()) {
-    SSL_CTX_set_default_verify_paths(context_);  // those of the system, as Java takes its own
+    SSL_CTX_set_default_verify_paths(context_);  // the system's CAs, in place of Java's cacerts
   } else {
     KZ_TRY(const auto certificates, load(name, store, tls::read_trust_store));
     X509_STORE* const trusted = SSL_CTX_get_cert_store(context_);
@@ -301,7 +301,7 @@ std::expected<void, std::string> TlsContext::set_trust() {
       X509_STORE_add_cert(trusted, certificate.get());
       if (side_ == TlsSide::kServer) SSL_CTX_add_client_CA(context_, certificate.get());
     }
-    // A certificate that is listed itself is trusted, whoever signed it.
+    // As in Java, any certificate in the trust store is a trust anchor, even if it is not self-signed.
     X509_STORE_set_flags(trusted, X509_V_FLAG_PARTIAL_CHAIN);
   }
   int mode = SSL_VERIFY_PEER;

@@ -18,25 +18,25 @@
 namespace kz::net {
 namespace {
 
-constexpr Duration kLimit = ms(10000);  // Netty's
+constexpr Duration kTlsHandshakeTimeout = ms(10000);  // the same as Netty
 constexpr std::byte kHandshakeRecord{0x16};
-// A fatal alert, protocol version: so that a client without TLS learns where it is.
-constexpr std::string_view kNotHere("\x15\x03\x03\x00\x02\x02\x46", 7);
-constexpr Duration kSayAgain = ms(60'000);
-constexpr size_t kSaidMax = 100;  // lines in that time
+// A fatal protocol_version alert. It lets a plaintext client detect that the port requires TLS.
+constexpr std::string_view kProtocolVersionAlert("\x15\x03\x03\x00\x02\x02\x46", 7);
+constexpr Duration kFailureLogInterval = ms(60'000);
+constexpr size_t kFailureLogLinesMax = 100;  // log lines per interval
 
 const log::Logger& handshake_log() {
   static const log::Logger l("TlsHandshake");
   return l;
 }
 
-bool names(const TlsConfig& use, X509* certificate, const std::string& host) {
+bool matches_host(const TlsConfig& config, X509* certificate, const std::string& host) {
   using enum tls::CommonNameRule;
   return tls::certificate_names_host(certificate, host,
-                                     use.context->settings().dialled_name_only ? kWithoutDnsNames : kWithoutAltNames);
+                                     config.context->settings().dialled_name_only ? kWithoutDnsNames : kWithoutAltNames);
 }
 
-std::string name_of(const Address& address) {
+std::string reverse_lookup(const Address& address) {
   std::array<char, NI_MAXHOST> name{};
   const int error = ::getnameinfo(address.get(), address.size, name.data(), name.size(), nullptr, 0, NI_NAMEREQD);
   return error == 0 ? name.data() : "";
@@ -46,47 +46,47 @@ std::string name_of(const Address& address) {
 
 struct TlsHandshakes::Attempt : std::enable_shared_from_this<Attempt> {
   uint64_t id = 0;
-  TlsConfig use;
+  TlsConfig config;
   TlsPeer peer;
   Done done;
   std::optional<Watch> watch;
-  std::unique_ptr<TlsTransport> tls;  // null on a server until the first byte has told that the peer speaks it
+  std::unique_ptr<TlsTransport> tls;  // null on a server until the first byte has identified the peer as a TLS client
   TimerId timer = 0;
   std::mutex mutex;
-  bool gone = false;  // guarded by mutex: a lookup must not post to a reactor that is gone
+  bool finished = false;  // guarded by mutex; a lookup must not post to a destroyed reactor
 };
 
 TlsHandshakes::~TlsHandshakes() {
   for (const auto& [id, attempt] : attempts_) {
     std::lock_guard lock(attempt->mutex);
-    attempt->gone = true;
+    attempt->finished = true;
     reactor_.cancel(attempt->timer);
     attempt->watch.reset();
   }
 }
 
-void TlsHandshakes::start(int fd, const TlsConfig& use, TlsPeer peer, Done done) {
-  if (!use) return done(SecuredSocket{fd, nullptr});
+void TlsHandshakes::start(int fd, const TlsConfig& config, TlsPeer peer, Done done) {
+  if (!config) return done(SecuredSocket{fd, nullptr});
   const uint64_t id = ++last_id_;
   const auto attempt = std::make_shared<Attempt>();
   attempts_[id] = attempt;
   attempt->id = id;
-  attempt->use = use;
+  attempt->config = config;
   attempt->peer = std::move(peer);
   attempt->done = std::move(done);
   attempt->watch.emplace(reactor_, fd, [this, id] { step(id); }, [] {});
-  const bool client = use.context->side() == TlsSide::kClient;
+  const bool client = config.context->side() == TlsSide::kClient;
   if (client) {
-    attempt->tls = std::make_unique<TlsTransport>(*use.context, fd);
-    // As Java: names with a dot, no addresses.
+    attempt->tls = std::make_unique<TlsTransport>(*config.context, fd);
+    // Like Java, send SNI only for host names that contain a dot, and not for IP addresses.
     const std::string& host = attempt->peer.host;
     if (host.find('.') != std::string::npos && parse_numeric(host, 0).empty()) attempt->tls->ask_for(host);
   }
-  const bool detecting = !client && use.plain_too;
+  const bool detecting = !client && config.plain_too;
   attempt->timer =
-      reactor_.after(detecting ? use.context->settings().detection_timeout : kLimit, [this, id, detecting] {
+      reactor_.after(detecting ? config.context->settings().detection_timeout : kTlsHandshakeTimeout, [this, id, detecting] {
         attempts_.at(id)->timer = 0;
-        // Whoever says nothing is taken for plain: UnifiedServerSocket.detectMode.
+        // A peer that sends nothing is treated as plaintext, as in UnifiedServerSocket.detectMode.
         end(id, detecting ? Status() : fail(Errc::kTimeout, "TLS handshake"));
       });
   attempt->watch->arm_read(client ? Watch::When::kNow : Watch::When::kReadable);
@@ -98,15 +98,15 @@ void TlsHandshakes::detect(Attempt& attempt) {
   const ssize_t n = ::recv(fd, &first, 1, MSG_PEEK);
   if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return attempt.watch->arm_read();
   if (n != 1 || first != kHandshakeRecord) {
-    // The end of the stream as well: the plain connection sees it.
-    if (attempt.use.plain_too) return end(attempt.id, {});
+    // This includes the end of the stream, which the plaintext connection then handles.
+    if (attempt.config.plain_too) return end(attempt.id, {});
     if (n != 1) return end(attempt.id, fail(Errc::kDisconnected, "end of stream"));
-    (void)::send(fd, kNotHere.data(), kNotHere.size(), MSG_NOSIGNAL);
+    (void)::send(fd, kProtocolVersionAlert.data(), kProtocolVersionAlert.size(), MSG_NOSIGNAL);
     return end(attempt.id, fail(kTlsRefused, kNoTls));
   }
-  attempt.tls = std::make_unique<TlsTransport>(*attempt.use.context, fd);
+  attempt.tls = std::make_unique<TlsTransport>(*attempt.config.context, fd);
   reactor_.cancel(attempt.timer);
-  attempt.timer = reactor_.after(kLimit, [this, id = attempt.id] {
+  attempt.timer = reactor_.after(kTlsHandshakeTimeout, [this, id = attempt.id] {
     attempts_.at(id)->timer = 0;
     end(id, fail(Errc::kTimeout, "TLS handshake"));
   });
@@ -118,9 +118,9 @@ void TlsHandshakes::step(uint64_t id) {
   if (!attempt->tls) return detect(*attempt);
   const auto done = attempt->tls->handshake();
   if (!done) {
-    const bool client = attempt->use.context->side() == TlsSide::kClient;
+    const bool client = attempt->config.context->side() == TlsSide::kClient;
     if (client && done.error().code == Errc::kDisconnected) {
-      return end(id, fail(kTlsRefused, "closed by the other side during the TLS handshake: does the port speak TLS?"));
+      return end(id, fail(kTlsRefused, "the peer closed the connection during the TLS handshake; check that the port uses TLS"));
     }
     return end(id, std::unexpected(done.error()));
   }
@@ -128,35 +128,36 @@ void TlsHandshakes::step(uint64_t id) {
   attempt->watch->arm_read(*done == TlsTransport::Step::kWaitsToRead ? Watch::When::kReadable : Watch::When::kWritable);
 }
 
-// By the name that was dialled; ZooKeeper's also by the address, and by what the system calls it.
+// Verifies the certificate against the host name used to connect. ZooKeeper also accepts the peer's IP address and its
+// reverse DNS name.
 void TlsHandshakes::check_name(Attempt& attempt) {
-  const tls::Settings& settings = attempt.use.context->settings();
+  const tls::Settings& settings = attempt.config.context->settings();
   X509* const certificate = attempt.tls->peer_certificate();
-  const bool client = attempt.use.context->side() == TlsSide::kClient;
+  const bool client = attempt.config.context->side() == TlsSide::kClient;
   if (!certificate || !(client ? settings.verify_server_name : settings.verify_client_name)) return end(attempt.id, {});
   const std::string& host = attempt.peer.host;
-  if (!host.empty() && names(attempt.use, certificate, host)) return end(attempt.id, {});
-  static constexpr const char* kStranger = "the certificate does not name the host";
-  if (settings.dialled_name_only) return end(attempt.id, fail(kTlsRefused, kStranger));
-  if (names(attempt.use, certificate, attempt.peer.address.ip())) return end(attempt.id, {});
-  if (!host.empty() && parse_numeric(host, 0).empty()) return end(attempt.id, fail(kTlsRefused, kStranger));
-  const auto answer = [this, weak = attempt.weak_from_this()](const std::string& name) {
+  if (!host.empty() && matches_host(attempt.config, certificate, host)) return end(attempt.id, {});
+  static constexpr const char* kHostMismatch = "the certificate does not match the host name";
+  if (settings.dialled_name_only) return end(attempt.id, fail(kTlsRefused, kHostMismatch));
+  if (matches_host(attempt.config, certificate, attempt.peer.address.ip())) return end(attempt.id, {});
+  if (!host.empty() && parse_numeric(host, 0).empty()) return end(attempt.id, fail(kTlsRefused, kHostMismatch));
+  const auto on_name = [this, weak = attempt.weak_from_this()](const std::string& name) {
     const auto self = weak.lock();
     if (!self) return;
     std::lock_guard lock(self->mutex);
-    if (self->gone) return;
+    if (self->finished) return;
     reactor_.post([this, weak, name] {
       const auto a = weak.lock();
-      if (!a || a->gone) return;
-      const bool named = !name.empty() && names(a->use, a->tls->peer_certificate(), name);
-      end(a->id, named ? Status() : fail(kTlsRefused, kStranger));
+      if (!a || a->finished) return;
+      const bool named = !name.empty() && matches_host(a->config, a->tls->peer_certificate(), name);
+      end(a->id, named ? Status() : fail(kTlsRefused, kHostMismatch));
     });
   };
   try {
-    // A thread of its own, as it may take long; only peers with a trusted certificate come here.
-    std::thread([answer, address = attempt.peer.address] { answer(name_of(address)); }).detach();
+    // A reverse lookup can be slow, so it gets its own thread. Only peers with a trusted certificate get this far.
+    std::thread([on_name, address = attempt.peer.address] { on_name(reverse_lookup(address)); }).detach();
   } catch (const std::system_error&) {
-    end(attempt.id, fail(kTlsRefused, kStranger));
+    end(attempt.id, fail(kTlsRefused, kHostMismatch));
   }
 }
 
@@ -165,10 +166,10 @@ void TlsHandshakes::complain(const Attempt& attempt, const Error& why) {
   const std::string text = fmt::format("{}{}", why.code == kTlsRefused ? why.what : error_text(why),
                                        subject.empty() ? "" : fmt::format(" ({})", subject));
   const std::string ip = attempt.peer.address.ip();
-  // Servers and clients that do not fit come again, every second or so.
+  // Rate-limit the log, because misconfigured peers retry about once per second.
   const TimePoint now = reactor_.now().mono;
-  std::erase_if(said_, [now](const auto& line) { return line.second + kSayAgain <= now; });
-  if (said_.size() >= kSaidMax || !said_.emplace(ip + text, now).second) return;
+  std::erase_if(said_, [now](const auto& line) { return line.second + kFailureLogInterval <= now; });
+  if (said_.size() >= kFailureLogLinesMax || !said_.emplace(ip + text, now).second) return;
   handshake_log().warn("TLS handshake with /{}:{} failed: {}", ip, attempt.peer.address.port(), text);
 }
 
@@ -177,7 +178,7 @@ void TlsHandshakes::end(uint64_t id, Status outcome) {
   const std::shared_ptr<Attempt>& attempt = node.mapped();
   {
     std::lock_guard lock(attempt->mutex);
-    attempt->gone = true;
+    attempt->finished = true;
   }
   reactor_.cancel(attempt->timer);
   if (outcome) {
@@ -186,7 +187,7 @@ void TlsHandshakes::end(uint64_t id, Status outcome) {
     return attempt->done(SecuredSocket{fd, std::move(attempt->tls)});
   }
   const Error why = outcome.error();
-  if (attempt->use.context->side() == TlsSide::kServer && why.code != Errc::kDisconnected) complain(*attempt, why);
+  if (attempt->config.context->side() == TlsSide::kServer && why.code != Errc::kDisconnected) complain(*attempt, why);
   attempt->watch.reset();
   attempt->done(std::unexpected(why));
 }

@@ -1,7 +1,6 @@
-// TlsHandshakes: from a connected socket to one that speaks TLS and whose peer is who it should be, both sides. With
-// port unification the first byte decides between TLS and plain.
+// TlsHandshakes runs TLS handshakes, including hostname verification, on connected client or server sockets. With port
+// unification, the first byte selects TLS or plaintext. Use it only on the reactor's thread.
 // Source: UnifiedServerSocket.java, NettyServerCnxnFactory.DualModeSslHandler, ZKTrustManager.java @ 3.8.0.
-// Owner: the reactor's thread.
 #pragma once
 #include <functional>
 #include <map>
@@ -15,38 +14,38 @@
 
 namespace kz::net {
 
-// How a port takes its connections, or a client makes them.
+// The TLS configuration of a listener or a client.
 struct TlsConfig {
-  std::shared_ptr<const TlsContext> context;  // null: plain
-  bool plain_too = false;                     // port unification
+  std::shared_ptr<const TlsContext> context;  // null for plaintext
+  bool plain_too = false;  // port unification: also accept plaintext
   explicit operator bool() const { return context != nullptr; }
 };
 
-// What a Connection or a Stream is made from.
+// A socket that is ready for use by a Connection or a Stream.
 struct SecuredSocket {
-  int fd = -1;                        // the receiver's to close
-  std::unique_ptr<TlsTransport> tls;  // null: plain
+  int fd = -1;  // the receiver must close it
+  std::unique_ptr<TlsTransport> tls;  // null for plaintext
 };
 
 struct TlsPeer {
   Address address;
-  std::string host;  // as it was dialled; empty for who connected to us
+  std::string host;  // the host name used to connect; empty for an accepted connection
 };
 
 class TlsHandshakes {
  public:
-  // kTlsRefused, kDisconnected, kTimeout; the socket is closed then. On the server's side the reason is in the log
-  // already.
+  // On an error (kTlsRejected, kDisconnected or kTimeout) the socket has been closed. A server has already logged why.
   using Done = std::move_only_function<void(Result<SecuredSocket>)>;
 
   explicit TlsHandshakes(Reactor& reactor) : reactor_(reactor) {}
-  ~TlsHandshakes();  // closes what is under way, without a call
+  ~TlsHandshakes();  // aborts the handshakes in progress without calling their callbacks
   TlsHandshakes(const TlsHandshakes&) = delete;
   TlsHandshakes& operator=(const TlsHandshakes&) = delete;
 
-  // fd: connected, non-blocking; taken over. Without TLS, done is called here and now; else in a later event.
-  void start(int fd, const TlsConfig& use, TlsPeer peer, Done done);
-  size_t size() const { return attempts_.size(); }  // under way
+  // Takes ownership of `fd`, which must be connected and non-blocking. Calls `done` immediately for plaintext, and in a
+  // later event for TLS.
+  void start(int fd, const TlsConfig& config, TlsPeer peer, Done done);
+  size_t size() const { return attempts_.size(); }  // handshakes in progress
 
  private:
   struct Attempt;
@@ -59,7 +58,7 @@ class TlsHandshakes {
   Reactor& reactor_;
   std::map<uint64_t, std::shared_ptr<Attempt>> attempts_;
   uint64_t last_id_ = 0;
-  std::map<std::string, TimePoint> said_;  // who was turned away why, and when that was in the log
+  std::map<std::string, TimePoint> said_;  // when each combination of IP address and reason was last logged
 };
 
 }  // namespace kz::net

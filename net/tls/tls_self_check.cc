@@ -10,9 +10,9 @@ namespace kz::net {
 
 std::expected<void, std::string> try_handshake(const tls::Settings& client, const tls::Settings& server) {
   using Side = std::unique_ptr<SSL, tls::Freed<SSL_free>>;
-  KZ_TRY(const auto asks, TlsContext::make(client, TlsSide::kClient));
-  KZ_TRY(const auto answers, TlsContext::make(server, TlsSide::kServer));
-  const Side sides[] = {Side(SSL_new(asks->get())), Side(SSL_new(answers->get()))};
+  KZ_TRY(const auto client_context, TlsContext::make(client, TlsSide::kClient));
+  KZ_TRY(const auto server_context, TlsContext::make(server, TlsSide::kServer));
+  const Side sides[] = {Side(SSL_new(client_context->get())), Side(SSL_new(server_context->get()))};
   BIO* ends[2] = {};
   constexpr size_t kFlightMax = 1 << 20;
   if (!sides[0] || !sides[1] || BIO_new_bio_pair(&ends[0], kFlightMax, &ends[1], kFlightMax) != 1) {
@@ -21,7 +21,7 @@ std::expected<void, std::string> try_handshake(const tls::Settings& client, cons
   for (const size_t i : {0u, 1u}) SSL_set_bio(sides[i].get(), ends[i], ends[i]);
   SSL_set_connect_state(sides[0].get());
   SSL_set_accept_state(sides[1].get());
-  constexpr size_t kFlights = 8;  // more than any version has
+  constexpr size_t kFlights = 8;  // more than any TLS version needs
   for (size_t flight = 0; flight < kFlights; ++flight) {
     SSL* const side = sides[flight % 2].get();
     ERR_clear_error();

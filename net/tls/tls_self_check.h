@@ -1,4 +1,5 @@
-// Whether two sides would accept each other, tried in memory: a broker does not cut itself off from its cluster.
+// Checks in memory that a client and a server configuration can complete a TLS handshake. A broker uses this to reject
+// settings that would disconnect it from its cluster.
 // Source: SslFactory.SslEngineValidator @ 3.4.0.
 #pragma once
 #include <expected>
@@ -8,7 +9,7 @@
 
 namespace kz::net {
 
-// Reads the stores of both. Names of hosts are not looked at. The error is the reason.
+// Loads the stores of both sides and returns the reason if the handshake fails. Host names are not verified.
 std::expected<void, std::string> try_handshake(const tls::Settings& client, const tls::Settings& server);
 
 }  // namespace kz::net

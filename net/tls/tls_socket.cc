@@ -12,7 +12,7 @@ namespace {
 constexpr size_t kRecordMax = SSL3_RT_MAX_PACKET_SIZE;
 constexpr size_t kTlsBufferBytes = 8 * kRecordMax;
 
-// The thread's buffer that no connection needs: most give it back before the next one asks.
+// One cached buffer per thread. Most connections release their buffer before the next connection needs one.
 thread_local std::unique_ptr<std::byte[]> spare_buffer;
 
 }  // namespace
@@ -47,9 +47,9 @@ const BIO_METHOD* TlsSocket::method() {
     });
     BIO_meth_set_ctrl(m, [](BIO* bio, int command, long, void*) -> long {
       auto& self = *static_cast<TlsSocket*>(BIO_get_data(bio));
-      if (command == BIO_CTRL_EOF) return self.failure_ && self.failure_->detail == 0;  // no error of the system's
+      if (command == BIO_CTRL_EOF) return self.failure_ && self.failure_->detail == 0;  // no errno
       if (command != BIO_CTRL_FLUSH) return 0;
-      // Asked for behind flights of the handshake, alerts and changes of keys. What is left goes with the next push.
+      // OpenSSL flushes after handshake flights, alerts and key updates. The next push() sends any remainder.
       (void)self.push();
       return 1;
     });

@@ -1,6 +1,6 @@
-// TlsSocket: the socket as OpenSSL sees it, which moves one record at a time. Here several cross with one system call:
-// those to send gather, those received wait for their turn. Holds memory only meanwhile.
-// Owner: the connection's thread.
+// TlsSocket is a buffered OpenSSL BIO over a socket. OpenSSL reads and writes one record at a time, and the buffers let
+// one system call transfer several records. A buffer is allocated only while it holds data.
+// Use it only on the connection's thread.
 #pragma once
 #include <openssl/bio.h>
 
@@ -17,14 +17,14 @@ class TlsSocket {
   TlsSocket(const TlsSocket&) = delete;
   TlsSocket& operator=(const TlsSocket&) = delete;
 
-  BIO* make_bio();  // must not outlive this
+  BIO* make_bio();  // the BIO must not outlive this object
 
-  // Sends what has gathered, as far as the socket takes it. Bytes left.
+  // Sends as much buffered output as the socket accepts. Returns the number of bytes left.
   Result<size_t> push();
   size_t unsent() const { return out_.size(); }
   size_t unread() const { return in_.size(); }
-  bool full() const;  // has no room for another record
-  // Why OpenSSL could not go on, if it was the socket.
+  bool full() const;  // true if the output buffer has no space for another record
+  // The socket error that caused an OpenSSL call to fail, if any.
   const std::optional<Error>& failure() const { return failure_; }
 
  private:
@@ -32,8 +32,8 @@ class TlsSocket {
     std::unique_ptr<std::byte[]> memory;  // null while empty
     size_t begin = 0, end = 0;
     size_t size() const { return end - begin; }
-    void borrow();        // memory
-    void drop(size_t n);  // from the front; gives the memory back with the last byte
+    void borrow();  // acquires the memory if necessary
+    void drop(size_t n);  // consumes n bytes, and releases the memory when empty
   };
   static const BIO_METHOD* method();
   int read(BIO* bio, char* into, size_t size);

@@ -13,7 +13,7 @@ constexpr Duration kBindRetry = ms(1000);
 Status AddressListeners::listen(std::vector<zk::HostPort> addresses, bool all_ips) {
   stop();
   all_ips_ = all_ips;
-  // With one port on every address of the machine a second one is the same.
+  // With the wildcard address, entries that have the same port become duplicates.
   for (zk::HostPort& a : addresses) {
     if (all_ips) a.host.clear();
     if (addresses_.empty() || addresses_.back() != a) addresses_.push_back(std::move(a));
@@ -48,7 +48,7 @@ Status AddressListeners::bind_missing() {
     if (!fd) {
       failure = fail(fd.error().code, "port", a.port);
       if (addresses_.size() > 1 && complained_of_.insert(a).second) {
-        kLog.warn("Cannot listen on {}: {}; trying again", a.text(), listen_error_text(fd.error()));
+        kLog.warn("Cannot listen on {}: {}; retrying", a.text(), listen_error_text(fd.error()));
       }
       continue;
     }
@@ -61,7 +61,7 @@ Status AddressListeners::bind_missing() {
   if (listeners_.size() < addresses_.size()) {
     retry_ = reactor_.after(kBindRetry, [this] {
       retry_ = 0;
-      if (const Status bound = bind_missing(); !bound) kLog.debug("still nothing to listen on");
+      if (const Status bound = bind_missing(); !bound) kLog.debug("Still unable to bind any address");
     });
   }
   return {};

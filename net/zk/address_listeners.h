@@ -1,5 +1,6 @@
-// AddressListeners: one port of a server on all of its addresses. One that can be bound is enough; the others are tried
-// again, as their network may come back. Owner: the reactor's thread.
+// AddressListeners listens on all configured addresses of one ZooKeeper server port. It succeeds if at least one
+// address can be bound. It keeps retrying the others, because their network may come back.
+// Use it only on the reactor's thread.
 #pragma once
 #include <functional>
 #include <map>
@@ -22,11 +23,11 @@ class AddressListeners {
   AddressListeners(const AddressListeners&) = delete;
   AddressListeners& operator=(const AddressListeners&) = delete;
 
-  // Instead of what was listened to before. all_ips: the ports on every address of the machine. An error when none can
-  // be bound, its detail the port; nothing is tried again then.
+  // Replaces the current listeners. `all_ips` binds the ports on the wildcard address. If no address can be bound,
+  // returns an error with the port in Error::detail and does not retry.
   Status listen(std::vector<zk::HostPort> addresses, bool all_ips);
-  // The same, but what failed is tried again each second, `attempts` times in all (0: without end); then on_lost. The
-  // error is that of the first attempt.
+  // listen_with_retries() is like listen(), but retries a complete failure once per second. It calls `on_lost` after
+  // `attempts` attempts (0 = unlimited), and returns the result of the first attempt.
   using OnLost = std::function<void(const Error&)>;
   Status insist(std::vector<zk::HostPort> addresses, bool all_ips, int32_t attempts, OnLost on_lost);
   void stop();

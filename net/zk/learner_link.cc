@@ -19,8 +19,8 @@ const log::Logger& learner_log() {
 struct LearnerLink::Impl : std::enable_shared_from_this<LearnerLink::Impl> {
   struct Link {
     std::shared_ptr<Stream> stream;
-    std::string ip;  // a learner's; empty: the leader
-    Slice rest;      // the beginning of a packet
+    std::string ip;  // the learner's address; empty for the connection to the leader
+    Slice remainder;  // an incomplete packet
     bool snapshot = false;
     bool parsing = false;
   };
@@ -35,7 +35,7 @@ struct LearnerLink::Impl : std::enable_shared_from_this<LearnerLink::Impl> {
 
   void accepted(std::shared_ptr<Stream> stream, const std::string& ip);
   void connected(std::shared_ptr<Stream> stream);
-  void open(std::shared_ptr<Stream> stream, const std::string& ip, const std::string& rest);
+  void open(std::shared_ptr<Stream> stream, const std::string& ip, const std::string& remainder);
   void bytes(ConnId id, Bytes data);
   void attempt();
   void fail(ConnId id, Error why);
@@ -51,37 +51,37 @@ struct LearnerLink::Impl : std::enable_shared_from_this<LearnerLink::Impl> {
   TimerId retry = 0;
   TimePoint give_up_at;
   Handshakes handshakes{reactor};
-  uint64_t connecting = 0;  // counts connect() and stop_connecting()
+  uint64_t connecting = 0;  // incremented by connect() and stop_connecting() to detect stale handshakes
 };
 
 void LearnerLink::Impl::accepted(std::shared_ptr<Stream> stream, const std::string& ip) {
   if (listeners.empty()) return stream->close();  // closed during the handshake
   if (!options.sasl.accepting()) return open(std::move(stream), ip, {});
   handshakes.begin(stream, options.sasl.server(), {}, options.connect_timeout,
-                   [this, stream, ip](std::expected<std::string, std::string> rest) {
+                   [this, stream, ip](std::expected<std::string, std::string> remainder) {
                      if (listeners.empty()) return stream->close();
-                     if (rest) return open(stream, ip, *rest);
-                     learner_log().warn("A learner at /{} is turned away: {}", ip, rest.error());
+                     if (remainder) return open(stream, ip, *remainder);
+                     learner_log().warn("Rejected the learner at /{}: {}", ip, remainder.error());
                    });
 }
 
 void LearnerLink::Impl::connected(std::shared_ptr<Stream> stream) {
   if (!options.sasl.connecting()) return open(std::move(stream), "", {});
   handshakes.begin(stream, options.sasl.learner(), {}, options.connect_timeout,
-                   [this, stream, attempt = connecting](std::expected<std::string, std::string> rest) {
+                   [this, stream, attempt = connecting](std::expected<std::string, std::string> remainder) {
                      if (attempt != connecting) return stream->close();
-                     if (rest) return open(stream, "", *rest);
+                     if (remainder) return open(stream, "", *remainder);
                      learner_log().warn("Cannot authenticate to the leader at {}:{}: {}",
                                         leader.empty() ? "?" : leader[0].host, leader.empty() ? 0 : leader[0].port,
-                                        rest.error());
+                                        remainder.error());
                      handler.on_leader_unreachable();
                    });
 }
 
-void LearnerLink::Impl::open(std::shared_ptr<Stream> stream, const std::string& ip, const std::string& rest) {
+void LearnerLink::Impl::open(std::shared_ptr<Stream> stream, const std::string& ip, const std::string& remainder) {
   const ConnId id = next_conn_id();
   Stream* raw = stream.get();
-  links[id] = {.stream = std::move(stream), .ip = ip, .rest = {}};
+  links[id] = {.stream = std::move(stream), .ip = ip, .remainder = {}};
   raw->start([this, id](Bytes b) { bytes(id, b); },
              [this, id, weak = weak_from_this()](Error why) {
                const auto self = weak.lock();
@@ -89,7 +89,7 @@ void LearnerLink::Impl::open(std::shared_ptr<Stream> stream, const std::string& 
                handler.on_link_closed(id, why);
              });
   handler.on_link_open(id, ip);
-  if (!rest.empty()) bytes(id, as_bytes(rest));
+  if (!remainder.empty()) bytes(id, as_bytes(remainder));
 }
 
 void LearnerLink::Impl::fail(ConnId id, Error why) {
@@ -105,18 +105,18 @@ void LearnerLink::Impl::bytes(ConnId id, Bytes data) {
   auto it = links.find(id);
   if (it == links.end()) return;
   Slice all;
-  const Slice& rest = it->second.rest;
-  if (rest.empty()) {
+  const Slice& remainder = it->second.remainder;
+  if (remainder.empty()) {
     all = Slice::copy_of(data);
   } else {
-    all = Slice::allocate(rest.size() + data.size());
-    std::memcpy(all.mutable_bytes().data(), rest.data(), rest.size());
-    std::memcpy(all.mutable_bytes().data() + rest.size(), data.data(), data.size());
-    it->second.rest = {};
+    all = Slice::allocate(remainder.size() + data.size());
+    std::memcpy(all.mutable_bytes().data(), remainder.data(), remainder.size());
+    std::memcpy(all.mutable_bytes().data() + remainder.size(), data.data(), data.size());
+    it->second.remainder = {};
   }
   while (!all.empty()) {
     it = links.find(id);
-    if (it == links.end()) return;  // closed by what a packet caused
+    if (it == links.end()) return;  // the handler closed the connection
     if (it->second.snapshot) {
       const int64_t used = handler.on_snapshot_bytes(id, all.bytes());
       it = links.find(id);
@@ -138,14 +138,14 @@ void LearnerLink::Impl::bytes(ConnId id, Bytes data) {
     handler.on_quorum_packet(id, std::move(*parsed->packet));
   }
   it = links.find(id);
-  if (it != links.end()) it->second.rest = std::move(all);
+  if (it != links.end()) it->second.remainder = std::move(all);
 }
 
 void LearnerLink::Impl::attempt() {
   const auto done = [this](auto result) {
     reactor.post([done = std::make_shared<std::unique_ptr<Dial>>(std::move(dial))] { done->reset(); });
     if (result) return connected(std::move(*result));
-    // Who answers but does not take us will not a moment later.
+    // Do not retry a TLS rejection, because it would fail again.
     if (reactor.now().mono >= give_up_at || result.error().code == kTlsRefused) {
       learner_log().warn("Cannot connect to the leader at {}:{}: {}", leader.empty() ? "?" : leader[0].host,
                          leader.empty() ? 0 : leader[0].port, stream_error_text(result.error()));

@@ -5,7 +5,7 @@
 namespace kz::net {
 namespace {
 
-const log::Logger& guests_log() {
+const log::Logger& election_port_log() {
   static const log::Logger l("QuorumCnxManager");
   return l;
 }
@@ -46,30 +46,30 @@ void PendingElectionConnections::bytes(uint64_t key, Bytes bytes) {
   it->second.in.append(as_text(bytes));
   const auto parsed = election::parse_greeting(as_bytes(it->second.in));
   if (parsed && parsed->consumed == 0) return;
-  Guest guest = std::move(it->second);
+  Guest pending = std::move(it->second);
   guests_.erase(it);
-  reactor_.cancel(guest.timer);
-  const bool tls = !guest.stream->tls() && begins_tls(as_bytes(guest.in));
+  reactor_.cancel(pending.timer);
+  const bool tls = !pending.stream->tls() && begins_tls(as_bytes(pending.in));
   if (!parsed || tls) {
-    // Once: it comes again, and what we speak does not change while we run.
-    if (!tls || spoke_tls_.insert(guest.ip).second) {
-      guests_log().warn("Closing a connection from /{} to the election port: {}", guest.ip,
+    // Log a TLS mismatch only once per address. The peer keeps retrying, and our setting cannot change at runtime.
+    if (!tls || spoke_tls_.insert(pending.ip).second) {
+      election_port_log().warn("Closing a connection from /{} to the election port: {}", pending.ip,
                         tls ? kTlsToPlainPort : fmt::format("{} ({})", parsed.error().what, parsed.error().detail));
     }
-    // Not from inside its own callback's last reference.
-    reactor_.post([stream = guest.stream] { stream->close(); });
+    // Close in a later event, so that the stream is not destroyed inside its own callback.
+    reactor_.post([stream = pending.stream] { stream->close(); });
     return;
   }
-  guest.in.erase(0, parsed->consumed);
+  pending.in.erase(0, parsed->consumed);
   if (!options_.sasl.accepting()) {
-    return known_(guest.ip, parsed->greeting, std::move(guest.stream), std::move(guest.in));
+    return known_(pending.ip, parsed->greeting, std::move(pending.stream), std::move(pending.in));
   }
-  handshakes_.begin(guest.stream, options_.sasl.server(), std::move(guest.in), options_.handshake_timeout,
-                    [this, greeting = parsed->greeting, stream = guest.stream,
-                     ip = guest.ip](std::expected<std::string, std::string> rest) {
-                      if (rest) return known_(ip, greeting, stream, std::move(*rest));
-                      guests_log().warn("Server {} at /{} is turned away from the election port: {}", greeting.sid, ip,
-                                        rest.error());
+  handshakes_.begin(pending.stream, options_.sasl.server(), std::move(pending.in), options_.handshake_timeout,
+                    [this, greeting = parsed->greeting, stream = pending.stream,
+                     ip = pending.ip](std::expected<std::string, std::string> remainder) {
+                      if (remainder) return known_(ip, greeting, stream, std::move(*remainder));
+                      election_port_log().warn("Rejected server {} at /{} on the election port: {}", greeting.sid, ip,
+                                        remainder.error());
                     });
 }
 

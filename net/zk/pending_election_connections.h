@@ -1,6 +1,7 @@
-// PendingElectionConnections: the connections that come to the election port, until it is known which server each is: TLS, the
-// greeting, and the password where one is wanted. Who is turned away is in the log.
-// Source: QuorumCnxManager.receiveConnection @ 3.8.0. All on the reactor's thread.
+// PendingElectionConnections holds the accepted connections on the election port until their server ID is known. It
+// runs the TLS handshake, reads the initial message and, if configured, runs SASL authentication. Rejected connections
+// are logged. Use it only on the reactor's thread.
+// Source: QuorumCnxManager.receiveConnection @ 3.8.0.
 #pragma once
 #include <functional>
 #include <map>
@@ -15,10 +16,10 @@ namespace kz::net {
 
 class PendingElectionConnections {
  public:
-  // rest: bytes behind the greeting that were read already.
-  using Known = std::function<void(const std::string& ip, const election::Greeting& greeting,
-                                   std::shared_ptr<Stream> stream, std::string rest)>;
-  // options outlive it.
+  // `remainder` holds the bytes that were already read after the initial message and authentication.
+  using Known = std::function<void(const std::string& ip, const election::Greeting& initial_message,
+                                   std::shared_ptr<Stream> stream, std::string remainder)>;
+  // `options` must outlive this object.
   PendingElectionConnections(Reactor& reactor, const QuorumCnxOptions& options, Known known);
   ~PendingElectionConnections();
   void accept(int fd, const Address& from) { acceptor_.accept(fd, from); }
@@ -39,10 +40,11 @@ class PendingElectionConnections {
   Known known_;
   std::map<uint64_t, Guest> guests_;
   uint64_t next_ = 1;
-  std::set<std::string> spoke_tls_;  // addresses that did so to this plain port
+  std::set<std::string> spoke_tls_;  // addresses that have attempted TLS on this plaintext port
   Handshakes handshakes_;
   QuorumAcceptor acceptor_;
-  std::shared_ptr<char> alive_ = std::make_shared<char>();  // a stream may report its end behind ours
+  // a stream may report its close after this object is destroyed
+  std::shared_ptr<char> alive_ = std::make_shared<char>();
 };
 
 }  // namespace kz::net

@@ -18,7 +18,7 @@ namespace {
 
 constexpr Duration kRetryFirst = ms(100);
 constexpr Duration kRetryLast = ms(2000);
-constexpr size_t kStrangersMax = 64;  // servers that are not in the configuration and knock all the same
+constexpr size_t kNonMembersMax = 64;  // limits the connected servers that are not in the configuration
 
 const log::Logger& logger() {
   static const log::Logger l("QuorumCnxManager");
@@ -28,23 +28,24 @@ const log::Logger& logger() {
 }  // namespace
 
 struct QuorumCnx::Impl : std::enable_shared_from_this<QuorumCnx::Impl> {
-  // What was said last of a peer. It is said again when it gets worse, or after the peer was heard.
-  enum class Trouble : uint8_t { kNone, kAway, kRefusal };
+  // The last problem logged for a peer. A problem is logged again only if it is more severe, or after the peer has sent
+  // data.
+  enum class Problem : uint8_t { kNone, kPeerUnreachable, kPeerRejected };
   struct Peer {
-    bool worse(Trouble now) { return now > std::exchange(trouble, std::max(trouble, now)); }
+    bool escalate(Problem now) { return now > std::exchange(problem, std::max(problem, now)); }
 
     ServerId id = 0;
-    bool member = false;  // of the configuration in force or the proposed one
+    bool member = false;  // in the current or the proposed configuration
     std::vector<Dial::Target> addresses;
-    std::string where;  // for logs
+    std::string address_text;  // for logs
     std::shared_ptr<Stream> stream;
     std::unique_ptr<Dial> dial;
     TimerId retry = 0;
     Duration retry_after = kRetryFirst;
     std::optional<Slice> queued;  // the newest message not yet sent
     Slice last_sent;
-    Trouble trouble = Trouble::kNone;
-    bool heard = false;  // anything on this connection
+    Problem problem = Problem::kNone;
+    bool received_data = false;  // data has been received on this connection
     bool authenticating = false;
     std::string in;
   };
@@ -53,10 +54,10 @@ struct QuorumCnx::Impl : std::enable_shared_from_this<QuorumCnx::Impl> {
       : reactor(r),
         options(std::move(o)),
         handler(h),
-        guests(r, options,
+        pending(r, options,
                [this](const std::string& ip, const election::Greeting& greeting, std::shared_ptr<Stream> stream,
-                      std::string rest) { welcome(ip, greeting, std::move(stream), std::move(rest)); }),
-        listeners(r, [this](int f, const Address& from) { guests.accept(f, from); }) {
+                      std::string remainder) { on_accepted(ip, greeting, std::move(stream), std::move(remainder)); }),
+        listeners(r, [this](int f, const Address& from) { pending.accept(f, from); }) {
     if (const auto self = c.servers.find(options.self); self != c.servers.end()) own = self->second;
     set_peers(c, c);
   }
@@ -65,12 +66,12 @@ struct QuorumCnx::Impl : std::enable_shared_from_this<QuorumCnx::Impl> {
   void forget(ServerId id, bool connected);
   Status listen();
 
-  void welcome(const std::string& ip, const election::Greeting& greeting, std::shared_ptr<Stream> stream,
-               std::string rest);
+  void on_accepted(const std::string& ip, const election::Greeting& greeting, std::shared_ptr<Stream> stream,
+               std::string remainder);
   void dial(Peer& peer);
-  void dialled(ServerId id, Result<std::shared_ptr<Stream>> result);
-  void greeted(ServerId id, std::shared_ptr<Stream> stream, std::string rest);
-  void adopt(Peer& peer, std::shared_ptr<Stream> stream, std::string rest);
+  void on_dial_done(ServerId id, Result<std::shared_ptr<Stream>> result);
+  void on_handshake_done(ServerId id, std::shared_ptr<Stream> stream, std::string remainder);
+  void adopt(Peer& peer, std::shared_ptr<Stream> stream, std::string remainder);
   void lost(ServerId id, const Stream* stream, Error why);
   void bytes(Peer& peer, Bytes bytes);
   void parse(ServerId id);
@@ -82,41 +83,41 @@ struct QuorumCnx::Impl : std::enable_shared_from_this<QuorumCnx::Impl> {
   QuorumCnxHandler& handler;
   zk::QuorumServer own;
   std::map<ServerId, Peer> peers;
-  std::set<std::string> twins;  // addresses of servers with our own id: each is named once
+  std::set<std::string> duplicate_id_addresses;  // addresses that have claimed our server ID, to log each only once
   Handshakes handshakes{reactor};
-  PendingElectionConnections guests;
+  PendingElectionConnections pending;
   AddressListeners listeners;
 };
 
-void QuorumCnx::Impl::welcome(const std::string& ip, const election::Greeting& greeting, std::shared_ptr<Stream> stream,
-                              std::string rest) {
+void QuorumCnx::Impl::on_accepted(const std::string& ip, const election::Greeting& greeting, std::shared_ptr<Stream> stream,
+                              std::string remainder) {
   const ServerId sid = greeting.sid;
-  const auto refuse = [&] { reactor.post([stream] { stream->close(); }); };
+  const auto reject = [&] { reactor.post([stream] { stream->close(); }); };
   if (sid == options.self) {
-    if (twins.size() < kStrangersMax && twins.insert(ip).second) {
-      logger().error("The server at /{} has our own id {} and is turned away: each server needs a myid of its own", ip,
+    if (duplicate_id_addresses.size() < kNonMembersMax && duplicate_id_addresses.insert(ip).second) {
+      logger().error("The server at /{} has the same id {} as this server and is rejected; give each server a unique myid", ip,
                      sid);
     }
-    return refuse();
+    return reject();
   }
   auto it = peers.find(sid);
   if (it == peers.end()) {
-    if (peers.size() >= kStrangersMax + 256) return refuse();
+    if (peers.size() >= kNonMembersMax + 256) return reject();
     logger().info("Connection from server {}, which is not in our configuration", sid);
     it = peers.try_emplace(sid).first;
     it->second.id = sid;
-    it->second.where = ip;
+    it->second.address_text = ip;
   }
   if (!it->second.member && !greeting.addresses.empty()) {
     it->second.addresses.clear();
     for (const zk::HostPort& a : election::addresses_of(greeting)) it->second.addresses.push_back({a.host, a.port});
-    it->second.where = greeting.addresses[0];
+    it->second.address_text = greeting.addresses[0];
   }
   Peer& peer = it->second;
   if (sid < options.self) {
-    // Ours is the connection that stays; a peer that knocks has none, whatever we believe.
-    logger().debug("Dropping the connection of server {}: the larger id opens it", sid);
-    refuse();
+    // The server with the larger ID opens the connection. This attempt shows that the peer has none, so replace ours.
+    logger().debug("Dropping the connection from server {}: the server with the larger id opens the connection", sid);
+    reject();
     if (peer.stream) {
       peer.stream->close();
       peer.stream.reset();
@@ -125,7 +126,7 @@ void QuorumCnx::Impl::welcome(const std::string& ip, const election::Greeting& g
     dial(peer);
     return;
   }
-  adopt(peer, std::move(stream), std::move(rest));
+  adopt(peer, std::move(stream), std::move(remainder));
 }
 
 void QuorumCnx::Impl::dial(Peer& peer) {
@@ -133,17 +134,17 @@ void QuorumCnx::Impl::dial(Peer& peer) {
   reactor.cancel(std::exchange(peer.retry, 0));
   peer.dial = std::make_unique<Dial>(
       reactor, peer.addresses, options.connect_timeout,
-      [this, id = peer.id](Result<std::shared_ptr<Stream>> result) { dialled(id, std::move(result)); }, options.stagger,
+      [this, id = peer.id](Result<std::shared_ptr<Stream>> result) { on_dial_done(id, std::move(result)); }, options.stagger,
       options.tls->connecting());
 }
 
-void QuorumCnx::Impl::dialled(ServerId id, Result<std::shared_ptr<Stream>> result) {
+void QuorumCnx::Impl::on_dial_done(ServerId id, Result<std::shared_ptr<Stream>> result) {
   Peer& peer = peers.at(id);
-  // The dial is calling: it goes after its return.
+  // This runs inside the Dial's callback, so destroy the Dial in a later event.
   reactor.post([done = std::make_shared<std::unique_ptr<Dial>>(std::move(peer.dial))] { done->reset(); });
   if (!result) {
-    if (peer.worse(result.error().code == kTlsRefused ? Trouble::kRefusal : Trouble::kAway))
-      logger().warn("Cannot open channel to {} at election address {}: {}", id, peer.where,
+    if (peer.escalate(result.error().code == kTlsRefused ? Problem::kPeerRejected : Problem::kPeerUnreachable))
+      logger().warn("Cannot open channel to {} at election address {}: {}", id, peer.address_text,
                     stream_error_text(result.error()));
     retry_later(peer);
     forget(id, false);
@@ -155,33 +156,33 @@ void QuorumCnx::Impl::dialled(ServerId id, Result<std::shared_ptr<Stream>> resul
   greeting.sid = options.self;
   for (const auto& a : own.addresses) greeting.addresses.push_back(a.election.text());
   (*result)->send(Chain(encode(greeting, options.multi_address)));
-  if (!options.sasl.connecting()) return greeted(id, std::move(*result), {});
+  if (!options.sasl.connecting()) return on_handshake_done(id, std::move(*result), {});
   peer.authenticating = true;
   handshakes.begin(*result, options.sasl.learner(), {}, options.handshake_timeout,
-                   [this, id, stream = *result](std::expected<std::string, std::string> rest) {
+                   [this, id, stream = *result](std::expected<std::string, std::string> remainder) {
                      const auto it = peers.find(id);
-                     if (it == peers.end()) return stream->close();  // left the configuration
+                     if (it == peers.end()) return stream->close();  // removed from the configuration
                      Peer& p = it->second;
                      p.authenticating = false;
-                     if (rest) return greeted(id, stream, std::move(*rest));
-                     if (p.worse(Trouble::kRefusal)) {
-                       logger().warn("Cannot authenticate to {} at election address {}: {}", id, p.where, rest.error());
+                     if (remainder) return on_handshake_done(id, stream, std::move(*remainder));
+                     if (p.escalate(Problem::kPeerRejected)) {
+                       logger().warn("Cannot authenticate to {} at election address {}: {}", id, p.address_text, remainder.error());
                      }
                      retry_later(p);
                      handler.on_peer_unreachable(id);
                    });
 }
 
-void QuorumCnx::Impl::greeted(ServerId id, std::shared_ptr<Stream> stream, std::string rest) {
+void QuorumCnx::Impl::on_handshake_done(ServerId id, std::shared_ptr<Stream> stream, std::string remainder) {
   Peer& peer = peers.at(id);
   if (id > options.self) {
-    // It will call back; this connection was the knock.
+    // This connection only prompts the peer, which has the larger ID, to connect to us.
     stream->start([](Bytes) {}, [](Error) {});
     stream->close_after_send();
     retry_later(peer);
     return;
   }
-  adopt(peer, std::move(stream), std::move(rest));
+  adopt(peer, std::move(stream), std::move(remainder));
 }
 
 void QuorumCnx::Impl::retry_later(Peer& peer) {
@@ -196,17 +197,17 @@ void QuorumCnx::Impl::retry_later(Peer& peer) {
   peer.retry_after = std::min(peer.retry_after * 2, kRetryLast);
 }
 
-void QuorumCnx::Impl::adopt(Peer& peer, std::shared_ptr<Stream> stream, std::string rest) {
+void QuorumCnx::Impl::adopt(Peer& peer, std::shared_ptr<Stream> stream, std::string remainder) {
   if (peer.stream) peer.stream->close();
   reactor.cancel(std::exchange(peer.retry, 0));
   peer.retry_after = kRetryFirst;
   peer.stream = std::move(stream);
-  peer.in = std::move(rest);
-  peer.heard = false;
+  peer.in = std::move(remainder);
+  peer.received_data = false;
   const ServerId id = peer.id;
   Stream* raw = peer.stream.get();
-  // A peer behind a cut cable would otherwise be spoken to in TCP's repetitions, up to two minutes apart, also when the
-  // cable is back.
+  // Without this limit, TCP would keep retransmitting through a network partition at intervals of up to two minutes,
+  // which delays recovery after the partition heals.
   raw->limit_silence(options.stagger > Duration{} ? options.stagger : options.connect_timeout);
   const auto write_queued = [this, id] {
     Peer& p = peers.at(id);
@@ -234,15 +235,15 @@ void QuorumCnx::Impl::lost(ServerId id, const Stream* stream, Error why) {
   const auto it = peers.find(id);
   if (it == peers.end() || it->second.stream.get() != stream) return;
   Peer& peer = it->second;
-  const bool refused = why.code == kTlsRefused || !peer.heard;
-  if (peer.worse(refused ? Trouble::kRefusal : Trouble::kAway)) {
+  const bool rejected = why.code == kTlsRefused || !peer.received_data;
+  if (peer.escalate(rejected ? Problem::kPeerRejected : Problem::kPeerUnreachable)) {
     std::string reason = stream_error_text(why);
-    if (why.code == Errc::kDisconnected && !peer.heard) {
+    if (why.code == Errc::kDisconnected && !peer.received_data) {
       reason = peer.stream->tls()
-                   ? "it closed without a word; its log says why"
-                   : "it closed without a word; does it want TLS or a password (sslQuorum, quorum.auth.*)?";
+                   ? "the peer closed the connection without sending data; see its log for the reason"
+                   : "the peer closed the connection without sending data; check sslQuorum and quorum.auth.*";
     }
-    logger().warn("Connection broken for id {} at {}: {}", id, peer.where, reason);
+    logger().warn("Connection broken for id {} at {}: {}", id, peer.address_text, reason);
   }
   peer.stream.reset();
   peer.in.clear();
@@ -252,20 +253,20 @@ void QuorumCnx::Impl::lost(ServerId id, const Stream* stream, Error why) {
 
 void QuorumCnx::Impl::bytes(Peer& peer, Bytes b) {
   peer.in.append(as_text(b));
-  // How a TLS port answers who comes without: by an alert (TlsHandshakes::detect).
-  if (!peer.heard && !peer.stream->tls() && peer.in.starts_with("\x15\x03")) {
+  // A TLS port responds to plaintext with an alert (see TlsHandshakes::detect).
+  if (!peer.received_data && !peer.stream->tls() && peer.in.starts_with("\x15\x03")) {
     const auto stream = peer.stream;
     stream->close();
-    return lost(peer.id, stream.get(), {kTlsRefused, "it answers by a TLS alert; does it want TLS (sslQuorum)?"});
+    return lost(peer.id, stream.get(), {kTlsRefused, "the peer responded with a TLS alert; check sslQuorum"});
   }
   parse(peer.id);
 }
 
 void QuorumCnx::Impl::parse(ServerId id) {
   Peer& peer = peers.at(id);
-  peer.heard = true;
-  if (std::exchange(peer.trouble, Trouble::kNone) != Trouble::kNone)
-    logger().info("Connected to server {} at {}", peer.id, peer.where);
+  peer.received_data = true;
+  if (std::exchange(peer.problem, Problem::kNone) != Problem::kNone)
+    logger().info("Connected to server {} at {}", peer.id, peer.address_text);
   const auto stream = peer.stream;
   size_t at = 0;
   while (peer.stream == stream && stream && !stream->closed() && peer.in.size() - at >= 4) {
@@ -284,7 +285,7 @@ void QuorumCnx::Impl::parse(ServerId id) {
     if (notification) {
       handler.on_notification(id, std::move(*notification));
     } else {
-      logger().warn("Ignoring a notification of server {}: {} ({})", id, notification.error().what,
+      logger().warn("Ignoring a notification from server {}: {} ({})", id, notification.error().what,
                     notification.error().detail);
     }
   }
@@ -320,7 +321,8 @@ Status QuorumCnx::Impl::listen() {
                           [this](const Error& why) { handler.on_election_port_lost(why); });
 }
 
-// A server that is no member, when its own connection is not calling any more. connected: even if it is.
+// Removes a non-member in a later event, outside its stream's callback. A peer that is connected or connecting is
+// removed only if `connected` is set.
 void QuorumCnx::Impl::forget(ServerId id, bool connected) {
   reactor.post([this, id, connected, weak = weak_from_this()] {
     const auto self = weak.lock();
@@ -347,7 +349,7 @@ void QuorumCnx::Impl::set_peers(const zk::QuorumConfig& config, const zk::Quorum
       p.id = id;
       if (!std::exchange(p.member, true)) {
         p.addresses.clear();
-        p.where = server.addresses[0].election.text();
+        p.address_text = server.addresses[0].election.text();
       }
       for (const auto& a : server.addresses) {
         const bool known = std::ranges::any_of(

@@ -1,6 +1,7 @@
-// QuorumCnx: the election port. One connection per pair of servers is kept, the one that the larger id opened; each
-// peer's queue holds the newest message alone, and the last one sent goes again when a connection comes up.
-// A peer that refuses, cannot be routed to or hangs up is reported at once: the election need not wait for it.
+// QuorumCnx manages the connections on the election port. Each pair of servers keeps one connection, which the server
+// with the larger ID opens. Only the newest message for a peer is queued, and the last message sent is repeated on a
+// new connection. An unreachable or disconnected peer is reported immediately, so that the election need not wait for
+// it.
 // Source: QuorumCnxManager @ 3.8.0.
 #pragma once
 #include <map>
@@ -16,15 +17,15 @@
 
 namespace kz::net {
 
-// Called on the reactor. The handler outlives the QuorumCnx.
+// Called on the reactor's thread. The handler must outlive the QuorumCnx.
 class QuorumCnxHandler {
  public:
   virtual ~QuorumCnxHandler() = default;
   virtual void on_notification(ServerId from, election::Notification notification) = 0;
   virtual void on_peer_reachable(ServerId peer) = 0;
   virtual void on_peer_unreachable(ServerId peer) = 0;
-  // None of the own election addresses could be bound, bind_attempts times; it is not tried again. why: the port is its
-  // detail.
+  // Called when none of this server's election addresses could be bound in bind_attempts attempts. There are no more
+  // retries. `why.detail` is the port.
   virtual void on_election_port_lost(Error why) = 0;
 };
 
@@ -32,31 +33,32 @@ struct QuorumCnxOptions {
   ServerId self = 0;
   bool listen_on_all_ips = false;
   bool multi_address = false;
-  Duration connect_timeout = ms(5000);     // also of a connection without acknowledgements
-  Duration handshake_timeout = ms(10000);  // greeting and authentication of a new connection
+  Duration connect_timeout = ms(5000);  // also limits how long sent data may stay unacknowledged
+  Duration handshake_timeout = ms(10000);  // for the initial message and authentication
   bool keep_alive = false;
-  int32_t bind_attempts = 3;  // of the own port, a second apart; 0: without end
+  int32_t bind_attempts = 3;  // attempts to bind the election port, one second apart; 0 = unlimited
   std::shared_ptr<const QuorumTls> tls = std::make_shared<QuorumTls>();
-  QuorumSasl sasl;  // inside TLS
-  // Several addresses: after how long another is tried too, and a connection without acknowledgements is lost already;
-  // 0: never.
+  QuorumSasl sasl;  // runs after the TLS handshake
+  // For peers with several addresses: the delay before the next address is tried in parallel. It also replaces
+  // connect_timeout as the limit for unacknowledged data. 0 disables both.
   Duration stagger{};
 };
 
-// All calls on the reactor's thread.
+// Use it only on the reactor's thread.
 class QuorumCnx {
  public:
   QuorumCnx(Reactor& reactor, QuorumCnxOptions options, const zk::QuorumConfig& config, QuorumCnxHandler& handler);
   ~QuorumCnx();
-  // Binds the own election addresses. An error, its detail the port, is that of the first attempt: others follow.
+  // Binds this server's election addresses. Returns the result of the first attempt, with the port in Error::detail,
+  // and retries in the background after a failure.
   Status listen();
   void send(ServerId to, const election::Notification& notification);
-  // The members in force and those proposed last: whom to connect to and where to listen from now on. The connection of
-  // a server that is in neither ends; it may come back as a stranger, and ask who leads.
+  // Updates the peers and the listen addresses from the current and the last proposed configuration. The connection to
+  // a server that is in neither is closed. That server may reconnect as a non-member to find the leader.
   void set_config(const zk::QuorumConfig& config, const zk::QuorumConfig& next);
-  // Opens the connections that are missing.
+  // Connects to all members that have no connection.
   void connect_all();
-  std::vector<ServerId> known_servers() const;  // members, and strangers while they are connected
+  std::vector<ServerId> known_servers() const;  // members and connected non-members
   struct Impl;
 
  private:

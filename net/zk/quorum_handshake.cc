@@ -25,7 +25,7 @@ struct Handshakes::Handshake : std::enable_shared_from_this<Handshakes::Handshak
 
   void end(std::expected<std::string, std::string> result) {
     if (!stream) return;
-    // The new owner sets callbacks of its own; until then (or for good) there are none.
+    // Remove our callbacks. The next owner, if any, installs its own.
     const auto held = std::exchange(stream, nullptr);
     held->start([](Bytes) {}, [](Error) {});
     if (!result) held->close_after_send();
@@ -33,7 +33,7 @@ struct Handshakes::Handshake : std::enable_shared_from_this<Handshakes::Handshak
   }
 
   Reactor& reactor;
-  std::shared_ptr<Stream> stream;  // null: over
+  std::shared_ptr<Stream> stream;  // null after the exchange has ended
   zab::QuorumAuth auth;
   Done done;
   std::string in;
@@ -42,19 +42,19 @@ struct Handshakes::Handshake : std::enable_shared_from_this<Handshakes::Handshak
 
 Handshakes::~Handshakes() = default;
 
-void Handshakes::begin(std::shared_ptr<Stream> stream, zab::QuorumAuth auth, std::string rest, Duration limit,
+void Handshakes::begin(std::shared_ptr<Stream> stream, zab::QuorumAuth auth, std::string remainder, Duration limit,
                        Done done) {
   const uint64_t key = next_++;
   const auto handshake = std::make_shared<Handshake>(reactor_, std::move(stream), std::move(auth));
   running_[key] = handshake;
-  handshake->in = std::move(rest);
+  handshake->in = std::move(remainder);
   handshake->done = [this, key, done = std::move(done)](std::expected<std::string, std::string> result) {
-    const auto last = running_.extract(key);  // until the return
+    const auto last = running_.extract(key);  // keeps the handshake alive until this callback returns
     done(std::move(result));
   };
   const std::weak_ptr weak = handshake;
   handshake->timer = reactor_.after(limit, [weak] {
-    if (const auto self = weak.lock()) self->end(std::unexpected("no answer within the time limit"));
+    if (const auto self = weak.lock()) self->end(std::unexpected("timed out waiting for a response"));
   });
   handshake->stream->start(
       [weak](Bytes bytes) {
@@ -64,10 +64,10 @@ void Handshakes::begin(std::shared_ptr<Stream> stream, zab::QuorumAuth auth, std
         self->advance();
       },
       [weak](Error) {
-        if (const auto self = weak.lock()) self->end(std::unexpected("it closed the connection"));
+        if (const auto self = weak.lock()) self->end(std::unexpected("the peer closed the connection"));
       });
   if (Slice first = handshake->auth.begin(); !first.empty()) handshake->stream->send(Chain(std::move(first)));
-  // Not from inside the call.
+  // Post, because `done` must not be called from inside begin().
   if (!handshake->in.empty()) {
     reactor_.post([weak] {
       if (const auto self = weak.lock()) self->advance();

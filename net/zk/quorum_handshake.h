@@ -1,5 +1,5 @@
-// The SASL exchange of two servers on a new connection (core/zab/quorum_auth.h), before the stream is handed to those
-// who use it. All on the reactor's thread.
+// Runs the SASL exchange between two ZooKeeper servers (core/zab/quorum_auth.h) on a new connection, before the
+// connection is used. Use it only on the reactor's thread.
 #pragma once
 #include <functional>
 #include <map>
@@ -13,11 +13,11 @@
 
 namespace kz::net {
 
-// quorum.auth.* of a server. Without `enabled` nothing is exchanged.
+// The quorum.auth.* settings of a server. There is no exchange unless `enabled` is set.
 struct QuorumSasl {
   bool enabled = false;
-  bool required = false;    // of those who connect (serverRequireSasl)
-  bool as_learner = false;  // when connecting (learnerRequireSasl)
+  bool required = false;  // peers that connect must authenticate (serverRequireSasl)
+  bool as_learner = false;  // authenticate when connecting (learnerRequireSasl)
   zk::SaslUsers users;
   std::string user, password;
   std::function<std::string()> nonce;
@@ -28,15 +28,15 @@ struct QuorumSasl {
   zab::QuorumAuth learner() const { return zab::QuorumAuth::learner(user, password, nonce()); }
 };
 
-// The exchanges of one port that are going on. Destroying it ends them, with their connections; nothing is called then.
+// The SASL exchanges in progress on one port. The destructor closes their connections without calling the callbacks.
 class Handshakes {
  public:
-  // The bytes behind the exchange, or why it failed (the stream is then closed).
+  // Receives the bytes that were read after the exchange, or an error message. On an error the stream is closed.
   using Done = std::function<void(std::expected<std::string, std::string>)>;
   explicit Handshakes(Reactor& reactor) : reactor_(reactor) {}
   ~Handshakes();
-  // done comes once, never from inside the call. rest: bytes of the stream that were read already.
-  void begin(std::shared_ptr<Stream> stream, zab::QuorumAuth auth, std::string rest, Duration limit, Done done);
+  // Calls `done` once, never from inside this call. `remainder` holds the bytes that were already read from the stream.
+  void begin(std::shared_ptr<Stream> stream, zab::QuorumAuth auth, std::string remainder, Duration limit, Done done);
 
  private:
   struct Handshake;

@@ -13,8 +13,9 @@ const log::Logger& quorum_tls_log() {
   return l;
 }
 
-// Another text when one of the files is another one; empty while one is missing, as between `rm` and `mv`.
-std::string stamp_of(const tls::Settings& settings) {
+// Returns a string that changes when any of the files changes. It is empty if a file is missing, for example between
+// `rm` and `mv`.
+std::string fingerprint_of(const tls::Settings& settings) {
   std::string out;
   for (const tls::StoreSettings* store : {&settings.key_store, &settings.trust_store}) {
     for (const std::string* path : {&store->location, &store->password_path}) {
@@ -31,15 +32,15 @@ std::string stamp_of(const tls::Settings& settings) {
 
 std::expected<std::shared_ptr<const QuorumTls>, std::string> QuorumTls::make(Reactor& reactor,
                                                                              QuorumTlsOptions options) {
-  const auto made = std::make_shared<QuorumTls>();
-  made->options_ = std::move(options);
-  made->seen_ = stamp_of(made->options_.settings);
-  if (auto loaded = made->load(); !loaded) return std::unexpected(std::move(loaded.error()));
-  if (made->options_.reload) {
-    made->reactor_ = &reactor;
-    made->look_again();
+  const auto created = std::make_shared<QuorumTls>();
+  created->options_ = std::move(options);
+  created->seen_ = fingerprint_of(created->options_.settings);
+  if (auto loaded = created->load(); !loaded) return std::unexpected(std::move(loaded.error()));
+  if (created->options_.reload) {
+    created->reactor_ = &reactor;
+    created->look_again();
   }
-  return made;
+  return created;
 }
 
 QuorumTls::~QuorumTls() {
@@ -58,18 +59,18 @@ std::expected<void, std::string> QuorumTls::load() {
   return {};
 }
 
-// Not by inotify, which does not see what a symbolic link in the path comes to name: that is how secrets are renewed in
-// containers.
+// Polls instead of using inotify, which does not notice when a symbolic link in the path is retargeted. Containers
+// renew secrets that way.
 void QuorumTls::look_again() {
   timer_ = reactor_->after(options_.look, [this] {
     look_again();
-    std::string now = stamp_of(options_.settings);
+    std::string now = fingerprint_of(options_.settings);
     if (now.empty() || now == seen_) return;
     seen_ = std::move(now);
     if (const auto loaded = load(); loaded) {
       quorum_tls_log().info("The key and trust stores have changed: new connections between servers use them");
     } else {
-      quorum_tls_log().error("{}; connections between servers go on with what was read before", loaded.error());
+      quorum_tls_log().error("{}; connections between servers keep using the previously loaded stores", loaded.error());
     }
   });
 }
@@ -78,9 +79,9 @@ void QuorumAcceptor::accept(int fd, const Address& from) {
   configure_stream(fd, from);
   handshakes_.start(fd, tls_->accepting(), {from, ""}, [this, from](Result<SecuredSocket> socket) {
     if (!socket) return;
-    // Whoever changes an ensemble over wants to know who still has to follow.
+    // During a migration to TLS, this shows the operator which servers still use plaintext.
     if (!socket->tls && tls_->connecting()) {
-      quorum_tls_log().info("A connection from /{} is plain: portUnification lets it in", from.ip());
+      quorum_tls_log().info("Accepted a plaintext connection from /{} because portUnification is enabled", from.ip());
     }
     on_stream_(std::make_shared<Stream>(reactor_, std::move(*socket), from.loopback()), from.ip());
   });

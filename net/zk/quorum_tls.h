@@ -1,6 +1,6 @@
-// What the servers of an ensemble speak to each other on the election port, the quorum port and the observer master
-// port: plain, TLS, or (on the side of the ports) both while an ensemble changes over. Source: QuorumX509Util,
-// UnifiedServerSocket, X509Util.enableCertFileReloading @ 3.8.0.
+// TLS between the servers of an ensemble, on the election, quorum and observer master ports. A port accepts plaintext,
+// TLS, or both while the ensemble migrates (port unification).
+// Source: QuorumX509Util, UnifiedServerSocket, X509Util.enableCertFileReloading @ 3.8.0.
 #pragma once
 #include <expected>
 #include <functional>
@@ -16,17 +16,18 @@ namespace kz::net {
 
 struct QuorumTlsOptions {
   tls::Settings settings;   // ssl.quorum.*
-  bool encrypted = false;   // sslQuorum: we connect with TLS, and our ports take nothing else
-  bool plain_too = false;   // portUnification: our ports take both
-  bool reload = false;      // sslQuorumReloadCertFiles: new connections use the files as they are by then
-  Duration look = ms(500);  // how often to look whether they have changed
+  bool encrypted = false;  // sslQuorum: connect with TLS, and require it on our ports
+  bool plain_too = false;  // portUnification: our ports accept both TLS and plaintext
+  bool reload = false;  // sslQuorumReloadCertFiles: new connections use changed stores
+  Duration look = ms(500);  // how often to check the stores for changes
 };
 
-// Shared by the ports of a server. With `reload` all on the reactor's thread, the end too.
+// Shared by all ports of a server. If `reload` is set, use and destroy it only on the reactor's thread.
 class QuorumTls {
  public:
-  QuorumTls() = default;  // plain
-  // Reads the stores. The error is one line that names the key, its value and the remedy.
+  QuorumTls() = default;  // plaintext
+  // Loads the key store and the trust store. The error is one line that names the configuration key, its value and the
+  // fix.
   static std::expected<std::shared_ptr<const QuorumTls>, std::string> make(Reactor& reactor, QuorumTlsOptions options);
   ~QuorumTls();
   QuorumTls(const QuorumTls&) = delete;
@@ -39,14 +40,14 @@ class QuorumTls {
   std::expected<void, std::string> load();
   void look_again();
 
-  Reactor* reactor_ = nullptr;  // null: no files to look at
+  Reactor* reactor_ = nullptr;  // null if reloading is disabled
   QuorumTlsOptions options_;
   TlsConfig accepting_, connecting_;
-  std::string seen_;  // the files when they were last read
+  std::string seen_;  // the fingerprint of the files when they were last loaded
   TimerId timer_ = 0;
 };
 
-// The connections that come to a port, until it is clear what they speak. Who is turned away is in the log.
+// Runs the TLS handshake, if any, on accepted connections and passes on the resulting streams. Failures are logged.
 class QuorumAcceptor {
  public:
   using OnStream = std::function<void(std::shared_ptr<Stream>, const std::string& ip)>;
@@ -61,9 +62,9 @@ class QuorumAcceptor {
   TlsHandshakes handshakes_;
 };
 
-// For a plain port: these are the first bytes of somebody who speaks TLS.
+// Returns true if the bytes start a TLS handshake. Used to diagnose a TLS peer on a plaintext port.
 bool begins_tls(Bytes first);
 inline constexpr const char* kTlsToPlainPort =
-    "it speaks TLS, and this server does not (sslQuorum; portUnification lets both in)";
+    "the peer uses TLS and this server does not; set sslQuorum, or portUnification to accept both";
 
 }  // namespace kz::net

@@ -14,12 +14,12 @@
 namespace kz::net {
 namespace {
 
-const log::Logger& zk_link_log() {
+const log::Logger& client_port_log() {
   static const log::Logger l("NIOServerCnxnFactory");
   return l;
 }
 
-// For one connection, beside a frame; and for all that are closing together.
+// Limits the unsent bytes of one connection (plus one frame), and of all closing connections together.
 constexpr size_t kUnsentBytesMax = 64 << 20;
 
 class ZkConnection;
@@ -31,9 +31,9 @@ struct ZkServerConnections::Impl : std::enable_shared_from_this<ZkServerConnecti
   void accepted(int fd, const Address& peer, const ZkListenOptions& options);
   void open_connection(SecuredSocket socket, const Address& peer, size_t frame_max);
   std::shared_ptr<ZkConnection> find(ConnId conn) const;
-  void forget(ConnId conn);
+  void unregister(ConnId conn);
   void close_after_send(const std::shared_ptr<ZkConnection>& c);
-  void leave(const std::string& ip);
+  void decrement_ip_count(const std::string& ip);
 
   Reactor& reactor;
   ZkLinkHandler& handler;
@@ -43,7 +43,7 @@ struct ZkServerConnections::Impl : std::enable_shared_from_this<ZkServerConnecti
   std::vector<std::unique_ptr<Listener>> listeners;
   std::unordered_map<ConnId, std::shared_ptr<ZkConnection>> open;
   std::vector<std::weak_ptr<ZkConnection>> closing;
-  std::map<std::string, int32_t> per_ip;  // handshakes included
+  std::map<std::string, int32_t> per_ip;  // includes TLS handshakes in progress
   ZkLinkCounts counts;
   TlsHandshakes handshakes{reactor};
 };
@@ -53,45 +53,45 @@ namespace {
 class ZkConnection final : public Connection {
  public:
   ZkConnection(Reactor& reactor, SecuredSocket socket, ConnId id, ConnectionOptions options,
-               std::weak_ptr<ZkServerConnections::Impl> link)
-      : Connection(reactor, socket.fd, id, options, std::move(socket.tls)), link_(std::move(link)) {}
+               std::weak_ptr<ZkServerConnections::Impl> owner)
+      : Connection(reactor, socket.fd, id, options, std::move(socket.tls)), owner_(std::move(owner)) {}
   ZkConnStats stats;
 
-  // Not reading its requests stops answers, but not the events of its watches.
+  // Pausing a slow client stops its responses but not its watch events, so its output needs a hard limit.
   void fail_if_far_behind() {
     if (bytes_to_send() <= kUnsentBytesMax + frame_max()) return;
-    zk_link_log().warn("Closing the connection from /{}:{}: {} bytes wait for it; it has to read faster or watch less",
-                       stats.ip, stats.port, bytes_to_send());
-    fail_with({Errc::kTimeout, "a client that does not read"});
+    client_port_log().warn("Closing the connection from /{}:{}: {} bytes are queued for it; the client must read faster or set fewer watches",
+    stats.ip, stats.port, bytes_to_send());
+    fail_with({Errc::kTimeout, "the client reads too slowly"});
   }
 
  private:
   void on_frame(Slice frame) override {
     ++stats.received;
-    release_frames();  // from here on the handler counts
-    if (const auto link = link_.lock()) link->handler.on_frame(id(), std::move(frame));
+    release_frames();  // the handler does its own accounting from here on
+    if (const auto owner = owner_.lock()) owner->handler.on_frame(id(), std::move(frame));
   }
   void on_starved() override {
-    if (const auto link = link_.lock()) link->close_stalled();
+    if (const auto owner = owner_.lock()) owner->close_stalled();
   }
   void on_word(std::string word, std::string args) override {
-    if (const auto link = link_.lock()) link->handler.on_four_letter(id(), word, args);
+    if (const auto owner = owner_.lock()) owner->handler.on_four_letter(id(), word, args);
   }
   void on_closed(Error why, std::string first_bytes) override {
-    const auto link = link_.lock();
-    if (!link || !link->find(id())) return;
+    const auto owner = owner_.lock();
+    if (!owner || !owner->find(id())) return;
     if (why.code == Errc::kTooLarge && !secure() && first_bytes.starts_with("\x16\x03")) {
-      zk_link_log().warn(
-          "A TLS client at /{}:{} on a plain port: it belongs on secureClientPort, or client.portUnification=true",
+      client_port_log().warn(
+          "A TLS client at /{}:{} connected to a plaintext port; use secureClientPort or set client.portUnification=true",
           stats.ip, stats.port);
     } else if (why.code == Errc::kTooLarge) {
-      zk_link_log().warn("Exception causing close of session 0x{:x}: Len error {} (client /{}:{})", stats.session_id,
+      client_port_log().warn("Exception causing close of session 0x{:x}: Len error {} (client /{}:{})", stats.session_id,
                          why.detail, stats.ip, stats.port);
     }
-    link->forget(id());
-    link->handler.on_closed(id(), why);
+    owner->unregister(id());
+    owner->handler.on_closed(id(), why);
   }
-  std::weak_ptr<ZkServerConnections::Impl> link_;
+  std::weak_ptr<ZkServerConnections::Impl> owner_;
 };
 
 }  // namespace
@@ -101,16 +101,16 @@ std::shared_ptr<ZkConnection> ZkServerConnections::Impl::find(ConnId conn) const
   return it == open.end() ? nullptr : it->second;
 }
 
-void ZkServerConnections::Impl::forget(ConnId conn) {
+void ZkServerConnections::Impl::unregister(ConnId conn) {
   const auto it = open.find(conn);
   if (it == open.end()) return;
-  leave(it->second->stats.ip);
+  decrement_ip_count(it->second->stats.ip);
   open.erase(it);
 }
 
-// No limit of connections counts those that are closing: the oldest make room.
+// Connection limits do not cover closing connections, so close the oldest ones if together they hold too much data.
 void ZkServerConnections::Impl::close_after_send(const std::shared_ptr<ZkConnection>& c) {
-  forget(c->id());
+  unregister(c->id());
   c->close_after_send();
   if (c->closed()) return;
   size_t bytes = 0;
@@ -124,20 +124,20 @@ void ZkServerConnections::Impl::close_after_send(const std::shared_ptr<ZkConnect
   closing.push_back(c);
 }
 
-// Somebody waits for memory: those who hold some for a frame that they do not send make room.
+// Called when a connection is starved of memory. Closes the connections that hold memory for a stalled request.
 void ZkServerConnections::Impl::close_stalled() {
   std::vector<std::shared_ptr<ZkConnection>> stalled;
   for (const auto& [id, c] : open) {
     if (c->stalled(reactor.now().mono)) stalled.push_back(c);
   }
   for (const auto& c : stalled) {
-    zk_link_log().warn("Closing the connection from /{}:{}: others wait for the memory of a request that does not come",
+    client_port_log().warn("Closing the connection from /{}:{}: its request has stalled while other connections wait for memory",
                        c->stats.ip, c->stats.port);
-    c->fail_with({Errc::kTimeout, "a frame that does not come"});
+    c->fail_with({Errc::kTimeout, "the request has stalled"});
   }
 }
 
-void ZkServerConnections::Impl::leave(const std::string& ip) {
+void ZkServerConnections::Impl::decrement_ip_count(const std::string& ip) {
   if (const auto n = per_ip.find(ip); n != per_ip.end() && --n->second <= 0) per_ip.erase(n);
 }
 
@@ -146,14 +146,14 @@ void ZkServerConnections::Impl::accepted(int fd, const Address& peer, const ZkLi
   int32_t& count = per_ip[ip];
   if (options.max_total > 0 && open.size() + handshakes.size() >= static_cast<size_t>(options.max_total)) {
     ++counts.rejected;
-    zk_link_log().error("Error while accepting connection: Too many connections max allowed is {}", options.max_total);
+    client_port_log().error("Error while accepting connection: Too many connections max allowed is {}", options.max_total);
     ::close(fd);
     if (count == 0) per_ip.erase(ip);
     return;
   }
   if (options.max_per_ip > 0 && count >= options.max_per_ip) {
     ++counts.rejected;
-    zk_link_log().warn("Error accepting new connection: Too many connections from /{} - max is {}", ip,
+    client_port_log().warn("Error accepting new connection: Too many connections from /{} - max is {}", ip,
                        options.max_per_ip);
     ::close(fd);
     return;
@@ -167,12 +167,12 @@ void ZkServerConnections::Impl::accepted(int fd, const Address& peer, const ZkLi
   ++count;
   configure_stream(fd, peer);
   set_keep_alive(fd, options.keep_alive);
-  // The port may be gone when the handshake ends; the link is not.
+  // Copy frame_max, because the listener and its options may be destroyed before the handshake ends.
   handshakes.start(fd, options.tls, {peer, ""},
                    [this, peer, ip, max = options.frame_max](Result<SecuredSocket> socket) {
                      if (socket) return open_connection(std::move(*socket), peer, max);
                      ++counts.handshakes_failed;
-                     leave(ip);
+                     decrement_ip_count(ip);
                    });
 }
 
@@ -242,7 +242,7 @@ void ZkServerConnections::send_text_and_close(ConnId conn, std::string text) {
 void ZkServerConnections::close(ConnId conn) {
   const auto c = impl_->find(conn);
   if (!c) return;
-  impl_->forget(conn);
+  impl_->unregister(conn);
   c->close();
 }
 

@@ -219,7 +219,7 @@ def test_garbage_on_the_election_and_quorum_ports(three):
                 except OSError:
                     pass
     # Another server with this one's id: turned away, and named once.
-    said = f"The server at /127.0.0.1 has our own id {leader} and is turned away"
+    said = f"The server at /127.0.0.1 has the same id {leader} as this server and is rejected"
     for _ in range(3):
         with socket.create_connection(("127.0.0.1", ports[leader][1]), timeout=kzlib.LIMIT) as s:
             s.sendall(struct.pack(">qqi", -65536, leader, 15) + b"127.0.0.1:65000")

@@ -149,8 +149,8 @@ STRANGERS = {
     "unknown authority": (lambda own, other: TLS + stores(other.issue("server", names=certs.HERE), own.pem),
                           "self-signed certificate in certificate chain", "alert"),
     "another host": (lambda own, other: TLS + stores(own.issue("elsewhere", names="DNS:elsewhere.test"), own.pem),
-                     "the certificate does not name the host", "it closed without a word"),
-    "plain": (lambda own, other: "", "the other side does not speak TLS", "does it want TLS"),
+                     "the certificate does not match the host name", "the peer closed the connection without sending data"),
+    "plain": (lambda own, other: "", "the peer does not use TLS", "check sslQuorum"),
 }
 
 

@@ -90,7 +90,7 @@ SASL = "listeners=PLAINTEXT://localhost:{port},SASL_PLAINTEXT://localhost:{other
 @pytest.mark.parametrize("settings, env, message", [
     (TLS + "ssl.trustmanager.algorithm=Spiffe", {}, "ssl.trustmanager.algorithm=Spiffe: Java classes"),
     (TLS + "ssl.truststore.password=x\nssl.truststore.locaton=t.jks", {}, "but ssl.truststore.location is not"),
-    (TLS + "ssl.enabled.protocols=TLSv1.1", {}, "ssl.enabled.protocols=TLSv1.1: it is TLSv1.2 or TLSv1.3"),
+    (TLS + "ssl.enabled.protocols=TLSv1.1", {}, "ssl.enabled.protocols=TLSv1.1: must be TLSv1.2 or TLSv1.3"),
     (TLS + "ssl.principal.mapping.rules=RULE:(?iu)CN=(.*)/$1/", {}, "(?iu) is not supported"),
     (TLS, {"EXTRA_ARGS": "-Djdk.tls.namedGroups=secp384r1"}, "-Djdk.tls.namedGroups=secp384r1: kz cannot apply"),
     (TLS, {"KAFKA_OPTS": "-Djavax.net.ssl.trustStore=/none"}, "-Djavax.net.ssl.trustStore=/none: No such file"),

@@ -74,7 +74,7 @@ def test_a_watcher_that_never_reads_loses_its_connection(server):
         awake.ping()
         assert len(awake.take_events()) == 10
     assert peak_mb(server) - before < 200
-    assert "read faster or watch less" in server.process.output()
+    assert "read faster or set fewer watches" in server.process.output()
     with pytest.raises(Closed):
         deaf.ping()
 

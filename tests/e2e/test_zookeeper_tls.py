@@ -135,13 +135,13 @@ def test_who_is_turned_away_is_said_once(server, ca, tmp_path):
             s.sendall(b"ruok")
             s.recv(100)
 
-    new_line("the other side does not speak TLS", plain)
+    new_line("the peer does not use TLS", plain)
 
     def tls_on_the_plain_port():
         with pytest.raises((ssl.SSLError, ConnectionError)):
             tls(server.port, ca, "alice")
 
-    new_line("on a plain port: it belongs on secureClientPort", tls_on_the_plain_port)
+    new_line("connected to a plaintext port; use secureClientPort", tls_on_the_plain_port)
     assert kzlib.four_letter(server.port, "ruok") == "imok"
 
 

@@ -69,11 +69,11 @@ def test_the_shell(kz, ca, which, request, tmp_path):
     p = run(kz, "zk-cli", "-server", f"127.0.0.1:{server.secure}", "get", "/shell", env={"CLIENT_JVMFLAGS": client_flags(ca)}, check=0)
     # What goes wrong is said.
     p = cli("get", "/shell", flags="", status=1)
-    assert "speaks TLS" in p.stderr or which == "apache", p.stderr
+    assert "uses TLS" in p.stderr or which == "apache", p.stderr
     p = cli("get", "/shell", flags=client_flags(ca).replace(str(ca.trust("jks")), "/none.jks"), status=1)
     assert p.stderr == "zookeeper.ssl.trustStore.location=/none.jks: No such file or directory\n"
     p = run(kz, "zk-cli", "-server", f"localhost:{server.port}", "-timeout", 3000, "get", "/shell", env={"CLIENT_JVMFLAGS": client_flags(ca)}, check=1)
-    assert "does the port speak TLS?" in p.stderr, p.stderr
+    assert "check that the port uses TLS" in p.stderr, p.stderr
 
 
 def test_a_certificate_of_another_host(kz, ca, tmp_path):
@@ -84,18 +84,18 @@ def test_a_certificate_of_another_host(kz, ca, tmp_path):
             return run(kz, "zk-cli", "-server", f"localhost:{secure}", "-timeout", 4000 if status else 30000, "ls", "/",
                        env={"CLIENT_JVMFLAGS": flags}, check=status)
 
-        assert "the certificate does not name the host" in ask(client_flags(ca), 1).stderr
+        assert "the certificate does not match the host name" in ask(client_flags(ca), 1).stderr
         ask(client_flags(ca, **{"zookeeper.ssl.hostnameVerification": "false"}), 0)
         # A blank at the end of a line turns nothing off.
         file = tmp_path / "client.properties"
         file.write_text("zookeeper.client.secure=true \nzookeeper.ssl.hostnameVerification=true \n"
                         + certs.lines(certs.java_keys(ca.dir / "client.pem", ca.pem)))
         p = run(kz, "zk-cli", "-server", f"localhost:{secure}", "-timeout", 4000, "-client-configuration", file, "ls", "/", check=1)
-        assert "the certificate does not name the host" in p.stderr
+        assert "the certificate does not match the host name" in p.stderr
         file.write_text("zookeeper.ssl.client.enable=true \nzookeeper.ssl.endpoint.identification.algorithm=HTTPS \n"
                         f"zookeeper.ssl.keystore.location={ca.dir}/client.pem \nzookeeper.ssl.truststore.location={ca.pem} \n")
         p = run(kz, "zookeeper-shell", f"localhost:{secure}", "-zk-tls-config-file", file, "-timeout", 4000, "ls", "/", check=1)
-        assert "the certificate does not name the host" in p.stderr
+        assert "the certificate does not match the host name" in p.stderr
     finally:
         server.stop()
 

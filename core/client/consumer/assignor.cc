@@ -21,7 +21,7 @@ constexpr Name kNames[] = {
     {Strategy::kCooperativeSticky, "cooperative-sticky", "CooperativeStickyAssignor"},
 };
 
-// Java's MemberInfo order: static members by instance id, before the dynamic ones by member id.
+// The order of Java's MemberInfo: static members by instance ID, then dynamic members by member ID.
 bool member_before(const GroupMemberInfo* a, const GroupMemberInfo* b) {
   if (a->instance_id && b->instance_id) return *a->instance_id < *b->instance_id;
   if (a->instance_id || b->instance_id) return a->instance_id.has_value();
@@ -37,19 +37,19 @@ GroupAssignment assign_range(const std::vector<GroupMemberInfo>& members,
   GroupAssignment out;
   for (const auto& m : members) out[m.member_id];
   for (const auto& [topic, count] : partitions) {
-    std::vector<const GroupMemberInfo*> readers;
+    std::vector<const GroupMemberInfo*> subscribers;
     for (const auto& m : members) {
-      if (subscribed(m, topic)) readers.push_back(&m);
+      if (subscribed(m, topic)) subscribers.push_back(&m);
     }
-    if (readers.empty()) continue;
-    std::sort(readers.begin(), readers.end(), member_before);
-    const auto n = static_cast<int32_t>(readers.size());
+    if (subscribers.empty()) continue;
+    std::sort(subscribers.begin(), subscribers.end(), member_before);
+    const auto n = static_cast<int32_t>(subscribers.size());
     const int32_t each = count / n;
     const int32_t extra = count % n;
     int32_t next = 0;
     for (int32_t i = 0; i < n; ++i) {
       const int32_t take = each + (i < extra ? 1 : 0);
-      for (int32_t k = 0; k < take; ++k) out[readers[static_cast<size_t>(i)]->member_id].push_back({topic, next++});
+      for (int32_t k = 0; k < take; ++k) out[subscribers[static_cast<size_t>(i)]->member_id].push_back({topic, next++});
     }
   }
   return out;
@@ -77,9 +77,9 @@ GroupAssignment assign_round_robin(const std::vector<GroupMemberInfo>& members,
   return out;
 }
 
-// KIP-429: a partition that is still with another member is not given away in this round; its owner revokes it and the
-// group rebalances once more.
-void hold_back_moving(const std::vector<GroupMemberInfo>& members, GroupAssignment& assignment) {
+// KIP-429: a partition that another member still owns is left unassigned in this round. Its owner revokes it, and a
+// second rebalance assigns it.
+void remove_transferring_partitions(const std::vector<GroupMemberInfo>& members, GroupAssignment& assignment) {
   int32_t newest = -1;
   for (const auto& m : members) newest = std::max(newest, m.generation);
   std::map<TopicPartition, std::string> owner;
@@ -122,7 +122,7 @@ void read_sticky_user_data(const Slice& data, GroupMemberInfo& out) {
   }
   if (!r.ok()) return;
   out.owned = std::move(owned);
-  out.generation = r.remaining() >= 4 ? r.i32() : -1;  // members before KIP-341 have none
+  out.generation = r.remaining() >= 4 ? r.i32() : -1;  // absent before KIP-341
 }
 
 }  // namespace
@@ -159,7 +159,7 @@ GroupAssignment assign_partitions(Strategy strategy, const std::vector<GroupMemb
       break;
   }
   GroupAssignment out = assign_sticky(members, partitions);
-  hold_back_moving(members, out);
+  remove_transferring_partitions(members, out);
   return out;
 }
 

@@ -8,8 +8,8 @@ using kafka::ErrorCode;
 
 namespace {
 
-// A coordinator that does not answer must hold up neither a rebalance nor the exit for long.
-constexpr Duration kAnswerMax = ms(5000);
+// Limits how long an unresponsive coordinator can delay a rebalance or shutdown.
+constexpr Duration kCoordinatorWaitMax = ms(5000);
 
 }  // namespace
 
@@ -65,7 +65,7 @@ void Consumer::check_topics() {
   }
 }
 
-// ---- what is read ----
+// ---- subscription and assignment ----
 
 // Subscriptions need a group.
 bool Consumer::check_group() {
@@ -91,7 +91,7 @@ void Consumer::subscribe_matching(std::function<bool(const std::string&)> matche
   client_.want_all_topics(true);
 }
 
-// The topics that match today; they come and go with the metadata.
+// Subscribes to the topics that match the pattern in the current metadata.
 void Consumer::update_topics() {
   std::set<std::string> topics;
   for (const auto& [name, info] : client_.cluster().topics) {
@@ -147,7 +147,7 @@ std::optional<Offset> Consumer::position(const TopicPartition& tp) const {
   return it->second.position;
 }
 
-// ---- the loop ----
+// ---- fetching ----
 
 void Consumer::schedule_pump(TimePoint when) {
   if (timer_ != 0 && timer_at_ <= when) return;
@@ -204,7 +204,7 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
   request.rack_id = config_.rack;
   std::map<TopicPartition, std::pair<uint64_t, Offset>> asked;
   std::map<std::string, size_t> index;
-  // Whoever stands first gets its bytes first: all take turns.
+  // The broker fills the response in request order, so rotate the partitions for fairness.
   const size_t first = rotate_++ % list.size();
   for (size_t i = 0; i < list.size(); ++i) {
     const TopicPartition& tp = list[(i + first) % list.size()];
@@ -222,7 +222,7 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
   fetching_[node] = true;
   SendOptions options;
   options.min_version = 4;
-  options.max_version = 12;  // 13 names topics by id, which a topic made anew under its old name would trip over
+  options.max_version = 12;  // version 13 uses topic IDs, which would fail if a topic is recreated
   client_.send<kafka::FetchRequest, kafka::FetchResponse>(
       node, std::move(request), options,
       [this, alive = alive_, node, asked = std::move(asked)](Result<kafka::FetchResponse> response, int16_t) mutable {
@@ -247,7 +247,7 @@ void Consumer::on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> as
       const TopicPartition tp{t.topic, data.partition_index};
       const auto was = asked.find(tp);
       auto it = partitions_.find(tp);
-      // Revoked, assigned anew or moved meanwhile: not this answer's business.
+      // Skip a partition that was revoked, reassigned or repositioned while the fetch was in flight.
       if (was == asked.end() || it == partitions_.end() || it->second.generation != was->second.first ||
           it->second.stage != Stage::kFetching || it->second.position != was->second.second) {
         continue;
@@ -270,7 +270,7 @@ void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
       break;
     case ErrorCode::kOffsetOutOfRange:
       if (node == p.preferred) {
-        p.preferred = -1;  // the follower may be behind; the leader decides
+        p.preferred = -1;  // the follower may be lagging, so retry on the leader
         return;
       }
       if (config_.reset == OffsetReset::kNone) {
@@ -303,7 +303,7 @@ void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
   chunk.from = p.position;
   chunk.next = end_of_records(records.bytes(), p.position);
   if (chunk.next == p.position) {
-    // Not one whole batch: brokers send the first batch whole whatever its size, so this one is broken.
+    // There is no complete batch. A broker must return the first batch in full regardless of its size.
     return fail("org.apache.kafka.common.errors.RecordTooLargeException",
                 "There are some messages at [Partition=Offset]: " + tp.text() + "=" + std::to_string(p.position) +
                     " whose size is larger than the fetch size " + std::to_string(config_.max_partition_fetch_bytes) +
@@ -329,7 +329,7 @@ void Consumer::release(const TopicPartition& tp, size_t bytes, Offset next) {
 }
 
 void Consumer::close(std::function<void()> done) {
-  auto leave = [this, until = now() + kAnswerMax, done = std::move(done)] {
+  auto leave = [this, until = now() + kCoordinatorWaitMax, done = std::move(done)] {
     closing_ = true;
     if (group_) return group_->leave(until, done);
     client_.executor().post(done);
@@ -339,17 +339,17 @@ void Consumer::close(std::function<void()> done) {
   before_rebalance(std::move(leave));
 }
 
-// Partitions are about to be given up: last commits.
+// Commits for the last time before the partitions are revoked.
 void Consumer::before_rebalance(std::function<void()> then) {
   auto revoke = [this, then = std::move(then)] {
     if (!on_revocation_ || !subscribed_) return then();
     on_revocation_(assignment(), then);
   };
   if (!config_.auto_commit) return revoke();
-  commit_last(now() + kAnswerMax, std::move(revoke));
+  commit_last(now() + kCoordinatorWaitMax, std::move(revoke));
 }
 
-// While the coordinator moves to another broker nothing is committed, and who comes next would read all again.
+// Retries while the coordinator is moving. Without this commit, the next owner would consume the records again.
 void Consumer::commit_last(TimePoint until, std::function<void()> then) {
   commit(until, [this, alive = alive_, until, then = std::move(then)](GroupMember::Commit outcome) {
     const Duration pause = ms(config_.retry_backoff_ms);
@@ -361,7 +361,7 @@ void Consumer::commit_last(TimePoint until, std::function<void()> then) {
 }
 
 void Consumer::commit_released(std::function<void(bool)> done) {
-  commit(now() + kAnswerMax,
+  commit(now() + kCoordinatorWaitMax,
          [done = std::move(done)](GroupMember::Commit outcome) { done(outcome == GroupMember::Commit::kDone); });
 }
 
@@ -369,7 +369,7 @@ void Consumer::commit(TimePoint until, std::function<void(GroupMember::Commit)> 
   using enum GroupMember::Commit;
   GroupMember::Offsets offsets;
   for (const auto& [tp, p] : partitions_) {
-    // After a reset it may be less than before.
+    // After an offset reset, the new offset may be lower than the committed one.
     if (p.consumed >= 0 && p.consumed != p.committed) offsets[tp] = p.consumed;
   }
   if (!group_ || offsets.empty()) return done(kDone);

@@ -1,8 +1,9 @@
-// Consumer: assignment by hand or by a group, positions, the fetch loop, commits. Follows KafkaConsumer.java,
-// ConsumerCoordinator.java, AbstractCoordinator.java, Fetcher.java, OffsetFetcher.java @ 3.4.0; KIP-394 (member id
-// required), KIP-429 (cooperative), KIP-345 (static members), KIP-392 (rack).
-// Fetched bytes are handed out undecoded (RecordReader): the tool decodes on a thread of its own.
-// Owner: one executor; callbacks on its thread. Not thread-safe.
+// Consumer fetches records from partitions that are assigned manually or by a consumer group, tracks positions and
+// commits offsets. It delivers fetched bytes undecoded, so that a tool can decode them on its own thread
+// (RecordReader).
+// Source: KafkaConsumer.java, ConsumerCoordinator.java, AbstractCoordinator.java, Fetcher.java, OffsetFetcher.java @
+// 3.4.0; KIP-394 (member ID required), KIP-429 (cooperative), KIP-345 (static members), KIP-392 (rack).
+// Not thread-safe. All calls and callbacks run on one executor.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -24,7 +25,7 @@ namespace kz::client {
 enum class OffsetReset : uint8_t { kEarliest, kLatest, kNone };
 
 struct ConsumerConfig {
-  GroupConfig group{};  // group_id empty: no group, no commits
+  GroupConfig group{};  // with an empty group_id there is no group and nothing is committed
   OffsetReset reset = OffsetReset::kLatest;
   bool auto_commit = true;
   int32_t auto_commit_interval_ms = 5000;
@@ -34,11 +35,11 @@ struct ConsumerConfig {
   int32_t fetch_max_bytes = 52428800;
   int32_t fetch_max_wait_ms = 500;
   int32_t retry_backoff_ms = 100;
-  size_t buffer_bytes_max = size_t{64} * 1024 * 1024;  // fetched and not yet released; above it no more is asked for
+  size_t buffer_bytes_max = size_t{64} * 1024 * 1024;  // fetching pauses while this many bytes are unreleased
   std::string rack{};
 };
 
-// Why a consumer cannot go on: Java's exception class and message.
+// A fatal consumer error, as the class name and message of the Java exception.
 struct ConsumerFailure {
   std::string exception;
   std::string message;
@@ -57,23 +58,23 @@ class Consumer {
   void set_failure_listener(FailureListener listener) { on_failure_ = std::move(listener); }
   using AssignmentListener = std::function<void(const std::vector<TopicPartition>&)>;
   void set_assignment_listener(AssignmentListener listener) { on_assignment_ = std::move(listener); }
-  // Told what is held when the group forms anew or the consumer leaves it, after an automatic commit; goes on with
-  // `then`.
+  // Called with the current assignment before a rebalance or before leaving the group, after any automatic commit. The
+  // listener must call `then` to continue.
   using RevocationListener = std::function<void(const std::vector<TopicPartition>&, std::function<void()> then)>;
   void set_revocation_listener(RevocationListener listener) { on_revocation_ = std::move(listener); }
 
-  // As a member of the group.
+  // These join the consumer group.
   void subscribe(std::set<std::string> topics);
   void subscribe_matching(std::function<bool(const std::string&)> matches);
-  // By hand, without membership. Starts at the offset; -2 = the log's beginning, -1 = its end; nullopt = where the
-  // group has committed, else by the reset policy.
+  // Assigns partitions manually, without joining the group. Each starts at the given offset, where -2 is the log start
+  // and -1 is the log end. nullopt starts at the committed offset, or follows the reset policy if there is none.
   void assign(std::map<TopicPartition, std::optional<Offset>> partitions);
 
-  // The chunk's bytes are read and its records up to `next` are the application's: they may be committed.
+  // Reports that a chunk of `bytes` bytes has been processed. The records before offset `next` may now be committed.
   void release(const TopicPartition& tp, size_t bytes, Offset next);
-  // Commits what was released; false: it was not committed, and may be tried again.
+  // Commits the released offsets. `done` receives false if the commit failed, and the caller may retry.
   void commit_released(std::function<void(bool)> done);
-  // Commits what was released if that is automatic, leaves the group, then done.
+  // Commits the released offsets if auto-commit is enabled, leaves the group, and calls `done`.
   void close(std::function<void()> done);
 
   std::vector<TopicPartition> assignment() const;
@@ -83,15 +84,15 @@ class Consumer {
   enum class Stage : uint8_t { kNeedCommitted, kNeedReset, kFetching };
   struct Partition {
     Stage stage = Stage::kNeedCommitted;
-    bool asking = false;   // a request about its position is under way
-    int64_t reset_to = 0;  // timestamp of ListOffsets
+    bool asking = false;  // an OffsetFetch or ListOffsets request is in flight
+    int64_t reset_to = 0;  // the timestamp for ListOffsets
     Offset position = 0;
-    Offset consumed = -1;  // what may be committed; -1 = nothing new
+    Offset consumed = -1;  // the offset to commit; -1 if nothing has been consumed
     Offset committed = -1;
     TimePoint not_before;
     BrokerId preferred = -1;
     TimePoint preferred_until;
-    uint64_t generation = 0;  // of this entry: answers about an earlier life of the partition are dropped
+    uint64_t generation = 0;  // changes on each new assignment of the partition, to discard stale responses
   };
 
   void take_assignment(const std::vector<TopicPartition>& partitions);
@@ -128,7 +129,7 @@ class Consumer {
   size_t buffered_ = 0;
   bool closing_ = false;
   bool failed_ = false;
-  bool absence_told_ = false;  // that a partition to read does not exist
+  bool absence_told_ = false;  // the warning about a nonexistent partition has been logged
   bool subscribed_ = false;
   uint64_t next_generation_ = 1;
   TimerId timer_ = 0;

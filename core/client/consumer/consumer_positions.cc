@@ -1,5 +1,5 @@
-// Where a consumer starts: committed offsets, else an end of the log by auto.offset.reset. Source: OffsetFetcher.java
-// @ 3.4.0.
+// Initializes a consumer's positions from the committed offsets, or else by auto.offset.reset.
+// Source: OffsetFetcher.java @ 3.4.0.
 #include <algorithm>
 
 #include "core/client/consumer/consumer.h"
@@ -23,18 +23,18 @@ void Consumer::reset(const TopicPartition& tp, Partition& p) {
 
 void Consumer::ask_committed() {
   std::vector<TopicPartition> wanted;
-  std::map<TopicPartition, uint64_t> lives;
+  std::map<TopicPartition, uint64_t> generations;
   for (auto& [tp, p] : partitions_) {
     if (p.stage != Stage::kNeedCommitted || p.asking || p.not_before > now()) continue;
     p.asking = true;
     wanted.push_back(tp);
-    lives[tp] = p.generation;
+    generations[tp] = p.generation;
   }
   if (wanted.empty()) return;
-  group_->fetch_committed(wanted, [this, lives](std::optional<GroupMember::Offsets> offsets) {
-    for (const auto& [tp, life] : lives) {
+  group_->fetch_committed(wanted, [this, generations](std::optional<GroupMember::Offsets> offsets) {
+    for (const auto& [tp, expected_generation] : generations) {
       auto it = partitions_.find(tp);
-      if (it == partitions_.end() || it->second.generation != life) continue;
+      if (it == partitions_.end() || it->second.generation != expected_generation) continue;
       Partition& p = it->second;
       p.asking = false;
       if (!offsets) {
@@ -78,7 +78,7 @@ void Consumer::ask_resets() {
     kafka::ListOffsetsRequest request;
     request.replica_id = -1;
     request.isolation_level = config_.read_committed ? 1 : 0;
-    std::map<TopicPartition, uint64_t> lives;
+    std::map<TopicPartition, uint64_t> generations;
     std::map<std::string, size_t> index;
     for (const auto& tp : list) {
       auto [it, fresh] = index.emplace(tp.topic, request.topics.size());
@@ -88,38 +88,38 @@ void Consumer::ask_resets() {
       part.partition_index = tp.partition;
       part.current_leader_epoch = info == nullptr ? -1 : info->leader_epoch;
       part.timestamp = partitions_.at(tp).reset_to;
-      lives[tp] = partitions_.at(tp).generation;
+      generations[tp] = partitions_.at(tp).generation;
     }
     SendOptions options;
     options.min_version = config_.read_committed ? 2 : 1;
     client_.send<kafka::ListOffsetsRequest, kafka::ListOffsetsResponse>(
         node, std::move(request), options,
-        [this, alive = alive_, lives](Result<kafka::ListOffsetsResponse> response, int16_t) {
+        [this, alive = alive_, generations](Result<kafka::ListOffsetsResponse> response, int16_t) {
           if (!*alive) return;
-          std::map<TopicPartition, std::pair<ErrorCode, Offset>> answers;
+          std::map<TopicPartition, std::pair<ErrorCode, Offset>> results;
           if (response) {
             for (const auto& t : response->topics) {
-              for (const auto& p : t.partitions) answers[{t.name, p.partition_index}] = {p.error_code, p.offset};
+              for (const auto& p : t.partitions) results[{t.name, p.partition_index}] = {p.error_code, p.offset};
             }
           }
-          for (const auto& [tp, life] : lives) {
+          for (const auto& [tp, expected_generation] : generations) {
             auto it = partitions_.find(tp);
-            if (it == partitions_.end() || it->second.generation != life) continue;
+            if (it == partitions_.end() || it->second.generation != expected_generation) continue;
             Partition& p = it->second;
             p.asking = false;
-            const auto answer = answers.find(tp);
-            if (answer != answers.end() && answer->second.first == ErrorCode::kNone && answer->second.second >= 0) {
+            const auto result = results.find(tp);
+            if (result != results.end() && result->second.first == ErrorCode::kNone && result->second.second >= 0) {
               p.stage = Stage::kFetching;
-              p.position = answer->second.second;
-              // Committed even if nothing comes: else what is written between two runs of a group would be passed over
-              // by the next "latest". Who commits by hand commits what it has read.
+              p.position = result->second.second;
+              // Auto-commit this position even if no record arrives. Otherwise the group's next run would reset to
+              // "latest" again and skip the records written in between. Manual commits cover only consumed records.
               if (config_.auto_commit) p.consumed = p.position;
               log_.info("Resetting offset for partition {} to position {}", tp.text(), p.position);
               continue;
             }
-            if (answer != answers.end() && answer->second.first == ErrorCode::kTopicAuthorizationFailed) {
+            if (result != results.end() && result->second.first == ErrorCode::kTopicAuthorizationFailed) {
               return fail("org.apache.kafka.common.errors.TopicAuthorizationException",
-                          rejection(tp.topic, answer->second.first));
+                          rejection(tp.topic, result->second.first));
             }
             p.not_before = now() + ms(config_.retry_backoff_ms);
             client_.request_metadata();

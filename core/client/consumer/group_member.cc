@@ -21,7 +21,7 @@ GroupMember::~GroupMember() {
   client_.executor().cancel(retry_timer_);
 }
 
-// KIP-429: partitions are kept over a rebalance only when every strategy on offer knows how to.
+// KIP-429: partitions are kept during a rebalance only if all configured strategies are cooperative.
 bool GroupMember::cooperative() const {
   return std::all_of(config_.strategies.begin(), config_.strategies.end(),
                      [](Strategy s) { return s == Strategy::kCooperativeSticky; });
@@ -108,7 +108,7 @@ void GroupMember::rejoin(const char* reason) {
   auto go = [this, alive = alive_] {
     if (!*alive || state_ != State::kPreparing) return;
     if (!cooperative() && !owned_.empty()) {
-      // Eager: everything is given up first; what it was is still told to sticky assignors.
+      // The eager protocol revokes all partitions first. owned_ is kept for the sticky assignors.
       callbacks_.assigned({});
     }
     join();
@@ -129,7 +129,7 @@ void GroupMember::retry_join() {
 void GroupMember::forget_member() {
   generation_ = -1;
   if (!config_.instance_id) member_id_.clear();
-  // Somebody else may own these by now.
+  // Another member may own these partitions by now.
   if (!owned_.empty()) {
     owned_.clear();
     callbacks_.assigned({});
@@ -152,7 +152,7 @@ void GroupMember::join() {
     for (Strategy s : config_.strategies) {
       request.protocols.push_back({std::string(strategy_name(s)), member_metadata(s, topics, owned_, generation_)});
     }
-    // The answer comes when all members have joined, so the wait is theirs.
+    // The response arrives only after all members have joined, which can take the whole rebalance timeout.
     SendOptions options;
     options.timeout_ms = std::max(client_.config().request_timeout_ms, config_.rebalance_timeout_ms + 5000);
     if (!config_.instance_id) {
@@ -192,7 +192,7 @@ void GroupMember::on_join(Result<kafka::JoinGroupResponse> response) {
   sync(response->protocol_name.value_or(""), {});
 }
 
-// The leader knows all subscriptions; it needs the partition counts of all their topics before it can assign.
+// The leader needs the partition counts of all members' topics before it can compute the assignment.
 void GroupMember::lead(const kafka::JoinGroupResponse& response) {
   const auto strategy = strategy_from_name(response.protocol_name.value_or(""));
   if (!strategy) {
@@ -281,7 +281,7 @@ void GroupMember::on_sync(Result<kafka::SyncGroupResponse> response) {
   state_ = State::kStable;
   last_heartbeat_ = now();
   arm_heartbeat(config_.heartbeat_interval_ms);
-  // Cooperative: what was taken from us is free only now, so the group has to come together once more.
+  // With the cooperative protocol, the partitions that we just revoked need a second rebalance to be reassigned.
   bool revoked = false;
   for (const auto& tp : owned_) revoked |= !std::binary_search(assigned.begin(), assigned.end(), tp);
   const bool again = cooperative() && revoked;
@@ -290,7 +290,7 @@ void GroupMember::on_sync(Result<kafka::SyncGroupResponse> response) {
   callbacks_.assigned(owned_);
   if (!*alive) return;
   if (again || rejoin_needed_) return rejoin(again ? "need to revoke partitions and re-join" : "changes while joining");
-  on_metadata();  // what came between the assignment and now
+  on_metadata();  // the metadata may have changed since the assignment was computed
 }
 
 void GroupMember::on_metadata() {
@@ -301,8 +301,8 @@ void GroupMember::on_metadata() {
   if (!leader_ || state_ != State::kStable) return;
   for (const auto& [topic, count] : assigned_from_) {
     const TopicInfo* info = client_.cluster().topic(topic);
-    const auto today = info == nullptr ? 0 : static_cast<int32_t>(info->partitions.size());
-    if (today != count) return rejoin("cached metadata has changed");
+    const auto current = info == nullptr ? 0 : static_cast<int32_t>(info->partitions.size());
+    if (current != count) return rejoin("cached metadata has changed");
   }
 }
 
@@ -320,7 +320,7 @@ void GroupMember::heartbeat() {
   if (state_ != State::kStable) return;
   arm_heartbeat(config_.heartbeat_interval_ms);
   if (heartbeat_running_) {
-    // Nothing heard for a session: the coordinator is given up and looked for anew.
+    // After a session timeout without a heartbeat response, disconnect and rediscover the coordinator.
     if (now() - last_heartbeat_ >= ms(config_.session_timeout_ms)) {
       const BrokerId node = coordinator_;
       lose_coordinator();

@@ -1,6 +1,7 @@
-// GroupMember: the classic group protocol of a consumer: find the coordinator, join, sync, heartbeat, commit, leave.
-// Follows AbstractCoordinator.java, ConsumerCoordinator.java @ 3.4.0; KIP-62, KIP-345, KIP-394, KIP-429.
-// Owned by Consumer; same executor; not thread-safe.
+// GroupMember implements the classic consumer group protocol: find the coordinator, join, sync, heartbeat, commit and
+// leave.
+// Source: AbstractCoordinator.java, ConsumerCoordinator.java @ 3.4.0; KIP-62, KIP-345, KIP-394, KIP-429.
+// Owned by Consumer and runs on its executor. Not thread-safe.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -33,25 +34,25 @@ struct GroupConfig {
 class GroupMember {
  public:
   struct Callbacks {
-    // Commit what was read, then call back: before partitions are given up.
+    // Called before partitions are revoked. It commits the consumed offsets and then calls its argument.
     std::function<void(std::function<void()>)> before_rebalance;
-    std::function<void(const std::vector<TopicPartition>&)> assigned;  // the whole new assignment
+    std::function<void(const std::vector<TopicPartition>&)> assigned;  // receives the complete new assignment
     std::function<void(std::string exception, std::string message)> failed;
   };
   GroupMember(KafkaClient& client, GroupConfig config, Callbacks callbacks);
   ~GroupMember();
 
-  // Joins, or joins again when the topics differ.
+  // Joins the group, or rejoins if the topics have changed.
   void subscribe(std::set<std::string> topics);
-  // The leader looks whether topics have grown.
+  // Call after a metadata update. The group leader triggers a rebalance if a partition count has changed.
   void on_metadata();
   using Offsets = std::map<TopicPartition, Offset>;
-  // Committed offsets, -1 where there is none. nullopt: try again later.
+  // Fetches the committed offsets, with -1 for a partition that has none. nullopt means that the caller should retry.
   void fetch_committed(std::vector<TopicPartition> partitions, std::function<void(std::optional<Offsets>)> done);
-  // kNotYet: the coordinator is moving or was not reached, and may take the same a moment later.
+  // kNotYet is retriable: the coordinator is moving, loading or unreachable.
   enum class Commit : uint8_t { kDone, kRefused, kNotYet };
   void commit(Offsets offsets, std::function<void(Commit)> done);
-  // Waits until then for a coordinator that does not answer; a moment in any case.
+  // Leaves the group. Waits for the coordinator until `until`, or for one second if that is longer.
   void leave(TimePoint until, std::function<void()> done);
 
   const std::vector<TopicPartition>& owned() const { return owned_; }
@@ -74,8 +75,8 @@ class GroupMember {
   void on_sync(Result<kafka::SyncGroupResponse> response);
   void heartbeat();
   void arm_heartbeat(int32_t delay_ms);
-  bool on_group_error(kafka::ErrorCode code);  // true: handled, the caller is done
-  void ask_to_leave(bool waits, TimePoint until, std::function<void()> done);
+  bool on_group_error(kafka::ErrorCode code);  // returns true if the error was handled
+  void ask_to_leave(bool rebalancing, TimePoint until, std::function<void()> done);
   void retry_join();
   void forget_member();
   bool cooperative() const;
@@ -96,14 +97,14 @@ class GroupMember {
   std::vector<TopicPartition> owned_;
   bool leader_ = false;
   bool rejoin_needed_ = false;
-  std::map<std::string, int32_t> assigned_from_;  // leader: partition counts that the assignment was made of
-  std::set<std::string> group_topics_;            // leader: all members' topics
-  std::function<void()> on_known_;                // leader: waits for metadata of the others' topics
+  std::map<std::string, int32_t> assigned_from_;  // leader only: the partition counts used for the assignment
+  std::set<std::string> group_topics_;  // leader only: the topics of all members
+  std::function<void()> on_known_;  // leader only: runs when the metadata for those topics arrives
   TimerId heartbeat_timer_ = 0;
   TimerId retry_timer_ = 0;
   bool heartbeat_running_ = false;
   TimePoint last_heartbeat_;
-  uint64_t epoch_ = 0;  // answers of an earlier round are dropped
+  uint64_t epoch_ = 0;  // incremented for each join, to discard stale responses
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

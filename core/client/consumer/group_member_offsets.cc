@@ -1,4 +1,4 @@
-// Committed offsets, and leaving: what a member asks of its coordinator beside the membership itself.
+// The OffsetFetch, OffsetCommit and LeaveGroup requests of GroupMember.
 #include "core/client/consumer/group_member.h"
 #include "core/kafka/message/leave_group.h"
 
@@ -8,7 +8,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr Duration kMoment = ms(1000);  // in which brokers that live answer
+constexpr Duration kLeaveWaitMin = ms(1000);  // enough for a healthy broker to respond
 
 }  // namespace
 
@@ -104,37 +104,37 @@ void GroupMember::commit(Offsets offsets, std::function<void(Commit)> done) {
 
 void GroupMember::leave(TimePoint until, std::function<void()> done) {
   const bool member = !member_id_.empty() && !config_.instance_id;
-  // A broker reads nothing behind a request to join or sync until the whole group has answered.
-  const bool waits = state_ == State::kJoining || state_ == State::kSyncing;
+  // A pending JoinGroup or SyncGroup blocks the coordinator connection, so LeaveGroup must use the other connection.
+  const bool rebalancing = state_ == State::kJoining || state_ == State::kSyncing;
   state_ = State::kLeaving;
   ++epoch_;
   client_.executor().cancel(std::exchange(heartbeat_timer_, 0));
   client_.executor().cancel(std::exchange(retry_timer_, 0));
-  const bool sought_in_vain = coordinator_ < 0 && now() + ms(config_.retry_backoff_ms) >= until;
-  if (!member || sought_in_vain) return done();
+  const bool coordinator_unavailable = coordinator_ < 0 && now() + ms(config_.retry_backoff_ms) >= until;
+  if (!member || coordinator_unavailable) return done();
   auto once = std::make_shared<std::function<void()>>(std::move(done));
   const auto finish = [once] {
     if (auto fn = std::exchange(*once, nullptr)) fn();
   };
-  until = std::max(until, now() + kMoment);
+  until = std::max(until, now() + kLeaveWaitMin);
   client_.executor().at(until, [alive = alive_, finish] {
     if (*alive) finish();
   });
-  ask_to_leave(waits, until, finish);
+  ask_to_leave(rebalancing, until, finish);
 }
 
-// Whoever comes next waits for a member that did not leave until its session is over, and a new coordinator begins that
-// anew: one that has moved or died is looked for.
-void GroupMember::ask_to_leave(bool waits, TimePoint until, std::function<void()> done) {
-  // Perhaps no broker is left that could name one.
+// Retries if the coordinator has moved or failed. If this member does not leave, the next rebalance waits for its
+// session to expire, and a new coordinator restarts that timeout.
+void GroupMember::ask_to_leave(bool rebalancing, TimePoint until, std::function<void()> done) {
+  // Give up early if no coordinator is found, because all brokers may be down.
   const auto found = std::make_shared<bool>(false);
-  client_.executor().after(kMoment, [alive = alive_, found, done] {
+  client_.executor().after(kLeaveWaitMin, [alive = alive_, found, done] {
     if (*alive && !*found) done();
   });
-  with_coordinator([this, waits, until, done, found](BrokerId node) {
+  with_coordinator([this, rebalancing, until, done, found](BrokerId node) {
     *found = true;
     client_.send_made<kafka::LeaveGroupRequest, kafka::LeaveGroupResponse>(
-        waits ? coordinator_ : node,
+        rebalancing ? coordinator_ : node,
         [group = config_.group_id, id = member_id_](int16_t version) {
           kafka::LeaveGroupRequest request;
           request.group_id = group;
@@ -146,7 +146,7 @@ void GroupMember::ask_to_leave(bool waits, TimePoint until, std::function<void()
           return request;
         },
         SendOptions{.timeout_ms = 5000},
-        [this, alive = alive_, waits, until, done](Result<kafka::LeaveGroupResponse> response, int16_t) {
+        [this, alive = alive_, rebalancing, until, done](Result<kafka::LeaveGroupResponse> response, int16_t) {
           if (!*alive) return;
           const ErrorCode code = response ? response->error_code : ErrorCode::kNone;
           const bool moving = code == ErrorCode::kNotCoordinator || code == ErrorCode::kCoordinatorNotAvailable ||
@@ -155,8 +155,8 @@ void GroupMember::ask_to_leave(bool waits, TimePoint until, std::function<void()
           const Duration pause = ms(config_.retry_backoff_ms);
           if ((!moving && !lost) || now() + pause >= until) return done();
           lose_coordinator();
-          client_.executor().after(pause, [this, alive, waits, until, done] {
-            if (*alive) ask_to_leave(waits, until, done);
+          client_.executor().after(pause, [this, alive, rebalancing, until, done] {
+            if (*alive) ask_to_leave(rebalancing, until, done);
           });
         });
   });

@@ -21,7 +21,7 @@ Offset end_of_records(Bytes records, Offset from) {
   kafka::BatchIterator batches(records);
   while (auto batch = batches.next()) {
     const kafka::BatchView view(*batch);
-    // In old message sets the offset of a message, or of a compressed set's last one, is the first field.
+    // In magic 0 and 1, the first field is the message's offset, or the last inner offset of a compressed message.
     const Offset last = kafka::magic_at(*batch) >= 2 ? view.last_offset() : view.base_offset();
     end = std::max(end, last + 1);
   }
@@ -42,7 +42,7 @@ std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bo
         return invalid(chunk.tp, kafka::BatchView(*bytes).base_offset(),
                        "Record is corrupt (stored crc does not match)");
       }
-      bool go_on = true;
+      bool keep_reading = true;
       const Status ok =
           kafka::for_each_legacy_record(*bytes, decompressor_, limit_, [&](const kafka::LegacyRecord& record) {
             if (record.offset < chunk.from) return true;
@@ -57,11 +57,11 @@ std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bo
                    record.value,
                    nullptr,
                    -1};
-            go_on = each(out);
-            return go_on;
+            keep_reading = each(out);
+            return keep_reading;
           });
       if (!ok) return invalid(chunk.tp, kafka::BatchView(*bytes).base_offset(), ok.error().what);
-      if (!go_on) return {};
+      if (!keep_reading) return {};
       continue;
     }
     const kafka::BatchView batch(*bytes);

@@ -1,6 +1,7 @@
-// Reads the records of fetched bytes: any magic, any codec, CRCs checked, control batches left out, aborted
-// transactions too when only committed records are wanted. Source: Fetcher.CompletedFetch @ 3.4.0; KIP-98.
-// Not thread-safe; one per thread, its buffers are reused.
+// RecordReader decodes fetched records of any magic version and compression codec, and verifies their CRCs. It skips
+// control batches and, with read_committed, aborted transactions.
+// Source: Fetcher.CompletedFetch @ 3.4.0; KIP-98.
+// Not thread-safe. Use one per thread, because it reuses its buffers.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -14,17 +15,17 @@
 
 namespace kz::client {
 
-// What one fetch brought of one partition.
+// The data that one fetch returned for one partition.
 struct FetchedChunk {
   TopicPartition tp;
   Slice records;
-  Offset from = 0;  // records below are not wanted (a compressed batch may begin earlier)
-  Offset next = 0;  // the position behind it
+  Offset from = 0;  // earlier records are skipped (a batch may start before the fetch offset)
+  Offset next = 0;  // the offset after the last record
   bool read_committed = false;
-  std::vector<std::pair<int64_t, Offset>> aborted;  // producer id, first offset; by first offset
+  std::vector<std::pair<int64_t, Offset>> aborted;  // (producer ID, first offset), sorted by offset
 };
 
-// A record to be shown. Views live until the callback returns.
+// A decoded record. Its views are valid only until the callback returns.
 struct ConsumedRecord {
   Offset offset = 0;
   int64_t timestamp = -1;
@@ -33,15 +34,16 @@ struct ConsumedRecord {
   bool has_value = false;
   Bytes key;
   Bytes value;
-  const kafka::RecordView* view = nullptr;  // for headers; null for old formats, which have none
-  LeaderEpoch leader_epoch = -1;            // -1 = not known
+  const kafka::RecordView* view = nullptr;  // for headers; null for magic 0 and 1, which have none
+  LeaderEpoch leader_epoch = -1;  // -1 = unknown
 };
 
 class RecordReader {
  public:
   explicit RecordReader(bool check_crcs, size_t uncompressed_max = size_t{1} << 30)
       : check_crcs_(check_crcs), limit_(uncompressed_max) {}
-  // Calls each record in order; stops when it returns false. The error is the text of Java's KafkaException.
+  // Calls `each` for the records in order, until it returns false. Returns "" on success, and otherwise the message of
+  // Java's KafkaException.
   std::string read(const FetchedChunk& chunk, const std::function<bool(const ConsumedRecord&)>& each);
 
  private:
@@ -50,7 +52,7 @@ class RecordReader {
   kafka::Decompressor decompressor_;
 };
 
-// The offset behind the last whole batch of fetched bytes; `from` when there is none.
+// Returns the offset after the last complete batch in `records`, or `from` if there is none.
 Offset end_of_records(Bytes records, Offset from);
 
 }  // namespace kz::client

@@ -45,7 +45,7 @@ Producer::Topic& Producer::topic(std::string_view name) {
   return *last_topic_;
 }
 
-// Takes over what the metadata says; true when records can be given a partition.
+// Applies the latest metadata to the topic. Returns true if its partitions are known.
 bool Producer::refresh(Topic& t) {
   if (t.metadata_updates == client_.metadata_updates()) return !t.partitions.empty();
   t.metadata_updates = client_.metadata_updates();
@@ -130,7 +130,7 @@ void Producer::append(Topic& t, const ProducerRecord& record) {
     }
     auto batch = std::make_shared<Batch>();
     batch->builder = std::make_unique<kafka::BatchBuilder>(kafka::BatchOptions{.codec = config_.codec});
-    // Behind a full batch that still waits, this one will be full too.
+    // If a full batch is still queued, this one will probably fill up too.
     if (!p.queue.empty() && p.queue.back()->size >= limit / 2) batch->builder->reserve(limit);
     batch->created = now();
     batch->number = record_count_;
@@ -173,7 +173,7 @@ void Producer::release_waiting() {
         fail_records(name, -1, std::move(records), info->error, std::string(kafka::error_exception(info->error)),
                      std::move(why));
       } else {
-        // Whatever the answer was (too few brokers for the topic, say): until max.block.ms a later one may be better.
+        // Retry any other error, such as too few brokers to create the topic, until max.block.ms has passed.
         client_.request_metadata();
       }
       continue;

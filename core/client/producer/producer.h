@@ -1,8 +1,8 @@
-// Producer: records in, batches per partition, produce requests out; ordered, retried, idempotent when asked.
-// Follows KafkaProducer.java, RecordAccumulator.java, Sender.java, TransactionManager.java @ 3.4.0; KIP-98, KIP-91
-// (delivery timeout), KIP-480 (sticky), KIP-360 (epoch bump).
-// Budget: a record costs one copy into its batch and no allocation of its own; a batch one request part.
-// Owner: one executor; callbacks on its thread, never inside send(). Not thread-safe.
+// Producer batches records per partition and sends them in produce requests, with ordering, retries and optional
+// idempotence and transactions. Appending a record copies it once and does not allocate per record.
+// Source: KafkaProducer.java, RecordAccumulator.java, Sender.java, TransactionManager.java @ 3.4.0; KIP-98, KIP-91
+// (delivery timeout), KIP-480 (sticky partitioner), KIP-360 (epoch bump).
+// Not thread-safe. All calls and callbacks run on one executor, and a callback never runs inside send().
 #pragma once
 #include <cstdint>
 #include <deque>
@@ -38,11 +38,11 @@ struct ProducerConfig {
   int32_t max_request_size = 1048576;
   bool idempotence = true;  // needs acks -1 and max_in_flight <= 5
   bool ignore_keys = false;
-  std::string transactional_id{};  // records are part of transactions; needs idempotence
+  std::string transactional_id{};  // enables transactions; requires idempotence
   int32_t transaction_timeout_ms = 60000;
 };
 
-// A record as given; everything is copied before send() returns.
+// A record to send. send() copies all of its data.
 struct ProducerRecord {
   std::string_view topic;
   std::optional<int32_t> partition;
@@ -50,7 +50,7 @@ struct ProducerRecord {
   std::optional<Bytes> value;
   std::span<const kafka::HeaderField> headers;
   int64_t timestamp_ms = 0;
-  uint64_t token = 0;  // given back with the delivery
+  uint64_t token = 0;  // an opaque value that is returned in DeliveredRecord
 };
 
 struct DeliveredRecord {
@@ -58,10 +58,10 @@ struct DeliveredRecord {
   int32_t key_bytes = -1;  // -1 = null
   int32_t value_bytes = -1;
 };
-// The fate of some records of one partition, in order. A failure has Java's full exception name and message.
+// The result for consecutive records of one partition. A failure has the Java exception's full class name and message.
 struct Delivery {
   std::string topic;
-  int32_t partition = -1;  // -1: failed before it had one
+  int32_t partition = -1;  // -1 if the records failed before a partition was chosen
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   std::string exception;
   std::string message;
@@ -79,16 +79,17 @@ class Producer {
   Producer& operator=(const Producer&) = delete;
 
   void set_listener(Listener listener) { listener_ = std::move(listener); }
-  // Always takes the record: the caller watches buffered_bytes() and waits while it is too much.
+  // Never blocks. The caller applies back-pressure by checking buffered_bytes().
   void send(const ProducerRecord& record);
   // Bytes of records not yet delivered, in batches or waiting for metadata.
   size_t buffered_bytes() const { return buffered_bytes_; }
-  // Called whenever buffered_bytes() has shrunk.
+  // The listener is called whenever buffered_bytes() decreases.
   void set_drain_listener(std::function<void()> listener) { drained_ = std::move(listener); }
-  // Sends what lingers; done once nothing is outstanding.
+  // Sends all batches without waiting for linger.ms, and calls `done` when no record is outstanding.
   void flush(std::function<void()> done);
-  // With a transactional id every record since the last end belongs to one transaction. Waits for their delivery; when
-  // one has failed, the transaction is aborted whatever was asked for. done: Java's exception, or "" when it ended so.
+  // Flushes, then commits or aborts the transaction, which contains all records sent since the previous call. If a
+  // record has failed, the transaction is aborted even if `commit` is set. `done` receives "" on success, and otherwise
+  // the text of the Java exception.
   void end_transaction(bool commit, std::function<void(std::string error)> done);
   // Records waiting or in flight.
   size_t outstanding() const { return outstanding_; }
@@ -101,13 +102,13 @@ class Producer {
     Slice bytes;                                   // once closed
     std::vector<DeliveredRecord> records;
     size_t size = 0;      // uncompressed, charged to buffered_bytes_
-    bool closed = false;  // takes no more records
+    bool closed = false;  // accepts no more records
     TimePoint created;
     TimePoint not_before;
-    uint64_t number = 0;  // its first record's, of all that the producer was given: the order of batches
+    uint64_t number = 0;  // the producer-wide index of its first record, which orders batches
     int attempts = 0;
-    BrokerId node = kNoNode;  // the last one that it was sent to
-    uint64_t request = 0;     // in which it is under way; 0: in none that counts
+    BrokerId node = kNoNode;  // the node that it was last sent to
+    uint64_t request = 0;  // the request that carries it; 0 if unsent or reclaimed
     int32_t base_sequence = kafka::kNoSequence;
     int16_t epoch = -1;
     int64_t producer_id = -1;
@@ -115,15 +116,16 @@ class Producer {
   using BatchPtr = std::shared_ptr<Batch>;
   struct Partition {
     TopicPartition tp;
-    std::deque<BatchPtr> queue;       // to be sent; only the last may be open
-    std::vector<BatchPtr> in_flight;  // as the queue in order of their numbers
-    // Idempotence: what the next new batch gets. Starts over at 0 in a new epoch, once nothing is in flight.
+    std::deque<BatchPtr> queue;  // batches to send; only the last may be open
+    std::vector<BatchPtr> in_flight;  // sorted by Batch::number, like the queue
+    // The sequence number for the next new batch. It restarts at 0 in a new epoch, after all in-flight batches
+    // complete.
     int32_t next_sequence = 0;
     int16_t epoch = -1;
     int64_t producer_id = -1;
-    bool needs_bump = false;  // a batch with a sequence was given up: its successors need a new epoch
+    bool needs_bump = false;  // the broker rejected a sequence or epoch, so bump the epoch
   };
-  struct Waiting {  // a record whose topic is not known yet
+  struct Waiting {  // a record that waits for its topic's metadata
     std::optional<int32_t> partition;
     std::optional<std::string> key, value;
     std::vector<std::pair<std::string, std::optional<std::string>>> headers;
@@ -157,7 +159,7 @@ class Producer {
   void take_back(Partition& p, BrokerId leader);
   void send_to(BrokerId node, std::vector<Partition*> partitions);
   void on_response(std::vector<std::pair<Partition*, BatchPtr>> sent, Result<kafka::ProduceResponse> response);
-  void complete(Partition& p, const BatchPtr& batch, const kafka::ProduceResponse::PartitionProduceResponse& answer);
+  void complete(Partition& p, const BatchPtr& batch, const kafka::ProduceResponse::PartitionProduceResponse& result);
   void retry_or_fail(Partition& p, const BatchPtr& batch, kafka::ErrorCode code, const std::string& message);
   void put_back(Partition& p, const BatchPtr& batch);
   void requeue(Partition& p, const BatchPtr& batch, TimePoint not_before);
@@ -186,7 +188,7 @@ class Producer {
   size_t buffered_bytes_ = 0;
   size_t outstanding_ = 0;
   std::vector<std::function<void()>> flushing_;
-  std::map<BrokerId, int> requests_;  // in flight per node
+  std::map<BrokerId, int> requests_;  // the number of requests in flight per node
   uint64_t request_count_ = 0;
   uint64_t record_count_ = 0;
   bool pump_posted_ = false;

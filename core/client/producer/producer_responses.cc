@@ -1,5 +1,5 @@
-// The receiving half of Producer: what becomes of the answers to its requests, and of batches that have none in time.
-// Follows Sender.java and TransactionManager.java @ 3.4.0.
+// The part of Producer that handles produce responses, retries and delivery timeouts.
+// Source: Sender.java, TransactionManager.java @ 3.4.0.
 #include <algorithm>
 
 #include "core/client/producer/producer.h"
@@ -53,13 +53,13 @@ void Producer::on_response(std::vector<std::pair<Partition*, BatchPtr>> sent, Re
     schedule_pump();
     return;
   }
-  std::map<std::pair<std::string_view, int32_t>, const kafka::ProduceResponse::PartitionProduceResponse*> answers;
+  std::map<std::pair<std::string_view, int32_t>, const kafka::ProduceResponse::PartitionProduceResponse*> results;
   for (const auto& t : response->responses) {
-    for (const auto& p : t.partition_responses) answers[{t.name, p.index}] = &p;
+    for (const auto& p : t.partition_responses) results[{t.name, p.index}] = &p;
   }
   for (auto& [p, batch] : sent) {
-    const auto it = answers.find({p->tp.topic, p->tp.partition});
-    if (it == answers.end()) {
+    const auto it = results.find({p->tp.topic, p->tp.partition});
+    if (it == results.end()) {
       retry_or_fail(*p, batch, ErrorCode::kNetworkException, "");
     } else {
       complete(*p, batch, *it->second);
@@ -70,34 +70,34 @@ void Producer::on_response(std::vector<std::pair<Partition*, BatchPtr>> sent, Re
 }
 
 void Producer::complete(Partition& p, const BatchPtr& batch,
-                        const kafka::ProduceResponse::PartitionProduceResponse& answer) {
-  const std::string message = answer.error_message.value_or("");
-  switch (answer.error_code) {
+                        const kafka::ProduceResponse::PartitionProduceResponse& result) {
+  const std::string message = result.error_message.value_or("");
+  switch (result.error_code) {
     case ErrorCode::kNone:
-      return finish(p, batch, ErrorCode::kNone, "", "", answer.base_offset);
+      return finish(p, batch, ErrorCode::kNone, "", "", result.base_offset);
     case ErrorCode::kDuplicateSequenceNumber:
-      // The broker has it, from a try whose answer was lost; where exactly it no longer knows.
+      // An earlier attempt succeeded but its response was lost. The broker no longer knows the offset.
       return finish(p, batch, ErrorCode::kNone, "", "", -1);
     case ErrorCode::kMessageTooLarge:
       if (batch->records.size() > 1 && split(p, batch)) return;
       break;
     case ErrorCode::kOutOfOrderSequenceNumber:
-      // Behind a batch that will be retried this is expected; for the oldest one in flight it is real.
+      // This is expected after an earlier batch has failed and will be retried. For the oldest batch it is a real gap.
       if (config_.idempotence && !oldest(p, *batch)) {
         return requeue(p, batch, now() + ms(config_.retry_backoff_ms));
       }
       p.needs_bump = config_.idempotence;
-      return retry_or_fail(p, batch, answer.error_code, message);
+      return retry_or_fail(p, batch, result.error_code, message);
     case ErrorCode::kUnknownProducerId:
     case ErrorCode::kInvalidProducerEpoch:
-      // The broker has forgotten us (retention, deleted records): go on in a new epoch.
+      // The broker has lost our producer state (retention or DeleteRecords). Continue with a new epoch.
       p.needs_bump = config_.idempotence;
       if (config_.idempotence) return requeue(p, batch, now() + ms(config_.retry_backoff_ms));
       break;
     default:
       break;
   }
-  retry_or_fail(p, batch, answer.error_code, message);
+  retry_or_fail(p, batch, result.error_code, message);
 }
 
 void Producer::retry_or_fail(Partition& p, const BatchPtr& batch, ErrorCode code, const std::string& message) {
@@ -116,13 +116,13 @@ void Producer::retry_or_fail(Partition& p, const BatchPtr& batch, ErrorCode code
   finish(p, batch, code, std::string(kafka::error_exception(code)), text, -1);
 }
 
-// Whether no earlier batch is under way or waits to be sent again.
+// Returns true if no earlier batch is in flight or queued for a retry.
 bool Producer::oldest(const Partition& p, const Batch& batch) {
   const auto earlier = [&](const BatchPtr& other) { return other->number < batch.number; };
   return std::ranges::none_of(p.in_flight, earlier) && std::ranges::none_of(p.queue, earlier);
 }
 
-// Back into the queue, where it was among those that are to be sent again.
+// Reinserts the batch into the queue in its original order.
 void Producer::put_back(Partition& p, const BatchPtr& batch) {
   p.queue.insert(std::ranges::lower_bound(p.queue, batch->number, {}, &Batch::number), batch);
 }
@@ -139,7 +139,7 @@ void Producer::requeue(Partition& p, const BatchPtr& batch, TimePoint not_before
   arm(not_before);
 }
 
-// A batch that the broker finds too large goes again as two halves, with the same sequences.
+// Splits a batch that the broker rejected as too large into two halves. The records keep their sequence numbers.
 bool Producer::split(Partition& p, const BatchPtr& batch) {
   kafka::Decompressor decompressor;
   auto body = kafka::uncompressed_body(batch->bytes, decompressor, size_t{1} << 30);
@@ -193,7 +193,7 @@ void Producer::finish_expired(Partition& p, const BatchPtr& batch) {
   finish(p, batch, ErrorCode::kRequestTimedOut, "org.apache.kafka.common.errors.TimeoutException", std::move(text), -1);
 }
 
-// KIP-91: what was not delivered in delivery.timeout.ms since its batch was made has failed.
+// KIP-91: fails the queued batches that were created more than delivery.timeout.ms ago.
 void Producer::expire_batches() {
   const TimePoint at = now();
   TimePoint next = TimePoint::max();

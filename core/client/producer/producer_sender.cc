@@ -1,5 +1,5 @@
-// The sending half of Producer: which batches go, and in which requests. Follows Sender.java,
-// RecordAccumulator.drainBatchesForOneNode and TransactionManager.java @ 3.4.0.
+// The part of Producer that drains batches into produce requests.
+// Source: Sender.java, RecordAccumulator.drainBatchesForOneNode, TransactionManager.java @ 3.4.0.
 #include <algorithm>
 
 #include "core/client/producer/producer.h"
@@ -11,12 +11,13 @@ using kafka::ErrorCode;
 
 namespace {
 
-// At most this many batches of a partition in flight when sequences are used: what brokers remember.
+// Brokers keep the last five batches per producer and partition to detect duplicates.
 constexpr size_t kSequencedInFlightMax = 5;
 
 }  // namespace
 
-// Whether the first queued batch of p may go now; else `next` is when it may be worth looking again.
+// Returns true if the partition's first queued batch can be sent now. Otherwise it may lower `next` to the time at
+// which to check again.
 bool Producer::sendable(Partition& p, TimePoint at, TimePoint& next) {
   if (p.queue.empty()) return false;
   Batch& batch = *p.queue.front();
@@ -36,12 +37,12 @@ bool Producer::sendable(Partition& p, TimePoint at, TimePoint& next) {
   if (producer_id_ < 0 || p.in_flight.size() >= kSequencedInFlightMax) return false;
   const bool sent_before = batch.base_sequence != kafka::kNoSequence;
   if (p.needs_bump || (!sent_before && (p.epoch != epoch_ || p.producer_id != producer_id_))) {
-    // A new epoch starts at sequence 0, so nothing of the old one may still be under way. What another partition's new
-    // epoch finds here to be sent again keeps the old one: the broker may have it, and would not know it otherwise.
+    // A new epoch starts at sequence 0, so no batch of the old epoch may still be in flight. If another partition
+    // caused the bump, a retried batch keeps its old epoch, so that the broker can recognize it as a duplicate.
     if (!p.in_flight.empty()) return false;
     if (p.needs_bump && p.epoch == epoch_ && p.producer_id == producer_id_) {
-      if (transactions_) return false;  // goes on after the transaction, when the coordinator has given another epoch
-      // As Java's bumpIdempotentProducerEpoch: without a transactional id the epoch is the client's own.
+      if (transactions_) return false;  // the coordinator assigns a new epoch after the transaction ends
+      // As in Java's bumpIdempotentProducerEpoch, a producer without a transactional ID bumps its epoch locally.
       if (epoch_ == INT16_MAX) {
         producer_id_ = -1;
         return false;
@@ -55,11 +56,12 @@ bool Producer::sendable(Partition& p, TimePoint at, TimePoint& next) {
     for (const BatchPtr& queued : p.queue) queued->base_sequence = kafka::kNoSequence;
   }
   if (transactions_ && !transactions_->includes(p.tp)) return false;
-  // A retried batch goes only when it is the oldest: behind others the broker would see a gap.
+  // A retried batch must be older than all in-flight batches. Otherwise the broker would see a sequence gap.
   return batch.base_sequence == kafka::kNoSequence || p.in_flight.empty() || batch.number < p.in_flight.front()->number;
 }
 
-// Gives the batch its bytes, and its sequence where there are any. False: a codec failed, the batch is over.
+// Closes and encodes the batch, and assigns its sequence number if idempotence is on. Returns false if compression
+// fails.
 bool Producer::seal(Partition& p, Batch& batch) {
   batch.closed = true;
   const bool fresh = config_.idempotence && batch.base_sequence == kafka::kNoSequence;
@@ -82,7 +84,7 @@ bool Producer::seal(Partition& p, Batch& batch) {
     if (!bytes) return false;
     batch.bytes = std::move(*bytes);
   } else if (fresh) {
-    // Sealed before, under another epoch: a copy, since the old bytes may still be in a socket's queue.
+    // The batch was encoded in an earlier epoch. Modify a copy, because the old bytes may still be in a send queue.
     batch.bytes = batch.bytes.detach();
     kafka::MutableBatch edit(batch.bytes.mutable_bytes());
     edit.set_producer(batch.producer_id, batch.epoch, batch.base_sequence);
@@ -110,7 +112,7 @@ void Producer::pump() {
       }
       auto busy = requests_.find(leader);
       if (busy != requests_.end() && busy->second >= config_.max_in_flight) continue;
-      // Only what a ready connection takes at once leaves the queue: waiting for a broker costs no retries.
+      // Drain batches only for a ready connection, so that waiting for a broker does not use up retries.
       if (!client_.connections().ready(leader)) {
         client_.connections().connect(leader);
         next = std::min(next, at + ms(client_.config().reconnect_backoff_ms));
@@ -125,12 +127,13 @@ void Producer::pump() {
     send_to(node, partitions);
     again |= requests_[node] < config_.max_in_flight;
   }
-  if (again) schedule_pump();  // partitions with more than one batch ready
+  if (again) schedule_pump();  // a partition may have more batches ready
   if (next != TimePoint::max()) arm(next);
 }
 
-// What is under way to a former leader goes to the new one at once, in order: the former one may be gone without a
-// word, and its answer would be waited for. Only where sequences tell the new one what it has already.
+// Requeues the batches in flight to a former leader, so that they go to the new leader immediately and in order. The
+// former leader may have crashed and never respond. This requires idempotence, which lets the new leader drop
+// duplicates.
 void Producer::take_back(Partition& p, BrokerId leader) {
   if (!config_.idempotence || aborting_) return;
   const auto stays = [&](const BatchPtr& batch) { return batch->node == leader || batch->attempts > config_.retries; };
@@ -144,7 +147,7 @@ void Producer::take_back(Partition& p, BrokerId leader) {
 }
 
 void Producer::send_to(BrokerId node, std::vector<Partition*> partitions) {
-  // Whoever was left out of a full request goes first next time.
+  // Rotate the partitions so that none is starved when requests are full.
   if (partitions.size() > 1) {
     std::rotate(partitions.begin(), partitions.begin() + static_cast<std::ptrdiff_t>(rotate_++ % partitions.size()),
                 partitions.end());
@@ -191,7 +194,8 @@ void Producer::send_to(BrokerId node, std::vector<Partition*> partitions) {
                                                                    int16_t) mutable {
         if (!*alive) return;
         --requests_[node];
-        std::erase_if(sent, [&](const auto& s) { return s.second->request != number; });  // taken back
+        // reclaimed after a leader change
+        std::erase_if(sent, [&](const auto& s) { return s.second->request != number; });
         on_response(std::move(sent), std::move(response));
       });
 }
@@ -209,7 +213,7 @@ void Producer::init_producer_id() {
   if (node == kNoNode) return arm(init_not_before_);
   init_running_ = true;
   kafka::InitProducerIdRequest request;
-  request.transactional_id = std::nullopt;  // the field's own default is "", which brokers refuse
+  request.transactional_id = std::nullopt;  // the field defaults to "", which brokers reject
   request.transaction_timeout_ms = INT32_MAX;
   client_.send<kafka::InitProducerIdRequest, kafka::InitProducerIdResponse>(
       node, std::move(request), {}, [this, alive = alive_](Result<kafka::InitProducerIdResponse> response, int16_t) {
@@ -227,7 +231,7 @@ void Producer::on_producer_id(ErrorCode error, int64_t id, int16_t epoch) {
     epoch_ = epoch;
     log_.info("ProducerId set to {} with epoch {}", producer_id_, epoch_);
   } else if (!kafka::error_retriable(error)) {
-    // Nothing can be sent at all: every batch fails with it, and the next ones try again.
+    // Nothing can be sent without a producer ID. Fail the queued batches; later records trigger a new attempt.
     init_not_before_ = now() + ms(config_.retry_backoff_ms);
     fail_queued(error, std::string(kafka::error_exception(error)), std::string(kafka::error_message(error)));
   }
@@ -249,7 +253,7 @@ void Producer::fail_queued(ErrorCode code, const std::string& exception, const s
   }
 }
 
-// One record of the transaction is lost, so that none of it may count: what waits is not sent.
+// Fails the queued batches after a record has failed, because the transaction must be aborted.
 void Producer::abort_queued() {
   client_.executor().post([this, alive = alive_] {
     if (!*alive) return;
@@ -262,7 +266,7 @@ void Producer::end_transaction(bool commit, std::function<void(std::string error
   flush([this, commit, done = std::move(done)] {
     const bool aborted = std::exchange(aborting_, false);
     transactions_->end(commit && !aborted, [this, commit, aborted, done](ErrorCode error) {
-      if (aborted) producer_id_ = -1;  // sequences have gaps: the next transaction has a new epoch
+      if (aborted) producer_id_ = -1;  // the sequences have gaps, so the next transaction needs a new epoch
       if (error != ErrorCode::kNone) {
         return done(std::string(kafka::error_exception(error)) + ": " + std::string(kafka::error_message(error)));
       }

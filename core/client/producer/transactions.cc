@@ -14,13 +14,13 @@ using kafka::ErrorCode;
 
 namespace {
 
-bool another_coordinator(ErrorCode code) {
+bool needs_coordinator_lookup(ErrorCode code) {
   return code == ErrorCode::kNotCoordinator || code == ErrorCode::kCoordinatorNotAvailable ||
          code == ErrorCode::kNetworkException;
 }
-// The end of the transaction before is still being written.
-bool passes(ErrorCode code) {
-  return another_coordinator(code) || code == ErrorCode::kConcurrentTransactions || kafka::error_retriable(code);
+// CONCURRENT_TRANSACTIONS means that the previous transaction is still being completed.
+bool is_retriable_txn_error(ErrorCode code) {
+  return needs_coordinator_lookup(code) || code == ErrorCode::kConcurrentTransactions || kafka::error_retriable(code);
 }
 
 }  // namespace
@@ -51,7 +51,7 @@ void Transactions::with_coordinator(std::function<void(BrokerId)> fn) {
                      const bool known =
                          found && found->error == ErrorCode::kNone && client_.cluster().nodes.contains(found->node.id);
                      if (known) coordinator_ = found->node.id;
-                     if (found && found->error != ErrorCode::kNone && !passes(found->error)) {
+                     if (found && found->error != ErrorCode::kNone && !is_retriable_txn_error(found->error)) {
                        log_.error("Could not find a coordinator with type TRANSACTION with key {}: {}", config_.id,
                                   kafka::error_message(found->error));
                      }
@@ -69,8 +69,8 @@ void Transactions::ask(Req request, std::function<ErrorCode(const Resp&)> error_
                             [this, alive = alive_, request, error_of, done](Result<Resp> response, int16_t) {
                               if (!*alive) return;
                               const ErrorCode error = response ? error_of(*response) : ErrorCode::kNetworkException;
-                              if (another_coordinator(error)) coordinator_ = -1;
-                              if (!passes(error)) return done(error, response ? &*response : nullptr);
+                              if (needs_coordinator_lookup(error)) coordinator_ = -1;
+                              if (!is_retriable_txn_error(error)) return done(error, response ? &*response : nullptr);
                               later([this, request, error_of, done] { ask<Req, Resp>(request, error_of, done); });
                             });
   });
@@ -97,7 +97,7 @@ void Transactions::init(Initialised done) {
 bool Transactions::includes(const TopicPartition& tp) {
   if (included_.contains(tp)) return true;
   if (!asked_.contains(tp) && wanted_.insert(tp).second) {
-    // The others that begin now are told with it.
+    // Post, so that partitions added during the same event share one request.
     client_.executor().post([this, alive = alive_] {
       if (*alive) add_partitions();
     });
@@ -119,7 +119,7 @@ void Transactions::add_partitions() {
   const auto first_error = [](const Response& r) {
     for (const auto& topic : r.results) {
       for (const auto& p : topic.results) {
-        // Others were not tried because of one that has an error of its own.
+        // OPERATION_NOT_ATTEMPTED only means that another partition has the real error.
         if (p.error_code != ErrorCode::kNone && p.error_code != ErrorCode::kOperationNotAttempted) return p.error_code;
       }
     }
@@ -127,7 +127,8 @@ void Transactions::add_partitions() {
   };
   ask<kafka::AddPartitionsToTxnRequest, Response>(std::move(request), first_error,
                                                   [this, during = ended_](ErrorCode error, const Response*) {
-                                                    if (during != ended_) return;  // it says nothing of the next one
+                                                    // a stale response from an earlier transaction
+                                                    if (during != ended_) return;
                                                     if (error == ErrorCode::kNone) included_.merge(asked_);
                                                     asked_.clear();
                                                     add_partitions();
@@ -137,13 +138,13 @@ void Transactions::add_partitions() {
 
 void Transactions::end(bool commit, std::function<void(ErrorCode)> done) {
   const bool begun = !included_.empty();
-  // A record failed while partitions were being added: the coordinator may have them already, or be about to.
-  const bool perhaps = !asked_.empty();
+  // If a record failed while AddPartitionsToTxn was in flight, the coordinator may have started the transaction.
+  const bool maybe_begun = !asked_.empty();
   included_.clear();
   wanted_.clear();
   asked_.clear();
   ++ended_;
-  if (!begun && !perhaps) return done(ErrorCode::kNone);
+  if (!begun && !maybe_begun) return done(ErrorCode::kNone);
   using Response = kafka::EndTxnResponse;
   ask<kafka::EndTxnRequest, Response>(
       {config_.id, producer_id_, epoch_, commit}, [](const Response& r) { return r.error_code; },

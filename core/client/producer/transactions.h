@@ -1,6 +1,6 @@
-// Transactions: what a transactional producer settles with its coordinator: its producer id, which partitions take
-// part, how a transaction ends. Follows TransactionManager.java @ 3.4.0; KIP-98, KIP-360. Owner: Producer; same
-// executor; not thread-safe.
+// Transactions sends a transactional producer's requests to its coordinator: InitProducerId, AddPartitionsToTxn and
+// EndTxn. Source: TransactionManager.java @ 3.4.0; KIP-98, KIP-360.
+// Owned by Producer and runs on its executor. Not thread-safe.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -23,14 +23,15 @@ class Transactions {
   ~Transactions();
 
   const std::string& id() const { return config_.id; }
-  // An error that can pass is tried again; what is told is final.
+  // Retriable errors are retried internally, so callbacks receive only final results.
   using Initialised = std::function<void(kafka::ErrorCode error, int64_t producer_id, int16_t epoch)>;
-  // Ends what an earlier producer of the same id has left open.
+  // Obtains the producer ID and epoch. This ends any transaction that an earlier producer with the same ID left open.
   void init(Initialised done);
-  // Whether records may go there. Else the coordinator is told, and changed() follows.
+  // Returns true if the partition is part of the transaction. Otherwise starts adding it, and calls the changed
+  // listener when that completes.
   bool includes(const TopicPartition& tp);
   void set_changed_listener(std::function<void(kafka::ErrorCode)> listener) { changed_ = std::move(listener); }
-  // After everything was delivered. Without a record there is nothing to end.
+  // Commits or aborts. Call it after all records have completed. Sends nothing if the transaction is empty.
   void end(bool commit, std::function<void(kafka::ErrorCode)> done);
 
  private:
@@ -48,7 +49,7 @@ class Transactions {
   int64_t producer_id_ = -1;
   int16_t epoch_ = -1;
   std::set<TopicPartition> wanted_, asked_, included_;
-  uint64_t ended_ = 0;  // transactions so far
+  uint64_t ended_ = 0;  // the number of transactions ended so far
   std::function<void(kafka::ErrorCode)> changed_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -40,7 +40,7 @@ Result<ZkConnectString> parse_zk_connect(std::string_view text) {
     ZkConnectString::Host host;
     if (item.front() == '[') {
       const size_t close = item.find(']');
-      if (close == std::string_view::npos) return fail(Errc::kInvalidArgument, "address in brackets does not end");
+      if (close == std::string_view::npos) return fail(Errc::kInvalidArgument, "missing ']' in connect string");
       host.host = item.substr(1, close - 1);
       item.remove_prefix(close + 1);
       if (!item.empty() && (item.front() != ':' || !parse_port(item.substr(1), host.port))) {
@@ -177,11 +177,11 @@ void ZkClient::on_closed(ConnId conn, Error why, std::string first_bytes) {
   if (conn != conn_) return;
   conn_ = 0;
   if (bad_peer_) bad_peer_(server(), why, first_bytes);
-  // What is not permitted is said by `what`: TLS refusals most of all.
+  // For kPermission, which is usually a TLS failure, `what` has the specific reason.
   lost(why.code == Errc::kPermission ? why.what : errc_text(why.code), why.code == Errc::kTooLarge);
 }
 
-// The connection is gone: tell, try the next host. All hosts tried once: wait up to a second first, as Java does.
+// Reports the lost connection and tries the next host. Like Java, waits up to a second after trying all hosts.
 void ZkClient::lost(const char* why, bool answer_too_long) {
   const bool was_connected = session_.connected();
   const bool was_up = std::exchange(tcp_up_, false);
@@ -191,19 +191,19 @@ void ZkClient::lost(const char* why, bool answer_too_long) {
     log_.info("connection to {} lost ({}), session 0x{:x} is kept for {} ms", server(), why,
               static_cast<uint64_t>(session_.id()), session_.negotiated_timeout_ms());
   } else {
-    log_.debug("no session at {} ({})", server(), why);
+    log_.debug("cannot establish a session with {} ({})", server(), why);
   }
   ZkSession::Output out;
   if (answer_too_long) session_.on_answer_too_long(out);
   session_.on_transport_lost(out);
   if (const size_t bytes = session_.take_refused_bytes()) {
     log_.error(
-        "ZooKeeper at {} closes the connection whenever a request of {} bytes is sent; it is given up. What a request "
-        "or a znode may hold is set by jute.maxbuffer of the servers (1048575 bytes by default)",
+        "ZooKeeper at {} closes the connection whenever a request of {} bytes is sent, so the request has failed. The "
+        "servers' jute.maxbuffer limits the size of requests and znodes (1048575 bytes by default)",
         server(), bytes);
   }
   if (closing_ && was_connected) {
-    // The server closed first, or the answer to the close was lost: nothing more can be done for this session.
+    // The server closed first, or the closeSession response was lost. Nothing more can be done for this session.
     finish_close(std::move(out));
     return;
   }
@@ -289,7 +289,7 @@ void ZkClient::run(ZkSession::Output out) {
 
 void ZkClient::arm_timer() {
   const TimePoint when = std::min({session_.deadline(), attempt_deadline_, close_deadline_});
-  if (timer_ != 0 && timer_at_ <= when) return;  // an early timer re-arms itself; most frames need no new one
+  if (timer_ != 0 && timer_at_ <= when) return;  // an early timer re-arms itself, so most frames need no new timer
   executor_.cancel(timer_);
   timer_ = 0;
   if (when == TimePoint::max()) return;
@@ -304,8 +304,8 @@ void ZkClient::on_timer() {
   const TimePoint now = executor_.now().mono;
   if (now >= close_deadline_) return finish_close({});
   if (now >= attempt_deadline_ && !session_.connected()) {
-    if (bad_peer_) bad_peer_(server(), Error{Errc::kTimeout, "no answer", 0}, {});
-    return lost("no answer in time");
+    if (bad_peer_) bad_peer_(server(), Error{Errc::kTimeout, "no response", 0}, {});
+    return lost("connection attempt timed out");
   }
   ZkSession::Output out;
   session_.on_tick(now, out);
@@ -345,7 +345,7 @@ std::string ZkClient::strip(std::string path) const {
 void ZkClient::submit(ZkSession::Request request) {
   ZkSession::Output out;
   session_.submit(std::move(request), executor_.now().mono, out);
-  // A callback must not run inside the caller's call.
+  // Post the callbacks, because they must not run inside the caller's call.
   if (!out.calls.empty()) {
     executor_.post([alive = alive_, calls = std::move(out.calls)]() mutable {
       for (auto& call : calls) {

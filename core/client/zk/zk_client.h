@@ -1,7 +1,8 @@
-// ZkClient: a ZooKeeper client session over a Connector: host list, chroot, reconnection, watches, resumption.
-// Follows ClientCnxn.java and ConnectStringParser.java @ release-3.8.0; retry of lost operations as Kafka's
-// ZooKeeperClient/KafkaZkClient.retryRequestsUntilConnected @ 3.4.0.
-// Owner: one executor; every call and every callback is on its thread. Not thread-safe.
+// ZkClient is an asynchronous ZooKeeper client. It handles the host list, chroot, reconnection, watches and session
+// resumption.
+// Source: ClientCnxn.java, ConnectStringParser.java @ release-3.8.0. Retries follow Kafka's ZooKeeperClient and
+// KafkaZkClient.retryRequestsUntilConnected @ 3.4.0.
+// Not thread-safe. All calls and callbacks run on one executor.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -22,7 +23,7 @@
 
 namespace kz::client {
 
-// "h1:2181,h2:2181/chroot". A port defaults to 2181; IPv6 addresses stand in brackets.
+// A parsed "h1:2181,h2:2181/chroot". The port defaults to 2181. IPv6 addresses are written in brackets.
 struct ZkConnectString {
   struct Host {
     std::string host;
@@ -35,31 +36,32 @@ Result<ZkConnectString> parse_zk_connect(std::string_view text);
 
 struct ZkClientConfig {
   std::string connect;
-  int32_t session_timeout_ms = 18000;     // asked for; the server clamps it
-  int32_t connection_timeout_ms = 18000;  // for one attempt at one host at most (Java: session timeout / hosts)
-  // Operations whose answer was lost with the connection are sent again after the reconnect instead of failing with
-  // kConnectionLoss. The caller must then expect kNodeExists / kNoNode / kBadVersion from its own first attempt.
+  int32_t session_timeout_ms = 18000;  // the requested value, which the server may clamp
+  int32_t connection_timeout_ms = 18000;  // divided by the number of hosts to limit one attempt
+  // Resend unacknowledged operations after a reconnect instead of failing them with kConnectionLoss. The first attempt
+  // may have succeeded, so the caller must expect kNodeExists, kNoNode or kBadVersion.
   bool retry_lost = false;
-  // Queued operations fail with kConnectionLoss when no host gave a session (Java: at the first one); else they wait.
+  // Fail queued operations with kConnectionLoss after all hosts have failed (Java does after the first). If false, they
+  // wait.
   bool fail_queued = false;
   bool shuffle_hosts = true;
-  int32_t retry_ms_min = 10;  // pause after all hosts were tried, drawn from the range (Java: up to 1 s)
+  int32_t retry_ms_min = 10;  // range of the random delay after all hosts have failed (Java: up to 1 s)
   int32_t retry_ms_max = 1000;
   size_t frame_max = 4 * 1024 * 1024;
-  std::optional<zk::SaslLogin> sasl{};  // every connection is authenticated by DIGEST-MD5
-  bool read_only = false;               // a server that has lost its quorum will do
+  std::optional<zk::SaslLogin> sasl{};  // if set, each connection authenticates with DIGEST-MD5
+  bool read_only = false;  // accept a read-only server that has lost its quorum
 };
 
 enum class ZkEvent : uint8_t {
   kConnected,      // a session is established or re-established (see resumed())
-  kDisconnected,   // the connection is lost; the session may live on
-  kAttemptFailed,  // one host gave no session; the next is tried
-  kExpired,        // the session is over: its ephemerals and watches are gone, queued operations have failed
-  kAuthFailed,     // the server refused addauth; the session is over
+  kDisconnected,  // the connection was lost; the session may still be valid
+  kAttemptFailed,  // connecting to one host failed; the next host is tried
+  kExpired,  // the session expired: ephemeral nodes and watches are gone, operations have failed
+  kAuthFailed,  // the server rejected the credentials; the session has ended
   kClosed,         // close() has finished
 };
 
-// A one-shot notification of a watch. path is relative to the chroot.
+// A watch notification. `path` is relative to the chroot.
 struct ZkWatchEvent {
   zk::EventType type = zk::EventType::kNone;
   std::string path;
@@ -69,10 +71,10 @@ class ZkClient final : private ConnectionHandler {
  public:
   using Listener = std::function<void(ZkEvent)>;
   using Watcher = std::move_only_function<void(const ZkWatchEvent&)>;  // empty = no watch is set
-  // What an operation by raw() leaves on a path, with the default watcher.
+  // The watch that a raw() operation registers. It uses the default watcher.
   struct WatchOn {
     ZkSession::WatchKind kind = ZkSession::WatchKind::kNone;
-    std::string path{};  // with the chroot
+    std::string path{};  // includes the chroot
   };
   using Done = std::move_only_function<void(zk::KeeperCode)>;
   using StatDone = std::move_only_function<void(zk::KeeperCode, const zk::Stat&)>;
@@ -81,7 +83,8 @@ class ZkClient final : private ConnectionHandler {
   using ChildrenDone = std::move_only_function<void(zk::KeeperCode, std::vector<std::string> names, const zk::Stat&)>;
   using AclDone = std::move_only_function<void(zk::KeeperCode, std::vector<zk::Acl>, const zk::Stat&)>;
 
-  // One operation of a multi, and its result (err is kOk for those before a failed one, kRuntimeInconsistency after).
+  // One operation of a multi. If it fails, OpResult::err is kOk for earlier operations and kRuntimeInconsistency for
+  // later ones.
   struct Op {
     enum class Kind : uint8_t { kCreate, kDelete, kSet, kCheck } kind = Kind::kCheck;
     std::string path;
@@ -96,36 +99,38 @@ class ZkClient final : private ConnectionHandler {
   };
   struct OpResult {
     zk::KeeperCode err = zk::KeeperCode::kOk;
-    std::string path;  // created
-    zk::Stat stat;     // set
+    std::string path;  // for a create
+    zk::Stat stat;  // for a set
   };
   using MultiDone = std::move_only_function<void(zk::KeeperCode, std::vector<OpResult>)>;
 
-  // All three outlive the client. The connect string must parse (checked by the caller with parse_zk_connect).
+  // `connector`, `executor` and `rng` must outlive the client. The caller must validate config.connect with
+  // parse_zk_connect().
   ZkClient(ZkClientConfig config, Connector& connector, Executor& executor, Rng& rng);
   ~ZkClient() override;
   ZkClient(const ZkClient&) = delete;
   ZkClient& operator=(const ZkClient&) = delete;
 
   void set_listener(Listener listener) { listener_ = std::move(listener); }
-  // Told of the events of watches that have no watcher of their own; such a watch stands once at a path, however often
-  // it was set, and an event is told once. Set before the first such watch.
+  // Sets the watcher for watches that have no watcher of their own. It is registered at most once per path and receives
+  // each event once. Call this before setting the first such watch.
   void set_default_watcher(Watcher watcher) { default_watcher_ = wrap(std::move(watcher)); }
-  // What is known of the peer that answered with something else than ZooKeeper (its first bytes), for hints.
+  // Receives the error and the peer's first bytes when a connection fails, so that tools can print a hint.
   using BadPeer = std::function<void(const std::string& host_port, Error why, const std::string& first_bytes)>;
   void set_bad_peer(BadPeer fn) { bad_peer_ = std::move(fn); }
 
-  // Begins connecting, with a new session. After kExpired: begins a new session (auth info is sent again).
+  // Starts connecting with a new session. May be called again after kExpired; the auth info is then resent.
   void start();
-  // Begins connecting with an old session: kConnected with resumed() true if the server still has it, else kExpired.
+  // Starts connecting with an existing session. Reports kConnected with resumed() true if the session is still valid,
+  // and kExpired otherwise.
   void resume(SessionId id, std::string password);
-  // Instead of start(), in the place of a listener: takes another client's session over and closes it. ended: it is
-  // over; called from inside the client, which must outlive the call.
+  // Takes over another client's session and closes it. Use this instead of set_listener() and start(). `ended` is
+  // called when the session has ended, and must not destroy the client.
   void end_session(SessionId id, std::string password, std::function<void()> ended);
-  // Takes the session for expired although no server says so: everything outstanding fails, kExpired is reported.
+  // Expires the session locally, without waiting for a server. Outstanding operations fail and kExpired is reported.
   void give_up_session();
-  // Ends the session on the server (its ephemerals go), then reports kClosed. Without a connection: waits for one until
-  // the deadline, then gives up. Pending operations are sent first.
+  // Sends the pending operations, closes the session (which deletes its ephemeral nodes) and reports kClosed. If the
+  // server cannot be reached, gives up after `give_up_after`.
   void close(Duration give_up_after = ms(3000));
 
   bool connected() const { return session_.connected(); }
@@ -135,11 +140,11 @@ class ZkClient final : private ConnectionHandler {
   SessionId session_id() const { return session_.id(); }               // 0 = none yet
   const std::string& password() const { return session_.password(); }  // 16 raw bytes
   int32_t session_timeout_ms() const { return session_.negotiated_timeout_ms(); }
-  Zxid last_zxid() const { return session_.last_zxid(); }  // the highest seen in any answer
-  std::string server() const;                              // "host:port" last tried
+  Zxid last_zxid() const { return session_.last_zxid(); }  // the highest zxid in any response
+  std::string server() const;  // the "host:port" tried last
 
-  // Operations. Paths are relative to the chroot. Callbacks come in the order of the calls, each once, never from
-  // inside the call. Failures beside the server's: kConnectionLoss, kSessionExpired.
+  // Operations. Paths are relative to the chroot. Each callback is called once, in call order, and never from inside
+  // the call. In addition to the server's errors, operations can fail with kConnectionLoss and kSessionExpired.
   void create(std::string path, std::string data, std::vector<zk::Acl> acl, int32_t flags, CreateDone done);
   void create2(std::string path, std::string data, std::vector<zk::Acl> acl, int32_t flags, CreateDone done);
   void remove(std::string path, int32_t version, Done done);
@@ -151,22 +156,23 @@ class ZkClient final : private ConnectionHandler {
   void set_acl(std::string path, std::vector<zk::Acl> acl, int32_t version, StatDone done);
   void sync(std::string path, Done done);
   void multi(std::vector<Op> ops, MultiDone done);
-  // Kept and sent again after every reconnect. No auth at all is not an empty one: servers refuse it.
+  // The credentials are resent after every reconnect. nullopt is sent as null, which servers reject, unlike "".
   void add_auth(std::string scheme, std::optional<std::string> auth, Done done);
-  // A watch that stays (3.6), for the default watcher.
+  // Adds a persistent watch (ZooKeeper 3.6) for the default watcher.
   void add_watch(std::string path, zk::AddWatchMode mode, Done done);
-  // Removes this session's watches on a path; their watchers hear kDataWatchRemoved and so on. local: also without a
-  // server. kNoWatcher: there are none.
+  // Removes this session's watches on a path. Their watchers receive an event such as kDataWatchRemoved. With `local`,
+  // they are removed even if no server is reachable. Fails with kNoWatcher if there are none.
   void remove_watches(std::string path, zk::WatcherType type, bool local, Done done);
-  // Any other operation: type and jute body as they go to the wire; done sees the reply's body (paths not stripped).
+  // Sends any operation with a jute-encoded body. `done` receives the response body, with the chroot still in its
+  // paths.
   void raw(zk::OpCode type, Slice body, std::move_only_function<void(zk::KeeperCode, Slice body)> done) {
     raw(type, std::move(body), std::move(done), WatchOn());
   }
   void raw(zk::OpCode type, Slice body, std::move_only_function<void(zk::KeeperCode, Slice body)> done, WatchOn watch);
-  // With the chroot in front, as raw bodies need it.
+  // Prepends the chroot to a path, as raw() bodies require.
   std::string full(const std::string& path) const;
 
-  // Creates path and its missing parents (persistent, data on the last only; existing ones are fine).
+  // Creates a persistent node and its missing parents, which get no data. Existing nodes are not an error.
   void create_recursive(std::string path, std::string data, std::vector<zk::Acl> acl, Done done);
 
  private:
@@ -177,8 +183,8 @@ class ZkClient final : private ConnectionHandler {
   void connect_next(Duration delay);
   void connect_now();
   void lost(const char* why, bool answer_too_long = false);
-  // The pause before the next connection after one that was up. Those that end soon after they began are begun anew
-  // with growing pauses, whatever ends them.
+  // Returns the delay before reconnecting after an established connection ended. The delay grows if connections keep
+  // ending soon after they are opened, regardless of the cause.
   Duration pause_after_connection();
   void run(ZkSession::Output out);
   void finish_close(ZkSession::Output out);
@@ -197,9 +203,9 @@ class ZkClient final : private ConnectionHandler {
   ZkConnectString where_;
   size_t next_host_ = 0;
   size_t tried_ = 0;     // hosts tried since the last established session
-  int short_lived_ = 0;  // connections in a row that ended soon after they began
+  int short_lived_ = 0;  // consecutive connections that ended soon after they were opened
   TimePoint connecting_since_;
-  Duration restart_pause_{};  // before the first connection of the next session
+  Duration restart_pause_{};  // the delay before the first connection of the next session
   ZkSession session_;
   ZkWatches::Watcher default_watcher_;
   Listener listener_;
@@ -213,7 +219,7 @@ class ZkClient final : private ConnectionHandler {
   TimerId connect_timer_ = 0;
   TimePoint close_deadline_ = TimePoint::max();
   TimePoint attempt_deadline_ = TimePoint::max();
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // posted work checks it
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // checked by posted tasks
 };
 
 }  // namespace kz::client

@@ -1,4 +1,4 @@
-// The operations of ZkClient: each encodes its record and decodes its answer.
+// The operations of ZkClient. Each encodes its request and decodes its response.
 #include <memory>
 #include <utility>
 
@@ -13,16 +13,16 @@ namespace {
 using zk::KeeperCode;
 using zk::OpCode;
 
-// Decodes a reply body into T; what does not decode becomes kMarshallingError.
+// Decodes a response body into `out`. Returns kMarshallingError if the body is malformed.
 template <class T>
-KeeperCode take(KeeperCode err, const Slice& body, T& out) {
+KeeperCode decode_reply(KeeperCode err, const Slice& body, T& out) {
   if (err != KeeperCode::kOk) return err;
   Reader r(body);
   return zk::jute::read(r, out) ? KeeperCode::kOk : KeeperCode::kMarshallingError;
 }
 
 template <class Body>
-ZkSession::Request make(OpCode type, const Body& body, ZkSession::ReplyFn done) {
+ZkSession::Request make_request(OpCode type, const Body& body, ZkSession::ReplyFn done) {
   ZkSession::Request r;
   r.type = type;
   r.body = zk::jute::encode(body);
@@ -30,11 +30,11 @@ ZkSession::Request make(OpCode type, const Body& body, ZkSession::ReplyFn done) 
   return r;
 }
 
-// Answers that are one Stat.
+// Handles a response that consists of one Stat.
 ZkSession::ReplyFn stat_reply(ZkClient::StatDone done) {
   return [done = std::move(done)](KeeperCode err, const Slice& body) mutable {
     zk::StatResponse response;
-    err = take(err, body, response);
+    err = decode_reply(err, body, response);
     done(err, response.stat);
   };
 }
@@ -45,9 +45,9 @@ zk::NullableBytes bytes_of(const std::string& data) { return Slice::copy_of(data
 
 void ZkClient::create(std::string path, std::string data, std::vector<zk::Acl> acl, int32_t flags, CreateDone done) {
   zk::CreateRequest body{full(path), bytes_of(data), std::move(acl), flags};
-  submit(make(OpCode::kCreate, body, [this, done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
+  submit(make_request(OpCode::kCreate, body, [this, done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
     zk::CreateResponse response;
-    err = take(err, reply, response);
+    err = decode_reply(err, reply, response);
     done(err, strip(std::move(response.path)), {});
   }));
 }
@@ -55,22 +55,22 @@ void ZkClient::create(std::string path, std::string data, std::vector<zk::Acl> a
 void ZkClient::create2(std::string path, std::string data, std::vector<zk::Acl> acl, int32_t flags, CreateDone done) {
   zk::CreateRequest body{full(path), bytes_of(data), std::move(acl), flags};
   const bool container = flags == static_cast<int32_t>(zk::CreateMode::kContainer);
-  submit(make(container ? OpCode::kCreateContainer : OpCode::kCreate2, body,
+  submit(make_request(container ? OpCode::kCreateContainer : OpCode::kCreate2, body,
               [this, done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
                 zk::Create2Response response;
-                err = take(err, reply, response);
+                err = decode_reply(err, reply, response);
                 done(err, strip(std::move(response.path)), response.stat);
               }));
 }
 
 void ZkClient::remove(std::string path, int32_t version, Done done) {
-  submit(make(OpCode::kDelete, zk::DeleteRequest{full(path), version},
+  submit(make_request(OpCode::kDelete, zk::DeleteRequest{full(path), version},
               [done = std::move(done)](KeeperCode err, const Slice&) mutable { done(err); }));
 }
 
 void ZkClient::exists(std::string path, Watcher watcher, StatDone done) {
   zk::ExistsRequest body{full(path), static_cast<bool>(watcher)};
-  auto request = make(OpCode::kExists, body, stat_reply(std::move(done)));
+  auto request = make_request(OpCode::kExists, body, stat_reply(std::move(done)));
   request.watch = ZkSession::WatchKind::kExists;
   request.path = body.path;
   request.watcher = wrap(std::move(watcher));
@@ -79,9 +79,9 @@ void ZkClient::exists(std::string path, Watcher watcher, StatDone done) {
 
 void ZkClient::get(std::string path, Watcher watcher, DataDone done) {
   zk::GetDataRequest body{full(path), static_cast<bool>(watcher)};
-  auto request = make(OpCode::kGetData, body, [done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
+  auto request = make_request(OpCode::kGetData, body, [done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
     zk::GetDataResponse response;
-    err = take(err, reply, response);
+    err = decode_reply(err, reply, response);
     std::optional<std::string> data;
     if (err == KeeperCode::kOk && response.data) data = std::string(response.data->text());
     done(err, std::move(data), response.stat);
@@ -93,15 +93,15 @@ void ZkClient::get(std::string path, Watcher watcher, DataDone done) {
 }
 
 void ZkClient::set(std::string path, std::string data, int32_t version, StatDone done) {
-  submit(make(OpCode::kSetData, zk::SetDataRequest{full(path), bytes_of(data), version}, stat_reply(std::move(done))));
+  submit(make_request(OpCode::kSetData, zk::SetDataRequest{full(path), bytes_of(data), version}, stat_reply(std::move(done))));
 }
 
 void ZkClient::children(std::string path, Watcher watcher, ChildrenDone done) {
   zk::GetChildren2Request body{full(path), static_cast<bool>(watcher)};
   auto request =
-      make(OpCode::kGetChildren2, body, [done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
+      make_request(OpCode::kGetChildren2, body, [done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
         zk::GetChildren2Response response;
-        err = take(err, reply, response);
+        err = decode_reply(err, reply, response);
         done(err, std::move(response.children), response.stat);
       });
   request.watch = ZkSession::WatchKind::kChild;
@@ -111,20 +111,20 @@ void ZkClient::children(std::string path, Watcher watcher, ChildrenDone done) {
 }
 
 void ZkClient::get_acl(std::string path, AclDone done) {
-  submit(make(OpCode::kGetAcl, zk::GetAclRequest{full(path)},
+  submit(make_request(OpCode::kGetAcl, zk::GetAclRequest{full(path)},
               [done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
                 zk::GetAclResponse response;
-                err = take(err, reply, response);
+                err = decode_reply(err, reply, response);
                 done(err, std::move(response.acl), response.stat);
               }));
 }
 
 void ZkClient::set_acl(std::string path, std::vector<zk::Acl> acl, int32_t version, StatDone done) {
-  submit(make(OpCode::kSetAcl, zk::SetAclRequest{full(path), std::move(acl), version}, stat_reply(std::move(done))));
+  submit(make_request(OpCode::kSetAcl, zk::SetAclRequest{full(path), std::move(acl), version}, stat_reply(std::move(done))));
 }
 
 void ZkClient::sync(std::string path, Done done) {
-  submit(make(OpCode::kSync, zk::SyncRequest{full(path)},
+  submit(make_request(OpCode::kSync, zk::SyncRequest{full(path)},
               [done = std::move(done)](KeeperCode err, const Slice&) mutable { done(err); }));
 }
 
@@ -159,7 +159,7 @@ void ZkClient::multi(std::vector<Op> ops, MultiDone done) {
       auto decoded = zk::decode_multi_response(r);
       if (!decoded) return done(KeeperCode::kMarshallingError, {});
       for (zk::MultiResult& item : *decoded) {
-        // The header of a failed multi says Ok: the first real error among the items is the answer (as Java's client).
+        // The header of a failed multi reports Ok. Like the Java client, return the first error among the results.
         if (err == KeeperCode::kOk && item.err != KeeperCode::kOk) err = item.err;
         results.push_back({item.err, strip(std::move(item.path)), item.stat});
       }
@@ -191,7 +191,7 @@ void ZkClient::add_watch(std::string path, zk::AddWatchMode mode, Done done) {
 }
 
 void ZkClient::remove_watches(std::string path, zk::WatcherType type, bool local, Done done) {
-  auto request = make(OpCode::kRemoveWatches, zk::RemoveWatchesRequest{full(path), static_cast<int32_t>(type)},
+  auto request = make_request(OpCode::kRemoveWatches, zk::RemoveWatchesRequest{full(path), static_cast<int32_t>(type)},
                       [done = std::move(done)](KeeperCode err, const Slice&) mutable { done(err); });
   request.watch = ZkSession::WatchKind::kRemove;
   request.path = full(path);

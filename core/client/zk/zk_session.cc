@@ -10,7 +10,7 @@
 namespace kz::client {
 namespace {
 
-// ClientCnxn.SET_WATCHES_MAX_LENGTH: one re-arming request stays below the server's jute.maxbuffer.
+// ClientCnxn.SET_WATCHES_MAX_LENGTH keeps each SetWatches request below the server's jute.maxbuffer.
 constexpr size_t kRearmBytesMax = 128 * 1024;
 
 }  // namespace
@@ -88,7 +88,7 @@ void ZkSession::on_transport_up(TimePoint now, Output& out) {
   request.session_id = id_;
   request.password = Slice::copy_of(password_);
   request.read_only = may_read_only_;
-  out.frames.push_back(zk::encode_connect_request(request).sub(4));  // the connector adds the length itself
+  out.frames.push_back(zk::encode_connect_request(request).sub(4));  // the connector adds the length prefix
 }
 
 void ZkSession::on_frame(const Slice& bytes, TimePoint now, Output& out) {
@@ -101,7 +101,7 @@ void ZkSession::on_frame(const Slice& bytes, TimePoint now, Output& out) {
   const auto err = static_cast<zk::KeeperCode>(r.i32());
   if (!r.ok()) {
     out.happened = SessionEvent::kBroken;
-    out.why = "reply header ends too early";
+    out.why = "reply header is truncated";
     return;
   }
   if (phase_ == Phase::kSasl) return on_sasl(err, bytes.sub(r.position()), now, out);
@@ -151,11 +151,11 @@ void ZkSession::send_sasl(std::string_view token, TimePoint now, Output& out) {
   frame(xid, zk::OpCode::kSasl, zk::jute::encode(zk::SaslToken{Slice::copy_of(token)}), now, out);
 }
 
-// Nothing else is on its way during the exchange.
+// No other request is in flight during the SASL exchange.
 void ZkSession::on_sasl(zk::KeeperCode err, const Slice& body, TimePoint now, Output& out) {
-  const auto answer = zk::jute::decode<zk::SaslToken>(body);
+  const auto reply = zk::jute::decode<zk::SaslToken>(body);
   zk::SaslStep step;
-  if (err == zk::KeeperCode::kOk && answer && answer->token) step = sasl_->step(answer->token->text());
+  if (err == zk::KeeperCode::kOk && reply && reply->token) step = sasl_->step(reply->token->text());
   switch (step.kind) {
     case zk::SaslStep::Kind::kContinue:
       return send_sasl(step.token, now, out);
@@ -164,7 +164,7 @@ void ZkSession::on_sasl(zk::KeeperCode err, const Slice& body, TimePoint now, Ou
       return established(now, out);
     case zk::SaslStep::Kind::kFailed:
       sasl_.reset();
-      out.why = step.why.empty() ? "the server refused the SASL login" : "the server's SASL answer is wrong";
+      out.why = step.why.empty() ? "the server rejected the SASL credentials" : "the server's SASL response is invalid";
       return end(zk::KeeperCode::kAuthFailed, SessionEvent::kAuthFailed, out);
   }
 }
@@ -181,7 +181,7 @@ void ZkSession::established(TimePoint now, Output& out) {
   transmit(now, out);
 }
 
-// The op code with persistent watches exists since 3.6: it is used only where there are some.
+// SetWatches2 requires ZooKeeper 3.6, so it is used only if there are persistent watches.
 void ZkSession::rearm_watches(TimePoint now, Output& out) {
   using Kind = ZkWatches::Kind;
   const bool persistent = !watches_.empty(Kind::kPersistent) || !watches_.empty(Kind::kRecursive);
@@ -271,7 +271,7 @@ void ZkSession::finish(Request& request, zk::KeeperCode err, Slice body, Output&
 void ZkSession::on_reply(int32_t xid, zk::KeeperCode err, Slice body, Output& out) {
   if (pending_.empty() || pending_.front().xid != xid) {
     out.happened = SessionEvent::kBroken;
-    out.why = "answer out of order";
+    out.why = "response out of order";
     return;
   }
   Request request = std::move(pending_.front().request);
@@ -285,11 +285,11 @@ void ZkSession::on_transport_lost(Output& out) {
   if (phase_ == Phase::kOver) return;
   phase_ = Phase::kDown;
   for (auto& done : auth_pending_) {
-    // The credentials are sent again on the next connection; their first caller learns that this attempt was lost.
+    // The credentials are resent on the next connection. The original caller is notified that this attempt failed.
     if (done) out.calls.emplace_back([done = std::move(done)]() mutable { done(zk::KeeperCode::kConnectionLoss); });
   }
   auth_pending_.clear();
-  // A lost close is not repeated blindly: the owner decides (its session may be gone already).
+  // closeSession is not retried, because the session may already be closed. The owner decides what to do.
   std::deque<Request> kept;
   for (Pending& p : pending_) {
     if (retry_lost_ && p.request.type != zk::OpCode::kCloseSession) {
@@ -341,12 +341,13 @@ void ZkSession::request_close(TimePoint now, Output& out) {
   submit(std::move(request), now, out);
 }
 
-// As Java: silent for 2/3 of the session timeout = the connection is dead; idle for 1/3 = a ping.
+// As in Java, the connection is dead after 2/3 of the session timeout without input, and a ping is sent after 1/3
+// without output.
 void ZkSession::on_tick(TimePoint now, Output& out) {
   if (phase_ == Phase::kHandshake || phase_ == Phase::kSasl) {
     if (now - last_heard_ >= ms(asked_ms_)) {
       out.happened = SessionEvent::kBroken;
-      out.why = "no answer to the connect request";
+      out.why = "no response to the connect request";
     }
     return;
   }

@@ -1,7 +1,7 @@
-// ZkSession: the pure half of a ZooKeeper client: handshake, xids, pings, answers in order, watches and their
-// re-arming. Follows ClientCnxn.java and ZKWatchManager.java @ release-3.8.0. Paths here are full paths (chroot
-// included). Inputs are member functions, what is to be done comes out in ZkSession::Output. Owned by ZkClient; not
-// thread-safe.
+// ZkSession is the protocol state machine of a ZooKeeper client: the handshake, xids, pings, response ordering and
+// watches. It does no I/O. Inputs are member function calls, and effects are returned in ZkSession::Output. All paths
+// include the chroot.
+// Source: ClientCnxn.java, ZKWatchManager.java @ release-3.8.0. Owned by ZkClient. Not thread-safe.
 #pragma once
 #include <cstdint>
 #include <deque>
@@ -26,58 +26,58 @@ class ZkSession {
  public:
   using WatchFn = ZkWatches::WatchFn;
   using ReplyFn = std::move_only_function<void(zk::KeeperCode, Slice body)>;
-  // kRemove: a removeWatches; its answer takes watches away.
+  // The watch that a request registers. kRemove marks a removeWatches request, which unregisters watches.
   enum class WatchKind : uint8_t { kNone, kData, kExists, kChild, kPersistent, kRecursive, kRemove };
   struct Request {
     zk::OpCode type = zk::OpCode::kError;
     Slice body;
     ReplyFn done;
     WatchKind watch = WatchKind::kNone;
-    std::string path;  // what the watch is on
+    std::string path;  // the path to watch
     ZkWatches::Watcher watcher{};
     zk::WatcherType remove_type = zk::WatcherType::kAny;
-    bool remove_local = false;  // also when the server cannot be asked
-    int losses = 0;             // connections that ended while it was unanswered
+    bool remove_local = false;  // remove the watches even if no server is reachable
+    int losses = 0;  // connections lost while this request was in flight
   };
-  static constexpr size_t kLargeBytes = 64 * 1024;  // no server is set to take less (jute.maxbuffer is 1 MiB)
+  static constexpr size_t kLargeBytes = 64 * 1024;  // smaller requests are assumed to fit any jute.maxbuffer
   static constexpr int kLossesMax = 3;
   enum class SessionEvent : uint8_t { kNothing, kConnected, kExpired, kAuthFailed, kClosed, kBroken };
-  // What a step wants. Calls run after frames are sent, in order; the owner runs them outside the machine.
+  // The effects of one step. The owner sends the frames and then runs the calls in order, outside the state machine.
   struct Output {
     std::vector<Slice> frames;
     std::vector<std::move_only_function<void()>> calls;
     SessionEvent happened = SessionEvent::kNothing;
-    const char* why = "";  // of kBroken: the connection is to be dropped
+    const char* why = "";  // the reason for kBroken, after which the owner must close the connection
   };
 
-  // retry_lost: unanswered requests are kept and sent again after a reconnect. A server that does not take a request of
-  // its length closes the connection without a word; sent for ever, it would keep every other from its answer. So the
-  // largest one ends with kMarshallingError when kLossesMax connections in a row were lost with it.
-  // read_only: a server without a quorum will do.
+  // With `retry_lost`, requests without a response are resent after a reconnect. A server silently closes the
+  // connection on an oversized request, so resending it forever would block all other requests. The largest request
+  // therefore fails with kMarshallingError after kLossesMax lost connections.
+  // With `read_only`, a read-only server that has lost its quorum is accepted.
   explicit ZkSession(bool retry_lost, bool read_only = false) : retry_lost_(retry_lost), may_read_only_(read_only) {}
 
-  // Every connection begins with a SASL exchange (DIGEST-MD5). nonce: fresh random text for each.
+  // Makes every connection start with a SASL exchange (DIGEST-MD5). `nonce` returns new random text for each exchange.
   void set_login(zk::SaslLogin login, std::function<std::string()> nonce);
-  // A session still to be created (id 0), or one to be taken over. Forgets watches; keeps auth info.
+  // Starts a new session (ID 0) or resumes an existing one. Clears the watches and keeps the auth info.
   void begin(SessionId id, std::string password, int32_t timeout_ms);
   void submit(Request request, TimePoint now, Output& out);
   void add_auth(std::string scheme, std::optional<std::string> auth, std::move_only_function<void(zk::KeeperCode)> done,
                 TimePoint now, Output& out);
-  // TCP is up: sends the ConnectRequest.
+  // Call when the connection is established. Sends the ConnectRequest.
   void on_transport_up(TimePoint now, Output& out);
   void on_frame(const Slice& frame, TimePoint now, Output& out);
-  // The connection is gone. Unanswered requests fail with kConnectionLoss or are kept.
+  // Call when the connection is lost. Requests in flight fail with kConnectionLoss or are kept for a retry.
   void on_transport_lost(Output& out);
-  // The connection ended because an answer is longer than this client takes. The oldest unanswered request is the one:
-  // sent again, it would only end the next connection.
+  // Call when the connection failed because a response exceeded the frame limit. Fails the oldest request in flight,
+  // because resending it would only break the next connection.
   void on_answer_too_long(Output& out);
-  // No connection could be made: queued requests fail with kConnectionLoss.
+  // Fails the requests that have not been sent. Used when no connection can be established.
   void fail_queued(zk::KeeperCode code, Output& out);
   void on_tick(TimePoint now, Output& out);
   TimePoint deadline() const;
-  // The owner gives the session up: everything outstanding fails with kSessionExpired.
+  // Ends the session locally. All outstanding requests fail with kSessionExpired.
   void abandon(Output& out);
-  // Queues closeSession behind what is pending.
+  // Queues closeSession after the pending requests.
   void request_close(TimePoint now, Output& out);
 
   bool connected() const { return phase_ == Phase::kConnected; }
@@ -90,7 +90,7 @@ class ZkSession {
   Zxid last_zxid() const { return last_zxid_; }
   bool idle() const { return pending_.empty() && queued_.empty(); }
 
-  // Of a request that ended because it is too long, its bytes; 0: there was none since the last call.
+  // Returns the size of the request that was failed as oversized since the last call, or 0.
   size_t take_refused_bytes() { return std::exchange(refused_bytes_, 0); }
 
  private:
@@ -115,10 +115,10 @@ class ZkSession {
   void send_auth(const Auth& auth, TimePoint now, Output& out);
   void rearm_watches(TimePoint now, Output& out);
   void end(zk::KeeperCode code, SessionEvent happened, Output& out);
-  // The request that the server seems to refuse for its length, answered.
+  // Fails the largest request if the server appears to reject it for its size.
   void refuse_largest(std::deque<Request>& kept, Output& out);
   static void tell(std::vector<ZkWatches::Event>& events, Output& out);
-  // Answers a request that will get no more from a server; watches follow the answer.
+  // Completes a request, and registers or removes its watch depending on the result.
   void finish(Request& request, zk::KeeperCode err, Slice body, Output& out);
 
   const bool retry_lost_;
@@ -138,11 +138,11 @@ class ZkSession {
   size_t refused_bytes_ = 0;
   std::deque<Request> queued_;
   std::deque<Pending> pending_;
-  std::deque<std::move_only_function<void(zk::KeeperCode)>> auth_pending_;  // one per auth frame sent, maybe empty
+  std::deque<std::move_only_function<void(zk::KeeperCode)>> auth_pending_;  // one per auth frame; may be null
   std::vector<Auth> auths_;
   std::optional<zk::SaslLogin> login_;
   std::function<std::string()> nonce_;
-  std::optional<zk::DigestMd5Client> sasl_;  // while an exchange is on
+  std::optional<zk::DigestMd5Client> sasl_;  // set during the SASL exchange
   ZkWatches watches_;
 };
 

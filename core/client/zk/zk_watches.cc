@@ -18,11 +18,11 @@ void ZkWatches::clear() {
 void ZkWatches::add(Kind kind, const std::string& path, const Watcher& watcher) { add_once(of(kind)[path], watcher); }
 
 void ZkWatches::fire(zk::EventType type, const std::string& path, std::vector<Event>& out) {
-  std::vector<Watcher> told;
+  std::vector<Watcher> notified;
   const auto once = [&](Kind kind) {
     const auto it = of(kind).find(path);
     if (it == of(kind).end()) return;
-    for (const Watcher& w : it->second) add_once(told, w);
+    for (const Watcher& w : it->second) add_once(notified, w);
     of(kind).erase(it);
   };
   switch (type) {
@@ -43,18 +43,18 @@ void ZkWatches::fire(zk::EventType type, const std::string& path, std::vector<Ev
       return;
   }
   if (const auto it = of(Kind::kPersistent).find(path); it != of(Kind::kPersistent).end()) {
-    for (const Watcher& w : it->second) add_once(told, w);
+    for (const Watcher& w : it->second) add_once(notified, w);
   }
-  // A recursive watch hears of its own node and of all below, but not of changed children.
+  // A recursive watch covers its node and all descendants. The server sends it no child-list events.
   for (std::string_view at = path; !of(Kind::kRecursive).empty() && !at.empty();) {
     const auto it = of(Kind::kRecursive).find(at);
     if (it != of(Kind::kRecursive).end()) {
-      for (const Watcher& w : it->second) add_once(told, w);
+      for (const Watcher& w : it->second) add_once(notified, w);
     }
     if (at == "/") break;
     at = at.substr(0, std::max<size_t>(at.rfind('/'), 1));
   }
-  for (Watcher& w : told) out.push_back({type, path, std::move(w)});
+  for (Watcher& w : notified) out.push_back({type, path, std::move(w)});
 }
 
 zk::KeeperCode ZkWatches::remove(const std::string& path, zk::WatcherType type, bool local, zk::KeeperCode code,

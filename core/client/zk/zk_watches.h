@@ -1,6 +1,6 @@
-// ZkWatches: the watches of one client session, by kind and path, and who is to be told of an event. A watcher stands
-// at most once at a path and hears of an event once, whatever kinds of watch it left there.
-// Source: ZKWatchManager.java @ release-3.8.0. Owned by ZkSession; not thread-safe.
+// ZkWatches holds the watches of one client session, by kind and path. A watcher is registered at most once per kind
+// and path. It receives each event once, even if it has several kinds of watch on the path.
+// Source: ZKWatchManager.java @ release-3.8.0. Owned by ZkSession. Not thread-safe.
 #pragma once
 #include <array>
 #include <cstddef>
@@ -21,7 +21,7 @@ class ZkWatches {
  public:
   using WatchFn = std::move_only_function<void(zk::EventType type, const std::string& full_path)>;
   using Watcher = std::shared_ptr<WatchFn>;  // null = no watch
-  // kData to kChild fire once; the persistent ones stay until they are removed.
+  // kData, kExists and kChild fire once. The persistent kinds stay until they are removed.
   enum class Kind : uint8_t { kData, kExists, kChild, kPersistent, kRecursive };
   struct Event {
     zk::EventType type = zk::EventType::kNone;
@@ -31,13 +31,13 @@ class ZkWatches {
 
   void clear();
   void add(Kind kind, const std::string& path, const Watcher& watcher);
-  // Whom an event concerns; watches that fire once are gone afterwards.
+  // Appends a notification to `out` for each watcher that the event triggers, and removes the one-shot watches.
   void fire(zk::EventType type, const std::string& path, std::vector<Event>& out);
-  // The answer to removeWatches was `code`: removes what there is of the type, and says what the caller is to hear.
-  // local: also when the server did not agree.
+  // Applies the result `code` of a removeWatches request, and returns the code for the caller. With `local`, removes
+  // the watches even if the request failed.
   zk::KeeperCode remove(const std::string& path, zk::WatcherType type, bool local, zk::KeeperCode code,
                         std::vector<Event>& out);
-  // The paths watched in one way, sorted.
+  // Calls `fn` for each path that has a watch of this kind, in sorted order.
   template <class F>
   void for_each(Kind kind, F&& fn) const {
     for (const auto& [path, watchers] : of(kind)) fn(path);

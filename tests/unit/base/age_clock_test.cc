@@ -8,8 +8,8 @@ namespace {
 constexpr int64_t kMinute = 60'000;
 constexpr int64_t kDay = 24 * 60 * kMinute;
 
-struct Machine {
-  // What the ages go by after the time has passed and somebody has set the clock.
+struct AgeClockFixture {
+  // Advances time by `passed_ms`, steps the wall clock by `set_ms`, and reads the AgeClock.
   AgeClock::Reading after(int64_t passed_ms, int64_t set_ms = 0) {
     now.mono = now.mono + ms(passed_ms);
     now.wall_ms += passed_ms + set_ms;
@@ -19,10 +19,10 @@ struct Machine {
   Now now{TimePoint{1'000'000'000}, 1'700'000'000'000};
 };
 
-TEST_CASE("ages do not follow a clock that jumps forward, until it has stood for an hour") {
-  Machine m;
+TEST_CASE("a forward jump of the wall clock is ignored for an hour") {
+  AgeClockFixture m;
   CHECK(m.after(0).now.wall_ms == m.now.wall_ms);
-  const auto steady = m.after(5 * kMinute, 900);  // corrected a little, as clocks are all the time
+  const auto steady = m.after(5 * kMinute, 900);  // a small, routine clock correction
   CHECK(steady.jumped_ms == 0);
   CHECK(steady.now.wall_ms == m.now.wall_ms);
   const auto jumped = m.after(5 * kMinute, 30 * kDay);
@@ -34,8 +34,8 @@ TEST_CASE("ages do not follow a clock that jumps forward, until it has stood for
   CHECK(m.after(kMinute).now.wall_ms == m.now.wall_ms);
 }
 
-TEST_CASE("a clock that is set right again is believed at once, and so is one that was ahead") {
-  Machine m;
+TEST_CASE("a backward jump of the wall clock takes effect immediately") {
+  AgeClockFixture m;
   m.after(0);
   m.after(kMinute, kDay);
   const auto right = m.after(kMinute, -kDay);

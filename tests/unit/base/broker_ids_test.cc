@@ -1,4 +1,4 @@
-// Short lists of broker ids, in place or in a block of their own.
+// Tests BrokerIds with both inline and heap storage.
 #include "core/base/broker_ids.h"
 
 #include <doctest/doctest.h>
@@ -26,7 +26,7 @@ TEST_CASE("lists of every length are copied, moved and compared") {
     CHECK(copy == BrokerIds(expected));
     BrokerIds taken = std::move(copy);
     CHECK(Ids(taken) == expected);
-    copy = {1, 2, 3, 4};  // what was moved from can be used again
+    copy = {1, 2, 3, 4};  // a moved-from list can be reused
     CHECK(Ids(copy) == Ids{1, 2, 3, 4});
     std::swap(taken, copy);
     CHECK(Ids(copy) == expected);
@@ -36,7 +36,7 @@ TEST_CASE("lists of every length are copied, moved and compared") {
   }
 }
 
-TEST_CASE("a reset list has zeros") {
+TEST_CASE("reset() fills the list with zeros") {
   BrokerIds ids{1, 2, 3, 4, 5};
   ids.reset(4);
   CHECK(Ids(ids) == Ids{0, 0, 0, 0});

@@ -10,7 +10,7 @@
 
 using namespace kz;
 
-TEST_CASE("varints round-trip at their edges and never overrun") {
+TEST_CASE("varints round-trip at boundary values, and truncated varints are rejected") {
   for (int64_t v : {int64_t{0}, int64_t{-1}, int64_t{1}, int64_t{63}, int64_t{64}, int64_t{-64}, int64_t{-65},
                     INT64_MAX, INT64_MIN}) {
     Buffer b;
@@ -32,7 +32,7 @@ TEST_CASE("varints round-trip at their edges and never overrun") {
   CHECK_FALSE(r.ok());
 }
 
-TEST_CASE("a reader past its end gives zeros and says so") {
+TEST_CASE("reading past the end returns zeros and sets the error flag") {
   Buffer b;
   b.i16(-2);
   Reader r(b.bytes());
@@ -48,7 +48,7 @@ TEST_CASE("checksums have their standard check values") {
   CHECK(adler32(as_bytes("Wikipedia")) == 0x11e60398);
 }
 
-TEST_CASE("siphash has the reference's values") {
+TEST_CASE("siphash matches the reference test vectors") {
   constexpr std::array<uint64_t, 2> kKey = {0x0706050403020100, 0x0f0e0d0c0b0a0908};
   std::array<std::byte, 15> data;
   for (size_t i = 0; i < data.size(); ++i) data[i] = static_cast<std::byte>(i);
@@ -57,7 +57,7 @@ TEST_CASE("siphash has the reference's values") {
   CHECK(siphash(kKey, data) == Hash128{0x11a8b03399e99354, 0xd9c3cf970fec087e});
 }
 
-// One bit at a time, as the definitions have it.
+// A reference CRC that processes one bit at a time.
 static uint32_t crc_by_bits(uint32_t polynomial, Bytes data, uint32_t previous) {
   uint32_t crc = ~previous;
   for (const std::byte b : data) {
@@ -76,7 +76,7 @@ static uint32_t adler_by_bytes(Bytes data, uint32_t previous) {
   return b << 16 | a;
 }
 
-TEST_CASE("checksums of every length, place and beginning") {
+TEST_CASE("checksums match the reference for any length, alignment and initial value") {
   std::vector<std::byte> text(50'000);
   uint32_t random = 1;
   for (std::byte& b : text) b = static_cast<std::byte>((random = random * 1664525 + 1013904223) >> 24);
@@ -104,7 +104,7 @@ TEST_CASE("a slice shares its slab and outlives the original") {
   CHECK(part.text() == "world");
 }
 
-TEST_CASE("bytes as hexadecimal digits") {
+TEST_CASE("hex_text formats bytes as hexadecimal digits") {
   CHECK(hex_text({"\x00\x0f\xa5\xff", 4}) == "000fa5ff");
   CHECK(hex_text("").empty());
 }

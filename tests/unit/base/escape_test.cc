@@ -18,7 +18,7 @@ TEST_CASE("control characters and invalid UTF-8 are escaped, and all other text 
   CHECK(escape_controls("\x9B\xFF\xE2\x82") == "\\x9b\\xff\\xe2\\x82");
 }
 
-TEST_CASE("every short name gives printable text and a Prometheus label of its own") {
+TEST_CASE("every short name gives printable text and a unique Prometheus label") {
   const std::string_view parts[] = {"",     "f",    "\\",   "\"",   "\n",           "n",
                                     "\x1b", "\xFF", "\xC2", "\x9B", "\xEF\xBF\xBD", "ff"};
   std::set<std::string> names, labels;

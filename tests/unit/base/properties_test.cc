@@ -18,7 +18,7 @@ TEST_CASE("java.util.Properties: separators, comments, continuation and escapes"
   CHECK((*p)[3].line == 7);
 }
 
-TEST_CASE("a bad unicode escape names its line") {
+TEST_CASE("an invalid Unicode escape is reported with its line number") {
   auto p = parse_properties("a=1\nb=\\u00zz\n");
   REQUIRE(!p);
   CHECK(p.error().detail == 2);

@@ -1,4 +1,4 @@
-// SharedMap against std::map under random changes, with copies that must keep what they were.
+// Compares SharedMap with std::map under random changes. Earlier copies must not change.
 #include "core/base/shared_map.h"
 
 #include <doctest/doctest.h>
@@ -26,7 +26,7 @@ std::map<K, V> contents(const SharedMap<K, V>& map) {
 
 }  // namespace
 
-TEST_CASE("random insertions, replacements and erasures") {
+TEST_CASE("SharedMap matches std::map under random insertions, replacements and erasures") {
   Rng rng(5);
   SharedMap<std::string, int> map;
   std::map<std::string, int> expected;

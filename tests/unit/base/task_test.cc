@@ -1,4 +1,4 @@
-// Task and Answer: steps that wait, in order; a task that is dropped while it waits runs no more and leaks nothing.
+// Tests coroutine tasks: steps run in order, and a task destroyed while suspended never resumes and leaks nothing.
 #include "core/base/task.h"
 
 #include <doctest/doctest.h>
@@ -12,60 +12,60 @@ using namespace kz;
 
 namespace {
 
-// Who asks is answered by answer_all.
-struct Oracle {
-  std::vector<std::move_only_function<void(std::string)>> asked;
-  Answer<std::string> ask() {
+// A fake asynchronous service. complete_all() completes the pending requests.
+struct FakeService {
+  std::vector<std::move_only_function<void(std::string)>> pending;
+  Answer<std::string> request() {
     Answer<std::string> answer;
-    asked.push_back(answer.callback());
+    pending.push_back(answer.callback());
     return answer;
   }
-  void answer_all(const std::string& text) {
-    for (auto& one : std::exchange(asked, {})) one(text);
+  void complete_all(const std::string& text) {
+    for (auto& one : std::exchange(pending, {})) one(text);
   }
 };
 
-Task<std::string> twice(Oracle& oracle, std::vector<std::string>& said) {
-  const std::string first = co_await oracle.ask();
-  said.push_back(first);
-  const std::string second = co_await oracle.ask();
+Task<std::string> twice(FakeService& service, std::vector<std::string>& results) {
+  const std::string first = co_await service.request();
+  results.push_back(first);
+  const std::string second = co_await service.request();
   co_return first + second;
 }
 
-Task<> outer(Oracle& oracle, std::vector<std::string>& said, std::shared_ptr<int> held) {
-  for (int i = 0; i < 2; ++i) said.push_back(co_await twice(oracle, said));
+Task<> outer(FakeService& service, std::vector<std::string>& results, std::shared_ptr<int> held) {
+  for (int i = 0; i < 2; ++i) results.push_back(co_await twice(service, results));
   *held = 1;
 }
 
 }  // namespace
 
-TEST_CASE("steps run in order, each when its answer is there") {
-  Oracle oracle;
-  std::vector<std::string> said;
+TEST_CASE("steps run in order, each when its result is available") {
+  FakeService service;
+  std::vector<std::string> results;
   const auto held = std::make_shared<int>(0);
-  Task<> task = outer(oracle, said, held);
-  CHECK(oracle.asked.empty());
+  Task<> task = outer(service, results, held);
+  CHECK(service.pending.empty());
   task.start();
-  for (const char* text : {"a", "b", "c", "d"}) oracle.answer_all(text);
-  CHECK(said == std::vector<std::string>{"a", "ab", "c", "cd"});
+  for (const char* text : {"a", "b", "c", "d"}) service.complete_all(text);
+  CHECK(results == std::vector<std::string>{"a", "ab", "c", "cd"});
   CHECK(*held == 1);
 }
 
-TEST_CASE("a task dropped while it waits lets go of everything and hears no answer") {
-  Oracle oracle;
-  std::vector<std::string> said;
+TEST_CASE("a task destroyed while suspended releases its state and does not resume") {
+  FakeService service;
+  std::vector<std::string> results;
   const auto held = std::make_shared<int>(0);
-  Task<> task = outer(oracle, said, held);
+  Task<> task = outer(service, results, held);
   task.start();
-  oracle.answer_all("a");
+  service.complete_all("a");
   CHECK(held.use_count() == 2);
   task.reset();
   CHECK(held.use_count() == 1);
-  oracle.answer_all("b");
-  CHECK(said == std::vector<std::string>{"a"});
+  service.complete_all("b");
+  CHECK(results == std::vector<std::string>{"a"});
 }
 
-TEST_CASE("an answer that is there already is not waited for") {
+TEST_CASE("awaiting an available result does not suspend") {
   Answer<int> answer;
   answer.callback()(7);
   int got = 0;

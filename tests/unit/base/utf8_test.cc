@@ -6,7 +6,7 @@
 
 using namespace kz;
 
-TEST_CASE("bytes that are no UTF-8 become U+FFFD, one for each ill-formed part, as Java decodes") {
+TEST_CASE("each ill-formed UTF-8 sequence becomes one U+FFFD, as in Java") {
   std::string out;
   CHECK_FALSE(repair_utf8("plain ascii, long enough for the fast path", out));
   CHECK_FALSE(repair_utf8("\xC3\xA4\xE2\x82\xAC\xF0\x9F\x98\x80", out));
@@ -15,10 +15,10 @@ TEST_CASE("bytes that are no UTF-8 become U+FFFD, one for each ill-formed part, 
       {"\xFF", r},
       {"a\x80z", "a" + r + "z"},
       {"\xC3", r},
-      {"\xE2\x82", r},                // cut off: one
-      {"\xE2\x28\xA1", r + "(" + r},  // second byte wrong
+      {"\xE2\x82", r},  // truncated: one replacement
+      {"\xE2\x28\xA1", r + "(" + r},  // invalid second byte
       {"\xF0\x9F\x98", r},
-      {"\xED\xA0\x80", r},  // a surrogate: one
+      {"\xED\xA0\x80", r},  // a surrogate: one replacement
       {"\xC0\xAF", r + r},  // overlong
       {"\xF4\x90\x80\x80", r + r + r + r},
   };

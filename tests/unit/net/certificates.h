@@ -1,4 +1,4 @@
-// Certificates for tests, made when they are needed: an authority, what it signs, files as the ssl.* keys name them.
+// A certificate authority for tests. It issues certificates on demand and writes them as PEM stores.
 #pragma once
 #include <openssl/evp.h>
 #include <openssl/pem.h>
@@ -25,7 +25,8 @@ class Authority {
   Authority& operator=(const Authority&) = delete;
 
   const tls::StoreSettings& trust() const { return trust_; }
-  // names: "DNS:localhost,IP:127.0.0.1". It holds from `since` until `seconds`, both counted from now.
+  // `names` is a subjectAltName such as "DNS:localhost,IP:127.0.0.1". The certificate is valid from `since` to
+  // `seconds`, both in seconds from now.
   tls::StoreSettings issue(const std::string& common_name, const std::string& names, long seconds = 3600,
                            long since = -7200) {
     const tls::PrivateKey key(EVP_EC_gen("P-256"));

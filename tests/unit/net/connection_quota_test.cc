@@ -1,4 +1,4 @@
-// ConnectionQuota under a clock that the test moves.
+// Tests ConnectionQuota with a simulated clock.
 #include "net/kafka/connection_quota.h"
 
 #include <doctest/doctest.h>
@@ -10,7 +10,7 @@ namespace {
 TimePoint at(int64_t time_ms) { return TimePoint{} + ms(time_ms); }
 }  // namespace
 
-TEST_CASE("a place in all, on the listener and for the address") {
+TEST_CASE("connections are limited broker-wide, per listener and per IP address") {
   ConnectionQuota q;
   q.set_limits({.total = 3, .per_ip = 2, .per_ip_overrides = {{"10.0.0.9", 1}}, .listeners = {{"IN", {.total = 1}}}},
                at(0));
@@ -20,14 +20,14 @@ TEST_CASE("a place in all, on the listener and for the address") {
   CHECK(q.take("10.0.0.1", "OUT", at(0)) == 2);
   CHECK_FALSE(q.take("10.0.0.9", "IN", at(0)));
   CHECK(q.wait("IN", at(0)) == ConnectionQuota::kUntilOneEnds);
-  CHECK(q.wait("OUT", at(0)) == ConnectionQuota::kUntilOneEnds);  // three in all
+  CHECK(q.wait("OUT", at(0)) == ConnectionQuota::kUntilOneEnds);  // the broker-wide limit is reached
   q.give_back("10.0.0.1", "OUT");
   CHECK(q.wait("OUT", at(0)) == Duration{});
   CHECK(q.wait("IN", at(0)) == ConnectionQuota::kUntilOneEnds);
   CHECK(q.take("10.0.0.9", "OUT", at(0)) == 1);
 }
 
-TEST_CASE("the brokers' own listener is not stopped by max.connections") {
+TEST_CASE("the inter-broker listener is exempt from max.connections") {
   ConnectionQuota q;
   q.set_limits({.total = 1, .unlimited_listener = "IN"}, at(0));
   CHECK_FALSE(q.take("a", "OUT", at(0)));
@@ -35,7 +35,7 @@ TEST_CASE("the brokers' own listener is not stopped by max.connections") {
   CHECK(q.wait("IN", at(0)) == Duration{});
 }
 
-TEST_CASE("the creation rate: ten seconds' worth at once, then one after the other") {
+TEST_CASE("the creation rate allows a burst of ten seconds' worth and then throttles") {
   ConnectionQuota q;
   q.set_limits({.per_second = 2}, at(0));
   for (int i = 0; i < 20; ++i) {
@@ -46,7 +46,7 @@ TEST_CASE("the creation rate: ten seconds' worth at once, then one after the oth
   CHECK(wait > ms(490));
   CHECK(wait <= ms(510));
   CHECK(q.wait("L", at(600)) == Duration{});
-  // A listener's own rate, and limits that are lifted.
+  // Set a rate for one listener, then remove all limits.
   q.set_limits({.listeners = {{"SLOW", {.per_second = 0}}}}, at(600));
   CHECK(q.wait("SLOW", at(600)) == ConnectionQuota::kUntilOneEnds);
   CHECK(q.wait("L", at(600)) == Duration{});
@@ -54,13 +54,13 @@ TEST_CASE("the creation rate: ten seconds' worth at once, then one after the oth
   CHECK(q.wait("SLOW", at(600)) == Duration{});
 }
 
-TEST_CASE("an address that opens too many connections is not served for a while") {
+TEST_CASE("an IP address that exceeds its creation rate is throttled") {
   ConnectionQuota q;
   CHECK(q.too_soon("10.0.0.1", at(0)) == Duration{});
   q.set_limits({.per_second_of_ip = {{"", 1}, {"10.0.0.9", 100}}}, at(0));
   for (int i = 0; i < 10; ++i) CHECK(q.too_soon("10.0.0.1", at(0)) == Duration{});  // ten in ten seconds
-  CHECK(q.too_soon("10.0.0.1", at(0)) == ms(1000));                                 // 1000 ms bring the eleventh
-  CHECK(q.too_soon("10.0.0.1", at(500)) == ms(500));                                // what was refused does not count
+  CHECK(q.too_soon("10.0.0.1", at(0)) == ms(1000));  // the eleventh must wait 1000 ms
+  CHECK(q.too_soon("10.0.0.1", at(500)) == ms(500));  // throttled ones are not counted
   CHECK(q.too_soon("10.0.0.2", at(500)) == Duration{});
   for (int i = 0; i < 100; ++i) CHECK(q.too_soon("10.0.0.9", at(500)) == Duration{});
   CHECK(q.too_soon("10.0.0.1", at(12000)) == Duration{});

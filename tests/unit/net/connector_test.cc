@@ -1,4 +1,4 @@
-// TcpConnector: what is reported when it works and in each way in which it does not.
+// Tests the events that TcpConnector reports for successful and failed connections.
 #include "net/connector.h"
 
 #include <doctest/doctest.h>
@@ -18,14 +18,14 @@ namespace {
 
 struct Echo final : ZkLinkHandler {
   void on_accept(ConnId, const std::string&, uint16_t) override {}
-  void on_four_letter(ConnId c, const std::string&, const std::string&) override { link->close(c); }
+  void on_four_letter(ConnId c, const std::string&, const std::string&) override { server->close(c); }
   void on_frame(ConnId c, Slice f) override {
-    if (f.text() == "bye") return link->close(c);
-    if (f.text() == "garbage") return link->send_text_and_close(c, "HTTP/1.1 400 Bad Request\r\n\r\n");
-    link->send(c, f);
+    if (f.text() == "bye") return server->close(c);
+    if (f.text() == "garbage") return server->send_text_and_close(c, "HTTP/1.1 400 Bad Request\r\n\r\n");
+    server->send(c, f);
   }
   void on_closed(ConnId, Error) override {}
-  ZkServerConnections* link = nullptr;
+  ZkServerConnections* server = nullptr;
 };
 
 struct Client final : ConnectionHandler {
@@ -46,19 +46,19 @@ struct ConnectorFixture {
   ConnectorFixture() {
     reactor.start_thread();
     reactor.run_sync([&] {
-      link = std::make_unique<ZkServerConnections>(reactor, echo);
-      echo.link = link.get();
+      server = std::make_unique<ZkServerConnections>(reactor, echo);
+      echo.server = server.get();
       ZkListenOptions options;
       options.host = "127.0.0.1";
       options.port = 0;
-      port = link->listen(options).value();
+      port = server->listen(options).value();
       start();
     });
   }
   ~ConnectorFixture() {
     reactor.run_sync([&] {
       connector.reset();
-      link.reset();
+      server.reset();
     });
   }
   void start() {
@@ -84,14 +84,14 @@ struct ConnectorFixture {
   }
   Echo echo;
   Reactor reactor{"net"};
-  std::unique_ptr<ZkServerConnections> link;
+  std::unique_ptr<ZkServerConnections> server;
   std::unique_ptr<TcpConnector> connector;
   uint16_t port = 0;
 };
 
 }  // namespace
 
-TEST_CASE("connects by number and by name, frames both ways, names its peer as Java does") {
+TEST_CASE("the connector connects by address or name, exchanges frames and formats the peer like Java") {
   ConnectorFixture f;
   for (const std::string host : {"127.0.0.1", "localhost"}) {
     Client client;
@@ -111,7 +111,7 @@ TEST_CASE("connects by number and by name, frames both ways, names its peer as J
   }
 }
 
-TEST_CASE("refused, not resolved, closed by the peer") {
+TEST_CASE("a refused connection, a failed lookup and a disconnect have different error codes") {
   ConnectorFixture f;
   Client refused, unresolved, left;
   f.open("127.0.0.1", net::test::unused_port(), refused);
@@ -129,7 +129,7 @@ TEST_CASE("refused, not resolved, closed by the peer") {
   f.send(id, "into the void");
 }
 
-TEST_CASE("an absurd length is reported with what the peer sent first") {
+TEST_CASE("an invalid frame length is reported with the peer's first bytes") {
   ConnectorFixture f;
   Client client;
   const ConnId id = f.open("127.0.0.1", f.port, client);
@@ -141,7 +141,7 @@ TEST_CASE("an absurd length is reported with what the peer sent first") {
   CHECK(client.frames.empty());
 }
 
-TEST_CASE("closing while connecting calls nobody; a connector may go while a name is being resolved") {
+TEST_CASE("no callback is called after closing or destroying the connector while it connects") {
   ConnectorFixture f;
   Client client, resolving, next;
   f.reactor.run_sync([&] {
@@ -150,7 +150,7 @@ TEST_CASE("closing while connecting calls nobody; a connector may go while a nam
     f.connector->open("localhost", f.port, resolving, 100);
     f.start();
   });
-  f.open("localhost", f.port, next);  // the same question, and then the same way
+  f.open("localhost", f.port, next);  // shares the lookup, so it completes after the canceled one
   REQUIRE(f.until([&] { return next.connected; }));
   f.reactor.run_sync([&] {
     CHECK_FALSE(client.connected);

@@ -1,4 +1,4 @@
-// A SocketServer with a service that does what the first byte of each request says.
+// A SocketServer fixture with a service whose behavior is selected by the first byte of each request.
 #pragma once
 #include <doctest/doctest.h>
 #include <fcntl.h>
@@ -13,11 +13,21 @@
 
 namespace kz::net::test {
 
-// Does with a request what its first byte says: 'e' echo, 'h' hold until release(), 'o' the same, but the next 'o' may
-// start, 'r' release(), 'n' nothing, 'x' close, 's' echo and rest for 300 ms, 'S' the same for ever, 'd' lose the
-// reply, 't' echo from another thread, 'f' answer with file pieces, 'p' hold and park
-// with the size of the frame, 'b' echo and become an inter-broker connection, 'z' block the reactor for 20 ms.
-// Listener SASL is unauthenticated.
+// The first byte of a request selects the action:
+// e: echo the request
+// h: hold the request until release()
+// o: like h, but allow the next 'o' request to start
+// p: like h, but park the request with its frame size
+// r: call release()
+// n: send no response
+// x: close the connection
+// s: echo and throttle for 300 ms (S: indefinitely)
+// d: drop the reply object without completing it
+// t: echo from another thread
+// f: respond with file pieces
+// b: echo and become an inter-broker connection
+// z: block the reactor for 20 ms
+// Connections on the listener named SASL are unauthenticated.
 class EchoService final : public RequestService {
  public:
   // The reactors must outlive every reply that is still to be sent.
@@ -109,7 +119,7 @@ class EchoService final : public RequestService {
       std::lock_guard lock(mutex_);
       held.swap(held_);
     }
-    // The last one first: whoever sends the answers puts them in order.
+    // Complete in reverse order to check that the connection restores the request order.
     for (auto& [reply, frame] : std::views::reverse(held)) reply->send(Chain(frame));
   }
   std::string use_file(size_t size) {
@@ -150,7 +160,7 @@ struct KafkaLinkFixture {
     one.run_sync([] {});
   }
   Reactor one{"one"}, two{"two"};
-  EchoService service;  // goes before them: it may hold requests that nobody answered
+  EchoService service;  // destroyed before the reactors, because it may hold incomplete requests
   SocketServer link{{&one, &two}, service, 0};
   uint16_t port = 0;
 };

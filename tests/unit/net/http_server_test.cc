@@ -1,4 +1,4 @@
-// HTTP targets: paths, queries, what cannot be decoded; bodies in pieces.
+// Tests HttpServer: parsing of request targets and streamed response bodies.
 #include "net/http/http_server.h"
 
 #include <doctest/doctest.h>
@@ -12,7 +12,7 @@
 
 using namespace kz::net;
 
-TEST_CASE("a target is a path and parameters") {
+TEST_CASE("a request target is split into a path and query parameters") {
   HttpRequest r = parse_target("/commands/stmk?traceMask=17&x=a%20b+c&x=2&flag&&y=");
   CHECK(r.path == "/commands/stmk");
   CHECK(r.parameters.at("traceMask") == "17");
@@ -26,7 +26,7 @@ TEST_CASE("a target is a path and parameters") {
   CHECK(parse_target("").path.empty());
 }
 
-TEST_CASE("what is not encoded rightly stays as it is") {
+TEST_CASE("invalid percent escapes are left unchanged") {
   CHECK(url_decode("%", false) == "%");
   CHECK(url_decode("%4", false) == "%4");
   CHECK(url_decode("%zz%41", false) == "%zzA");
@@ -35,15 +35,15 @@ TEST_CASE("what is not encoded rightly stays as it is") {
 
 namespace {
 
-struct Served {
-  explicit Served(HttpServer::Handler handler) {
+struct HttpServerFixture {
+  explicit HttpServerFixture(HttpServer::Handler handler) {
     reactor.start_thread();
     reactor.run_sync([&] {
       server = std::make_unique<HttpServer>(reactor, net::test::kNever, std::move(handler));
       port = *server->listen("127.0.0.1", 0);
     });
   }
-  ~Served() {
+  ~HttpServerFixture() {
     reactor.run_sync([&] { server.reset(); });
   }
   Reactor reactor{"http-test"};
@@ -75,7 +75,7 @@ std::string read_chunks(net::test::SocketClient& client) {
   }
 }
 
-// Pieces of 100 kB, one of them late.
+// Streams pieces of 100 kB, one of which is delayed.
 HttpResponse in_pieces() {
   HttpResponse out{200, "text/plain", "", {}};
   out.pieces = [n = 0](std::string& text) mutable {
@@ -88,9 +88,9 @@ HttpResponse in_pieces() {
 
 }  // namespace
 
-TEST_CASE("a large body comes in pieces, no faster than it is read, and the connection goes on") {
+TEST_CASE("a large body is streamed no faster than the client reads, and the connection stays open") {
   std::atomic<int> pieces = 0;
-  Served served([&](const HttpRequest& request) {
+  HttpServerFixture served([&](const HttpRequest& request) {
     if (request.path != "/large") return HttpResponse{200, "text/plain", "small"};
     HttpResponse out = in_pieces();
     out.pieces = [&pieces, next = std::move(out.pieces)](std::string& text) {
@@ -105,7 +105,7 @@ TEST_CASE("a large body comes in pieces, no faster than it is read, and the conn
   CHECK(head.find("Transfer-Encoding: chunked") != std::string::npos);
   CHECK(head.find("Content-Length") == std::string::npos);
   std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  CHECK(pieces < 90);  // the rest waits for the reader
+  CHECK(pieces < 90);  // the remaining pieces wait for the reader
   const std::string body = read_chunks(client);
   REQUIRE(body.size() == 9'900'000);
   CHECK(body.front() == 'b');
@@ -115,8 +115,8 @@ TEST_CASE("a large body comes in pieces, no faster than it is read, and the conn
   CHECK(client.read(5) == "small");
 }
 
-TEST_CASE("without chunks the end of the connection is that of the body; HEAD gets none") {
-  Served served([](const HttpRequest&) { return in_pieces(); });
+TEST_CASE("an HTTP/1.0 body ends with the connection, and HEAD gets no body") {
+  HttpServerFixture served([](const HttpRequest&) { return in_pieces(); });
   net::test::SocketClient old(served.port);
   old.write("GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n");
   const std::string head = read_head(old);

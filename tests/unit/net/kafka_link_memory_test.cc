@@ -67,7 +67,7 @@ TEST_CASE("inter-broker connections are read while the clients' budget is exhaus
   check_served(broker, 500'000);
 }
 
-TEST_CASE("unauthenticated connections that announce frames are evicted and block nobody") {
+TEST_CASE("unauthenticated connections that announce frames are evicted and do not block others") {
   KafkaListenOptions options;
   options.name = "SASL";
   options.process_bytes_max = options.unauthenticated_bytes_max = 1'000'000;
@@ -84,7 +84,7 @@ TEST_CASE("unauthenticated connections that announce frames are evicted and bloc
   check_served(login, 20'000);
 }
 
-TEST_CASE("slow pipelined requests of one connection let others have a turn") {
+TEST_CASE("slow pipelined requests of one connection do not starve other connections") {
   constexpr size_t kSlow = 1000;  // all in one read, and far more than the test waits for
   KafkaLinkFixture f;
   f.link.set_reactors_in_use(1);
@@ -97,11 +97,11 @@ TEST_CASE("slow pipelined requests of one connection let others have a turn") {
   CHECK(f.service.requests.load() < kSlow);
 }
 
-TEST_CASE("a large frame that arrives slowly leaves room for small ones") {
-  MemoryPool gate(64'000);
-  CHECK(gate.enter(64'000));
-  CHECK_FALSE(gate.enter(2000));
-  CHECK(gate.enter(1000));
+TEST_CASE("a large frame that arrives slowly does not block small frames") {
+  MemoryPool pool(64'000);
+  CHECK(pool.enter(64'000));
+  CHECK_FALSE(pool.enter(2000));
+  CHECK(pool.enter(1000));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// SocketServer: which requests of a connection run at once, and in which order they are answered.
+// Tests which requests SocketServer processes concurrently, and the order of the responses.
 #include "tests/unit/net/echo_service.h"
 
 using namespace kz;
@@ -9,7 +9,7 @@ using net::test::framed;
 using net::test::KafkaLinkFixture;
 using net::test::SocketClient;
 
-TEST_CASE("thousands of pipelined requests are answered in order") {
+TEST_CASE("thousands of pipelined requests get their responses in order") {
   KafkaLinkFixture f;
   SocketClient client(f.port);
   constexpr int kCount = 20000;
@@ -21,12 +21,12 @@ TEST_CASE("thousands of pipelined requests are answered in order") {
   CHECK(back == all);
 }
 
-TEST_CASE("one request of a connection at a time, also when the answer comes from another thread") {
+TEST_CASE("a connection processes one request at a time, even if another thread responds") {
   KafkaLinkFixture f;
   SocketClient client(f.port);
   client.write(framed("h1") + framed("h2") + framed("e3") + framed("t4") + framed("e5"));
   REQUIRE(eventually([&] { return f.service.held() == 1; }));
-  SocketClient other(f.port);  // another connection is not held up
+  SocketClient other(f.port);  // another connection is not blocked
   other.write(framed("e other"));
   CHECK(other.read_frame() == "e other");
   CHECK(f.service.requests.load() == 2);
@@ -38,7 +38,7 @@ TEST_CASE("one request of a connection at a time, also when the answer comes fro
   for (const char* expected : {"h2", "e3", "t4", "e5"}) CHECK(client.read_frame() == expected);
 }
 
-TEST_CASE("a request that comes just when the one before the last is answered does not overtake the last") {
+TEST_CASE("a new request does not overtake a buffered request when the connection resumes") {
   Reactor reactor("r");
   reactor.start_thread();
   EchoService service;
@@ -52,7 +52,7 @@ TEST_CASE("a request that comes just when the one before the last is answered do
   other.write(framed("e"));
   REQUIRE(other.read_frame() == "e");
   REQUIRE(eventually([&] { return service.held() == 1; }));
-  // Both arrive while the reactor is busy, so that it finds them in one look: the first answers h1.
+  // Both arrive while the reactor is busy, so one poll returns both. The first completes h1.
   reactor.run_sync([&] {
     other.write(framed("r"));
     client.write(framed("e3"));
@@ -61,20 +61,20 @@ TEST_CASE("a request that comes just when the one before the last is answered do
   link.close();
 }
 
-TEST_CASE("requests that let the next one start overlap their waits; answers keep the order, others wait their turn") {
+TEST_CASE("pipelined requests overlap, responses stay in order and other requests wait") {
   KafkaLinkFixture f;
   SocketClient client(f.port);
   std::string requests;
   for (int i = 0; i < 12; ++i) requests += framed("o" + std::to_string(i));
   client.write(requests + framed("e") + framed("") + framed("e last"));
-  REQUIRE(eventually([&] { return f.service.held() == 10; }));  // no more at once
+  REQUIRE(eventually([&] { return f.service.held() == 10; }));  // the pipelining limit
   f.one.run_sync([] {});
   f.two.run_sync([] {});
   CHECK(f.service.requests.load() == 10);
   f.service.release();
   for (int i = 0; i < 10; ++i) CHECK(client.read_frame() == "o" + std::to_string(i));
   REQUIRE(eventually([&] { return f.service.held() == 2; }));
-  CHECK(f.service.requests.load() == 12);  // the others need all answers before them
+  CHECK(f.service.requests.load() == 12);  // the other requests wait for all earlier responses
   CHECK_FALSE(client.readable(0));
   f.service.release();
   for (const char* expected : {"o10", "o11", "e", "", "e last"}) CHECK(client.read_frame() == expected);
@@ -89,7 +89,7 @@ TEST_CASE("requests that let the next one start overlap their waits; answers kee
   CHECK(eventually([&] { return f.service.closed() == 1; }));
 }
 
-TEST_CASE("behind an answer that says so the connection rests, and nobody else does") {
+TEST_CASE("throttling mutes only the throttled connection") {
   KafkaLinkFixture f;
   SocketClient client(f.port), other(f.port), gone(f.port);
   client.write(framed("S1") + framed("e2"));
@@ -97,14 +97,14 @@ TEST_CASE("behind an answer that says so the connection rests, and nobody else d
   other.write(framed("e"));
   CHECK(other.read_frame() == "e");
   CHECK_FALSE(client.readable(100));
-  // A client that leaves meanwhile is noticed at once.
+  // A disconnect is detected immediately, even while the connection is muted.
   gone.write(framed("S"));
   CHECK(gone.read_frame() == "S");
   gone.close();
   CHECK(eventually([&] { return f.service.closed() == 1; }));
 }
 
-TEST_CASE("a connection that rests goes on when its time is over") {
+TEST_CASE("a throttled connection resumes after the throttle time") {
   KafkaLinkFixture f;
   const auto begun = std::chrono::steady_clock::now();
   SocketClient client(f.port);
@@ -113,7 +113,7 @@ TEST_CASE("a connection that rests goes on when its time is over") {
   CHECK(client.read_frame() == "e2");
   CHECK(std::chrono::steady_clock::now() - begun >= ms(300));
   CHECK(client.read_frame() == "s3");
-  client.write(framed("e4"));  // comes while it rests
+  client.write(framed("e4"));  // arrives while the connection is muted
   CHECK(client.read_frame() == "e4");
   CHECK(std::chrono::steady_clock::now() - begun >= ms(600));
 }

@@ -1,4 +1,4 @@
-// SocketServer over real loopback sockets: framing, answers from anywhere, limits, closing.
+// Tests SocketServer over loopback sockets: framing, responses from other threads, limits and closing.
 #include "net/lookup.h"
 #include "tests/unit/net/echo_service.h"
 #include "tests/unit/net/unused_port.h"
@@ -13,7 +13,7 @@ using net::test::SocketClient;
 
 namespace {
 
-std::string pattern_kafka_link(char first, size_t size) {
+std::string patterned_request(char first, size_t size) {
   std::string s(size, '\0');
   for (size_t i = 0; i < size; ++i) s[i] = static_cast<char>(i * 7 + i / 255);
   s[0] = first;
@@ -22,7 +22,7 @@ std::string pattern_kafka_link(char first, size_t size) {
 
 }  // namespace
 
-TEST_CASE("frames cut anywhere arrive whole") {
+TEST_CASE("frames are reassembled wherever the stream is split") {
   KafkaLinkFixture f;
   SocketClient client(f.port);
   const std::string stream = framed("e first") + framed("e") + framed("e third, a little longer");
@@ -39,7 +39,7 @@ TEST_CASE("frames cut anywhere arrive whole") {
   CHECK(client.read(stream.size()) == stream);
 }
 
-TEST_CASE("an empty frame is a frame") {
+TEST_CASE("an empty frame is delivered") {
   KafkaLinkFixture f;
   SocketClient client(f.port);
   client.write(framed("") + framed("e"));
@@ -47,12 +47,12 @@ TEST_CASE("an empty frame is a frame") {
   CHECK(client.read_frame() == "e");
 }
 
-TEST_CASE("large frames of many sizes, back to back") {
+TEST_CASE("consecutive large frames of many sizes are delivered intact") {
   KafkaLinkFixture f;
   SocketClient client(f.port);
   for (const size_t size : {65535u, 65536u, 262140u, 262144u, 262145u, 1048576u, 2097152u, 2097153u, 9000000u}) {
-    const std::string body = pattern_kafka_link('e', size);
-    // Both directions at once: 9 MB echo exceeds what the sockets hold.
+    const std::string body = patterned_request('e', size);
+    // Write on another thread, because a 9 MB echo exceeds the socket buffers.
     std::thread writer([&] { client.write(framed(body) + framed("e small") + framed(body)); });
     CHECK(client.read_frame() == body);
     CHECK(client.read_frame() == "e small");
@@ -61,7 +61,7 @@ TEST_CASE("large frames of many sizes, back to back") {
   }
 }
 
-TEST_CASE("no answer, a dropped connection, a lost reply") {
+TEST_CASE("a request may have no response, and closing or dropping the reply closes the connection") {
   KafkaLinkFixture f;
   SocketClient a(f.port), b(f.port), c(f.port);
   a.write(framed("n") + framed("e after"));
@@ -73,7 +73,7 @@ TEST_CASE("no answer, a dropped connection, a lost reply") {
   CHECK(eventually([&] { return f.service.closed() == 2 && f.link.connections() == 1; }));
 }
 
-TEST_CASE("absurd lengths close the connection and disturb nobody") {
+TEST_CASE("an invalid frame length closes only that connection") {
   KafkaListenOptions options;
   options.frame_max = 1000;
   KafkaLinkFixture f(options);
@@ -87,13 +87,13 @@ TEST_CASE("absurd lengths close the connection and disturb nobody") {
     CHECK(client.closed_by_peer());
   }
   SocketClient exact(f.port);
-  exact.write(framed(pattern_kafka_link('e', 1000)));
+  exact.write(framed(patterned_request('e', 1000)));
   CHECK(exact.read_frame().size() == 1000);
   good.write(framed("e after"));
   CHECK(good.read_frame() == "e after");
 }
 
-TEST_CASE("a client that leaves in the middle of a frame or of its request") {
+TEST_CASE("a client may disconnect in the middle of a frame or a request") {
   KafkaLinkFixture f;
   {
     SocketClient a(f.port), b(f.port);
@@ -101,17 +101,17 @@ TEST_CASE("a client that leaves in the middle of a frame or of its request") {
     b.write(framed("h"));
     REQUIRE(eventually([&] { return f.service.held() == 1; }));
   }
-  f.service.release();  // the answer finds no one
+  f.service.release();  // the response is discarded
   CHECK(eventually([&] { return f.service.closed() == 2 && f.link.connections() == 0; }));
 }
 
-TEST_CASE("a peer that closes while its request waits is gone at once; what it sent before that still counts") {
+TEST_CASE("a disconnect during a request closes the connection at once, unless more requests were sent") {
   KafkaLinkFixture f;
   auto a = std::make_unique<SocketClient>(f.port), b = std::make_unique<SocketClient>(f.port);
   a->write(framed("h"));
   b->write(framed("h"));
   REQUIRE(eventually([&] { return f.service.held() == 2; }));
-  b->write(framed("n behind"));  // may have come with the first, or lie in the socket
+  b->write(framed("n behind"));  // may be buffered already or still be in the socket
   b.reset();
   a.reset();
   CHECK(eventually([&] { return f.service.closed() == 1 && f.link.connections() == 1; }));
@@ -120,7 +120,7 @@ TEST_CASE("a peer that closes while its request waits is gone at once; what it s
   CHECK(f.service.requests.load() == 3);
 }
 
-TEST_CASE("a slow reader holds up its own requests only, and gets every byte of a file in the end") {
+TEST_CASE("a slow reader delays only its own requests and receives the whole file") {
   KafkaLinkFixture f;
   const std::string content = f.service.use_file(8 << 20);
   SocketClient slow(f.port, 4096);
@@ -132,11 +132,11 @@ TEST_CASE("a slow reader holds up its own requests only, and gets every byte of 
     quick.write(framed("e"));
     CHECK(quick.read_frame() == "e");
   }
-  CHECK(f.service.requests.load() < 103);  // not all ten are executed into memory
+  CHECK(f.service.requests.load() < 103);  // back-pressure stops some of the ten requests
   for (int i = 0; i < 10; ++i) CHECK(slow.read_frame() == "head" + content);
 }
 
-TEST_CASE("limits per address; the place of a connection that ended is free again") {
+TEST_CASE("the limit per IP address is enforced, and a closed connection frees its slot") {
   KafkaLinkFixture f;
   f.limit({.per_ip = 2});
   auto a = std::make_unique<SocketClient>(f.port);
@@ -154,7 +154,7 @@ TEST_CASE("limits per address; the place of a connection that ended is free agai
   CHECK(d.read_frame() == "e");
 }
 
-TEST_CASE("max.connections leaves the next one in the backlog until there is room") {
+TEST_CASE("max.connections leaves new connections in the backlog until a slot is free") {
   KafkaLinkFixture f;
   f.limit({.total = 1});
   auto a = std::make_unique<SocketClient>(f.port);
@@ -167,7 +167,7 @@ TEST_CASE("max.connections leaves the next one in the backlog until there is roo
   CHECK(b.read_frame() == "e waiting");
 }
 
-TEST_CASE("limits change while the link serves") {
+TEST_CASE("connection limits can be changed at runtime") {
   KafkaLinkFixture f;
   f.limit({.per_ip = 1, .per_ip_overrides = {{"127.0.0.1", 2}}});
   SocketClient a(f.port), b(f.port);
@@ -175,8 +175,8 @@ TEST_CASE("limits change while the link serves") {
     c->write(framed("e"));
     CHECK(c->read_frame() == "e");
   }
-  SocketClient refused(f.port);
-  CHECK(refused.closed_by_peer());
+  SocketClient rejected(f.port);
+  CHECK(rejected.closed_by_peer());
   f.limit({.listeners = {{"PLAINTEXT", {.total = 2, .per_second = INT32_MAX}}}});
   SocketClient waiting(f.port);
   waiting.write(framed("e waiting"));
@@ -185,7 +185,7 @@ TEST_CASE("limits change while the link serves") {
   CHECK(waiting.read_frame() == "e waiting");
 }
 
-TEST_CASE("idle connections are closed, waiting ones are not") {
+TEST_CASE("idle connections are closed, but those waiting for a response are not") {
   KafkaLinkFixture f;
   f.link.stop_accepting();
   KafkaListenOptions options;
@@ -194,7 +194,7 @@ TEST_CASE("idle connections are closed, waiting ones are not") {
   options.idle_ms = 200;
   const uint16_t port = f.link.bind(options).value();
   SocketClient waiting(port);
-  waiting.write(framed("h"));  // is there before the connection is, which is idle at no time
+  waiting.write(framed("h"));  // sent before the accept, so the connection is never idle
   f.link.start_accepting();
   REQUIRE(eventually([&] { return f.service.held() == 1; }));
   SocketClient idle(port);
@@ -203,12 +203,12 @@ TEST_CASE("idle connections are closed, waiting ones are not") {
   CHECK(waiting.read_frame() == "h");
 }
 
-TEST_CASE("above the process limit no new frame is read, and reading goes on when requests are answered") {
+TEST_CASE("reading pauses at queued.max.request.bytes and resumes when requests complete") {
   KafkaListenOptions options;
   options.process_bytes_max = 1000;
   KafkaLinkFixture f(options);
   SocketClient a(f.port), b(f.port);
-  a.write(framed(pattern_kafka_link('h', 2000)));
+  a.write(framed(patterned_request('h', 2000)));
   REQUIRE(eventually([&] { return f.service.held() == 1; }));
   b.write(framed("e"));
   CHECK_FALSE(b.readable(30));
@@ -217,17 +217,17 @@ TEST_CASE("above the process limit no new frame is read, and reading goes on whe
   CHECK(a.read_frame().size() == 2000);
 }
 
-TEST_CASE("announced lengths take memory one after the other, and a sender that stops makes room") {
+TEST_CASE("a large request waits until the memory reserved by another is released") {
   KafkaListenOptions options;
   options.process_bytes_max = 1'000'000;
   options.stall_ms = net::test::kNever / ms(1);
   KafkaLinkFixture f(options);
   SocketClient a(f.port), b(f.port), c(f.port);
-  const std::string body = pattern_kafka_link('e', 600'000);
+  const std::string body = patterned_request('e', 600'000);
   a.write(net::test::prefix(body.size()) + body.substr(0, 500'000));
   REQUIRE(eventually([&] { return f.link.request_bytes_arriving() == 600'000; }));
   std::thread second([&] { b.write(framed(body)); });
-  c.write(framed("e small"));  // whole at once: nobody's memory is in its way
+  c.write(framed("e small"));  // arrives in one read, so it needs no reservation
   CHECK(c.read_frame() == "e small");
   CHECK_FALSE(b.readable(50));
   CHECK(f.link.request_bytes_arriving() == 600'000);
@@ -238,13 +238,13 @@ TEST_CASE("announced lengths take memory one after the other, and a sender that 
   CHECK(f.link.request_bytes_arriving() == 0);
 }
 
-TEST_CASE("who stops in the middle of a request makes room when others wait for the memory") {
+TEST_CASE("a connection with a stalled request is closed when others wait for memory") {
   KafkaListenOptions options;
   options.process_bytes_max = 1'000'000;
   options.stall_ms = 100;
   KafkaLinkFixture f(options);
   SocketClient stops(f.port), waits(f.port);
-  const std::string body = pattern_kafka_link('e', 600'000);
+  const std::string body = patterned_request('e', 600'000);
   stops.write(net::test::prefix(body.size()) + body.substr(0, 500'000));
   REQUIRE(eventually([&] { return f.link.request_bytes_arriving() == 600'000; }));
   std::thread writer([&] { waits.write(framed(body)); });
@@ -253,7 +253,7 @@ TEST_CASE("who stops in the middle of a request makes room when others wait for 
   writer.join();
 }
 
-TEST_CASE("who sends a request in drops makes room when others wait for the memory") {
+TEST_CASE("a connection that trickles its request is closed when others wait for memory") {
   KafkaListenOptions options;
   options.process_bytes_max = 1'000'000;
   options.stall_ms = 400;
@@ -266,12 +266,12 @@ TEST_CASE("who sends a request in drops makes room when others wait for the memo
   CHECK(eventually([&] { return f.link.request_bytes_arriving() == 500'000; }));
 }
 
-TEST_CASE("descriptors are left for files: who connects then waits until others end") {
-  REQUIRE(eventually([] { return lookup_threads() == 0; }));  // they open files
+TEST_CASE("new connections wait when only the file descriptors reserved for files are left") {
+  REQUIRE(eventually([] { return lookup_threads() == 0; }));  // lookup threads open files
   KafkaLinkFixture f;
   const int lowest = ::dup(0);
   ::close(lowest);
-  // A connection takes two of this process: room for three, and the fourth client's own end.
+  // Each connection uses two file descriptors in this process. Allow three connections and the fourth client's socket.
   int64_t limit = 0;
   while (limit - limit / 8 < lowest + 7) ++limit;
   descriptors().set_limit(limit);
@@ -290,7 +290,7 @@ TEST_CASE("descriptors are left for files: who connects then waits until others 
   descriptors().set_limit(DescriptorBudget::kNoLimit);
 }
 
-TEST_CASE("close races: clients that connect, send and leave while the link closes") {
+TEST_CASE("the server can be closed while clients connect, send and disconnect") {
   for (int round = 0; round < 20; ++round) {
     KafkaLinkFixture f;
     std::atomic<bool> stop{false};
@@ -311,7 +311,7 @@ TEST_CASE("close races: clients that connect, send and leave while the link clos
   }
 }
 
-TEST_CASE("listeners come and go while the link serves") {
+TEST_CASE("listeners can be added and removed at runtime") {
   KafkaLinkFixture f;
   SocketClient stays(f.port);
   stays.write(framed("e"));
@@ -332,7 +332,7 @@ TEST_CASE("listeners come and go while the link serves") {
   CHECK(f.link.bind(options));
 }
 
-TEST_CASE("a port in use and a foreign address are told apart") {
+TEST_CASE("a port in use and an unresolvable host have different error codes") {
   KafkaLinkFixture f;
   KafkaListenOptions options;
   options.host = "127.0.0.1";

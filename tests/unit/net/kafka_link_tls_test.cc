@@ -1,4 +1,4 @@
-// A SocketServer's connections over TLS, which takes more from the socket than a frame needs.
+// Tests SocketServer with TLS, which reads ahead of the current frame.
 #include <openssl/ssl.h>
 
 #include "tests/unit/net/certificates.h"
@@ -23,7 +23,7 @@ KafkaListenOptions over_tls(Authority& ca) {
   return options;
 }
 
-// OpenSSL's own, blocking. Leaves without a goodbye.
+// A blocking OpenSSL client that disconnects without sending close_notify.
 class BareTlsClient {
  public:
   explicit BareTlsClient(uint16_t port)
@@ -56,18 +56,18 @@ class BareTlsClient {
 
 }  // namespace
 
-TEST_CASE("what a peer sent before it closed counts over TLS, too, wherever it lies meanwhile") {
+TEST_CASE("requests buffered in the TLS layer are processed after the peer disconnects") {
   Authority ca;
   KafkaLinkFixture f(over_tls(ca));
   const std::string waits = framed("h and the rest of a frame that is read by itself");
   {
     BareTlsClient client(f.port);
     client.write(framed("e") + waits.substr(0, 10));
-    CHECK(client.read(5) == framed("e"));  // the frame behind it has begun
+    CHECK(client.read(5) == framed("e"));  // the next frame has been partly received
     client.write(waits.substr(10) + framed("n behind"));
     REQUIRE(eventually([&] { return f.service.held() == 1; }));
   }
-  // Both reactors have seen the end when they answer who comes after it.
+  // After both reactors have served a later client, they have also seen the disconnect.
   for (int i = 0; i < 4; ++i) {
     BareTlsClient next(f.port);
     next.write(framed("e"));

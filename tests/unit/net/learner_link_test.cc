@@ -1,4 +1,4 @@
-// LearnerLink over loopback: packets in any pieces, a snapshot between packets, retries, and what ends a link.
+// Tests LearnerLink over loopback: fragmented packets, snapshots, retries, authentication and closing.
 #include "net/zk/learner_link.h"
 
 #include <doctest/doctest.h>
@@ -103,7 +103,7 @@ struct LearnerLinkFixture {
 
 }  // namespace
 
-TEST_CASE("packets of all sizes go both ways, whole and in order") {
+TEST_CASE("packets of all sizes arrive intact and in order in both directions") {
   LearnerLinkFixture f;
   f.listen();
   f.connect();
@@ -120,7 +120,7 @@ TEST_CASE("packets of all sizes go both ways, whole and in order") {
   CHECK(f.learner->packets[0] == "UPTODATE -1");
 }
 
-TEST_CASE("a packet may come byte by byte") {
+TEST_CASE("a packet may arrive one byte at a time") {
   LearnerLinkFixture f;
   f.listen();
   SocketClient client(f.port);
@@ -133,13 +133,13 @@ TEST_CASE("a packet may come byte by byte") {
   CHECK(f.until([&] { return f.leader->packets == std::vector<std::string>{"FOLLOWERINFO 7 3"}; }));
 }
 
-TEST_CASE("a snapshot stands between packets, wherever the reads cut it") {
+TEST_CASE("a snapshot is separated from the surrounding packets wherever reads split it") {
   LearnerLinkFixture f;
   f.learner->snapshot_size = 1'000'003;
   std::string whole;
   for (const Slice& s : {packet(PacketType::kLeaderInfo, 1), packet(PacketType::kSnap, 2)}) whole += s.text();
   std::string snapshot(f.learner->snapshot_size, 's');
-  // Bytes that would be packets, were they not in the snapshot.
+  // Snapshot data that looks like a packet.
   snapshot.replace(0, 20, packet(PacketType::kTrunc, 9).text().substr(0, 20));
   whole += snapshot;
   for (const Slice& s : {packet(PacketType::kNewLeader, 3, "config"), packet(PacketType::kUpToDate, 4)})
@@ -153,7 +153,7 @@ TEST_CASE("a snapshot stands between packets, wherever the reads cut it") {
   CHECK(f.learner->packets == std::vector<std::string>{"LEADERINFO 1", "SNAP 2", "NEWLEADER 3 6", "UPTODATE 4"});
 }
 
-TEST_CASE("garbage and absurd sizes end their link alone") {
+TEST_CASE("garbage and invalid sizes close only that connection") {
   LearnerLinkFixture f;
   f.listen();
   SocketClient good(f.port);
@@ -169,7 +169,7 @@ TEST_CASE("garbage and absurd sizes end their link alone") {
   CHECK(f.until([&] { return f.leader->packets == std::vector<std::string>{"ACK 5"}; }));
 }
 
-TEST_CASE("a link closed from inside its own packet takes nothing more, and its owner is not told") {
+TEST_CASE("closing a connection from its packet callback stops all further callbacks") {
   LearnerLinkFixture f;
   f.listen();
   SocketClient client(f.port);
@@ -181,7 +181,7 @@ TEST_CASE("a link closed from inside its own packet takes nothing more, and its 
   });
 }
 
-TEST_CASE("what was sent before close() arrives, then the other side is told") {
+TEST_CASE("data sent before close() arrives before the peer sees the disconnect") {
   LearnerLinkFixture f;
   f.listen();
   f.connect();
@@ -189,14 +189,14 @@ TEST_CASE("what was sent before close() arrives, then the other side is told") {
   f.on([&] {
     f.leader->link->send(f.leader->open[0], Chain(packet(PacketType::kPing, 1, std::string(900'000, 'x'))));
     f.leader->link->close_all();
-    CHECK(f.leader->link->bytes_to_send(f.leader->open[0]) == 0);  // no longer known
+    CHECK(f.leader->link->bytes_to_send(f.leader->open[0]) == 0);  // the connection is already unregistered
   });
   REQUIRE(f.until([&] { return f.learner->closed.size() == 1; }));
   CHECK(f.learner->packets == std::vector<std::string>{"PING 1 900000"});
   CHECK(f.leader->closed.empty());
 }
 
-TEST_CASE("connecting goes on until the leader listens, or gives up after its time") {
+TEST_CASE("a learner retries until the leader listens or the timeout expires") {
   LearnerLinkOptions options;
   options.retry = ms(5);
   options.give_up = ms(100);
@@ -208,11 +208,11 @@ TEST_CASE("connecting goes on until the leader listens, or gives up after its ti
   patient.give_up = net::test::kNever;
   LearnerLinkFixture g(patient);
   g.connect();
-  std::this_thread::sleep_for(ms(50));  // several refused attempts later the leader is there
+  std::this_thread::sleep_for(ms(50));  // let several attempts fail before the leader listens
   g.listen();
   CHECK(g.until([&] { return g.learner->open.size() == 1; }));
   CHECK(g.learner->unreachable == 0);
-  // Nothing comes of an attempt that was called off.
+  // A canceled attempt does not connect.
   LearnerLinkFixture h(patient);
   h.connect();
   h.on([&] { h.learner->link->stop_connecting(); });
@@ -222,7 +222,7 @@ TEST_CASE("connecting goes on until the leader listens, or gives up after its ti
   h.on([&] { CHECK(h.learner->open.empty()); });
 }
 
-TEST_CASE("a taken quorum port is an error that names it") {
+TEST_CASE("binding a quorum port that is in use returns an error with the port") {
   LearnerLinkFixture f;
   f.listen();
   f.on([&] {
@@ -232,7 +232,7 @@ TEST_CASE("a taken quorum port is an error that names it") {
   });
 }
 
-TEST_CASE("learners authenticate first") {
+TEST_CASE("learners must authenticate before they send packets") {
   LearnerLinkFixture f(with_password("secret"));
   f.listen();
   f.connect();
@@ -242,14 +242,14 @@ TEST_CASE("learners authenticate first") {
     f.leader->link->send(f.leader->open[0], Chain(packet(PacketType::kUpToDate, -1)));
   });
   CHECK(f.until([&] { return f.leader->packets.size() == 1 && f.learner->packets.size() == 1; }));
-  // Who does not try is turned away.
-  SocketClient mute(f.port);
-  mute.write(packet(PacketType::kFollowerInfo, 7, "abc").text());
-  CHECK(mute.closed_by_peer());
+  // A peer that skips authentication is rejected.
+  SocketClient unauthenticated(f.port);
+  unauthenticated.write(packet(PacketType::kFollowerInfo, 7, "abc").text());
+  CHECK(unauthenticated.closed_by_peer());
   f.on([&] { CHECK(f.leader->open.size() == 1); });
 }
 
-TEST_CASE("a learner with a wrong password is turned away") {
+TEST_CASE("a learner with a wrong password is rejected") {
   LearnerLinkFixture f(with_password("secret"), with_password("guess"));
   f.listen();
   f.connect();
@@ -260,7 +260,7 @@ TEST_CASE("a learner with a wrong password is turned away") {
   });
 }
 
-TEST_CASE("over TLS packets and a snapshot arrive whole") {
+TEST_CASE("packets and a snapshot arrive intact over TLS") {
   net::test::Authority ca;
   LearnerLinkOptions options = with_password("secret");
   options.tls = net::test::quorum_tls(ca.issue("server", net::test::kHere), ca.trust());
@@ -282,7 +282,7 @@ TEST_CASE("over TLS packets and a snapshot arrive whole") {
   CHECK(f.leader->packets == std::vector<std::string>{"REQUEST 4 400000"});
 }
 
-TEST_CASE("a leader that does not take the learner's TLS is given up at once, without a wait for its port") {
+TEST_CASE("a learner does not retry after a failed TLS handshake with the leader") {
   net::test::Authority ca, other("other authority");
   LearnerLinkOptions learner, leader;
   learner.give_up = net::test::kNever;

@@ -1,4 +1,4 @@
-// Who may talk on the election ports: passwords, certificates, and the change from plain connections to TLS.
+// Tests access to the election port: SASL, certificates and the migration from plaintext to TLS.
 #include <filesystem>
 #include <thread>
 
@@ -16,7 +16,7 @@ using net::test::quorum_tls;
 using net::test::QuorumCnxFixture;
 using net::test::SocketClient;
 
-TEST_CASE("servers authenticate, whichever knocks; who has no password hears nothing and is not heard") {
+TEST_CASE("servers authenticate in both directions, and unauthenticated servers exchange no messages") {
   QuorumCnxFixture f;
   f.start(1, password("secret"));
   f.start(2, password("secret"));
@@ -28,23 +28,23 @@ TEST_CASE("servers authenticate, whichever knocks; who has no password hears not
   f.send(3, 1, 31);
   f.send(2, 3, 23);
   REQUIRE(f.until([&] { return f.peers[3].has("-1"); }));
-  SocketClient mute(f.port(1));
-  mute.write(greeting(3) + message(5));  // does not try
-  CHECK(mute.closed_by_peer());
+  SocketClient unauthenticated(f.port(1));
+  unauthenticated.write(greeting(3) + message(5));  // skips authentication
+  CHECK(unauthenticated.closed_by_peer());
   f.on([&] {
     CHECK(f.peers[3].heard.empty());
     CHECK_FALSE(f.peers[1].has("+3"));
     CHECK_FALSE(f.peers[2].has("+3"));
   });
-  // One that is in the middle of it when the server goes.
+  // Stop the server in the middle of an authentication.
   SocketClient slow(f.port(1));
   slow.write(greeting(3) + std::string(zab::QuorumAuth::learner("peer", "secret", "x").begin().text()));
   CHECK(slow.read(16).size() == 16);
   f.stop(1);
-  CHECK(slow.read(1 << 16).size() < 1 << 16);  // the rest, and the end
+  CHECK(slow.read(1 << 16).size() < 1 << 16);  // reads up to the end of the stream
 }
 
-TEST_CASE("a server that does not require passwords lets those pass who have none") {
+TEST_CASE("a server that does not require SASL accepts unauthenticated peers") {
   QuorumCnxFixture f;
   QuorumSasl lenient = password("secret");
   lenient.required = lenient.as_learner = false;
@@ -57,7 +57,7 @@ TEST_CASE("a server that does not require passwords lets those pass who have non
   CHECK(f.hears(1, 3, 31));
 }
 
-TEST_CASE("servers speak TLS, whichever knocks, and authenticate inside it") {
+TEST_CASE("servers authenticate over TLS, whichever side connects first") {
   Authority ca;
   QuorumCnxFixture f;
   for (ServerId id = 1; id <= 2; ++id)
@@ -68,39 +68,39 @@ TEST_CASE("servers speak TLS, whichever knocks, and authenticate inside it") {
   CHECK(f.hears(1, 2, 22));
 }
 
-TEST_CASE("who has no fitting certificate, or none, stays outside; the others go on") {
+TEST_CASE("a server without a valid certificate is rejected without affecting the others") {
   Authority ca, other("other authority");
   const auto good = [&] { return quorum_tls(ca.issue("server", net::test::kHere), ca.trust()); };
-  const std::pair<const char*, std::shared_ptr<const QuorumTls>> strangers[] = {
+  const std::pair<const char*, std::shared_ptr<const QuorumTls>> untrusted_configs[] = {
       {"plain", std::make_shared<QuorumTls>()},
       {"another authority", quorum_tls(other.issue("server", net::test::kHere), ca.trust())},
       {"another host", quorum_tls(ca.issue("server", "DNS:elsewhere.test"), ca.trust())},
       {"trusts nobody here", quorum_tls(ca.issue("server", net::test::kHere), other.trust())},
   };
-  for (const auto& [name, tls] : strangers) {
-    for (const ServerId stranger : {1, 3}) {  // the one that knocks, and the one that opens
+  for (const auto& [name, tls] : untrusted_configs) {
+    for (const ServerId untrusted : {1, 3}) {  // the smallest and the largest server ID
       CAPTURE(name);
-      CAPTURE(stranger);
+      CAPTURE(untrusted);
       QuorumCnxFixture f;
-      const ServerId a = stranger == 1 ? 2 : 1, b = stranger == 1 ? 3 : 2;
+      const ServerId a = untrusted == 1 ? 2 : 1, b = untrusted == 1 ? 3 : 2;
       f.start(a, {}, good());
       f.start(b, {}, good());
-      f.start(stranger, {}, tls);
-      f.send(stranger, a, 31);
-      f.send(a, stranger, 13);
-      if (stranger == 3) CHECK(f.until([&] { return f.peers[stranger].has("-" + std::to_string(a)); }));
-      CHECK(f.until([&] { return f.peers[a].has("-" + std::to_string(stranger)); }));
+      f.start(untrusted, {}, tls);
+      f.send(untrusted, a, 31);
+      f.send(a, untrusted, 13);
+      if (untrusted == 3) CHECK(f.until([&] { return f.peers[untrusted].has("-" + std::to_string(a)); }));
+      CHECK(f.until([&] { return f.peers[a].has("-" + std::to_string(untrusted)); }));
       f.send(a, b, 12);
       CHECK(f.hears(b, a, 12));
       f.on([&] {
-        CHECK(f.peers[stranger].heard.empty());
+        CHECK(f.peers[untrusted].heard.empty());
         CHECK(f.peers[a].heard.empty());
       });
     }
   }
 }
 
-TEST_CASE("with port unification plain and TLS servers hear each other, at every step of a change") {
+TEST_CASE("port unification keeps servers connected at every step of a migration to TLS") {
   Authority ca;
   const auto plain = [] { return std::make_shared<const QuorumTls>(); };
   const auto both_plain = [&] { return quorum_tls(ca.issue("s", net::test::kHere), ca.trust(), false, true); };
@@ -121,7 +121,7 @@ TEST_CASE("with port unification plain and TLS servers hear each other, at every
   }
 }
 
-TEST_CASE("certificates that are renewed are used for new connections; unreadable ones are not") {
+TEST_CASE("renewed certificates are used for new connections, and invalid stores are ignored") {
   Authority ca, next("next authority");
   QuorumCnxFixture f;
   QuorumTlsOptions options = net::test::quorum_tls_options(ca.issue("server", net::test::kHere), ca.trust());
@@ -139,14 +139,14 @@ TEST_CASE("certificates that are renewed are used for new connections; unreadabl
     return now;
   };
   f.start(1, {}, own);
-  const auto newcomer = [&] { return quorum_tls(next.issue("server", net::test::kHere), next.trust()); };
-  f.start(2, {}, newcomer());
+  const auto renewed_tls = [&] { return quorum_tls(next.issue("server", net::test::kHere), next.trust()); };
+  f.start(2, {}, renewed_tls());
   f.send(2, 1, 21);
   REQUIRE(f.until([&] { return f.peers[2].has("-1"); }));
-  const auto first = context();                                       // held, so that no later one has its address
-  replace(options.settings.key_store.location, ca.trust().location);  // no key in it
+  const auto first = context();  // kept so that its address is not reused
+  replace(options.settings.key_store.location, ca.trust().location);  // contains no private key
   replace(options.settings.trust_store.location, next.trust().location);
-  std::this_thread::sleep_for(ms(20));  // it looks several times
+  std::this_thread::sleep_for(ms(20));  // several reload intervals
   CHECK(context() == first);
   replace(options.settings.key_store.location, next.issue("server", net::test::kHere).location);
   REQUIRE(eventually([&] { return context() != first; }));

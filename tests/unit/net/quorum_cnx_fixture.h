@@ -1,4 +1,4 @@
-// Three servers with election ports on this machine, started one by one.
+// A fixture of three servers with election ports on loopback, which tests start individually.
 #pragma once
 #include <doctest/doctest.h>
 
@@ -19,7 +19,7 @@ inline election::Notification vote(ServerId leader, int64_t round) {
   return n;
 }
 
-// One server's election port, and what it was told.
+// One server's election port and the events that it has reported.
 struct ElectionPeer final : QuorumCnxHandler {
   void on_notification(ServerId from, election::Notification n) override {
     heard.emplace_back(from, n.vote.election_epoch);

@@ -1,5 +1,5 @@
-// QuorumCnx over loopback: one connection a pair, opened by the larger id; newest message, sent again after a break;
-// what is reported of peers that are not there; garbage.
+// Tests QuorumCnx over loopback: one connection per pair of servers, resending after a reconnect, unreachable peers and
+// invalid input.
 #include <netinet/tcp.h>
 
 #include "core/bytes/writer.h"
@@ -17,11 +17,11 @@ using net::test::QuorumCnxFixture;
 using net::test::SocketClient;
 using net::test::vote;
 
-TEST_CASE("messages reach the peer whichever side begins, over the connection of the larger id") {
+TEST_CASE("messages are delivered over the larger ID's connection, whichever side sends first") {
   QuorumCnxFixture f;
   f.start(1);
   f.start(2);
-  f.send(1, 2, 11);  // 1 knocks, 2 calls back, and 1's message goes over that
+  f.send(1, 2, 11);  // 1 connects, 2 connects back, and the message uses the second connection
   CHECK(f.hears(2, 1, 11));
   f.send(2, 1, 22);
   CHECK(f.hears(1, 2, 22));
@@ -39,7 +39,7 @@ TEST_CASE("messages reach the peer whichever side begins, over the connection of
   });
 }
 
-TEST_CASE("a peer that is not there is reported at once; when it comes it gets the newest message alone") {
+TEST_CASE("an unreachable peer is reported at once and later receives only the newest message") {
   QuorumCnxFixture f;
   f.start(2);
   for (int64_t round = 1; round <= 5; ++round) f.send(2, 1, round);
@@ -49,7 +49,7 @@ TEST_CASE("a peer that is not there is reported at once; when it comes it gets t
   f.on([&] { CHECK(f.peers[1].heard.size() == 1); });
 }
 
-TEST_CASE("after a break the last message goes again") {
+TEST_CASE("the last message is resent after a reconnect") {
   QuorumCnxFixture f;
   f.start(1);
   f.start(2);
@@ -63,13 +63,13 @@ TEST_CASE("after a break the last message goes again") {
   CHECK(f.hears(1, 2, 7));
 }
 
-TEST_CASE("a smaller id's connection is a knock: it is closed, and called back") {
+TEST_CASE("a connection from a smaller ID is closed and replaced by an outgoing connection") {
   QuorumCnxFixture f;
   f.start(3);
-  const int fd = listen_socket("127.0.0.1", f.port(1), 5, -1).value();  // server 1 is played by hand
-  SocketClient knock(f.port(3));
-  knock.write(greeting(1));
-  CHECK(knock.closed_by_peer());
+  const int fd = listen_socket("127.0.0.1", f.port(1), 5, -1).value();  // the test acts as server 1
+  SocketClient smaller_id(f.port(3));
+  smaller_id.write(greeting(1));
+  CHECK(smaller_id.closed_by_peer());
   int called = -1;
   REQUIRE(eventually([&] { return (called = ::accept(fd, nullptr, nullptr)) >= 0; }));
   std::string bytes(greeting(3, "127.0.0.1:" + std::to_string(f.port(3))).size(), '\0');
@@ -87,7 +87,7 @@ TEST_CASE("a smaller id's connection is a knock: it is closed, and called back")
   CHECK(f.until([&] { return f.peers[3].has("-1"); }));
 }
 
-TEST_CASE("greeting and messages may come in any pieces, several at once") {
+TEST_CASE("the initial message and notifications may be fragmented or coalesced") {
   QuorumCnxFixture f;
   f.start(1);
   SocketClient two(f.port(1));
@@ -95,14 +95,14 @@ TEST_CASE("greeting and messages may come in any pieces, several at once") {
   for (size_t i = 0; i < bytes.size(); ++i) two.write(bytes.substr(i, 1));
   CHECK(f.hears(1, 2, 3));
   f.on([&] { CHECK(f.peers[1].heard.size() == 3); });
-  // A newer connection of the same server replaces the older one.
+  // A new connection from the same server replaces the old one.
   SocketClient again(f.port(1));
   again.write(greeting(2) + message(4));
   CHECK(f.hears(1, 2, 4));
   CHECK(two.closed_by_peer());
 }
 
-TEST_CASE("garbage, our own id and absurd lengths end their connection; a bad message alone is skipped") {
+TEST_CASE("garbage, our own ID or an invalid length closes the connection, but a bad message is skipped") {
   QuorumCnxFixture f;
   f.start(1);
   const auto i32 = [](int32_t v) {
@@ -121,18 +121,18 @@ TEST_CASE("garbage, our own id and absurd lengths end their connection; a bad me
   CHECK(f.hears(1, 2, 8));
 }
 
-TEST_CASE("a server outside the configuration may ask, and is answered where it says") {
+TEST_CASE("a server outside the configuration can send and receive notifications") {
   QuorumCnxFixture f;
   f.start(1);
-  SocketClient stranger(f.port(1));
-  stranger.write(greeting(77) + message(5));
+  SocketClient non_member(f.port(1));
+  non_member.write(greeting(77) + message(5));
   CHECK(f.hears(1, 77, 5));
   f.send(1, 77, 6);
-  CHECK(stranger.read_frame() == encode(vote(1, 6)).text());
-  f.send(1, 78, 6);  // nobody knows it
+  CHECK(non_member.read_frame() == encode(vote(1, 6)).text());
+  f.send(1, 78, 6);  // an unknown server is ignored
 }
 
-TEST_CASE("a taken election port is tried for again, and lost after as many attempts as are set") {
+TEST_CASE("binding the election port is retried for the configured number of attempts") {
   QuorumCnxFixture f;
   f.start(1);
   ElectionPeer late, other;
@@ -151,7 +151,7 @@ TEST_CASE("a taken election port is tried for again, and lost after as many atte
     begin(other, 1);
     CHECK(other.lost.detail == f.port(1));
   });
-  f.stop(1);  // a restart that overlaps
+  f.stop(1);  // simulates a restart in which the old process releases the port late
   f.start(2);
   f.send(2, 1, 21);
   CHECK(f.until([&] { return !late.heard.empty(); }));
@@ -162,7 +162,7 @@ TEST_CASE("a taken election port is tried for again, and lost after as many atte
   });
 }
 
-TEST_CASE("a server that leaves the configuration is forgotten, and may come back as a stranger") {
+TEST_CASE("a server that leaves the configuration is removed and may reconnect as a non-member") {
   QuorumCnxFixture f;
   f.start(1);
   f.start(2);
@@ -171,7 +171,7 @@ TEST_CASE("a server that leaves the configuration is forgotten, and may come bac
   f.on([&] {
     zk::QuorumConfig without = f.config;
     without.servers.erase(2);
-    without.servers.erase(3);  // which was never there
+    without.servers.erase(3);  // never started
     f.peers[1].cnx->set_config(without, without);
   });
   REQUIRE(f.until([&] { return f.peers[2].has("-1") && f.peers[1].cnx->known_servers().empty(); }));
@@ -183,7 +183,7 @@ TEST_CASE("a server that leaves the configuration is forgotten, and may come bac
   CHECK(f.until([&] { return f.peers[1].cnx->known_servers().empty(); }));
 }
 
-TEST_CASE("a connection without its greeting ends at the handshake's limit") {
+TEST_CASE("a connection without an initial message is closed after the handshake timeout") {
   QuorumCnxFixture f;
   ElectionPeer peer;
   f.on([&] {
@@ -193,12 +193,12 @@ TEST_CASE("a connection without its greeting ends at the handshake's limit") {
     peer.cnx = std::make_unique<QuorumCnx>(f.reactor, options, f.config, peer);
     REQUIRE(peer.cnx->listen());
   });
-  SocketClient mute(f.port(1));
-  CHECK(mute.closed_by_peer());
+  SocketClient silent(f.port(1));
+  CHECK(silent.closed_by_peer());
   f.on([&] { peer.cnx.reset(); });
 }
 
-TEST_CASE("keep-alive is as set, silence has an end") {
+TEST_CASE("SO_KEEPALIVE and TCP_USER_TIMEOUT are set as configured") {
   QuorumCnxFixture f;
   for (const bool keep_alive : {false, true}) {
     ElectionPeer peer;

@@ -1,4 +1,4 @@
-// Servers with certificates, for the tests of the ports between them.
+// TLS configurations for the tests of the election and quorum ports.
 #pragma once
 #include <memory>
 

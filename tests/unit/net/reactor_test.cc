@@ -1,4 +1,4 @@
-// Reactor: order of posts, wake-ups from other threads, timers.
+// Tests Reactor: the order of posted tasks, wake-ups from other threads, and timers.
 #include "net/reactor.h"
 
 #include <doctest/doctest.h>
@@ -13,7 +13,7 @@ using namespace kz;
 using namespace kz::net;
 using net::test::eventually;
 
-TEST_CASE("posts of one thread run in their order, none is lost") {
+TEST_CASE("all tasks posted by one thread run in order") {
   Reactor reactor("test");
   reactor.start_thread();
   constexpr int kThreads = 4, kPosts = 20000;
@@ -51,7 +51,7 @@ TEST_CASE("a post from the owner runs later, not inside the caller") {
   CHECK(order == std::vector<int>{1, 2, 3});
 }
 
-TEST_CASE("timers fire in the order of their times, cancelled ones never") {
+TEST_CASE("timers fire in deadline order, and canceled timers do not fire") {
   Reactor reactor("test");
   reactor.start_thread();
   std::vector<int> order;
@@ -72,7 +72,7 @@ TEST_CASE("timers fire in the order of their times, cancelled ones never") {
   reactor.run_sync([&] { CHECK(order == std::vector<int>{1, 2, 3}); });
 }
 
-TEST_CASE("a timer in the past fires; one armed by another in its callback too; many cancelled ones cost nothing") {
+TEST_CASE("overdue and nested timers fire, even after many cancellations") {
   Reactor reactor("test");
   reactor.start_thread();
   std::atomic<int> fired{0};
@@ -86,7 +86,7 @@ TEST_CASE("a timer in the past fires; one armed by another in its callback too; 
   CHECK(eventually([&] { return fired.load() == 2; }));
 }
 
-TEST_CASE("a timer that arms itself without a pause leaves others their turn") {
+TEST_CASE("a timer that re-arms itself with no delay does not starve posted tasks") {
   std::atomic<int> turns{0};
   std::atomic<bool> posted{false};
   std::function<void()> again;
@@ -115,7 +115,7 @@ TEST_CASE("a timer for Long.MaxValue milliseconds does not fire") {
   CHECK_FALSE(fired);
 }
 
-TEST_CASE("stop ends the loop and drops what was not run; the work's captures are destroyed") {
+TEST_CASE("pending tasks do not run after stop(), and are destroyed with the reactor") {
   auto token = std::make_shared<int>(0);
   {
     Reactor reactor("test");

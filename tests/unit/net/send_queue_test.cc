@@ -1,4 +1,4 @@
-// SendQueue over a transport that takes as little as it likes: order, partial writes, both paths of a file piece.
+// Tests SendQueue with a transport that does partial writes. File pieces are sent with both sendfile and pread.
 #include "net/send_queue.h"
 
 #include <doctest/doctest.h>
@@ -12,10 +12,10 @@ using namespace kz::net;
 
 namespace {
 
-// Takes at most a random number of bytes a call, sometimes none.
-class MeanTransport final : public Transport {
+// Accepts a random number of bytes per call, sometimes zero.
+class PartialWriteTransport final : public Transport {
  public:
-  MeanTransport(uint64_t seed, bool files, size_t most) : rng_(seed), files_(files), most_(most) {}
+  PartialWriteTransport(uint64_t seed, bool files, size_t most) : rng_(seed), files_(files), most_(most) {}
   Result<size_t> receive(MutableBytes) override { return size_t{0}; }
   Result<size_t> send(std::span<const iovec> pieces, bool) override {
     size_t room = rng_.below(most_);
@@ -50,7 +50,7 @@ struct TempFile {
 
 }  // namespace
 
-TEST_CASE("whatever the socket takes at a time, the bytes arrive whole and in order") {
+TEST_CASE("bytes arrive intact and in order despite partial writes") {
   TempFile file;
   std::string content(300000, '\0');
   Rng rng(7);
@@ -59,7 +59,7 @@ TEST_CASE("whatever the socket takes at a time, the bytes arrive whole and in or
   std::string scratch(4096, '\0');
   for (uint64_t seed = 1; seed <= 60; ++seed) {
     Rng draw(seed);
-    MeanTransport transport(seed, seed % 2 == 0, 1 + draw.below(20000));
+    PartialWriteTransport transport(seed, seed % 2 == 0, 1 + draw.below(20000));
     SendQueue queue;
     std::string expected;
     for (int f = 0; f < 20; ++f) {
@@ -87,7 +87,7 @@ TEST_CASE("whatever the socket takes at a time, the bytes arrive whole and in or
   }
 }
 
-TEST_CASE("pieces are let go when they are sent") {
+TEST_CASE("pieces are released after they are sent") {
   TempFile file;
   REQUIRE(::pwrite(file.fd, "0123456789", 10, 0) == 10);
   auto keepalive = std::make_shared<int>(1);
@@ -97,7 +97,7 @@ TEST_CASE("pieces are let go when they are sent") {
   queue.push_frame(std::move(chain));
   CHECK(keepalive.use_count() == 2);
   CHECK(queue.bytes() == 14);
-  MeanTransport transport(1, false, 100);
+  PartialWriteTransport transport(1, false, 100);
   std::string scratch(4096, '\0');
   while (!queue.empty()) {
     REQUIRE(queue.flush(transport, {reinterpret_cast<std::byte*>(scratch.data()), scratch.size()}));
@@ -106,14 +106,14 @@ TEST_CASE("pieces are let go when they are sent") {
   CHECK(transport.sent == std::string("\0\0\0\x0a", 4) + "0123456789");
 }
 
-TEST_CASE("a file that ends before its slice is an error, not silence or garbage") {
+TEST_CASE("a file slice that extends past the end of the file is an error") {
   TempFile file;
   REQUIRE(::pwrite(file.fd, "0123456789", 10, 0) == 10);
   SendQueue queue;
   Chain chain;
   chain.append(FileSlice{file.fd, 5, 10, nullptr});
   queue.push_raw(std::move(chain));
-  MeanTransport transport(1, false, 100);
+  PartialWriteTransport transport(1, false, 100);
   std::string scratch(4096, '\0');
   Status status;
   for (int i = 0; i < 100 && status; ++i) {

@@ -1,4 +1,4 @@
-// A blocking client socket for the tests of net/: writes what it is told, reads with a deadline.
+// A blocking client socket and polling helpers for the tests of net/.
 #pragma once
 #include <arpa/inet.h>
 #include <doctest/doctest.h>
@@ -17,9 +17,9 @@
 
 namespace kz::net::test {
 
-// What must come may take long on a busy machine: only who waits in vain waits so long.
+// The timeout for expected events. It is generous for busy machines, and only a failing test waits this long.
 inline constexpr std::chrono::minutes kPatience(2);
-// Beyond that: for what must not end by its own time limit.
+// A timeout that never expires during a test.
 inline constexpr Duration kNever = ms(3'600'000);
 
 class SocketClient {
@@ -41,7 +41,7 @@ class SocketClient {
     if (fd_ >= 0) ::close(fd_);
     fd_ = -1;
   }
-  // False when the peer has closed.
+  // Returns false if the peer has closed the connection.
   bool write(std::string_view bytes) {
     while (!bytes.empty()) {
       const ssize_t n = ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
@@ -50,7 +50,7 @@ class SocketClient {
     }
     return true;
   }
-  // Exactly n bytes, or what came until the peer closed. One that does neither fails the test.
+  // Reads n bytes, or fewer if the peer closes the connection. Fails the test on a timeout.
   std::string read(size_t n) {
     std::string out(n, '\0');
     size_t have = 0;
@@ -75,7 +75,7 @@ class SocketClient {
     return read(ntohl(be));
   }
   bool closed_by_peer() { return read(1).empty(); }
-  // True if anything arrives within the time.
+  // Returns true if the socket becomes readable within `wait_ms`.
   bool readable(int wait_ms) {
     pollfd p{fd_, POLLIN, 0};
     return ::poll(&p, 1, wait_ms) > 0;
@@ -91,7 +91,7 @@ inline std::string prefix(size_t n) {
 }
 inline std::string framed(std::string_view body) { return prefix(body.size()) + std::string(body); }
 
-// An option of the socket of this process at the client's other end.
+// Returns a socket option of the server side of the client's connection, which must be in this process.
 inline int accepted_with(const SocketClient& client, int level, int option) {
   sockaddr_in own{}, peer{};
   socklen_t size = sizeof own;
@@ -104,21 +104,21 @@ inline int accepted_with(const SocketClient& client, int level, int option) {
     KZ_ASSERT(::getsockopt(fd, level, option, &value, &size) == 0);
     return value;
   }
-  KZ_UNREACHABLE("nobody has accepted it");
+  KZ_UNREACHABLE("the connection has not been accepted");
 }
 
-// Whether it comes true.
+// Polls until the condition is true. Returns false on a timeout.
 template <class F>
 bool eventually(F condition) {
   const auto until = std::chrono::steady_clock::now() + kPatience;
   while (!condition()) {
     if (std::chrono::steady_clock::now() > until) return false;
-    std::this_thread::sleep_for(std::chrono::microseconds(100));  // the processor is for those who are waited for
+    std::this_thread::sleep_for(std::chrono::microseconds(100));  // yield the CPU to the code under test
   }
   return true;
 }
 
-// The same for what belongs to a reactor.
+// Like eventually(), but evaluates the condition on the reactor's thread.
 template <class F>
 bool eventually_on(Reactor& reactor, F condition) {
   return eventually([&] {

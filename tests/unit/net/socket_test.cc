@@ -24,7 +24,7 @@ std::string congestion_control_towards(const char* peer) {
 
 }  // namespace
 
-TEST_CASE("loopback has Reno; for other machines the system's congestion control stays") {
+TEST_CASE("loopback sockets use Reno, and other sockets keep the system's congestion control") {
   const std::string usual = congestion_control(::socket(AF_INET, SOCK_STREAM, 0));
   for (const char* near : {"127.0.0.1", "127.0.0.2", "::1", "::ffff:127.0.0.1"})
     CHECK(congestion_control_towards(near) == "reno");

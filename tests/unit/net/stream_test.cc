@@ -1,4 +1,4 @@
-// Stream and Dial over loopback sockets: every byte, every way in which a connection ends.
+// Tests Stream and Dial over loopback sockets: data transfer and the ways in which a connection can end.
 #include "net/stream.h"
 
 #include <doctest/doctest.h>
@@ -17,7 +17,7 @@ using net::test::SocketClient;
 
 namespace {
 
-// What became of one stream. Filled on the reactor, read through `on`.
+// Records the events of one stream. It is written on the reactor's thread, so read it through on().
 struct End {
   std::shared_ptr<Stream> stream;
   std::string received;
@@ -95,7 +95,7 @@ std::string pattern(size_t n) {
 
 }  // namespace
 
-TEST_CASE("streams carry every byte both ways, more than the kernel takes at once, and say when it is gone") {
+TEST_CASE("streams transfer more than the socket buffer holds and report when they have drained") {
   StreamFixture f;
   f.connect();
   const std::string large = pattern(8 << 20);
@@ -111,7 +111,7 @@ TEST_CASE("streams carry every byte both ways, more than the kernel takes at onc
   f.on([&] { CHECK(f.here.stream->bytes_to_send() == 0); });
 }
 
-TEST_CASE("close_after_send delivers what was sent, then ends; nothing can be added") {
+TEST_CASE("close_after_send delivers the queued data and ignores later sends") {
   StreamFixture f;
   f.connect();
   const std::string large = pattern(4 << 20);
@@ -119,17 +119,17 @@ TEST_CASE("close_after_send delivers what was sent, then ends; nothing can be ad
     f.here.stream->send(Chain(Slice::copy_of(large)));
     f.here.stream->close_after_send();
     f.here.stream->send(Chain(Slice::copy_of("late")));
-    f.here.stream.reset();  // it keeps itself alive that long
+    f.here.stream.reset();  // the stream keeps itself alive until the data is sent
   });
   REQUIRE(f.until([&] { return f.there.closed.has_value(); }));
   CHECK(f.there.received == large);
-  f.on([&] { CHECK_FALSE(f.here.closed); });  // who closes is not told
+  f.on([&] { CHECK_FALSE(f.here.closed); });  // the side that closes gets no callback
 }
 
 TEST_CASE("a closing stream waits for a peer that reads slowly") {
   const std::string large = pattern(32 << 20);
   std::string received;
-  // Again if the machine stood still for so long that the reader was none.
+  // Repeat if the machine stalled for so long that the reader appeared to have stopped.
   for (Duration longest = ms(1000); received != large && longest > ms(200);) {
     StreamFixture f;
     SocketClient slow(f.port, 1 << 16);
@@ -143,7 +143,7 @@ TEST_CASE("a closing stream waits for a peer that reads slowly") {
     longest = {};
     for (size_t piece = 1; piece != 0;) {
       const auto begun = std::chrono::steady_clock::now();
-      std::this_thread::sleep_for(ms(50));  // in all longer than the stream waits for one that takes nothing
+      std::this_thread::sleep_for(ms(50));  // the total exceeds the linger timeout
       const std::string more = slow.read(1 << 19);
       piece = more.size();
       received += more;
@@ -154,9 +154,9 @@ TEST_CASE("a closing stream waits for a peer that reads slowly") {
   CHECK(equal);
 }
 
-TEST_CASE("a peer that does not read cannot keep a closing stream for ever") {
+TEST_CASE("a peer that does not read cannot keep a closing stream open forever") {
   StreamFixture f;
-  SocketClient deaf(f.port, 4096);
+  SocketClient not_reading(f.port, 4096);
   REQUIRE(f.until([&] { return f.there.stream != nullptr; }));
   std::weak_ptr<Stream> watched = f.there.stream;
   f.on([&] {
@@ -168,7 +168,7 @@ TEST_CASE("a peer that does not read cannot keep a closing stream for ever") {
   CHECK(eventually([&] { return watched.expired(); }));
 }
 
-TEST_CASE("the other side's end is told once; after close() nothing is told") {
+TEST_CASE("a disconnect by the peer is reported once, and nothing is reported after close()") {
   StreamFixture f;
   f.connect();
   f.on([&] {
@@ -183,21 +183,21 @@ TEST_CASE("the other side's end is told once; after close() nothing is told") {
   f.on([&] { f.there.stream->close(); });
   client.write("into the void");
   client.close();
-  SocketClient marker(f.port);  // accepted behind whatever the first one caused
+  SocketClient marker(f.port);  // accepted after any events from the first client
   marker.write("x");
   REQUIRE(f.until([&] { return f.there.received == "x"; }));
   f.on([&] { CHECK_FALSE(f.there.closed); });
 }
 
-TEST_CASE("a dial says why it failed, and tries its targets in order") {
+TEST_CASE("a dial reports why it failed and tries its targets in order") {
   StreamFixture f;
-  const uint16_t nobody = net::test::unused_port();
-  f.start_dial({{"127.0.0.1", nobody}});
+  const uint16_t closed_port = net::test::unused_port();
+  f.start_dial({{"127.0.0.1", closed_port}});
   REQUIRE(f.until([&] { return f.done; }));
   REQUIRE(f.outcome);
   CHECK(f.outcome->code == Errc::kRefused);
   f.done = false;
-  f.start_dial({{"no.such.host.invalid", 1}, {"127.0.0.1", nobody}, {"127.0.0.1", f.port}});
+  f.start_dial({{"no.such.host.invalid", 1}, {"127.0.0.1", closed_port}, {"127.0.0.1", f.port}});
   REQUIRE(f.until([&] { return f.done; }));
   CHECK_FALSE(f.outcome);
   CHECK(f.until([&] { return f.there.stream != nullptr; }));
@@ -207,12 +207,12 @@ TEST_CASE("a dial says why it failed, and tries its targets in order") {
   CHECK(f.outcome.has_value());
 }
 
-TEST_CASE("a dial that is destroyed says nothing") {
+TEST_CASE("a destroyed dial does not call its callback") {
   StreamFixture f;
   f.on([&] {
     for (const char* host : {"127.0.0.1", "no.such.host.invalid", "localhost"}) {
-      Dial dial(f.reactor, {{host, f.port}}, net::test::kNever, [](auto) { FAIL("told"); });
+      Dial dial(f.reactor, {{host, f.port}}, net::test::kNever, [](auto) { FAIL("unexpected callback"); });
     }
   });
-  f.connect();  // the reactor is well, and has done what was posted before
+  f.connect();  // the reactor still works and has run the earlier tasks
 }

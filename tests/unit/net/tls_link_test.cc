@@ -1,5 +1,5 @@
-// Framed connections over TLS: TcpConnector to a ZkServerConnections. What the socket has given and the frames have not yet taken
-// must come, whatever is paused meanwhile.
+// Tests framed connections over TLS, from a TcpConnector to a ZkServerConnections. Input buffered in the TLS layer must
+// be delivered even if reading is paused and resumed.
 #include <doctest/doctest.h>
 
 #include <vector>
@@ -21,22 +21,22 @@ struct Server final : ZkLinkHandler {
   void on_accept(ConnId, const std::string&, uint16_t) override { ++accepted; }
   void on_secured(ConnId, const std::string& name) override { subjects.push_back(name); }
   void on_four_letter(ConnId c, const std::string&, const std::string&) override {
-    link->send_text_and_close(c, "text");
+    connections->send_text_and_close(c, "text");
   }
-  // Each frame makes the connection wait, as a request that is executed does.
+  // Pauses the connection for each frame, as processing a request does.
   void on_frame(ConnId c, Slice f) override {
-    link->pause(c);
-    link->send(c, f);
-    reactor->post([this, c] { link->resume(c); });
+    connections->pause(c);
+    connections->send(c, f);
+    reactor->post([this, c] { connections->resume(c); });
   }
   void on_closed(ConnId, Error) override { ++closed; }
   Reactor* reactor = nullptr;
-  ZkServerConnections* link = nullptr;
+  ZkServerConnections* connections = nullptr;
   int accepted = 0, closed = 0;
   std::vector<std::string> subjects;
 };
 
-struct TlsLinkClient final : ConnectionHandler {
+struct TlsFrameClient final : ConnectionHandler {
   void on_connected(ConnId) override { connected = true; }
   void on_frame(ConnId, Slice f) override { frames.emplace_back(f.text()); }
   void on_closed(ConnId, Error w, std::string) override { why = w; }
@@ -45,7 +45,7 @@ struct TlsLinkClient final : ConnectionHandler {
   std::vector<std::string> frames;
 };
 
-TlsConfig use(const tls::StoreSettings& key, const tls::StoreSettings& trust, TlsSide side) {
+TlsConfig make_tls_config(const tls::StoreSettings& key, const tls::StoreSettings& trust, TlsSide side) {
   tls::Settings settings;
   settings.key_store = key;
   settings.trust_store = trust;
@@ -53,30 +53,30 @@ TlsConfig use(const tls::StoreSettings& key, const tls::StoreSettings& trust, Tl
   return {TlsContext::make(settings, side).value()};
 }
 
-struct TlsLinkFixture {
-  TlsLinkFixture() {
+struct TlsFramesFixture {
+  TlsFramesFixture() {
     reactor.start_thread();
     reactor.run_sync([&] {
-      link = std::make_unique<ZkServerConnections>(reactor, server);
+      connections = std::make_unique<ZkServerConnections>(reactor, server);
       server.reactor = &reactor;
-      server.link = link.get();
+      server.connections = connections.get();
       ZkListenOptions options;
       options.host = "127.0.0.1";
       options.port = 0;
       options.max_per_ip = 2;
       options.handshakes_max = 1;
-      options.tls = use(ca.issue("server", "IP:127.0.0.1"), ca.trust(), TlsSide::kServer);
-      port = link->listen(options).value();
+      options.tls = make_tls_config(ca.issue("server", "IP:127.0.0.1"), ca.trust(), TlsSide::kServer);
+      port = connections->listen(options).value();
       ConnectorOptions out;
       out.connect_timeout = net::test::kNever;
-      out.tls = use(ca.issue("client, too", ""), ca.trust(), TlsSide::kClient);
+      out.tls = make_tls_config(ca.issue("client, too", ""), ca.trust(), TlsSide::kClient);
       connector = std::make_unique<TcpConnector>(reactor, std::move(out));
     });
   }
-  ~TlsLinkFixture() {
+  ~TlsFramesFixture() {
     reactor.run_sync([&] {
       connector.reset();
-      link.reset();
+      connections.reset();
     });
   }
   template <class F>
@@ -87,20 +87,20 @@ struct TlsLinkFixture {
   Authority ca;
   Reactor reactor{"tls-link"};
   Server server;
-  std::unique_ptr<ZkServerConnections> link;
+  std::unique_ptr<ZkServerConnections> connections;
   std::unique_ptr<TcpConnector> connector;
   uint16_t port = 0;
 };
 
 }  // namespace
 
-TEST_CASE("frames of all sizes cross TLS in their order, also when each one makes the connection wait") {
-  TlsLinkClient client;
-  TlsLinkFixture f;
+TEST_CASE("frames of all sizes arrive in order over TLS, even if each one pauses the connection") {
+  TlsFrameClient client;
+  TlsFramesFixture f;
   ConnId id = 0;
   f.reactor.run_sync([&] { id = f.connector->open("127.0.0.1", f.port, client, 1 << 20); });
   REQUIRE(f.until([&] { return client.connected; }));
-  // No more at a time than both sides take without being read: neither reads while much waits to be sent.
+  // Limit the data per round, because both sides stop reading while they have a lot of unsent output.
   for (size_t round = 0; round < 30; ++round) {
     std::vector<std::string> sent;
     for (size_t i = 0; i < 40; ++i) sent.emplace_back((round + i * i * 37) % 23000, static_cast<char>('a' + i % 26));
@@ -118,25 +118,25 @@ TEST_CASE("frames of all sizes cross TLS in their order, also when each one make
 }
 
 TEST_CASE("handshakes count against the limits until they fail") {
-  TlsLinkClient clients[2];
-  TlsLinkFixture f;
+  TlsFrameClient clients[2];
+  TlsFramesFixture f;
   SocketClient silent(f.port);
-  REQUIRE(f.until([&] { return f.link->handshakes() == 1; }));
+  REQUIRE(f.until([&] { return f.connections->handshakes() == 1; }));
   SocketClient second(f.port);
-  CHECK(second.closed_by_peer());  // one at a time
+  CHECK(second.closed_by_peer());  // only one handshake is allowed at a time
   silent.write("no TLS at all, and long enough to tell");
-  CHECK(f.until([&] { return f.link->handshakes() == 0; }));
+  CHECK(f.until([&] { return f.connections->handshakes() == 0; }));
   f.reactor.run_sync([&] {
-    const ZkLinkCounts counts = f.link->take_counts();
+    const ZkLinkCounts counts = f.connections->take_counts();
     CHECK(counts.handshakes_failed == 1);
     CHECK(counts.handshakes_rejected == 1);
     CHECK(counts.rejected == 0);
     CHECK(f.server.accepted == 0);
   });
-  // Both places are free again.
-  for (TlsLinkClient& c : clients) {
+  // Both connection slots are free again.
+  for (TlsFrameClient& c : clients) {
     f.reactor.run_sync([&] { f.connector->open("127.0.0.1", f.port, c, 1 << 20); });
-    // With TLS 1.3 the client is through first.
-    CHECK(f.until([&] { return c.connected && f.link->handshakes() == 0; }));
+    // With TLS 1.3 the client completes the handshake first.
+    CHECK(f.until([&] { return c.connected && f.connections->handshakes() == 0; }));
   }
 }

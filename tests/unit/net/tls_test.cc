@@ -1,4 +1,4 @@
-// TLS between Dial and an accepting port over loopback: bytes, who is let in, who is not and what is said of it.
+// Tests TLS between a Dial and a listener over loopback: data transfer, certificate checks and error messages.
 #include "net/tls/tls.h"
 
 #include <doctest/doctest.h>
@@ -50,7 +50,7 @@ struct Port {
       handshakes = std::make_unique<TlsHandshakes>(reactor);
       listener = std::make_unique<Listener>(reactor, fd, [this, tls](int f, const Address& from) {
         handshakes->start(f, tls, {from, ""}, [this, from](Result<SecuredSocket> socket) {
-          if (!socket) refused.push_back(socket.error());
+          if (!socket) rejections.push_back(socket.error());
           if (socket) there.take(std::make_shared<Stream>(reactor, std::move(*socket), from.loopback()));
         });
       });
@@ -76,7 +76,7 @@ struct Port {
   bool until(F condition) {
     return eventually_on(reactor, condition);
   }
-  // Why not, or nothing.
+  // Returns the error, or nullopt on success.
   std::optional<Error> connect(const TlsConfig& tls, const std::string& host = "127.0.0.1") {
     bool done = false;
     std::optional<Error> failure;
@@ -98,12 +98,12 @@ struct Port {
     REQUIRE(until([&] { return done; }));
     return failure;
   }
-  // A client with TLS 1.3 learns of its refusal with the first bytes.
-  std::string refusal_of(const TlsConfig& client) {
-    refused.clear();
+  // Returns the server's reason, because a TLS 1.3 client sees the rejection only on its first read.
+  std::string rejection_reason(const TlsConfig& client) {
+    rejections.clear();
     connect(client);
-    REQUIRE(until([&] { return !refused.empty(); }));
-    return refused[0].what;
+    REQUIRE(until([&] { return !rejections.empty(); }));
+    return rejections[0].what;
   }
 
   Reactor reactor{"tls"};
@@ -111,7 +111,7 @@ struct Port {
   std::unique_ptr<TlsHandshakes> handshakes;
   std::unique_ptr<Dial> dial;
   uint16_t port = 0;
-  std::vector<Error> refused;
+  std::vector<Error> rejections;
   TlsEnd here, there;
 };
 
@@ -119,7 +119,7 @@ constexpr const char* kHere = "DNS:localhost,IP:127.0.0.1";
 
 }  // namespace
 
-TEST_CASE("streams carry every byte over TLS, both ways at once, and say when the other side is gone") {
+TEST_CASE("TLS streams transfer data in both directions at once and report a disconnect") {
   Authority ca;
   for (const std::string protocol : {"TLSv1.2", "TLSv1.3"}) {
     CAPTURE(protocol);
@@ -134,7 +134,7 @@ TEST_CASE("streams carry every byte over TLS, both ways at once, and say when th
       CHECK(port.there.stream->tls()->protocol() == protocol);
       CHECK(port.there.stream->tls()->peer_subject() == "CN=client");
       for (TlsEnd* e : {&port.here, &port.there}) {
-        // Many small pieces, then one that fills records of its own.
+        // Many small pieces, then one that spans several records.
         Chain pieces;
         for (size_t i = 0; i < 1000; ++i) pieces.append(Slice::copy_of(std::string_view(large).substr(i * 7, 7)));
         pieces.append(Slice::copy_of(std::string_view(large).substr(7000)));
@@ -151,33 +151,33 @@ TEST_CASE("streams carry every byte over TLS, both ways at once, and say when th
   }
 }
 
-TEST_CASE("a port lets in whom it trusts, and says why it does not") {
+TEST_CASE("a listener accepts trusted clients and reports why it rejects others") {
   Authority ca, other("other authority");
   Port port(use_tls(ca.issue("server", kHere), ca.trust(), TlsSide::kServer));
   const auto client = [&](const tls::StoreSettings& key) { return use_tls(key, ca.trust(), TlsSide::kClient); };
-  CHECK(port.refusal_of(client(other.issue("stranger", ""))) ==
+  CHECK(port.rejection_reason(client(other.issue("stranger", ""))) ==
         std::string("self-signed certificate in certificate chain"));
-  CHECK(port.refusal_of(client(ca.issue("late", "", -60))) == std::string("certificate has expired"));
-  CHECK(port.refusal_of(client(ca.issue("early", "", 3600, 600))) == std::string("certificate is not yet valid"));
-  CHECK(port.refusal_of(client({})) == std::string("peer did not return a certificate"));
-  port.refused.clear();
+  CHECK(port.rejection_reason(client(ca.issue("late", "", -60))) == std::string("certificate has expired"));
+  CHECK(port.rejection_reason(client(ca.issue("early", "", 3600, 600))) == std::string("certificate is not yet valid"));
+  CHECK(port.rejection_reason(client({})) == std::string("peer did not return a certificate"));
+  port.rejections.clear();
   SocketClient plain(port.port);
   plain.write("ruok\n and more that is no TLS");
-  REQUIRE(port.until([&] { return !port.refused.empty(); }));
-  CHECK(port.refused[0].what == std::string("the other side does not speak TLS"));
+  REQUIRE(port.until([&] { return !port.rejections.empty(); }));
+  CHECK(port.rejections[0].what == std::string("the peer does not use TLS"));
   CHECK_FALSE(port.connect(client(ca.issue("client", ""))));
 }
 
-TEST_CASE("a client looks whether the certificate names the server, by its address and by its name") {
+TEST_CASE("a client verifies the server's certificate against its IP address and host name") {
   Authority ca, other("other authority");
   const auto client = use_tls({}, ca.trust(), TlsSide::kClient);
   const auto open = [](tls::Settings& s) { s.client_auth = tls::ClientAuth::kNone; };
-  for (const char* names : {"IP:127.0.0.1", "DNS:localhost"}) {  // the second: what the system calls the address
+  for (const char* names : {"IP:127.0.0.1", "DNS:localhost"}) {  // the second matches by reverse DNS
     CAPTURE(names);
     Port port(use_tls(ca.issue("server", names), ca.trust(), TlsSide::kServer, open));
     CHECK_FALSE(port.connect(client));
   }
-  // Kafka's clients go by what was dialled alone.
+  // Kafka clients verify only the host name that they connected to.
   const auto strict = use_tls({}, ca.trust(), TlsSide::kClient, [](tls::Settings& s) { s.dialled_name_only = true; });
   Port named(use_tls(ca.issue("server", "DNS:localhost"), ca.trust(), TlsSide::kServer, open));
   CHECK_FALSE(named.connect(strict, "localhost"));
@@ -191,7 +191,7 @@ TEST_CASE("a client looks whether the certificate names the server, by its addre
     const auto failure = port.connect(client, host);
     REQUIRE(failure);
     CHECK(failure->code == kTlsRefused);
-    CHECK(failure->what == std::string("the certificate does not name the host"));
+    CHECK(failure->what == std::string("the certificate does not match the host name"));
   }
   CHECK_FALSE(
       port.connect(use_tls({}, ca.trust(), TlsSide::kClient, [](tls::Settings& s) { s.verify_server_name = false; })));
@@ -200,7 +200,7 @@ TEST_CASE("a client looks whether the certificate names the server, by its addre
   CHECK(failure->what == std::string("self-signed certificate in certificate chain"));
 }
 
-TEST_CASE("with port unification one port takes TLS and plain connections; a silent one is plain after a while") {
+TEST_CASE("port unification accepts TLS and plaintext, and treats a silent client as plaintext") {
   Authority ca;
   const auto unified = [&](Duration detection) {
     TlsConfig both = use_tls(ca.issue("server", kHere), ca.trust(), TlsSide::kServer,
@@ -216,14 +216,14 @@ TEST_CASE("with port unification one port takes TLS and plain connections; a sil
   port.on([&] { port.here.stream->send(Chain(Slice::copy_of("plain"))); });
   REQUIRE(port.until([&] { return port.there.received == "plain"; }));
   CHECK_FALSE(port.there.stream->tls());
-  CHECK(port.refused.empty());
+  CHECK(port.rejections.empty());
   Port impatient(unified(ms(50)));
   SocketClient silent(impatient.port);
   REQUIRE(impatient.until([&] { return impatient.there.stream != nullptr; }));
-  CHECK(impatient.refused.empty());
+  CHECK(impatient.rejections.empty());
 }
 
-TEST_CASE("what TLS cannot be made from is named with its key") {
+TEST_CASE("errors in the TLS settings name the configuration key") {
   Authority ca;
   const auto error = [&](auto change) {
     tls::Settings settings;
@@ -239,19 +239,19 @@ TEST_CASE("what TLS cannot be made from is named with its key") {
   CHECK(error([](auto& s) { s.key_store.location = "/none.jks"; }) ==
         "ssl.keyStore.location=/none.jks: No such file or directory");
   CHECK(error([](auto& s) { s.trust_store.location = "/none"; }) ==
-        "ssl.trustStore.location=/none: its name ends neither in .jks, .p12 nor .pem: say what it is by "
+        "ssl.trustStore.location=/none: the file extension is not .jks, .p12 or .pem; set "
         "ssl.trustStore.type");
   CHECK(error([&](auto& s) {
           s.key_store.location = ca.trust().location;
-        }).ends_with("no private key with its certificate in it"));
-  CHECK(error([](auto& s) { s.protocol = "SSLv3"; }) == "ssl.protocol=SSLv3: it is TLSv1.2 or TLSv1.3");
+        }).ends_with("it contains no private key with a certificate"));
+  CHECK(error([](auto& s) { s.protocol = "SSLv3"; }) == "ssl.protocol=SSLv3: must be TLSv1.2 or TLSv1.3");
   CHECK(error([](auto& s) { s.cipher_suites = {"TLS_AES_256_GCM_SHA384"}; }) ==
-        "ssl.ciphersuites: all are of TLSv1.3, which is off; add it to ssl.enabledProtocols");
+        "ssl.ciphersuites: all listed cipher suites require TLSv1.3, which is disabled; add it to ssl.enabledProtocols");
   CHECK(error([](auto& s) { s.cipher_suites = {"RC4"}; }) ==
-        "ssl.ciphersuites: RC4 is not known; names are such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384");
+        "ssl.ciphersuites: unknown cipher suite RC4; use a name such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384");
 }
 
-TEST_CASE("a version of TLS of which no suite is listed is not spoken") {
+TEST_CASE("a TLS version is disabled if none of its cipher suites is listed") {
   Authority ca;
   const std::vector<std::string> versions{"TLSv1.2", "TLSv1.3"};
   for (const std::string& listed : versions) {
@@ -259,11 +259,11 @@ TEST_CASE("a version of TLS of which no suite is listed is not spoken") {
       s.enabled_protocols = versions;
       s.cipher_suites = {listed == "TLSv1.3" ? "TLS_AES_256_GCM_SHA384" : "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"};
     }));
-    const auto gets_in = [&](const std::vector<std::string>& spoken) {
+    const auto connects = [&](const std::vector<std::string>& enabled) {
       return !port.connect(use_tls(ca.issue("client", ""), ca.trust(), TlsSide::kClient,
-                                   [&](tls::Settings& s) { s.enabled_protocols = spoken; }));
+                                   [&](tls::Settings& s) { s.enabled_protocols = enabled; }));
     };
-    CHECK_FALSE(gets_in({listed == "TLSv1.3" ? "TLSv1.2" : "TLSv1.3"}));
-    CHECK(gets_in(versions));
+    CHECK_FALSE(connects({listed == "TLSv1.3" ? "TLSv1.2" : "TLSv1.3"}));
+    CHECK(connects(versions));
   }
 }

@@ -1,5 +1,5 @@
-// One TlsTransport and OpenSSL itself at the two ends of a socket pair, on one thread: what is held while the socket
-// takes nothing, what crosses with one call, keys that change in the middle, the end.
+// Tests TlsTransport against a plain OpenSSL client over a socket pair, on one thread: buffering, batching of records,
+// key updates and shutdown.
 #include <doctest/doctest.h>
 #include <fcntl.h>
 #include <openssl/err.h>
@@ -39,7 +39,7 @@ std::shared_ptr<const TlsContext> server_context(Authority& ca, const char* prot
   return *context;
 }
 
-// Handshake done. The client is OpenSSL's own, on the descriptor.
+// A TlsTransport server and an OpenSSL client that have completed their handshake.
 struct TlsPair {
   TlsPair(const TlsContext& context, const char* suites = nullptr)
       : server(context, sockets.fds[0]), client_context(SSL_CTX_new(TLS_client_method())) {
@@ -64,7 +64,7 @@ struct TlsPair {
     SSL_free(client);
     SSL_CTX_free(client_context);
   }
-  // What the client gets until nothing comes at once.
+  // Appends all data that the client can read without blocking.
   void read_into(std::string& out) {
     std::array<char, 20000> buffer;
     size_t n = 0;
@@ -75,10 +75,11 @@ struct TlsPair {
   TlsTransport server;
   SSL_CTX* client_context;
   SSL* client;
-  std::string secret;  // of what the client sends, in hexadecimal digits; with TLS 1.3
+  std::string secret;  // the client's TLS 1.3 traffic secret, in hex
 };
 
-// The client's first record behind the handshake, with what OpenSSL itself would not send. RFC 8446, 5.2 and 7.1.
+// Builds the client's first record after the handshake, with content that OpenSSL would not send (RFC 8446, 5.2 and
+// 7.1).
 std::string handshake_record(const std::string& secret, std::string content) {
   std::array<unsigned char, 32> key{};
   size_t size = 0;
@@ -113,8 +114,8 @@ std::string some_content(size_t size) {
 
 }  // namespace
 
-TEST_CASE("records gather and cross with one system call, and are read with one") {
-  SocketPair packets(SOCK_SEQPACKET);  // each call is a packet
+TEST_CASE("several records are written or read with one system call") {
+  SocketPair packets(SOCK_SEQPACKET);  // each system call is one packet
   TlsSocket ours(packets.fds[0]);
   const std::unique_ptr<BIO, tls::Freed<BIO_free_all>> bio(ours.make_bio());
   const std::string record = some_content(16406);
@@ -145,7 +146,7 @@ TEST_CASE("records gather and cross with one system call, and are read with one"
   CHECK(ours.failure()->code == Errc::kDisconnected);
 }
 
-TEST_CASE("a queue is not empty before the socket has all of it; what the peer says meanwhile is heard") {
+TEST_CASE("input is still received while the send queue is blocked") {
   Authority ca;
   for (const char* protocol : {"TLSv1.2", "TLSv1.3"}) {
     CAPTURE(protocol);
@@ -162,14 +163,14 @@ TEST_CASE("a queue is not empty before the socket has all of it; what the peer s
     const auto flush = [&] {
       REQUIRE(queue.flush(pair.server, {reinterpret_cast<std::byte*>(scratch.data()), scratch.size()}));
     };
-    Chain answer;
-    answer.append(Slice::copy_of("head"));
-    answer.append(FileSlice{file, 0, static_cast<int64_t>(content.size()), nullptr});
-    queue.push_raw(std::move(answer));
+    Chain response;
+    response.append(Slice::copy_of("head"));
+    response.append(FileSlice{file, 0, static_cast<int64_t>(content.size()), nullptr});
+    queue.push_raw(std::move(response));
     flush();
     CHECK_FALSE(queue.empty());
 
-    // The client takes nothing and asks for more, with new keys where TLS has them.
+    // The client sends another request without reading. With TLS 1.3 it also requests a key update.
     if (protocol == std::string_view("TLSv1.3")) REQUIRE(SSL_key_update(pair.client, SSL_KEY_UPDATE_REQUESTED) == 1);
     size_t n = 0;
     REQUIRE(SSL_write_ex(pair.client, "next", 4, &n) == 1);
@@ -191,11 +192,11 @@ TEST_CASE("a queue is not empty before the socket has all of it; what the peer s
   }
 }
 
-TEST_CASE("the last bytes in the transport's hands count as unsent") {
+TEST_CASE("bytes buffered in the transport count as unsent") {
   Authority ca;
   const auto context = server_context(ca, "TLSv1.3");
   TlsPair pair(*context);
-  // Fits the transport's buffer, not the socket's.
+  // The content fits into the transport's buffer but not into the socket's.
   const int small = 1;
   REQUIRE(::setsockopt(pair.sockets.fds[0], SOL_SOCKET, SO_SNDBUF, &small, sizeof small) == 0);
   const std::string content = some_content(100'000);
@@ -212,7 +213,7 @@ TEST_CASE("the last bytes in the transport's hands count as unsent") {
   CHECK((received == content));
 }
 
-TEST_CASE("who has said goodbye still gets its answers, and a goodbye") {
+TEST_CASE("a client that sent close_notify still receives its responses and a close_notify") {
   Authority ca;
   for (const char* protocol : {"TLSv1.2", "TLSv1.3"}) {
     CAPTURE(protocol);
@@ -222,7 +223,7 @@ TEST_CASE("who has said goodbye still gets its answers, and a goodbye") {
     REQUIRE(SSL_write_ex(pair.client, "last", 4, &n) == 1);
     REQUIRE(SSL_shutdown(pair.client) == 0);
     std::array<std::byte, 100> request;
-    REQUIRE(pair.server.receive(request) == size_t{4});  // the goodbye was there, too
+    REQUIRE(pair.server.receive(request) == size_t{4});  // close_notify has already arrived
     SendQueue queue;
     queue.push_raw(Chain(Slice::copy_of("answer")));
     REQUIRE(queue.flush(pair.server, {}));
@@ -238,26 +239,26 @@ TEST_CASE("who has said goodbye still gets its answers, and a goodbye") {
   }
 }
 
-TEST_CASE("a client that stops in the middle of a handshake message is not waited for in vain") {
+TEST_CASE("sending fails if the client stops in the middle of a handshake message") {
   Authority ca;
   const auto context = server_context(ca, "TLSv1.3");
   TlsPair pair(*context);
-  const std::string record = handshake_record(pair.secret, std::string("\x18\0\0\1", 4));  // a change of keys
+  const std::string record = handshake_record(pair.secret, std::string("\x18\0\0\1", 4));  // an incomplete KeyUpdate
   REQUIRE(::send(pair.sockets.fds[1], record.data(), record.size(), 0) == static_cast<ssize_t>(record.size()));
   std::array<std::byte, 100> request;
   REQUIRE(pair.server.receive(request) == size_t{0});
   SendQueue queue;
   queue.push_raw(Chain(Slice::copy_of("answer")));
   const auto sent = queue.flush(pair.server, {});
-  REQUIRE_FALSE(sent);  // the socket would be ready for it again and again
+  REQUIRE_FALSE(sent);  // waiting for a writable socket would spin
   CHECK(sent.error().code == kTlsRefused);
 }
 
-TEST_CASE("who changes keys without end lets other connections have their turn") {
+TEST_CASE("a flood of key updates does not starve other connections") {
   Authority ca;
   const auto context = server_context(ca, "TLSv1.3");
   TlsPair pair(*context);
-  for (int i = 0; i < 150; ++i) {  // a socket pair takes no more packets
+  for (int i = 0; i < 150; ++i) {  // about as many packets as a socket pair holds
     REQUIRE(SSL_key_update(pair.client, SSL_KEY_UPDATE_NOT_REQUESTED) == 1);
     REQUIRE(SSL_do_handshake(pair.client) == 1);
   }
@@ -276,7 +277,7 @@ TEST_CASE("who changes keys without end lets other connections have their turn")
   CHECK(pair.server.read_when() == Watch::When::kReadable);
 }
 
-TEST_CASE("the cheapest cipher is taken unless the client knows another only") {
+TEST_CASE("the fastest cipher suite that the client supports is chosen") {
   Authority ca;
   const auto context = server_context(ca, "TLSv1.3");
   TlsPair ours(*context, "TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256");

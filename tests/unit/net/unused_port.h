@@ -1,4 +1,4 @@
-// Ports that nothing listens on.
+// Finds unused ports for tests.
 #pragma once
 #include <fcntl.h>
 #include <unistd.h>
@@ -15,8 +15,8 @@
 
 namespace kz::net::test {
 
-// Whether no other test program has it: they run beside each other. A lock on a byte of a common file, as the Python
-// tests have it (kzlib.claim).
+// Claims a port among concurrently running test programs by locking one byte of a shared file, as the Python tests do
+// (kzlib.claim). Returns false if another program holds it.
 inline bool claim_port(int port) {
   static const int claims =
       ::open((std::filesystem::temp_directory_path() / ("kz-test-ports-" + std::to_string(::getuid()))).c_str(),
@@ -29,13 +29,13 @@ inline bool claim_port(int port) {
   return ::fcntl(claims, F_SETLK, &one) == 0;
 }
 
-// The first of so many in a row, none of them twice. Below those that the kernel gives to outgoing connections: another
-// test's client must not take it meanwhile.
+// Returns the first of `in_a_row` consecutive ports, and never returns a port twice. The ports are below the ephemeral
+// range, so that another test's outgoing connection cannot take them.
 inline uint16_t unused_port(int in_a_row = 1) {
   static std::set<int> given;
   int end = 32768;
   std::ifstream("/proc/sys/net/ipv4/ip_local_port_range") >> end;
-  if (end < 12000) end = 32768;  // where the kernel gives nearly all of them there is no better place
+  if (end < 12000) end = 32768;  // the ephemeral range covers almost all ports, so it cannot be avoided
   std::uniform_int_distribution<int> below(10000, end - in_a_row);
   std::random_device random;
   while (true) {

@@ -1,4 +1,4 @@
-// ZkServerConnections over real loopback sockets: words, frames, limits, closing after the last answer.
+// Tests ZkServerConnections over loopback sockets: four-letter words, frames, limits and closing.
 #include "net/zk/server_connections.h"
 
 #include <doctest/doctest.h>
@@ -15,40 +15,40 @@ using net::test::SocketClient;
 
 namespace {
 
-struct ZkLinkServer final : ZkLinkHandler {
-  explicit ZkLinkServer(ZkListenOptions options = {}) {
+struct ZkEchoServer final : ZkLinkHandler {
+  explicit ZkEchoServer(ZkListenOptions options = {}) {
     options.host = "127.0.0.1";
     options.port = 0;
     reactor.start_thread();
     reactor.run_sync([&] {
-      link = std::make_unique<ZkServerConnections>(reactor, *this);
-      port = link->listen(options).value();
+      server = std::make_unique<ZkServerConnections>(reactor, *this);
+      port = server->listen(options).value();
     });
   }
-  ~ZkLinkServer() override {
-    reactor.run_sync([&] { link.reset(); });
+  ~ZkEchoServer() override {
+    reactor.run_sync([&] { server.reset(); });
   }
   void on_accept(ConnId, const std::string& ip, uint16_t) override { events.push_back("accept " + ip); }
   void on_four_letter(ConnId c, const std::string& word, const std::string& args) override {
     events.push_back("word " + word + "|" + args);
     if (word == "ruok") {
-      link->send_text_and_close(c, "imok");
+      server->send_text_and_close(c, "imok");
     } else if (word == "long") {
-      link->send_text_and_close(c, std::string(20 << 20, 'x'));
+      server->send_text_and_close(c, std::string(20 << 20, 'x'));
     } else {
-      link->close(c);
+      server->close(c);
     }
   }
   void on_frame(ConnId c, Slice frame) override {
     if (frame.text() == "bye") {
-      link->send(c, frame);
-      link->close_after_send(c);
+      server->send(c, frame);
+      server->close_after_send(c);
     } else if (frame.text() == "stop") {
-      link->pause(c);
+      server->pause(c);
       paused = c;
     } else {
-      link->send(c, frame);
-      link->stats(c)->last_operation = "ECHO";
+      server->send(c, frame);
+      server->stats(c)->last_operation = "ECHO";
     }
   }
   void on_closed(ConnId, Error why) override { events.push_back(std::string("closed ") + errc_text(why.code)); }
@@ -59,7 +59,7 @@ struct ZkLinkServer final : ZkLinkHandler {
   }
 
   Reactor reactor{"zk"};
-  std::unique_ptr<ZkServerConnections> link;
+  std::unique_ptr<ZkServerConnections> server;
   uint16_t port = 0;
   ConnId paused = 0;
   std::vector<std::string> events;
@@ -67,8 +67,8 @@ struct ZkLinkServer final : ZkLinkHandler {
 
 }  // namespace
 
-TEST_CASE("four-letter words are text, answered and closed") {
-  ZkLinkServer s;
+TEST_CASE("a four-letter word gets a text response and the connection is closed") {
+  ZkEchoServer s;
   for (const char* sent : {"ruok", "ruok\n", "ruok\r\n"}) {
     SocketClient client(s.port);
     client.write(sent);
@@ -83,15 +83,15 @@ TEST_CASE("four-letter words are text, answered and closed") {
   CHECK(s.log()[1] == "word ruok|");
 }
 
-TEST_CASE("an answer larger than the socket's buffer arrives whole before the close") {
-  ZkLinkServer s;
+TEST_CASE("a response larger than the socket buffer arrives intact before the close") {
+  ZkEchoServer s;
   SocketClient client(s.port, 4096);
   client.write("long");
   CHECK(client.read(21 << 20).size() == 20u << 20);
 }
 
-TEST_CASE("a word after the first frame is a length, and an absurd one") {
-  ZkLinkServer s;
+TEST_CASE("a four-letter word after the first frame is an invalid length") {
+  ZkEchoServer s;
   SocketClient client(s.port);
   client.write(framed("hello") + "ruok");
   CHECK(client.read_frame() == "hello");
@@ -100,10 +100,10 @@ TEST_CASE("a word after the first frame is a length, and an absurd one") {
   CHECK(s.log()[1] == std::string("closed ") + errc_text(Errc::kTooLarge));
 }
 
-TEST_CASE("jute.maxbuffer is the largest frame") {
+TEST_CASE("jute.maxbuffer limits the frame size") {
   ZkListenOptions options;
   options.frame_max = 10;
-  ZkLinkServer s(options);
+  ZkEchoServer s(options);
   SocketClient fits(s.port), too_long(s.port);
   fits.write(framed("0123456789"));
   CHECK(fits.read_frame() == "0123456789");
@@ -111,8 +111,8 @@ TEST_CASE("jute.maxbuffer is the largest frame") {
   CHECK(too_long.closed_by_peer());
 }
 
-TEST_CASE("the last answer is sent before close_after_send closes; no on_closed follows") {
-  ZkLinkServer s;
+TEST_CASE("the last response is sent before close_after_send closes; no on_closed follows") {
+  ZkEchoServer s;
   SocketClient client(s.port);
   client.write(framed("one") + framed("bye") + framed("never"));
   CHECK(client.read_frame() == "one");
@@ -121,21 +121,21 @@ TEST_CASE("the last answer is sent before close_after_send closes; no on_closed 
   CHECK(s.log().size() == 1);
 }
 
-TEST_CASE("a paused connection keeps what it has received") {
-  ZkLinkServer s;
+TEST_CASE("a paused connection keeps the frames it has received") {
+  ZkEchoServer s;
   SocketClient client(s.port);
   client.write(framed("stop") + framed("a") + framed("b"));
   REQUIRE(net::test::eventually_on(s.reactor, [&] { return s.paused != 0; }));
   CHECK_FALSE(client.readable(20));
-  s.reactor.run_sync([&] { s.link->resume(s.paused); });
+  s.reactor.run_sync([&] { s.server->resume(s.paused); });
   CHECK(client.read_frame() == "a");
   CHECK(client.read_frame() == "b");
 }
 
-TEST_CASE("connections per address are limited and counted down again") {
+TEST_CASE("the limit per IP address is enforced, and a closed connection frees its slot") {
   ZkListenOptions options;
   options.max_per_ip = 2;
-  ZkLinkServer s(options);
+  ZkEchoServer s(options);
   auto a = std::make_unique<SocketClient>(s.port);
   SocketClient b(s.port);
   a->write(framed("x"));
@@ -152,30 +152,30 @@ TEST_CASE("connections per address are limited and counted down again") {
 }
 
 TEST_CASE("statistics count frames") {
-  ZkLinkServer s;
+  ZkEchoServer s;
   SocketClient client(s.port);
   for (int i = 0; i < 3; ++i) {
     client.write(framed("x"));
     CHECK(client.read_frame() == "x");
   }
   s.reactor.run_sync([&] {
-    CHECK(s.link->connections() == 1);
-    s.link->for_each([](ConnId, const ZkConnStats& stats) {
+    CHECK(s.server->connections() == 1);
+    s.server->for_each([](ConnId, const ZkConnStats& stats) {
       CHECK(stats.received == 3);
       CHECK(stats.sent == 3);
       CHECK(stats.ip == "127.0.0.1");
       CHECK(stats.last_operation == "ECHO");
     });
-    s.link->reset_stats();
-    s.link->for_each([](ConnId, const ZkConnStats& stats) { CHECK(stats.received == 0); });
+    s.server->reset_stats();
+    s.server->for_each([](ConnId, const ZkConnStats& stats) { CHECK(stats.received == 0); });
   });
 }
 
-TEST_CASE("keep-alive of clients' connections is as set") {
+TEST_CASE("SO_KEEPALIVE is set on client connections as configured") {
   for (const bool keep_alive : {false, true}) {
     ZkListenOptions options;
     options.keep_alive = keep_alive;
-    ZkLinkServer s(options);
+    ZkEchoServer s(options);
     SocketClient client(s.port);
     client.write(framed("x"));
     CHECK(client.read_frame() == "x");
@@ -183,10 +183,10 @@ TEST_CASE("keep-alive of clients' connections is as set") {
   }
 }
 
-TEST_CASE("frames that have begun share the memory that there is; the next one waits for its place") {
+TEST_CASE("a large frame waits until the memory reserved by another is released") {
   ZkListenOptions options;
   options.arriving_bytes_max = 1'000'000;
-  ZkLinkServer s(options);
+  ZkEchoServer s(options);
   const std::string body(600'000, 'x');
   SocketClient first(s.port), second(s.port), small(s.port);
   first.write(net::test::prefix(body.size()) + body.substr(0, 500'000));

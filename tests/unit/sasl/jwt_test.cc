@@ -1,5 +1,5 @@
-// Signed tokens: right keys, right claims, right time; and the exchange that shows them. Facts: RFC 7515, RFC 7628;
-// ValidatorAccessTokenValidator.java @ 3.4.0.
+// Tests JWT validation (keys, claims and expiry) and the OAUTHBEARER exchange.
+// Source: RFC 7515, RFC 7628; ValidatorAccessTokenValidator.java @ 3.4.0.
 #include "core/sasl/jwt.h"
 
 #include <doctest/doctest.h>
@@ -23,7 +23,7 @@ std::string url64(std::string_view bytes) {
   return out;
 }
 
-// Somebody who issues tokens, by ES256.
+// Issues tokens that are signed with ES256.
 struct Issuer {
   EVP_PKEY* key = EVP_EC_gen("P-256");
   ~Issuer() { EVP_PKEY_free(key); }
@@ -59,7 +59,7 @@ struct Issuer {
 const std::string kClaims =
     R"({"sub":"alice","iss":"https://idp","aud":["kafka","x"],"iat":1699999000,"exp":1700000100})";
 
-TEST_CASE("a token counts if a known key has signed it and its claims fit") {
+TEST_CASE("a token is accepted if a known key signed it and its claims are valid") {
   const Issuer issuer, stranger;
   const auto keys = KeySet::parse(issuer.keys("k1"));
   REQUIRE(keys);
@@ -110,7 +110,7 @@ TEST_CASE("a signed token with a malformed claim is rejected") {
   CHECK(problem("", R"(k1","alg":"ES384)").starts_with("no known key"));
 }
 
-TEST_CASE("an unsecured token carries the claims of the login module, and extensions go along") {
+TEST_CASE("an unsecured token carries the claims of the login module, and the client sends extensions") {
   const LoginOptions options{{"unsecuredLoginStringClaim_sub", "a"},
                              {"unsecuredLoginListClaim_scope", "|r|w"},
                              {"unsecuredLoginLifetimeSeconds", "10"},
@@ -123,7 +123,7 @@ TEST_CASE("an unsecured token carries the claims of the login module, and extens
   CHECK(OauthClient("t", {{"k", "v"}}).step("").token == "n,,\1auth=Bearer t\1k=v\1\1");
 }
 
-TEST_CASE("OAUTHBEARER: a token that is refused is told, and the exchange ends with the client's word") {
+TEST_CASE("OAUTHBEARER: a rejected token gets an error response, which the client acknowledges") {
   const auto check = [](std::string_view token) -> std::expected<TokenClaims, std::string> {
     if (token != "good") return std::unexpected("bad");
     return TokenClaims{"alice", 5};

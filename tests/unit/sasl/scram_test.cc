@@ -1,5 +1,5 @@
-// SCRAM: the example of RFC 7677, both of our sides against each other, and what is refused. Texts: ScramSaslServer,
-// PlainSaslServer @ 3.4.0.
+// Tests SCRAM and PLAIN: the example from RFC 7677, our client against our server, and rejected logins.
+// Source of the messages: ScramSaslServer, PlainSaslServer @ 3.4.0.
 #include "core/sasl/scram.h"
 
 #include <doctest/doctest.h>
@@ -16,7 +16,7 @@ ScramCredential credential(ScramMechanism mechanism, const std::string& password
   return make_scram_credential(mechanism, salted_password(mechanism, password, salt, 4096), salt, 4096);
 }
 
-TEST_CASE("the example of RFC 7677 is answered as it says") {
+TEST_CASE("the server reproduces the example from RFC 7677") {
   const std::string salt = *from_base64("W22ZaJ0SNY7soEsUEjb6gQ==");
   ScramServer server(
       ScramMechanism::kSha256,
@@ -34,7 +34,7 @@ TEST_CASE("the example of RFC 7677 is answered as it says") {
         "server_key=wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=,iterations=4096");
 }
 
-TEST_CASE("librdkafka 2.0 gets in, which says its nonce twice; who does not know the server's does not") {
+TEST_CASE("the repeated client nonce of librdkafka 2.0 is accepted, but a wrong server nonce is not") {
   const auto mechanism = ScramMechanism::kSha256;
   const ScramCredential known = credential(mechanism, "secret");
   const auto log_in = [&](const std::string& nonces) {
@@ -56,7 +56,7 @@ struct Login {
   Step::Kind kind;
   std::string why;
 };
-// One exchange between our two sides.
+// Runs one exchange between our client and our server.
 Login log_in(ScramMechanism mechanism, const std::string& user, const std::string& password,
              const std::string& stored_for, bool token = false) {
   ScramServer server(
@@ -78,7 +78,7 @@ Login log_in(ScramMechanism mechanism, const std::string& user, const std::strin
   }
 }
 
-TEST_CASE("client and server agree, and the log of the server says what was wrong") {
+TEST_CASE("the client authenticates to the server, and a failure has a specific reason") {
   for (const ScramMechanism mechanism : kScramMechanisms) {
     CHECK(log_in(mechanism, "a,b=c", "secret", "a,b=c").kind == Kind::kDone);
     CHECK(log_in(mechanism, "id", "secret", "id", true).kind == Kind::kDone);
@@ -99,7 +99,7 @@ TEST_CASE("stored credentials are written as Kafka writes them") {
   }
 }
 
-TEST_CASE("broken messages end the exchange") {
+TEST_CASE("a malformed message fails the exchange") {
   for (const char* first :
        {"", "n", "n,,", "p=tls-unique,,n=a,r=b", "n,,n=a", "n,,n==41,r=b", "n,a=b,n=a,r=b", "y,,x"}) {
     CAPTURE(first);
@@ -111,7 +111,7 @@ TEST_CASE("broken messages end the exchange") {
   }
 }
 
-TEST_CASE("PLAIN: who may come in, and what the other side is told") {
+TEST_CASE("PLAIN: valid credentials are accepted, and failures use Kafka's messages") {
   const auto verify = [](const std::string& user, std::string_view password) {
     return user == "alice" && password == "secret" ? std::string() : "no";
   };

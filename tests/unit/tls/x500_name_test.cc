@@ -1,4 +1,4 @@
-// Distinguished names: what OpenJDK 17's X500Principal says of the same ones.
+// Tests distinguished names against the output of OpenJDK 17's X500Principal.
 #include "core/tls/x500_name.h"
 
 #include <doctest/doctest.h>
@@ -10,7 +10,7 @@
 using namespace kz::tls;
 
 TEST_CASE("a certificate's subject is written as Java writes it") {
-  using Entry = std::tuple<const char*, const char*, int>;  // type, value, set: -1 shares that of the one before
+  using Entry = std::tuple<const char*, const char*, int>;  // type, value, set (-1 joins the previous RDN)
   const auto name = [](std::vector<Entry> entries) {
     const std::unique_ptr<X509_NAME, decltype(&X509_NAME_free)> n(X509_NAME_new(), &X509_NAME_free);
     for (const auto& [type, value, set] : entries) {
@@ -33,7 +33,7 @@ TEST_CASE("a certificate's subject is written as Java writes it") {
   CHECK(x500_name(universal.get()) == "CN=#1c0400000061");
 }
 
-TEST_CASE("what Java takes for a name is one") {
+TEST_CASE("a distinguished name is valid exactly if Java accepts it") {
   for (const char* good :
        {"CN=x",       "cn=x",     "",           "CN=",       "CN=a;O=b",    "CN=a+O=b",         "CN=a\\,b",
         "CN=\"a,b\"", "CN=a=b",   "CN=#0c0161", "1.2.3=x",   "OID.1.2.3=x", "EMAILADDRESS=a@b", "S=a",
