@@ -22,7 +22,7 @@ constexpr Duration kStarved = ms(500);  // on_starved() is called after waiting 
 constexpr size_t kProgressSteps = 8;  // a frame must arrive in this many steps, so larger frames must arrive faster
 constexpr Duration kLinger = ms(5000);
 
-constexpr Duration kHangUpLook = ms(1000);
+constexpr Duration kHangUpPollInterval = ms(1000);
 
 bool lower_case(Bytes b) {
   return std::all_of(b.begin(), b.end(), [](std::byte c) { return c >= std::byte{'a'} && c <= std::byte{'z'}; });
@@ -42,7 +42,7 @@ Connection::Connection(Reactor& reactor, int fd, ConnId id, ConnectionOptions op
 }
 
 Connection::~Connection() {
-  leave_place();
+  release_reservation();
   release_frames();
 }
 
@@ -56,15 +56,15 @@ void Connection::readable() {
     // If there is a backlog, the task posted by resume() parses it first and then continues reading.
     if (backlog_.empty()) read_some();
   } else if (options_.watch_paused && (paused_ & kExecuting) != 0) {
-    look_at_peer();
+    check_peer_closed();
   }
 }
 
 // Detects a disconnect while reading is paused. The connection is closed only if there is no unread input and no unsent
 // output: requests sent before the disconnect are still processed.
-void Connection::look_at_peer() {
+void Connection::check_peer_closed() {
   if (!out_.empty() || closing_) return;
-  if (!backlog_.empty() || (tls_ && tls_->holds_received())) return await_hang_up();
+  if (!backlog_.empty() || (tls_ && tls_->has_buffered_input())) return await_hang_up();
   std::byte next{};
   const ssize_t n = ::recv(watch_->fd(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
   if (n > 0) return await_hang_up();
@@ -75,7 +75,7 @@ void Connection::look_at_peer() {
 // Polls for a disconnect, because unread input hides the end of the stream from readiness events.
 void Connection::await_hang_up() {
   if (std::exchange(hang_up_wait_, true)) return;
-  reactor_.after(kHangUpLook, [weak = weak_from_this()] {
+  reactor_.after(kHangUpPollInterval, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self) return;
     self->hang_up_wait_ = false;
@@ -94,12 +94,12 @@ void Connection::writable() {
 
 void Connection::charge(size_t bytes) {
   charged_ += bytes;
-  if (options_.gate) options_.gate->charge(bytes);
+  if (options_.memory_pool) options_.memory_pool->charge(bytes);
 }
 
 void Connection::release_frames(size_t bytes) {
   const size_t released = std::min(bytes, charged_);
-  if (options_.gate && released > 0) options_.gate->release(released);
+  if (options_.memory_pool && released > 0) options_.memory_pool->release(released);
   charged_ -= released;
 }
 
@@ -109,7 +109,7 @@ void Connection::begin_partial(Bytes first) {
   large_frames_ = frame_size_ > 4 * kReadAheadLarge;
   partial_have_ = 0;
   partial_ = {};
-  if (!take_place()) {
+  if (!reserve_frame()) {
     partial_ = Slice::copy_of(first);
     partial_have_ = first.size();
     if (watch_) wait_for_memory();
@@ -121,9 +121,9 @@ void Connection::begin_partial(Bytes first) {
 
 // Reserves and allocates memory for the whole frame and copies the received part into it. Returns false if the pool is
 // exhausted or the connection has failed.
-bool Connection::take_place() {
-  if (options_.gate && !options_.gate->enter(frame_size_)) return false;
-  place_ = options_.gate;
+bool Connection::reserve_frame() {
+  if (options_.memory_pool && !options_.memory_pool->try_reserve(frame_size_)) return false;
+  reservation_pool_ = options_.memory_pool;
   try {
     Slice whole = Slice::allocate(frame_size_);
     if (partial_have_ > 0) std::memcpy(whole.mutable_bytes().data(), partial_.data(), partial_have_);
@@ -136,22 +136,22 @@ bool Connection::take_place() {
   return true;
 }
 
-void Connection::leave_place() {
-  if (place_ != nullptr) std::exchange(place_, nullptr)->leave(frame_size_);
+void Connection::release_reservation() {
+  if (reservation_pool_ != nullptr) std::exchange(reservation_pool_, nullptr)->unreserve(frame_size_);
 }
 
 bool Connection::stalled(TimePoint now) const {
-  return place_ != nullptr && (now - last_progress_ >= options_.stall || now - last_activity_ >= options_.stall / 5);
+  return reservation_pool_ != nullptr && (now - last_progress_ >= options_.stall_timeout || now - last_activity_ >= options_.stall_timeout / 5);
 }
 
 size_t Connection::buffered_bytes() const {
-  return out_.memory_bytes() + (backlog_.empty() ? 0 : backlog_slab_bytes_) + (place_ ? 0 : partial_.size());
+  return out_.memory_bytes() + (backlog_.empty() ? 0 : backlog_slab_bytes_) + (reservation_pool_ ? 0 : partial_.size());
 }
 
-void Connection::set_gate(MemoryPool* gate) {
-  if (options_.gate) options_.gate->release(charged_);
-  options_.gate = gate;
-  if (gate) gate->charge(charged_);
+void Connection::set_memory_pool(MemoryPool* memory_pool) {
+  if (options_.memory_pool) options_.memory_pool->release(charged_);
+  options_.memory_pool = memory_pool;
+  if (memory_pool) memory_pool->charge(charged_);
 }
 
 void Connection::read_some() {
@@ -175,12 +175,12 @@ void Connection::read_some() {
       if (partial_have_ == frame_size_) {
         in_frame_ = false;
         header_have_ = 0;
-        leave_place();
+        release_reservation();
         charge(frame_size_);
         deliver(std::exchange(partial_, {}));
       }
     } else {
-      if (options_.gate && options_.gate->full()) {
+      if (options_.memory_pool && options_.memory_pool->full()) {
         wait_for_memory();
         break;
       }
@@ -205,7 +205,7 @@ void Connection::read_some() {
 // Splits `data` into frames. The frames share the slab of `owner` if it is given, and are copied otherwise.
 void Connection::parse(Bytes data, const Slice* owner) {
   size_t at = 0;
-  while (at < data.size() && watch_ && !word_seen_) {
+  while (at < data.size() && watch_ && !four_letter_word_seen_) {
     if (paused_ != 0) {
       backlog_ = owner ? owner->sub(at) : Slice::copy_of(data.subspan(at));
       if (!owner) backlog_slab_bytes_ = backlog_.size();
@@ -239,10 +239,10 @@ bool Connection::begin_frame(Bytes rest) {
   uint32_t be;
   std::memcpy(&be, header_.data(), 4);
   const int32_t size = static_cast<int32_t>(__builtin_bswap32(be));
-  if (first_frame_ && options_.detect_words && lower_case(header_)) {
-    word_seen_ = true;
+  if (first_frame_ && options_.detect_four_letter_words && lower_case(header_)) {
+    four_letter_word_seen_ = true;
     pause(kOwner);
-    on_word(std::string(as_text(header_)), std::string(as_text(rest)));
+    on_four_letter_word(std::string(as_text(header_)), std::string(as_text(rest)));
     return false;
   }
   first_frame_ = false;
@@ -257,7 +257,7 @@ bool Connection::begin_frame(Bytes rest) {
 }
 
 void Connection::deliver(Slice frame) {
-  if (!options_.gate) charged_ = 0;
+  if (!options_.memory_pool) charged_ = 0;
   on_frame(std::move(frame));
 }
 
@@ -307,7 +307,7 @@ void Connection::wait_for_memory() {
     const auto self = weak.lock();
     if (!self || !self->watch_ || self->closing_) return;
     self->memory_wait_ = false;
-    if (self->in_frame_ ? self->take_place() : !self->options_.gate->full()) {
+    if (self->in_frame_ ? self->reserve_frame() : !self->options_.memory_pool->full()) {
       self->resume(kMemory);
     } else if (self->watch_) {
       self->wait_for_memory();
@@ -347,13 +347,13 @@ void Connection::flush() {
 }
 
 void Connection::close() {
-  const auto last = std::move(keep_);
-  if (watch_ && tls_) tls_->say_goodbye();
+  const auto last = std::move(self_while_closing_);
+  if (watch_ && tls_) tls_->send_close_notify();
   watch_.reset();
   out_.clear();
   backlog_ = {};
   partial_ = {};
-  leave_place();
+  release_reservation();
   release_frames();
 }
 
@@ -361,11 +361,11 @@ void Connection::close_after_send() {
   if (!watch_) return;
   closing_ = true;
   pause(kOwner);
-  leave_place();  // the pool may be destroyed before the last response is sent
+  release_reservation();  // the pool may be destroyed before the last response is sent
   release_frames();
-  keep_ = shared_from_this();
+  self_while_closing_ = shared_from_this();
   if (!busy_) flush();
-  if (watch_) linger(reactor_, keep_, kLinger);
+  if (watch_) linger(reactor_, self_while_closing_, kLinger);
 }
 
 void Connection::fail_with(Error why) {
@@ -374,6 +374,6 @@ void Connection::fail_with(Error why) {
   reactor_.post([self = shared_from_this(), why] { self->on_closed(why, std::move(self->first_bytes_)); });
 }
 
-void Connection::on_word(std::string, std::string) { fail_with({Errc::kMalformed, "word", 0}); }
+void Connection::on_four_letter_word(std::string, std::string) { fail_with({Errc::kMalformed, "word", 0}); }
 
 }  // namespace kz::net

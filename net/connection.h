@@ -26,17 +26,17 @@ namespace kz::net {
 struct ConnectionOptions {
   size_t frame_max = 0;
   bool loopback_peer = true;
-  bool detect_words = false;  // recognize ZooKeeper's four-letter words
+  bool detect_four_letter_words = false;  // recognize ZooKeeper's four-letter words
   bool watch_paused = false;  // close at once if the peer disconnects while its request is being processed
-  MemoryPool* gate = nullptr;  // must outlive the connection
+  MemoryPool* memory_pool = nullptr;  // must outlive the connection
   // The time allowed for each eighth of a frame. A fifth of it is allowed without any input. See stalled().
-  Duration stall = ms(10'000);
+  Duration stall_timeout = ms(10'000);
 };
 
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   // The reasons for which reading can be paused. Several may apply at once.
-  enum Pause : uint8_t { kExecuting = 1, kSendQueue = 2, kMemory = 4, kOwner = 8, kTurn = 16, kYield = 32 };
+  enum Pause : uint8_t { kExecuting = 1, kSendQueue = 2, kMemory = 4, kOwner = 8, kOrdering = 16, kYield = 32 };
 
   // Takes ownership of `fd`, which must be connected and non-blocking. `tls` has completed its handshake on that
   // socket, or is null for plaintext.
@@ -71,7 +71,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // The maximum size of the next frame, in bytes.
   virtual size_t frame_max() const { return options_.frame_max; }
   // Called if detect_four_letter_words is set and the stream starts with four lowercase letters. Reading stops.
-  virtual void on_word(std::string word, std::string args);
+  virtual void on_four_letter_word(std::string word, std::string args);
   // For kTooLarge, `first_bytes` holds the invalid length prefix and up to 60 bytes that followed it.
   virtual void on_closed(Error why, std::string first_bytes) = 0;
   // Called when this connection has waited a long time for memory. The owner may close stalled connections.
@@ -83,7 +83,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Bytes of unsent frames and unprocessed input. The memory pool does not account for these.
   size_t buffered_bytes() const;
   // Moves the connection and its charges to another pool (null for none). Do not call it while waiting for memory.
-  void set_gate(MemoryPool* gate);
+  void set_memory_pool(MemoryPool* memory_pool);
   void charge(size_t bytes);
   // Returns the bytes of received frames to the pool. The owner calls it when requests complete.
   void release_frames(size_t bytes = SIZE_MAX);
@@ -97,10 +97,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void parse(Bytes data, const Slice* owner);
   bool begin_frame(Bytes rest);
   void begin_partial(Bytes first);
-  bool take_place();
-  void leave_place();
+  bool reserve_frame();
+  void release_reservation();
   void await_peer();
-  void look_at_peer();
+  void check_peer_closed();
   void await_hang_up();
   void deliver(Slice frame);
   void finish_events();
@@ -120,7 +120,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   uint8_t paused_ = 0;
   bool busy_ = false;  // true inside read_some() and parse(), which defer sends
   bool first_frame_ = true;
-  bool word_seen_ = false;
+  bool four_letter_word_seen_ = false;
   bool closing_ = false;
   bool large_frames_ = false;  // the last frame was large, so read ahead less to avoid copying
   bool memory_wait_ = false;
@@ -132,13 +132,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // The incomplete frame. It has the full frame size once memory is reserved, and holds only the received bytes before.
   Slice partial_;
   bool in_frame_ = false;
-  MemoryPool* place_ = nullptr;  // the pool in which frame_size_ bytes are reserved
+  MemoryPool* reservation_pool_ = nullptr;  // the pool in which frame_size_ bytes are reserved
   Slice backlog_;  // input that was received but not parsed because reading is paused
   size_t backlog_slab_bytes_ = 0;  // the size of the slab that contains backlog_
   TimePoint last_activity_;
   TimePoint last_progress_;  // when the incomplete frame got its reservation or another eighth of its bytes
   std::string first_bytes_;
-  std::shared_ptr<Connection> keep_;  // keeps a closing connection alive after its owner has released it
+  std::shared_ptr<Connection> self_while_closing_;  // keeps a closing connection alive after its owner has released it
 };
 
 }  // namespace kz::net

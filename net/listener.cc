@@ -20,10 +20,10 @@ const log::Logger& listener_log() {
 }
 }  // namespace
 
-Listener::Listener(Reactor& reactor, int fd, Accepted accepted, For whom)
+Listener::Listener(Reactor& reactor, int fd, Accepted accepted, Kind kind)
     : reactor_(reactor),
       accepted_(std::move(accepted)),
-      whom_(whom),
+      kind_(kind),
       watch_(reactor, fd, [this] { accept_some(); }, [] {}) {}
 
 void Listener::start() {
@@ -62,13 +62,13 @@ bool Listener::descriptors_left() const {
   const int lowest = ::fcntl(watch_.fd(), F_DUPFD_CLOEXEC, 0);
   if (lowest < 0) return false;
   ::close(lowest);
-  return lowest < (whom_ == For::kClients ? descriptors().for_clients() : descriptors().for_servers());
+  return lowest < (kind_ == Kind::kClients ? descriptors().for_clients() : descriptors().for_servers());
 }
 
 void Listener::wait_for_descriptors(int error_number) {
   const TimePoint now = reactor_.now().mono;
-  if (!waiting_ && (last_complaint_ == TimePoint{} || now - last_complaint_ > kAcceptWarningInterval)) {
-    last_complaint_ = now;
+  if (!waiting_ && (last_warning_ == TimePoint{} || now - last_warning_ > kAcceptWarningInterval)) {
+    last_warning_ = now;
     if (error_number == EMFILE) {
       listener_log().warn(
           "Too many open files: new connections wait until others are closed. The limit is {} file descriptors, of "

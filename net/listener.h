@@ -15,9 +15,9 @@ namespace kz::net {
 class Listener {
  public:
   using Accepted = std::function<void(int fd, const Address& peer)>;
-  enum class For : uint8_t { kClients, kServers /* of the same ensemble */ };
+  enum class Kind : uint8_t { kClients, kServers /* of the same ensemble */ };
   // Takes ownership of `fd`, which comes from listen_socket().
-  Listener(Reactor& reactor, int fd, Accepted accepted, For whom = For::kClients);
+  Listener(Reactor& reactor, int fd, Accepted accepted, Kind kind = Kind::kClients);
   void start();  // connections wait in the backlog until this is called
   void pause() { paused_ = true; }
   void resume();
@@ -28,12 +28,12 @@ class Listener {
   void wait_for_descriptors(int error_number);
   Reactor& reactor_;
   Accepted accepted_;
-  const For whom_;
+  const Kind kind_;
   Watch watch_;
   bool started_ = false, paused_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   bool waiting_ = false;  // waiting for free file descriptors
-  TimePoint last_complaint_;
+  TimePoint last_warning_;
 
  public:
   ~Listener() { *alive_ = false; }

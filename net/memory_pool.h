@@ -24,7 +24,7 @@ class MemoryPool {
   // Reserves memory for an incoming frame, or returns false if the caller has to wait. Call unreserve() when the frame
   // is complete or abandoned. A frame larger than the limit is admitted if there is no other reservation. Small frames
   // may exceed the limit by a quarter, so that a few large frames that arrive slowly do not block them.
-  bool enter(size_t frame_bytes) {
+  bool try_reserve(size_t frame_bytes) {
     const auto bytes = static_cast<int64_t>(frame_bytes);
     int64_t limit = limit_.load(std::memory_order_relaxed);
     if (bytes <= limit / 64) limit += limit / 4;
@@ -34,7 +34,7 @@ class MemoryPool {
     } while (!arriving_.compare_exchange_weak(before, before + bytes, std::memory_order_relaxed));
     return true;
   }
-  void leave(size_t frame_bytes) { arriving_.fetch_sub(static_cast<int64_t>(frame_bytes), std::memory_order_relaxed); }
+  void unreserve(size_t frame_bytes) { arriving_.fetch_sub(static_cast<int64_t>(frame_bytes), std::memory_order_relaxed); }
   int64_t arriving() const { return arriving_.load(std::memory_order_relaxed); }
 
  private:

@@ -68,7 +68,7 @@ void Stream::flush() {
   }
 }
 
-void Stream::limit_silence(Duration limit) {
+void Stream::set_unacknowledged_timeout(Duration limit) {
   if (watch_) set_user_timeout(watch_->fd(), limit);
 }
 
@@ -77,8 +77,8 @@ void Stream::keep_alive(bool on) {
 }
 
 void Stream::close() {
-  const auto last = std::move(keep_);
-  if (watch_ && tls_) tls_->say_goodbye();
+  const auto last = std::move(self_while_closing_);
+  if (watch_ && tls_) tls_->send_close_notify();
   watch_.reset();
   out_.clear();
 }
@@ -86,9 +86,9 @@ void Stream::close() {
 void Stream::close_after_send() {
   if (!watch_) return;
   closing_ = true;
-  keep_ = shared_from_this();
+  self_while_closing_ = shared_from_this();
   flush();
-  if (watch_) linger(reactor_, keep_, kStreamLinger);
+  if (watch_) linger(reactor_, self_while_closing_, kStreamLinger);
 }
 
 void Stream::fail_with(Error why) {
@@ -111,7 +111,7 @@ std::string stream_error_text(const Error& why) {
       return std::string(why.what) + " timed out";
     case Errc::kResolve:
       return "Unknown host";
-    case kTlsRefused:
+    case kTlsRejected:
       // Reason codes from this offset up are alerts that the peer sent, such as "tlsv1 alert unknown ca".
       return (why.detail >= SSL_AD_REASON_OFFSET ? "rejected by the peer: " : "") + std::string(why.what);
     default:

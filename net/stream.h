@@ -35,7 +35,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   bool closed() const { return !watch_; }
   const TlsTransport* tls() const { return tls_.get(); }  // null for plaintext
   // Fails the connection if sent data stays unacknowledged for this long (TCP_USER_TIMEOUT).
-  void limit_silence(Duration limit);
+  void set_unacknowledged_timeout(Duration limit);
   void keep_alive(bool on);  // SO_KEEPALIVE
 
  private:
@@ -53,7 +53,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   OnClosed on_closed_;
   std::function<void()> drained_;
   bool closing_ = false;
-  std::shared_ptr<Stream> keep_;  // keeps a closing stream alive after its owner has released it
+  std::shared_ptr<Stream> self_while_closing_;  // keeps a closing stream alive after its owner has released it
 };
 
 // Describes why a Dial failed or a Stream was closed, for logs. Uses Java's wording where it exists.

@@ -24,7 +24,7 @@ bool answers_tls(const client::HostPort& address) {
   hello.append("\x00\x00\x02\x00\x00\x01\x00", 7);  // no session, one cipher, no compression
   const auto answer =
       ask_four_letter_word(address.host, address.port, hello, {}, static_cast<int>(kAnswerTime / ms(1)));
-  return answer && client::recognise_peer(*answer) == client::PeerKind::kTls;
+  return answer && client::identify_peer(*answer) == client::PeerKind::kTls;
 }
 
 // One address. Owner: the runtime's reactor.
@@ -72,7 +72,7 @@ class AddressLook final : private ConnectionHandler {
       facts_.why = why.code;
       return finish(Answer::kNone);
     }
-    const auto kind = client::recognise_peer(first_bytes);
+    const auto kind = client::identify_peer(first_bytes);
     kind == client::PeerKind::kUnknown ? ask_otherwise() : recognised(kind);
   }
   void ask_otherwise() {
@@ -89,7 +89,7 @@ class AddressLook final : private ConnectionHandler {
       case client::PeerKind::kZooKeeper:
         return finish(Answer::kZooKeeper);
       case client::PeerKind::kUnknown:
-      case client::PeerKind::kNobody:
+      case client::PeerKind::kNoListener:
         return finish(Answer::kSilent);
     }
   }

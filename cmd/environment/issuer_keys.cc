@@ -18,7 +18,7 @@ IssuerKeys::IssuerKeys(net::Reactor& reactor, broker::Credentials& credentials, 
 void IssuerKeys::read() {
   const auto url = net::HttpUrl::parse(issuer_.keys_url);
   if (!url) return log_.error("{} is no URL of a key set", issuer_.keys_url);
-  request_ = std::make_unique<net::HttpExchange>(reactor_, net::HttpExchange::What{*url, {}, {}, tls_},
+  request_ = std::make_unique<net::HttpClient>(reactor_, net::HttpClient::Request{*url, {}, {}, tls_},
                                                  [this](const auto& body) { answered(body); });
 }
 

@@ -8,7 +8,7 @@
 
 #include "core/base/log.h"
 #include "core/broker/security/security.h"
-#include "net/http/http_exchange.h"
+#include "net/http/http_client.h"
 
 namespace kz::server {
 
@@ -35,7 +35,7 @@ class IssuerKeys {
   const net::TlsConfig tls_;
   int failures_ = 0;
   TimerId timer_ = 0;
-  std::unique_ptr<net::HttpExchange> request_;
+  std::unique_ptr<net::HttpClient> request_;
   log::Logger log_{"org.apache.kafka.common.security.oauthbearer.internals.secured.RefreshingHttpsJwks"};
 };
 

@@ -9,7 +9,7 @@
 #include "core/broker/admin/client_configs.h"
 #include "core/bytes/base64.h"
 #include "core/sasl/unsecured_token.h"
-#include "net/http/http_exchange.h"
+#include "net/http/http_client.h"
 #include "storage/fs.h"
 
 namespace kz::server {
@@ -30,7 +30,7 @@ std::expected<std::string, std::string> token_in_answer(const std::string& body)
   return std::move(*token);
 }
 
-std::expected<net::HttpExchange::What, std::string> token_request(const std::string& url,
+std::expected<net::HttpClient::Request, std::string> token_request(const std::string& url,
                                                                   const std::map<std::string, std::string>& options) {
   const std::string key = "sasl.oauthbearer.token.endpoint.url";
   const auto parsed = net::HttpUrl::parse(url);
@@ -45,7 +45,7 @@ std::expected<net::HttpExchange::What, std::string> token_request(const std::str
   if (option("clientId").empty() || option("clientSecret").empty()) {
     return std::unexpected(key + " needs clientId=\"...\" and clientSecret=\"...\" in sasl.jaas.config");
   }
-  net::HttpExchange::What what{*parsed, {}, "grant_type=client_credentials", {}};
+  net::HttpClient::Request what{*parsed, {}, "grant_type=client_credentials", {}};
   what.headers = "Authorization: Basic " + to_base64(option("clientId") + ":" + option("clientSecret")) + "\r\n";
   if (const std::string scope = option("scope"); !scope.empty()) what.body += "&scope=" + url_encode(scope);
   if (parsed->tls) {
@@ -71,7 +71,7 @@ std::expected<TokenSource, std::string> token_source(const std::string& url,
   auto request = token_request(url, options);
   if (!request) return std::unexpected(std::move(request.error()));
   return [what = std::move(*request), url]() -> std::expected<std::string, std::string> {
-    const auto body = net::http_exchange_now(what);
+    const auto body = net::http_request_blocking(what);
     auto token = body ? token_in_answer(*body) : std::unexpected(body.error());
     if (!token) return std::unexpected(url + ": " + token.error());
     return token;

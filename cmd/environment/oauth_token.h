@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "net/http/http_exchange.h"
+#include "net/http/http_client.h"
 
 namespace kz::server {
 
@@ -18,7 +18,7 @@ std::expected<TokenSource, std::string> token_source(const std::string& url,
                                                      const std::map<std::string, std::string>& options);
 
 // For who cannot wait: the question to a provider, and the token in its answer.
-std::expected<net::HttpExchange::What, std::string> token_request(const std::string& url,
+std::expected<net::HttpClient::Request, std::string> token_request(const std::string& url,
                                                                   const std::map<std::string, std::string>& options);
 std::expected<std::string, std::string> token_in_answer(const std::string& body);
 

@@ -289,7 +289,7 @@ int status(const Script& script) {
   uint16_t port = 0;
   std::from_chars(address->port.data(), address->port.data() + address->port.size(), port);
   const auto answer =
-      tls ? ask_four_letter_word(address->host, port, "srvr", *tls) : Result<std::string>(fail(net::kTlsRefused));
+      tls ? ask_four_letter_word(address->host, port, "srvr", *tls) : Result<std::string>(fail(net::kTlsRejected));
   if (answer) {
     if (const size_t at = answer->find("Mode"); at != std::string::npos) {
       out("{}\n", answer->substr(at, answer->find('\n', at) - at));
@@ -301,7 +301,7 @@ int status(const Script& script) {
     }
   }
   if (address->secure) {
-    if (tls && answer.error().code == net::kTlsRefused) hint(answer.error().what);
+    if (tls && answer.error().code == net::kTlsRejected) hint(answer.error().what);
     out(" \n"
         "Note: We used secureClientPort ({}) to establish connection, but we failed. The 'status'\n"
         "  command establishes a client connection to the server to execute diagnostic commands. Please make sure you\n"

@@ -140,14 +140,14 @@ void BrokerConnections::fail_later(RawDone done, Error why, int16_t version) {
   });
 }
 
-void BrokerConnections::send_raw(BrokerId id, int16_t api_key, VersionRange ours, EncodeFn encode, SendOptions options,
+void BrokerConnections::send_raw(BrokerId id, int16_t api_key, VersionRange client_range, EncodeFn encode, SendOptions options,
                                  RawDone done) {
   if (closed_) return;
   Node* n = find(id);
   if (n == nullptr) return fail_later(std::move(done), Error{Errc::kNotFound, "no node to send to", id});
   Request request;
   request.api_key = api_key;
-  request.ours = {std::max(ours.min, options.min_version), std::min(ours.max, options.max_version)};
+  request.client_range = {std::max(client_range.min, options.min_version), std::min(client_range.max, options.max_version)};
   request.options = options;
   request.encode = std::move(encode);
   request.done = std::move(done);
@@ -168,11 +168,11 @@ void BrokerConnections::send_raw(BrokerId id, int16_t api_key, VersionRange ours
 
 void BrokerConnections::transmit(Node& n, Request request) {
   const VersionRange* broker_range = find_range(n.versions, request.api_key);
-  if (broker_range == nullptr || broker_range->max < request.ours.min || broker_range->min > request.ours.max) {
+  if (broker_range == nullptr || broker_range->max < request.client_range.min || broker_range->min > request.client_range.max) {
     return fail_later(std::move(request.done),
                       Error{Errc::kUnsupportedVersion, "the broker does not support this request", request.api_key});
   }
-  request.version = std::min(broker_range->max, request.ours.max);
+  request.version = std::min(broker_range->max, request.client_range.max);
   request.correlation_id = next_correlation_;
   auto frame = request.encode(request.version, request.correlation_id);
   if (!frame) return fail_later(std::move(request.done), frame.error());
@@ -347,19 +347,19 @@ void BrokerConnections::disconnect(BrokerId id) {
   Node* n = find(id);
   if (n == nullptr || n->state == State::kDown) return;
   connector_.close(n->conn);
-  take_down(*n, Error{Errc::kDisconnected, "closed by the client", 0});
+  reset_connection(*n, Error{Errc::kDisconnected, "closed by the client", 0});
 }
 
 void BrokerConnections::on_closed(ConnId conn, Error why, std::string first_bytes) {
-  if (Node* n = by_conn(conn)) lose(*n, why, std::move(first_bytes));
+  if (Node* n = by_conn(conn)) handle_connection_loss(*n, why, std::move(first_bytes));
 }
 
 void BrokerConnections::drop(Node& n, Error why, std::string first_bytes, std::optional<Rejection> rejection) {
   connector_.close(n.conn);
-  lose(n, why, std::move(first_bytes), std::move(rejection));
+  handle_connection_loss(n, why, std::move(first_bytes), std::move(rejection));
 }
 
-void BrokerConnections::lose(Node& n, Error why, std::string first_bytes, std::optional<Rejection> rejection) {
+void BrokerConnections::handle_connection_loss(Node& n, Error why, std::string first_bytes, std::optional<Rejection> rejection) {
   if (why.code == Errc::kPermission && !rejection) {
     log_.error("Connection to node {} ({}) failed authentication due to: SSL handshake failed: {}", n.id,
                connector_.peer(n.conn), why.what);
@@ -376,11 +376,11 @@ void BrokerConnections::lose(Node& n, Error why, std::string first_bytes, std::o
   const Stage stage = n.state == State::kConnecting ? Stage::kConnecting
                       : n.state == State::kReady    ? Stage::kReady
                                                     : Stage::kSetUp;
-  take_down(n, why);
+  reset_connection(n, why);
   if (lost_) lost_({n.id, n.address, why, stage, n.failures, std::move(rejection), std::move(first_bytes)});
 }
 
-void BrokerConnections::take_down(Node& n, Error why) {
+void BrokerConnections::reset_connection(Node& n, Error why) {
   n.state = State::kDown;
   executor_.cancel(std::exchange(n.login_timer, 0));
   by_conn_.erase(std::exchange(n.conn, 0));

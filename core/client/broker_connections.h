@@ -101,16 +101,16 @@ class BrokerConnections final : private ConnectionHandler {
   bool knows(BrokerId node) const { return nodes_.contains(node); }
 
   // Requests are sent in call order. If the node has no connection, the request is queued while one is opened.
-  void send_raw(BrokerId node, int16_t api_key, VersionRange ours, EncodeFn encode, SendOptions options, RawDone done);
+  void send_raw(BrokerId node, int16_t api_key, VersionRange client_range, EncodeFn encode, SendOptions options, RawDone done);
   // Sends the request in the highest version that both sides support.
   template <class Req, class Resp>
   void send(BrokerId node, Req request, SendOptions options, Done<Resp> done) {
-    send_made<Req, Resp>(
+    send_versioned<Req, Resp>(
         node, [request = std::move(request)](int16_t) mutable { return std::move(request); }, options, std::move(done));
   }
   // Like send(), but calls make(version) to build the request after the version is known.
   template <class Req, class Resp, class Make>
-  void send_made(BrokerId node, Make make, SendOptions options, Done<Resp> done) {
+  void send_versioned(BrokerId node, Make make, SendOptions options, Done<Resp> done) {
     EncodeFn encode = [this, make = std::move(make)](int16_t version, int32_t id) mutable -> Result<Chain> {
       Req request = make(version);
       KZ_CHECK(kafka::check(request, version));
@@ -158,7 +158,7 @@ class BrokerConnections final : private ConnectionHandler {
     int16_t api_key = 0;
     int16_t version = 0;
     int32_t correlation_id = 0;
-    VersionRange ours;
+    VersionRange client_range;
     SendOptions options;
     EncodeFn encode;
     RawDone done;
@@ -207,8 +207,8 @@ class BrokerConnections final : private ConnectionHandler {
   // Closes the connection after an error and calls handle_connection_loss().
   void drop(Node& n, Error why, std::string first_bytes = {}, std::optional<Rejection> rejection = {});
   // Logs the loss, resets the node and notifies the loss listener.
-  void lose(Node& n, Error why, std::string first_bytes, std::optional<Rejection> rejection = {});
-  void take_down(Node& n, Error why);  // resets the node, starts the backoff and fails its requests
+  void handle_connection_loss(Node& n, Error why, std::string first_bytes, std::optional<Rejection> rejection = {});
+  void reset_connection(Node& n, Error why);  // resets the node, starts the backoff and fails its requests
   void fail_requests(Node& n, Error why);
   void arm_deadline(Node& n);
   void check_deadlines(Node& n);

@@ -4,7 +4,7 @@ namespace kz::client {
 
 void find_coordinator(KafkaClient& client, BrokerId node, kafka::CoordinatorType type, std::string key,
                       SendOptions options, std::move_only_function<void(Result<Coordinator>)> done) {
-  client.send_made<kafka::FindCoordinatorRequest, kafka::FindCoordinatorResponse>(
+  client.send_versioned<kafka::FindCoordinatorRequest, kafka::FindCoordinatorResponse>(
       node,
       [type, key = std::move(key)](int16_t version) {
         kafka::FindCoordinatorRequest request;

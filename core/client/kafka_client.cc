@@ -95,7 +95,7 @@ void KafkaClient::on_loss(const ConnectionLoss& loss) {
 
 // ---- metadata ----
 
-void KafkaClient::want_now() {
+void KafkaClient::request_metadata_now() {
   metadata_changed_ = true;
   metadata_not_before_ = {};
   request_metadata();
@@ -103,7 +103,7 @@ void KafkaClient::want_now() {
 
 void KafkaClient::add_topic(const std::string& topic) {
   if (!topics_.insert(topic).second) return;
-  if (!cluster_.topics.contains(topic) || all_topics_) want_now();
+  if (!cluster_.topics.contains(topic) || all_topics_) request_metadata_now();
 }
 
 void KafkaClient::set_topics(std::set<std::string> topics) {
@@ -112,11 +112,11 @@ void KafkaClient::set_topics(std::set<std::string> topics) {
   all_topics_ = false;
   const bool known =
       std::all_of(topics_.begin(), topics_.end(), [&](const auto& t) { return cluster_.topics.contains(t); });
-  if (!known) want_now();
+  if (!known) request_metadata_now();
 }
 
 void KafkaClient::want_all_topics(bool all) {
-  if (std::exchange(all_topics_, all) != all) want_now();
+  if (std::exchange(all_topics_, all) != all) request_metadata_now();
 }
 
 void KafkaClient::request_metadata() {
@@ -160,7 +160,7 @@ void KafkaClient::pump_metadata() {
     }
     return request;
   };
-  send_made<kafka::MetadataRequest, kafka::MetadataResponse>(
+  send_versioned<kafka::MetadataRequest, kafka::MetadataResponse>(
       id, std::move(make), SendOptions{.min_version = 1},
       [this](Result<kafka::MetadataResponse> response, int16_t) { on_metadata(std::move(response)); });
 }

@@ -45,8 +45,8 @@ class KafkaClient {
     connections_.send<Req, Resp>(node, std::move(request), options, std::move(done));
   }
   template <class Req, class Resp, class Make>
-  void send_made(BrokerId node, Make make, SendOptions options, BrokerConnections::Done<Resp> done) {
-    connections_.send_made<Req, Resp>(node, std::move(make), options, std::move(done));
+  void send_versioned(BrokerId node, Make make, SendOptions options, BrokerConnections::Done<Resp> done) {
+    connections_.send_versioned<Req, Resp>(node, std::move(make), options, std::move(done));
   }
   BrokerConnections& connections() { return connections_; }
   // Returns the least loaded node, or kNoNode if all nodes are backing off.
@@ -77,7 +77,7 @@ class KafkaClient {
   TimePoint now() const { return executor_.now().mono; }
   void on_loss(const ConnectionLoss& loss);
   void update_addresses();
-  void want_now();  // skips the backoff; used when the topics change
+  void request_metadata_now();  // skips the backoff; used when the topics change
   void pump_metadata();
   void on_metadata(Result<kafka::MetadataResponse> response);
   void warn_of_errors(const kafka::MetadataResponse& response);

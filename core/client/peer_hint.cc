@@ -2,7 +2,7 @@
 
 namespace kz::client {
 
-PeerKind recognise_peer(std::string_view b) {
+PeerKind identify_peer(std::string_view b) {
   if (b.size() < 3) return PeerKind::kUnknown;
   // A TLS record: alert (21) or handshake (22), version 3.x.
   if ((b[0] == 0x15 || b[0] == 0x16) && b[1] == 0x03 && b[2] <= 0x04) return PeerKind::kTls;
@@ -28,7 +28,7 @@ std::string peer_hint(PeerKind kind, const std::string& host_port, std::string_v
     case PeerKind::kZooKeeper:
       return host_port + " is a ZooKeeper server: give a broker's address (often port 9092)";
     case PeerKind::kUnknown:
-    case PeerKind::kNobody:
+    case PeerKind::kNoListener:
       break;
   }
   return {};
@@ -44,7 +44,7 @@ std::string zookeeper_peer_hint(const std::string& host_port, const Error& why, 
   if (why.code == Errc::kTimeout && brokers_port) {
     return host_port + " does not respond: is it a Kafka broker's address? ZooKeeper usually listens on port 2181";
   }
-  return peer_hint(recognise_peer(first_bytes), host_port, "ZooKeeper");
+  return peer_hint(identify_peer(first_bytes), host_port, "ZooKeeper");
 }
 
 }  // namespace kz::client

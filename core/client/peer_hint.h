@@ -7,10 +7,10 @@
 
 namespace kz::client {
 
-enum class PeerKind : unsigned char { kUnknown, kTls, kHttp, kZooKeeper, kSsh, kNobody /* nothing is listening */ };
+enum class PeerKind : unsigned char { kUnknown, kTls, kHttp, kZooKeeper, kSsh, kNoListener /* nothing is listening */ };
 
 // `first_bytes` is the start of the peer's output, including the bytes that were read as a length prefix.
-PeerKind recognise_peer(std::string_view first_bytes);
+PeerKind identify_peer(std::string_view first_bytes);
 // Returns a hint that says what the peer is and what to try, or "" if it is unknown. `expected` is "Kafka" or
 // "ZooKeeper".
 std::string peer_hint(PeerKind kind, const std::string& host_port, std::string_view expected);

@@ -63,8 +63,8 @@ void PeerProbe::on_closed(ConnId conn, Error, std::string first_bytes) {
   if (conn != conn_) return;
   conn_ = 0;
   if (stage_ == Stage::kClosingSession) return finish(PeerKind::kZooKeeper);
-  if (!reached_) return finish(PeerKind::kNobody);
-  const PeerKind kind = recognise_peer(first_bytes);
+  if (!reached_) return finish(PeerKind::kNoListener);
+  const PeerKind kind = identify_peer(first_bytes);
   kind == PeerKind::kUnknown ? next() : finish(kind);
 }
 

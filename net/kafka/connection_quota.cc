@@ -26,7 +26,7 @@ void ConnectionQuota::Rate::refill(TimePoint now) {
 
 Duration ConnectionQuota::Rate::wait() const {
   if (per_second == ConnectionLimits::kNone || tokens >= 1) return {};
-  if (per_second == 0) return kUntilOneEnds;
+  if (per_second == 0) return kUntilSlotIsFree;
   return ms(static_cast<int64_t>((1 - tokens) * 1000 / per_second) + 1);
 }
 
@@ -46,7 +46,7 @@ void ConnectionQuota::set_limits(ConnectionLimits limits, TimePoint now) {
   }
 }
 
-Duration ConnectionQuota::too_soon(const std::string& ip, TimePoint now) {
+Duration ConnectionQuota::ip_throttle_time(const std::string& ip, TimePoint now) {
   std::lock_guard lock(mutex_);
   if (limits_.per_second_of_ip.empty()) return {};
   auto limit = limits_.per_second_of_ip.find(ip);
@@ -71,7 +71,7 @@ std::map<std::string, int32_t> ConnectionQuota::counts() {
   return out;
 }
 
-std::optional<int32_t> ConnectionQuota::take(const std::string& ip, const std::string& listener, TimePoint now) {
+std::optional<int32_t> ConnectionQuota::try_acquire(const std::string& ip, const std::string& listener, TimePoint now) {
   std::lock_guard lock(mutex_);
   PerListener& own = listeners_[listener];
   for (Rate* rate : {&rate_, &own.rate}) {
@@ -89,7 +89,7 @@ std::optional<int32_t> ConnectionQuota::take(const std::string& ip, const std::s
   return std::nullopt;
 }
 
-void ConnectionQuota::give_back(const std::string& ip, const std::string& listener) {
+void ConnectionQuota::release_slot(const std::string& ip, const std::string& listener) {
   std::lock_guard lock(mutex_);
   --count_;
   --listeners_[listener].count;
@@ -99,8 +99,8 @@ void ConnectionQuota::give_back(const std::string& ip, const std::string& listen
 Duration ConnectionQuota::wait(const std::string& listener, TimePoint now) {
   std::lock_guard lock(mutex_);
   PerListener& own = listeners_[listener];
-  if (count_ >= limits_.total && listener != limits_.unlimited_listener) return kUntilOneEnds;
-  if (own.count >= own.total) return kUntilOneEnds;
+  if (count_ >= limits_.total && listener != limits_.unlimited_listener) return kUntilSlotIsFree;
+  if (own.count >= own.total) return kUntilSlotIsFree;
   rate_.refill(now);
   own.rate.refill(now);
   return std::max(rate_.wait(), own.rate.wait());

@@ -36,14 +36,14 @@ class ConnectionQuota {
   void set_limits(ConnectionLimits limits, TimePoint now);
   // Records a new connection against the creation rate of its IP address. Returns zero if the connection may be served.
   // Otherwise returns how long to leave it unserved before closing it.
-  Duration too_soon(const std::string& ip, TimePoint now);
+  Duration ip_throttle_time(const std::string& ip, TimePoint now);
   // Counts a new connection. If its IP address is at the limit, does not count it and returns that limit.
-  std::optional<int32_t> take(const std::string& ip, const std::string& listener, TimePoint now);
-  void give_back(const std::string& ip, const std::string& listener);
+  std::optional<int32_t> try_acquire(const std::string& ip, const std::string& listener, TimePoint now);
+  void release_slot(const std::string& ip, const std::string& listener);
   std::map<std::string, int32_t> counts();  // by listener
   // wait() returns how long the listener must pause before it accepts a connection, or zero. kUntilSlotIsFree means
   // until a connection is closed or the limits change.
-  static constexpr Duration kUntilOneEnds = Duration::max();
+  static constexpr Duration kUntilSlotIsFree = Duration::max();
   Duration wait(const std::string& listener, TimePoint now);
 
  private:

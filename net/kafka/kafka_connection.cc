@@ -52,13 +52,13 @@ class ReplyOnce final : public Reply {
  private:
   void claim() { KZ_ASSERT_MSG(!completed_.exchange(true), "a request was completed twice"); }
   void complete(std::optional<Chain> body, bool close = false) {
-    KafkaConnection::Answer answer{request_, std::move(body), close, throttle_time_};
+    KafkaConnection::Response response{request_, std::move(body), close, throttle_time_};
     Reactor& reactor = connection_->reactor();
     if (reactor.on_thread()) {
-      connection_->complete(std::move(answer));
+      connection_->complete(std::move(response));
     } else {
       reactor.post(
-          [c = std::move(connection_), answer = std::move(answer)]() mutable { c->complete(std::move(answer)); });
+          [c = std::move(connection_), response = std::move(response)]() mutable { c->complete(std::move(response)); });
     }
   }
   std::shared_ptr<KafkaConnection> connection_;
@@ -70,13 +70,13 @@ class ReplyOnce final : public Reply {
 }  // namespace
 
 KafkaConnection::KafkaConnection(Reactor& reactor, SecuredSocket socket, ConnectionOptions options, ConnectionInfo info,
-                                 std::shared_ptr<SocketServer::Impl> link, KafkaWorker& worker)
+                                 std::shared_ptr<SocketServer::Impl> server, KafkaWorker& worker)
     : Connection(reactor, socket.fd, info.id, options, std::move(socket.tls)),
       frame_max_(options.frame_max),
       info_(std::move(info)),
-      link_(std::move(link)),
+      server_(std::move(server)),
       worker_(worker),
-      session_(link_->service.on_open(info_)) {}
+      session_(server_->service.on_open(info_)) {}
 
 void KafkaConnection::open() {
   join_budget();
@@ -91,10 +91,10 @@ std::string KafkaConnection::describe() const {
 
 void KafkaConnection::join_budget() {
   traffic_class_ = session_->traffic_class();
-  SocketServer::Impl::Budget& budget = link_->budget(traffic_class_);
+  SocketServer::Impl::Budget& budget = server_->budget(traffic_class_);
   // Unauthenticated connections never wait for memory. Their frames count as retained memory, and the largest holders
   // are evicted.
-  set_gate(traffic_class_ == TrafficClass::kUnauthenticated ? nullptr : &budget.frames);
+  set_memory_pool(traffic_class_ == TrafficClass::kUnauthenticated ? nullptr : &budget.frames);
   account_.emplace(budget.retained, id(), RetainedMemory::Victim{&reactor(), weak_from_this()});
 }
 
@@ -102,7 +102,7 @@ void KafkaConnection::update_account() {
   if (!account_) return;
   size_t bytes = buffered_bytes() + session_->retained_bytes() + (held_ ? held_->size() : 0);
   for (const InFlight& request : in_flight_) bytes += request.parked_bytes;
-  for (const Answer& answer : early_) bytes += answer.body ? answer.body->size() : 0;
+  for (const Response& response : out_of_order_) bytes += response.body ? response.body->size() : 0;
   if (bytes == account_->bytes()) return;
   for (RetainedMemory::Victim& victim : account_->set(bytes, reactor().now().mono)) {
     auto evict_it = [weak = std::move(victim.connection)] {
@@ -122,10 +122,10 @@ void KafkaConnection::evict() {
   const char* const budget = traffic_class_ == TrafficClass::kUnauthenticated ? "unauthenticated connections"
                              : traffic_class_ == TrafficClass::kClient        ? "clients"
                                                                               : "inter-broker traffic";
-  link_->logger.warn(
+  server_->logger.warn(
       "Closing the connection from {}: the memory budget for {} ({} bytes) is exhausted, and this connection holds {} "
       "bytes in unread responses and pending requests. Fix or block the client, or give the broker more memory",
-      describe(), budget, link_->budget(traffic_class_).retained.limit(), account_->bytes());
+      describe(), budget, server_->budget(traffic_class_).retained.limit(), account_->bytes());
   held_.reset();
   drop();
 }
@@ -138,45 +138,45 @@ void KafkaConnection::park(uint32_t request, size_t bytes) {
   if (!in_request_) update_account();
 }
 
-void KafkaConnection::on_starved() { link_->close_stalled(); }
+void KafkaConnection::on_starved() { server_->close_stalled(); }
 
 void KafkaConnection::on_closed(Error why, std::string) {
   if (why.code == Errc::kTooLarge) {
-    link_->logger.warn(
+    server_->logger.warn(
         "Unexpected error from /{} (listener {}, connection {}); closing connection: Invalid receive (size = {})",
         info_.client_address, info_.listener, info_.id, why.detail);
   }
   account_.reset();
-  link_->gone(worker_, *this);
+  server_->unregister(worker_, *this);
 }
 
 // Responses are sent in request order.
-void KafkaConnection::complete(Answer answer) {
+void KafkaConnection::complete(Response response) {
   if (closed()) return;
-  if (answer.request != first_waiting_) {
-    early_.push_back(std::move(answer));
+  if (response.request != first_waiting_) {
+    out_of_order_.push_back(std::move(response));
     return update_account();
   }
-  send(std::move(answer));
-  while (!early_.empty()) {
-    const auto next = std::ranges::find(early_, first_waiting_, &Answer::request);
-    if (next == early_.end()) break;
-    Answer due = std::move(*next);
-    early_.erase(next);
+  send(std::move(response));
+  while (!out_of_order_.empty()) {
+    const auto next = std::ranges::find(out_of_order_, first_waiting_, &Response::request);
+    if (next == out_of_order_.end()) break;
+    Response due = std::move(*next);
+    out_of_order_.erase(next);
     send(std::move(due));
   }
   if (account_ && account_->bytes() > 0) update_account();
-  go_on();
+  start_next_request();
 }
 
-void KafkaConnection::send(Answer answer) {
+void KafkaConnection::send(Response response) {
   ++first_waiting_;
   release_frames(in_flight_.front().frame_bytes);
   in_flight_.erase(in_flight_.begin());
-  if (answer.body) send_frame(std::move(*answer.body));
-  if (answer.throttle_time > Duration{}) mute_for(answer.throttle_time);
-  if (!answer.close) return;
-  if (answer.body) return end_after_send();
+  if (response.body) send_frame(std::move(*response.body));
+  if (response.throttle_time > Duration{}) mute_for(response.throttle_time);
+  if (!response.close) return;
+  if (response.body) return end_after_send();
   drop();
 }
 
@@ -185,32 +185,32 @@ void KafkaConnection::end_after_send() {
   held_.reset();
   close_after_send();
   reactor().post([self = std::static_pointer_cast<KafkaConnection>(shared_from_this())] {
-    self->link_->gone(self->worker_, *self);
+    self->server_->unregister(self->worker_, *self);
   });
 }
 
 // Mutes the connection in case the client ignores throttle_time_ms (KIP-219). A disconnect is still detected.
 void KafkaConnection::mute_for(Duration time) {
   const TimePoint until = reactor().now().mono + time;
-  if (closed() || until <= rest_until_) return;
-  rest_until_ = until;
+  if (closed() || until <= throttled_until_) return;
+  throttled_until_ = until;
   pause(kExecuting);
   reactor().at(until, [weak = weak_from_this()] {
-    if (const auto self = std::static_pointer_cast<KafkaConnection>(weak.lock())) self->go_on();
+    if (const auto self = std::static_pointer_cast<KafkaConnection>(weak.lock())) self->start_next_request();
   });
 }
 
 // Starts the next request if that is allowed now.
-void KafkaConnection::go_on() {
-  if (closed() || resting()) return;
+void KafkaConnection::start_next_request() {
+  if (closed() || throttled()) return;
   if (held_) {
     if (executing()) return;
     // Run it in a later event, because the caller may be processing the frames of another connection.
     reactor().post([self = std::static_pointer_cast<KafkaConnection>(shared_from_this())] {
-      if (self->closed() || self->resting() || !self->held_) return;
+      if (self->closed() || self->throttled() || !self->held_) return;
       self->charge(self->held_->size());
       self->execute(*std::exchange(self->held_, std::nullopt));
-      self->resume(kTurn);
+      self->resume(kOrdering);
     });
     return;
   }
@@ -222,7 +222,7 @@ void KafkaConnection::on_frame(Slice frame) {
   if (executing() && !session_->may_overlap(frame.bytes())) {
     release_frames(frame.size());  // it may wait a long time, so do not block the pool
     held_ = std::move(frame);
-    pause(kTurn);
+    pause(kOrdering);
     return;
   }
   execute(std::move(frame));

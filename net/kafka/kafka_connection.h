@@ -20,31 +20,31 @@ struct KafkaWorker;
 class KafkaConnection final : public Connection {
  public:
   KafkaConnection(Reactor& reactor, SecuredSocket socket, ConnectionOptions options, ConnectionInfo info,
-                  std::shared_ptr<SocketServer::Impl> link, KafkaWorker& worker);
+                  std::shared_ptr<SocketServer::Impl> server, KafkaWorker& worker);
   ~KafkaConnection() override { close(); }  // close while server_ still keeps the memory pool alive
   // Joins the memory budget of its traffic class and starts reading.
   void open();
 
   bool executing() const { return first_waiting_ != next_request_; }
-  bool resting() const { return rest_until_ > reactor().now().mono; }
+  bool throttled() const { return throttled_until_ > reactor().now().mono; }
   const ConnectionInfo& info() const { return info_; }
   ClientSession& session() const { return *session_; }
   // Address, listener and identity of the client, for log messages.
   std::string describe() const;
 
   // The outcome of one request. Without a body, nothing is sent.
-  struct Answer {
+  struct Response {
     uint32_t request;
     std::optional<Chain> body;
     bool close = false;
     Duration throttle_time{};  // how long to mute the connection after the response
   };
-  void complete(Answer answer);
+  void complete(Response response);
   // Lets the next request start. Has an effect only if `request` is the most recently started one.
   void allow_pipelining(uint32_t request) {
     if (request + 1 != next_request_) return;
     next_may_start_ = true;
-    go_on();
+    start_next_request();
   }
   // See Reply::park.
   void park(uint32_t request, size_t bytes);
@@ -72,21 +72,21 @@ class KafkaConnection final : public Connection {
   void on_closed(Error why, std::string first_bytes) override;
   void execute(Slice frame);
   void end_after_send();
-  void send(Answer answer);
+  void send(Response response);
   void mute_for(Duration time);
-  void go_on();
+  void start_next_request();
 
   const size_t frame_max_;
   const ConnectionInfo info_;
-  const std::shared_ptr<SocketServer::Impl> link_;
+  const std::shared_ptr<SocketServer::Impl> server_;
   KafkaWorker& worker_;
   const std::shared_ptr<ClientSession> session_;
   uint32_t first_waiting_ = 0;  // the oldest request that has no response yet
   uint32_t next_request_ = 0;
   bool next_may_start_ = false;
-  std::vector<Answer> early_;  // responses that wait for an earlier response
+  std::vector<Response> out_of_order_;  // responses that wait for an earlier response
   std::optional<Slice> held_;  // a request that must wait until all earlier requests complete
-  TimePoint rest_until_;
+  TimePoint throttled_until_;
   std::vector<InFlight> in_flight_;  // from first_waiting_ on
   bool in_request_ = false;  // true inside ClientSession::on_request
   TrafficClass traffic_class_ = TrafficClass::kClient;

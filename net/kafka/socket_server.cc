@@ -25,33 +25,33 @@ struct RejectedConnection {
 void SocketServer::Impl::accepted(int fd, const Address& peer, const PortPtr& port) {
   const KafkaListenOptions& options = port->options;
   const std::string ip = peer.ip();
-  if (const Duration wait = quota.too_soon(ip, reactors[0]->now().mono); wait > Duration{}) {
+  if (const Duration wait = quota.ip_throttle_time(ip, reactors[0]->now().mono); wait > Duration{}) {
     logger.debug("Delaying closing of connection from /{} for {} ms", ip, wait / ms(1));
     reactors[0]->after(wait, [rejected = std::make_shared<RejectedConnection>(fd)] {});
     return;
   }
-  if (const auto limit = quota.take(ip, options.name, reactors[0]->now().mono)) {
+  if (const auto limit = quota.try_acquire(ip, options.name, reactors[0]->now().mono)) {
     logger.info("Rejected connection from /{}, address already has the configured maximum of {} connections.", ip,
                 *limit);
     ::close(fd);
-    review();
+    update_listener_pause();
     return;
   }
   count.fetch_add(1);
   configure_stream(fd, peer, options.send_buffer_bytes);
   KafkaWorker& worker = *workers[next_worker++ % in_use.load(std::memory_order_relaxed)];
   if (&worker.reactor == reactors[0]) {
-    secure(worker, fd, peer, options, port);
+    start_handshake(worker, fd, peer, options, port);
   } else {
     worker.reactor.post([self = shared_from_this(), &worker, fd, peer, options, port] {
-      self->secure(worker, fd, peer, options, port);
+      self->start_handshake(worker, fd, peer, options, port);
     });
   }
-  review();
+  update_listener_pause();
 }
 
 // Runs the TLS handshake, if any, and then registers the connection. Called on the worker's thread.
-void SocketServer::Impl::secure(KafkaWorker& worker, int fd, const Address& peer, const KafkaListenOptions& options,
+void SocketServer::Impl::start_handshake(KafkaWorker& worker, int fd, const Address& peer, const KafkaListenOptions& options,
                              const PortPtr& port) {
   if (!options.tls) return adopt(worker, {fd, nullptr}, peer, options);
   if (!worker.handshakes) worker.handshakes = std::make_unique<TlsHandshakes>(worker.reactor);
@@ -62,28 +62,28 @@ void SocketServer::Impl::secure(KafkaWorker& worker, int fd, const Address& peer
                                socket->tls.reset();
                                ::close(socket->fd);
                              }
-                             give_back(peer.ip(), options.name);
+                             release_slot(peer.ip(), options.name);
                            });
 }
 
 // Releases a connection's slot in the quota. Thread-safe.
-void SocketServer::Impl::give_back(const std::string& ip, const std::string& listener) {
-  quota.give_back(ip, listener);
+void SocketServer::Impl::release_slot(const std::string& ip, const std::string& listener) {
+  quota.release_slot(ip, listener);
   count.fetch_sub(1);
-  reactors[0]->post([self = shared_from_this()] { self->review(); });
+  reactors[0]->post([self = shared_from_this()] { self->update_listener_pause(); });
 }
 
 void SocketServer::Impl::start(Bound& bound) {
-  review(bound);
+  update_listener_pause(bound);
   bound.socket->start();
 }
 
 // Pauses the listeners that have reached a connection limit and resumes the others. Called on the first reactor.
-void SocketServer::Impl::review() {
-  for (Bound& bound : listeners) review(bound);
+void SocketServer::Impl::update_listener_pause() {
+  for (Bound& bound : listeners) update_listener_pause(bound);
 }
 
-void SocketServer::Impl::review(Bound& bound) {
+void SocketServer::Impl::update_listener_pause(Bound& bound) {
   const Duration wait = quota.wait(bound.port->options.name, reactors[0]->now().mono);
   reactors[0]->cancel(std::exchange(bound.retry, 0));
   if (wait <= Duration{}) {
@@ -92,12 +92,12 @@ void SocketServer::Impl::review(Bound& bound) {
   }
   bound.paused = true;
   bound.socket->pause();
-  if (wait == ConnectionQuota::kUntilOneEnds) return;
+  if (wait == ConnectionQuota::kUntilSlotIsFree) return;
   bound.retry = reactors[0]->after(wait, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self) return;
     for (Bound& b : self->listeners) b.retry = 0;
-    self->review();
+    self->update_listener_pause();
   });
 }
 
@@ -112,20 +112,20 @@ void SocketServer::Impl::adopt(KafkaWorker& worker, SecuredSocket socket, const 
   connection.frame_max = options.frame_max;
   connection.loopback_peer = peer.loopback();
   connection.watch_paused = true;
-  connection.stall = ms(options.stall_ms);
+  connection.stall_timeout = ms(options.stall_ms);
   auto c = std::make_shared<KafkaConnection>(worker.reactor, std::move(socket), connection, std::move(info),
                                              shared_from_this(), worker);
   worker.open.emplace(id, c);
   c->open();
-  if (options.idle_ms >= 0 && !std::exchange(worker.sweeping, true)) sweep(worker, options.idle_ms);
+  if (options.idle_ms >= 0 && !std::exchange(worker.sweeping, true)) close_idle(worker, options.idle_ms);
 }
 
 // Unregisters a closed connection. Every connection ends here, on its worker's thread. Repeated calls do nothing.
-void SocketServer::Impl::gone(KafkaWorker& worker, KafkaConnection& connection) {
+void SocketServer::Impl::unregister(KafkaWorker& worker, KafkaConnection& connection) {
   const auto entry = worker.open.extract(connection.id());
   if (!entry) return;
   connection.session().on_closed();
-  give_back(connection.info().client_address, connection.info().listener);
+  release_slot(connection.info().client_address, connection.info().listener);
 }
 
 // Called on any reactor when a connection is starved of memory. Closes the connections that hold memory for a stalled
@@ -150,11 +150,11 @@ void SocketServer::Impl::close_stalled() {
 }
 
 // Closes idle connections. A connection that is throttled or waiting for a response is not idle.
-void SocketServer::Impl::sweep(KafkaWorker& worker, int64_t idle_ms) {
+void SocketServer::Impl::close_idle(KafkaWorker& worker, int64_t idle_ms) {
   const TimePoint now = worker.reactor.now().mono;
   std::vector<std::shared_ptr<KafkaConnection>> idle;
   for (const auto& [id, c] : worker.open) {
-    if (!c->executing() && !c->resting() && now - c->last_activity() >= ms(idle_ms)) idle.push_back(c);
+    if (!c->executing() && !c->throttled() && now - c->last_activity() >= ms(idle_ms)) idle.push_back(c);
   }
   for (const auto& c : idle) {
     logger.debug("About to close the idle connection from /{}:{}", c->info().client_address, c->info().client_port);
@@ -162,7 +162,7 @@ void SocketServer::Impl::sweep(KafkaWorker& worker, int64_t idle_ms) {
   }
   const int64_t period_ms = std::clamp<int64_t>(idle_ms / 10, 10, 30000);
   worker.reactor.after(ms(period_ms), [weak = weak_from_this(), &worker, idle_ms] {
-    if (const auto self = weak.lock()) self->sweep(worker, idle_ms);
+    if (const auto self = weak.lock()) self->close_idle(worker, idle_ms);
   });
 }
 
@@ -182,7 +182,7 @@ void SocketServer::Impl::close_all(const std::string& listener) {
       }
       for (const auto& c : all) {
         c->close();
-        gone(*worker, *c);
+        unregister(*worker, *c);
       }
     });
   }
@@ -255,7 +255,7 @@ size_t SocketServer::retained_bytes(TrafficClass traffic) const { return impl_->
 void SocketServer::set_limits(ConnectionLimits limits) {
   impl_->reactors[0]->post([impl = impl_, limits = std::move(limits)]() mutable {
     impl->quota.set_limits(std::move(limits), impl->reactors[0]->now().mono);
-    impl->review();
+    impl->update_listener_pause();
   });
 }
 

@@ -55,16 +55,16 @@ struct SocketServer::Impl : std::enable_shared_from_this<SocketServer::Impl> {
     in_use = workers.size();
   }
   void accepted(int fd, const Address& peer, const PortPtr& port);
-  void secure(KafkaWorker& worker, int fd, const Address& peer, const KafkaListenOptions& options, const PortPtr& port);
+  void start_handshake(KafkaWorker& worker, int fd, const Address& peer, const KafkaListenOptions& options, const PortPtr& port);
   void adopt(KafkaWorker& worker, SecuredSocket socket, const Address& peer, const KafkaListenOptions& options);
-  void gone(KafkaWorker& worker, KafkaConnection& connection);
-  void give_back(const std::string& ip, const std::string& listener);
+  void unregister(KafkaWorker& worker, KafkaConnection& connection);
+  void release_slot(const std::string& ip, const std::string& listener);
   void close_all(const std::string& listener);
   void start(Bound& bound);
-  void review();
-  void review(Bound& bound);
+  void update_listener_pause();
+  void update_listener_pause(Bound& bound);
   void close_stalled();
-  void sweep(KafkaWorker& worker, int64_t idle_ms);
+  void close_idle(KafkaWorker& worker, int64_t idle_ms);
 
   std::vector<Reactor*> reactors;  // the first reactor accepts connections
   RequestService& service;

@@ -31,7 +31,7 @@ TlsTransport::TlsTransport(const TlsContext& context, int fd) : socket_(fd), ssl
   BIO* const bio = socket_.make_bio();
   SSL_set_bio(ssl_, bio, bio);
   SSL_set_app_data(ssl_, this);
-  SSL_set_verify(ssl_, SSL_get_verify_mode(ssl_), &note_refused);
+  SSL_set_verify(ssl_, SSL_get_verify_mode(ssl_), &record_rejected_subject);
   if (context.side() == TlsSide::kServer) {
     SSL_set_accept_state(ssl_);
   } else {
@@ -40,12 +40,12 @@ TlsTransport::TlsTransport(const TlsContext& context, int fd) : socket_(fd), ssl
 }
 
 // Saves the subject for the log, because OpenSSL discards a certificate that it rejects.
-int TlsTransport::note_refused(int accepted, X509_STORE_CTX* chain) {
+int TlsTransport::record_rejected_subject(int accepted, X509_STORE_CTX* chain) {
   if (TlsContext::verify(accepted, chain) == 1) return 1;
   const int index = SSL_get_ex_data_X509_STORE_CTX_idx();
   auto* const self =
       static_cast<TlsTransport*>(SSL_get_app_data(static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, index))));
-  self->refused_subject_ = subject_of(X509_STORE_CTX_get0_cert(chain));
+  self->rejected_subject_ = subject_of(X509_STORE_CTX_get0_cert(chain));
   return 0;
 }
 
@@ -64,7 +64,7 @@ Error TlsTransport::error_of(int why) {
     if (reason == SSL_R_WRONG_VERSION_NUMBER || reason == SSL_R_HTTP_REQUEST || reason == SSL_R_HTTPS_PROXY_REQUEST) {
       text = kNoTls;
     }
-    e = {kTlsRefused, text ? text : "protocol error", reason};
+    e = {kTlsRejected, text ? text : "protocol error", reason};
   }
   return broken(e);
 }
@@ -76,7 +76,7 @@ Error TlsTransport::broken(Error why) {
   return why;
 }
 
-void TlsTransport::ask_for(const std::string& host) { SSL_set_tlsext_host_name(ssl_, host.c_str()); }
+void TlsTransport::set_server_name(const std::string& host) { SSL_set_tlsext_host_name(ssl_, host.c_str()); }
 
 Result<TlsTransport::Step> TlsTransport::handshake() {
   KZ_TRY(const size_t left, flush());
@@ -154,7 +154,7 @@ Result<size_t> TlsTransport::send(std::span<const iovec> pieces, bool) {
       if (why == SSL_ERROR_WANT_READ && SSL_is_server(ssl_)) {
         // OpenSSL sends nothing until it has the rest of the handshake message, and waiting for a writable socket would
         // spin. No legitimate client message after the handshake spans two records.
-        return std::unexpected(broken({kTlsRefused, "cannot send data while a handshake message is incomplete"}));
+        return std::unexpected(broken({kTlsRejected, "cannot send data while a handshake message is incomplete"}));
       }
       if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) return sent;
       return std::unexpected(error_of(why));
@@ -176,14 +176,14 @@ Result<size_t> TlsTransport::flush() {
 
 Result<size_t> TlsTransport::send_file(int, int64_t, size_t) { return fail(Errc::kInternal, "TLS does not support sendfile"); }
 
-void TlsTransport::say_goodbye() {
+void TlsTransport::send_close_notify() {
   if (failed_ || !SSL_is_init_finished(ssl_)) return;
   SSL_shutdown(ssl_);
   ERR_clear_error();
 }
 
 std::string TlsTransport::peer_subject() const {
-  return refused_subject_.empty() ? subject_of(peer_certificate()) : refused_subject_;
+  return rejected_subject_.empty() ? subject_of(peer_certificate()) : rejected_subject_;
 }
 
 }  // namespace kz::net

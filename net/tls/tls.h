@@ -15,7 +15,7 @@
 namespace kz::net {
 
 // The error code for any TLS failure, such as a rejected certificate or a protocol mismatch. Error::what is the reason.
-inline constexpr Errc kTlsRefused = Errc::kPermission;
+inline constexpr Errc kTlsRejected = Errc::kPermission;
 
 inline constexpr const char* kNoTls = "the peer does not use TLS";
 
@@ -62,7 +62,7 @@ class TlsTransport final : public Transport {
   TlsTransport& operator=(const TlsTransport&) = delete;
 
   // Sets the server name indication (SNI). Clients call it before the handshake.
-  void ask_for(const std::string& host);
+  void set_server_name(const std::string& host);
 
   enum class Step : uint8_t { kDone, kWaitsToRead, kWaitsToWrite };
   // Advances the handshake. Fails with kTlsRejected and the reason, or with kDisconnected.
@@ -73,14 +73,14 @@ class TlsTransport final : public Transport {
   Result<size_t> receive(MutableBytes into) override;
   Watch::When read_when() const { return read_when_; }
   // Returns true if input has been read from the socket but not yet returned by receive().
-  bool holds_received() const { return socket_.unread() > 0 || SSL_pending(ssl_) > 0; }
+  bool has_buffered_input() const { return socket_.unread() > 0 || SSL_pending(ssl_) > 0; }
   // Encrypts as much as fits into the output buffer. flush() writes the buffer to the socket.
   Result<size_t> send(std::span<const iovec> pieces, bool more) override;
   Result<size_t> flush() override;
   Result<size_t> send_file(int fd, int64_t position, size_t size) override;
   bool sends_file(int64_t) const override { return false; }
   // Sends close_notify if that is possible without blocking. The file descriptor must still be open.
-  void say_goodbye();
+  void send_close_notify();
 
   X509* peer_certificate() const { return SSL_get0_peer_certificate(ssl_); }  // null if the peer sent none
   std::string peer_subject() const;  // in OpenSSL's format, for logs; also available for a rejected certificate
@@ -90,14 +90,14 @@ class TlsTransport final : public Transport {
  private:
   Error error_of(int why);
   Error broken(Error why);
-  static int note_refused(int accepted, X509_STORE_CTX* chain);
+  static int record_rejected_subject(int accepted, X509_STORE_CTX* chain);
 
   TlsSocket socket_;
   SSL* ssl_;
   Watch::When read_when_ = Watch::When::kNow;  // the handshake may have buffered application data
   bool failed_ = false;
   Error failure_;
-  std::string refused_subject_;
+  std::string rejected_subject_;
 };
 
 }  // namespace kz::net

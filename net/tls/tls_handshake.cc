@@ -80,9 +80,9 @@ void TlsHandshakes::start(int fd, const TlsConfig& config, TlsPeer peer, Done do
     attempt->tls = std::make_unique<TlsTransport>(*config.context, fd);
     // Like Java, send SNI only for host names that contain a dot, and not for IP addresses.
     const std::string& host = attempt->peer.host;
-    if (host.find('.') != std::string::npos && parse_numeric(host, 0).empty()) attempt->tls->ask_for(host);
+    if (host.find('.') != std::string::npos && parse_numeric(host, 0).empty()) attempt->tls->set_server_name(host);
   }
-  const bool detecting = !client && config.plain_too;
+  const bool detecting = !client && config.allow_plaintext;
   attempt->timer =
       reactor_.after(detecting ? config.context->settings().detection_timeout : kTlsHandshakeTimeout, [this, id, detecting] {
         attempts_.at(id)->timer = 0;
@@ -99,10 +99,10 @@ void TlsHandshakes::detect(Attempt& attempt) {
   if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return attempt.watch->arm_read();
   if (n != 1 || first != kHandshakeRecord) {
     // This includes the end of the stream, which the plaintext connection then handles.
-    if (attempt.config.plain_too) return end(attempt.id, {});
+    if (attempt.config.allow_plaintext) return end(attempt.id, {});
     if (n != 1) return end(attempt.id, fail(Errc::kDisconnected, "end of stream"));
     (void)::send(fd, kProtocolVersionAlert.data(), kProtocolVersionAlert.size(), MSG_NOSIGNAL);
-    return end(attempt.id, fail(kTlsRefused, kNoTls));
+    return end(attempt.id, fail(kTlsRejected, kNoTls));
   }
   attempt.tls = std::make_unique<TlsTransport>(*attempt.config.context, fd);
   reactor_.cancel(attempt.timer);
@@ -120,17 +120,17 @@ void TlsHandshakes::step(uint64_t id) {
   if (!done) {
     const bool client = attempt->config.context->side() == TlsSide::kClient;
     if (client && done.error().code == Errc::kDisconnected) {
-      return end(id, fail(kTlsRefused, "the peer closed the connection during the TLS handshake; check that the port uses TLS"));
+      return end(id, fail(kTlsRejected, "the peer closed the connection during the TLS handshake; check that the port uses TLS"));
     }
     return end(id, std::unexpected(done.error()));
   }
-  if (*done == TlsTransport::Step::kDone) return check_name(*attempt);
+  if (*done == TlsTransport::Step::kDone) return verify_hostname(*attempt);
   attempt->watch->arm_read(*done == TlsTransport::Step::kWaitsToRead ? Watch::When::kReadable : Watch::When::kWritable);
 }
 
 // Verifies the certificate against the host name used to connect. ZooKeeper also accepts the peer's IP address and its
 // reverse DNS name.
-void TlsHandshakes::check_name(Attempt& attempt) {
+void TlsHandshakes::verify_hostname(Attempt& attempt) {
   const tls::Settings& settings = attempt.config.context->settings();
   X509* const certificate = attempt.tls->peer_certificate();
   const bool client = attempt.config.context->side() == TlsSide::kClient;
@@ -138,9 +138,9 @@ void TlsHandshakes::check_name(Attempt& attempt) {
   const std::string& host = attempt.peer.host;
   if (!host.empty() && matches_host(attempt.config, certificate, host)) return end(attempt.id, {});
   static constexpr const char* kHostMismatch = "the certificate does not match the host name";
-  if (settings.dialled_name_only) return end(attempt.id, fail(kTlsRefused, kHostMismatch));
+  if (settings.dialled_name_only) return end(attempt.id, fail(kTlsRejected, kHostMismatch));
   if (matches_host(attempt.config, certificate, attempt.peer.address.ip())) return end(attempt.id, {});
-  if (!host.empty() && parse_numeric(host, 0).empty()) return end(attempt.id, fail(kTlsRefused, kHostMismatch));
+  if (!host.empty() && parse_numeric(host, 0).empty()) return end(attempt.id, fail(kTlsRejected, kHostMismatch));
   const auto on_name = [this, weak = attempt.weak_from_this()](const std::string& name) {
     const auto self = weak.lock();
     if (!self) return;
@@ -150,26 +150,26 @@ void TlsHandshakes::check_name(Attempt& attempt) {
       const auto a = weak.lock();
       if (!a || a->finished) return;
       const bool named = !name.empty() && matches_host(a->config, a->tls->peer_certificate(), name);
-      end(a->id, named ? Status() : fail(kTlsRefused, kHostMismatch));
+      end(a->id, named ? Status() : fail(kTlsRejected, kHostMismatch));
     });
   };
   try {
     // A reverse lookup can be slow, so it gets its own thread. Only peers with a trusted certificate get this far.
     std::thread([on_name, address = attempt.peer.address] { on_name(reverse_lookup(address)); }).detach();
   } catch (const std::system_error&) {
-    end(attempt.id, fail(kTlsRefused, kHostMismatch));
+    end(attempt.id, fail(kTlsRejected, kHostMismatch));
   }
 }
 
-void TlsHandshakes::complain(const Attempt& attempt, const Error& why) {
+void TlsHandshakes::log_failure(const Attempt& attempt, const Error& why) {
   const std::string subject = attempt.tls ? attempt.tls->peer_subject() : "";
-  const std::string text = fmt::format("{}{}", why.code == kTlsRefused ? why.what : error_text(why),
+  const std::string text = fmt::format("{}{}", why.code == kTlsRejected ? why.what : error_text(why),
                                        subject.empty() ? "" : fmt::format(" ({})", subject));
   const std::string ip = attempt.peer.address.ip();
   // Rate-limit the log, because misconfigured peers retry about once per second.
   const TimePoint now = reactor_.now().mono;
-  std::erase_if(said_, [now](const auto& line) { return line.second + kFailureLogInterval <= now; });
-  if (said_.size() >= kFailureLogLinesMax || !said_.emplace(ip + text, now).second) return;
+  std::erase_if(last_logged_, [now](const auto& line) { return line.second + kFailureLogInterval <= now; });
+  if (last_logged_.size() >= kFailureLogLinesMax || !last_logged_.emplace(ip + text, now).second) return;
   handshake_log().warn("TLS handshake with /{}:{} failed: {}", ip, attempt.peer.address.port(), text);
 }
 
@@ -187,7 +187,7 @@ void TlsHandshakes::end(uint64_t id, Status outcome) {
     return attempt->done(SecuredSocket{fd, std::move(attempt->tls)});
   }
   const Error why = outcome.error();
-  if (attempt->config.context->side() == TlsSide::kServer && why.code != Errc::kDisconnected) complain(*attempt, why);
+  if (attempt->config.context->side() == TlsSide::kServer && why.code != Errc::kDisconnected) log_failure(*attempt, why);
   attempt->watch.reset();
   attempt->done(std::unexpected(why));
 }

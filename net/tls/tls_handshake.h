@@ -17,7 +17,7 @@ namespace kz::net {
 // The TLS configuration of a listener or a client.
 struct TlsConfig {
   std::shared_ptr<const TlsContext> context;  // null for plaintext
-  bool plain_too = false;  // port unification: also accept plaintext
+  bool allow_plaintext = false;  // port unification: also accept plaintext
   explicit operator bool() const { return context != nullptr; }
 };
 
@@ -51,14 +51,14 @@ class TlsHandshakes {
   struct Attempt;
   void step(uint64_t id);
   void detect(Attempt& attempt);
-  void check_name(Attempt& attempt);
+  void verify_hostname(Attempt& attempt);
   void end(uint64_t id, Status outcome);
-  void complain(const Attempt& attempt, const Error& why);
+  void log_failure(const Attempt& attempt, const Error& why);
 
   Reactor& reactor_;
   std::map<uint64_t, std::shared_ptr<Attempt>> attempts_;
   uint64_t last_id_ = 0;
-  std::map<std::string, TimePoint> said_;  // when each combination of IP address and reason was last logged
+  std::map<std::string, TimePoint> last_logged_;  // when each combination of IP address and reason was last logged
 };
 
 }  // namespace kz::net

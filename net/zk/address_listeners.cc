@@ -21,7 +21,7 @@ Status AddressListeners::listen(std::vector<zk::HostPort> addresses, bool all_ip
   return bind_missing();
 }
 
-Status AddressListeners::insist(std::vector<zk::HostPort> addresses, bool all_ips, int32_t attempts, OnLost on_lost) {
+Status AddressListeners::listen_with_retries(std::vector<zk::HostPort> addresses, bool all_ips, int32_t attempts, OnLost on_lost) {
   const Status first = listen(std::move(addresses), all_ips);
   if (!first) failed(first.error(), attempts - 1, std::move(on_lost));
   return first;
@@ -47,14 +47,14 @@ Status AddressListeners::bind_missing() {
     const auto fd = listen_socket(a.host, a.port, -1, -1);
     if (!fd) {
       failure = fail(fd.error().code, "port", a.port);
-      if (addresses_.size() > 1 && complained_of_.insert(a).second) {
+      if (addresses_.size() > 1 && logged_failures_.insert(a).second) {
         kLog.warn("Cannot listen on {}: {}; retrying", a.text(), listen_error_text(fd.error()));
       }
       continue;
     }
-    if (complained_of_.erase(a) > 0) kLog.info("Listening on {}", a.text());
+    if (logged_failures_.erase(a) > 0) kLog.info("Listening on {}", a.text());
     auto& listener = listeners_[a];
-    listener = std::make_unique<Listener>(reactor_, *fd, on_accept_, Listener::For::kServers);
+    listener = std::make_unique<Listener>(reactor_, *fd, on_accept_, Listener::Kind::kServers);
     listener->start();
   }
   if (listeners_.empty()) return failure;
@@ -70,7 +70,7 @@ Status AddressListeners::bind_missing() {
 void AddressListeners::stop() {
   reactor_.cancel(std::exchange(retry_, 0));
   listeners_.clear();
-  complained_of_.clear();
+  logged_failures_.clear();
   addresses_.clear();
 }
 

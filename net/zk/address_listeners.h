@@ -29,7 +29,7 @@ class AddressListeners {
   // listen_with_retries() is like listen(), but retries a complete failure once per second. It calls `on_lost` after
   // `attempts` attempts (0 = unlimited), and returns the result of the first attempt.
   using OnLost = std::function<void(const Error&)>;
-  Status insist(std::vector<zk::HostPort> addresses, bool all_ips, int32_t attempts, OnLost on_lost);
+  Status listen_with_retries(std::vector<zk::HostPort> addresses, bool all_ips, int32_t attempts, OnLost on_lost);
   void stop();
   bool empty() const { return listeners_.empty(); }
 
@@ -42,7 +42,7 @@ class AddressListeners {
   std::vector<zk::HostPort> addresses_;
   bool all_ips_ = false;
   std::map<zk::HostPort, std::unique_ptr<Listener>> listeners_;
-  std::set<zk::HostPort> complained_of_;
+  std::set<zk::HostPort> logged_failures_;
   TimerId retry_ = 0;
 };
 

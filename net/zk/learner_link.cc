@@ -50,7 +50,7 @@ struct LearnerLink::Impl : std::enable_shared_from_this<LearnerLink::Impl> {
   std::unique_ptr<Dial> dial;
   TimerId retry = 0;
   TimePoint give_up_at;
-  Handshakes handshakes{reactor};
+  SaslHandshakes handshakes{reactor};
   uint64_t connecting = 0;  // incremented by connect() and stop_connecting() to detect stale handshakes
 };
 
@@ -146,7 +146,7 @@ void LearnerLink::Impl::attempt() {
     reactor.post([done = std::make_shared<std::unique_ptr<Dial>>(std::move(dial))] { done->reset(); });
     if (result) return connected(std::move(*result));
     // Do not retry a TLS rejection, because it would fail again.
-    if (reactor.now().mono >= give_up_at || result.error().code == kTlsRefused) {
+    if (reactor.now().mono >= give_up_at || result.error().code == kTlsRejected) {
       learner_log().warn("Cannot connect to the leader at {}:{}: {}", leader.empty() ? "?" : leader[0].host,
                          leader.empty() ? 0 : leader[0].port, stream_error_text(result.error()));
       return handler.on_leader_unreachable();

@@ -12,16 +12,16 @@ const log::Logger& election_port_log() {
 
 }  // namespace
 
-PendingElectionConnections::PendingElectionConnections(Reactor& reactor, const QuorumCnxOptions& options, Known known)
+PendingElectionConnections::PendingElectionConnections(Reactor& reactor, const QuorumCnxOptions& options, OnIdentified on_identified)
     : reactor_(reactor),
       options_(options),
-      known_(std::move(known)),
+      on_identified_(std::move(on_identified)),
       handshakes_(reactor),
       acceptor_(reactor, options.tls,
                 [this](std::shared_ptr<Stream> s, const std::string& ip) { accepted(std::move(s), ip); }) {}
 
 PendingElectionConnections::~PendingElectionConnections() {
-  for (auto& [key, g] : guests_) {
+  for (auto& [key, g] : pending_) {
     reactor_.cancel(g.timer);
     g.stream->close();
   }
@@ -29,30 +29,30 @@ PendingElectionConnections::~PendingElectionConnections() {
 
 void PendingElectionConnections::accepted(std::shared_ptr<Stream> stream, const std::string& ip) {
   const uint64_t key = next_++;
-  Guest& g = guests_[key];
+  PendingConnection& g = pending_[key];
   g.ip = ip;
   g.stream = std::move(stream);
   g.stream->keep_alive(options_.keep_alive);
   const auto forget = [this, key, alive = std::weak_ptr(alive_)] {
-    if (!alive.expired()) guests_.erase(key);
+    if (!alive.expired()) pending_.erase(key);
   };
   g.timer = reactor_.after(options_.handshake_timeout, forget);
   g.stream->start([this, key](Bytes b) { bytes(key, b); }, [forget](Error) { forget(); });
 }
 
 void PendingElectionConnections::bytes(uint64_t key, Bytes bytes) {
-  const auto it = guests_.find(key);
-  if (it == guests_.end()) return;
+  const auto it = pending_.find(key);
+  if (it == pending_.end()) return;
   it->second.in.append(as_text(bytes));
   const auto parsed = election::parse_greeting(as_bytes(it->second.in));
   if (parsed && parsed->consumed == 0) return;
-  Guest pending = std::move(it->second);
-  guests_.erase(it);
+  PendingConnection pending = std::move(it->second);
+  pending_.erase(it);
   reactor_.cancel(pending.timer);
   const bool tls = !pending.stream->tls() && begins_tls(as_bytes(pending.in));
   if (!parsed || tls) {
     // Log a TLS mismatch only once per address. The peer keeps retrying, and our setting cannot change at runtime.
-    if (!tls || spoke_tls_.insert(pending.ip).second) {
+    if (!tls || tls_mismatch_logged_.insert(pending.ip).second) {
       election_port_log().warn("Closing a connection from /{} to the election port: {}", pending.ip,
                         tls ? kTlsToPlainPort : fmt::format("{} ({})", parsed.error().what, parsed.error().detail));
     }
@@ -62,12 +62,12 @@ void PendingElectionConnections::bytes(uint64_t key, Bytes bytes) {
   }
   pending.in.erase(0, parsed->consumed);
   if (!options_.sasl.accepting()) {
-    return known_(pending.ip, parsed->greeting, std::move(pending.stream), std::move(pending.in));
+    return on_identified_(pending.ip, parsed->greeting, std::move(pending.stream), std::move(pending.in));
   }
   handshakes_.begin(pending.stream, options_.sasl.server(), std::move(pending.in), options_.handshake_timeout,
                     [this, greeting = parsed->greeting, stream = pending.stream,
                      ip = pending.ip](std::expected<std::string, std::string> remainder) {
-                      if (remainder) return known_(ip, greeting, stream, std::move(*remainder));
+                      if (remainder) return on_identified_(ip, greeting, stream, std::move(*remainder));
                       election_port_log().warn("Rejected server {} at /{} on the election port: {}", greeting.sid, ip,
                                         remainder.error());
                     });

@@ -17,15 +17,15 @@ namespace kz::net {
 class PendingElectionConnections {
  public:
   // `remainder` holds the bytes that were already read after the initial message and authentication.
-  using Known = std::function<void(const std::string& ip, const election::Greeting& initial_message,
+  using OnIdentified = std::function<void(const std::string& ip, const election::Greeting& initial_message,
                                    std::shared_ptr<Stream> stream, std::string remainder)>;
   // `options` must outlive this object.
-  PendingElectionConnections(Reactor& reactor, const QuorumCnxOptions& options, Known known);
+  PendingElectionConnections(Reactor& reactor, const QuorumCnxOptions& options, OnIdentified on_identified);
   ~PendingElectionConnections();
   void accept(int fd, const Address& from) { acceptor_.accept(fd, from); }
 
  private:
-  struct Guest {
+  struct PendingConnection {
     std::shared_ptr<Stream> stream;
     std::string in;
     TimerId timer = 0;
@@ -37,11 +37,11 @@ class PendingElectionConnections {
 
   Reactor& reactor_;
   const QuorumCnxOptions& options_;
-  Known known_;
-  std::map<uint64_t, Guest> guests_;
+  OnIdentified on_identified_;
+  std::map<uint64_t, PendingConnection> pending_;
   uint64_t next_ = 1;
-  std::set<std::string> spoke_tls_;  // addresses that have attempted TLS on this plaintext port
-  Handshakes handshakes_;
+  std::set<std::string> tls_mismatch_logged_;  // addresses that have attempted TLS on this plaintext port
+  SaslHandshakes handshakes_;
   QuorumAcceptor acceptor_;
   // a stream may report its close after this object is destroyed
   std::shared_ptr<char> alive_ = std::make_shared<char>();

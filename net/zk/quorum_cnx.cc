@@ -84,7 +84,7 @@ struct QuorumCnx::Impl : std::enable_shared_from_this<QuorumCnx::Impl> {
   zk::QuorumServer own;
   std::map<ServerId, Peer> peers;
   std::set<std::string> duplicate_id_addresses;  // addresses that have claimed our server ID, to log each only once
-  Handshakes handshakes{reactor};
+  SaslHandshakes handshakes{reactor};
   PendingElectionConnections pending;
   AddressListeners listeners;
 };
@@ -143,7 +143,7 @@ void QuorumCnx::Impl::on_dial_done(ServerId id, Result<std::shared_ptr<Stream>> 
   // This runs inside the Dial's callback, so destroy the Dial in a later event.
   reactor.post([done = std::make_shared<std::unique_ptr<Dial>>(std::move(peer.dial))] { done->reset(); });
   if (!result) {
-    if (peer.escalate(result.error().code == kTlsRefused ? Problem::kPeerRejected : Problem::kPeerUnreachable))
+    if (peer.escalate(result.error().code == kTlsRejected ? Problem::kPeerRejected : Problem::kPeerUnreachable))
       logger().warn("Cannot open channel to {} at election address {}: {}", id, peer.address_text,
                     stream_error_text(result.error()));
     retry_later(peer);
@@ -208,7 +208,7 @@ void QuorumCnx::Impl::adopt(Peer& peer, std::shared_ptr<Stream> stream, std::str
   Stream* raw = peer.stream.get();
   // Without this limit, TCP would keep retransmitting through a network partition at intervals of up to two minutes,
   // which delays recovery after the partition heals.
-  raw->limit_silence(options.stagger > Duration{} ? options.stagger : options.connect_timeout);
+  raw->set_unacknowledged_timeout(options.stagger > Duration{} ? options.stagger : options.connect_timeout);
   const auto write_queued = [this, id] {
     Peer& p = peers.at(id);
     if (p.queued) {
@@ -235,7 +235,7 @@ void QuorumCnx::Impl::lost(ServerId id, const Stream* stream, Error why) {
   const auto it = peers.find(id);
   if (it == peers.end() || it->second.stream.get() != stream) return;
   Peer& peer = it->second;
-  const bool rejected = why.code == kTlsRefused || !peer.received_data;
+  const bool rejected = why.code == kTlsRejected || !peer.received_data;
   if (peer.escalate(rejected ? Problem::kPeerRejected : Problem::kPeerUnreachable)) {
     std::string reason = stream_error_text(why);
     if (why.code == Errc::kDisconnected && !peer.received_data) {
@@ -257,7 +257,7 @@ void QuorumCnx::Impl::bytes(Peer& peer, Bytes b) {
   if (!peer.received_data && !peer.stream->tls() && peer.in.starts_with("\x15\x03")) {
     const auto stream = peer.stream;
     stream->close();
-    return lost(peer.id, stream.get(), {kTlsRefused, "the peer responded with a TLS alert; check sslQuorum"});
+    return lost(peer.id, stream.get(), {kTlsRejected, "the peer responded with a TLS alert; check sslQuorum"});
   }
   parse(peer.id);
 }
@@ -317,7 +317,7 @@ QuorumCnx::~QuorumCnx() {
 Status QuorumCnx::Impl::listen() {
   std::vector<zk::HostPort> addresses;
   for (const auto& a : own.addresses) addresses.push_back(a.election);
-  return listeners.insist(std::move(addresses), options.listen_on_all_ips, options.bind_attempts,
+  return listeners.listen_with_retries(std::move(addresses), options.listen_on_all_ips, options.bind_attempts,
                           [this](const Error& why) { handler.on_election_port_lost(why); });
 }
 

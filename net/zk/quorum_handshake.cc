@@ -4,7 +4,7 @@
 
 namespace kz::net {
 
-struct Handshakes::Handshake : std::enable_shared_from_this<Handshakes::Handshake> {
+struct SaslHandshakes::Handshake : std::enable_shared_from_this<SaslHandshakes::Handshake> {
   Handshake(Reactor& r, std::shared_ptr<Stream> s, zab::QuorumAuth a)
       : reactor(r), stream(std::move(s)), auth(std::move(a)) {}
   ~Handshake() {
@@ -40,9 +40,9 @@ struct Handshakes::Handshake : std::enable_shared_from_this<Handshakes::Handshak
   TimerId timer = 0;
 };
 
-Handshakes::~Handshakes() = default;
+SaslHandshakes::~SaslHandshakes() = default;
 
-void Handshakes::begin(std::shared_ptr<Stream> stream, zab::QuorumAuth auth, std::string remainder, Duration limit,
+void SaslHandshakes::begin(std::shared_ptr<Stream> stream, zab::QuorumAuth auth, std::string remainder, Duration limit,
                        Done done) {
   const uint64_t key = next_++;
   const auto handshake = std::make_shared<Handshake>(reactor_, std::move(stream), std::move(auth));

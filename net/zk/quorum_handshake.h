@@ -29,12 +29,12 @@ struct QuorumSasl {
 };
 
 // The SASL exchanges in progress on one port. The destructor closes their connections without calling the callbacks.
-class Handshakes {
+class SaslHandshakes {
  public:
   // Receives the bytes that were read after the exchange, or an error message. On an error the stream is closed.
   using Done = std::function<void(std::expected<std::string, std::string>)>;
-  explicit Handshakes(Reactor& reactor) : reactor_(reactor) {}
-  ~Handshakes();
+  explicit SaslHandshakes(Reactor& reactor) : reactor_(reactor) {}
+  ~SaslHandshakes();
   // Calls `done` once, never from inside this call. `remainder` holds the bytes that were already read from the stream.
   void begin(std::shared_ptr<Stream> stream, zab::QuorumAuth auth, std::string remainder, Duration limit, Done done);
 

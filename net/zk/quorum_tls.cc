@@ -34,11 +34,11 @@ std::expected<std::shared_ptr<const QuorumTls>, std::string> QuorumTls::make(Rea
                                                                              QuorumTlsOptions options) {
   const auto created = std::make_shared<QuorumTls>();
   created->options_ = std::move(options);
-  created->seen_ = fingerprint_of(created->options_.settings);
+  created->fingerprint_ = fingerprint_of(created->options_.settings);
   if (auto loaded = created->load(); !loaded) return std::unexpected(std::move(loaded.error()));
   if (created->options_.reload) {
     created->reactor_ = &reactor;
-    created->look_again();
+    created->schedule_reload();
   }
   return created;
 }
@@ -55,18 +55,18 @@ std::expected<void, std::string> QuorumTls::load() {
     if (!own) return std::unexpected(std::move(own.error()));
     connecting_.context = std::move(*own);
   }
-  accepting_ = {std::move(*port), options_.plain_too};
+  accepting_ = {std::move(*port), options_.allow_plaintext};
   return {};
 }
 
 // Polls instead of using inotify, which does not notice when a symbolic link in the path is retargeted. Containers
 // renew secrets that way.
-void QuorumTls::look_again() {
-  timer_ = reactor_->after(options_.look, [this] {
-    look_again();
+void QuorumTls::schedule_reload() {
+  timer_ = reactor_->after(options_.reload_interval, [this] {
+    schedule_reload();
     std::string now = fingerprint_of(options_.settings);
-    if (now.empty() || now == seen_) return;
-    seen_ = std::move(now);
+    if (now.empty() || now == fingerprint_) return;
+    fingerprint_ = std::move(now);
     if (const auto loaded = load(); loaded) {
       quorum_tls_log().info("The key and trust stores have changed: new connections between servers use them");
     } else {

@@ -17,9 +17,9 @@ namespace kz::net {
 struct QuorumTlsOptions {
   tls::Settings settings;   // ssl.quorum.*
   bool encrypted = false;  // sslQuorum: connect with TLS, and require it on our ports
-  bool plain_too = false;  // portUnification: our ports accept both TLS and plaintext
+  bool allow_plaintext = false;  // portUnification: our ports accept both TLS and plaintext
   bool reload = false;  // sslQuorumReloadCertFiles: new connections use changed stores
-  Duration look = ms(500);  // how often to check the stores for changes
+  Duration reload_interval = ms(500);  // how often to check the stores for changes
 };
 
 // Shared by all ports of a server. If `reload` is set, use and destroy it only on the reactor's thread.
@@ -38,12 +38,12 @@ class QuorumTls {
 
  private:
   std::expected<void, std::string> load();
-  void look_again();
+  void schedule_reload();
 
   Reactor* reactor_ = nullptr;  // null if reloading is disabled
   QuorumTlsOptions options_;
   TlsConfig accepting_, connecting_;
-  std::string seen_;  // the fingerprint of the files when they were last loaded
+  std::string fingerprint_;  // the fingerprint of the files when they were last loaded
   TimerId timer_ = 0;
 };
 

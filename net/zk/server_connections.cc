@@ -27,7 +27,7 @@ class ZkConnection;
 }  // namespace
 
 struct ZkServerConnections::Impl : std::enable_shared_from_this<ZkServerConnections::Impl> {
-  Impl(Reactor& r, ZkLinkHandler& h) : reactor(r), handler(h) {}
+  Impl(Reactor& r, ZkConnectionHandler& h) : reactor(r), handler(h) {}
   void accepted(int fd, const Address& peer, const ZkListenOptions& options);
   void open_connection(SecuredSocket socket, const Address& peer, size_t frame_max);
   std::shared_ptr<ZkConnection> find(ConnId conn) const;
@@ -36,15 +36,15 @@ struct ZkServerConnections::Impl : std::enable_shared_from_this<ZkServerConnecti
   void decrement_ip_count(const std::string& ip);
 
   Reactor& reactor;
-  ZkLinkHandler& handler;
+  ZkConnectionHandler& handler;
   void close_stalled();
 
-  MemoryPool gate;
+  MemoryPool memory_pool;
   std::vector<std::unique_ptr<Listener>> listeners;
   std::unordered_map<ConnId, std::shared_ptr<ZkConnection>> open;
   std::vector<std::weak_ptr<ZkConnection>> closing;
   std::map<std::string, int32_t> per_ip;  // includes TLS handshakes in progress
-  ZkLinkCounts counts;
+  ZkConnectionCounts counts;
   TlsHandshakes handshakes{reactor};
 };
 
@@ -74,7 +74,7 @@ class ZkConnection final : public Connection {
   void on_starved() override {
     if (const auto owner = owner_.lock()) owner->close_stalled();
   }
-  void on_word(std::string word, std::string args) override {
+  void on_four_letter_word(std::string word, std::string args) override {
     if (const auto owner = owner_.lock()) owner->handler.on_four_letter(id(), word, args);
   }
   void on_closed(Error why, std::string first_bytes) override {
@@ -184,8 +184,8 @@ void ZkServerConnections::Impl::open_connection(SecuredSocket socket, const Addr
   ConnectionOptions connection;
   connection.frame_max = frame_max;
   connection.loopback_peer = peer.loopback();
-  connection.detect_words = true;
-  connection.gate = &gate;
+  connection.detect_four_letter_words = true;
+  connection.memory_pool = &memory_pool;
   auto c = std::make_shared<ZkConnection>(reactor, std::move(socket), id, connection, weak_from_this());
   c->stats.ip = peer.ip();
   c->stats.port = peer.port();
@@ -196,7 +196,7 @@ void ZkServerConnections::Impl::open_connection(SecuredSocket socket, const Addr
   c->start();
 }
 
-ZkServerConnections::ZkServerConnections(Reactor& reactor, ZkLinkHandler& handler) : impl_(std::make_shared<Impl>(reactor, handler)) {}
+ZkServerConnections::ZkServerConnections(Reactor& reactor, ZkConnectionHandler& handler) : impl_(std::make_shared<Impl>(reactor, handler)) {}
 
 ZkServerConnections::~ZkServerConnections() {
   impl_->listeners.clear();
@@ -207,7 +207,7 @@ ZkServerConnections::~ZkServerConnections() {
 Result<uint16_t> ZkServerConnections::listen(const ZkListenOptions& options) {
   KZ_TRY(const int fd, listen_socket(options.host, options.port, options.backlog, -1));
   KZ_TRY(const uint16_t port, local_port(fd));
-  impl_->gate.set_limit(options.arriving_bytes_max);
+  impl_->memory_pool.set_limit(options.arriving_bytes_max);
   auto accepted = [impl = impl_.get(), options](int f, const Address& peer) { impl->accepted(f, peer, options); };
   impl_->listeners.push_back(std::make_unique<Listener>(impl_->reactor, fd, std::move(accepted)));
   impl_->listeners.back()->start();
@@ -282,7 +282,7 @@ void ZkServerConnections::reset_stats() {
   }
 }
 
-ZkLinkCounts ZkServerConnections::take_counts() { return std::exchange(impl_->counts, {}); }
+ZkConnectionCounts ZkServerConnections::take_counts() { return std::exchange(impl_->counts, {}); }
 
 size_t ZkServerConnections::handshakes() const { return impl_->handshakes.size(); }
 

@@ -17,9 +17,9 @@
 namespace kz::net {
 
 // Called on the reactor's thread. on_closed() is the last call for a connection.
-class ZkLinkHandler {
+class ZkConnectionHandler {
  public:
-  virtual ~ZkLinkHandler() = default;
+  virtual ~ZkConnectionHandler() = default;
   virtual void on_accept(ConnId conn, const std::string& ip, uint16_t port) = 0;
   // Called right after on_accept() for a TLS connection. `subject` is the distinguished name of the client's
   // certificate in Java's format, or empty if the client sent none.
@@ -64,7 +64,7 @@ struct ZkListenOptions {
 };
 
 // Counts the connections that were closed before they reached the handler, since the last call to take_counts().
-struct ZkLinkCounts {
+struct ZkConnectionCounts {
   int64_t rejected = 0;  // exceeded a connection limit
   int64_t handshakes_failed = 0;  // the TLS handshake failed
   int64_t handshakes_rejected = 0;  // exceeded handshakes_max
@@ -73,7 +73,7 @@ struct ZkLinkCounts {
 // Use it only on the reactor's thread. The handler must outlive it.
 class ZkServerConnections {
  public:
-  ZkServerConnections(Reactor& reactor, ZkLinkHandler& handler);
+  ZkServerConnections(Reactor& reactor, ZkConnectionHandler& handler);
   ~ZkServerConnections();  // closes all connections without calling on_closed()
   // Binds, starts accepting and returns the port in use. May be called for several addresses. Errors: kAddressInUse,
   // kPermission, kResolve.
@@ -99,7 +99,7 @@ class ZkServerConnections {
   void for_each(const std::function<void(ConnId, const ZkConnStats&)>& fn);
   void reset_stats();  // implements crst
   size_t connections() const;
-  ZkLinkCounts take_counts();
+  ZkConnectionCounts take_counts();
   size_t handshakes() const;  // TLS handshakes in progress
 
   struct Impl;

@@ -54,7 +54,7 @@ void PeerWatch::on_loss(const client::ConnectionLoss& loss) {
          " ends the connection at the first request: its listener may want a login; see "
          "security.protocol=SASL_PLAINTEXT or SASL_SSL and sasl.jaas.config");
   }
-  const client::PeerKind kind = client::recognise_peer(loss.first_bytes);
+  const client::PeerKind kind = client::identify_peer(loss.first_bytes);
   if (kind != client::PeerKind::kUnknown) return recognised(kind, loss.address.text());
   reached_ = reached_ || loss.stage != Stage::kConnecting;
   if (loss.stage == Stage::kSetUp && loss.why.code == Errc::kDisconnected) return probe(loss.address);
@@ -81,7 +81,7 @@ void PeerWatch::probe(const client::HostPort& address) {
 }
 
 void PeerWatch::recognised(client::PeerKind kind, const std::string& address) {
-  if (kind == client::PeerKind::kNobody) return;  // a broker that went down while it was asked
+  if (kind == client::PeerKind::kNoListener) return;  // a broker that went down while it was asked
   if (std::exchange(told_, true)) return;
   PeerProblem problem{kind, client::peer_hint(kind, address, "Kafka"), {}};
   if (problem.hint.empty()) {
@@ -98,7 +98,7 @@ void PeerWatch::ask_others(std::vector<client::HostPort> others, PeerProblem pro
   others.pop_back();
   others_probe_.ask(next.host, next.port,
                     [this, others = std::move(others), problem = std::move(problem)](client::PeerKind kind) {
-                      const bool hopeless = kind != client::PeerKind::kUnknown && kind != client::PeerKind::kNobody;
+                      const bool hopeless = kind != client::PeerKind::kUnknown && kind != client::PeerKind::kNoListener;
                       hopeless ? ask_others(others, problem) : hint(problem.hint);
                     });
 }

@@ -11,7 +11,7 @@ constexpr int64_t kRenewalMinMs = 1000;
 constexpr int64_t kUnknownLifeMs = 60'000;  // of a token that says nothing of its end
 }  // namespace
 
-ProviderToken::ProviderToken(net::Reactor& reactor, net::HttpExchange::What request, std::string url,
+ProviderToken::ProviderToken(net::Reactor& reactor, net::HttpClient::Request request, std::string url,
                              broker::TokenRenewal renewal)
     : reactor_(reactor),
       request_(std::move(request)),
@@ -26,7 +26,7 @@ TokenSource ProviderToken::source() const {
 }
 
 void ProviderToken::ask() {
-  exchange_ = std::make_unique<net::HttpExchange>(reactor_, request_, [this](const Token& body) { answered(body); });
+  exchange_ = std::make_unique<net::HttpClient>(reactor_, request_, [this](const Token& body) { answered(body); });
 }
 
 // A token that is still there when the provider does not answer may still be good: whoever is shown it decides.

@@ -16,7 +16,7 @@ namespace kz::server {
 class ProviderToken {
  public:
   // url: for people. The reactor outlives the object.
-  ProviderToken(net::Reactor& reactor, net::HttpExchange::What request, std::string url, broker::TokenRenewal renewal);
+  ProviderToken(net::Reactor& reactor, net::HttpClient::Request request, std::string url, broker::TokenRenewal renewal);
   ~ProviderToken() { reactor_.cancel(timer_); }
   ProviderToken(const ProviderToken&) = delete;
   ProviderToken& operator=(const ProviderToken&) = delete;
@@ -30,13 +30,13 @@ class ProviderToken {
   void answered(const Token& body);
 
   net::Reactor& reactor_;
-  const net::HttpExchange::What request_;
+  const net::HttpClient::Request request_;
   const std::string url_;
   const broker::TokenRenewal renewal_;
   const std::shared_ptr<Guarded<Token>> token_;
   int failures_ = 0;
   TimerId timer_ = 0;
-  std::unique_ptr<net::HttpExchange> exchange_;
+  std::unique_ptr<net::HttpClient> exchange_;
   log::Logger log_{"org.apache.kafka.common.security.oauthbearer.internals.expiring.ExpiringCredentialRefreshingLogin"};
 };
 

@@ -124,7 +124,7 @@ const zk::ServerEnvironment& Monitoring::refresh(std::string_view word, const st
   environment_.fsync_threshold_exceeded = commit.slow_syncs();
   environment_.tls_handshakes = static_cast<int64_t>(clients.handshakes());
   if (admin_) metrics_.add(zk::Counter::kInsecureAdminCount, admin_->take_plain_connections());
-  const net::ZkLinkCounts unseen = clients.take_counts();
+  const net::ZkConnectionCounts unseen = clients.take_counts();
   metrics_.add(zk::Counter::kConnectionRejected, unseen.rejected);
   metrics_.add(zk::Counter::kUnsuccessfulHandshake, unseen.handshakes_failed);
   metrics_.add(zk::Counter::kTlsHandshakeExceeded, unseen.handshakes_rejected);

@@ -36,7 +36,7 @@ std::expected<std::shared_ptr<const net::QuorumTls>, std::string> quorum_tls(net
   net::QuorumTlsOptions options;
   options.settings = std::move(*settings);
   options.encrypted = config.quorum_tls;
-  options.plain_too = config.quorum_port_unification;
+  options.allow_plaintext = config.quorum_port_unification;
   options.reload = config.quorum_tls_reload;
   return net::QuorumTls::make(reactor, std::move(options));
 }

@@ -23,7 +23,7 @@
 
 namespace kz::server {
 
-class QuorumZooKeeperServer::Impl final : public net::ZkLinkHandler,
+class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
                                           public net::QuorumCnxHandler,
                                           public net::LearnerLinkHandler,
                                           public zk::Broadcast,
@@ -37,7 +37,7 @@ class QuorumZooKeeperServer::Impl final : public net::ZkLinkHandler,
   net::Reactor& reactor() { return reactor_; }
   uint16_t port() const { return port_; }
 
-  // ---- ZkLinkHandler: clients ----
+  // ---- ZkConnectionHandler: clients ----
   void on_accept(ConnId conn, const std::string& ip, uint16_t port) override;
   void on_secured(ConnId conn, const std::string& subject) override;
   void on_four_letter(ConnId conn, const std::string& word, const std::string& args) override;

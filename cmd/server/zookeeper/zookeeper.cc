@@ -19,7 +19,7 @@
 namespace kz::server {
 namespace {}  // namespace
 
-class ZooKeeperServer::Impl final : public net::ZkLinkHandler {
+class ZooKeeperServer::Impl final : public net::ZkConnectionHandler {
  public:
   Impl(storage::FileSystem& fs, net::Reactor& reactor, ZooKeeperOptions options)
       : fs_(fs),
@@ -81,7 +81,7 @@ class ZooKeeperServer::Impl final : public net::ZkLinkHandler {
   uint16_t port() const { return port_; }
   uint16_t metrics_port() const { return monitoring_.metrics_port(); }
 
-  // ---- ZkLinkHandler ----
+  // ---- ZkConnectionHandler ----
   void on_accept(ConnId conn, const std::string& ip, uint16_t port) override {
     step([&](Now now, zk::Effects& out) { pipeline_->on_open(conn, ip, port, now, out); });
   }

@@ -46,7 +46,7 @@ void RemoteChannel::transmit(int16_t version_max, std::function<Req(int16_t)> ma
                              std::function<LeadershipResult(const Resp&)> read) {
   client::SendOptions options;
   options.max_version = version_max;
-  connections_.send_made<Req, Resp>(broker_, std::move(make), options,
+  connections_.send_versioned<Req, Resp>(broker_, std::move(make), options,
                                     [this, read = std::move(read)](Result<Resp> response, int16_t) {
                                       if (!response) return answered(std::unexpected(response.error()));
                                       answered(read(*response));

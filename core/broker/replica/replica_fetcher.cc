@@ -127,7 +127,7 @@ void ReplicaFetcher::send() {
     for (const auto& [tp, f] : followed_) asked_[tp] = f.turn;
     return request;
   };
-  connections_.send_made<kafka::FetchRequest, kafka::FetchResponse>(
+  connections_.send_versioned<kafka::FetchRequest, kafka::FetchResponse>(
       leader_, make, options, [alive = alive_](Result<kafka::FetchResponse> response, int16_t version) {
         if (*alive != nullptr) (*alive)->answered(std::move(response), version);
       });

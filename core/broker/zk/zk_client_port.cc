@@ -137,7 +137,7 @@ void ZkClientPort::look_for_cluster() {
       if (!empty || closing_ || client_.connected()) return;
       log_.error("ZooKeeper refuses session 0x{:x}, and its data is gone: the session is given up",
                  static_cast<uint64_t>(known_session_));
-      client_.give_up_session();
+      client_.expire_session_locally();
     });
   };
   // Once the probe has a session it is dismissed only after closing it, also if the main session is back meanwhile.

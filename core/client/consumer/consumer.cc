@@ -59,7 +59,7 @@ void Consumer::check_topics() {
   for (const auto& [tp, p] : partitions_) {
     const TopicInfo* topic = client_.cluster().topic(tp.topic);
     if (topic == nullptr || topic->partitions.empty() || topic->partitions.contains(tp.partition)) continue;
-    if (std::exchange(absence_told_, true)) return;
+    if (std::exchange(missing_partition_logged_, true)) return;
     const TopicPartition last{tp.topic, topic->partitions.rbegin()->first};
     log_.warn("Partition {} does not exist, the last one is {}; waiting for it", tp.text(), last.text());
   }
@@ -161,8 +161,8 @@ void Consumer::schedule_pump(TimePoint when) {
 
 void Consumer::pump() {
   if (closing_ || failed_ || !client_.has_metadata()) return;
-  ask_committed();
-  ask_resets();
+  request_committed_offsets();
+  request_offset_resets();
   if (buffered_ >= config_.buffer_bytes_max) return;
   const TimePoint at = now();
   TimePoint next = TimePoint::max();
@@ -202,7 +202,7 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
   request.max_bytes = config_.fetch_max_bytes;
   request.isolation_level = config_.read_committed ? 1 : 0;
   request.rack_id = config_.rack;
-  std::map<TopicPartition, std::pair<uint64_t, Offset>> asked;
+  std::map<TopicPartition, std::pair<uint64_t, Offset>> requested;
   std::map<std::string, size_t> index;
   // The broker fills the response in request order, so rotate the partitions for fairness.
   const size_t first = rotate_++ % list.size();
@@ -217,7 +217,7 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
     part.current_leader_epoch = info == nullptr ? -1 : info->leader_epoch;
     part.fetch_offset = p.position;
     part.partition_max_bytes = config_.max_partition_fetch_bytes;
-    asked[tp] = {p.generation, p.position};
+    requested[tp] = {p.generation, p.position};
   }
   fetching_[node] = true;
   SendOptions options;
@@ -225,14 +225,14 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
   options.max_version = 12;  // version 13 uses topic IDs, which would fail if a topic is recreated
   client_.send<kafka::FetchRequest, kafka::FetchResponse>(
       node, std::move(request), options,
-      [this, alive = alive_, node, asked = std::move(asked)](Result<kafka::FetchResponse> response, int16_t) mutable {
+      [this, alive = alive_, node, requested = std::move(requested)](Result<kafka::FetchResponse> response, int16_t) mutable {
         if (!*alive) return;
         fetching_[node] = false;
-        on_fetch(std::move(asked), node, std::move(response));
+        on_fetch(std::move(requested), node, std::move(response));
       });
 }
 
-void Consumer::on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> asked, BrokerId node,
+void Consumer::on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> requested, BrokerId node,
                         Result<kafka::FetchResponse> response) {
   if (!response) {
     if (response.error().code == Errc::kUnsupportedVersion) {
@@ -245,10 +245,10 @@ void Consumer::on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> as
   for (auto& t : response->responses) {
     for (auto& data : t.partitions) {
       const TopicPartition tp{t.topic, data.partition_index};
-      const auto was = asked.find(tp);
+      const auto was = requested.find(tp);
       auto it = partitions_.find(tp);
       // Skip a partition that was revoked, reassigned or repositioned while the fetch was in flight.
-      if (was == asked.end() || it == partitions_.end() || it->second.generation != was->second.first ||
+      if (was == requested.end() || it == partitions_.end() || it->second.generation != was->second.first ||
           it->second.stage != Stage::kFetching || it->second.position != was->second.second) {
         continue;
       }

@@ -84,7 +84,7 @@ class Consumer {
   enum class Stage : uint8_t { kNeedCommitted, kNeedReset, kFetching };
   struct Partition {
     Stage stage = Stage::kNeedCommitted;
-    bool asking = false;  // an OffsetFetch or ListOffsets request is in flight
+    bool request_in_flight = false;  // an OffsetFetch or ListOffsets request is in flight
     int64_t reset_to = 0;  // the timestamp for ListOffsets
     Offset position = 0;
     Offset consumed = -1;  // the offset to commit; -1 if nothing has been consumed
@@ -98,10 +98,10 @@ class Consumer {
   void take_assignment(const std::vector<TopicPartition>& partitions);
   void pump();
   void schedule_pump(TimePoint when);
-  void ask_committed();
-  void ask_resets();
+  void request_committed_offsets();
+  void request_offset_resets();
   void fetch(BrokerId node, const std::vector<TopicPartition>& partitions);
-  void on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> asked, BrokerId node,
+  void on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> requested, BrokerId node,
                 Result<kafka::FetchResponse> response);
   void on_fetched(const TopicPartition& tp, Partition& p, BrokerId node, kafka::FetchResponse::PartitionData& data);
   void reset(const TopicPartition& tp, Partition& p);
@@ -129,7 +129,7 @@ class Consumer {
   size_t buffered_ = 0;
   bool closing_ = false;
   bool failed_ = false;
-  bool absence_told_ = false;  // the warning about a nonexistent partition has been logged
+  bool missing_partition_logged_ = false;  // the warning about a nonexistent partition has been logged
   bool subscribed_ = false;
   uint64_t next_generation_ = 1;
   TimerId timer_ = 0;

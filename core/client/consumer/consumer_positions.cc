@@ -17,16 +17,16 @@ void Consumer::reset(const TopicPartition& tp, Partition& p) {
   p.stage = Stage::kNeedReset;
   p.reset_to = config_.reset == OffsetReset::kEarliest ? kafka::ListOffsetsRequest::kEarliest
                                                        : kafka::ListOffsetsRequest::kLatest;
-  p.asking = false;
+  p.request_in_flight = false;
   schedule_pump(now());
 }
 
-void Consumer::ask_committed() {
+void Consumer::request_committed_offsets() {
   std::vector<TopicPartition> wanted;
   std::map<TopicPartition, uint64_t> generations;
   for (auto& [tp, p] : partitions_) {
-    if (p.stage != Stage::kNeedCommitted || p.asking || p.not_before > now()) continue;
-    p.asking = true;
+    if (p.stage != Stage::kNeedCommitted || p.request_in_flight || p.not_before > now()) continue;
+    p.request_in_flight = true;
     wanted.push_back(tp);
     generations[tp] = p.generation;
   }
@@ -36,7 +36,7 @@ void Consumer::ask_committed() {
       auto it = partitions_.find(tp);
       if (it == partitions_.end() || it->second.generation != expected_generation) continue;
       Partition& p = it->second;
-      p.asking = false;
+      p.request_in_flight = false;
       if (!offsets) {
         p.not_before = now() + ms(config_.retry_backoff_ms);
         schedule_pump(p.not_before);
@@ -55,12 +55,12 @@ void Consumer::ask_committed() {
   });
 }
 
-void Consumer::ask_resets() {
+void Consumer::request_offset_resets() {
   const TimePoint at = now();
   std::map<BrokerId, std::vector<TopicPartition>> by_node;
   bool stale = false;
   for (auto& [tp, p] : partitions_) {
-    if (p.stage != Stage::kNeedReset || p.asking) continue;
+    if (p.stage != Stage::kNeedReset || p.request_in_flight) continue;
     if (p.not_before > at) {
       schedule_pump(p.not_before);
       continue;
@@ -70,7 +70,7 @@ void Consumer::ask_resets() {
       stale = true;
       continue;
     }
-    p.asking = true;
+    p.request_in_flight = true;
     by_node[leader].push_back(tp);
   }
   if (stale) client_.request_metadata();
@@ -106,7 +106,7 @@ void Consumer::ask_resets() {
             auto it = partitions_.find(tp);
             if (it == partitions_.end() || it->second.generation != expected_generation) continue;
             Partition& p = it->second;
-            p.asking = false;
+            p.request_in_flight = false;
             const auto result = results.find(tp);
             if (result != results.end() && result->second.first == ErrorCode::kNone && result->second.second >= 0) {
               p.stage = Stage::kFetching;

@@ -45,7 +45,7 @@ void GroupMember::with_coordinator(std::function<void(BrokerId)> fn) {
   find_coordinator();
 }
 
-void GroupMember::lose_coordinator() { coordinator_ = -1; }
+void GroupMember::mark_coordinator_unknown() { coordinator_ = -1; }
 
 void GroupMember::find_coordinator() {
   if (finding_) return;
@@ -126,7 +126,7 @@ void GroupMember::retry_join() {
   });
 }
 
-void GroupMember::forget_member() {
+void GroupMember::reset_membership() {
   generation_ = -1;
   if (!config_.instance_id) member_id_.clear();
   // Another member may own these partitions by now.
@@ -171,7 +171,7 @@ void GroupMember::join() {
 void GroupMember::on_join(Result<kafka::JoinGroupResponse> response) {
   if (state_ != State::kJoining) return;
   if (!response) {
-    lose_coordinator();
+    mark_coordinator_unknown();
     return retry_join();
   }
   if (response->error_code == ErrorCode::kMemberIdRequired) {
@@ -210,7 +210,7 @@ void GroupMember::lead(const kafka::JoinGroupResponse& response) {
   bool known = true;
   for (const auto& topic : group_topics_) known = known && client_.cluster().topics.contains(topic);
   if (known) return assign(response, std::move(members), *strategy);
-  on_known_ = [this, response, members = std::move(members), strategy = *strategy, round = epoch_] {
+  on_group_metadata_ = [this, response, members = std::move(members), strategy = *strategy, round = epoch_] {
     if (round == epoch_ && state_ == State::kSyncing) assign(response, members, strategy);
   };
   for (const auto& topic : group_topics_) client_.add_topic(topic);
@@ -262,7 +262,7 @@ void GroupMember::sync(std::string protocol,
 void GroupMember::on_sync(Result<kafka::SyncGroupResponse> response) {
   if (state_ != State::kSyncing) return;
   if (!response) {
-    lose_coordinator();
+    mark_coordinator_unknown();
     return retry_join();
   }
   if (response->error_code != ErrorCode::kNone) {
@@ -294,8 +294,8 @@ void GroupMember::on_sync(Result<kafka::SyncGroupResponse> response) {
 }
 
 void GroupMember::on_metadata() {
-  if (on_known_) {
-    auto fn = std::exchange(on_known_, nullptr);
+  if (on_group_metadata_) {
+    auto fn = std::exchange(on_group_metadata_, nullptr);
     return fn();
   }
   if (!leader_ || state_ != State::kStable) return;
@@ -323,7 +323,7 @@ void GroupMember::heartbeat() {
     // After a session timeout without a heartbeat response, disconnect and rediscover the coordinator.
     if (now() - last_heartbeat_ >= ms(config_.session_timeout_ms)) {
       const BrokerId node = coordinator_;
-      lose_coordinator();
+      mark_coordinator_unknown();
       heartbeat_running_ = false;
       if (node >= 0) client_.connections().disconnect(coordinator_of(node));
     }
@@ -346,7 +346,7 @@ void GroupMember::heartbeat() {
           if (!*alive) return;
           heartbeat_running_ = false;
           if (round != epoch_ || state_ != State::kStable) return;
-          if (!response) return lose_coordinator();
+          if (!response) return mark_coordinator_unknown();
           if (response->error_code == ErrorCode::kNone) {
             last_heartbeat_ = now();
           } else if (!on_group_error(response->error_code)) {
@@ -364,12 +364,12 @@ bool GroupMember::on_group_error(ErrorCode code) {
       return true;
     case ErrorCode::kCoordinatorNotAvailable:
     case ErrorCode::kNotCoordinator:
-      lose_coordinator();
+      mark_coordinator_unknown();
       if (joining) retry_join();
       return true;
     case ErrorCode::kUnknownMemberId:
     case ErrorCode::kIllegalGeneration:
-      forget_member();
+      reset_membership();
       if (joining) {
         retry_join();
       } else {

@@ -50,7 +50,7 @@ class GroupMember {
   // Fetches the committed offsets, with -1 for a partition that has none. nullopt means that the caller should retry.
   void fetch_committed(std::vector<TopicPartition> partitions, std::function<void(std::optional<Offsets>)> done);
   // kNotYet is retriable: the coordinator is moving, loading or unreachable.
-  enum class Commit : uint8_t { kDone, kRefused, kNotYet };
+  enum class Commit : uint8_t { kDone, kRejected, kNotYet };
   void commit(Offsets offsets, std::function<void(Commit)> done);
   // Leaves the group. Waits for the coordinator until `until`, or for one second if that is longer.
   void leave(TimePoint until, std::function<void()> done);
@@ -65,7 +65,7 @@ class GroupMember {
 
   void with_coordinator(std::function<void(BrokerId)> fn);
   void find_coordinator();
-  void lose_coordinator();
+  void mark_coordinator_unknown();
   void rejoin(const char* reason);
   void join();
   void on_join(Result<kafka::JoinGroupResponse> response);
@@ -76,9 +76,9 @@ class GroupMember {
   void heartbeat();
   void arm_heartbeat(int32_t delay_ms);
   bool on_group_error(kafka::ErrorCode code);  // returns true if the error was handled
-  void ask_to_leave(bool rebalancing, TimePoint until, std::function<void()> done);
+  void send_leave_group(bool rebalancing, TimePoint until, std::function<void()> done);
   void retry_join();
-  void forget_member();
+  void reset_membership();
   bool cooperative() const;
   void fail(kafka::ErrorCode code);
   TimePoint now() const { return client_.executor().now().mono; }
@@ -99,7 +99,7 @@ class GroupMember {
   bool rejoin_needed_ = false;
   std::map<std::string, int32_t> assigned_from_;  // leader only: the partition counts used for the assignment
   std::set<std::string> group_topics_;  // leader only: the topics of all members
-  std::function<void()> on_known_;  // leader only: runs when the metadata for those topics arrives
+  std::function<void()> on_group_metadata_;  // leader only: runs when the metadata for those topics arrives
   TimerId heartbeat_timer_ = 0;
   TimerId retry_timer_ = 0;
   bool heartbeat_running_ = false;

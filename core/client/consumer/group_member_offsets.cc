@@ -15,7 +15,7 @@ constexpr Duration kLeaveWaitMin = ms(1000);  // enough for a healthy broker to 
 void GroupMember::fetch_committed(std::vector<TopicPartition> partitions,
                                   std::function<void(std::optional<Offsets>)> done) {
   with_coordinator([this, partitions = std::move(partitions), done = std::move(done)](BrokerId node) {
-    client_.send_made<kafka::OffsetFetchRequest, kafka::OffsetFetchResponse>(
+    client_.send_versioned<kafka::OffsetFetchRequest, kafka::OffsetFetchResponse>(
         node,
         [group = config_.group_id, partitions](int16_t version) {
           std::map<std::string, std::vector<int32_t>> by_topic;
@@ -36,7 +36,7 @@ void GroupMember::fetch_committed(std::vector<TopicPartition> partitions,
         [this, alive = alive_, done](Result<kafka::OffsetFetchResponse> response, int16_t version) {
           if (!*alive) return;
           if (!response) {
-            lose_coordinator();
+            mark_coordinator_unknown();
             return done(std::nullopt);
           }
           Offsets out;
@@ -58,7 +58,7 @@ void GroupMember::fetch_committed(std::vector<TopicPartition> partitions,
             }
           }
           if (error == ErrorCode::kNone) return done(std::move(out));
-          if (error == ErrorCode::kNotCoordinator || error == ErrorCode::kCoordinatorNotAvailable) lose_coordinator();
+          if (error == ErrorCode::kNotCoordinator || error == ErrorCode::kCoordinatorNotAvailable) mark_coordinator_unknown();
           if (error == ErrorCode::kGroupAuthorizationFailed) fail(error);
           if (*alive) done(std::nullopt);
         });
@@ -81,7 +81,7 @@ void GroupMember::commit(Offsets offsets, std::function<void(Commit)> done) {
         [this, alive = alive_, done](Result<kafka::OffsetCommitResponse> response, int16_t) {
           if (!*alive) return;
           if (!response) {
-            lose_coordinator();
+            mark_coordinator_unknown();
             return done(Commit::kNotYet);
           }
           ErrorCode error = ErrorCode::kNone;
@@ -94,10 +94,10 @@ void GroupMember::commit(Offsets offsets, std::function<void(Commit)> done) {
           log_.warn("Offset commit failed: {}", kafka::error_message(error));
           const bool gone = error == ErrorCode::kNotCoordinator || error == ErrorCode::kCoordinatorNotAvailable ||
                             error == ErrorCode::kRequestTimedOut;
-          if (gone) lose_coordinator();
+          if (gone) mark_coordinator_unknown();
           if (gone || error == ErrorCode::kCoordinatorLoadInProgress) return done(Commit::kNotYet);
           if (state_ == State::kStable) on_group_error(error);
-          if (*alive) done(Commit::kRefused);
+          if (*alive) done(Commit::kRejected);
         });
   });
 }
@@ -120,12 +120,12 @@ void GroupMember::leave(TimePoint until, std::function<void()> done) {
   client_.executor().at(until, [alive = alive_, finish] {
     if (*alive) finish();
   });
-  ask_to_leave(rebalancing, until, finish);
+  send_leave_group(rebalancing, until, finish);
 }
 
 // Retries if the coordinator has moved or failed. If this member does not leave, the next rebalance waits for its
 // session to expire, and a new coordinator restarts that timeout.
-void GroupMember::ask_to_leave(bool rebalancing, TimePoint until, std::function<void()> done) {
+void GroupMember::send_leave_group(bool rebalancing, TimePoint until, std::function<void()> done) {
   // Give up early if no coordinator is found, because all brokers may be down.
   const auto found = std::make_shared<bool>(false);
   client_.executor().after(kLeaveWaitMin, [alive = alive_, found, done] {
@@ -133,7 +133,7 @@ void GroupMember::ask_to_leave(bool rebalancing, TimePoint until, std::function<
   });
   with_coordinator([this, rebalancing, until, done, found](BrokerId node) {
     *found = true;
-    client_.send_made<kafka::LeaveGroupRequest, kafka::LeaveGroupResponse>(
+    client_.send_versioned<kafka::LeaveGroupRequest, kafka::LeaveGroupResponse>(
         rebalancing ? coordinator_ : node,
         [group = config_.group_id, id = member_id_](int16_t version) {
           kafka::LeaveGroupRequest request;
@@ -154,9 +154,9 @@ void GroupMember::ask_to_leave(bool rebalancing, TimePoint until, std::function<
           const bool lost = !response && response.error().code != Errc::kUnsupportedVersion;
           const Duration pause = ms(config_.retry_backoff_ms);
           if ((!moving && !lost) || now() + pause >= until) return done();
-          lose_coordinator();
+          mark_coordinator_unknown();
           client_.executor().after(pause, [this, alive, rebalancing, until, done] {
-            if (*alive) ask_to_leave(rebalancing, until, done);
+            if (*alive) send_leave_group(rebalancing, until, done);
           });
         });
   });

@@ -156,12 +156,12 @@ class Producer {
   void pump();
   void schedule_pump();
   void arm(TimePoint when);
-  void take_back(Partition& p, BrokerId leader);
+  void reclaim_in_flight(Partition& p, BrokerId leader);
   void send_to(BrokerId node, std::vector<Partition*> partitions);
   void on_response(std::vector<std::pair<Partition*, BatchPtr>> sent, Result<kafka::ProduceResponse> response);
   void complete(Partition& p, const BatchPtr& batch, const kafka::ProduceResponse::PartitionProduceResponse& result);
   void retry_or_fail(Partition& p, const BatchPtr& batch, kafka::ErrorCode code, const std::string& message);
-  void put_back(Partition& p, const BatchPtr& batch);
+  void insert_in_order(Partition& p, const BatchPtr& batch);
   void requeue(Partition& p, const BatchPtr& batch, TimePoint not_before);
   static bool oldest(const Partition& p, const Batch& batch);
   bool split(Partition& p, const BatchPtr& batch);

@@ -123,7 +123,7 @@ bool Producer::oldest(const Partition& p, const Batch& batch) {
 }
 
 // Reinserts the batch into the queue in its original order.
-void Producer::put_back(Partition& p, const BatchPtr& batch) {
+void Producer::insert_in_order(Partition& p, const BatchPtr& batch) {
   p.queue.insert(std::ranges::lower_bound(p.queue, batch->number, {}, &Batch::number), batch);
 }
 
@@ -135,7 +135,7 @@ void Producer::requeue(Partition& p, const BatchPtr& batch, TimePoint not_before
   }
   std::erase(p.in_flight, batch);
   batch->not_before = not_before;
-  put_back(p, batch);
+  insert_in_order(p, batch);
   arm(not_before);
 }
 
@@ -169,7 +169,7 @@ bool Producer::split(Partition& p, const BatchPtr& batch) {
     target.records.push_back(batch->records[i]);
   }
   for (size_t i = 0; i < halves.size(); ++i) halves[i]->size = i == 0 ? batch->size / 2 : batch->size - batch->size / 2;
-  for (auto it = halves.rbegin(); it != halves.rend(); ++it) put_back(p, *it);
+  for (auto it = halves.rbegin(); it != halves.rend(); ++it) insert_in_order(p, *it);
   return true;
 }
 

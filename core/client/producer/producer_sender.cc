@@ -104,7 +104,7 @@ void Producer::pump() {
     for (auto& p : t->partitions) {
       if (p->queue.empty() && p->in_flight.empty()) continue;
       const BrokerId leader = client_.cluster().leader(p->tp);
-      if (leader >= 0) take_back(*p, leader);
+      if (leader >= 0) reclaim_in_flight(*p, leader);
       if (p->queue.empty()) continue;
       if (leader < 0) {
         stale = true;
@@ -134,7 +134,7 @@ void Producer::pump() {
 // Requeues the batches in flight to a former leader, so that they go to the new leader immediately and in order. The
 // former leader may have crashed and never respond. This requires idempotence, which lets the new leader drop
 // duplicates.
-void Producer::take_back(Partition& p, BrokerId leader) {
+void Producer::reclaim_in_flight(Partition& p, BrokerId leader) {
   if (!config_.idempotence || aborting_) return;
   const auto stays = [&](const BatchPtr& batch) { return batch->node == leader || batch->attempts > config_.retries; };
   const auto first = std::stable_partition(p.in_flight.begin(), p.in_flight.end(), stays);
@@ -142,7 +142,7 @@ void Producer::take_back(Partition& p, BrokerId leader) {
   p.in_flight.erase(first, p.in_flight.end());
   for (const BatchPtr& batch : taken) {
     batch->request = 0;
-    put_back(p, batch);
+    insert_in_order(p, batch);
   }
 }
 

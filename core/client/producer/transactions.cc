@@ -62,7 +62,7 @@ void Transactions::with_coordinator(std::function<void(BrokerId)> fn) {
 }
 
 template <class Req, class Resp>
-void Transactions::ask(Req request, std::function<ErrorCode(const Resp&)> error_of,
+void Transactions::send_to_coordinator(Req request, std::function<ErrorCode(const Resp&)> error_of,
                        std::function<void(ErrorCode, const Resp*)> done) {
   with_coordinator([this, request = std::move(request), error_of, done](BrokerId node) {
     client_.send<Req, Resp>(node, request, {},
@@ -71,19 +71,19 @@ void Transactions::ask(Req request, std::function<ErrorCode(const Resp&)> error_
                               const ErrorCode error = response ? error_of(*response) : ErrorCode::kNetworkException;
                               if (needs_coordinator_lookup(error)) coordinator_ = -1;
                               if (!is_retriable_txn_error(error)) return done(error, response ? &*response : nullptr);
-                              later([this, request, error_of, done] { ask<Req, Resp>(request, error_of, done); });
+                              later([this, request, error_of, done] { send_to_coordinator<Req, Resp>(request, error_of, done); });
                             });
   });
 }
 
-void Transactions::init(Initialised done) {
+void Transactions::init(OnInitialized done) {
   kafka::InitProducerIdRequest request;
   request.transactional_id = config_.id;
   request.transaction_timeout_ms = config_.timeout_ms;
   request.producer_id = producer_id_;
   request.producer_epoch = epoch_;
   using Response = kafka::InitProducerIdResponse;
-  ask<kafka::InitProducerIdRequest, Response>(
+  send_to_coordinator<kafka::InitProducerIdRequest, Response>(
       std::move(request), [](const Response& r) { return r.error_code; },
       [this, done = std::move(done)](ErrorCode error, const Response* r) {
         if (error == ErrorCode::kNone) {
@@ -96,7 +96,7 @@ void Transactions::init(Initialised done) {
 
 bool Transactions::includes(const TopicPartition& tp) {
   if (included_.contains(tp)) return true;
-  if (!asked_.contains(tp) && wanted_.insert(tp).second) {
+  if (!adding_.contains(tp) && to_add_.insert(tp).second) {
     // Post, so that partitions added during the same event share one request.
     client_.executor().post([this, alive = alive_] {
       if (*alive) add_partitions();
@@ -106,14 +106,14 @@ bool Transactions::includes(const TopicPartition& tp) {
 }
 
 void Transactions::add_partitions() {
-  if (wanted_.empty() || !asked_.empty()) return;
-  asked_ = std::exchange(wanted_, {});
+  if (to_add_.empty() || !adding_.empty()) return;
+  adding_ = std::exchange(to_add_, {});
   kafka::AddPartitionsToTxnRequest request;
   request.transactional_id = config_.id;
   request.producer_id = producer_id_;
   request.producer_epoch = epoch_;
   std::map<std::string, std::vector<int32_t>> topics;
-  for (const TopicPartition& tp : asked_) topics[tp.topic].push_back(tp.partition);
+  for (const TopicPartition& tp : adding_) topics[tp.topic].push_back(tp.partition);
   for (auto& [name, partitions] : topics) request.topics.push_back({name, std::move(partitions)});
   using Response = kafka::AddPartitionsToTxnResponse;
   const auto first_error = [](const Response& r) {
@@ -125,12 +125,12 @@ void Transactions::add_partitions() {
     }
     return ErrorCode::kNone;
   };
-  ask<kafka::AddPartitionsToTxnRequest, Response>(std::move(request), first_error,
+  send_to_coordinator<kafka::AddPartitionsToTxnRequest, Response>(std::move(request), first_error,
                                                   [this, during = ended_](ErrorCode error, const Response*) {
                                                     // a stale response from an earlier transaction
                                                     if (during != ended_) return;
-                                                    if (error == ErrorCode::kNone) included_.merge(asked_);
-                                                    asked_.clear();
+                                                    if (error == ErrorCode::kNone) included_.merge(adding_);
+                                                    adding_.clear();
                                                     add_partitions();
                                                     if (changed_) changed_(error);
                                                   });
@@ -139,14 +139,14 @@ void Transactions::add_partitions() {
 void Transactions::end(bool commit, std::function<void(ErrorCode)> done) {
   const bool begun = !included_.empty();
   // If a record failed while AddPartitionsToTxn was in flight, the coordinator may have started the transaction.
-  const bool maybe_begun = !asked_.empty();
+  const bool maybe_begun = !adding_.empty();
   included_.clear();
-  wanted_.clear();
-  asked_.clear();
+  to_add_.clear();
+  adding_.clear();
   ++ended_;
   if (!begun && !maybe_begun) return done(ErrorCode::kNone);
   using Response = kafka::EndTxnResponse;
-  ask<kafka::EndTxnRequest, Response>(
+  send_to_coordinator<kafka::EndTxnRequest, Response>(
       {config_.id, producer_id_, epoch_, commit}, [](const Response& r) { return r.error_code; },
       [done = std::move(done), begun](ErrorCode error, const Response*) {
         done(!begun && error == ErrorCode::kInvalidTxnState ? ErrorCode::kNone : error);

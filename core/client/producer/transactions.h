@@ -24,9 +24,9 @@ class Transactions {
 
   const std::string& id() const { return config_.id; }
   // Retriable errors are retried internally, so callbacks receive only final results.
-  using Initialised = std::function<void(kafka::ErrorCode error, int64_t producer_id, int16_t epoch)>;
+  using OnInitialized = std::function<void(kafka::ErrorCode error, int64_t producer_id, int16_t epoch)>;
   // Obtains the producer ID and epoch. This ends any transaction that an earlier producer with the same ID left open.
-  void init(Initialised done);
+  void init(OnInitialized done);
   // Returns true if the partition is part of the transaction. Otherwise starts adding it, and calls the changed
   // listener when that completes.
   bool includes(const TopicPartition& tp);
@@ -36,7 +36,7 @@ class Transactions {
 
  private:
   template <class Req, class Resp>
-  void ask(Req request, std::function<kafka::ErrorCode(const Resp&)> error_of,
+  void send_to_coordinator(Req request, std::function<kafka::ErrorCode(const Resp&)> error_of,
            std::function<void(kafka::ErrorCode, const Resp*)> done);
   void with_coordinator(std::function<void(BrokerId)> fn);
   void add_partitions();
@@ -48,7 +48,7 @@ class Transactions {
   BrokerId coordinator_ = -1;
   int64_t producer_id_ = -1;
   int16_t epoch_ = -1;
-  std::set<TopicPartition> wanted_, asked_, included_;
+  std::set<TopicPartition> to_add_, adding_, included_;
   uint64_t ended_ = 0;  // the number of transactions ended so far
   std::function<void(kafka::ErrorCode)> changed_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -127,7 +127,7 @@ void ZkClient::end_session(SessionId id, std::string password, std::function<voi
   resume(id, std::move(password));
 }
 
-void ZkClient::give_up_session() {
+void ZkClient::expire_session_locally() {
   executor_.cancel(std::exchange(connect_timer_, 0));
   ZkSession::Output out;
   session_.abandon(out);
@@ -182,7 +182,7 @@ void ZkClient::on_closed(ConnId conn, Error why, std::string first_bytes) {
 }
 
 // Reports the lost connection and tries the next host. Like Java, waits up to a second after trying all hosts.
-void ZkClient::lost(const char* why, bool answer_too_long) {
+void ZkClient::lost(const char* why, bool response_too_large) {
   const bool was_connected = session_.connected();
   const bool was_up = std::exchange(tcp_up_, false);
   if (conn_ != 0) connector_.close(std::exchange(conn_, 0));
@@ -194,9 +194,9 @@ void ZkClient::lost(const char* why, bool answer_too_long) {
     log_.debug("cannot establish a session with {} ({})", server(), why);
   }
   ZkSession::Output out;
-  if (answer_too_long) session_.on_answer_too_long(out);
+  if (response_too_large) session_.on_response_too_large(out);
   session_.on_transport_lost(out);
-  if (const size_t bytes = session_.take_refused_bytes()) {
+  if (const size_t bytes = session_.take_rejected_bytes()) {
     log_.error(
         "ZooKeeper at {} closes the connection whenever a request of {} bytes is sent, so the request has failed. The "
         "servers' jute.maxbuffer limits the size of requests and znodes (1048575 bytes by default)",

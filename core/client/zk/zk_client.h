@@ -128,7 +128,7 @@ class ZkClient final : private ConnectionHandler {
   // called when the session has ended, and must not destroy the client.
   void end_session(SessionId id, std::string password, std::function<void()> ended);
   // Expires the session locally, without waiting for a server. Outstanding operations fail and kExpired is reported.
-  void give_up_session();
+  void expire_session_locally();
   // Sends the pending operations, closes the session (which deletes its ephemeral nodes) and reports kClosed. If the
   // server cannot be reached, gives up after `give_up_after`.
   void close(Duration give_up_after = ms(3000));
@@ -182,7 +182,7 @@ class ZkClient final : private ConnectionHandler {
 
   void connect_next(Duration delay);
   void connect_now();
-  void lost(const char* why, bool answer_too_long = false);
+  void lost(const char* why, bool response_too_large = false);
   // Returns the delay before reconnecting after an established connection ended. The delay grows if connections keep
   // ending soon after they are opened, regardless of the cause.
   Duration pause_after_connection();

@@ -19,7 +19,7 @@ void ZkSession::begin(SessionId id, std::string password, int32_t timeout_ms) {
   phase_ = Phase::kDown;
   id_ = id;
   password_ = id == 0 ? std::string(16, '\0') : std::move(password);
-  asked_ms_ = timeout_ms;
+  requested_timeout_ms_ = timeout_ms;
   negotiated_ms_ = 0;
   last_zxid_ = 0;
   resumed_ = false;
@@ -80,11 +80,11 @@ void ZkSession::add_auth(std::string scheme, std::optional<std::string> auth,
 
 void ZkSession::on_transport_up(TimePoint now, Output& out) {
   phase_ = Phase::kHandshake;
-  last_heard_ = last_sent_ = now;
+  last_received_ = last_sent_ = now;
   ping_outstanding_ = false;
   zk::ConnectRequest request;
   request.last_zxid_seen = last_zxid_;
-  request.timeout_ms = asked_ms_;
+  request.timeout_ms = requested_timeout_ms_;
   request.session_id = id_;
   request.password = Slice::copy_of(password_);
   request.read_only = may_read_only_;
@@ -92,7 +92,7 @@ void ZkSession::on_transport_up(TimePoint now, Output& out) {
 }
 
 void ZkSession::on_frame(const Slice& bytes, TimePoint now, Output& out) {
-  last_heard_ = now;
+  last_received_ = now;
   if (phase_ == Phase::kHandshake) return on_connect_response(bytes, now, out);
   if (phase_ != Phase::kConnected && phase_ != Phase::kSasl) return;
   Reader r(bytes);
@@ -215,7 +215,7 @@ void ZkSession::rearm_watches(TimePoint now, Output& out) {
   flush();
 }
 
-void ZkSession::tell(std::vector<ZkWatches::Event>& events, Output& out) {
+void ZkSession::notify_watchers(std::vector<ZkWatches::Event>& events, Output& out) {
   for (auto& e : events) {
     out.calls.emplace_back([e = std::move(e)] { (*e.watcher)(e.type, e.path); });
   }
@@ -230,7 +230,7 @@ void ZkSession::on_event(const Slice& body, Output& out) {
   }
   std::vector<ZkWatches::Event> events;
   watches_.fire(static_cast<zk::EventType>(decoded->type), decoded->path, events);
-  tell(events, out);
+  notify_watchers(events, out);
 }
 
 void ZkSession::finish(Request& request, zk::KeeperCode err, Slice body, Output& out) {
@@ -259,7 +259,7 @@ void ZkSession::finish(Request& request, zk::KeeperCode err, Slice body, Output&
     case WatchKind::kRemove: {
       std::vector<ZkWatches::Event> events;
       err = watches_.remove(request.path, request.remove_type, request.remove_local, err, events);
-      tell(events, out);
+      notify_watchers(events, out);
       break;
     }
   }
@@ -300,20 +300,20 @@ void ZkSession::on_transport_lost(Output& out) {
     }
   }
   pending_.clear();
-  refuse_largest(kept, out);
+  fail_oversized_request(kept, out);
   for (auto it = kept.rbegin(); it != kept.rend(); ++it) queued_.push_front(std::move(*it));
 }
 
-void ZkSession::on_answer_too_long(Output& out) {
+void ZkSession::on_response_too_large(Output& out) {
   if (!retry_lost_ || phase_ != Phase::kConnected || pending_.empty()) return;
   finish(pending_.front().request, zk::KeeperCode::kMarshallingError, {}, out);
   pending_.pop_front();
 }
 
-void ZkSession::refuse_largest(std::deque<Request>& kept, Output& out) {
+void ZkSession::fail_oversized_request(std::deque<Request>& kept, Output& out) {
   const auto largest = std::ranges::max_element(kept, {}, [](const Request& r) { return r.body.size(); });
   if (largest == kept.end() || largest->body.size() < kLargeBytes || largest->losses < kLossesMax) return;
-  refused_bytes_ = largest->body.size();
+  rejected_bytes_ = largest->body.size();
   finish(*largest, zk::KeeperCode::kMarshallingError, {}, out);
   kept.erase(largest);
 }
@@ -345,14 +345,14 @@ void ZkSession::request_close(TimePoint now, Output& out) {
 // without output.
 void ZkSession::on_tick(TimePoint now, Output& out) {
   if (phase_ == Phase::kHandshake || phase_ == Phase::kSasl) {
-    if (now - last_heard_ >= ms(asked_ms_)) {
+    if (now - last_received_ >= ms(requested_timeout_ms_)) {
       out.happened = SessionEvent::kBroken;
       out.why = "no response to the connect request";
     }
     return;
   }
   if (phase_ != Phase::kConnected) return;
-  if (now - last_heard_ >= ms(int64_t{negotiated_ms_} * 2 / 3)) {
+  if (now - last_received_ >= ms(int64_t{negotiated_ms_} * 2 / 3)) {
     out.happened = SessionEvent::kBroken;
     out.why = "server has not been heard from";
     return;
@@ -364,9 +364,9 @@ void ZkSession::on_tick(TimePoint now, Output& out) {
 }
 
 TimePoint ZkSession::deadline() const {
-  if (phase_ == Phase::kHandshake || phase_ == Phase::kSasl) return last_heard_ + ms(asked_ms_);
+  if (phase_ == Phase::kHandshake || phase_ == Phase::kSasl) return last_received_ + ms(requested_timeout_ms_);
   if (phase_ != Phase::kConnected) return TimePoint::max();
-  return std::min(last_heard_ + ms(int64_t{negotiated_ms_} * 2 / 3), last_sent_ + ms(negotiated_ms_ / 3));
+  return std::min(last_received_ + ms(int64_t{negotiated_ms_} * 2 / 3), last_sent_ + ms(negotiated_ms_ / 3));
 }
 
 }  // namespace kz::client

@@ -70,7 +70,7 @@ class ZkSession {
   void on_transport_lost(Output& out);
   // Call when the connection failed because a response exceeded the frame limit. Fails the oldest request in flight,
   // because resending it would only break the next connection.
-  void on_answer_too_long(Output& out);
+  void on_response_too_large(Output& out);
   // Fails the requests that have not been sent. Used when no connection can be established.
   void fail_queued(zk::KeeperCode code, Output& out);
   void on_tick(TimePoint now, Output& out);
@@ -91,7 +91,7 @@ class ZkSession {
   bool idle() const { return pending_.empty() && queued_.empty(); }
 
   // Returns the size of the request that was failed as oversized since the last call, or 0.
-  size_t take_refused_bytes() { return std::exchange(refused_bytes_, 0); }
+  size_t take_rejected_bytes() { return std::exchange(rejected_bytes_, 0); }
 
  private:
   enum class Phase : uint8_t { kDown, kHandshake, kSasl, kConnected, kOver };
@@ -116,8 +116,8 @@ class ZkSession {
   void rearm_watches(TimePoint now, Output& out);
   void end(zk::KeeperCode code, SessionEvent happened, Output& out);
   // Fails the largest request if the server appears to reject it for its size.
-  void refuse_largest(std::deque<Request>& kept, Output& out);
-  static void tell(std::vector<ZkWatches::Event>& events, Output& out);
+  void fail_oversized_request(std::deque<Request>& kept, Output& out);
+  static void notify_watchers(std::vector<ZkWatches::Event>& events, Output& out);
   // Completes a request, and registers or removes its watch depending on the result.
   void finish(Request& request, zk::KeeperCode err, Slice body, Output& out);
 
@@ -127,15 +127,15 @@ class ZkSession {
   Phase phase_ = Phase::kDown;
   SessionId id_ = 0;
   std::string password_ = std::string(16, '\0');
-  int32_t asked_ms_ = 0;
+  int32_t requested_timeout_ms_ = 0;
   int32_t negotiated_ms_ = 0;
   Zxid last_zxid_ = 0;
   bool resumed_ = false;
   int32_t next_xid_ = 1;
   TimePoint last_sent_;
-  TimePoint last_heard_;
+  TimePoint last_received_;
   bool ping_outstanding_ = false;
-  size_t refused_bytes_ = 0;
+  size_t rejected_bytes_ = 0;
   std::deque<Request> queued_;
   std::deque<Pending> pending_;
   std::deque<std::move_only_function<void(zk::KeeperCode)>> auth_pending_;  // one per auth frame; may be null

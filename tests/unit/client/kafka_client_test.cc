@@ -113,13 +113,13 @@ TEST_CASE("an older leader epoch does not take a partition back") {
 }
 
 TEST_CASE("TLS, HTTP and ssh are told by their first bytes") {
-  CHECK(recognise_peer(std::string("\x15\x03\x03\x00\x02\x02", 6)) == PeerKind::kTls);
-  CHECK(recognise_peer("HTTP/1.1 400 Bad Request") == PeerKind::kHttp);
-  CHECK(recognise_peer("SSH-2.0-OpenSSH") == PeerKind::kSsh);
-  CHECK(recognise_peer(std::string("\x00\x00\x00\x20", 4)) == PeerKind::kUnknown);
+  CHECK(identify_peer(std::string("\x15\x03\x03\x00\x02\x02", 6)) == PeerKind::kTls);
+  CHECK(identify_peer("HTTP/1.1 400 Bad Request") == PeerKind::kHttp);
+  CHECK(identify_peer("SSH-2.0-OpenSSH") == PeerKind::kSsh);
+  CHECK(identify_peer(std::string("\x00\x00\x00\x20", 4)) == PeerKind::kUnknown);
   KafkaClientFixture f;
   PeerKind told = PeerKind::kUnknown;
-  f.client->set_loss_listener([&](const ConnectionLoss& loss) { told = recognise_peer(loss.first_bytes); });
+  f.client->set_loss_listener([&](const ConnectionLoss& loss) { told = identify_peer(loss.first_bytes); });
   f.connector.on_send = [&](ConnId conn, const Slice&) {
     f.connector.drop(conn, Errc::kTooLarge, std::string("\x15\x03\x03\x00\x02\x02", 6));
   };

@@ -16,7 +16,7 @@ using net::test::eventually_on;
 
 namespace {
 
-struct Echo final : ZkLinkHandler {
+struct Echo final : ZkConnectionHandler {
   void on_accept(ConnId, const std::string&, uint16_t) override {}
   void on_four_letter(ConnId c, const std::string&, const std::string&) override { server->close(c); }
   void on_frame(ConnId c, Slice f) override {

@@ -142,26 +142,26 @@ class EchoService final : public RequestService {
   int64_t file_size_ = 0;
 };
 
-struct KafkaLinkFixture {
-  explicit KafkaLinkFixture(KafkaListenOptions options = {}) {
+struct SocketServerFixture {
+  explicit SocketServerFixture(KafkaListenOptions options = {}) {
     one.start_thread();
     two.start_thread();
     options.host = "127.0.0.1";
     options.port = 0;
-    port = link.bind(options).value();
-    link.start_accepting();
+    port = server.bind(options).value();
+    server.start_accepting();
   }
-  ~KafkaLinkFixture() {
-    link.close();
+  ~SocketServerFixture() {
+    server.close();
     service.join_threads();
   }
   void limit(ConnectionLimits limits) {
-    link.set_limits(std::move(limits));
+    server.set_limits(std::move(limits));
     one.run_sync([] {});
   }
   Reactor one{"one"}, two{"two"};
   EchoService service;  // destroyed before the reactors, because it may hold incomplete requests
-  SocketServer link{{&one, &two}, service, 0};
+  SocketServer server{{&one, &two}, service, 0};
   uint16_t port = 0;
 };
 

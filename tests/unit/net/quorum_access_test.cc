@@ -9,7 +9,7 @@ using namespace kz;
 using namespace kz::net;
 using net::test::Authority;
 using net::test::eventually;
-using net::test::greeting;
+using net::test::initial_message;
 using net::test::message;
 using net::test::password;
 using net::test::quorum_tls;
@@ -29,7 +29,7 @@ TEST_CASE("servers authenticate in both directions, and unauthenticated servers 
   f.send(2, 3, 23);
   REQUIRE(f.until([&] { return f.peers[3].has("-1"); }));
   SocketClient unauthenticated(f.port(1));
-  unauthenticated.write(greeting(3) + message(5));  // skips authentication
+  unauthenticated.write(initial_message(3) + message(5));  // skips authentication
   CHECK(unauthenticated.closed_by_peer());
   f.on([&] {
     CHECK(f.peers[3].heard.empty());
@@ -38,7 +38,7 @@ TEST_CASE("servers authenticate in both directions, and unauthenticated servers 
   });
   // Stop the server in the middle of an authentication.
   SocketClient slow(f.port(1));
-  slow.write(greeting(3) + std::string(zab::QuorumAuth::learner("peer", "secret", "x").begin().text()));
+  slow.write(initial_message(3) + std::string(zab::QuorumAuth::learner("peer", "secret", "x").begin().text()));
   CHECK(slow.read(16).size() == 16);
   f.stop(1);
   CHECK(slow.read(1 << 16).size() < 1 << 16);  // reads up to the end of the stream
@@ -126,7 +126,7 @@ TEST_CASE("renewed certificates are used for new connections, and invalid stores
   QuorumCnxFixture f;
   QuorumTlsOptions options = net::test::quorum_tls_options(ca.issue("server", net::test::kHere), ca.trust());
   options.reload = true;
-  options.look = ms(2);
+  options.reload_interval = ms(2);
   const auto replace = [](const std::string& path, const std::string& by) {
     std::filesystem::copy_file(by, path + ".new");
     std::filesystem::rename(path + ".new", path);

@@ -88,7 +88,7 @@ struct QuorumCnxFixture {
   std::map<ServerId, ElectionPeer> peers;
 };
 
-inline std::string greeting(ServerId sid, const std::string& address = "127.0.0.1:1") {
+inline std::string initial_message(ServerId sid, const std::string& address = "127.0.0.1:1") {
   return std::string(encode(election::Greeting{sid, {address}}, false).text());
 }
 inline QuorumSasl password(const char* own) {

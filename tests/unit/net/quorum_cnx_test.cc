@@ -11,7 +11,7 @@ using namespace kz::net;
 using net::test::ElectionPeer;
 using net::test::eventually;
 using net::test::framed;
-using net::test::greeting;
+using net::test::initial_message;
 using net::test::message;
 using net::test::QuorumCnxFixture;
 using net::test::SocketClient;
@@ -68,17 +68,17 @@ TEST_CASE("a connection from a smaller ID is closed and replaced by an outgoing 
   f.start(3);
   const int fd = listen_socket("127.0.0.1", f.port(1), 5, -1).value();  // the test acts as server 1
   SocketClient smaller_id(f.port(3));
-  smaller_id.write(greeting(1));
+  smaller_id.write(initial_message(1));
   CHECK(smaller_id.closed_by_peer());
   int called = -1;
   REQUIRE(eventually([&] { return (called = ::accept(fd, nullptr, nullptr)) >= 0; }));
-  std::string bytes(greeting(3, "127.0.0.1:" + std::to_string(f.port(3))).size(), '\0');
+  std::string bytes(initial_message(3, "127.0.0.1:" + std::to_string(f.port(3))).size(), '\0');
   REQUIRE(eventually([&, have = size_t{0}]() mutable {
     const ssize_t n = ::recv(called, bytes.data() + have, bytes.size() - have, MSG_DONTWAIT);
     if (n > 0) have += static_cast<size_t>(n);
     return have == bytes.size();
   }));
-  CHECK(bytes == greeting(3, "127.0.0.1:" + std::to_string(f.port(3))));
+  CHECK(bytes == initial_message(3, "127.0.0.1:" + std::to_string(f.port(3))));
   const std::string reply = message(4);
   CHECK(::send(called, reply.data(), reply.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(reply.size()));
   CHECK(f.hears(3, 1, 4));
@@ -91,13 +91,13 @@ TEST_CASE("the initial message and notifications may be fragmented or coalesced"
   QuorumCnxFixture f;
   f.start(1);
   SocketClient two(f.port(1));
-  const std::string bytes = greeting(2) + message(1) + message(2) + message(3);
+  const std::string bytes = initial_message(2) + message(1) + message(2) + message(3);
   for (size_t i = 0; i < bytes.size(); ++i) two.write(bytes.substr(i, 1));
   CHECK(f.hears(1, 2, 3));
   f.on([&] { CHECK(f.peers[1].heard.size() == 3); });
   // A new connection from the same server replaces the old one.
   SocketClient again(f.port(1));
-  again.write(greeting(2) + message(4));
+  again.write(initial_message(2) + message(4));
   CHECK(f.hears(1, 2, 4));
   CHECK(two.closed_by_peer());
 }
@@ -110,14 +110,14 @@ TEST_CASE("garbage, our own ID or an invalid length closes the connection, but a
     b.i32(v);
     return std::string(as_text(b.bytes()));
   };
-  for (const std::string& attack : {std::string("GET / HTTP/1.1\r\n\r\n\r\n\r\n"), std::string(64, '\xff'), greeting(1),
-                                    greeting(2) + i32(-1), greeting(2) + i32(0), greeting(2) + i32(1 << 30)}) {
+  for (const std::string& attack : {std::string("GET / HTTP/1.1\r\n\r\n\r\n\r\n"), std::string(64, '\xff'), initial_message(1),
+                                    initial_message(2) + i32(-1), initial_message(2) + i32(0), initial_message(2) + i32(1 << 30)}) {
     SocketClient bad(f.port(1));
     bad.write(attack);
     CHECK(bad.closed_by_peer());
   }
   SocketClient good(f.port(1));
-  good.write(greeting(2) + framed("not a notification") + message(8));
+  good.write(initial_message(2) + framed("not a notification") + message(8));
   CHECK(f.hears(1, 2, 8));
 }
 
@@ -125,7 +125,7 @@ TEST_CASE("a server outside the configuration can send and receive notifications
   QuorumCnxFixture f;
   f.start(1);
   SocketClient non_member(f.port(1));
-  non_member.write(greeting(77) + message(5));
+  non_member.write(initial_message(77) + message(5));
   CHECK(f.hears(1, 77, 5));
   f.send(1, 77, 6);
   CHECK(non_member.read_frame() == encode(vote(1, 6)).text());
@@ -210,7 +210,7 @@ TEST_CASE("SO_KEEPALIVE and TCP_USER_TIMEOUT are set as configured") {
       REQUIRE(peer.cnx->listen());
     });
     SocketClient two(f.port(1));
-    two.write(greeting(2) + message(1));
+    two.write(initial_message(2) + message(1));
     REQUIRE(f.until([&] { return !peer.heard.empty(); }));
     CHECK((net::test::accepted_with(two, SOL_SOCKET, SO_KEEPALIVE) != 0) == keep_alive);
     CHECK(net::test::accepted_with(two, IPPROTO_TCP, TCP_USER_TIMEOUT) == 5000);

@@ -19,11 +19,11 @@ inline QuorumTlsOptions quorum_tls_options(const tls::StoreSettings& key, const 
 }
 
 inline std::shared_ptr<const QuorumTls> quorum_tls(const tls::StoreSettings& key, const tls::StoreSettings& trust,
-                                                   bool encrypted = true, bool plain_too = false) {
+                                                   bool encrypted = true, bool allow_plaintext = false) {
   static Reactor unused("unused");
   QuorumTlsOptions options = quorum_tls_options(key, trust);
   options.encrypted = encrypted;
-  options.plain_too = plain_too;
+  options.allow_plaintext = allow_plaintext;
   auto made = QuorumTls::make(unused, std::move(options));
   KZ_ASSERT(made);
   return std::move(*made);

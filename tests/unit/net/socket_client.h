@@ -18,7 +18,7 @@
 namespace kz::net::test {
 
 // The timeout for expected events. It is generous for busy machines, and only a failing test waits this long.
-inline constexpr std::chrono::minutes kPatience(2);
+inline constexpr std::chrono::minutes kWaitTimeout(2);
 // A timeout that never expires during a test.
 inline constexpr Duration kNever = ms(3'600'000);
 
@@ -56,7 +56,7 @@ class SocketClient {
     size_t have = 0;
     while (have < n) {
       pollfd p{fd_, POLLIN, 0};
-      if (::poll(&p, 1, static_cast<int>(kPatience / std::chrono::milliseconds(1))) <= 0) {
+      if (::poll(&p, 1, static_cast<int>(kWaitTimeout / std::chrono::milliseconds(1))) <= 0) {
         FAIL_CHECK("the peer has neither sent nor closed");
         break;
       }
@@ -110,7 +110,7 @@ inline int accepted_with(const SocketClient& client, int level, int option) {
 // Polls until the condition is true. Returns false on a timeout.
 template <class F>
 bool eventually(F condition) {
-  const auto until = std::chrono::steady_clock::now() + kPatience;
+  const auto until = std::chrono::steady_clock::now() + kWaitTimeout;
   while (!condition()) {
     if (std::chrono::steady_clock::now() > until) return false;
     std::this_thread::sleep_for(std::chrono::microseconds(100));  // yield the CPU to the code under test

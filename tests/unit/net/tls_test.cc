@@ -190,7 +190,7 @@ TEST_CASE("a client verifies the server's certificate against its IP address and
   for (const char* host : {"127.0.0.1", "localhost"}) {
     const auto failure = port.connect(client, host);
     REQUIRE(failure);
-    CHECK(failure->code == kTlsRefused);
+    CHECK(failure->code == kTlsRejected);
     CHECK(failure->what == std::string("the certificate does not match the host name"));
   }
   CHECK_FALSE(
@@ -205,7 +205,7 @@ TEST_CASE("port unification accepts TLS and plaintext, and treats a silent clien
   const auto unified = [&](Duration detection) {
     TlsConfig both = use_tls(ca.issue("server", kHere), ca.trust(), TlsSide::kServer,
                           [&](tls::Settings& s) { s.detection_timeout = detection; });
-    both.plain_too = true;
+    both.allow_plaintext = true;
     return both;
   };
   Port port(unified(net::test::kNever));

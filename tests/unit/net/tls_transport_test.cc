@@ -184,7 +184,7 @@ TEST_CASE("input is still received while the send queue is blocked") {
       pair.read_into(received);
       flush();
     }
-    pair.server.say_goodbye();
+    pair.server.send_close_notify();
     pair.read_into(received);
     CHECK((received == "head" + content + "tail"));
     CHECK(SSL_get_shutdown(pair.client) == SSL_RECEIVED_SHUTDOWN);
@@ -231,7 +231,7 @@ TEST_CASE("a client that sent close_notify still receives its responses and a cl
     const auto end = pair.server.receive(request);
     REQUIRE_FALSE(end);
     CHECK(end.error().code == Errc::kDisconnected);
-    pair.server.say_goodbye();
+    pair.server.send_close_notify();
     std::string received;
     pair.read_into(received);
     CHECK(received == "answer");
@@ -251,7 +251,7 @@ TEST_CASE("sending fails if the client stops in the middle of a handshake messag
   queue.push_raw(Chain(Slice::copy_of("answer")));
   const auto sent = queue.flush(pair.server, {});
   REQUIRE_FALSE(sent);  // waiting for a writable socket would spin
-  CHECK(sent.error().code == kTlsRefused);
+  CHECK(sent.error().code == kTlsRejected);
 }
 
 TEST_CASE("a flood of key updates does not starve other connections") {

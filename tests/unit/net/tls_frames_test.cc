@@ -17,7 +17,7 @@ using net::test::SocketClient;
 
 namespace {
 
-struct Server final : ZkLinkHandler {
+struct Server final : ZkConnectionHandler {
   void on_accept(ConnId, const std::string&, uint16_t) override { ++accepted; }
   void on_secured(ConnId, const std::string& name) override { subjects.push_back(name); }
   void on_four_letter(ConnId c, const std::string&, const std::string&) override {
@@ -127,7 +127,7 @@ TEST_CASE("handshakes count against the limits until they fail") {
   silent.write("no TLS at all, and long enough to tell");
   CHECK(f.until([&] { return f.connections->handshakes() == 0; }));
   f.reactor.run_sync([&] {
-    const ZkLinkCounts counts = f.connections->take_counts();
+    const ZkConnectionCounts counts = f.connections->take_counts();
     CHECK(counts.handshakes_failed == 1);
     CHECK(counts.handshakes_rejected == 1);
     CHECK(counts.rejected == 0);

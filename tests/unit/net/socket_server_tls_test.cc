@@ -9,7 +9,7 @@ using namespace kz::net;
 using net::test::Authority;
 using net::test::eventually;
 using net::test::framed;
-using net::test::KafkaLinkFixture;
+using net::test::SocketServerFixture;
 using net::test::SocketClient;
 
 namespace {
@@ -58,7 +58,7 @@ class BareTlsClient {
 
 TEST_CASE("requests buffered in the TLS layer are processed after the peer disconnects") {
   Authority ca;
-  KafkaLinkFixture f(over_tls(ca));
+  SocketServerFixture f(over_tls(ca));
   const std::string waits = framed("h and the rest of a frame that is read by itself");
   {
     BareTlsClient client(f.port);

@@ -8,7 +8,7 @@ using namespace kz::net;
 using net::test::EchoService;
 using net::test::eventually;
 using net::test::framed;
-using net::test::KafkaLinkFixture;
+using net::test::SocketServerFixture;
 using net::test::SocketClient;
 
 namespace {
@@ -23,7 +23,7 @@ std::string patterned_request(char first, size_t size) {
 }  // namespace
 
 TEST_CASE("frames are reassembled wherever the stream is split") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   SocketClient client(f.port);
   const std::string stream = framed("e first") + framed("e") + framed("e third, a little longer");
   for (size_t cut = 1; cut < stream.size(); ++cut) {
@@ -40,7 +40,7 @@ TEST_CASE("frames are reassembled wherever the stream is split") {
 }
 
 TEST_CASE("an empty frame is delivered") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   SocketClient client(f.port);
   client.write(framed("") + framed("e"));
   CHECK(client.read_frame().empty());
@@ -48,7 +48,7 @@ TEST_CASE("an empty frame is delivered") {
 }
 
 TEST_CASE("consecutive large frames of many sizes are delivered intact") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   SocketClient client(f.port);
   for (const size_t size : {65535u, 65536u, 262140u, 262144u, 262145u, 1048576u, 2097152u, 2097153u, 9000000u}) {
     const std::string body = patterned_request('e', size);
@@ -62,7 +62,7 @@ TEST_CASE("consecutive large frames of many sizes are delivered intact") {
 }
 
 TEST_CASE("a request may have no response, and closing or dropping the reply closes the connection") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   SocketClient a(f.port), b(f.port), c(f.port);
   a.write(framed("n") + framed("e after"));
   CHECK(a.read_frame() == "e after");
@@ -70,13 +70,13 @@ TEST_CASE("a request may have no response, and closing or dropping the reply clo
   CHECK(b.closed_by_peer());
   c.write(framed("d"));
   CHECK(c.closed_by_peer());
-  CHECK(eventually([&] { return f.service.closed() == 2 && f.link.connections() == 1; }));
+  CHECK(eventually([&] { return f.service.closed() == 2 && f.server.connections() == 1; }));
 }
 
 TEST_CASE("an invalid frame length closes only that connection") {
   KafkaListenOptions options;
   options.frame_max = 1000;
-  KafkaLinkFixture f(options);
+  SocketServerFixture f(options);
   SocketClient good(f.port);
   good.write(framed("e before"));
   CHECK(good.read_frame() == "e before");
@@ -94,7 +94,7 @@ TEST_CASE("an invalid frame length closes only that connection") {
 }
 
 TEST_CASE("a client may disconnect in the middle of a frame or a request") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   {
     SocketClient a(f.port), b(f.port);
     a.write(net::test::prefix(100) + "e only a part");
@@ -102,11 +102,11 @@ TEST_CASE("a client may disconnect in the middle of a frame or a request") {
     REQUIRE(eventually([&] { return f.service.held() == 1; }));
   }
   f.service.release();  // the response is discarded
-  CHECK(eventually([&] { return f.service.closed() == 2 && f.link.connections() == 0; }));
+  CHECK(eventually([&] { return f.service.closed() == 2 && f.server.connections() == 0; }));
 }
 
 TEST_CASE("a disconnect during a request closes the connection at once, unless more requests were sent") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   auto a = std::make_unique<SocketClient>(f.port), b = std::make_unique<SocketClient>(f.port);
   a->write(framed("h"));
   b->write(framed("h"));
@@ -114,14 +114,14 @@ TEST_CASE("a disconnect during a request closes the connection at once, unless m
   b->write(framed("n behind"));  // may be buffered already or still be in the socket
   b.reset();
   a.reset();
-  CHECK(eventually([&] { return f.service.closed() == 1 && f.link.connections() == 1; }));
+  CHECK(eventually([&] { return f.service.closed() == 1 && f.server.connections() == 1; }));
   f.service.release();
   CHECK(eventually([&] { return f.service.closed() == 2; }));
   CHECK(f.service.requests.load() == 3);
 }
 
 TEST_CASE("a slow reader delays only its own requests and receives the whole file") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   const std::string content = f.service.use_file(8 << 20);
   SocketClient slow(f.port, 4096);
   std::string requests;
@@ -137,7 +137,7 @@ TEST_CASE("a slow reader delays only its own requests and receives the whole fil
 }
 
 TEST_CASE("the limit per IP address is enforced, and a closed connection frees its slot") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   f.limit({.per_ip = 2});
   auto a = std::make_unique<SocketClient>(f.port);
   SocketClient b(f.port);
@@ -148,14 +148,14 @@ TEST_CASE("the limit per IP address is enforced, and a closed connection frees i
   SocketClient c(f.port);
   CHECK(c.closed_by_peer());
   a.reset();
-  REQUIRE(eventually([&] { return f.link.connections() == 1; }));
+  REQUIRE(eventually([&] { return f.server.connections() == 1; }));
   SocketClient d(f.port);
   d.write(framed("e"));
   CHECK(d.read_frame() == "e");
 }
 
 TEST_CASE("max.connections leaves new connections in the backlog until a slot is free") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   f.limit({.total = 1});
   auto a = std::make_unique<SocketClient>(f.port);
   a->write(framed("e"));
@@ -168,7 +168,7 @@ TEST_CASE("max.connections leaves new connections in the backlog until a slot is
 }
 
 TEST_CASE("connection limits can be changed at runtime") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   f.limit({.per_ip = 1, .per_ip_overrides = {{"127.0.0.1", 2}}});
   SocketClient a(f.port), b(f.port);
   for (SocketClient* c : {&a, &b}) {
@@ -186,16 +186,16 @@ TEST_CASE("connection limits can be changed at runtime") {
 }
 
 TEST_CASE("idle connections are closed, but those waiting for a response are not") {
-  KafkaLinkFixture f;
-  f.link.stop_accepting();
+  SocketServerFixture f;
+  f.server.stop_accepting();
   KafkaListenOptions options;
   options.host = "127.0.0.1";
   options.port = 0;
   options.idle_ms = 200;
-  const uint16_t port = f.link.bind(options).value();
+  const uint16_t port = f.server.bind(options).value();
   SocketClient waiting(port);
   waiting.write(framed("h"));  // sent before the accept, so the connection is never idle
-  f.link.start_accepting();
+  f.server.start_accepting();
   REQUIRE(eventually([&] { return f.service.held() == 1; }));
   SocketClient idle(port);
   CHECK(idle.closed_by_peer());
@@ -206,7 +206,7 @@ TEST_CASE("idle connections are closed, but those waiting for a response are not
 TEST_CASE("reading pauses at queued.max.request.bytes and resumes when requests complete") {
   KafkaListenOptions options;
   options.process_bytes_max = 1000;
-  KafkaLinkFixture f(options);
+  SocketServerFixture f(options);
   SocketClient a(f.port), b(f.port);
   a.write(framed(patterned_request('h', 2000)));
   REQUIRE(eventually([&] { return f.service.held() == 1; }));
@@ -221,32 +221,32 @@ TEST_CASE("a large request waits until the memory reserved by another is release
   KafkaListenOptions options;
   options.process_bytes_max = 1'000'000;
   options.stall_ms = net::test::kNever / ms(1);
-  KafkaLinkFixture f(options);
+  SocketServerFixture f(options);
   SocketClient a(f.port), b(f.port), c(f.port);
   const std::string body = patterned_request('e', 600'000);
   a.write(net::test::prefix(body.size()) + body.substr(0, 500'000));
-  REQUIRE(eventually([&] { return f.link.request_bytes_arriving() == 600'000; }));
+  REQUIRE(eventually([&] { return f.server.request_bytes_arriving() == 600'000; }));
   std::thread second([&] { b.write(framed(body)); });
   c.write(framed("e small"));  // arrives in one read, so it needs no reservation
   CHECK(c.read_frame() == "e small");
   CHECK_FALSE(b.readable(50));
-  CHECK(f.link.request_bytes_arriving() == 600'000);
+  CHECK(f.server.request_bytes_arriving() == 600'000);
   a.write(body.substr(500'000));
   CHECK(a.read_frame() == body);
   CHECK(b.read_frame() == body);
   second.join();
-  CHECK(f.link.request_bytes_arriving() == 0);
+  CHECK(f.server.request_bytes_arriving() == 0);
 }
 
 TEST_CASE("a connection with a stalled request is closed when others wait for memory") {
   KafkaListenOptions options;
   options.process_bytes_max = 1'000'000;
   options.stall_ms = 100;
-  KafkaLinkFixture f(options);
+  SocketServerFixture f(options);
   SocketClient stops(f.port), waits(f.port);
   const std::string body = patterned_request('e', 600'000);
   stops.write(net::test::prefix(body.size()) + body.substr(0, 500'000));
-  REQUIRE(eventually([&] { return f.link.request_bytes_arriving() == 600'000; }));
+  REQUIRE(eventually([&] { return f.server.request_bytes_arriving() == 600'000; }));
   std::thread writer([&] { waits.write(framed(body)); });
   CHECK(waits.read_frame() == body);
   CHECK(stops.closed_by_peer());
@@ -257,18 +257,18 @@ TEST_CASE("a connection that trickles its request is closed when others wait for
   KafkaListenOptions options;
   options.process_bytes_max = 1'000'000;
   options.stall_ms = 400;
-  KafkaLinkFixture f(options);
+  SocketServerFixture f(options);
   SocketClient drips(f.port), waits(f.port);
   drips.write(net::test::prefix(600'000));
-  REQUIRE(eventually([&] { return f.link.request_bytes_arriving() == 600'000; }));
+  REQUIRE(eventually([&] { return f.server.request_bytes_arriving() == 600'000; }));
   waits.write(net::test::prefix(500'000));
   CHECK(eventually([&] { return !drips.write("e") || drips.readable(5); }));
-  CHECK(eventually([&] { return f.link.request_bytes_arriving() == 500'000; }));
+  CHECK(eventually([&] { return f.server.request_bytes_arriving() == 500'000; }));
 }
 
 TEST_CASE("new connections wait when only the file descriptors reserved for files are left") {
   REQUIRE(eventually([] { return lookup_threads() == 0; }));  // lookup threads open files
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   const int lowest = ::dup(0);
   ::close(lowest);
   // Each connection uses two file descriptors in this process. Allow three connections and the fourth client's socket.
@@ -284,7 +284,7 @@ TEST_CASE("new connections wait when only the file descriptors reserved for file
   SocketClient waits(f.port);
   waits.write(framed("e waiting"));
   CHECK_FALSE(waits.readable(300));
-  CHECK(f.link.connections() == 3);
+  CHECK(f.server.connections() == 3);
   served.clear();
   CHECK(waits.read_frame() == "e waiting");
   descriptors().set_limit(DescriptorBudget::kNoLimit);
@@ -292,7 +292,7 @@ TEST_CASE("new connections wait when only the file descriptors reserved for file
 
 TEST_CASE("the server can be closed while clients connect, send and disconnect") {
   for (int round = 0; round < 20; ++round) {
-    KafkaLinkFixture f;
+    SocketServerFixture f;
     std::atomic<bool> stop{false};
     std::vector<std::thread> clients;
     for (int t = 0; t < 3; ++t) {
@@ -304,15 +304,15 @@ TEST_CASE("the server can be closed while clients connect, send and disconnect")
       });
     }
     REQUIRE(eventually([&] { return f.service.requests.load() > 20; }));
-    f.link.close();
+    f.server.close();
     stop = true;
     for (auto& t : clients) t.join();
-    CHECK(f.link.connections() == 0);
+    CHECK(f.server.connections() == 0);
   }
 }
 
 TEST_CASE("listeners can be added and removed at runtime") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   SocketClient stays(f.port);
   stays.write(framed("e"));
   CHECK(stays.read_frame() == "e");
@@ -320,26 +320,26 @@ TEST_CASE("listeners can be added and removed at runtime") {
   options.name = "EXTRA";
   options.host = "127.0.0.1";
   const uint16_t port = options.port = net::test::unused_port();
-  REQUIRE(f.link.bind(options));
+  REQUIRE(f.server.bind(options));
   SocketClient comes(port);
   comes.write(framed("h"));
   REQUIRE(eventually([&] { return f.service.held() == 1; }));
-  f.link.unbind("EXTRA");
+  f.server.unbind("EXTRA");
   CHECK(comes.closed_by_peer());
   CHECK(f.service.closed() == 1);
   stays.write(framed("e still"));
   CHECK(stays.read_frame() == "e still");
-  CHECK(f.link.bind(options));
+  CHECK(f.server.bind(options));
 }
 
 TEST_CASE("a port in use and an unresolvable host have different error codes") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   KafkaListenOptions options;
   options.host = "127.0.0.1";
   options.port = f.port;
-  auto again = f.link.bind(options);
+  auto again = f.server.bind(options);
   REQUIRE_FALSE(again);
   CHECK(again.error().code == Errc::kAddressInUse);
   options.host = "no-such-host.invalid";
-  CHECK(f.link.bind(options).error().code == Errc::kResolve);
+  CHECK(f.server.bind(options).error().code == Errc::kResolve);
 }

@@ -1,4 +1,4 @@
-#include "net/http/http_exchange.h"
+#include "net/http/http_client.h"
 
 #include <fmt/format.h>
 
@@ -29,24 +29,24 @@ std::optional<HttpUrl> HttpUrl::parse(std::string_view text) {
   return host.empty() ? std::nullopt : std::optional(std::move(out));
 }
 
-HttpExchange::HttpExchange(Reactor& reactor, What what, Done done)
-    : reactor_(reactor), what_(std::move(what)), done_(std::move(done)) {
-  timer_ = reactor_.after(what_.timeout, [this] {
+HttpClient::HttpClient(Reactor& reactor, Request what, Done done)
+    : reactor_(reactor), request_(std::move(what)), done_(std::move(done)) {
+  timer_ = reactor_.after(request_.timeout, [this] {
     timer_ = 0;
     end(std::unexpected(std::string("no answer in time")));
   });
   dial_.emplace(
-      reactor_, std::vector<Dial::Target>{{what_.url.host, what_.url.port}}, what_.timeout,
+      reactor_, std::vector<Dial::Target>{{request_.url.host, request_.url.port}}, request_.timeout,
       [this](Result<std::shared_ptr<Stream>> stream) { connected(std::move(stream)); }, Duration{},
-      what_.url.tls ? what_.tls : TlsConfig{});
+      request_.url.tls ? request_.tls : TlsConfig{});
 }
 
-HttpExchange::~HttpExchange() {
+HttpClient::~HttpClient() {
   reactor_.cancel(timer_);
   if (stream_) stream_->close();
 }
 
-void HttpExchange::connected(Result<std::shared_ptr<Stream>> stream) {
+void HttpClient::connected(Result<std::shared_ptr<Stream>> stream) {
   if (!stream) return end(std::unexpected(stream_error_text(stream.error())));
   stream_ = std::move(*stream);
   stream_->start(
@@ -57,21 +57,21 @@ void HttpExchange::connected(Result<std::shared_ptr<Stream>> stream) {
       [this](const Error&) {
         if (!ended_) end(response_.finish());
       });
-  const HttpUrl& url = what_.url;
+  const HttpUrl& url = request_.url;
   std::string host = url.host.contains(':') ? "[" + url.host + "]" : url.host;
   // Providers derive the issuer's name from this header, so it has the default port as little as Java's has.
   if (url.port != (url.tls ? 443 : 80)) host += fmt::format(":{}", url.port);
   std::string request =
       fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: kz\r\nAccept: application/json\r\nConnection: close\r\n{}",
-                  what_.body.empty() ? "GET" : "POST", url.path, host, what_.headers);
-  if (!what_.body.empty()) {
+                  request_.body.empty() ? "GET" : "POST", url.path, host, request_.headers);
+  if (!request_.body.empty()) {
     request +=
-        fmt::format("Content-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\n", what_.body.size());
+        fmt::format("Content-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\n", request_.body.size());
   }
-  stream_->send(Chain(Slice::copy_of(request + "\r\n" + what_.body)));
+  stream_->send(Chain(Slice::copy_of(request + "\r\n" + request_.body)));
 }
 
-void HttpExchange::end(std::expected<std::string, std::string> outcome) {
+void HttpClient::end(std::expected<std::string, std::string> outcome) {
   if (std::exchange(ended_, true)) return;
   reactor_.cancel(std::exchange(timer_, 0));
   // Not from here: the owner may destroy this object then, which is in the middle of a call of its stream.
@@ -82,14 +82,14 @@ void HttpExchange::end(std::expected<std::string, std::string> outcome) {
   });
 }
 
-std::expected<std::string, std::string> http_exchange_now(HttpExchange::What what) {
+std::expected<std::string, std::string> http_request_blocking(HttpClient::Request what) {
   Reactor reactor("http");
   reactor.start_thread();
   std::promise<std::expected<std::string, std::string>> answer;
-  std::unique_ptr<HttpExchange> request;
+  std::unique_ptr<HttpClient> request;
   reactor.run_sync([&] {
     request =
-        std::make_unique<HttpExchange>(reactor, std::move(what), [&](auto outcome) { answer.set_value(outcome); });
+        std::make_unique<HttpClient>(reactor, std::move(what), [&](auto outcome) { answer.set_value(outcome); });
   });
   auto outcome = answer.get_future().get();
   reactor.run_sync([&] { request.reset(); });

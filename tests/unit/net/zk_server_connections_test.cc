@@ -15,7 +15,7 @@ using net::test::SocketClient;
 
 namespace {
 
-struct ZkEchoServer final : ZkLinkHandler {
+struct ZkEchoServer final : ZkConnectionHandler {
   explicit ZkEchoServer(ZkListenOptions options = {}) {
     options.host = "127.0.0.1";
     options.port = 0;

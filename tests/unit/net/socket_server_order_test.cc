@@ -6,11 +6,11 @@ using namespace kz::net;
 using net::test::EchoService;
 using net::test::eventually;
 using net::test::framed;
-using net::test::KafkaLinkFixture;
+using net::test::SocketServerFixture;
 using net::test::SocketClient;
 
 TEST_CASE("thousands of pipelined requests get their responses in order") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   SocketClient client(f.port);
   constexpr int kCount = 20000;
   std::string all;
@@ -22,7 +22,7 @@ TEST_CASE("thousands of pipelined requests get their responses in order") {
 }
 
 TEST_CASE("a connection processes one request at a time, even if another thread responds") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   SocketClient client(f.port);
   client.write(framed("h1") + framed("h2") + framed("e3") + framed("t4") + framed("e5"));
   REQUIRE(eventually([&] { return f.service.held() == 1; }));
@@ -42,12 +42,12 @@ TEST_CASE("a new request does not overtake a buffered request when the connectio
   Reactor reactor("r");
   reactor.start_thread();
   EchoService service;
-  SocketServer link{{&reactor}, service, 0};
+  SocketServer server{{&reactor}, service, 0};
   KafkaListenOptions options;
   options.host = "127.0.0.1";
-  const uint16_t port = link.bind(options).value();
+  const uint16_t port = server.bind(options).value();
   SocketClient client(port), other(port);
-  link.start_accepting();
+  server.start_accepting();
   client.write(framed("h1") + framed("e2"));
   other.write(framed("e"));
   REQUIRE(other.read_frame() == "e");
@@ -58,11 +58,11 @@ TEST_CASE("a new request does not overtake a buffered request when the connectio
     client.write(framed("e3"));
   });
   for (const char* expected : {"h1", "e2", "e3"}) CHECK(client.read_frame() == expected);
-  link.close();
+  server.close();
 }
 
 TEST_CASE("pipelined requests overlap, responses stay in order and other requests wait") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   SocketClient client(f.port);
   std::string requests;
   for (int i = 0; i < 12; ++i) requests += framed("o" + std::to_string(i));
@@ -90,7 +90,7 @@ TEST_CASE("pipelined requests overlap, responses stay in order and other request
 }
 
 TEST_CASE("throttling mutes only the throttled connection") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   SocketClient client(f.port), other(f.port), gone(f.port);
   client.write(framed("S1") + framed("e2"));
   CHECK(client.read_frame() == "S1");
@@ -105,7 +105,7 @@ TEST_CASE("throttling mutes only the throttled connection") {
 }
 
 TEST_CASE("a throttled connection resumes after the throttle time") {
-  KafkaLinkFixture f;
+  SocketServerFixture f;
   const auto begun = std::chrono::steady_clock::now();
   SocketClient client(f.port);
   client.write(framed("s1") + framed("e2") + framed("s3"));

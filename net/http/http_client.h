@@ -1,4 +1,4 @@
-// HttpExchange: one small answer from an HTTP server: the keys or a token of an identity provider. HTTP/1.1, one
+// HttpClient: one small answer from an HTTP server: the keys or a token of an identity provider. HTTP/1.1, one
 // request for each connection; redirects are not followed. Owner: the reactor's thread.
 #pragma once
 #include <expected>
@@ -22,9 +22,9 @@ struct HttpUrl {
   static std::optional<HttpUrl> parse(std::string_view text);
 };
 
-class HttpExchange {
+class HttpClient {
  public:
-  struct What {
+  struct Request {
     HttpUrl url;
     std::string headers;  // lines with \r\n behind each
     std::string body;     // not empty: POST
@@ -33,15 +33,15 @@ class HttpExchange {
   };
   // The body of an answer with status 200; else one line for people. Called once, unless the object is destroyed.
   using Done = std::move_only_function<void(std::expected<std::string, std::string>)>;
-  HttpExchange(Reactor& reactor, What what, Done done);
-  ~HttpExchange();
+  HttpClient(Reactor& reactor, Request what, Done done);
+  ~HttpClient();
 
  private:
   void connected(Result<std::shared_ptr<Stream>> stream);
   void end(std::expected<std::string, std::string> outcome);
 
   Reactor& reactor_;
-  const What what_;
+  const Request request_;
   Done done_;
   std::optional<Dial> dial_;
   std::shared_ptr<Stream> stream_;
@@ -52,6 +52,6 @@ class HttpExchange {
 };
 
 // The same for who can wait. Not on a reactor's thread.
-std::expected<std::string, std::string> http_exchange_now(HttpExchange::What what);
+std::expected<std::string, std::string> http_request_blocking(HttpClient::Request what);
 
 }  // namespace kz::net
