@@ -46,7 +46,7 @@ std::expected<net::HttpClient::Request, std::string> token_request(const std::st
     return std::unexpected(key + " needs clientId=\"...\" and clientSecret=\"...\" in sasl.jaas.config");
   }
   net::HttpClient::Request what{*parsed, {}, "grant_type=client_credentials", {}};
-  what.headers = "Authorization: Basic " + to_base64(option("clientId") + ":" + option("clientSecret")) + "\r\n";
+  what.authorization = "Basic " + to_base64(option("clientId") + ":" + option("clientSecret"));
   if (const std::string scope = option("scope"); !scope.empty()) what.body += "&scope=" + url_encode(scope);
   if (parsed->tls) {
     const auto settings = tls::read_kafka_settings("", [&](const std::string& name) -> std::optional<std::string> {

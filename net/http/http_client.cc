@@ -5,7 +5,18 @@
 #include <charconv>
 #include <future>
 
+#include "core/base/check.h"
 #include "core/base/error_text.h"
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wconversion"
+#pragma GCC diagnostic ignored "-Wsign-conversion"
+#pragma GCC diagnostic ignored "-Wshadow"
+#pragma GCC diagnostic ignored "-Wpedantic"
+#include <boost/beast/core/buffers_to_string.hpp>
+#include <boost/beast/http/serializer.hpp>
+#include <boost/beast/http/string_body.hpp>
+#pragma GCC diagnostic pop
 
 namespace kz::net {
 
@@ -29,11 +40,46 @@ std::optional<HttpUrl> HttpUrl::parse(std::string_view text) {
   return host.empty() ? std::nullopt : std::optional(std::move(out));
 }
 
-HttpClient::HttpClient(Reactor& reactor, Request what, Done done)
-    : reactor_(reactor), request_(std::move(what)), done_(std::move(done)) {
+std::string serialize_http_request(const HttpClient::Request& request) {
+  using boost::beast::http::field;
+  using boost::beast::http::string_body;
+  using boost::beast::http::verb;
+  const HttpUrl& url = request.url;
+  std::string host = url.host.contains(':') ? "[" + url.host + "]" : url.host;
+  // Omit the default port, as Java does, because identity providers derive the issuer name from this header.
+  if (url.port != (url.tls ? 443 : 80)) host += fmt::format(":{}", url.port);
+
+  boost::beast::http::request<string_body> message(request.body.empty() ? verb::get : verb::post, url.path, 11);
+  message.set(field::host, host);
+  message.set(field::user_agent, "kz");
+  message.set(field::accept, "application/json");
+  message.set(field::connection, "close");
+  if (!request.authorization.empty()) message.set(field::authorization, request.authorization);
+  if (!request.body.empty()) {
+    message.set(field::content_type, "application/x-www-form-urlencoded");
+    message.content_length(request.body.size());
+    message.body() = request.body;
+  }
+
+  std::string bytes;
+  boost::beast::http::request_serializer<string_body> serializer(message);
+  while (!serializer.is_done()) {
+    const size_t size_before = bytes.size();
+    boost::beast::error_code error;
+    serializer.next(error, [&bytes](boost::beast::error_code&, const auto& buffers) {
+      bytes += boost::beast::buffers_to_string(buffers);
+    });
+    KZ_ASSERT(!error);  // a string body cannot fail
+    serializer.consume(bytes.size() - size_before);
+  }
+  return bytes;
+}
+
+HttpClient::HttpClient(Reactor& reactor, Request request, Done done)
+    : reactor_(reactor), request_(std::move(request)), done_(std::move(done)) {
   timer_ = reactor_.after(request_.timeout, [this] {
     timer_ = 0;
-    end(std::unexpected(std::string("no answer in time")));
+    end(std::unexpected(std::string("the request timed out")));
   });
   dial_.emplace(
       reactor_, std::vector<Dial::Target>{{request_.url.host, request_.url.port}}, request_.timeout,
@@ -57,24 +103,13 @@ void HttpClient::connected(Result<std::shared_ptr<Stream>> stream) {
       [this](const Error&) {
         if (!ended_) end(response_.finish());
       });
-  const HttpUrl& url = request_.url;
-  std::string host = url.host.contains(':') ? "[" + url.host + "]" : url.host;
-  // Providers derive the issuer's name from this header, so it has the default port as little as Java's has.
-  if (url.port != (url.tls ? 443 : 80)) host += fmt::format(":{}", url.port);
-  std::string request =
-      fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: kz\r\nAccept: application/json\r\nConnection: close\r\n{}",
-                  request_.body.empty() ? "GET" : "POST", url.path, host, request_.headers);
-  if (!request_.body.empty()) {
-    request +=
-        fmt::format("Content-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\n", request_.body.size());
-  }
-  stream_->send(Chain(Slice::copy_of(request + "\r\n" + request_.body)));
+  stream_->send(Chain(Slice::copy_of(serialize_http_request(request_))));
 }
 
 void HttpClient::end(std::expected<std::string, std::string> outcome) {
   if (std::exchange(ended_, true)) return;
   reactor_.cancel(std::exchange(timer_, 0));
-  // Not from here: the owner may destroy this object then, which is in the middle of a call of its stream.
+  // Post the callback, because it may destroy this object and we are inside a callback of its stream.
   reactor_.post([this, alive = std::weak_ptr<int>(alive_), outcome = std::move(outcome)]() mutable {
     if (alive.expired()) return;
     Done done = std::move(done_);
@@ -82,17 +117,17 @@ void HttpClient::end(std::expected<std::string, std::string> outcome) {
   });
 }
 
-std::expected<std::string, std::string> http_request_blocking(HttpClient::Request what) {
+std::expected<std::string, std::string> http_request_blocking(HttpClient::Request request) {
   Reactor reactor("http");
   reactor.start_thread();
-  std::promise<std::expected<std::string, std::string>> answer;
-  std::unique_ptr<HttpClient> request;
+  std::promise<std::expected<std::string, std::string>> result;
+  std::unique_ptr<HttpClient> client;
   reactor.run_sync([&] {
-    request =
-        std::make_unique<HttpClient>(reactor, std::move(what), [&](auto outcome) { answer.set_value(outcome); });
+    client =
+        std::make_unique<HttpClient>(reactor, std::move(request), [&](auto outcome) { result.set_value(outcome); });
   });
-  auto outcome = answer.get_future().get();
-  reactor.run_sync([&] { request.reset(); });
+  auto outcome = result.get_future().get();
+  reactor.run_sync([&] { client.reset(); });
   reactor.stop();
   reactor.join();
   return outcome;

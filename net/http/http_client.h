@@ -1,5 +1,6 @@
-// HttpClient: one small answer from an HTTP server: the keys or a token of an identity provider. HTTP/1.1, one
-// request for each connection; redirects are not followed. Owner: the reactor's thread.
+// HttpClient sends one HTTP/1.1 request on its own connection and collects a small response, such as the keys or a
+// token of an identity provider. Boost.Beast serializes the request and parses the response. Redirects are not
+// followed. Use it only on the reactor's thread.
 #pragma once
 #include <expected>
 #include <functional>
@@ -17,8 +18,8 @@ struct HttpUrl {
   bool tls = false;
   std::string host;
   uint16_t port = 0;
-  std::string path;  // with the query
-  // Null: neither http:// nor https://.
+  std::string path;  // includes the query
+  // Returns nullopt unless the text is a valid http:// or https:// URL.
   static std::optional<HttpUrl> parse(std::string_view text);
 };
 
@@ -26,14 +27,15 @@ class HttpClient {
  public:
   struct Request {
     HttpUrl url;
-    std::string headers;  // lines with \r\n behind each
-    std::string body;     // not empty: POST
-    TlsConfig tls;           // of https
-    Duration timeout = ms(10'000);
+    std::string authorization;      // the Authorization header; omitted if empty
+    std::string body;               // form data to POST; if empty, the method is GET
+    TlsConfig tls;                  // used for https
+    Duration timeout = ms(10'000);  // for the whole request, including connecting
   };
-  // The body of an answer with status 200; else one line for people. Called once, unless the object is destroyed.
+  // Receives the response body if the status is 200, and otherwise a one-line error message. It is called once, unless
+  // the client is destroyed first, and may destroy the client.
   using Done = std::move_only_function<void(std::expected<std::string, std::string>)>;
-  HttpClient(Reactor& reactor, Request what, Done done);
+  HttpClient(Reactor& reactor, Request request, Done done);
   ~HttpClient();
 
  private:
@@ -51,7 +53,10 @@ class HttpClient {
   TimerId timer_ = 0;
 };
 
-// The same for who can wait. Not on a reactor's thread.
-std::expected<std::string, std::string> http_request_blocking(HttpClient::Request what);
+// Returns the bytes that HttpClient sends for the request.
+std::string serialize_http_request(const HttpClient::Request& request);
+
+// Sends the request and blocks until it completes. Do not call it on a reactor's thread.
+std::expected<std::string, std::string> http_request_blocking(HttpClient::Request request);
 
 }  // namespace kz::net

@@ -25,7 +25,7 @@ namespace {
 namespace http = boost::beast::http;
 
 constexpr uint32_t kHeaderMax = 8192;  // the same as Jetty
-constexpr uint64_t kBodyMax = 65536;  // request bodies are read and discarded
+constexpr uint64_t kBodyMax = 65536;   // request bodies are read and discarded
 constexpr size_t kConnectionsMax = 200;
 constexpr size_t kUnsentMax = 4 << 20;  // limits the output queued for a client that does not read
 constexpr Duration kLaterPause = ms(10);
@@ -97,9 +97,9 @@ struct HttpServer::Impl : std::enable_shared_from_this<HttpServer::Impl> {
     bool closing = false;
     // Produces the response that is being streamed. Empty if there is none.
     std::function<HttpPiece(std::string&)> pieces{};
-    bool chunked = false;  // HTTP/1.1; otherwise closing the connection ends the body
+    bool chunked = false;               // HTTP/1.1; otherwise closing the connection ends the body
     bool close_after_response = false;  // close the connection after this response
-    bool piece_scheduled = false;  // a call to send_piece() is scheduled
+    bool piece_scheduled = false;       // a call to send_piece() is scheduled
   };
 
   Impl(Reactor& r, Duration idle_time, Handler h) : reactor(r), idle(idle_time), handler(std::move(h)) {}
