@@ -13,13 +13,13 @@ namespace kz::net {
 namespace {
 
 constexpr size_t kReadAheadLarge = 16 << 10;  // bytes of the scratch buffer to use when frames are large
-constexpr size_t kFlushAt = 256 << 10;  // deferred responses are flushed when they exceed this size
-constexpr size_t kSendQueueMax = 1 << 20;  // reading pauses while more than this is unsent
-constexpr int kReadsPerEvent = 4;  // limits how long one connection occupies the reactor
+constexpr size_t kFlushAt = 256 << 10;        // deferred responses are flushed when they exceed this size
+constexpr size_t kSendQueueMax = 1 << 20;     // reading pauses while more than this is unsent
+constexpr int kReadsPerEvent = 4;             // limits how long one connection occupies the reactor
 constexpr Duration kMemoryRetry = ms(5);
 constexpr Duration kMemoryRetryMax = ms(100);
 constexpr Duration kStarved = ms(500);  // on_starved() is called after waiting this long for memory
-constexpr size_t kProgressSteps = 8;  // a frame must arrive in this many steps, so larger frames must arrive faster
+constexpr size_t kProgressSteps = 8;    // a frame must arrive in this many steps, so larger frames must arrive faster
 constexpr Duration kLinger = ms(5000);
 
 constexpr Duration kHangUpPollInterval = ms(1000);
@@ -141,7 +141,8 @@ void Connection::release_reservation() {
 }
 
 bool Connection::stalled(TimePoint now) const {
-  return reservation_pool_ != nullptr && (now - last_progress_ >= options_.stall_timeout || now - last_activity_ >= options_.stall_timeout / 5);
+  return reservation_pool_ != nullptr &&
+         (now - last_progress_ >= options_.stall_timeout || now - last_activity_ >= options_.stall_timeout / 5);
 }
 
 size_t Connection::buffered_bytes() const {

@@ -27,8 +27,8 @@ struct ConnectionOptions {
   size_t frame_max = 0;
   bool loopback_peer = true;
   bool detect_four_letter_words = false;  // recognize ZooKeeper's four-letter words
-  bool watch_paused = false;  // close at once if the peer disconnects while its request is being processed
-  MemoryPool* memory_pool = nullptr;  // must outlive the connection
+  bool watch_paused = false;              // close at once if the peer disconnects while its request is being processed
+  MemoryPool* memory_pool = nullptr;      // must outlive the connection
   // The time allowed for each eighth of a frame. A fifth of it is allowed without any input. See stalled().
   Duration stall_timeout = ms(10'000);
 };
@@ -133,8 +133,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Slice partial_;
   bool in_frame_ = false;
   MemoryPool* reservation_pool_ = nullptr;  // the pool in which frame_size_ bytes are reserved
-  Slice backlog_;  // input that was received but not parsed because reading is paused
-  size_t backlog_slab_bytes_ = 0;  // the size of the slab that contains backlog_
+  Slice backlog_;                           // input that was received but not parsed because reading is paused
+  size_t backlog_slab_bytes_ = 0;           // the size of the slab that contains backlog_
   TimePoint last_activity_;
   TimePoint last_progress_;  // when the incomplete frame got its reservation or another eighth of its bytes
   std::string first_bytes_;

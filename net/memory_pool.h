@@ -34,7 +34,9 @@ class MemoryPool {
     } while (!arriving_.compare_exchange_weak(before, before + bytes, std::memory_order_relaxed));
     return true;
   }
-  void unreserve(size_t frame_bytes) { arriving_.fetch_sub(static_cast<int64_t>(frame_bytes), std::memory_order_relaxed); }
+  void unreserve(size_t frame_bytes) {
+    arriving_.fetch_sub(static_cast<int64_t>(frame_bytes), std::memory_order_relaxed);
+  }
   int64_t arriving() const { return arriving_.load(std::memory_order_relaxed); }
 
  private:

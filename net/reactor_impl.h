@@ -40,10 +40,10 @@ struct Reactor::Impl {
   Now now;
 
   std::mutex inbox_mutex;
-  std::vector<Work> inbox;  // tasks from other threads; guarded by inbox_mutex
+  std::vector<Work> inbox;         // tasks from other threads; guarded by inbox_mutex
   bool inbox_wake_sent = false;    // guarded by inbox_mutex
   std::vector<Work> local, batch;  // tasks from the owner thread; tasks that drain() is running
-  bool drain_scheduled = false;  // owner thread only
+  bool drain_scheduled = false;    // owner thread only
 
   std::vector<Deadline> heap;
   std::unordered_map<TimerId, Work> timers;  // active timers; the heap may also hold canceled IDs

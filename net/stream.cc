@@ -235,7 +235,8 @@ void Dial::Attempt::on_connect_done() {
                      const auto me = weak.lock();
                      if (!me) return;
                      me->reactor.cancel(std::exchange(me->timer, 0));
-                     if (socket) return me->complete(std::make_shared<Stream>(me->reactor, std::move(*socket), loopback));
+                     if (socket)
+                       return me->complete(std::make_shared<Stream>(me->reactor, std::move(*socket), loopback));
                      me->last = socket.error();
                      me->next_address();
                    });
@@ -286,7 +287,8 @@ void Dial::Impl::start_next() {
   }
   attempts.push_back(std::make_shared<Attempt>(reactor, targets[attempts.size()], timeout, tls,
                                                [weak = weak_from_this()](Result<std::shared_ptr<Stream>> result) {
-                                                 if (const auto self = weak.lock()) self->on_attempt_done(std::move(result));
+                                                 if (const auto self = weak.lock())
+                                                   self->on_attempt_done(std::move(result));
                                                }));
   if (stagger > Duration{} && attempts.size() < targets.size()) {
     timer = reactor.after(stagger, [weak = weak_from_this()] {

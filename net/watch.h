@@ -23,7 +23,7 @@ class Watch {
   // When to call the readable callback. TLS may already have buffered input, or may have to write before it can read.
   enum class When : uint8_t { kReadable, kWritable, kNow };
   void arm_read(When when = When::kReadable);  // does nothing if already armed
-  void arm_write();  // does nothing if already armed
+  void arm_write();                            // does nothing if already armed
   struct State;
 
  private:

@@ -140,21 +140,23 @@ void BrokerConnections::fail_later(RawDone done, Error why, int16_t version) {
   });
 }
 
-void BrokerConnections::send_raw(BrokerId id, int16_t api_key, VersionRange client_range, EncodeFn encode, SendOptions options,
-                                 RawDone done) {
+void BrokerConnections::send_raw(BrokerId id, int16_t api_key, VersionRange client_range, EncodeFn encode,
+                                 SendOptions options, RawDone done) {
   if (closed_) return;
   Node* n = find(id);
   if (n == nullptr) return fail_later(std::move(done), Error{Errc::kNotFound, "no node to send to", id});
   Request request;
   request.api_key = api_key;
-  request.client_range = {std::max(client_range.min, options.min_version), std::min(client_range.max, options.max_version)};
+  request.client_range = {std::max(client_range.min, options.min_version),
+                          std::min(client_range.max, options.max_version)};
   request.options = options;
   request.encode = std::move(encode);
   request.done = std::move(done);
   request.deadline = now() + ms(options.timeout_ms > 0 ? options.timeout_ms : config_.request_timeout_ms);
   if (options.login) {
     if (n->state != State::kLoggingIn) {
-      return fail_later(std::move(request.done), Error{Errc::kDisconnected, "authentication is no longer in progress", 0});
+      return fail_later(std::move(request.done),
+                        Error{Errc::kDisconnected, "authentication is no longer in progress", 0});
     }
     transmit(*n, std::move(request));
   } else if (n->state == State::kReady && n->queued.empty()) {
@@ -168,7 +170,8 @@ void BrokerConnections::send_raw(BrokerId id, int16_t api_key, VersionRange clie
 
 void BrokerConnections::transmit(Node& n, Request request) {
   const VersionRange* broker_range = find_range(n.versions, request.api_key);
-  if (broker_range == nullptr || broker_range->max < request.client_range.min || broker_range->min > request.client_range.max) {
+  if (broker_range == nullptr || broker_range->max < request.client_range.min ||
+      broker_range->min > request.client_range.max) {
     return fail_later(std::move(request.done),
                       Error{Errc::kUnsupportedVersion, "the broker does not support this request", request.api_key});
   }
@@ -359,12 +362,13 @@ void BrokerConnections::drop(Node& n, Error why, std::string first_bytes, std::o
   handle_connection_loss(n, why, std::move(first_bytes), std::move(rejection));
 }
 
-void BrokerConnections::handle_connection_loss(Node& n, Error why, std::string first_bytes, std::optional<Rejection> rejection) {
+void BrokerConnections::handle_connection_loss(Node& n, Error why, std::string first_bytes,
+                                               std::optional<Rejection> rejection) {
   if (why.code == Errc::kPermission && !rejection) {
     log_.error("Connection to node {} ({}) failed authentication due to: SSL handshake failed: {}", n.id,
                connector_.peer(n.conn), why.what);
     rejection = {"org.apache.kafka.common.errors.SslAuthenticationException",
-               std::string("SSL handshake failed: ") + why.what};
+                 std::string("SSL handshake failed: ") + why.what};
   }
   // Java logs every attempt, about 70 times per minute. We log only attempts 1, 2, 4, 8 and so on.
   if (n.state == State::kConnecting && !rejection && why.code != Errc::kTimeout && why.code != Errc::kResolve &&

@@ -38,9 +38,9 @@ struct VersionRange {
 struct SendOptions {
   int16_t min_version = 0;
   int16_t max_version = INT16_MAX;
-  int32_t timeout_ms = 0;  // measured from the call, including connecting; 0 = request_timeout_ms
+  int32_t timeout_ms = 0;       // measured from the call, including connecting; 0 = request_timeout_ms
   bool expect_response = true;  // false for acks=0: the callback gets an empty body after the request is sent
-  bool login = false;  // an authentication request, which is sent before the connection is ready
+  bool login = false;           // an authentication request, which is sent before the connection is ready
 };
 
 class BrokerConnections;
@@ -57,9 +57,9 @@ using Login = std::function<void(BrokerConnections&, BrokerId, LoginDone done)>;
 
 struct ConnectionsConfig {
   std::string client_id;
-  std::string log_prefix;  // for example "Producer clientId=console-producer"; logged in brackets
-  int32_t request_timeout_ms = 30000;  // the default for requests; also limits connection setup
-  int32_t reconnect_backoff_ms = 50;  // doubles with each failure
+  std::string log_prefix;                   // for example "Producer clientId=console-producer"; logged in brackets
+  int32_t request_timeout_ms = 30000;       // the default for requests; also limits connection setup
+  int32_t reconnect_backoff_ms = 50;        // doubles with each failure
   int32_t reconnect_backoff_max_ms = 1000;  // the maximum backoff, before 20% jitter
   size_t frame_max = size_t{512} * 1024 * 1024;
   Login login;  // if empty, a connection is ready after version negotiation
@@ -71,9 +71,9 @@ struct ConnectionLoss {
   HostPort address;
   Error why;
   enum class Stage : uint8_t { kConnecting, kSetUp /* connected, not ready */, kReady } stage = Stage::kConnecting;
-  int attempts = 1;  // consecutive failed attempts
+  int attempts = 1;                      // consecutive failed attempts
   std::optional<Rejection> rejection{};  // set if authentication failed, which is not retriable
-  std::string first_bytes;  // the first bytes from a peer that does not use the Kafka protocol
+  std::string first_bytes;               // the first bytes from a peer that does not use the Kafka protocol
 };
 
 class BrokerConnections final : private ConnectionHandler {
@@ -101,7 +101,8 @@ class BrokerConnections final : private ConnectionHandler {
   bool knows(BrokerId node) const { return nodes_.contains(node); }
 
   // Requests are sent in call order. If the node has no connection, the request is queued while one is opened.
-  void send_raw(BrokerId node, int16_t api_key, VersionRange client_range, EncodeFn encode, SendOptions options, RawDone done);
+  void send_raw(BrokerId node, int16_t api_key, VersionRange client_range, EncodeFn encode, SendOptions options,
+                RawDone done);
   // Sends the request in the highest version that both sides support.
   template <class Req, class Resp>
   void send(BrokerId node, Req request, SendOptions options, Done<Resp> done) {

@@ -23,7 +23,7 @@ constexpr Mark kMarks[] = {
     {"3.7", 0, 10},  // Produce
     {"3.6", 24, 4},  // AddPartitionsToTxn
     {"3.5", 1, 15},  // Fetch
-    {"3.4", 5, 4},  // StopReplica; ZooKeeper mode only
+    {"3.4", 5, 4},   // StopReplica; ZooKeeper mode only
     {"3.3", 35, 4},  // DescribeLogDirs
     {"3.2", 11, 9},  // JoinGroup
     {"3.1", 1, 13},  // Fetch

@@ -20,7 +20,7 @@ namespace kz::client {
 
 struct KafkaClientConfig : ConnectionsConfig {
   std::vector<HostPort> bootstrap;
-  bool controllers = false;  // connect to KRaft controllers instead of brokers; admin client only
+  bool controllers = false;        // connect to KRaft controllers instead of brokers; admin client only
   int32_t retry_backoff_ms = 100;  // also the minimum interval between metadata requests
   int32_t metadata_max_age_ms = 300000;
   bool allow_auto_topic_creation = true;

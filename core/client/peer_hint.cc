@@ -16,7 +16,8 @@ std::string peer_hint(PeerKind kind, const std::string& host_port, std::string_v
     case PeerKind::kTls:
       if (expected == "ZooKeeper") {
         return host_port +
-               " uses TLS: connect to its plaintext port, or set zookeeper.client.secure=true and zookeeper.ssl.* for this client";
+               " uses TLS: connect to its plaintext port, or set zookeeper.client.secure=true and zookeeper.ssl.* for "
+               "this client";
       }
       return host_port +
              " uses TLS: set security.protocol=SSL (or SASL_SSL) in the client's properties, or use the "

@@ -11,7 +11,7 @@ enum class PeerKind : unsigned char { kUnknown, kTls, kHttp, kZooKeeper, kSsh, k
 
 // `first_bytes` is the start of the peer's output, including the bytes that were read as a length prefix.
 PeerKind identify_peer(std::string_view first_bytes);
-// Returns a hint that says what the peer is and what to try, or "" if it is unknown. `expected` is "Kafka" or
+// Returns a hint of the form "HOST:PORT problem: remedy", or "" if the peer is unknown. `expected` is "Kafka" or
 // "ZooKeeper".
 std::string peer_hint(PeerKind kind, const std::string& host_port, std::string_view expected);
 // Returns a hint for a failed ZooKeeper connection: no listener, a TLS failure, or another protocol.

@@ -3,13 +3,13 @@
 #include <memory>
 #include <utility>
 
-#include "core/text/text.h"
 #include "core/bytes/base64.h"
 #include "core/kafka/message/sasl_authenticate.h"
 #include "core/kafka/message/sasl_handshake.h"
 #include "core/sasl/oauth.h"
 #include "core/sasl/plain.h"
 #include "core/sasl/scram.h"
+#include "core/text/text.h"
 
 namespace kz::client {
 
@@ -67,11 +67,11 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
     for (const std::string& name : response.mechanisms) offered += (offered.empty() ? "" : ", ") + name;
     if (response.error_code == ErrorCode::kUnsupportedSaslMechanism) {
       return done(rejected(response.error_code, "Client SASL mechanism '" + mechanism_name +
-                                                   "' not enabled in the server, enabled mechanisms are [" + offered +
-                                                   "]"));
+                                                    "' not enabled in the server, enabled mechanisms are [" + offered +
+                                                    "]"));
     }
     done(rejected(response.error_code, "Unexpected handshake request with client mechanism " + mechanism_name +
-                                          ", enabled mechanisms are [" + offered + "]"));
+                                           ", enabled mechanisms are [" + offered + "]"));
   }
 
   // `lifetime_ms` is the session lifetime from the broker's last response.

@@ -13,7 +13,7 @@ namespace kz::client {
 
 struct SaslAccount {
   std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER
-  zk::JaasEntry login;  // the JAAS options: username, password, tokenauth
+  zk::JaasEntry login;    // the JAAS options: username, password, tokenauth
   // Returns a valid OAUTHBEARER token or a one-line error message. Called for each authentication.
   std::function<std::expected<std::string, std::string>()> token{};
 };

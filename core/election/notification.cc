@@ -69,9 +69,9 @@ Result<Notification> decode_notification(Bytes bytes) {
   return n;
 }
 
-std::vector<zk::HostPort> addresses_of(const Greeting& greeting) {
+std::vector<zk::HostPort> addresses_of(const InitialMessage& initial_message) {
   std::vector<zk::HostPort> out;
-  for (const std::string& address : greeting.addresses) {
+  for (const std::string& address : initial_message.addresses) {
     const size_t colon = address.rfind(':');
     if (colon == std::string::npos) continue;
     std::string host = address.substr(0, colon);
@@ -82,9 +82,9 @@ std::vector<zk::HostPort> addresses_of(const Greeting& greeting) {
   return out;
 }
 
-Slice encode(const Greeting& g, bool multi_address) {
+Slice encode(const InitialMessage& g, bool multi_address) {
   Buffer b;
-  b.i64(multi_address ? kGreetingV2 : kGreetingV1);
+  b.i64(multi_address ? kInitialMessageV2 : kInitialMessageV1);
   b.i64(g.sid);
   std::string text;
   for (const std::string& address : g.addresses) {
@@ -99,27 +99,27 @@ Slice encode(const Greeting& g, bool multi_address) {
   return b.to_slice();
 }
 
-Result<ParsedGreeting> parse_greeting(Bytes head) {
-  ParsedGreeting out;
+Result<ParsedInitialMessage> parse_initial_message(Bytes head) {
+  ParsedInitialMessage out;
   Reader r(head);
   if (head.size() < 8) return out;
   const int64_t version = r.i64();
   if (version >= 0) {
-    out.greeting.sid = version;
+    out.initial_message.sid = version;
     out.consumed = 8;
     return out;
   }
-  if (version != kGreetingV1 && version != kGreetingV2) {
+  if (version != kInitialMessageV1 && version != kInitialMessageV2) {
     return fail(Errc::kMalformed, "election connection: protocol version", version);
   }
   if (head.size() < 20) return out;
-  out.greeting.sid = r.i64();
+  out.initial_message.sid = r.i64();
   const int32_t length = r.i32();
-  if (length <= 0 || static_cast<size_t>(length) > kGreetingAddressBytesMax) {
+  if (length <= 0 || static_cast<size_t>(length) > kInitialMessageAddressBytesMax) {
     return fail(Errc::kMalformed, "election connection: address length", length);
   }
   if (r.remaining() < static_cast<size_t>(length)) return out;
-  out.greeting.addresses = split(r.text(static_cast<size_t>(length)), '|');
+  out.initial_message.addresses = split(r.text(static_cast<size_t>(length)), '|');
   out.consumed = r.position();
   return out;
 }

@@ -31,27 +31,27 @@ struct Notification {
 Slice encode(const Notification& notification);
 Result<Notification> decode_notification(Bytes bytes);
 
-constexpr int64_t kGreetingV1 = -65536;
-constexpr int64_t kGreetingV2 = -65535;  // several addresses (multiAddress.enabled)
-constexpr size_t kGreetingAddressBytesMax = 2048;
+constexpr int64_t kInitialMessageV1 = -65536;
+constexpr int64_t kInitialMessageV2 = -65535;  // several addresses (multiAddress.enabled)
+constexpr size_t kInitialMessageAddressBytesMax = 2048;
 
 // The first bytes of a connection, from who opened it.
-struct Greeting {
+struct InitialMessage {
   ServerId sid = 0;
   std::vector<std::string> addresses;  // election addresses to call back; empty from 3.4
 };
 
 // Those that are host:port.
-std::vector<zk::HostPort> addresses_of(const Greeting& greeting);
+std::vector<zk::HostPort> addresses_of(const InitialMessage& initial_message);
 
 // v1 carries the first address only.
-Slice encode(const Greeting& greeting, bool multi_address);
+Slice encode(const InitialMessage& initial_message, bool multi_address);
 
 // How many bytes of `head` make the greeting, or 0 when more are needed. kMalformed: not this protocol.
-struct ParsedGreeting {
-  Greeting greeting;
+struct ParsedInitialMessage {
+  InitialMessage initial_message;
   size_t consumed = 0;  // 0: need more
 };
-Result<ParsedGreeting> parse_greeting(Bytes head);
+Result<ParsedInitialMessage> parse_initial_message(Bytes head);
 
 }  // namespace kz::election

@@ -10,8 +10,8 @@
 
 #include "core/ports/net.h"
 #include "net/connection.h"
-#include "net/kafka/socket_server.h"
 #include "net/kafka/retained_memory.h"
+#include "net/kafka/socket_server.h"
 
 namespace kz::net {
 
@@ -56,7 +56,7 @@ class KafkaConnection final : public Connection {
  private:
   // The memory of a request whose response has not been queued yet.
   struct InFlight {
-    size_t frame_bytes;  // charged to the memory pool
+    size_t frame_bytes;       // charged to the memory pool
     size_t parked_bytes = 0;  // charged to the account
   };
 
@@ -85,10 +85,10 @@ class KafkaConnection final : public Connection {
   uint32_t next_request_ = 0;
   bool next_may_start_ = false;
   std::vector<Response> out_of_order_;  // responses that wait for an earlier response
-  std::optional<Slice> held_;  // a request that must wait until all earlier requests complete
+  std::optional<Slice> held_;           // a request that must wait until all earlier requests complete
   TimePoint throttled_until_;
   std::vector<InFlight> in_flight_;  // from first_waiting_ on
-  bool in_request_ = false;  // true inside ClientSession::on_request
+  bool in_request_ = false;          // true inside ClientSession::on_request
   TrafficClass traffic_class_ = TrafficClass::kClient;
   std::optional<RetainedMemory::Account> account_;  // empty when closed
 };

@@ -51,8 +51,8 @@ void SocketServer::Impl::accepted(int fd, const Address& peer, const PortPtr& po
 }
 
 // Runs the TLS handshake, if any, and then registers the connection. Called on the worker's thread.
-void SocketServer::Impl::start_handshake(KafkaWorker& worker, int fd, const Address& peer, const KafkaListenOptions& options,
-                             const PortPtr& port) {
+void SocketServer::Impl::start_handshake(KafkaWorker& worker, int fd, const Address& peer,
+                                         const KafkaListenOptions& options, const PortPtr& port) {
   if (!options.tls) return adopt(worker, {fd, nullptr}, peer, options);
   if (!worker.handshakes) worker.handshakes = std::make_unique<TlsHandshakes>(worker.reactor);
   worker.handshakes->start(fd, options.tls, {peer, {}},
@@ -102,7 +102,7 @@ void SocketServer::Impl::update_listener_pause(Bound& bound) {
 }
 
 void SocketServer::Impl::adopt(KafkaWorker& worker, SecuredSocket socket, const Address& peer,
-                            const KafkaListenOptions& options) {
+                               const KafkaListenOptions& options) {
   const ConnId id = next_conn_id();
   ConnectionInfo info{id, peer.ip(), peer.port(), options.name, options.protocol, {}};
   if (X509* const certificate = socket.tls ? socket.tls->peer_certificate() : nullptr) {
@@ -141,8 +141,9 @@ void SocketServer::Impl::close_stalled() {
         if (c->stalled(w->reactor.now().mono)) stalled.push_back(c);
       }
       for (const auto& c : stalled) {
-        self->logger.warn("Closing the connection from {}: its request has stalled while other connections wait for memory",
-        c->describe());
+        self->logger.warn(
+            "Closing the connection from {}: its request has stalled while other connections wait for memory",
+            c->describe());
         c->drop();
       }
     });

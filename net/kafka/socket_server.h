@@ -19,10 +19,10 @@ namespace kz::net {
 
 struct KafkaListenOptions {
   std::string name = "PLAINTEXT";         // listener name, as in listeners=
-  std::string protocol = "PLAINTEXT";  // the security protocol, passed to the sessions
-  TlsConfig tls;  // for SSL and SASL_SSL
+  std::string protocol = "PLAINTEXT";     // the security protocol, passed to the sessions
+  TlsConfig tls;                          // for SSL and SASL_SSL
   std::string host;                       // "" = all addresses
-  uint16_t port = 9092;  // 0 = any free port
+  uint16_t port = 9092;                   // 0 = any free port
   size_t frame_max = 104857600;           // socket.request.max.bytes
   int32_t send_buffer_bytes = 102400;     // socket.send.buffer.bytes; -1 = the kernel's default
   int32_t receive_buffer_bytes = 102400;  // socket.receive.buffer.bytes; -1 = the kernel's default
@@ -30,8 +30,8 @@ struct KafkaListenOptions {
   int64_t idle_ms = 600000;               // connections.max.idle.ms; negative: never
   int64_t process_bytes_max = 0;          // queued.max.request.bytes: request bytes in memory; 0 = no limit
   size_t retained_bytes_max = 0;          // unread responses and parked requests (RetainedMemory); 0 = no limit
-  size_t unauthenticated_bytes_max = 0;  // all memory held by unauthenticated connections; 0 = no limit
-  int64_t stall_ms = 10000;  // time allowed per eighth of a request while others wait for memory
+  size_t unauthenticated_bytes_max = 0;   // all memory held by unauthenticated connections; 0 = no limit
+  int64_t stall_ms = 10000;               // time allowed per eighth of a request while others wait for memory
 };
 
 // The functions that start and stop listeners may be called from any thread, but not concurrently. The service and the
@@ -55,7 +55,7 @@ class SocketServer {
 
   size_t connections() const;
   std::map<std::string, int32_t> connections_by_listener() const;
-  int64_t request_bytes_arriving() const;  // memory reserved for incomplete client requests
+  int64_t request_bytes_arriving() const;             // memory reserved for incomplete client requests
   size_t retained_bytes(TrafficClass traffic) const;  // see RetainedMemory
   // Thread-safe. Applies only to new connections: lowering a limit does not close existing ones.
   void set_limits(ConnectionLimits limits);

@@ -55,7 +55,8 @@ struct SocketServer::Impl : std::enable_shared_from_this<SocketServer::Impl> {
     in_use = workers.size();
   }
   void accepted(int fd, const Address& peer, const PortPtr& port);
-  void start_handshake(KafkaWorker& worker, int fd, const Address& peer, const KafkaListenOptions& options, const PortPtr& port);
+  void start_handshake(KafkaWorker& worker, int fd, const Address& peer, const KafkaListenOptions& options,
+                       const PortPtr& port);
   void adopt(KafkaWorker& worker, SecuredSocket socket, const Address& peer, const KafkaListenOptions& options);
   void unregister(KafkaWorker& worker, KafkaConnection& connection);
   void release_slot(const std::string& ip, const std::string& listener);
@@ -72,7 +73,7 @@ struct SocketServer::Impl : std::enable_shared_from_this<SocketServer::Impl> {
   std::array<Budget, 3> budgets;
   std::vector<std::unique_ptr<KafkaWorker>> workers;
   std::vector<Bound> listeners;  // first reactor's thread only
-  bool accepting = false;  // first reactor's thread only
+  bool accepting = false;        // first reactor's thread only
   size_t next_worker = 0;
   bool closed = false;  // accessed only by the thread that stops the server
   std::atomic<size_t> count{0};

@@ -12,7 +12,7 @@
 namespace kz::net {
 namespace {
 
-constexpr size_t kRecord = 16384;  // the maximum payload of a TLS record
+constexpr size_t kRecord = 16384;            // the maximum payload of a TLS record
 constexpr int kControlMessagesPerRead = 32;  // limits key updates and similar messages per receive() call
 constexpr Error kEndOfStream{Errc::kDisconnected, "end of stream"};
 
@@ -174,7 +174,9 @@ Result<size_t> TlsTransport::flush() {
   return left;
 }
 
-Result<size_t> TlsTransport::send_file(int, int64_t, size_t) { return fail(Errc::kInternal, "TLS does not support sendfile"); }
+Result<size_t> TlsTransport::send_file(int, int64_t, size_t) {
+  return fail(Errc::kInternal, "TLS does not support sendfile");
+}
 
 void TlsTransport::send_close_notify() {
   if (failed_ || !SSL_is_init_finished(ssl_)) return;

@@ -193,7 +193,8 @@ std::expected<void, std::string> TlsContext::set_protocols() {
     return unknown(settings_.names.protocol, settings_.protocol);
   }
   // A Java client configured for TLSv1.3 also supports TLSv1.2.
-  int min_version = all || side_ == TlsSide::kClient ? TLS1_2_VERSION : protocol, max_version = all ? TLS1_3_VERSION : protocol;
+  int min_version = all || side_ == TlsSide::kClient ? TLS1_2_VERSION : protocol,
+      max_version = all ? TLS1_3_VERSION : protocol;
   if (listed) {
     min_version = TLS1_3_VERSION;
     max_version = 0;
@@ -239,13 +240,15 @@ std::expected<void, std::string> TlsContext::set_ciphers() {
   if (tls12_suites.empty()) SSL_CTX_set_min_proto_version(context_, TLS1_3_VERSION);
   if (tls13_suites.empty()) SSL_CTX_set_max_proto_version(context_, TLS1_2_VERSION);
   if (SSL_CTX_get_min_proto_version(context_) > SSL_CTX_get_max_proto_version(context_)) {
-    return std::unexpected(fmt::format("{0}{1}: all listed cipher suites require {2}, which is disabled; add it to {0}{3}", settings_.prefix,
-                                       settings_.names.cipher_suites, tls12_suites.empty() ? "TLSv1.3" : "TLSv1.2",
-                                       settings_.names.enabled_protocols));
+    return std::unexpected(
+        fmt::format("{0}{1}: all listed cipher suites require {2}, which is disabled; add it to {0}{3}",
+                    settings_.prefix, settings_.names.cipher_suites, tls12_suites.empty() ? "TLSv1.3" : "TLSv1.2",
+                    settings_.names.enabled_protocols));
   }
   SSL_CTX_set_ciphersuites(context_, tls13_suites.c_str());
   if (!tls12_suites.empty() && SSL_CTX_set_cipher_list(context_, tls12_suites.c_str()) != 1) {
-    return std::unexpected(settings_.prefix + settings_.names.cipher_suites + ": OpenSSL supports none of the listed cipher suites");
+    return std::unexpected(settings_.prefix + settings_.names.cipher_suites +
+                           ": OpenSSL supports none of the listed cipher suites");
   }
   return {};
 }

@@ -32,8 +32,8 @@ const log::Logger& handshake_log() {
 
 bool matches_host(const TlsConfig& config, X509* certificate, const std::string& host) {
   using enum tls::CommonNameRule;
-  return tls::certificate_names_host(certificate, host,
-                                     config.context->settings().dialled_name_only ? kWithoutDnsNames : kWithoutAltNames);
+  return tls::certificate_names_host(
+      certificate, host, config.context->settings().dialled_name_only ? kWithoutDnsNames : kWithoutAltNames);
 }
 
 std::string reverse_lookup(const Address& address) {
@@ -83,12 +83,13 @@ void TlsHandshakes::start(int fd, const TlsConfig& config, TlsPeer peer, Done do
     if (host.find('.') != std::string::npos && parse_numeric(host, 0).empty()) attempt->tls->set_server_name(host);
   }
   const bool detecting = !client && config.allow_plaintext;
-  attempt->timer =
-      reactor_.after(detecting ? config.context->settings().detection_timeout : kTlsHandshakeTimeout, [this, id, detecting] {
-        attempts_.at(id)->timer = 0;
-        // A peer that sends nothing is treated as plaintext, as in UnifiedServerSocket.detectMode.
-        end(id, detecting ? Status() : fail(Errc::kTimeout, "TLS handshake"));
-      });
+  attempt->timer = reactor_.after(detecting ? config.context->settings().detection_timeout : kTlsHandshakeTimeout,
+                                  [this, id, detecting] {
+                                    attempts_.at(id)->timer = 0;
+                                    // A peer that sends nothing is treated as plaintext, as in
+                                    // UnifiedServerSocket.detectMode.
+                                    end(id, detecting ? Status() : fail(Errc::kTimeout, "TLS handshake"));
+                                  });
   attempt->watch->arm_read(client ? Watch::When::kNow : Watch::When::kReadable);
 }
 
@@ -120,7 +121,8 @@ void TlsHandshakes::step(uint64_t id) {
   if (!done) {
     const bool client = attempt->config.context->side() == TlsSide::kClient;
     if (client && done.error().code == Errc::kDisconnected) {
-      return end(id, fail(kTlsRejected, "the peer closed the connection during the TLS handshake; check that the port uses TLS"));
+      return end(id, fail(kTlsRejected,
+                          "the peer closed the connection during the TLS handshake; check that the port uses TLS"));
     }
     return end(id, std::unexpected(done.error()));
   }
@@ -187,7 +189,8 @@ void TlsHandshakes::end(uint64_t id, Status outcome) {
     return attempt->done(SecuredSocket{fd, std::move(attempt->tls)});
   }
   const Error why = outcome.error();
-  if (attempt->config.context->side() == TlsSide::kServer && why.code != Errc::kDisconnected) log_failure(*attempt, why);
+  if (attempt->config.context->side() == TlsSide::kServer && why.code != Errc::kDisconnected)
+    log_failure(*attempt, why);
   attempt->watch.reset();
   attempt->done(std::unexpected(why));
 }

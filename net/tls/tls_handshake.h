@@ -17,13 +17,13 @@ namespace kz::net {
 // The TLS configuration of a listener or a client.
 struct TlsConfig {
   std::shared_ptr<const TlsContext> context;  // null for plaintext
-  bool allow_plaintext = false;  // port unification: also accept plaintext
+  bool allow_plaintext = false;               // port unification: also accept plaintext
   explicit operator bool() const { return context != nullptr; }
 };
 
 // A socket that is ready for use by a Connection or a Stream.
 struct SecuredSocket {
-  int fd = -1;  // the receiver must close it
+  int fd = -1;                        // the receiver must close it
   std::unique_ptr<TlsTransport> tls;  // null for plaintext
 };
 

@@ -32,7 +32,7 @@ class TlsSocket {
     std::unique_ptr<std::byte[]> memory;  // null while empty
     size_t begin = 0, end = 0;
     size_t size() const { return end - begin; }
-    void borrow();  // acquires the memory if necessary
+    void borrow();        // acquires the memory if necessary
     void drop(size_t n);  // consumes n bytes, and releases the memory when empty
   };
   static const BIO_METHOD* method();

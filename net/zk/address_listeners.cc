@@ -21,7 +21,8 @@ Status AddressListeners::listen(std::vector<zk::HostPort> addresses, bool all_ip
   return bind_missing();
 }
 
-Status AddressListeners::listen_with_retries(std::vector<zk::HostPort> addresses, bool all_ips, int32_t attempts, OnLost on_lost) {
+Status AddressListeners::listen_with_retries(std::vector<zk::HostPort> addresses, bool all_ips, int32_t attempts,
+                                             OnLost on_lost) {
   const Status first = listen(std::move(addresses), all_ips);
   if (!first) failed(first.error(), attempts - 1, std::move(on_lost));
   return first;

@@ -3,8 +3,8 @@
 #include <map>
 
 #include "core/base/log.h"
-#include "net/zk/address_listeners.h"
 #include "net/stream.h"
+#include "net/zk/address_listeners.h"
 
 namespace kz::net {
 namespace {
@@ -19,7 +19,7 @@ const log::Logger& learner_log() {
 struct LearnerLink::Impl : std::enable_shared_from_this<LearnerLink::Impl> {
   struct Link {
     std::shared_ptr<Stream> stream;
-    std::string ip;  // the learner's address; empty for the connection to the leader
+    std::string ip;   // the learner's address; empty for the connection to the leader
     Slice remainder;  // an incomplete packet
     bool snapshot = false;
     bool parsing = false;

@@ -11,9 +11,9 @@
 #include "core/base/ids.h"
 #include "core/zab/packet.h"
 #include "core/zk/config/quorum_config.h"
+#include "net/reactor.h"
 #include "net/zk/quorum_handshake.h"
 #include "net/zk/quorum_tls.h"
-#include "net/reactor.h"
 
 namespace kz::net {
 
@@ -34,9 +34,9 @@ struct LearnerLinkOptions {
   size_t packet_max = 0xfffff + 65536;
   Duration connect_timeout = ms(5000);  // per attempt
   Duration retry = ms(20);              // between attempts
-  Duration give_up = ms(2000);  // on_leader_unreachable() is called after this time
+  Duration give_up = ms(2000);          // on_leader_unreachable() is called after this time
   std::shared_ptr<const QuorumTls> tls = std::make_shared<QuorumTls>();
-  QuorumSasl sasl;  // runs after the TLS handshake
+  QuorumSasl sasl;     // runs after the TLS handshake
   Duration stagger{};  // delay before the leader's next address is tried in parallel; 0 = only after a failure
 };
 

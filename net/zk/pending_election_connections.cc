@@ -12,7 +12,8 @@ const log::Logger& election_port_log() {
 
 }  // namespace
 
-PendingElectionConnections::PendingElectionConnections(Reactor& reactor, const QuorumCnxOptions& options, OnIdentified on_identified)
+PendingElectionConnections::PendingElectionConnections(Reactor& reactor, const QuorumCnxOptions& options,
+                                                       OnIdentified on_identified)
     : reactor_(reactor),
       options_(options),
       on_identified_(std::move(on_identified)),
@@ -44,7 +45,7 @@ void PendingElectionConnections::bytes(uint64_t key, Bytes bytes) {
   const auto it = pending_.find(key);
   if (it == pending_.end()) return;
   it->second.in.append(as_text(bytes));
-  const auto parsed = election::parse_greeting(as_bytes(it->second.in));
+  const auto parsed = election::parse_initial_message(as_bytes(it->second.in));
   if (parsed && parsed->consumed == 0) return;
   PendingConnection pending = std::move(it->second);
   pending_.erase(it);
@@ -53,8 +54,9 @@ void PendingElectionConnections::bytes(uint64_t key, Bytes bytes) {
   if (!parsed || tls) {
     // Log a TLS mismatch only once per address. The peer keeps retrying, and our setting cannot change at runtime.
     if (!tls || tls_mismatch_logged_.insert(pending.ip).second) {
-      election_port_log().warn("Closing a connection from /{} to the election port: {}", pending.ip,
-                        tls ? kTlsToPlainPort : fmt::format("{} ({})", parsed.error().what, parsed.error().detail));
+      election_port_log().warn(
+          "Closing a connection from /{} to the election port: {}", pending.ip,
+          tls ? kTlsToPlainPort : fmt::format("{} ({})", parsed.error().what, parsed.error().detail));
     }
     // Close in a later event, so that the stream is not destroyed inside its own callback.
     reactor_.post([stream = pending.stream] { stream->close(); });
@@ -62,14 +64,14 @@ void PendingElectionConnections::bytes(uint64_t key, Bytes bytes) {
   }
   pending.in.erase(0, parsed->consumed);
   if (!options_.sasl.accepting()) {
-    return on_identified_(pending.ip, parsed->greeting, std::move(pending.stream), std::move(pending.in));
+    return on_identified_(pending.ip, parsed->initial_message, std::move(pending.stream), std::move(pending.in));
   }
   handshakes_.begin(pending.stream, options_.sasl.server(), std::move(pending.in), options_.handshake_timeout,
-                    [this, greeting = parsed->greeting, stream = pending.stream,
+                    [this, initial_message = parsed->initial_message, stream = pending.stream,
                      ip = pending.ip](std::expected<std::string, std::string> remainder) {
-                      if (remainder) return on_identified_(ip, greeting, stream, std::move(*remainder));
-                      election_port_log().warn("Rejected server {} at /{} on the election port: {}", greeting.sid, ip,
-                                        remainder.error());
+                      if (remainder) return on_identified_(ip, initial_message, stream, std::move(*remainder));
+                      election_port_log().warn("Rejected server {} at /{} on the election port: {}",
+                                               initial_message.sid, ip, remainder.error());
                     });
 }
 

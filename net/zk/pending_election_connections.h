@@ -17,8 +17,8 @@ namespace kz::net {
 class PendingElectionConnections {
  public:
   // `remainder` holds the bytes that were already read after the initial message and authentication.
-  using OnIdentified = std::function<void(const std::string& ip, const election::Greeting& initial_message,
-                                   std::shared_ptr<Stream> stream, std::string remainder)>;
+  using OnIdentified = std::function<void(const std::string& ip, const election::InitialMessage& initial_message,
+                                          std::shared_ptr<Stream> stream, std::string remainder)>;
   // `options` must outlive this object.
   PendingElectionConnections(Reactor& reactor, const QuorumCnxOptions& options, OnIdentified on_identified);
   ~PendingElectionConnections();

@@ -8,10 +8,10 @@
 #include "core/base/log.h"
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
-#include "net/zk/address_listeners.h"
-#include "net/zk/pending_election_connections.h"
 #include "net/socket.h"
 #include "net/stream.h"
+#include "net/zk/address_listeners.h"
+#include "net/zk/pending_election_connections.h"
 
 namespace kz::net {
 namespace {
@@ -55,8 +55,10 @@ struct QuorumCnx::Impl : std::enable_shared_from_this<QuorumCnx::Impl> {
         options(std::move(o)),
         handler(h),
         pending(r, options,
-               [this](const std::string& ip, const election::Greeting& greeting, std::shared_ptr<Stream> stream,
-                      std::string remainder) { on_accepted(ip, greeting, std::move(stream), std::move(remainder)); }),
+                [this](const std::string& ip, const election::InitialMessage& initial_message,
+                       std::shared_ptr<Stream> stream, std::string remainder) {
+                  on_accepted(ip, initial_message, std::move(stream), std::move(remainder));
+                }),
         listeners(r, [this](int f, const Address& from) { pending.accept(f, from); }) {
     if (const auto self = c.servers.find(options.self); self != c.servers.end()) own = self->second;
     set_peers(c, c);
@@ -66,8 +68,8 @@ struct QuorumCnx::Impl : std::enable_shared_from_this<QuorumCnx::Impl> {
   void forget(ServerId id, bool connected);
   Status listen();
 
-  void on_accepted(const std::string& ip, const election::Greeting& greeting, std::shared_ptr<Stream> stream,
-               std::string remainder);
+  void on_accepted(const std::string& ip, const election::InitialMessage& initial_message,
+                   std::shared_ptr<Stream> stream, std::string remainder);
   void dial(Peer& peer);
   void on_dial_done(ServerId id, Result<std::shared_ptr<Stream>> result);
   void on_handshake_done(ServerId id, std::shared_ptr<Stream> stream, std::string remainder);
@@ -89,14 +91,15 @@ struct QuorumCnx::Impl : std::enable_shared_from_this<QuorumCnx::Impl> {
   AddressListeners listeners;
 };
 
-void QuorumCnx::Impl::on_accepted(const std::string& ip, const election::Greeting& greeting, std::shared_ptr<Stream> stream,
-                              std::string remainder) {
-  const ServerId sid = greeting.sid;
+void QuorumCnx::Impl::on_accepted(const std::string& ip, const election::InitialMessage& initial_message,
+                                  std::shared_ptr<Stream> stream, std::string remainder) {
+  const ServerId sid = initial_message.sid;
   const auto reject = [&] { reactor.post([stream] { stream->close(); }); };
   if (sid == options.self) {
     if (duplicate_id_addresses.size() < kNonMembersMax && duplicate_id_addresses.insert(ip).second) {
-      logger().error("The server at /{} has the same id {} as this server and is rejected; give each server a unique myid", ip,
-                     sid);
+      logger().error(
+          "The server at /{} has the same id {} as this server and is rejected; give each server a unique myid", ip,
+          sid);
     }
     return reject();
   }
@@ -108,10 +111,11 @@ void QuorumCnx::Impl::on_accepted(const std::string& ip, const election::Greetin
     it->second.id = sid;
     it->second.address_text = ip;
   }
-  if (!it->second.member && !greeting.addresses.empty()) {
+  if (!it->second.member && !initial_message.addresses.empty()) {
     it->second.addresses.clear();
-    for (const zk::HostPort& a : election::addresses_of(greeting)) it->second.addresses.push_back({a.host, a.port});
-    it->second.address_text = greeting.addresses[0];
+    for (const zk::HostPort& a : election::addresses_of(initial_message))
+      it->second.addresses.push_back({a.host, a.port});
+    it->second.address_text = initial_message.addresses[0];
   }
   Peer& peer = it->second;
   if (sid < options.self) {
@@ -134,8 +138,8 @@ void QuorumCnx::Impl::dial(Peer& peer) {
   reactor.cancel(std::exchange(peer.retry, 0));
   peer.dial = std::make_unique<Dial>(
       reactor, peer.addresses, options.connect_timeout,
-      [this, id = peer.id](Result<std::shared_ptr<Stream>> result) { on_dial_done(id, std::move(result)); }, options.stagger,
-      options.tls->connecting());
+      [this, id = peer.id](Result<std::shared_ptr<Stream>> result) { on_dial_done(id, std::move(result)); },
+      options.stagger, options.tls->connecting());
 }
 
 void QuorumCnx::Impl::on_dial_done(ServerId id, Result<std::shared_ptr<Stream>> result) {
@@ -152,10 +156,10 @@ void QuorumCnx::Impl::on_dial_done(ServerId id, Result<std::shared_ptr<Stream>> 
     return;
   }
   (*result)->keep_alive(options.keep_alive);
-  election::Greeting greeting;
-  greeting.sid = options.self;
-  for (const auto& a : own.addresses) greeting.addresses.push_back(a.election.text());
-  (*result)->send(Chain(encode(greeting, options.multi_address)));
+  election::InitialMessage initial_message;
+  initial_message.sid = options.self;
+  for (const auto& a : own.addresses) initial_message.addresses.push_back(a.election.text());
+  (*result)->send(Chain(encode(initial_message, options.multi_address)));
   if (!options.sasl.connecting()) return on_handshake_done(id, std::move(*result), {});
   peer.authenticating = true;
   handshakes.begin(*result, options.sasl.learner(), {}, options.handshake_timeout,
@@ -166,7 +170,8 @@ void QuorumCnx::Impl::on_dial_done(ServerId id, Result<std::shared_ptr<Stream>> 
                      p.authenticating = false;
                      if (remainder) return on_handshake_done(id, stream, std::move(*remainder));
                      if (p.escalate(Problem::kPeerRejected)) {
-                       logger().warn("Cannot authenticate to {} at election address {}: {}", id, p.address_text, remainder.error());
+                       logger().warn("Cannot authenticate to {} at election address {}: {}", id, p.address_text,
+                                     remainder.error());
                      }
                      retry_later(p);
                      handler.on_peer_unreachable(id);
@@ -318,7 +323,7 @@ Status QuorumCnx::Impl::listen() {
   std::vector<zk::HostPort> addresses;
   for (const auto& a : own.addresses) addresses.push_back(a.election);
   return listeners.listen_with_retries(std::move(addresses), options.listen_on_all_ips, options.bind_attempts,
-                          [this](const Error& why) { handler.on_election_port_lost(why); });
+                                       [this](const Error& why) { handler.on_election_port_lost(why); });
 }
 
 // Removes a non-member in a later event, outside its stream's callback. A peer that is connected or connecting is

@@ -11,9 +11,9 @@
 
 #include "core/election/notification.h"
 #include "core/zk/config/quorum_config.h"
+#include "net/reactor.h"
 #include "net/zk/quorum_handshake.h"
 #include "net/zk/quorum_tls.h"
-#include "net/reactor.h"
 
 namespace kz::net {
 
@@ -33,7 +33,7 @@ struct QuorumCnxOptions {
   ServerId self = 0;
   bool listen_on_all_ips = false;
   bool multi_address = false;
-  Duration connect_timeout = ms(5000);  // also limits how long sent data may stay unacknowledged
+  Duration connect_timeout = ms(5000);     // also limits how long sent data may stay unacknowledged
   Duration handshake_timeout = ms(10000);  // for the initial message and authentication
   bool keep_alive = false;
   int32_t bind_attempts = 3;  // attempts to bind the election port, one second apart; 0 = unlimited

@@ -43,7 +43,7 @@ struct SaslHandshakes::Handshake : std::enable_shared_from_this<SaslHandshakes::
 SaslHandshakes::~SaslHandshakes() = default;
 
 void SaslHandshakes::begin(std::shared_ptr<Stream> stream, zab::QuorumAuth auth, std::string remainder, Duration limit,
-                       Done done) {
+                           Done done) {
   const uint64_t key = next_++;
   const auto handshake = std::make_shared<Handshake>(reactor_, std::move(stream), std::move(auth));
   running_[key] = handshake;

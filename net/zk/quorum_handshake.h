@@ -16,7 +16,7 @@ namespace kz::net {
 // The quorum.auth.* settings of a server. There is no exchange unless `enabled` is set.
 struct QuorumSasl {
   bool enabled = false;
-  bool required = false;  // peers that connect must authenticate (serverRequireSasl)
+  bool required = false;    // peers that connect must authenticate (serverRequireSasl)
   bool as_learner = false;  // authenticate when connecting (learnerRequireSasl)
   zk::SaslUsers users;
   std::string user, password;

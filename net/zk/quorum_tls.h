@@ -15,10 +15,10 @@
 namespace kz::net {
 
 struct QuorumTlsOptions {
-  tls::Settings settings;   // ssl.quorum.*
-  bool encrypted = false;  // sslQuorum: connect with TLS, and require it on our ports
-  bool allow_plaintext = false;  // portUnification: our ports accept both TLS and plaintext
-  bool reload = false;  // sslQuorumReloadCertFiles: new connections use changed stores
+  tls::Settings settings;              // ssl.quorum.*
+  bool encrypted = false;              // sslQuorum: connect with TLS, and require it on our ports
+  bool allow_plaintext = false;        // portUnification: our ports accept both TLS and plaintext
+  bool reload = false;                 // sslQuorumReloadCertFiles: new connections use changed stores
   Duration reload_interval = ms(500);  // how often to check the stores for changes
 };
 

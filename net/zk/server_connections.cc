@@ -60,8 +60,10 @@ class ZkConnection final : public Connection {
   // Pausing a slow client stops its responses but not its watch events, so its output needs a hard limit.
   void fail_if_far_behind() {
     if (bytes_to_send() <= kUnsentBytesMax + frame_max()) return;
-    client_port_log().warn("Closing the connection from /{}:{}: {} bytes are queued for it; the client must read faster or set fewer watches",
-    stats.ip, stats.port, bytes_to_send());
+    client_port_log().warn(
+        "Closing the connection from /{}:{}: {} bytes are queued for it; the client must read faster or set fewer "
+        "watches",
+        stats.ip, stats.port, bytes_to_send());
     fail_with({Errc::kTimeout, "the client reads too slowly"});
   }
 
@@ -82,11 +84,12 @@ class ZkConnection final : public Connection {
     if (!owner || !owner->find(id())) return;
     if (why.code == Errc::kTooLarge && !secure() && first_bytes.starts_with("\x16\x03")) {
       client_port_log().warn(
-          "A TLS client at /{}:{} connected to a plaintext port; use secureClientPort or set client.portUnification=true",
+          "A TLS client at /{}:{} connected to a plaintext port; use secureClientPort or set "
+          "client.portUnification=true",
           stats.ip, stats.port);
     } else if (why.code == Errc::kTooLarge) {
-      client_port_log().warn("Exception causing close of session 0x{:x}: Len error {} (client /{}:{})", stats.session_id,
-                         why.detail, stats.ip, stats.port);
+      client_port_log().warn("Exception causing close of session 0x{:x}: Len error {} (client /{}:{})",
+                             stats.session_id, why.detail, stats.ip, stats.port);
     }
     owner->unregister(id());
     owner->handler.on_closed(id(), why);
@@ -131,8 +134,9 @@ void ZkServerConnections::Impl::close_stalled() {
     if (c->stalled(reactor.now().mono)) stalled.push_back(c);
   }
   for (const auto& c : stalled) {
-    client_port_log().warn("Closing the connection from /{}:{}: its request has stalled while other connections wait for memory",
-                       c->stats.ip, c->stats.port);
+    client_port_log().warn(
+        "Closing the connection from /{}:{}: its request has stalled while other connections wait for memory",
+        c->stats.ip, c->stats.port);
     c->fail_with({Errc::kTimeout, "the request has stalled"});
   }
 }
@@ -146,7 +150,8 @@ void ZkServerConnections::Impl::accepted(int fd, const Address& peer, const ZkLi
   int32_t& count = per_ip[ip];
   if (options.max_total > 0 && open.size() + handshakes.size() >= static_cast<size_t>(options.max_total)) {
     ++counts.rejected;
-    client_port_log().error("Error while accepting connection: Too many connections max allowed is {}", options.max_total);
+    client_port_log().error("Error while accepting connection: Too many connections max allowed is {}",
+                            options.max_total);
     ::close(fd);
     if (count == 0) per_ip.erase(ip);
     return;
@@ -154,7 +159,7 @@ void ZkServerConnections::Impl::accepted(int fd, const Address& peer, const ZkLi
   if (options.max_per_ip > 0 && count >= options.max_per_ip) {
     ++counts.rejected;
     client_port_log().warn("Error accepting new connection: Too many connections from /{} - max is {}", ip,
-                       options.max_per_ip);
+                           options.max_per_ip);
     ::close(fd);
     return;
   }
@@ -196,7 +201,8 @@ void ZkServerConnections::Impl::open_connection(SecuredSocket socket, const Addr
   c->start();
 }
 
-ZkServerConnections::ZkServerConnections(Reactor& reactor, ZkConnectionHandler& handler) : impl_(std::make_shared<Impl>(reactor, handler)) {}
+ZkServerConnections::ZkServerConnections(Reactor& reactor, ZkConnectionHandler& handler)
+    : impl_(std::make_shared<Impl>(reactor, handler)) {}
 
 ZkServerConnections::~ZkServerConnections() {
   impl_->listeners.clear();

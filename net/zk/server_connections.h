@@ -40,7 +40,7 @@ struct ZkConnStats {
   int64_t established_wall_ms = 0;
   uint64_t received = 0;       // frames
   uint64_t sent = 0;           // frames
-  uint64_t bytes_queued = 0;  // not yet written to the socket
+  uint64_t bytes_queued = 0;   // not yet written to the socket
   SessionId session_id = 0;    // set by the handler
   std::string last_operation;  // set by the handler: "GETD", "PING", ...
   int64_t last_cxid = 0, last_zxid = 0, last_response_wall_ms = 0;
@@ -52,21 +52,21 @@ struct ZkConnStats {
 
 struct ZkListenOptions {
   std::string host;            // clientPortAddress; "" = all addresses
-  uint16_t port = 2181;  // 0 = any free port
+  uint16_t port = 2181;        // 0 = any free port
   size_t frame_max = 0xfffff;  // jute.maxbuffer
   int32_t max_per_ip = 60;     // maxClientCnxns; 0 = no limit
   int32_t max_total = 0;       // maxCnxns; 0 = no limit
   int32_t backlog = -1;        // clientPortListenBacklog; -1 = the system's limit
   bool keep_alive = false;     // clientTcpKeepAlive
   TlsConfig tls;
-  int32_t handshakes_max = 0;  // concurrent TLS handshakes; 0 = no limit
+  int32_t handshakes_max = 0;      // concurrent TLS handshakes; 0 = no limit
   int64_t arriving_bytes_max = 0;  // total size of incomplete frames on all connections; 0 = no limit
 };
 
 // Counts the connections that were closed before they reached the handler, since the last call to take_counts().
 struct ZkConnectionCounts {
-  int64_t rejected = 0;  // exceeded a connection limit
-  int64_t handshakes_failed = 0;  // the TLS handshake failed
+  int64_t rejected = 0;             // exceeded a connection limit
+  int64_t handshakes_failed = 0;    // the TLS handshake failed
   int64_t handshakes_rejected = 0;  // exceeded handshakes_max
 };
 

@@ -130,7 +130,7 @@ def test_other_protocols(kz, tmp_path):
 
         threading.Thread(target=serve, daemon=True).start()
         [problem] = doctor(kz, f"127.0.0.1:{listener.getsockname()[1]}")["problem"]
-        assert "speaks TLS" in problem
+        assert "uses TLS" in problem
 
 
 def test_a_key_with_two_values(kz, tmp_path):

@@ -17,16 +17,16 @@ using namespace kz::election;
 
 // A whole greeting is not whole when cut, and comes back as it was. Returns what is behind it.
 Bytes after_greeting(Bytes input) {
-  const auto parsed = parse_greeting(input);
+  const auto parsed = parse_initial_message(input);
   if (!parsed || parsed->consumed == 0) return input;
   KZ_ASSERT(parsed->consumed <= input.size());
-  const auto cut = parse_greeting(input.first(parsed->consumed - 1));
+  const auto cut = parse_initial_message(input.first(parsed->consumed - 1));
   KZ_ASSERT(cut && cut->consumed == 0);
   // Empty addresses between the bars are read, and not written again.
-  if (!parsed->greeting.addresses.empty() && std::ranges::none_of(parsed->greeting.addresses, &std::string::empty)) {
-    const auto again = parse_greeting(encode(parsed->greeting, true).bytes());
-    KZ_ASSERT(again && again->greeting.addresses == parsed->greeting.addresses &&
-              again->greeting.sid == parsed->greeting.sid);
+  if (!parsed->initial_message.addresses.empty() && std::ranges::none_of(parsed->initial_message.addresses, &std::string::empty)) {
+    const auto again = parse_initial_message(encode(parsed->initial_message, true).bytes());
+    KZ_ASSERT(again && again->initial_message.addresses == parsed->initial_message.addresses &&
+              again->initial_message.sid == parsed->initial_message.sid);
   }
   return input.subspan(parsed->consumed);
 }

@@ -28,7 +28,7 @@ struct GroupMemberInfo {
   std::optional<std::string> instance_id;
   std::vector<std::string> topics;
   std::vector<TopicPartition> owned;  // its previous assignment; sticky strategies only
-  int32_t generation = -1;  // the generation of that assignment
+  int32_t generation = -1;            // the generation of that assignment
 };
 using GroupAssignment = std::map<std::string, std::vector<TopicPartition>>;  // by member id
 

@@ -225,7 +225,8 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
   options.max_version = 12;  // version 13 uses topic IDs, which would fail if a topic is recreated
   client_.send<kafka::FetchRequest, kafka::FetchResponse>(
       node, std::move(request), options,
-      [this, alive = alive_, node, requested = std::move(requested)](Result<kafka::FetchResponse> response, int16_t) mutable {
+      [this, alive = alive_, node, requested = std::move(requested)](Result<kafka::FetchResponse> response,
+                                                                     int16_t) mutable {
         if (!*alive) return;
         fetching_[node] = false;
         on_fetch(std::move(requested), node, std::move(response));

@@ -16,8 +16,8 @@
 
 #include "core/client/consumer/assignor.h"
 #include "core/client/consumer/group_member.h"
-#include "core/client/kafka_client.h"
 #include "core/client/consumer/record_reader.h"
+#include "core/client/kafka_client.h"
 #include "core/kafka/message/fetch.h"
 
 namespace kz::client {
@@ -85,7 +85,7 @@ class Consumer {
   struct Partition {
     Stage stage = Stage::kNeedCommitted;
     bool request_in_flight = false;  // an OffsetFetch or ListOffsets request is in flight
-    int64_t reset_to = 0;  // the timestamp for ListOffsets
+    int64_t reset_to = 0;            // the timestamp for ListOffsets
     Offset position = 0;
     Offset consumed = -1;  // the offset to commit; -1 if nothing has been consumed
     Offset committed = -1;

@@ -98,8 +98,8 @@ class GroupMember {
   bool leader_ = false;
   bool rejoin_needed_ = false;
   std::map<std::string, int32_t> assigned_from_;  // leader only: the partition counts used for the assignment
-  std::set<std::string> group_topics_;  // leader only: the topics of all members
-  std::function<void()> on_group_metadata_;  // leader only: runs when the metadata for those topics arrives
+  std::set<std::string> group_topics_;            // leader only: the topics of all members
+  std::function<void()> on_group_metadata_;       // leader only: runs when the metadata for those topics arrives
   TimerId heartbeat_timer_ = 0;
   TimerId retry_timer_ = 0;
   bool heartbeat_running_ = false;

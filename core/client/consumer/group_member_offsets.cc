@@ -58,7 +58,8 @@ void GroupMember::fetch_committed(std::vector<TopicPartition> partitions,
             }
           }
           if (error == ErrorCode::kNone) return done(std::move(out));
-          if (error == ErrorCode::kNotCoordinator || error == ErrorCode::kCoordinatorNotAvailable) mark_coordinator_unknown();
+          if (error == ErrorCode::kNotCoordinator || error == ErrorCode::kCoordinatorNotAvailable)
+            mark_coordinator_unknown();
           if (error == ErrorCode::kGroupAuthorizationFailed) fail(error);
           if (*alive) done(std::nullopt);
         });

@@ -35,7 +35,7 @@ struct ConsumedRecord {
   Bytes key;
   Bytes value;
   const kafka::RecordView* view = nullptr;  // for headers; null for magic 0 and 1, which have none
-  LeaderEpoch leader_epoch = -1;  // -1 = unknown
+  LeaderEpoch leader_epoch = -1;            // -1 = unknown
 };
 
 class RecordReader {

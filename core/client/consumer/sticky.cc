@@ -97,7 +97,7 @@ class Balancer {
 
   std::set<TopicPartition> all_;
   std::map<std::string, std::set<std::string>> subscribers_;  // topic -> members
-  std::map<std::string, std::set<TopicPartition>> load_;  // member -> partitions
+  std::map<std::string, std::set<TopicPartition>> load_;      // member -> partitions
   std::map<TopicPartition, std::string> owner_;
 };
 

@@ -108,7 +108,7 @@ class Producer {
     uint64_t number = 0;  // the producer-wide index of its first record, which orders batches
     int attempts = 0;
     BrokerId node = kNoNode;  // the node that it was last sent to
-    uint64_t request = 0;  // the request that carries it; 0 if unsent or reclaimed
+    uint64_t request = 0;     // the request that carries it; 0 if unsent or reclaimed
     int32_t base_sequence = kafka::kNoSequence;
     int16_t epoch = -1;
     int64_t producer_id = -1;
@@ -116,7 +116,7 @@ class Producer {
   using BatchPtr = std::shared_ptr<Batch>;
   struct Partition {
     TopicPartition tp;
-    std::deque<BatchPtr> queue;  // batches to send; only the last may be open
+    std::deque<BatchPtr> queue;       // batches to send; only the last may be open
     std::vector<BatchPtr> in_flight;  // sorted by Batch::number, like the queue
     // The sequence number for the next new batch. It restarts at 0 in a new epoch, after all in-flight batches
     // complete.

@@ -63,16 +63,16 @@ void Transactions::with_coordinator(std::function<void(BrokerId)> fn) {
 
 template <class Req, class Resp>
 void Transactions::send_to_coordinator(Req request, std::function<ErrorCode(const Resp&)> error_of,
-                       std::function<void(ErrorCode, const Resp*)> done) {
+                                       std::function<void(ErrorCode, const Resp*)> done) {
   with_coordinator([this, request = std::move(request), error_of, done](BrokerId node) {
-    client_.send<Req, Resp>(node, request, {},
-                            [this, alive = alive_, request, error_of, done](Result<Resp> response, int16_t) {
-                              if (!*alive) return;
-                              const ErrorCode error = response ? error_of(*response) : ErrorCode::kNetworkException;
-                              if (needs_coordinator_lookup(error)) coordinator_ = -1;
-                              if (!is_retriable_txn_error(error)) return done(error, response ? &*response : nullptr);
-                              later([this, request, error_of, done] { send_to_coordinator<Req, Resp>(request, error_of, done); });
-                            });
+    client_.send<Req, Resp>(
+        node, request, {}, [this, alive = alive_, request, error_of, done](Result<Resp> response, int16_t) {
+          if (!*alive) return;
+          const ErrorCode error = response ? error_of(*response) : ErrorCode::kNetworkException;
+          if (needs_coordinator_lookup(error)) coordinator_ = -1;
+          if (!is_retriable_txn_error(error)) return done(error, response ? &*response : nullptr);
+          later([this, request, error_of, done] { send_to_coordinator<Req, Resp>(request, error_of, done); });
+        });
   });
 }
 
@@ -125,15 +125,15 @@ void Transactions::add_partitions() {
     }
     return ErrorCode::kNone;
   };
-  send_to_coordinator<kafka::AddPartitionsToTxnRequest, Response>(std::move(request), first_error,
-                                                  [this, during = ended_](ErrorCode error, const Response*) {
-                                                    // a stale response from an earlier transaction
-                                                    if (during != ended_) return;
-                                                    if (error == ErrorCode::kNone) included_.merge(adding_);
-                                                    adding_.clear();
-                                                    add_partitions();
-                                                    if (changed_) changed_(error);
-                                                  });
+  send_to_coordinator<kafka::AddPartitionsToTxnRequest, Response>(
+      std::move(request), first_error, [this, during = ended_](ErrorCode error, const Response*) {
+        // a stale response from an earlier transaction
+        if (during != ended_) return;
+        if (error == ErrorCode::kNone) included_.merge(adding_);
+        adding_.clear();
+        add_partitions();
+        if (changed_) changed_(error);
+      });
 }
 
 void Transactions::end(bool commit, std::function<void(ErrorCode)> done) {

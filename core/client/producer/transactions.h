@@ -37,7 +37,7 @@ class Transactions {
  private:
   template <class Req, class Resp>
   void send_to_coordinator(Req request, std::function<kafka::ErrorCode(const Resp&)> error_of,
-           std::function<void(kafka::ErrorCode, const Resp*)> done);
+                           std::function<void(kafka::ErrorCode, const Resp*)> done);
   void with_coordinator(std::function<void(BrokerId)> fn);
   void add_partitions();
   void later(std::function<void()> fn);

@@ -36,7 +36,7 @@ Result<ZkConnectString> parse_zk_connect(std::string_view text);
 
 struct ZkClientConfig {
   std::string connect;
-  int32_t session_timeout_ms = 18000;  // the requested value, which the server may clamp
+  int32_t session_timeout_ms = 18000;     // the requested value, which the server may clamp
   int32_t connection_timeout_ms = 18000;  // divided by the number of hosts to limit one attempt
   // Resend unacknowledged operations after a reconnect instead of failing them with kConnectionLoss. The first attempt
   // may have succeeded, so the caller must expect kNodeExists, kNoNode or kBadVersion.
@@ -49,15 +49,15 @@ struct ZkClientConfig {
   int32_t retry_ms_max = 1000;
   size_t frame_max = 4 * 1024 * 1024;
   std::optional<zk::SaslLogin> sasl{};  // if set, each connection authenticates with DIGEST-MD5
-  bool read_only = false;  // accept a read-only server that has lost its quorum
+  bool read_only = false;               // accept a read-only server that has lost its quorum
 };
 
 enum class ZkEvent : uint8_t {
   kConnected,      // a session is established or re-established (see resumed())
-  kDisconnected,  // the connection was lost; the session may still be valid
+  kDisconnected,   // the connection was lost; the session may still be valid
   kAttemptFailed,  // connecting to one host failed; the next host is tried
-  kExpired,  // the session expired: ephemeral nodes and watches are gone, operations have failed
-  kAuthFailed,  // the server rejected the credentials; the session has ended
+  kExpired,        // the session expired: ephemeral nodes and watches are gone, operations have failed
+  kAuthFailed,     // the server rejected the credentials; the session has ended
   kClosed,         // close() has finished
 };
 
@@ -100,7 +100,7 @@ class ZkClient final : private ConnectionHandler {
   struct OpResult {
     zk::KeeperCode err = zk::KeeperCode::kOk;
     std::string path;  // for a create
-    zk::Stat stat;  // for a set
+    zk::Stat stat;     // for a set
   };
   using MultiDone = std::move_only_function<void(zk::KeeperCode, std::vector<OpResult>)>;
 
@@ -141,7 +141,7 @@ class ZkClient final : private ConnectionHandler {
   const std::string& password() const { return session_.password(); }  // 16 raw bytes
   int32_t session_timeout_ms() const { return session_.negotiated_timeout_ms(); }
   Zxid last_zxid() const { return session_.last_zxid(); }  // the highest zxid in any response
-  std::string server() const;  // the "host:port" tried last
+  std::string server() const;                              // the "host:port" tried last
 
   // Operations. Paths are relative to the chroot. Each callback is called once, in call order, and never from inside
   // the call. In addition to the server's errors, operations can fail with kConnectionLoss and kSessionExpired.

@@ -45,27 +45,28 @@ zk::NullableBytes bytes_of(const std::string& data) { return Slice::copy_of(data
 
 void ZkClient::create(std::string path, std::string data, std::vector<zk::Acl> acl, int32_t flags, CreateDone done) {
   zk::CreateRequest body{full(path), bytes_of(data), std::move(acl), flags};
-  submit(make_request(OpCode::kCreate, body, [this, done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
-    zk::CreateResponse response;
-    err = decode_reply(err, reply, response);
-    done(err, strip(std::move(response.path)), {});
-  }));
+  submit(
+      make_request(OpCode::kCreate, body, [this, done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
+        zk::CreateResponse response;
+        err = decode_reply(err, reply, response);
+        done(err, strip(std::move(response.path)), {});
+      }));
 }
 
 void ZkClient::create2(std::string path, std::string data, std::vector<zk::Acl> acl, int32_t flags, CreateDone done) {
   zk::CreateRequest body{full(path), bytes_of(data), std::move(acl), flags};
   const bool container = flags == static_cast<int32_t>(zk::CreateMode::kContainer);
   submit(make_request(container ? OpCode::kCreateContainer : OpCode::kCreate2, body,
-              [this, done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
-                zk::Create2Response response;
-                err = decode_reply(err, reply, response);
-                done(err, strip(std::move(response.path)), response.stat);
-              }));
+                      [this, done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
+                        zk::Create2Response response;
+                        err = decode_reply(err, reply, response);
+                        done(err, strip(std::move(response.path)), response.stat);
+                      }));
 }
 
 void ZkClient::remove(std::string path, int32_t version, Done done) {
   submit(make_request(OpCode::kDelete, zk::DeleteRequest{full(path), version},
-              [done = std::move(done)](KeeperCode err, const Slice&) mutable { done(err); }));
+                      [done = std::move(done)](KeeperCode err, const Slice&) mutable { done(err); }));
 }
 
 void ZkClient::exists(std::string path, Watcher watcher, StatDone done) {
@@ -79,13 +80,14 @@ void ZkClient::exists(std::string path, Watcher watcher, StatDone done) {
 
 void ZkClient::get(std::string path, Watcher watcher, DataDone done) {
   zk::GetDataRequest body{full(path), static_cast<bool>(watcher)};
-  auto request = make_request(OpCode::kGetData, body, [done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
-    zk::GetDataResponse response;
-    err = decode_reply(err, reply, response);
-    std::optional<std::string> data;
-    if (err == KeeperCode::kOk && response.data) data = std::string(response.data->text());
-    done(err, std::move(data), response.stat);
-  });
+  auto request =
+      make_request(OpCode::kGetData, body, [done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
+        zk::GetDataResponse response;
+        err = decode_reply(err, reply, response);
+        std::optional<std::string> data;
+        if (err == KeeperCode::kOk && response.data) data = std::string(response.data->text());
+        done(err, std::move(data), response.stat);
+      });
   request.watch = ZkSession::WatchKind::kData;
   request.path = body.path;
   request.watcher = wrap(std::move(watcher));
@@ -93,7 +95,8 @@ void ZkClient::get(std::string path, Watcher watcher, DataDone done) {
 }
 
 void ZkClient::set(std::string path, std::string data, int32_t version, StatDone done) {
-  submit(make_request(OpCode::kSetData, zk::SetDataRequest{full(path), bytes_of(data), version}, stat_reply(std::move(done))));
+  submit(make_request(OpCode::kSetData, zk::SetDataRequest{full(path), bytes_of(data), version},
+                      stat_reply(std::move(done))));
 }
 
 void ZkClient::children(std::string path, Watcher watcher, ChildrenDone done) {
@@ -112,20 +115,21 @@ void ZkClient::children(std::string path, Watcher watcher, ChildrenDone done) {
 
 void ZkClient::get_acl(std::string path, AclDone done) {
   submit(make_request(OpCode::kGetAcl, zk::GetAclRequest{full(path)},
-              [done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
-                zk::GetAclResponse response;
-                err = decode_reply(err, reply, response);
-                done(err, std::move(response.acl), response.stat);
-              }));
+                      [done = std::move(done)](KeeperCode err, const Slice& reply) mutable {
+                        zk::GetAclResponse response;
+                        err = decode_reply(err, reply, response);
+                        done(err, std::move(response.acl), response.stat);
+                      }));
 }
 
 void ZkClient::set_acl(std::string path, std::vector<zk::Acl> acl, int32_t version, StatDone done) {
-  submit(make_request(OpCode::kSetAcl, zk::SetAclRequest{full(path), std::move(acl), version}, stat_reply(std::move(done))));
+  submit(make_request(OpCode::kSetAcl, zk::SetAclRequest{full(path), std::move(acl), version},
+                      stat_reply(std::move(done))));
 }
 
 void ZkClient::sync(std::string path, Done done) {
   submit(make_request(OpCode::kSync, zk::SyncRequest{full(path)},
-              [done = std::move(done)](KeeperCode err, const Slice&) mutable { done(err); }));
+                      [done = std::move(done)](KeeperCode err, const Slice&) mutable { done(err); }));
 }
 
 void ZkClient::multi(std::vector<Op> ops, MultiDone done) {
@@ -192,7 +196,7 @@ void ZkClient::add_watch(std::string path, zk::AddWatchMode mode, Done done) {
 
 void ZkClient::remove_watches(std::string path, zk::WatcherType type, bool local, Done done) {
   auto request = make_request(OpCode::kRemoveWatches, zk::RemoveWatchesRequest{full(path), static_cast<int32_t>(type)},
-                      [done = std::move(done)](KeeperCode err, const Slice&) mutable { done(err); });
+                              [done = std::move(done)](KeeperCode err, const Slice&) mutable { done(err); });
   request.watch = ZkSession::WatchKind::kRemove;
   request.path = full(path);
   request.remove_type = type;

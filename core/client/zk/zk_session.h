@@ -16,8 +16,8 @@
 #include "core/base/time.h"
 #include "core/bytes/slab.h"
 #include "core/client/zk/zk_watches.h"
-#include "core/zk/protocol/digest_md5.h"
 #include "core/zk/config/jaas.h"
+#include "core/zk/protocol/digest_md5.h"
 #include "core/zk/protocol/proto.h"
 
 namespace kz::client {
@@ -37,7 +37,7 @@ class ZkSession {
     ZkWatches::Watcher watcher{};
     zk::WatcherType remove_type = zk::WatcherType::kAny;
     bool remove_local = false;  // remove the watches even if no server is reachable
-    int losses = 0;  // connections lost while this request was in flight
+    int losses = 0;             // connections lost while this request was in flight
   };
   static constexpr size_t kLargeBytes = 64 * 1024;  // smaller requests are assumed to fit any jute.maxbuffer
   static constexpr int kLossesMax = 3;

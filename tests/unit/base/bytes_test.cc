@@ -2,11 +2,11 @@
 
 #include <array>
 
-#include "core/text/text.h"
 #include "core/bytes/checksum.h"
 #include "core/bytes/reader.h"
 #include "core/bytes/siphash.h"
 #include "core/bytes/writer.h"
+#include "core/text/text.h"
 
 using namespace kz;
 

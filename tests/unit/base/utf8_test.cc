@@ -15,7 +15,7 @@ TEST_CASE("each ill-formed UTF-8 sequence becomes one U+FFFD, as in Java") {
       {"\xFF", r},
       {"a\x80z", "a" + r + "z"},
       {"\xC3", r},
-      {"\xE2\x82", r},  // truncated: one replacement
+      {"\xE2\x82", r},                // truncated: one replacement
       {"\xE2\x28\xA1", r + "(" + r},  // invalid second byte
       {"\xF0\x9F\x98", r},
       {"\xED\xA0\x80", r},  // a surrogate: one replacement

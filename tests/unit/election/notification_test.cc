@@ -62,29 +62,29 @@ TEST_CASE("cut or absurd notifications are refused") {
 }
 
 TEST_CASE("greetings of all three generations, and garbage") {
-  Slice v1 = encode(Greeting{2, {"127.0.0.1:3888", "10.0.0.1:3888"}}, false);
-  auto p = parse_greeting(v1.bytes());
+  Slice v1 = encode(InitialMessage{2, {"127.0.0.1:3888", "10.0.0.1:3888"}}, false);
+  auto p = parse_initial_message(v1.bytes());
   REQUIRE(p);
   CHECK(p->consumed == v1.size());
-  CHECK(p->greeting.sid == 2);
-  CHECK(p->greeting.addresses == std::vector<std::string>{"127.0.0.1:3888"});
+  CHECK(p->initial_message.sid == 2);
+  CHECK(p->initial_message.addresses == std::vector<std::string>{"127.0.0.1:3888"});
   for (size_t cut = 0; cut < v1.size(); ++cut) {
-    auto partial = parse_greeting(v1.bytes().first(cut));
+    auto partial = parse_initial_message(v1.bytes().first(cut));
     REQUIRE(partial);
     CHECK(partial->consumed == 0);
   }
-  auto v2 = parse_greeting(encode(Greeting{2, {"a:1", "b:2"}}, true).bytes());
+  auto v2 = parse_initial_message(encode(InitialMessage{2, {"a:1", "b:2"}}, true).bytes());
   REQUIRE(v2);
-  CHECK(v2->greeting.addresses == std::vector<std::string>{"a:1", "b:2"});
+  CHECK(v2->initial_message.addresses == std::vector<std::string>{"a:1", "b:2"});
   Buffer old;
   old.i64(5);
-  CHECK(parse_greeting(old.bytes())->greeting.sid == 5);
+  CHECK(parse_initial_message(old.bytes())->initial_message.sid == 5);
   Buffer bad;
   bad.i64(-3);
-  CHECK_FALSE(parse_greeting(bad.bytes()));
+  CHECK_FALSE(parse_initial_message(bad.bytes()));
   Buffer huge;
-  huge.i64(kGreetingV1);
+  huge.i64(kInitialMessageV1);
   huge.i64(1);
   huge.i32(1 << 20);
-  CHECK_FALSE(parse_greeting(huge.bytes()));
+  CHECK_FALSE(parse_initial_message(huge.bytes()));
 }

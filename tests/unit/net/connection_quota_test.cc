@@ -59,7 +59,7 @@ TEST_CASE("an IP address that exceeds its creation rate is throttled") {
   CHECK(q.ip_throttle_time("10.0.0.1", at(0)) == Duration{});
   q.set_limits({.per_second_of_ip = {{"", 1}, {"10.0.0.9", 100}}}, at(0));
   for (int i = 0; i < 10; ++i) CHECK(q.ip_throttle_time("10.0.0.1", at(0)) == Duration{});  // ten in ten seconds
-  CHECK(q.ip_throttle_time("10.0.0.1", at(0)) == ms(1000));  // the eleventh must wait 1000 ms
+  CHECK(q.ip_throttle_time("10.0.0.1", at(0)) == ms(1000));   // the eleventh must wait 1000 ms
   CHECK(q.ip_throttle_time("10.0.0.1", at(500)) == ms(500));  // throttled ones are not counted
   CHECK(q.ip_throttle_time("10.0.0.2", at(500)) == Duration{});
   for (int i = 0; i < 100; ++i) CHECK(q.ip_throttle_time("10.0.0.9", at(500)) == Duration{});

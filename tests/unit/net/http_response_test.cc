@@ -1,4 +1,4 @@
-// The framings of an HTTP/1.1 response (RFC 9112, section 6), however the bytes arrive.
+// Tests the ways to delimit an HTTP/1.1 response (RFC 9112, section 6), with fragmented and unfragmented input.
 #include "net/http/http_response.h"
 
 #include <doctest/doctest.h>

@@ -4,7 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "net/socket.h"
-#include "tests/unit/net/zk/quorum_tls.h"
+#include "tests/unit/net/quorum_tls.h"
 #include "tests/unit/net/socket_client.h"
 #include "tests/unit/net/unused_port.h"
 

@@ -3,7 +3,7 @@
 #include <thread>
 
 #include "tests/unit/net/quorum_cnx_fixture.h"
-#include "tests/unit/net/zk/quorum_tls.h"
+#include "tests/unit/net/quorum_tls.h"
 
 using namespace kz;
 using namespace kz::net;
@@ -143,7 +143,7 @@ TEST_CASE("renewed certificates are used for new connections, and invalid stores
   f.start(2, {}, renewed_tls());
   f.send(2, 1, 21);
   REQUIRE(f.until([&] { return f.peers[2].has("-1"); }));
-  const auto first = context();  // kept so that its address is not reused
+  const auto first = context();                                       // kept so that its address is not reused
   replace(options.settings.key_store.location, ca.trust().location);  // contains no private key
   replace(options.settings.trust_store.location, next.trust().location);
   std::this_thread::sleep_for(ms(20));  // several reload intervals

@@ -89,7 +89,7 @@ struct QuorumCnxFixture {
 };
 
 inline std::string initial_message(ServerId sid, const std::string& address = "127.0.0.1:1") {
-  return std::string(encode(election::Greeting{sid, {address}}, false).text());
+  return std::string(encode(election::InitialMessage{sid, {address}}, false).text());
 }
 inline QuorumSasl password(const char* own) {
   QuorumSasl sasl;

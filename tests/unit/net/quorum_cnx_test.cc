@@ -110,8 +110,9 @@ TEST_CASE("garbage, our own ID or an invalid length closes the connection, but a
     b.i32(v);
     return std::string(as_text(b.bytes()));
   };
-  for (const std::string& attack : {std::string("GET / HTTP/1.1\r\n\r\n\r\n\r\n"), std::string(64, '\xff'), initial_message(1),
-                                    initial_message(2) + i32(-1), initial_message(2) + i32(0), initial_message(2) + i32(1 << 30)}) {
+  for (const std::string& attack :
+       {std::string("GET / HTTP/1.1\r\n\r\n\r\n\r\n"), std::string(64, '\xff'), initial_message(1),
+        initial_message(2) + i32(-1), initial_message(2) + i32(0), initial_message(2) + i32(1 << 30)}) {
     SocketClient bad(f.port(1));
     bad.write(attack);
     CHECK(bad.closed_by_peer());

@@ -6,8 +6,8 @@ using namespace kz::net;
 using net::test::EchoService;
 using net::test::eventually;
 using net::test::framed;
-using net::test::SocketServerFixture;
 using net::test::SocketClient;
+using net::test::SocketServerFixture;
 
 TEST_CASE("thousands of pipelined requests get their responses in order") {
   SocketServerFixture f;

@@ -8,8 +8,8 @@ using namespace kz::net;
 using net::test::EchoService;
 using net::test::eventually;
 using net::test::framed;
-using net::test::SocketServerFixture;
 using net::test::SocketClient;
+using net::test::SocketServerFixture;
 
 namespace {
 

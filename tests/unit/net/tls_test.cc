@@ -204,7 +204,7 @@ TEST_CASE("port unification accepts TLS and plaintext, and treats a silent clien
   Authority ca;
   const auto unified = [&](Duration detection) {
     TlsConfig both = use_tls(ca.issue("server", kHere), ca.trust(), TlsSide::kServer,
-                          [&](tls::Settings& s) { s.detection_timeout = detection; });
+                             [&](tls::Settings& s) { s.detection_timeout = detection; });
     both.allow_plaintext = true;
     return both;
   };
@@ -245,8 +245,9 @@ TEST_CASE("errors in the TLS settings name the configuration key") {
           s.key_store.location = ca.trust().location;
         }).ends_with("it contains no private key with a certificate"));
   CHECK(error([](auto& s) { s.protocol = "SSLv3"; }) == "ssl.protocol=SSLv3: must be TLSv1.2 or TLSv1.3");
-  CHECK(error([](auto& s) { s.cipher_suites = {"TLS_AES_256_GCM_SHA384"}; }) ==
-        "ssl.ciphersuites: all listed cipher suites require TLSv1.3, which is disabled; add it to ssl.enabledProtocols");
+  CHECK(
+      error([](auto& s) { s.cipher_suites = {"TLS_AES_256_GCM_SHA384"}; }) ==
+      "ssl.ciphersuites: all listed cipher suites require TLSv1.3, which is disabled; add it to ssl.enabledProtocols");
   CHECK(error([](auto& s) { s.cipher_suites = {"RC4"}; }) ==
         "ssl.ciphersuites: unknown cipher suite RC4; use a name such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384");
 }
