@@ -9,6 +9,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).parent / "lib"))
 
 import kzlib  # noqa: E402
 
+pytest_plugins = ["retry"]
+
 
 @pytest.hookimpl(tryfirst=True)  # before xdist looks for the groups
 def pytest_collection_modifyitems(config, items):

@@ -136,6 +136,9 @@ def four_letter(port, word):
     raise TimeoutError(f"no answer to {word} on port {port}")
 
 
+apache_servers = []  # every Process that ran one of Apache's JVM servers; see retry.py
+
+
 class Process:
     """A server process with its output in a file."""
 
@@ -144,6 +147,8 @@ class Process:
         self.file = open(self.log, "ab")
         self.p = subprocess.Popen([str(a) for a in argv], stdin=subprocess.DEVNULL, stdout=self.file, stderr=subprocess.STDOUT,
                                   env=None if env is None else {**os.environ, **env}, cwd=cwd)
+        if "java" in self.p.args and {"kafka.Kafka", "org.apache.zookeeper.server.quorum.QuorumPeerMain"} & set(self.p.args):
+            apache_servers.append(self)
 
     @property
     def pid(self):
