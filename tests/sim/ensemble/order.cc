@@ -3,8 +3,20 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <variant>
 
 namespace kz::sim {
+namespace {
+
+// A rejected multi is logged as a multi transaction too, with an error for each operation. It changes nothing.
+bool is_failed_multi(const zk::Txn& txn) {
+  const auto* multi = std::get_if<zk::MultiTxn>(&txn.body);
+  return multi != nullptr && std::ranges::any_of(multi->txns, [](const zk::SubTxn& operation) {
+           return operation.type == static_cast<int32_t>(zk::OpCode::kError);
+         });
+}
+
+}  // namespace
 
 void Order::fail(std::string what) {
   if (!broken_) broken_ = std::move(what);
@@ -34,6 +46,7 @@ void Order::append(const zab::LoggedTxn& logged) {
     case zk::OpCode::kError:
       break;
     default:
+      if (is_failed_multi(*txn)) break;
       if (closed_.contains(session)) fail(fmt::format("0x{:x} is a write of the closed session 0x{:x}", zxid, session));
       if (!model_.sessions.contains(session) && !model_.tree.ephemerals_of(session).empty())
         fail(fmt::format("0x{:x} makes a node of session 0x{:x}, which no server knows", zxid, session));
