@@ -72,6 +72,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
 else()
   # As in GCC: -Wconversion does not include sign conversions, and designated initializers may omit fields.
   target_compile_options(kz_options INTERFACE -Wno-sign-conversion -Wno-missing-field-initializers)
+  # libstdc++ 12 implements std::stable_sort with a function that it marks as deprecated.
+  target_compile_options(kz_options INTERFACE -Wno-deprecated-declarations)
 endif()
 if(KZ_SANITIZE)
   target_compile_options(kz_options INTERFACE -fsanitize=${KZ_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)

@@ -1,84 +1,93 @@
-# What people ask for; CMakeLists.txt knows what is built. `make help` lists the verbs.
+# Shortcuts for the CMake presets and the test suites. `make help` lists them.
 PREFIX ?= /usr/local
 KAFKA_HOME ?= $(PREFIX)/kafka
 ZOOKEEPER_HOME ?= $(PREFIX)/zookeeper
-JOBS ?= $(shell nproc)
 RUNS ?= 200
 TIME ?= 60
-packages = scripts/packages.sh
+export JOBS ?= $(shell nproc)
 
 .DEFAULT_GOAL := build
-.PHONY: build build-time demo run test interop check sanitizers tidy unit precommit sim soak fuzz bench golden docs fmt install uninstall release help clean deps-%
+.NOTPARALLEL:
+.PHONY: build install uninstall release demo run test test-all interop lint tidy sanitize test-release test-builds \
+        unit sim soak fuzz bench golden docs fmt clean help dev
 
-help: ## list the verbs
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
+build: ## Build build/kz with full optimization; installs no packages
+	@scripts/build.sh release kz
 
-deps-%:
-	@$(packages) $*
+install: build ## Install [PREFIX= KAFKA_HOME= ZOOKEEPER_HOME= DESTDIR=]
+	@scripts/install.sh build/release/kz "$(DESTDIR)" "$(PREFIX)" "$(KAFKA_HOME)" "$(ZOOKEEPER_HOME)"
 
-build: deps-build ## build/kz, optimised
-	@scripts/build.sh kz $(JOBS)
-
-build-time: ## where the last build of each object took longest, in seconds
-	@awk 'NR > 1 { s = ($$2 - $$1) / 1000; all += s; took[$$4] = s } END { for (o in took) printf "%6.1f %s\n", took[o], o; printf "%6.1f in all\n", all }' build/.ninja_log | sort -rn | head -$(or $(MOST),20)
-
-demo: build ## the main job on real input, SIGKILL included
-	@tests/e2e/demo.sh build/kz
-
-run: build ## kz dev in the foreground
-	@exec build/kz dev
-
-test: deps-test ## unit, simulation and end-to-end tests that need Debian's packages alone
-	@scripts/test.sh test
-
-interop: deps-interop ## peers from Maven Central, npm, PyPI and Go's module proxy
-	@scripts/test.sh interop
-
-check: deps-check ## clang-format, clang-tidy, unit and end-to-end tests under the sanitizers, fuzz corpora
-	@scripts/test.sh check
-
-sanitizers: deps-check ## build what `make check` runs under the sanitizers, at low priority
-	@nice scripts/test.sh sanitizers
-
-tidy: deps-check ## clang-tidy over the sources
-	@scripts/tidy.sh
-
-unit: deps-test ## while you edit: one folder of tests/unit, not optimised: make unit T=storage [F=part of a file's name]
-	@scripts/test.sh unit
-
-precommit: deps-test ## formatting, layering, unit tests: a few minutes
-	@scripts/test.sh precommit
-
-sim: build ## replay one simulated run: make sim SEED=7
-	@cmake --preset release -DBUILD_TESTING=ON > /dev/null && cmake --build build --target kz_sim -j $(JOBS) && build/tests/kz_sim --seed $(or $(SEED),1)
-
-soak: build deps-test ## faults at random as long as asked: make soak RUNS=5000 (simulated) MINUTES=60 (three real brokers)
-	@cmake --preset release -DBUILD_TESTING=ON > /dev/null && cmake --build build --target kz_sim -j $(JOBS) && build/tests/kz_sim --seed $(or $(SEED),1) --runs $(RUNS) --quiet
-	@/usr/bin/python3 tests/soak/kafka.py build/kz --minutes $(or $(MINUTES),10) $(if $(SEED),--seed $(SEED))
-
-fuzz: deps-check ## libFuzzer on each parser: make fuzz [T=kafka_request] [TIME=60]
-	@tests/tools/fuzz.sh $(TIME) $(T)
-
-bench: deps-interop ## the figures, each beside its ceiling or Apache's in the same run: make bench [B=tls]
-	@scripts/test.sh bench
-
-golden: deps-interop ## renew the golden data from real peers
-	@tests/tools/golden.sh
-
-docs: build ## man pages and completions from the option tables
-	@scripts/docs.sh build/kz
-
-fmt: deps-check ## clang-format in place
-	@git ls-files '*.h' '*.cc' | xargs clang-format-19 -i
-
-install: build ## [PREFIX= KAFKA_HOME= ZOOKEEPER_HOME= DESTDIR=]
-	@scripts/install.sh build/kz "$(DESTDIR)" "$(PREFIX)" "$(KAFKA_HOME)" "$(ZOOKEEPER_HOME)"
-
-uninstall: ## what install put there, with the same variables; Apache's scripts come back
+uninstall: ## Undo `make install`, given the same variables
 	@scripts/install.sh --remove "$(DESTDIR)" "$(PREFIX)" "$(KAFKA_HOME)" "$(ZOOKEEPER_HOME)"
 
-release: deps-build ## dist/kz for any Linux with this processor, and a tar.gz with the homes that scripts name
-	@scripts/release.sh $(JOBS)
+release: ## Build the static dist/kz, its debug symbols and an archive
+	@scripts/release.sh
 
-clean: ## remove build/ and dist/
+demo: dev ## Install packages, build, and run a demonstration
+	@tests/e2e/demo.sh build/kz
+
+run: dev ## Run `kz dev` in the foreground
+	@exec build/kz dev
+
+test: packages-test ## Install packages and run the unit, simulation and end-to-end tests
+	@scripts/test.sh test
+
+test-all: lint test interop tidy sanitize test-release test-builds ## Run every suite below (about two hours)
+
+lint: packages-lint ## Check formatting, Python and shell code
+	@scripts/test.sh lint
+
+interop: packages-interop ## Test against Apache's servers and tools and other clients
+	@scripts/test.sh interop
+
+tidy: packages-clang ## Run clang-tidy
+	@scripts/tidy.sh
+
+sanitize: packages-clang ## Run tests under ASan, UBSan and TSan
+	@scripts/test.sh asan
+	@scripts/test.sh tsan
+
+test-release: packages-test release ## Test the static binary and its archive
+	@scripts/test.sh release
+
+test-builds: packages-clang ## Build with plain CMake and clang, and with conda-forge's toolchain
+	@scripts/test.sh builds
+
+unit: packages-test ## Build and run one folder of tests/unit: make unit T=storage [F=part_of_file_name]
+	@scripts/test.sh unit
+
+sim: packages-test ## Replay one simulation: make sim SEED=7 [ARGS=--cluster]
+	@scripts/build.sh dev kz_sim
+	@build/dev/tests/kz_sim --seed $(or $(SEED),1) $(ARGS)
+
+soak: packages-test ## Inject random faults: make soak RUNS=5000 (simulated) MINUTES=60 (real)
+	@scripts/build.sh dev kz kz_sim
+	@build/dev/tests/kz_sim --seed $(or $(SEED),1) --runs $(RUNS) --quiet $(ARGS)
+	@/usr/bin/python3 tests/soak/kafka.py build/kz --minutes $(or $(MINUTES),10) $(if $(SEED),--seed $(SEED))
+
+fuzz: packages-clang ## Run libFuzzer on each parser: make fuzz [T=kafka_request] [TIME=60]
+	@tests/tools/fuzz.sh $(TIME) $(T)
+
+bench: packages-interop ## Run the benchmarks: make bench [B=tls]
+	@scripts/test.sh bench
+
+golden: packages-interop ## Record the golden test data again from Apache's programs
+	@tests/tools/golden.sh
+
+docs: dev ## Generate the man pages, completions and reference pages
+	@scripts/docs.sh build/kz
+
+fmt: packages-lint ## Format the C++ sources
+	@git ls-files '*.h' '*.cc' | xargs clang-format-19 -i
+
+clean: ## Remove build/ and dist/
 	@rm -rf build dist
+
+help: ## List these targets
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
+
+dev: packages-build
+	@scripts/build.sh dev kz
+
+packages-%:
+	@scripts/packages.sh $*

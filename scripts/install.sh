@@ -1,23 +1,24 @@
-#!/bin/sh
-# Installs kz, its man pages and completions, and the two homes that scripts name; or removes them again.
-# Scripts of Apache's that have the names of kz's links stay beside them as NAME.before-kz, and come back with --remove.
+#!/usr/bin/env bash
+# `make install`: installs kz, its man pages and completions, and a Kafka home and a ZooKeeper home with Apache's layout.
+# If a home already has Apache's scripts, they are renamed to NAME.before-kz. --remove restores them.
+# Packagers use `cmake --install` instead, which creates no homes.
 # usage: install.sh KZ DESTDIR PREFIX KAFKA_HOME ZOOKEEPER_HOME
 #        install.sh --remove DESTDIR PREFIX KAFKA_HOME ZOOKEEPER_HOME
 set -eu
 kz=$1 dest=$2 prefix=$3 kafka=$4 zookeeper=$5
-here=$(dirname "$0")/../..
+here=$(dirname "$0")/..
 man=$dest$prefix/share/man/man1
 bash=$dest$prefix/share/bash-completion/completions
 zsh=$dest$prefix/share/zsh/site-functions
 fish=$dest$prefix/share/fish/vendor_completions.d
 aside=before-kz
 
-there() { [ -e "$1" ] || [ -L "$1" ]; }
+exists() { [ -e "$1" ] || [ -L "$1" ]; }
 
-# What install.sh linked, here or from another prefix: links to a kz, or to the completions for one.
-ours() { case $(readlink "$1") in kz | */kz | kz.fish) true ;; *) false ;; esac; }
+# Whether this script created the link, possibly for another prefix.
+is_kz_link() { case $(readlink "$1") in kz | */kz | kz.fish) true ;; *) false ;; esac; }
 
-# A configuration that was edited, or that was there before, is kept.
+# Existing or edited configuration files are never overwritten or removed.
 samples="server.properties $kafka/config
 zookeeper.properties $kafka/config
 producer.properties $kafka/config
@@ -27,16 +28,16 @@ zoo_sample.cfg $zookeeper/conf"
 
 remove() {
   for link in "$dest$kafka/bin"/* "$dest$zookeeper/bin"/* "$bash"/* "$fish"/*; do
-    if [ -L "$link" ] && ours "$link"; then rm "$link"; fi
+    if [ -L "$link" ] && is_kz_link "$link"; then rm "$link"; fi
   done
   for old in "$dest$kafka/bin"/*."$aside" "$dest$zookeeper/bin"/*."$aside"; do
-    there "$old" || continue
+    exists "$old" || continue
     name=${old%."$aside"}
-    if there "$name"; then
-      echo "kept: $old, for a newer $name is there"
+    if exists "$name"; then
+      echo "kept: $old, because a newer $name exists"
     else
       mv "$old" "$name"
-      echo "brought back: $name"
+      echo "restored: $name"
     fi
   done
   echo "$samples" | while read -r name directory; do
@@ -45,7 +46,7 @@ remove() {
     if cmp -s "$here/packaging/config/$name" "$file"; then rm "$file"; else echo "kept: $file"; fi
   done
   rm -f "$dest$prefix/bin/kz" "$dest$kafka/bin/kz" "$dest$zookeeper/bin/kz" "$man/kz.1" "$man"/kz-*.1 "$bash/kz" "$zsh/_kz" "$fish/kz.fish"
-  # Data, logs and other people's files stay where they are.
+  # Directories that still hold data, logs or other files remain.
   for directory in "$kafka/bin" "$kafka/config" "$kafka" "$zookeeper/bin" "$zookeeper/conf" "$zookeeper"; do
     rmdir "$dest$directory" 2> /dev/null || true
   done
@@ -64,7 +65,7 @@ install -m 644 "$here/completions/kz.bash" "$bash/kz"
 install -D -m 644 "$here/completions/_kz" "$zsh/_kz"
 install -m 644 "$here/completions/kz.fish" "$fish/kz.fish"
 
-# Homes are copied to other places and hosts without what is beside them, so each has the program: the same file where the disk allows.
+# Users copy a home to other hosts by itself, so each one contains the binary (a hard link if possible).
 for home in "$kafka" "$zookeeper"; do
   mkdir -p "$dest$home/bin"
   program=$dest$home/bin/kz
@@ -74,10 +75,10 @@ done
 # kz finds its home through the link's own path.
 link() {  # DIRECTORY NAME
   at=$dest$1/$2
-  if [ -L "$at" ] && ours "$at"; then
+  if [ -L "$at" ] && is_kz_link "$at"; then
     :
-  elif there "$at"; then
-    # Apache's home may have been upgraded since the last time: what was moved aside then stays, as NAME.before-kz.~1~.
+  elif exists "$at"; then
+    # Apache's scripts may have been upgraded since the last installation. Keep the older backup as NAME.before-kz.~1~.
     mv --backup=numbered "$at" "$at.$aside"
     echo "moved aside: $at.$aside"
   fi
@@ -97,8 +98,8 @@ echo "$samples" | while read -r name directory; do
   [ -e "$dest$directory/$name" ] || install -D -m "$mode" "$here/packaging/config/$name" "$dest$directory/$name"
 done
 for old in "$dest$kafka/bin"/*."$aside" "$dest$zookeeper/bin"/*."$aside"; do
-  if there "$old"; then
-    echo "The scripts that were moved aside were not kz's. They work as before under their new names, and \`make uninstall\` brings them back."
+  if exists "$old"; then
+    echo "The existing scripts still work under their new names. \`make uninstall\` restores them."
     break
   fi
 done

@@ -1,40 +1,26 @@
 #!/usr/bin/env bash
-# clang-tidy over the sources; .clang-tidy has the checks. Takes files as arguments, else all of ours. What was found clean is
-# remembered by its preprocessed text, so that a second run looks at changed files alone.
+# Runs clang-tidy on the given files or folders, by default on the whole product. .clang-tidy lists the checks.
+# Each folder is checked as one unit, because most of the time goes into library headers. Clean units are cached by their content.
 set -euo pipefail
-cd "$(dirname "$0")/../.."
-export KNOWN=${XDG_CACHE_HOME:-$HOME/.cache}/kz-tidy
-mkdir -p "$KNOWN"
+cd "$(dirname "$0")/.."
+export CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/kz-tidy
+mkdir -p "$CACHE" build/tidy
 
-look_at() {
-  local flags=(-std=c++23 -I. -DBOOST_ALL_NO_LIB -DSPDLOG_FMT_EXTERNAL -DSPDLOG_COMPILED_LIB '-DKZ_VERSION=""' '-DKZ_BUILT_ON=""' -Wno-deprecated-declarations)
-  local key
-  key=$({ cat .clang-tidy; clang++-19 "${flags[@]}" -E -P "$1"; } | sha256sum | cut -c1-40)
-  [ ! -e "$KNOWN/$key" ] || return 0
-  clang-tidy-19 --quiet --config-file=.clang-tidy "$1" -- "${flags[@]}" 2> /dev/null || return 1
-  touch "$KNOWN/$key"
+check() {  # FILE_OR_FOLDER
+  local flags=(-std=c++23 -I. -DSPDLOG_FMT_EXTERNAL -DSPDLOG_COMPILED_LIB '-DKZ_VERSION=""' '-DKZ_BUILT_ON=""' -Wno-deprecated-declarations)
+  local unit=$1 key
+  if [ -d "$1" ]; then
+    unit=build/tidy/${1//\//_}.cc
+    printf '#include "%s"\n' "$1"/*.cc > "$unit"
+  fi
+  key=$({ cat .clang-tidy; clang++-19 "${flags[@]}" -E -P "$unit"; } | sha256sum | cut -c1-40)
+  [ ! -e "$CACHE/$key" ] || return 0
+  clang-tidy-19 --quiet --config-file=.clang-tidy "$unit" -- "${flags[@]}" 2> /dev/null && touch "$CACHE/$key"
 }
-export -f look_at
+export -f check
 
-# Sixty files of a layer at once: every check walks through all of the libraries' headers, once for them all.
-# One that is named is looked at alone.
-if [ $# -gt 0 ]; then
-  files=("$@")
-  looks=("$@")
-else
-  mapfile -t files < <(git ls-files 'core/*.cc' 'net/*.cc' 'storage/*.cc' 'cmd/*.cc' | grep -vE '/(fmt|json|spdlog|openssl)[.]cc$')  # libraries
-  together=$(mktemp -d)
-  trap 'rm -rf "$together"' EXIT
-  looks=()
-  for f in "${files[@]}"; do
-    [[ $f =~ ^(core/[a-z]+|cmd/server|[a-z]+)/ ]]
-    if [ "${BASH_REMATCH[1]}" != "${last:-}" ] || [ "$count" = 60 ]; then
-      last=${BASH_REMATCH[1]} count=0
-      looks+=("$together/${#looks[@]}.cc")
-    fi
-    echo "#include \"$f\"  // NOLINT(bugprone-suspicious-include)" >> "${looks[-1]}"
-    count=$((count + 1))
-  done
-fi
-printf '%s\0' "${looks[@]}" | xargs -0 -P "$(nproc)" -n 1 bash -c 'look_at "$1"' _
-echo "clang-tidy: ${#files[@]} files clean"
+units=("$@")
+((${#units[@]})) || mapfile -t units < <(find core net storage cmd -name '*.cc' -printf '%h\n' | sort -u)
+# shellcheck disable=SC2016
+printf '%s\0' "${units[@]}" | xargs -0 -P "${JOBS:-$(nproc)}" -n 1 bash -c 'check "$1"' _
+echo "clang-tidy: ${#units[@]} units are clean"

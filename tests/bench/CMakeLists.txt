@@ -23,3 +23,6 @@ if(ZOOKEEPER_MT AND ZOOKEEPER_INCLUDE)
   target_link_libraries(kz_zk_load PRIVATE kz_options ${ZOOKEEPER_MT} Threads::Threads)
   target_compile_definitions(kz_zk_load PRIVATE THREADED)
 endif()
+
+get_directory_property(programs BUILDSYSTEM_TARGETS)
+add_custom_target(kz_bench DEPENDS ${programs})

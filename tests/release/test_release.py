@@ -128,6 +128,12 @@ def test_certificates_of_the_system(root, tmp_path, place):
     assert (p.returncode == 0) == bool(place), (p.stdout, p.stderr, server.output())
 
 
+def test_debug_symbols_are_in_a_separate_file(kz):
+    sections = kzlib.run("readelf", "--section-headers", "--wide", kz, check=0).stdout
+    assert ".gnu_debuglink" in sections and ".debug_info" not in sections and ".symtab" not in sections
+    assert ".debug_info" in kzlib.run("readelf", "--section-headers", "--wide", f"{kz}.debug").stdout
+
+
 def test_the_archive_has_the_homes_that_scripts_name(kz, tmp_path):
     """Unpacked anywhere, by anybody: servers start from it by the documents' commands."""
     archive, = pathlib.Path(kz).parent.glob("kz-*.tar.gz")
@@ -135,6 +141,7 @@ def test_the_archive_has_the_homes_that_scripts_name(kz, tmp_path):
         tar.extractall(tmp_path)
     home = tmp_path / archive.name.removesuffix(".tar.gz")
     assert (home / "bin/kz").read_bytes() == pathlib.Path(kz).read_bytes()
+    assert (home / "LICENSE").is_file() and "libssl-dev" in (home / "THIRD-PARTY-NOTICES").read_text()
     alone = hosts.Processes("-n")
     try:
         alone.run("ip", "link", "set", "lo", "up", check=0)

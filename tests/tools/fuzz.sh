@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 seconds=${1:-60}
 only=${2:-}
-cmake --preset fuzz -DBUILD_TESTING=ON > /tmp/kz-cmake-fuzz.log || { cat /tmp/kz-cmake-fuzz.log; exit 1; }
+cmake --preset fuzz > /tmp/kz-cmake-fuzz.log || { cat /tmp/kz-cmake-fuzz.log; exit 1; }
 entries=()
 for f in tests/fuzz/*_fuzz.cc; do
   name=$(basename "$f" .cc)
