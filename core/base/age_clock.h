@@ -1,6 +1,6 @@
-// AgeClock: how old things are that are deleted by age. When the machine's clock jumps forward, by a wrong setting or a
-// time server gone astray, everything would be too old at once: for an hour ages count as if it had not, which leaves
-// people time to correct it. Owner: one thread.
+// AgeClock: the wall clock used for time-based retention. If the system clock jumps forward (a wrong setting, a faulty
+// time server), all data would expire at once. AgeClock ignores such a jump for an hour, which gives the operator time
+// to correct the clock. Not thread-safe.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -12,16 +12,16 @@ namespace kz {
 class AgeClock {
  public:
   struct Reading {
-    Now now;                // for comparing ages
-    int64_t jumped_ms = 0;  // what the clock has jumped since the last reading; negative: back
+    Now now;  // the time to compute ages from
+    int64_t jumped_ms = 0;  // size of a clock jump since the last read(); negative if backward
   };
-  // To be read every few minutes: a jump is what the wall clock has gained or lost on the other one since.
+  // Call every few minutes. A jump is detected by comparing the progress of the wall clock and the monotonic clock.
   Reading read(Now now);
 
  private:
   std::optional<Now> last_;
-  int64_t doubted_ms_ = 0;  // how far the clock is ahead, if it is wrong
-  TimePoint believed_from_;
+  int64_t ignored_jump_ms_ = 0;  // forward jump that is currently being ignored
+  TimePoint ignore_until_;
 };
 
 }  // namespace kz

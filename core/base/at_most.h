@@ -1,5 +1,5 @@
-// A configured number within what kz can give. A value that the machine has no room for would end the broker, and one
-// that is kept in ZooKeeper would do so at every start.
+// Caps a configured value at the maximum that kz supports. An excessive value could exhaust memory and crash the
+// broker, and a dynamic value stored in ZooKeeper would crash it again on every restart.
 #pragma once
 #include <string_view>
 
@@ -7,12 +7,12 @@
 
 namespace kz {
 
-// The lower one; the log names the key when that is `max`.
+// Returns min(configured, max). Logs a warning that names `key` if the value was capped.
 template <class T>
 T at_most(T max, std::string_view key, T configured) {
   if (configured <= max) return configured;
   log::Logger("kafka.server.KafkaServer")
-      .warn("{}={}: {} is used, the most that kz takes. Lower it", key, configured, max);
+      .warn("{}={}: {} is used, the maximum that kz supports. Lower the setting", key, configured, max);
   return max;
 }
 

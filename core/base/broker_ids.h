@@ -1,5 +1,5 @@
-// A partition's replicas: a short list of broker ids. Three have their place in the object itself, so that what is
-// known of a cluster's ten thousand partitions takes no block of memory for each list.
+// BrokerIds: a short list of broker ids, such as a replica set or an ISR. Up to three ids are stored inline, so the
+// metadata of a large cluster does not need a heap allocation per list.
 #pragma once
 #include <algorithm>
 #include <array>
@@ -21,30 +21,30 @@ class BrokerIds {
   BrokerIds(std::initializer_list<BrokerId> ids) : BrokerIds(std::span(ids.begin(), ids.size())) {}
   BrokerIds(const std::vector<BrokerId>& ids) : BrokerIds(std::span(ids)) {}
   BrokerIds(const BrokerIds& o) : BrokerIds(std::span(o.begin(), o.size())) {}
-  BrokerIds(BrokerIds&& o) noexcept : size_(std::exchange(o.size_, 0)), place_(o.place_) {}
+  BrokerIds(BrokerIds&& o) noexcept : size_(std::exchange(o.size_, 0)), inline_(o.inline_) {}
   BrokerIds& operator=(BrokerIds o) noexcept {
     std::swap(size_, o.size_);
-    std::swap(place_, o.place_);
+    std::swap(inline_, o.inline_);
     return *this;
   }
   ~BrokerIds() {
-    if (size_ > kInPlace) delete[] block();
+    if (size_ > kInlineCapacity) delete[] heap_array();
   }
 
   size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
-  BrokerId* begin() { return size_ > kInPlace ? block() : place_.data(); }
+  BrokerId* begin() { return size_ > kInlineCapacity ? heap_array() : inline_.data(); }
   BrokerId* end() { return begin() + size_; }
-  const BrokerId* begin() const { return size_ > kInPlace ? block() : place_.data(); }
+  const BrokerId* begin() const { return size_ > kInlineCapacity ? heap_array() : inline_.data(); }
   const BrokerId* end() const { return begin() + size_; }
   operator std::vector<BrokerId>() const { return {begin(), end()}; }
 
-  // The list loses what it had: `count` zeros, to be written over.
+  // Replaces the contents with `count` zeros.
   void reset(size_t count) {
     BrokerIds fresh;
-    if (count > kInPlace) {
+    if (count > kInlineCapacity) {
       BrokerId* ids = new BrokerId[count]();
-      std::memcpy(fresh.place_.data() + 1, &ids, sizeof ids);
+      std::memcpy(fresh.inline_.data() + 1, &ids, sizeof ids);
     }
     fresh.size_ = static_cast<uint32_t>(count);
     *this = std::move(fresh);
@@ -59,21 +59,21 @@ class BrokerIds {
   friend bool operator==(const BrokerIds& a, const BrokerIds& b) { return std::ranges::equal(a, b); }
 
  private:
-  static constexpr uint32_t kInPlace = 3;
+  static constexpr uint32_t kInlineCapacity = 3;
 
   explicit BrokerIds(std::span<const BrokerId> ids) {
     reset(ids.size());
     std::ranges::copy(ids, begin());
   }
-  // Of more ids than have their place: its address stands there.
-  BrokerId* block() const {
+  // With more than kInlineCapacity ids, inline_ holds a pointer to a heap array instead.
+  BrokerId* heap_array() const {
     BrokerId* ids;
-    std::memcpy(&ids, place_.data() + 1, sizeof ids);
+    std::memcpy(&ids, inline_.data() + 1, sizeof ids);
     return ids;
   }
 
   uint32_t size_ = 0;
-  std::array<BrokerId, kInPlace> place_{};
+  std::array<BrokerId, kInlineCapacity> inline_{};
 };
 static_assert(sizeof(BrokerIds) == 16);
 

@@ -1,4 +1,5 @@
-// KZ_ASSERT: invariants, checked in release builds too. Corrupt state aborts; corrupt input never gets here.
+// KZ_ASSERT: checks an invariant, also in release builds, and aborts if it is violated. Use it for programming errors
+// only. Invalid input must be reported through Result.
 #pragma once
 
 namespace kz {

@@ -1,11 +1,11 @@
-// Whether an error says something about what a file holds.
+// Distinguishes corrupt file contents from failures to read a file.
 #pragma once
 #include "core/base/result.h"
 
 namespace kz {
 
-// The bytes were read, and they are wrong. Nothing else is a reason to cut, skip or replace them: what could not be
-// read may be whole.
+// True if the data was read and is invalid. Only such an error justifies truncating, skipping or replacing data. After
+// any other error, the data may still be intact.
 inline bool is_damage(const Error& error) {
   return error.code == Errc::kCorrupt || error.code == Errc::kChecksum || error.code == Errc::kTruncated ||
          error.code == Errc::kMalformed || error.code == Errc::kUnsupportedVersion;

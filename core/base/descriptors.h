@@ -1,6 +1,6 @@
-// DescriptorBudget: how the descriptors that the system grants the process (ulimit -n) are shared. Connections take
-// what files do not need: who listens stops accepting before the reserve, so that who opens a file finds room whatever
-// clients do. Thread-safe.
+// FileDescriptorBudget: divides the process's file descriptor limit (ulimit -n) between files and connections.
+// Listeners stop accepting connections before the limit is reached, so clients cannot prevent the server from opening
+// files. Thread-safe.
 #pragma once
 #include <atomic>
 #include <cstdint>
@@ -11,21 +11,22 @@ class DescriptorBudget {
  public:
   static constexpr int64_t kNoLimit = INT64_MAX;
 
-  // Told by main, before anything is opened.
-  void set_limit(int64_t descriptors) { limit_.store(descriptors, std::memory_order_relaxed); }
+  // Called by main() before anything is opened.
+  void set_limit(int64_t max_open) { limit_.store(max_open, std::memory_order_relaxed); }
   int64_t limit() const { return limit_.load(std::memory_order_relaxed); }
-  // As many may be open, files included, when a client's connection is accepted; an eighth of the limit is left.
+  // Client connections are accepted up to this many open file descriptors, files included. This reserves 1/8 of the
+  // limit.
   int64_t for_clients() const { return limit() - limit() / 8; }
-  // The same for servers of one ensemble among themselves, which clients must not keep apart.
+  // The higher threshold for connections within an ensemble, so that clients cannot block quorum traffic.
   int64_t for_servers() const { return limit() - limit() / 16; }
-  // Whether so many were open when the kernel, which takes the lowest free number, gave this one.
+  // Whether for_clients() was reached when `fd` was allocated. The kernel always assigns the lowest free number.
   bool scarce(int fd) const { return fd >= for_clients(); }
 
  private:
   std::atomic<int64_t> limit_{kNoLimit};
 };
 
-// The process's.
+// The process-wide budget.
 inline DescriptorBudget& descriptors() {
   static DescriptorBudget budget;
   return budget;

@@ -1,4 +1,4 @@
-// The one table of our own error codes. A code exists only if someone reacts to it differently.
+// kz's internal error codes. A code exists only if some caller handles it differently from the others.
 #pragma once
 #include <cstdint>
 
@@ -36,7 +36,7 @@ enum class Errc : uint16_t {
 #undef X
 };
 
-// The text of a code, for messages to people.
+// A human-readable description of the code.
 const char* errc_text(Errc code);
 
 }  // namespace kz

@@ -5,7 +5,7 @@
 namespace kz {
 
 std::string error_text(const Error& error) {
-  // kIo carries the errno that no code of ours stands for.
+  // For these codes, `detail` holds the errno.
   const bool general = error.code == Errc::kIo || error.code == Errc::kNoDescriptors;
   if (general && error.detail != 0) return std::strerror(static_cast<int>(error.detail));
   return errc_text(error.code);

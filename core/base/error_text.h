@@ -1,5 +1,4 @@
-// error_text: an Error for people, "permission denied"; with the system's own words where our code is a general one,
-// "Too many open files".
+// Formats an Error for log lines and user messages.
 #pragma once
 #include <string>
 
@@ -7,6 +6,8 @@
 
 namespace kz {
 
+// Returns the description of the code ("permission denied"), or strerror() of the errno if the code is generic ("Too
+// many open files").
 std::string error_text(const Error& error);
 
 }  // namespace kz

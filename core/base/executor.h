@@ -1,5 +1,5 @@
-// Executor: how work and time reach the thread that owns them. net/ implements it with a reactor, the simulator with
-// its event heap, so code that runs on one needs no threads, sockets or clocks of its own.
+// Executor: runs work and timers on a single owner thread. net/ implements it with a reactor and the simulator with an
+// event queue, so code written against it needs no threads, sockets or clocks of its own.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -8,20 +8,22 @@
 
 namespace kz {
 
-using TimerId = uint64_t;  // 0 = none
+using TimerId = uint64_t;  // 0 means no timer
 
 class Executor {
  public:
   using Work = std::move_only_function<void()>;
   virtual ~Executor() = default;
-  // From any thread; runs later, once, on the owner, in the order of posting per poster.
+  // Schedules `work` to run once on the owner thread. Callable from any thread. Work posted by one thread runs in
+  // order.
   virtual void post(Work work) = 0;
-  // Owner thread only. Runs work once at or after `when` unless cancelled. Cancelling 0 or a fired timer does nothing.
+  // Runs `work` once, at or after `when`. Owner thread only.
   virtual TimerId at(TimePoint when, Work work) = 0;
+  // Does nothing if `id` is 0 or the timer has already fired. Owner thread only.
   virtual void cancel(TimerId id) = 0;
-  // Both clocks as of the current event; owner thread only.
+  // The monotonic and wall-clock time at the start of the current event. Owner thread only.
   virtual Now now() const = 0;
-  // The monotonic clock itself, also in the middle of an event: to measure work. Any thread.
+  // Reads the monotonic clock now, for measuring elapsed time within an event. Callable from any thread.
   virtual TimePoint clock() const { return now().mono; }
   TimerId after(Duration delay, Work work) { return at(now().mono + delay, std::move(work)); }
 };

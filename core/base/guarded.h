@@ -1,4 +1,5 @@
-// Guarded<T>: the one mutex of core. Held for a step of a machine, never for a wait or a write; guards are leaves.
+// Guarded<T>: a value protected by a mutex. This is the only locking primitive in core/. Hold the lock briefly, and
+// never while blocking or doing I/O. Locks are never nested, which rules out deadlocks.
 #pragma once
 #include <mutex>
 #include <utility>
@@ -10,7 +11,7 @@ class Guarded {
  public:
   template <class... A>
   explicit Guarded(A&&... args) : value_(std::forward<A>(args)...) {}
-  // Runs fn(T&) under the lock and returns its result. fn must not take another guard.
+  // Runs fn(T&) under the lock and returns its result. fn must not lock another Guarded.
   template <class F>
   decltype(auto) with(F&& fn) {
     std::lock_guard lock(mutex_);

@@ -1,5 +1,5 @@
-// The protocols' numbers, by name. They are aliases and not distinct types: they cross wire structs, files and
-// arithmetic so often that wrapping each use cost more errors than it caught (docs/design.md, "Differences").
+// Names for the integer identifiers of the Kafka and ZooKeeper protocols. They are aliases, not distinct types. They
+// pass through wire structs, files and arithmetic so often that wrapper types caused more bugs than they caught.
 #pragma once
 #include <cstdint>
 
@@ -11,6 +11,6 @@ using BrokerId = int32_t;
 using Zxid = int64_t;  // ZooKeeper transaction id: epoch << 32 | counter
 using SessionId = int64_t;
 using ServerId = int64_t;  // ZooKeeper myid
-using ConnId = uint64_t;   // a connection of this process; never reused
+using ConnId = uint64_t;  // identifies a connection within this process; never reused
 
 }  // namespace kz

@@ -10,15 +10,15 @@
 namespace kz::log {
 namespace {
 std::atomic<Sink> g_sink{nullptr};
-std::atomic<bool> g_by_name{false};  // a logger has a level of its own
+std::atomic<bool> g_by_name{false};  // true if any logger has an explicit level
 
 struct Levels {
   Level root = Level::kInfo;
-  std::map<std::string, Level, std::less<>> own;
+  std::map<std::string, Level, std::less<>> explicit_levels;
 
   Level of(std::string_view name) const {
     while (true) {
-      if (const auto it = own.find(name); it != own.end()) return it->second;
+      if (const auto it = explicit_levels.find(name); it != explicit_levels.end()) return it->second;
       const size_t dot = name.rfind('.');
       if (dot == std::string_view::npos) return root;
       name = name.substr(0, dot);
@@ -26,8 +26,8 @@ struct Levels {
   }
   void publish() const {
     Level lowest = root;
-    for (const auto& [name, level] : own) lowest = std::min(lowest, level);
-    g_by_name.store(!own.empty(), std::memory_order_relaxed);
+    for (const auto& [name, level] : explicit_levels) lowest = std::min(lowest, level);
+    g_by_name.store(!explicit_levels.empty(), std::memory_order_relaxed);
     g_level.store(lowest, std::memory_order_relaxed);
   }
 };
@@ -54,9 +54,9 @@ void set_logger_level(std::string_view name, std::optional<Level> level) {
     if (name == kRootLogger) {
       l.root = level.value_or(Level::kInfo);
     } else if (level) {
-      l.own.insert_or_assign(std::string(name), *level);
-    } else if (const auto it = l.own.find(name); it != l.own.end()) {
-      l.own.erase(it);
+      l.explicit_levels.insert_or_assign(std::string(name), *level);
+    } else if (const auto it = l.explicit_levels.find(name); it != l.explicit_levels.end()) {
+      l.explicit_levels.erase(it);
     }
     l.publish();
   });

@@ -1,6 +1,11 @@
-// The log: format here, sink installed once by cmd/process/logging.cc (or by a test). With no sink, lines are dropped.
-// Levels: error = a human must look (fails a simulation), warn = degraded or refused, info = state changes once,
-// debug = per request, trace = decoded requests. Nothing above debug on a per-request path.
+// Application logging. Messages are formatted here and passed to a sink, which cmd/process/logging.cc (or a test)
+// installs at startup. Without a sink, messages are dropped.
+// Levels:
+// - error: needs operator attention; fails a simulation run
+// - warn: degraded service or a rejected operation
+// - info: a state change, logged once
+// - debug: per-request events; never use a higher level on a per-request path
+// - trace: decoded requests
 #pragma once
 #include <fmt/format.h>
 
@@ -13,8 +18,8 @@ namespace kz::log {
 
 enum class Level : int { kTrace, kDebug, kInfo, kWarn, kError, kFatal, kOff };
 
-// component: Kafka's bracket prefix without brackets, e.g. "KafkaServer id=0", or empty. logger: Java's logger name,
-// e.g. "kafka.server.KafkaServer"; it decides nothing but the text in parentheses.
+// One log message. `component` is Kafka's log prefix without the brackets, such as "KafkaServer id=0", and may be
+// empty. `logger` is the Java logger name, such as "kafka.server.KafkaServer", which is printed in parentheses.
 struct Line {
   Level level;
   std::string_view component;
@@ -24,14 +29,14 @@ struct Line {
 
 using Sink = void (*)(const Line&);
 
-// Installed before threads start. Must be callable from any thread and must not block.
+// Call before starting threads. The sink must be thread-safe and must not block.
 void set_sink(Sink sink);
 void set_level(Level level);
 extern std::atomic<Level> g_level;
 void write(const Line& line);
 inline bool enabled(Level level) { return level >= g_level.load(std::memory_order_relaxed); }
 
-// A named source of lines; one static or member per component. Copies its names.
+// A named logger, usually one static or member per component. Thread-safe.
 class Logger {
  public:
   explicit Logger(std::string logger, std::string component = {})
@@ -58,7 +63,7 @@ class Logger {
   }
 
  private:
-  // The formatting itself is compiled once, in log.cc: fmt's machinery costs each including file a third of a second.
+  // Formatting is compiled once, in log.cc. Instantiating it here would add 0.3 s of compile time to every includer.
   template <class... A>
   void put(Level level, fmt::string_view f, A&&... a) const {
     if (enabled(level)) format(level, f, fmt::make_format_args(a...));

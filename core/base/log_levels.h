@@ -1,5 +1,5 @@
-// Levels of single loggers, changed while the program runs; as log4j does it, a logger without a level of its own goes
-// by its nearest ancestor ("kafka.server" of "kafka.server.KafkaApis"), else by the root. Thread-safe.
+// Per-logger levels that can be changed at run time. As in log4j, a logger without an explicit level inherits the level
+// of its nearest ancestor ("kafka.server" for "kafka.server.KafkaApis"), or else of the root logger. Thread-safe.
 #pragma once
 #include <optional>
 #include <string_view>
@@ -11,8 +11,8 @@ namespace kz::log {
 inline constexpr std::string_view kRootLogger = "root";
 
 std::string_view level_name(Level level);   // "WARN"
-Level logger_level(std::string_view name);  // the one in force
-// No level: as its ancestors; the root's is INFO then.
+Level logger_level(std::string_view name);  // the effective level
+// With nullopt, the logger inherits its level again, and the root logger is reset to INFO.
 void set_logger_level(std::string_view name, std::optional<Level> level);
 
 }  // namespace kz::log

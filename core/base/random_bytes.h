@@ -1,4 +1,5 @@
-// Randomness for secrets, passed in: the operating system's by drivers, a known text by tests.
+// A source of random bytes for secrets. Production code passes in the operating system's generator, and tests pass a
+// deterministic one.
 #pragma once
 #include <cstddef>
 #include <functional>
@@ -6,7 +7,7 @@
 
 namespace kz {
 
-// That many unpredictable bytes.
+// Returns the requested number of cryptographically secure random bytes.
 using RandomBytes = std::function<std::string(size_t)>;
 
 }  // namespace kz

@@ -1,4 +1,5 @@
-// Result<T>: how every expected failure travels (bad bytes, I/O errors, refusals). No allocation, no exceptions.
+// Result<T>: the return type of operations with expected failures (malformed input, I/O errors, rejected requests).
+// Errors neither allocate nor throw.
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -8,7 +9,8 @@
 
 namespace kz {
 
-// A failure: our code, a static text that names the thing, and one detail (a file position, an errno, a count).
+// An error code, a static string that names the subject, and one numeric detail (a file position, errno or count).
+// Errors compare equal if their codes do.
 struct Error {
   Errc code = Errc::kInternal;
   const char* what = "";
@@ -28,12 +30,12 @@ using Status = Result<void>;
 
 #define KZ_CONCAT_(a, b) a##b
 #define KZ_CONCAT(a, b) KZ_CONCAT_(a, b)
-// KZ_TRY(auto x, expr): x is the value, or the enclosing function returns the error.
+// KZ_TRY(auto x, expr): assigns the value of a Result to x, or returns its error from the enclosing function.
 #define KZ_TRY(decl, expr)                                                                         \
   auto KZ_CONCAT(kz_try_, __LINE__) = (expr);                                                      \
   if (!KZ_CONCAT(kz_try_, __LINE__)) return std::unexpected(KZ_CONCAT(kz_try_, __LINE__).error()); \
   decl = std::move(*KZ_CONCAT(kz_try_, __LINE__))
-// KZ_CHECK(expr): the same for a Status.
+// KZ_CHECK(expr): returns the error of a failed Status from the enclosing function.
 #define KZ_CHECK(expr)                                                                     \
   do {                                                                                     \
     if (auto kz_status_ = (expr); !kz_status_) return std::unexpected(kz_status_.error()); \

@@ -1,4 +1,5 @@
-// Randomness is passed in: seeded from the OS by drivers, from the scenario's seed in the simulator.
+// A seedable pseudo-random number generator. Production code seeds it from the operating system. The simulator seeds it
+// from the scenario, which makes runs reproducible.
 #pragma once
 #include <cstdint>
 #include <limits>

@@ -32,7 +32,7 @@ int64_t SampledRate::span_ms(const SampleWindow& window, int64_t now_ms) {
     if (now_ms - sample.begin_ms >= window.whole_ms()) sample = {now_ms, 0};
     oldest_ms = std::min(oldest_ms, sample.begin_ms);
   }
-  // As if all samples but one were whole: what has just begun says little about a second.
+  // Assume at least samples - 1 full samples. A very short span would overestimate the rate.
   const int64_t elapsed_ms = now_ms - oldest_ms;
   const int64_t missing = window.samples - 1 - elapsed_ms / window.length_ms();
   return std::max<int64_t>(elapsed_ms + std::max<int64_t>(missing, 0) * window.length_ms(), 1);

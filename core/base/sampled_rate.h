@@ -1,5 +1,5 @@
-// SampledRate: how much came in a second, on average over the last samples; what Kafka's quotas of clients go by.
-// Source: Rate.java, SampledStat.java, QuotaUtils.scala @ 3.4.0. A value; not thread-safe.
+// SampledRate: a per-second rate averaged over a sliding window of samples, as used by Kafka's client quotas.
+// Source: Rate.java, SampledStat.java, QuotaUtils.scala @ 3.4.0. Not thread-safe.
 #pragma once
 #include <cstddef>
 #include <cstdint>
@@ -10,21 +10,21 @@
 namespace kz {
 
 struct SampleWindow {
-  int32_t samples = 11;        // the last one has just begun
-  Duration length = ms(1000);  // of one sample
+  int32_t samples = 11;  // including the current, incomplete sample
+  Duration length = ms(1000);  // duration of one sample
   int64_t length_ms() const { return length / ms(1); }
   int64_t whole_ms() const { return samples * length_ms(); }
 };
 
 class SampledRate {
  public:
-  // A negative amount takes back what was recorded.
+  // A negative amount undoes an earlier record().
   void record(const SampleWindow& window, double amount, TimePoint now);
-  // What came in the window, and how much of it in a second.
+  // The total amount in the window, and the average per second.
   double sum(const SampleWindow& window, TimePoint now);
   double rate(const SampleWindow& window, TimePoint now);
-  // Milliseconds in which nothing may come until the average is down at the limit; 0: it is not above. With a limit of
-  // zero the whole window.
+  // The throttle time in milliseconds that brings the rate down to `limit`. Returns 0 if the rate is within the limit.
+  // With a limit of zero, any usage is throttled for the whole window.
   int32_t wait_ms(const SampleWindow& window, double limit, TimePoint now);
   TimePoint last_record() const { return last_; }
 
@@ -33,16 +33,16 @@ class SampledRate {
     int64_t begin_ms = 0;
     double amount = 0;
   };
-  // Forgets samples that are too old, and says how long a time the others stand for.
+  // Resets expired samples and returns the time span that the remaining ones cover.
   int64_t span_ms(const SampleWindow& window, int64_t now_ms);
   double amount() const;
 
-  std::vector<Sample> samples_;  // a ring
+  std::vector<Sample> samples_;  // ring buffer
   size_t current_ = 0;
   TimePoint last_;
 };
 
-// A wait as quotas tell it: rounded, and never more than fits.
+// Rounds a throttle time and clamps it to [0, INT32_MAX].
 int32_t rounded_wait_ms(double wait_ms);
 
 }  // namespace kz

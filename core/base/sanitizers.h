@@ -1,4 +1,4 @@
-// Which sanitizer this build has: KZ_ASAN and KZ_TSAN are 1 or 0. g++ and clang tell it in different ways.
+// Defines KZ_ASAN and KZ_TSAN as 1 or 0, depending on the sanitizer in use. g++ and clang expose this differently.
 #pragma once
 
 #ifdef __has_feature

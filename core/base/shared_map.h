@@ -1,6 +1,6 @@
-// SharedMap: an ordered map whose copies share what is unchanged. A copy costs one count for every 64 to 128 entries, a
-// change the copy of one leaf. For images that are replaced as a whole and read by many.
-// Thread rule: as a standard container; copies may be read by any thread while another copy is changed.
+// SharedMap: an ordered copy-on-write map for snapshots that have many readers, such as the metadata image. Copying the
+// map costs one reference count increment per leaf of 64 to 128 entries. Modifying it copies one leaf.
+// Thread rule: like a standard container. Other threads may read one copy while another copy is modified.
 #pragma once
 #include <algorithm>
 #include <cstddef>
@@ -18,7 +18,7 @@ class SharedMap {
 
  private:
   using Leaf = std::vector<value_type>;
-  using Leaves = std::vector<std::shared_ptr<Leaf>>;  // none is empty; keys ascend over all of them
+  using Leaves = std::vector<std::shared_ptr<Leaf>>;  // sorted by key; no leaf is empty
 
  public:
   class const_iterator {
@@ -57,7 +57,7 @@ class SharedMap {
   size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
 
-  // Null: not there. Valid until this map changes.
+  // Returns null if the key is absent. The pointer is valid until this map is modified.
   template <class Key>
   const V* find(const Key& key) const {
     const auto leaf = leaf_of(leaves_.begin(), leaves_.end(), key);
@@ -76,7 +76,7 @@ class SharedMap {
       if (leaves_.empty()) leaves_.push_back(std::make_shared<Leaf>());
       leaf = std::prev(leaves_.end());
     }
-    Leaf& entries = own(*leaf);
+    Leaf& entries = unshare(*leaf);
     const auto entry = entry_of(entries, key);
     if (entry != entries.end() && entry->first == key) {
       entry->second = std::move(value);
@@ -91,12 +91,12 @@ class SharedMap {
     leaves_.insert(std::next(leaf), std::move(upper));
   }
 
-  // Whether it was there.
+  // Returns whether the key was present.
   template <class Key>
   bool erase(const Key& key) {
     if (!contains(key)) return false;
     const auto leaf = leaf_of(leaves_.begin(), leaves_.end(), key);
-    Leaf& entries = own(*leaf);
+    Leaf& entries = unshare(*leaf);
     entries.erase(entry_of(entries, key));
     if (entries.empty()) leaves_.erase(leaf);
     --size_;
@@ -106,7 +106,7 @@ class SharedMap {
  private:
   static constexpr size_t kLeafMax = 128;
 
-  // The first leaf whose last key is not below.
+  // Returns the first leaf whose last key is not less than `key`.
   template <class It, class Key>
   static It leaf_of(It begin, It end, const Key& key) {
     return std::partition_point(begin, end, [&](const auto& leaf) { return leaf->back().first < key; });
@@ -115,8 +115,8 @@ class SharedMap {
   static auto entry_of(Entries& entries, const Key& key) {
     return std::partition_point(entries.begin(), entries.end(), [&](const value_type& e) { return e.first < key; });
   }
-  // A leaf that nobody else holds is changed in place.
-  static Leaf& own(std::shared_ptr<Leaf>& leaf) {
+  // Returns the leaf for modification, copying it first if it is shared.
+  static Leaf& unshare(std::shared_ptr<Leaf>& leaf) {
     if (leaf.use_count() > 1) leaf = std::make_shared<Leaf>(*leaf);
     return *leaf;
   }

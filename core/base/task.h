@@ -1,8 +1,9 @@
-// Task: steps of one executor that wait for answers in between, written one after the other. A task begins when it is
-// started or awaited. Destroying one that waits drops all that it holds, the tasks that it awaits included, and nothing
-// of it runs any more; a task must not be destroyed by a step of its own.
-// g++ 12: no capturing lambda and no aggregate inside a co_await expression; name it, then move it.
-// Thread rule: one executor.
+// Task: a coroutine that runs on one executor, so that a sequence of asynchronous calls reads as straight-line code.
+// A task is lazy: it runs when it is started or awaited. Destroying a suspended task cancels it. Its locals and the
+// tasks it awaits are destroyed, and it never resumes. A task must not destroy itself while it is running.
+// g++ 12 miscompiles capturing lambdas and aggregates inside a co_await expression. Assign them to a variable first,
+// then pass them with std::move.
+// Thread rule: a task runs and is destroyed on a single executor.
 #pragma once
 #include <coroutine>
 #include <memory>
@@ -36,14 +37,14 @@ class [[nodiscard]] Task {
     Task get_return_object() { return Task(std::coroutine_handle<promise_type>::from_promise(*this)); }
     std::suspend_always initial_suspend() noexcept { return {}; }
     auto final_suspend() noexcept {
-      struct Back {
+      struct ResumeCaller {
         bool await_ready() noexcept { return false; }
         std::coroutine_handle<> await_suspend(std::coroutine_handle<promise_type> ended) noexcept {
           return ended.promise().awaiting ? ended.promise().awaiting : std::noop_coroutine();
         }
         void await_resume() noexcept {}
       };
-      return Back{};
+      return ResumeCaller{};
     }
     void unhandled_exception() { throw; }
   };
@@ -62,7 +63,7 @@ class [[nodiscard]] Task {
   void reset() {
     if (handle_) std::exchange(handle_, {}).destroy();
   }
-  // Runs the first steps; for the outermost task.
+  // Runs a top-level task until it first suspends. Nested tasks are started by co_await.
   void start() { handle_.resume(); }
   explicit operator bool() const { return static_cast<bool>(handle_); }
 
@@ -78,7 +79,8 @@ class [[nodiscard]] Task {
   std::coroutine_handle<promise_type> handle_;
 };
 
-// The one call of a callback, to be awaited: `Answer<int> a; ask(a.callback()); int n = co_await a;`
+// Adapts a callback-based API to co_await:
+// `Future<int> result; send(result.callback()); int n = co_await result;`
 template <class T>
 class [[nodiscard]] Answer {
  public:
@@ -89,7 +91,8 @@ class [[nodiscard]] Answer {
     if (state_) state_->waiting = {};
   }
 
-  // Called at most once, on the task's executor; after the task's end it does nothing.
+  // Returns the callback that completes this future. Invoke it at most once, on the task's executor. Invoking it after
+  // the task has been destroyed is harmless.
   auto callback() {
     return [state = state_](T value) {
       KZ_ASSERT(!state->value);

@@ -1,5 +1,5 @@
-// Time is passed in. Monotonic points drive timeouts; wall-clock milliseconds are data (timestamps in records and
-// znodes).
+// Time types. Code in core/ never reads a clock; callers pass the time in. Timeouts use the monotonic clock. Wall-clock
+// milliseconds are used only as data, such as timestamps in records and znodes.
 #pragma once
 #include <chrono>
 #include <cstdint>
@@ -8,7 +8,7 @@ namespace kz {
 
 using Duration = std::chrono::nanoseconds;
 
-// A point on the monotonic clock of the driver (steady_clock in production, virtual in the simulator).
+// A point on the monotonic clock (steady_clock in production, virtual time in the simulator).
 struct TimePoint {
   int64_t ns = 0;
   friend auto operator<=>(TimePoint, TimePoint) = default;
@@ -17,13 +17,14 @@ struct TimePoint {
   static constexpr TimePoint max() { return {INT64_MAX}; }
 };
 
-// People write Long.MaxValue for "never". Twenty years are as good, and a dozen of them can be added without overflow.
+// Converts milliseconds to a Duration, clamped to +/- 20 years. Users configure Long.MaxValue for "never", and a dozen
+// clamped values can still be added without overflow.
 constexpr Duration ms(int64_t n) {
   constexpr int64_t kNever = int64_t{20} * 365 * 24 * 3600 * 1000;
   return std::chrono::milliseconds{n > kNever ? kNever : n < -kNever ? -kNever : n};
 }
 
-// Both clocks, read once per event by a driver.
+// The monotonic and wall-clock time, read once per event by the executor.
 struct Now {
   TimePoint mono;
   int64_t wall_ms = 0;  // since the Unix epoch

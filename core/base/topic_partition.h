@@ -1,4 +1,4 @@
-// A partition of a topic, by name.
+// TopicPartition: identifies a partition by topic name and partition number.
 #pragma once
 #include <compare>
 #include <cstddef>
@@ -12,7 +12,7 @@ struct TopicPartition {
   std::string topic;
   int32_t partition = 0;
   friend auto operator<=>(const TopicPartition&, const TopicPartition&) = default;
-  std::string text() const { return topic + "-" + std::to_string(partition); }  // as Java prints it
+  std::string text() const { return topic + "-" + std::to_string(partition); }  // as Java's toString()
 };
 
 struct TopicPartitionHash {

@@ -1,5 +1,5 @@
-// Base64 (RFC 4648): with padding (section 4), as SCRAM, ZooKeeper's payloads and tools write bytes, and URL-safe
-// without it (section 5), as JSON web tokens do (RFC 7515, 2). Pure functions.
+// Base64 (RFC 4648). The padded form (section 4) is used by SCRAM, ZooKeeper payloads and the tools. The unpadded
+// URL-safe form (section 5) is used by JSON Web Tokens (RFC 7515, section 2). Pure functions.
 #pragma once
 #include <optional>
 #include <string>
@@ -8,7 +8,7 @@
 namespace kz {
 
 std::string to_base64(std::string_view bytes);
-// Null: not base64, or not padded.
+// Returns nullopt for invalid characters or missing padding.
 std::optional<std::string> from_base64(std::string_view text);
 std::optional<std::string> from_base64url(std::string_view text);
 

@@ -4,7 +4,7 @@
 
 namespace kz {
 
-// libdeflate begins anew when it is given no address, as empty input may have none.
+// libdeflate returns the initial checksum for a null pointer, and an empty span may hold one.
 
 uint32_t crc32(Bytes data, uint32_t previous) {
   return data.empty() ? previous : libdeflate_crc32(previous, data.data(), data.size());

@@ -1,5 +1,5 @@
-// Checksums of both protocols, by vector instructions where the processor has them: a node's digest of 170 bytes takes
-// 30 ns, and zlib 300.
+// The checksums used by Kafka and ZooKeeper, with SIMD instructions where available. A 170-byte znode digest takes 30
+// ns, compared with 300 ns in zlib. To checksum data in pieces, pass the last result as `previous`.
 #pragma once
 #include <cstddef>
 #include <cstdint>
@@ -11,7 +11,7 @@ namespace kz {
 
 // CRC-32C (Castagnoli), as in Kafka record batches v2 and producer snapshots.
 uint32_t crc32c(Bytes data, uint32_t previous = 0);
-// The same on any processor; 15 times slower.
+// Portable table-driven CRC-32C, about 15 times slower.
 uint32_t crc32c_by_tables(Bytes data, uint32_t previous = 0);
 // CRC-32 (IEEE), as in Kafka message sets v0/v1 and ZooKeeper node digests.
 uint32_t crc32(Bytes data, uint32_t previous = 0);

@@ -1,6 +1,6 @@
-// CRC-32C by the processor's own instruction, eight bytes a step: it takes three cycles and a new one can begin in
-// each, so long input is read in three places at once, and on x86 in a fourth by the carry-less multiplier, which is
-// idle otherwise. Processors without it go by tables.
+// Hardware-accelerated CRC-32C. The CRC instruction processes eight bytes with a latency of three cycles and a
+// throughput of one per cycle, so long inputs are split into three interleaved streams. On x86, a fourth stream uses
+// the otherwise idle carry-less multiplier. Processors without the instruction use lookup tables.
 #include <array>
 #include <cstring>
 
@@ -16,7 +16,7 @@
 namespace kz {
 namespace {
 
-// Polynomials over GF(2) modulo Castagnoli's, as the checksum holds them: the highest bit is the coefficient of x^0.
+// Arithmetic on GF(2) polynomials modulo the Castagnoli polynomial. The highest bit is the coefficient of x^0.
 constexpr uint32_t kCastagnoli = 0x82f63b78;
 
 constexpr uint32_t crc_product(uint32_t a, uint32_t b) {
@@ -28,7 +28,7 @@ constexpr uint32_t crc_product(uint32_t a, uint32_t b) {
   return sum;
 }
 
-// x^bits: what so many zero bits multiply a checksum by.
+// Returns x^bits. Appending that many zero bits multiplies a CRC by this factor.
 constexpr uint32_t zero_bits(size_t bits) {
   uint32_t result = 0x80000000;
   for (uint32_t power = 0x40000000; bits != 0; bits >>= 1, power = crc_product(power, power)) {
@@ -38,7 +38,7 @@ constexpr uint32_t zero_bits(size_t bits) {
 }
 constexpr uint32_t zero_bytes(size_t bytes) { return zero_bits(8 * bytes); }
 
-// The products of one factor with each value of a byte at the byte's place.
+// Lookup table: `factor` multiplied by each possible value of the byte at position `place`.
 using ByteMultiples = std::array<uint32_t, 256>;
 constexpr ByteMultiples byte_multiples(uint32_t factor, int place) {
   ByteMultiples out{};
@@ -52,7 +52,7 @@ uint64_t word_at(const std::byte* p) {
   return word;
 }
 
-// kByPlace[n]: a byte with n more behind it.
+// kByPlace[n] is the table for a byte that is followed by n more bytes.
 constexpr std::array<ByteMultiples, 8> kByPlace = {byte_multiples(zero_bytes(1), 0), byte_multiples(zero_bytes(2), 0),
                                                    byte_multiples(zero_bytes(3), 0), byte_multiples(zero_bytes(4), 0),
                                                    byte_multiples(zero_bytes(5), 0), byte_multiples(zero_bytes(6), 0),
@@ -95,19 +95,19 @@ KZ_CRC_TARGET inline uint32_t crc_step(uint32_t crc, std::byte byte) {
 
 #ifdef KZ_CRC_TARGET
 template <size_t kBytes>
-constexpr std::array<ByteMultiples, 4> kBehind = {
+constexpr std::array<ByteMultiples, 4> kZeroExtension = {
     byte_multiples(zero_bytes(kBytes), 0), byte_multiples(zero_bytes(kBytes), 1), byte_multiples(zero_bytes(kBytes), 2),
     byte_multiples(zero_bytes(kBytes), 3)};
 
-// The checksum with kBytes zeros added.
+// Extends the CRC by kBytes zero bytes.
 template <size_t kBytes>
 uint64_t with_zeros(uint64_t crc) {
-  const auto& table = kBehind<kBytes>;
+  const auto& table = kZeroExtension<kBytes>;
   return table[0][crc & 0xff] ^ table[1][(crc >> 8) & 0xff] ^ table[2][(crc >> 16) & 0xff] ^
          table[3][(crc >> 24) & 0xff];
 }
 
-// As many triples of parts of kBytes as there are.
+// Consumes blocks of 3 * kBytes as three interleaved streams, and advances `p` and `size`.
 template <size_t kBytes>
 KZ_CRC_TARGET uint64_t by_threes(uint64_t crc, const std::byte*& p, size_t& size) {
   for (; size >= 3 * kBytes; p += 3 * kBytes, size -= 3 * kBytes) {
@@ -123,11 +123,12 @@ KZ_CRC_TARGET uint64_t by_threes(uint64_t crc, const std::byte*& p, size_t& size
 }
 
 #if defined(__x86_64__)
-// Blocks of seven parts: the first four are folded into their last 64 bytes (Gopal et al., "Fast CRC Computation for
-// Generic Polynomials Using PCLMULQDQ Instruction", 2009) while the instruction reads the other three.
+// Consumes blocks of 7 * kBytes. The first four parts are folded into 64 bytes (Gopal et al., "Fast CRC Computation for
+// Generic Polynomials Using PCLMULQDQ Instruction", 2009) while the CRC instruction processes the other three.
 template <size_t kBytes>
 [[gnu::target("sse4.2,pclmul")]] uint64_t by_sevens(uint64_t crc, const std::byte*& p, size_t& size) {
-  // Each half of 16 bytes goes on by 512 bits; a product of reflected numbers stands one bit off.
+  // Constants that advance each half of a 16-byte lane by 512 bits. The -1 corrects the shift of a bit-reflected
+  // product.
   constexpr long long kLow = zero_bits(512 + 32 - 1), kHigh = zero_bits(512 - 32 - 1);
   const __m128i ahead{kLow, kHigh};
   for (; size >= 7 * kBytes; p += 7 * kBytes, size -= 7 * kBytes) {

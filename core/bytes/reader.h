@@ -1,5 +1,5 @@
-// Reader: checked big-endian reads over bytes. An overrun sets the error and every later read gives zero, so that a
-// decoder reads a whole struct and asks ok() once. It never reads outside its bytes.
+// Reader: bounds-checked big-endian reads from a byte span. Reading past the end marks the reader as failed, and all
+// later reads return zero. A decoder can therefore read a whole struct and check ok() once.
 #pragma once
 #include <bit>
 #include <cstdint>
@@ -12,8 +12,8 @@
 
 namespace kz {
 
-// Borrowed by default; constructed from a Slice it can also hand out sub-slices that share the slab (slice()).
-// Not thread-safe.
+// The input must outlive the reader. If the input is a Slice, slice() returns sub-slices without copying. Not
+// thread-safe.
 class Reader {
  public:
   explicit Reader(Bytes bytes) : begin_(bytes.data()), p_(bytes.data()), end_(bytes.data() + bytes.size()) {}
@@ -43,10 +43,10 @@ class Reader {
   double f64() { return std::bit_cast<double>(load<uint64_t>()); }
   bool boolean() { return load<uint8_t>() != 0; }
 
-  // Base-128 little-endian groups, at most 5 (10) bytes; longer is an error.
+  // Unsigned base-128 varints of at most 5 and 10 bytes. A longer encoding is an error.
   uint32_t uvarint() { return static_cast<uint32_t>(varint_bits(5)); }
   uint64_t uvarlong() { return varint_bits(10); }
-  // ZigZag.
+  // ZigZag-encoded signed varints.
   int32_t varint() {
     const uint32_t v = uvarint();
     return static_cast<int32_t>((v >> 1) ^ (~(v & 1) + 1));

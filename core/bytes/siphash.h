@@ -1,5 +1,5 @@
-// SipHash-2-4 with 128 bits (Aumasson, Bernstein): a keyed hash for short inputs. Without the key nobody makes two
-// inputs that collide. 25 ns for 30 bytes.
+// SipHash-2-4 with 128-bit output (Aumasson, Bernstein): a keyed hash for short inputs. An attacker cannot construct
+// collisions without the key. Hashing 30 bytes takes 25 ns.
 #pragma once
 #include <array>
 #include <cstdint>

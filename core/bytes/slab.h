@@ -1,7 +1,8 @@
-// Shared bytes: Slab (a counted block), Slice (a view that keeps its slab alive), FileSlice (bytes still in a file),
-// Chain (what is to be sent). A produced batch is never copied after the socket read: it travels as Slices.
-// Cost: Slice copy = one atomic increment; Chain append = one vector push.
-// Thread rule: counts are atomic, contents are immutable once shared; a Chain belongs to one thread at a time.
+// Zero-copy buffers: Slab (a reference-counted memory block), Slice (a view that keeps its slab alive), FileSlice (a
+// file region) and Chain (a sequence of slices to send). A produced batch is passed around as Slices and is never
+// copied after the socket read.
+// Cost: copying a Slice is one atomic increment, and appending to a Chain is one vector push.
+// Thread rule: reference counts are atomic, and shared contents are immutable. A Chain is not thread-safe.
 #pragma once
 #include <atomic>
 #include <cstddef>
@@ -25,7 +26,7 @@ using MutableBytes = std::span<std::byte>;
 inline Bytes as_bytes(std::string_view s) { return {reinterpret_cast<const std::byte*>(s.data()), s.size()}; }
 inline std::string_view as_text(Bytes b) { return {reinterpret_cast<const char*>(b.data()), b.size()}; }
 
-// A counted block of memory; header and payload are one allocation.
+// A reference-counted memory block. The header and the payload share one allocation.
 class Slab {
  public:
   static Slab* allocate(size_t size);
@@ -40,8 +41,7 @@ class Slab {
   size_t size_;
 };
 
-// Bytes in memory, held by a reference to their slab. An empty slice holds none. null() distinguishes Kafka's null
-// bytes from empty ones.
+// A view of bytes in memory that holds a reference to their slab. A default-constructed slice has no slab.
 class Slice {
  public:
   Slice() = default;
@@ -65,8 +65,8 @@ class Slice {
     std::swap(size_, o.size_);
   }
 
-  static Slice allocate(size_t size);  // uninitialised; fill through mutable_bytes() before sharing
-  static Slice copy_of(Bytes bytes);   // a fresh slab of exactly these bytes
+  static Slice allocate(size_t size);  // uninitialized; fill through mutable_bytes() before sharing
+  static Slice copy_of(Bytes bytes);  // copies into a new slab of exactly this size
   static Slice copy_of(std::string_view text) { return copy_of(as_bytes(text)); }
 
   const std::byte* data() const { return data_; }
@@ -75,7 +75,7 @@ class Slice {
   Bytes bytes() const { return {data_, size_}; }
   operator Bytes() const { return bytes(); }
   std::string_view text() const { return as_text(bytes()); }
-  // Only before the slice is shared (the producer's in-place edits of base offset and leader epoch).
+  // Use only before the slice is shared, for example to set the base offset and leader epoch of a produced batch.
   MutableBytes mutable_bytes() { return {data_, size_}; }
 
   Slice sub(size_t from, size_t count) const {
@@ -86,7 +86,7 @@ class Slice {
     return s;
   }
   Slice sub(size_t from) const { return sub(from, size_ - from); }
-  // A copy in a slab of its own, so that a few bytes do not pin a large frame.
+  // Copies the bytes into a new slab, so that a small slice does not pin a large frame.
   Slice detach() const { return copy_of(bytes()); }
 
  private:
@@ -95,7 +95,7 @@ class Slice {
   size_t size_ = 0;
 };
 
-// A region of an open file on its way to a socket. keepalive holds whatever keeps fd open and the bytes unchanged.
+// A region of an open file to be sent to a socket. `keepalive` keeps `fd` open and the region unchanged.
 struct FileSlice {
   int fd = -1;
   int64_t position = 0;

@@ -1,4 +1,4 @@
-// Writer: big-endian writes. Into a block of known size (codec: size first, then write), or growing (Buffer).
+// Big-endian writers. Writer fills a block whose size was computed in advance, and Buffer grows as needed.
 #pragma once
 #include <bit>
 #include <cstdint>
@@ -23,7 +23,7 @@ constexpr uint32_t zigzag(int32_t v) { return (static_cast<uint32_t>(v) << 1) ^ 
 constexpr uint64_t zigzag(int64_t v) { return (static_cast<uint64_t>(v) << 1) ^ static_cast<uint64_t>(v >> 63); }
 constexpr size_t varint_size(int64_t v) { return uvarint_size(zigzag(v)); }
 
-// The operations shared by both writers; Derived gives `std::byte* claim(size_t n)`.
+// The operations shared by both writers. Derived must provide `std::byte* claim(size_t n)`.
 template <class Derived>
 class WriterOps {
  public:
@@ -63,7 +63,7 @@ class WriterOps {
   }
 };
 
-// Writes into a block given by the caller; writing past its end is a broken invariant.
+// Writes into a block owned by the caller. Writing past the end fails an assertion.
 class Writer : public WriterOps<Writer> {
  public:
   explicit Writer(MutableBytes block) : begin_(block.data()), p_(block.data()), end_(block.data() + block.size()) {}
@@ -82,7 +82,7 @@ class Writer : public WriterOps<Writer> {
   std::byte* end_;
 };
 
-// A growing writer; the finished bytes are taken as a Slice (copied once) or read in place.
+// A growable writer. Read the result in place with bytes(), or copy it with to_slice().
 class Buffer : public WriterOps<Buffer> {
  public:
   std::byte* claim(size_t n) {
@@ -95,7 +95,7 @@ class Buffer : public WriterOps<Buffer> {
   bool empty() const { return data_.empty(); }
   void clear() { data_.clear(); }
   std::string& text() { return data_; }
-  // Overwrites 4 bytes at a position written before (lengths known only afterwards).
+  // Overwrites 4 previously written bytes, typically a length prefix.
   void patch_i32(size_t at, int32_t v) {
     KZ_ASSERT(at + 4 <= data_.size());
     const uint32_t be = __builtin_bswap32(static_cast<uint32_t>(v));

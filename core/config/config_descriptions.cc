@@ -1,4 +1,4 @@
-// What DescribeConfigs tells: each key's value, where it comes from, and what else is set for the same thing.
+// Builds DescribeConfigs entries: the value, source and synonyms of each key.
 // Source: ConfigHelper.scala @ 3.4.0.
 #include <algorithm>
 #include <set>
@@ -10,7 +10,7 @@ namespace kz::broker {
 
 namespace {
 
-// DynamicBrokerConfig.brokerConfigSynonyms: keys that stand for the same thing, first wins.
+// DynamicBrokerConfig.brokerConfigSynonyms: the keys that configure the same setting, in order of precedence.
 std::vector<std::string> synonym_names(std::string_view name) {
   static const std::vector<std::vector<std::string>> kGroups = {
       {"log.roll.ms", "log.roll.hours"},
@@ -26,8 +26,8 @@ std::vector<std::string> synonym_names(std::string_view name) {
   return {std::string(name)};
 }
 
-// The order of a topic's entries in a 3.4.0 broker's answer (that of Scala's hash map). kafka-topics --describe shows
-// them through a Java HashMap, which keeps this order within a bucket.
+// The order of a topic's entries in the response of a 3.4.0 broker (Scala hash map order). It affects the output of
+// kafka-topics --describe, whose Java HashMap keeps insertion order within a bucket.
 constexpr std::string_view kTopicEntryOrder[] = {
     "compression.type",
     "leader.replication.throttled.replicas",
@@ -57,8 +57,8 @@ constexpr std::string_view kTopicEntryOrder[] = {
     "segment.index.bytes",
 };
 
-// Described only when they are set: what Kafka keeps to itself (ConfigDef.defineInternal), and kz's own keys, so that a
-// cluster looks the same to Kafka's tools.
+// Kafka's internal keys (ConfigDef.defineInternal) and kz's own keys are described only if they are set, so that
+// Kafka's tools print the same output for both brokers.
 bool internal_key(std::string_view name) {
   return name == "producer.id.expiration.check.interval.ms" || name.starts_with("kz.");
 }
@@ -87,8 +87,8 @@ std::vector<ConfigSynonym> BrokerConfigs::synonyms_of(const State& state, std::s
       add(n, config_to_string(*parse_config(*key, key->default_value)), ConfigSource::kDefaultConfig);
     }
   }
-  // Upstream drops what comes before the key itself: with only log.retention.hours given, retention.ms is reported as
-  // a default, and topic descriptions rely on it.
+  // Kafka drops the synonyms that precede the key itself. If only log.retention.hours is set, retention.ms is therefore
+  // reported as a default. The output of kafka-topics --describe depends on this.
   const auto first = std::ranges::find(out, name, &ConfigSynonym::name);
   out.erase(out.begin(), first);
   return out;
@@ -115,7 +115,7 @@ std::vector<ConfigEntry> BrokerConfigs::describe_topic(const ConfigMap& override
       if (!entry.synonyms.empty()) entry.source = entry.synonyms.front().source;
       out.push_back(std::move(entry));
     }
-    // Keys of newer releases. Tools delete only keys that they find described.
+    // Include keys from newer Kafka releases. The tools can delete only keys that DescribeConfigs returns.
     for (const auto& [name, value] : overrides) {
       if (std::ranges::find(kTopicEntryOrder, name) != std::end(kTopicEntryOrder)) continue;
       const ConfigKey* key = find_topic_key(name);

@@ -1,5 +1,5 @@
-// Reading a broker's configuration at start: one table for the file, --override and the environment; the first problem
-// is named with its place, what has no effect is named once.
+// Loads the broker configuration at startup, merged from the file, --override and the environment. Reports the first
+// error with its location, and warns once about each setting that has no effect.
 #include <utility>
 
 #include "core/config/dynamic_config.h"
@@ -14,31 +14,31 @@ ConfigProblem located(ConfigProblem problem, const ServerProperties& properties)
     problem.line = it->second.second;
     return problem;
   }
-  // A key that is missing, or no key at all: the file is where to look.
+  // The key is missing or the problem has no key, so point to the configuration file.
   for (const auto& [key, origin] : properties.origin) {
     if (problem.file.empty() || origin.second > 0) problem.file = origin.first;
   }
   return problem;
 }
 
-std::string place(const ServerProperties& properties, const std::string& key) {
+std::string location_of(const ServerProperties& properties, const std::string& key) {
   const auto it = properties.origin.find(key);
   if (it == properties.origin.end()) return "";
   return " (" + it->second.first + (it->second.second > 0 ? ":" + std::to_string(it->second.second) : "") + ")";
 }
 
-// A guard that Java's broker would load and ask. Without it everybody may do what it was to forbid: no broker at all is
-// better than one that looks guarded. Nothing: none is wanted.
-std::optional<std::pair<std::string, std::string>> missing_guard(const KafkaConfig& config) {
+// Returns the key and an error message if the configuration names a Java plugin that kz cannot load. The broker must
+// not start then: without its authorizer or policy, it would appear secured but allow everything.
+std::optional<std::pair<std::string, std::string>> unsupported_plugin(const KafkaConfig& config) {
   if (!config.authorizer_class_name.empty() && config.authorizer_class_name != kAclAuthorizer &&
       config.authorizer_class_name != kSimpleAclAuthorizer) {
     return std::pair("authorizer.class.name",
-                     "Java classes cannot be loaded here, and without it everybody may do everything; " +
+                     "Java classes cannot be loaded by kz, and without an authorizer all requests are allowed; " +
                          std::string(kAclAuthorizer) + " is built in");
   }
   constexpr const char* kNoPolicies =
-      "policies are Java classes, which cannot be loaded here, and without it every request is accepted; remove the "
-      "key to run so";
+      "policies are Java classes, which cannot be loaded by kz, and without the policy every request is accepted; remove the "
+      "key to run without it";
   if (config.create_topic_policy_class_name.value_or("") != "") {
     return std::pair("create.topic.policy.class.name", kNoPolicies);
   }
@@ -47,7 +47,7 @@ std::optional<std::pair<std::string, std::string>> missing_guard(const KafkaConf
   }
   const std::string selector = config.replica_selector_class.value_or("");
   if (!selector.empty() && selector != kRackAwareSelector && selector != kLeaderSelector) {
-    return std::pair("replica.selector.class", "Java classes cannot be loaded here; " +
+    return std::pair("replica.selector.class", "Java classes cannot be loaded by kz; " +
                                                    std::string(kRackAwareSelector) + " and " +
                                                    std::string(kLeaderSelector) + " are built in");
   }
@@ -63,7 +63,7 @@ std::vector<std::string> warnings_of(const ServerProperties& properties) {
     if (key && key->dynamic != ConfigDynamic::kDynamicOnly) {
       std::string_view why = no_effect_reason(*key);
       if (!base.empty() && why.empty() && !listener_limit_key(base) && !listener_security_key(base)) {
-        why = "it cannot be set for one listener here";
+        why = "kz does not support a per-listener value";
       }
       if (!why.empty()) {
         std::string& names = without_effect[why];
@@ -72,21 +72,21 @@ std::vector<std::string> warnings_of(const ServerProperties& properties) {
       continue;
     }
     if (key) {
-      out.push_back(name + place(properties, name) + " is read from dynamic configuration only and is ignored here");
+      out.push_back(name + location_of(properties, name) + " is read from dynamic configuration only and is ignored here");
       continue;
     }
-    if (name == kSuperUsersKey || name == kAllowWithoutAclsKey) continue;  // the authorizer's own
+    if (name == kSuperUsersKey || name == kAllowWithoutAclsKey) continue;  // read by the authorizer
     const RemovedConfigKey* removed = nullptr;
     for (const RemovedConfigKey& r : removed_config_keys()) {
       if (r.name == name) removed = &r;
     }
     if (removed) {
       std::string line =
-          name + place(properties, name) + " was removed in Kafka " + std::string(removed->version) + " and is ignored";
+          name + location_of(properties, name) + " was removed in Kafka " + std::string(removed->version) + " and is ignored";
       if (!removed->instead.empty()) line += "; use " + std::string(removed->instead);
       out.push_back(std::move(line));
     } else {
-      out.push_back(name + place(properties, name) + " is not a known key and is ignored");
+      out.push_back(name + location_of(properties, name) + " is not a known key and is ignored");
     }
   }
   for (const auto& [why, names] : without_effect) out.push_back("No effect, " + std::string(why) + ": " + names);
@@ -110,14 +110,14 @@ void ServerProperties::add(const std::string& origin_name, const ConfigMap& prop
 }
 
 std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& properties) {
-  const auto refuse = [&](const std::string& key, std::string message) {
+  const auto reject = [&](const std::string& key, std::string message) {
     const auto given = properties.values.find(key);
     return std::unexpected(
         located({"", 0, key, given == properties.values.end() ? "" : given->second, std::move(message)}, properties));
   };
   if (const auto roles = properties.values.find("process.roles");
       roles != properties.values.end() && !roles->second.empty()) {
-    return refuse("process.roles", "KRaft mode is not served; remove the key to run with ZooKeeper");
+    return reject("process.roles", "KRaft mode is not supported; remove the key to run with ZooKeeper");
   }
   auto config = KafkaConfig::from(properties.values);
   if (!config) return std::unexpected(located(std::move(config.error()), properties));
@@ -130,14 +130,14 @@ std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& p
     const std::string_view base = listener_config_base(name);
     const ConfigKey* key = find_broker_key(base);
     if (!key || (!listener_limit_key(base) && !listener_security_key(base))) continue;
-    if (auto parsed = parse_config(*key, value); !parsed) return refuse(name, parsed.error());
+    if (auto parsed = parse_config(*key, value); !parsed) return reject(name, parsed.error());
   }
   if (properties.values.contains("authorizer.zookeeper.url")) {
-    return refuse("authorizer.zookeeper.url",
+    return reject("authorizer.zookeeper.url",
                   "access control lists are read from the broker's own ZooKeeper; remove "
                   "the key");
   }
-  if (const auto guard = missing_guard(*config)) return refuse(guard->first, guard->second);
+  if (const auto plugin = unsupported_plugin(*config)) return reject(plugin->first, plugin->second);
   return LoadedConfig{std::move(*config), warnings_of(properties)};
 }
 

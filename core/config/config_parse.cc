@@ -54,7 +54,7 @@ std::optional<int64_t> parse_integer(std::string_view text, int64_t low, int64_t
 
 std::optional<double> parse_double(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
-  // Java takes a type suffix.
+  // Java accepts a type suffix.
   if (!text.empty() && (text.back() == 'd' || text.back() == 'D' || text.back() == 'f' || text.back() == 'F')) {
     text.remove_suffix(1);
   }
@@ -92,7 +92,7 @@ bool throttled_list_ok(const std::vector<std::string>& items) {
   });
 }
 
-// Empty: fine.
+// Returns why the value violates the key's constraint, or an empty string.
 std::string violation(const ConfigKey& key, const ConfigValue& value) {
   const Constraint& c = key.constraint;
   const bool number = key.type == ConfigType::kInt || key.type == ConfigType::kLong || key.type == ConfigType::kShort ||
@@ -151,11 +151,11 @@ std::string_view config_type_name(ConfigType type) {
 
 std::expected<ConfigValue, std::string> parse_config(const ConfigKey& key, std::string_view text) {
   const std::string_view trimmed = java_trim(text);
-  const auto refuse = [&](const std::string& why) {
+  const auto reject = [&](const std::string& why) {
     const std::string shown = key.sensitive() ? "[hidden]" : std::string(text);
     return std::unexpected("Invalid value " + shown + " for configuration " + std::string(key.name) + ": " + why);
   };
-  const auto not_a_number = [&] { return refuse("Not a number of type " + std::string(config_type_name(key.type))); };
+  const auto not_a_number = [&] { return reject("Not a number of type " + std::string(config_type_name(key.type))); };
   ConfigValue value;
   switch (key.type) {
     case ConfigType::kBoolean:
@@ -164,7 +164,7 @@ std::expected<ConfigValue, std::string> parse_config(const ConfigKey& key, std::
       } else if (equals_ignore_case(trimmed, "false")) {
         value = false;
       } else {
-        return refuse("Expected value to be either true or false");
+        return reject("Expected value to be either true or false");
       }
       break;
     case ConfigType::kInt:
@@ -193,7 +193,7 @@ std::expected<ConfigValue, std::string> parse_config(const ConfigKey& key, std::
       value = std::string(trimmed);
       break;
   }
-  if (const std::string why = violation(key, value); !why.empty()) return refuse(why);
+  if (const std::string why = violation(key, value); !why.empty()) return reject(why);
   return value;
 }
 
@@ -204,13 +204,13 @@ std::string config_allowed(const ConfigKey& key) {
     case ConfigType::kBoolean:
       return "true or false";
     case ConfigType::kInt:
-      out = "an integer of 32 bits";
+      out = "a 32-bit integer";
       break;
     case ConfigType::kShort:
-      out = "an integer of 16 bits";
+      out = "a 16-bit integer";
       break;
     case ConfigType::kLong:
-      out = "an integer of 64 bits";
+      out = "a 64-bit integer";
       break;
     case ConfigType::kDouble:
       out = "a decimal number";
@@ -219,7 +219,7 @@ std::string config_allowed(const ConfigKey& key) {
       out = "a comma separated list";
       break;
     default:
-      out = "a text";
+      out = "a string";
   }
   if (c.kind == Constraint::Kind::kAtLeast) out += ", at least " + std::to_string(c.low);
   if (c.kind == Constraint::Kind::kBetween) {
@@ -252,7 +252,7 @@ std::string ConfigProblem::to_string() const {
 }
 
 int32_t parse_protocol_version(std::string_view text) {
-  // Releases with the number of their last step of development: "2.8" has 2.8-IV0 and 2.8-IV1. -1: none.
+  // last_step is the release's highest IV number: "2.8" has 2.8-IV0 and 2.8-IV1. It is -1 for releases without any.
   struct Release {
     std::string_view name;
     int last_step;
@@ -264,7 +264,7 @@ int32_t parse_protocol_version(std::string_view text) {
       {"2.2", 1, 202},   {"2.3", 1, 203},   {"2.4", 1, 204},  {"2.5", 0, 205},  {"2.6", 0, 206},   {"2.7", 2, 207},
       {"2.8", 1, 208},   {"3.0", 1, 300},   {"3.1", 0, 301},  {"3.2", 0, 302},  {"3.3", 3, 303},   {"3.4", 0, 304},
   };
-  // Parts beyond those that name a release are cut off, whatever they are: 2.8.1.1, 0.11.0.0, 3.4.0-rc1.
+  // Components after the release number are ignored: 2.8.1.1, 0.11.0.0, 3.4.0-rc1.
   size_t parts = text.starts_with("0.") ? 3 : 2;
   size_t end = 0;
   while (end < text.size() && (text[end] != '.' || --parts > 0)) ++end;

@@ -1,4 +1,4 @@
-// Why keys that Kafka knows have no effect here: said once at start for each that is set, and when one is altered.
+// Explains why a Kafka configuration key has no effect in kz. Logged at startup and when such a key is altered.
 #include <algorithm>
 
 #include "core/config/config_table.h"
@@ -6,17 +6,17 @@
 namespace kz::broker {
 namespace {
 
-constexpr std::string_view kKerberos = "Kerberos is not served";
+constexpr std::string_view kKerberos = "Kerberos is not supported";
 constexpr std::string_view kTieredStorage = "there is no tiered storage";
 constexpr std::string_view kJvm = "there is no JVM, so no Java classes and no JMX";
 constexpr std::string_view kSizing =
-    "requests run on the network threads and wait in no queue or purgatory that has a size";
+    "requests run on the network threads and use no sized queue or purgatory";
 
 struct Reason {
   std::string_view prefix;
   std::string_view why;
 };
-// The first prefix that fits.
+// The first matching prefix applies.
 constexpr Reason kReasons[] = {
     {"auto.include.jmx.reporter", kJvm},
     {"background.threads", kSizing},
@@ -33,12 +33,12 @@ constexpr Reason kReasons[] = {
     {"queued.max.requests", kSizing},
     {"remote.", kTieredStorage},
     {"sasl.kerberos.", kKerberos},
-    {"sasl.login.refresh.", "sasl.login.refresh.window.factor alone says when a broker renews its token"},
-    {"sasl.login.", "an identity provider has ten seconds for connection and answer together"},
+    {"sasl.login.refresh.", "only sasl.login.refresh.window.factor determines when a broker renews its token"},
+    {"sasl.login.", "requests to the identity provider have a fixed timeout of ten seconds"},
     {"security.providers", kJvm},
     {"ssl.", kJvm},
-    {"zookeeper.max.in.flight.requests", "requests to ZooKeeper are sent as they come"},
-    {"zookeeper.metadata.migration.enable", "KRaft is not served"},
+    {"zookeeper.max.in.flight.requests", "requests to ZooKeeper are sent without an in-flight limit"},
+    {"zookeeper.metadata.migration.enable", "KRaft is not supported"},
 };
 
 }  // namespace
@@ -48,7 +48,7 @@ std::string_view no_effect_reason(const ConfigKey& key) {
   for (const Reason& r : kReasons) {
     if (key.name.starts_with(r.prefix)) return r.why;
   }
-  return "it belongs to what is not served here";
+  return "kz does not support this feature";
 }
 
 bool listener_limit_key(std::string_view key) {

@@ -11,7 +11,7 @@ namespace kz::broker {
 
 namespace {
 
-// The kinds of config_keys.h as types; "OrNull" is the default nullptr.
+// Maps the kinds in config_keys.h to types. "OrNull" kinds have no default.
 constexpr ConfigType kIntType = ConfigType::kInt, kLongType = ConfigType::kLong, kShortType = ConfigType::kShort,
                      kDoubleType = ConfigType::kDouble, kBooleanType = ConfigType::kBoolean,
                      kStringType = ConfigType::kString, kListType = ConfigType::kList, kClassType = ConfigType::kClass,
@@ -109,13 +109,13 @@ std::string_view listener_config_base(std::string_view name) {
   const size_t dot = name.find('.', kPrefix.size());
   if (dot == std::string_view::npos) return {};
   const std::string_view key = name.substr(dot + 1);
-  // Behind the listener these may have a SASL mechanism: listener.name.internal.plain.sasl.jaas.config.
+  // These keys may have a SASL mechanism after the listener: listener.name.internal.plain.sasl.jaas.config.
   for (const std::string_view base : {"sasl.jaas.config", "sasl.login.callback.handler.class", "sasl.login.class",
                                       "sasl.server.callback.handler.class", "connections.max.reauth.ms"}) {
     if (key.ends_with(base) && key.size() > base.size() && key[key.size() - base.size() - 1] == '.') return base;
   }
-  const bool of_tokens = key.starts_with("oauthbearer.sasl.login.") || key.starts_with("oauthbearer.sasl.oauthbearer.");
-  return of_tokens ? key.substr(key.find('.') + 1) : key;
+  const bool is_oauth_key = key.starts_with("oauthbearer.sasl.login.") || key.starts_with("oauthbearer.sasl.oauthbearer.");
+  return is_oauth_key ? key.substr(key.find('.') + 1) : key;
 }
 
 const ConfigKey* find_broker_or_listener_key(std::string_view name) {

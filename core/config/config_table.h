@@ -1,4 +1,4 @@
-// Configuration keys as data, and the typed values they parse to. Source: ConfigDef.java, KafkaConfig.scala @ 3.4.0.
+// Configuration key definitions and value parsing. Source: ConfigDef.java, KafkaConfig.scala @ 3.4.0.
 // Constant tables and pure functions.
 #pragma once
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace kz::broker {
 
-// The numbers are DescribeConfigs' config types (ConfigType in DescribeConfigsResponse.java).
+// The values are the config type ids of DescribeConfigs (ConfigType in DescribeConfigsResponse.java).
 enum class ConfigType : int8_t {
   kBoolean = 1,
   kString = 2,
@@ -28,7 +28,7 @@ enum class ConfigType : int8_t {
 };
 std::string_view config_type_name(ConfigType type);  // "INT"
 
-// How a broker key may change without a restart. kDynamicOnly: never read from server.properties.
+// The dynamic update mode of a broker key. kDynamicOnly keys are never read from server.properties.
 enum class ConfigDynamic : uint8_t { kReadOnly, kPerBroker, kClusterWide, kDynamicOnly };
 
 struct Constraint {
@@ -52,37 +52,36 @@ struct ConfigKey {
   Constraint constraint;
   ConfigDynamic dynamic;      // broker keys
   std::string_view synonyms;  // topic keys: broker keys in order of priority, comma separated
-  bool honoured;              // false: parsed and checked, named at start-up when set, has no effect yet
+  bool honoured;  // if false, the key is validated but has no effect, and setting it logs a warning
   std::string_view documentation;
   bool sensitive() const { return type == ConfigType::kPassword; }
 };
 
 std::span<const ConfigKey> broker_config_keys();  // sorted by name
 std::span<const ConfigKey> topic_config_keys();   // sorted by name
-// Topic keys that Kafka 3.5 to 3.9 added. find_topic_key knows them; DescribeConfigs lists them only where they are
-// set.
+// Topic keys added in Kafka 3.5 to 3.9. find_topic_key includes them. DescribeConfigs lists them only if they are set.
 std::span<const ConfigKey> newer_topic_config_keys();
 const ConfigKey* find_broker_key(std::string_view name);
 const ConfigKey* find_topic_key(std::string_view name);
-// A broker key, also with the name of one listener in front (listener_config_base).
+// Like find_broker_key, but also accepts a listener prefix (see listener_config_base).
 const ConfigKey* find_broker_or_listener_key(std::string_view name);
-// max.connections and max.connection.creation.rate, which each listener may have for itself.
+// Whether the key is max.connections or max.connection.creation.rate, which can be set per listener.
 bool listener_limit_key(std::string_view key);
-// What says how clients of a listener are known, each for itself: ssl.* and sasl.*.
+// Whether the key is a security setting that can be set per listener, such as ssl.* and sasl.*.
 bool listener_security_key(std::string_view key);
 // "listener.name.internal.ssl.keystore.location" -> "ssl.keystore.location"; empty when there is no such prefix.
 std::string_view listener_config_base(std::string_view name);
-// A broker key whose value is a secret, a listener's included.
+// Whether the broker key, with or without a listener prefix, holds a secret.
 bool password_key(std::string_view name);
 
-// Why a known key has no effect in this build, for people; empty for honoured ones.
+// Explains why a known key has no effect in kz. Empty for implemented keys.
 std::string_view no_effect_reason(const ConfigKey& key);
 
-// Keys that releases of the range dropped: ignored with a warning.
+// A key that was removed from Kafka after 2.7. It is ignored with a warning.
 struct RemovedConfigKey {
   std::string_view name;
-  std::string_view version;  // gone since
-  std::string_view instead;  // may be empty
+  std::string_view version;  // the release that removed it
+  std::string_view instead;  // the replacement; may be empty
 };
 std::span<const RemovedConfigKey> removed_config_keys();
 
@@ -91,13 +90,13 @@ using ConfigValue = std::variant<std::monostate, bool, int64_t, double, std::str
 // Parses and checks. The error is Java's text: "Invalid value x for configuration num.partitions: Not a number of type
 // INT".
 std::expected<ConfigValue, std::string> parse_config(const ConfigKey& key, std::string_view text);
-// What is allowed, for people: "an integer of 32 bits, at least 1".
+// Describes the valid values for error messages: "a 32-bit integer, at least 1".
 std::string config_allowed(const ConfigKey& key);
-// As Java's ConfigDef.convertToString prints it; empty optional-like "" for null (check has_value before).
+// Formats a value like Java's ConfigDef.convertToString. A null value yields ""; use is_null() to distinguish it.
 std::string config_to_string(const ConfigValue& value);
 inline bool is_null(const ConfigValue& value) { return std::holds_alternative<std::monostate>(value); }
 
-// A problem in a configuration, for one line to the user.
+// A configuration error with its location.
 struct ConfigProblem {
   std::string file;
   int line = 0;  // 0 = not from a file
@@ -109,11 +108,11 @@ struct ConfigProblem {
 
 using ConfigMap = std::map<std::string, std::string>;
 
-// A topic's overrides: unknown keys ("Unknown topic config name: x"), types, ranges, retention and compaction rules of
-// LogConfig.validate. The error is the text of Java's InvalidConfigurationException. An entry that `stored` has with
-// the same value is accepted as it is: a newer broker may have written it, and it must not block changes of other keys.
+// Validates a topic's overrides like LogConfig.validate: unknown keys, types, ranges and compaction lags. The error is
+// the message of Java's InvalidConfigurationException. Entries that are unchanged from `stored` are always accepted. A
+// newer broker may have written them, and they must not block changes to other keys.
 std::expected<void, std::string> validate_topic_config(const ConfigMap& overrides, const ConfigMap& stored = {});
-// Why a topic's stored override has no effect in this broker; empty if it has.
+// Explains why this broker ignores a stored topic override. Empty if the override takes effect.
 std::string ignored_topic_override(const std::string& name, const std::string& value);
 
 }  // namespace kz::broker

@@ -1,4 +1,4 @@
-// What changes of a running broker's configuration are refused for. The texts are Java's.
+// Validates dynamic broker configuration changes. The error messages match Kafka's.
 // Source: DynamicBrokerConfig.validateConfigs, DynamicThreadPool, LogCleaner and DynamicListenerConfig,
 // validateReconfiguration @ 3.4.0.
 #include <algorithm>
@@ -12,12 +12,12 @@ namespace kz::broker {
 
 namespace {
 
-// Keys that each listener may have for itself yet may be set for the whole cluster.
+// Listener-prefixed keys that may also be set as a cluster-wide default.
 bool cluster_level_listener_key(std::string_view name) {
   return listener_limit_key(name) || name == "num.network.threads";
 }
 
-// kind: what Scala calls it when it prints it.
+// Formats a set like Scala's toString. `kind` is the collection's class name.
 std::string scala_set(const std::set<std::string>& names, const char* kind = "Set") {
   std::string out;
   for (const std::string& n : names) out += (out.empty() ? "" : ", ") + n;
@@ -52,10 +52,10 @@ std::expected<void, std::string> BrokerConfigs::validate_dynamic(const ConfigMap
   for (const auto& [name, value] : properties) {
     const ConfigKey* key = find_broker_or_listener_key(name);
     if (!key) continue;  // custom keys are kept for plugins
-    // Whoever may alter a configuration would read the broker's files by them.
+    // Resolving variables here would let anyone with AlterConfigs permission read the broker's files.
     if (first_variable(value)) {
       return std::unexpected(name +
-                             " has a variable, ${...}: those are resolved in server.properties alone; give its value");
+                             " has a variable, ${...}, but variables are resolved only in server.properties; specify the value directly");
     }
     if (auto parsed = parse_config(*key, value); !parsed) return std::unexpected(std::move(parsed.error()));
   }
@@ -121,7 +121,7 @@ std::expected<void, std::string> BrokerConfigs::check_listeners(const ConfigMap&
   });
   const auto config = KafkaConfig::from(values);
   if (!config) return std::unexpected(config.error().message);
-  // Connections outlive such a change, with whoever came before there was a login.
+  // Existing connections would survive the change, including those that never authenticated.
   const std::shared_ptr<const KafkaConfig> now = current();
   for (const Endpoint& before : now->bind_endpoints) {
     const auto after = std::ranges::find(config->bind_endpoints, before.listener, &Endpoint::listener);

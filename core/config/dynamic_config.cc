@@ -11,25 +11,26 @@ namespace kz::broker {
 
 namespace {
 
-// broker.id and node.id fill each other (KafkaConfig.populateSynonyms).
+// broker.id and node.id default to each other (KafkaConfig.populateSynonyms).
 void fill_synonyms(ConfigMap& values) {
   if (values.contains("broker.id") && !values.contains("node.id")) values["node.id"] = values["broker.id"];
   if (values.contains("node.id") && !values.contains("broker.id")) values["broker.id"] = values["node.id"];
 }
 
-// The key of one listener. Its name is in small letters there.
+// Builds a listener-prefixed key. The listener name is in lower case.
 std::string listener_key(std::string_view listener, std::string_view key) {
   return "listener.name." + lower(listener) + "." + std::string(key);
 }
 
-constexpr std::string_view kNotDynamic = "it is no dynamic key of brokers, or its value is none that the key takes";
+constexpr std::string_view kNotDynamic = "it is not a dynamic broker key, or its value is invalid";
 
-// The values that are right by themselves.
-ConfigMap usable_alone(const ConfigMap& stored, bool per_broker, BrokerConfigs::LeftOut& left_out) {
+// Returns the values that are valid individually.
+ConfigMap individually_valid(const ConfigMap& stored, bool per_broker, BrokerConfigs::LeftOut& left_out) {
   ConfigMap out;
   for (const auto& [name, value] : stored) {
     const ConfigKey* key = find_broker_or_listener_key(name);
-    // What is fixed for the broker may be set for a listener: one that is added has no other way to get it.
+    // Read-only security keys may be set per listener, because a dynamically added listener has no other way to get
+    // them.
     const bool of_listener = per_broker && listener_security_key(listener_config_base(name));
     if (!key || (key->dynamic == ConfigDynamic::kReadOnly && !of_listener) || !parse_config(*key, value) ||
         first_variable(value)) {
@@ -47,7 +48,7 @@ BrokerConfigs::BrokerConfigs(ConfigMap static_values) {
   state_.with([&](State& s) {
     s.static_values = std::move(static_values);
     fill_synonyms(s.static_values);
-    // An invalid file never gets here (load_config); what follows it must not take the broker down either.
+    // load_config() has already rejected an invalid file. Fall back to the defaults anyway instead of crashing.
     auto config = KafkaConfig::from(s.static_values);
     s.current = std::make_shared<const KafkaConfig>(config ? std::move(*config) : *KafkaConfig::from({}));
   });
@@ -80,8 +81,9 @@ ConfigMap BrokerConfigs::merged(const State& state) {
   return out;
 }
 
-// A dynamic key without which all is well, else one without which this problem is gone; the one that it names first.
-std::string BrokerConfigs::key_to_blame(const State& state, const ConfigProblem& problem) {
+// Finds a dynamic key whose removal makes the configuration valid, or else one whose removal fixes this problem. The
+// key that the problem names is tried first.
+std::string BrokerConfigs::find_offending_key(const State& state, const ConfigProblem& problem) {
   std::vector<std::string> keys;
   for (const ConfigMap* layer : {&state.per_broker, &state.cluster_default}) {
     for (const auto& [key, value] : *layer) keys.insert(key == problem.key ? keys.begin() : keys.end(), key);
@@ -98,22 +100,23 @@ std::string BrokerConfigs::key_to_blame(const State& state, const ConfigProblem&
   return helps.empty() && !keys.empty() ? keys.front() : helps;
 }
 
-// What counts, of what is stored. A key that was right before keeps that value while the broker runs.
-void BrokerConfigs::settle(State& state) {
+// Recomputes the effective configuration from the stored values. If a new value conflicts with other settings, the key
+// keeps its previous value until the broker restarts.
+void BrokerConfigs::recompute(State& state) {
   state.left_out.clear();
-  ConfigMap own_before = std::exchange(state.per_broker, usable_alone(state.stored_per_broker, true, state.left_out));
+  ConfigMap own_before = std::exchange(state.per_broker, individually_valid(state.stored_per_broker, true, state.left_out));
   ConfigMap default_before =
-      std::exchange(state.cluster_default, usable_alone(state.stored_default, false, state.left_out));
+      std::exchange(state.cluster_default, individually_valid(state.stored_default, false, state.left_out));
   for (;;) {
     auto config = KafkaConfig::from(merged(state));
     if (config) {
       state.current = std::make_shared<const KafkaConfig>(std::move(*config));
       return;
     }
-    const std::string key = key_to_blame(state, config.error());
+    const std::string key = find_offending_key(state, config.error());
     const bool own = state.per_broker.contains(key);
     ConfigMap& layer = own ? state.per_broker : state.cluster_default;
-    if (layer.erase(key) == 0) return;  // the file's own
+    if (layer.erase(key) == 0) return;  // the problem is in the static configuration
     layer.insert((own ? own_before : default_before).extract(key));
     state.left_out[key] = config.error().message;
   }
@@ -122,7 +125,7 @@ void BrokerConfigs::settle(State& state) {
 BrokerConfigs::LeftOut BrokerConfigs::set_dynamic(bool per_broker, const ConfigMap& properties) {
   return state_.with([&](State& s) {
     (per_broker ? s.stored_per_broker : s.stored_default) = properties;
-    settle(s);
+    recompute(s);
     return s.left_out;
   });
 }
@@ -131,7 +134,7 @@ std::expected<void, std::string> BrokerConfigs::check_together(bool per_broker, 
   const auto [before, stored] = state_.with(
       [&](const State& s) { return std::pair(s.left_out, per_broker ? s.stored_per_broker : s.stored_default); });
   for (const auto& [key, why] : copy_of_layers()->set_dynamic(per_broker, properties)) {
-    if (why == kNotDynamic) continue;  // a plugin's, which Apache's brokers store too
+    if (why == kNotDynamic) continue;  // may belong to a plugin; Apache Kafka stores such keys too
     const bool set_now = properties.contains(key) && (!stored.contains(key) || stored.at(key) != properties.at(key));
     if (!set_now && before.contains(key)) continue;
     return std::unexpected(why.find(key) == std::string::npos ? key + ": " + why : why);
@@ -168,7 +171,7 @@ std::optional<std::string> BrokerConfigs::value(std::string_view key) const {
   return state_.with([&](const State& s) -> std::optional<std::string> {
     for (const ConfigMap* layer : {&s.per_broker, &s.cluster_default, &s.static_values}) {
       const auto it = layer->find(std::string(key));
-      if (it != layer->end()) return std::string(trim(it->second));  // as Kafka's parser, also of passwords
+      if (it != layer->end()) return std::string(trim(it->second));  // Kafka's parser trims all values, even passwords
     }
     return std::nullopt;
   });

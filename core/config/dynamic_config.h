@@ -1,5 +1,6 @@
-// BrokerConfigs: where a configuration value comes from: server.properties, the dynamic values of this broker and of
-// the cluster, topic overrides, defaults. Source: DynamicBrokerConfig.scala, ConfigHelper.scala @ 3.4.0; KIP-226.
+// BrokerConfigs: resolves configuration values from their sources: topic overrides, per-broker and cluster-wide dynamic
+// configuration, server.properties and defaults.
+// Source: DynamicBrokerConfig.scala, ConfigHelper.scala @ 3.4.0; KIP-226.
 #pragma once
 #include <expected>
 #include <map>
@@ -23,10 +24,11 @@ enum class ConfigSource : int8_t {
   kDynamicBrokerLoggerConfig = 6,
 };
 
-// A server.properties with what was given over it (--override, the environment), before any of it is used.
+// The unparsed contents of server.properties, merged with --override and the environment.
 struct ServerProperties {
   ConfigMap values;
-  // Where each key came from, for messages: file and line; line 0 and file "--override" or "environment".
+  // The file and line of each key, for error messages. Other sources have line 0 and the name "--override" or
+  // "environment".
   std::map<std::string, std::pair<std::string, int>> origin;
   // Adds assignments; later ones win.
   void add(const std::string& file, const std::vector<Property>& properties);
@@ -36,9 +38,9 @@ struct ServerProperties {
 // The result of reading a broker's configuration.
 struct LoadedConfig {
   KafkaConfig config;
-  std::vector<std::string> warnings;  // one line each: unknown, removed, not honoured yet
+  std::vector<std::string> warnings;  // one line each, about unknown, removed and unimplemented keys
 };
-// Parses all, checks all. Error: file, line, key, value and what is allowed. zookeeper.connect is required.
+// Parses and validates the whole configuration. zookeeper.connect is required.
 std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& properties);
 
 struct ConfigSynonym {
@@ -46,7 +48,7 @@ struct ConfigSynonym {
   std::optional<std::string> value;  // null for sensitive ones
   ConfigSource source = ConfigSource::kDefaultConfig;
 };
-// One line of DescribeConfigs.
+// One entry of a DescribeConfigs response.
 struct ConfigEntry {
   std::string name;
   std::optional<std::string> value;
@@ -61,40 +63,43 @@ struct ConfigEntry {
 // Thread-safe.
 class BrokerConfigs {
  public:
-  using LeftOut = std::map<std::string, std::string>;  // keys, and why
+  using LeftOut = std::map<std::string, std::string>;  // key -> reason
 
-  // static_values: server.properties as loaded (valid).
+  // `static_values` must have passed load_config().
   explicit BrokerConfigs(ConfigMap static_values);
 
   std::shared_ptr<const KafkaConfig> current() const;
-  // What this broker would go by with these values of its own. Without topics.
+  // Returns a copy with the per-broker dynamic configuration replaced. Topic overrides are not copied.
   std::unique_ptr<BrokerConfigs> with(const ConfigMap& per_broker) const;
 
-  // The stored properties of /config/brokers/<id> and <default>, and of /config/topics/<topic>. Values that do not
-  // parse, or with which no broker would start, are left out (another broker or a tool may have written them), and the
-  // others count. Returns all that are left out now, of either kind.
+  // Applies the properties stored in /config/brokers/<id> (per_broker) or /config/brokers/<default>. Another broker or
+  // a tool may have written invalid values. Values that do not parse or that would prevent a broker from starting are
+  // ignored, and the rest take effect. Returns all currently ignored keys of both levels.
   LeftOut set_dynamic(bool per_broker, const ConfigMap& properties);
+  // Applies the overrides stored in /config/topics/<topic>.
   void set_topic(const std::string& topic, ConfigMap overrides);
 
   ConfigMap topic_overrides(std::string_view topic) const;
   LogConfig log_config(std::string_view topic) const;
 
-  // What an alteration of broker keys would be refused for (DynamicBrokerConfig.validateConfigs). Error: Java's text.
+  // Validates a change of broker keys like DynamicBrokerConfig.validateConfigs, with Kafka's error messages.
   static std::expected<void, std::string> validate_dynamic(const ConfigMap& properties, bool per_broker);
 
-  // What is set for a key: for this broker, for all, in the file. Null: nothing.
+  // Looks up a key in the per-broker, cluster-wide and static configuration, in that order. Returns nullopt if it is
+  // not set.
   std::optional<std::string> value(std::string_view key) const;
-  // The same of a listener: its own key, listener.name.<listener>.<key>, goes first. Null: nothing is set, the default
-  // holds.
+  // Like value(), but listener.name.<listener>.<key> overrides <key>.
   std::optional<std::string> listener_value(std::string_view listener, std::string_view key) const;
-  // A bound such as max.connections of one listener, where it has one of its own.
+  // The listener-prefixed value of a limit such as max.connections, if it is set.
   std::optional<int32_t> listener_limit(std::string_view listener, std::string_view key) const;
-  // Thread counts change by at most a factor of two (validateReconfiguration of DynamicThreadPool and LogCleaner).
-  // Error: Java's text.
+  // Checks that thread counts change by at most a factor of two (validateReconfiguration of DynamicThreadPool and
+  // LogCleaner), with Kafka's error messages.
   std::expected<void, std::string> check_thread_counts(const ConfigMap& properties) const;
-  // Whether these values go with each other and with the rest of the configuration. Error: why one would be left out.
+  // Checks that the values are consistent with each other and with the rest of the configuration. The error explains
+  // why set_dynamic() would ignore one of them.
   std::expected<void, std::string> check_together(bool per_broker, const ConfigMap& properties) const;
-  // Listeners that this broker would have with these values of its own (DynamicListenerConfig.validateReconfiguration).
+  // Validates the listeners that would result from this per-broker configuration
+  // (DynamicListenerConfig.validateReconfiguration).
   std::expected<void, std::string> check_listeners(const ConfigMap& per_broker) const;
 
   std::vector<ConfigEntry> describe_topic(const ConfigMap& overrides) const;
@@ -105,15 +110,15 @@ class BrokerConfigs {
   struct State {
     ConfigMap static_values;
     ConfigMap stored_per_broker, stored_default;
-    ConfigMap per_broker, cluster_default;  // what counts of them
+    ConfigMap per_broker, cluster_default;  // the valid subset of the stored values
     LeftOut left_out;
     std::map<std::string, ConfigMap, std::less<>> topics;
     std::shared_ptr<const KafkaConfig> current;
   };
   std::unique_ptr<BrokerConfigs> copy_of_layers() const;  // without topics
   static ConfigMap merged(const State& state);
-  static void settle(State& state);
-  static std::string key_to_blame(const State& state, const ConfigProblem& problem);
+  static void recompute(State& state);
+  static std::string find_offending_key(const State& state, const ConfigProblem& problem);
   static std::vector<ConfigSynonym> synonyms_of(const State& state, std::string_view name, bool sensitive);
 
   Guarded<State> state_;

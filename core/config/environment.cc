@@ -37,7 +37,8 @@ std::string dotted_name(std::string_view variable) {
   return lower(out);
 }
 
-// listener.name.LISTENER.[MECHANISM.]KEY. With a single underscore in a listener's or mechanism's name, it is not.
+// Whether the name has the form listener.name.LISTENER.[MECHANISM.]KEY. An unescaped underscore in the listener or
+// mechanism name turns into an extra dot and fails this check.
 bool is_listener_key(std::string_view name) {
   const std::string_view base = listener_config_base(name);
   if (!find_broker_key(base)) return false;
@@ -48,7 +49,7 @@ bool is_listener_key(std::string_view name) {
   return std::ranges::find(kMechanisms, mechanism) != std::end(kMechanisms);
 }
 
-// Empty: the variable names no key.
+// Returns an empty string if the variable does not map to a key.
 std::string key_of_variable(std::string_view variable) {
   if (variable == "KAFKA_LOG_DIR") return {};
   std::string name = dotted_name(variable);
@@ -68,7 +69,7 @@ bool is_script_variable(std::string_view name) {
   return name.ends_with("_OPTS") || name == "KAFKA_HOME" || name == "KAFKA_VERSION" || name == "KAFKA_DEBUG";
 }
 
-// What to do about an ignored variable that secures the broker of a container image. Empty: it is not one of those.
+// Returns the remedy if the ignored variable is a security setting of a container image, or else an empty string.
 std::string_view remedy_for(const EnvironmentVariable& variable, const ConfigMap& config) {
   const std::string name = dotted_name(variable.name);
   if (name.starts_with("listener.name.")) {

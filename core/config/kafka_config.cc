@@ -37,7 +37,7 @@ std::expected<Endpoint, std::string> parse_endpoint(std::string_view text) {
   return out;
 }
 
-// How config_keys.h kinds take their value.
+// Stores a parsed value in a KafkaConfig member.
 template <class T>
 void assign(T& to, const ConfigValue& value) {
   if constexpr (std::is_same_v<T, std::vector<std::string>> || std::is_same_v<T, std::string> ||
@@ -57,7 +57,7 @@ void assign(std::optional<T>& to, const ConfigValue& value) {
 }
 
 std::string check_relations(const KafkaConfig& c) {
-  if (c.zookeeper_connect_timeout_ms <= 0) {  // the start would time out at once
+  if (c.zookeeper_connect_timeout_ms <= 0) {  // startup would time out immediately
     return c.zookeeper_connection_timeout_ms ? "zookeeper.connection.timeout.ms must be greater than 0"
                                              : "zookeeper.session.timeout.ms must be greater than 0";
   }
@@ -96,7 +96,8 @@ std::string check_relations(const KafkaConfig& c) {
   if (c.offsets_topic_compression_codec < 0 || c.offsets_topic_compression_codec > 4) {
     return "offsets.topic.compression.codec must be 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)";
   }
-  // These travel in ZooKeeper's JSON and in every UpdateMetadata request: a bad one cuts brokers off.
+  // These values are written to ZooKeeper as JSON and sent in every UpdateMetadata request. An invalid one would make
+  // those unreadable for other brokers.
   for (const auto& [key, text] : {std::pair<std::string, std::string>("broker.rack", c.broker_rack.value_or("")),
                                   {"listeners", c.listeners},
                                   {"advertised.listeners", c.advertised_listeners.value_or("")}}) {
@@ -118,7 +119,8 @@ std::string check_relations(const KafkaConfig& c) {
   return {};
 }
 
-// Listeners, advertised listeners and the one between brokers. Empty: fine; key: whose value is wrong.
+// Derives the endpoints and the inter-broker and control listeners. On failure, returns a message and sets `key` to the
+// offending key.
 std::string derive_listeners(KafkaConfig& c, bool inter_broker_protocol_given, std::string& key) {
   key = "listeners";
   auto bound = parse_listeners(c.listeners, c.listener_security_protocol_map, true);
@@ -221,7 +223,7 @@ std::expected<std::vector<Endpoint>, std::string> parse_listeners(std::string_vi
 }
 
 std::expected<KafkaConfig, ConfigProblem> KafkaConfig::from(const ConfigMap& properties) {
-  // broker.id and node.id fill each other; broker.id wins only when it is the one given.
+  // broker.id and node.id default to each other.
   ConfigMap filled = properties;
   if (filled.contains("broker.id") && !filled.contains("node.id")) filled["node.id"] = filled["broker.id"];
   if (filled.contains("node.id") && !filled.contains("broker.id")) filled["broker.id"] = filled["node.id"];
@@ -265,7 +267,7 @@ std::expected<KafkaConfig, ConfigProblem> KafkaConfig::from(const ConfigMap& pro
   c.zookeeper_connect_timeout_ms =
       c.zookeeper_connection_timeout_ms ? *c.zookeeper_connection_timeout_ms : c.zookeeper_session_timeout_ms;
 
-  const auto refuse = [&](const std::string& key, std::string message) {
+  const auto reject = [&](const std::string& key, std::string message) {
     const auto given = filled.find(key);
     return std::unexpected(ConfigProblem{"", 0, given == filled.end() ? "" : key,
                                          given == filled.end() ? "" : given->second, std::move(message)});
@@ -279,18 +281,18 @@ std::expected<KafkaConfig, ConfigProblem> KafkaConfig::from(const ConfigMap& pro
       if (parsed.ec != std::errc{} || parsed.ptr != end) count = -1;
     }
     if (count < 0) {
-      return refuse("max.connections.per.ip.overrides",
+      return reject("max.connections.per.ip.overrides",
                     "'" + std::string(item) + "' is not host:count (allowed: a list such as 127.0.0.1:200,host:100)");
     }
     c.connection_overrides[std::string(item.substr(0, colon))] = count;
   }
   if (std::string why = check_relations(c); !why.empty()) {
     const std::string named = why.substr(0, why.find_first_of(" ="));
-    return refuse(named, std::move(why));
+    return reject(named, std::move(why));
   }
   std::string key;
   if (std::string why = derive_listeners(c, filled.contains("security.inter.broker.protocol"), key); !why.empty()) {
-    return refuse(key, std::move(why));
+    return reject(key, std::move(why));
   }
   return c;
 }

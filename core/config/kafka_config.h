@@ -1,4 +1,4 @@
-// KafkaConfig: a broker's configuration as plain members, one per key of config_keys.h, with what follows from them.
+// KafkaConfig: the parsed broker configuration, with one member per key in config_keys.h plus derived values.
 // Source: KafkaConfig.scala @ 3.4.0. A value type; immutable once shared.
 #pragma once
 #include <cstdint>
@@ -33,14 +33,14 @@ using List = std::vector<std::string>;
 using ListOrNull = std::optional<std::vector<std::string>>;
 }  // namespace config_member
 
-// inter.broker.protocol.version as a number that orders: 2.7 -> 207, 3.4 -> 304. 0: not a version.
+// Converts inter.broker.protocol.version to a comparable number: 2.7 -> 207, 3.4 -> 304. Returns 0 if it is invalid.
 int32_t parse_protocol_version(std::string_view text);
 
-// replica.selector.class: Kafka's own two.
+// The built-in values of replica.selector.class.
 inline constexpr std::string_view kRackAwareSelector = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 inline constexpr std::string_view kLeaderSelector = "org.apache.kafka.common.replica.LeaderSelector";
 
-// authorizer.class.name: the one that is built in, and the keys that it has beside the broker's.
+// The built-in value of authorizer.class.name, and that authorizer's configuration keys.
 inline constexpr std::string_view kAclAuthorizer = "kafka.security.authorizer.AclAuthorizer";
 inline constexpr std::string_view kSimpleAclAuthorizer =
     "kafka.security.auth.SimpleAclAuthorizer";  // its name until 2.8
@@ -54,31 +54,31 @@ struct KafkaConfig {
 
   // Derived.
   int32_t protocol_version = 304;        // of inter.broker.protocol.version
-  bool controller_records_isr = true;    // AlterPartition, since 2.7-IV2; before, leaders wrote it
+  bool controller_records_isr = true;  // AlterPartition is used (2.7-IV2+); before, leaders wrote the ISR
   std::vector<std::string> data_dirs;    // log.dirs, else log.dir
   std::vector<Endpoint> bind_endpoints;  // listeners; host "" = all interfaces
   std::vector<Endpoint> advertised;      // advertised.listeners, else listeners
-  std::string inter_broker_listener;     // a name of `advertised`
-  // For what a controller and brokers tell each other: control.plane.listener.name, else inter_broker_listener.
+  std::string inter_broker_listener;  // names a listener in `advertised`
+  // The listener for control requests: control.plane.listener.name, or else inter_broker_listener.
   std::string control_listener;
   int64_t retention_ms = 604800000;                     // log.retention.{ms,minutes,hours}; -1 unlimited
   int64_t roll_ms = 604800000;                          // log.roll.{ms,hours}
   int64_t roll_jitter_ms = 0;                           // log.roll.jitter.{ms,hours}
   int64_t flush_ms = INT64_MAX;                         // log.flush.interval.ms, else log.flush.scheduler.interval.ms
   std::map<std::string, int32_t> connection_overrides;  // max.connections.per.ip.overrides, by host name or address
-  int32_t zookeeper_connect_timeout_ms = 0;             // zookeeper.connection.timeout.ms, else the session's
+  int32_t zookeeper_connect_timeout_ms = 0;  // zookeeper.connection.timeout.ms, else the session timeout
   bool uses_topic_ids() const { return protocol_version >= 208; }
 
-  // From explicit properties (file, overrides, dynamic). require_zookeeper: a broker is about to start.
+  // Parses and validates the explicitly set properties, and fills in the defaults.
   static std::expected<KafkaConfig, ConfigProblem> from(const ConfigMap& properties);
 };
 
-// "PLAINTEXT://host:9092,..." with the map of listener.security.protocol.map. Error: Java's text.
+// Parses "PLAINTEXT://host:9092,...". `protocol_map` is listener.security.protocol.map. Errors use Kafka's messages.
 std::expected<std::vector<Endpoint>, std::string> parse_listeners(std::string_view text, std::string_view protocol_map,
                                                                   bool distinct_ports);
 
-// The effective configuration of a topic: the broker's values, then the topic's overrides. Overrides must be valid
-// (validate_topic_config); one that is not is left out.
+// The effective configuration of a topic: the broker's defaults with the topic's overrides applied. Invalid overrides
+// are ignored.
 LogConfig effective_log_config(const KafkaConfig& broker, const ConfigMap& overrides);
 // The broker's value of a topic key as text, e.g. "retention.ms" from log.retention.hours.
 std::string topic_default_from_broker(const KafkaConfig& broker, std::string_view topic_key);

@@ -1,4 +1,4 @@
-// What num.network.threads means on a machine.
+// Computes the number of network threads from num.network.threads.
 #pragma once
 #include <algorithm>
 #include <cstddef>
@@ -6,8 +6,8 @@
 
 namespace kz::broker {
 
-// Kafka's documentation speaks of as many network threads as fit the machine; ours never sleep in a request, so more
-// than there are cores only costs switches. cores: 0 when nobody knows.
+// Caps the configured count at the number of cores. kz's network threads never block, so additional threads would only
+// add context switches. `cores` is 0 if unknown.
 inline size_t network_threads(int64_t configured, unsigned cores) {
   return std::min(static_cast<size_t>(configured), static_cast<size_t>(std::max(1U, cores)));
 }

@@ -8,7 +8,7 @@ namespace kz::broker {
 
 namespace {
 
-// The broker's value of every topic key, typed.
+// The broker-level default of each topic key.
 std::map<std::string_view, ConfigValue> broker_values(const KafkaConfig& c) {
   return {
       {"cleanup.policy", c.log_cleanup_policy},
@@ -72,7 +72,7 @@ LogConfig effective_log_config(const KafkaConfig& broker, const ConfigMap& overr
   out.del = std::ranges::find(policies, "delete") != policies.end();
   out.unclean_leader_election = flag("unclean.leader.election.enable");
   out.min_insync_replicas = static_cast<int32_t>(number("min.insync.replicas"));
-  const auto list = [&](std::string_view name) {  // has no default among the broker's
+  const auto list = [&](std::string_view name) {  // these keys have no broker-level default
     const auto it = values.find(name);
     return it == values.end() ? std::vector<std::string>{} : std::get<std::vector<std::string>>(it->second);
   };

@@ -1,4 +1,4 @@
-// Variables in values of a configuration, ${PROVIDER:[PATH:]KEY}, by which secrets stay out of its file.
+// Finds config provider variables, ${PROVIDER:[PATH:]KEY}, which keep secrets out of configuration files.
 // Source: KIP-297, KIP-421; ConfigTransformer.java @ 3.4.0.
 #pragma once
 #include <optional>
@@ -6,7 +6,7 @@
 
 namespace kz::broker {
 
-// Views of the value.
+// All members are views into the searched value.
 struct ConfigVariable {
   std::string_view before, whole, after;
   std::string_view provider, path, key;

@@ -1,5 +1,6 @@
-// Ports between core and net: what protocol code sees of connections. net/ implements Connector and Reply and calls the
-// handlers; the simulator does the same. Frames are int32-length-prefixed in both protocols, the prefix stripped.
+// The interface between protocol code and the network. net/ and the simulator implement Connector and Reply, and call
+// the handlers. Both protocols use frames with an int32 length prefix. Frames passed through this interface exclude the
+// prefix.
 #pragma once
 #include <cstdint>
 #include <memory>
@@ -17,96 +18,105 @@ namespace kz {
 
 // ---- outgoing connections (clients, the broker's ZooKeeper session) ----
 
-// Callbacks of one outgoing connection, on the executor that opened it. After on_closed no more come.
+// Receives the events of an outgoing connection, on the executor that opened it. on_closed() is the last call.
 class ConnectionHandler {
  public:
   virtual ~ConnectionHandler() = default;
   virtual void on_connected(ConnId conn) = 0;
   virtual void on_frame(ConnId conn, Slice frame) = 0;
-  // why: kRefused, kUnreachable, kResolve, kTimeout, kDisconnected (peer closed), kTooLarge (absurd frame length).
-  // first_bytes: for kTooLarge, what the peer sent first (to recognise TLS, HTTP or the other protocol); else empty.
+  // `why` is kRefused, kUnreachable, kResolve, kTimeout, kDisconnected (closed by the peer) or kTooLarge (frame length
+  // above the limit). With kTooLarge, `first_bytes` holds the start of the peer's data, which helps to detect TLS, HTTP
+  // or the wrong protocol. Otherwise it is empty.
   virtual void on_closed(ConnId conn, Error why, std::string first_bytes) = 0;
 };
 
-// Opens framed TCP connections. One per executor; all calls on that executor's thread.
+// Opens framed TCP connections. Each executor has one Connector, which is used only on that executor's thread.
 class Connector {
  public:
   virtual ~Connector() = default;
-  // Resolves and connects in the background; the handler outlives the connection. frame_max: larger is kTooLarge.
+  // Resolves `host` and connects asynchronously. `handler` must outlive the connection. A frame larger than `frame_max`
+  // bytes closes the connection with kTooLarge.
   virtual ConnId open(const std::string& host, uint16_t port, ConnectionHandler& handler, size_t frame_max) = 0;
-  // Sends a frame; the length prefix is added. Ignored on a closed connection.
+  // Sends `body` with a length prefix. Does nothing if the connection is closed.
   virtual void send(ConnId conn, Chain body) = 0;
-  // Closes without an on_closed call.
+  // Closes the connection without calling on_closed().
   virtual void close(ConnId conn) = 0;
-  // "host/ip:port" of the peer as Kafka's client prints it, once resolved.
+  // The peer's address as the Java client prints it ("host/ip:port"), available after name resolution.
   virtual std::string peer(ConnId conn) const = 0;
 };
 
 // ---- incoming Kafka requests ----
 
-// What is known of an accepted connection.
+// Describes an accepted connection.
 struct ConnectionInfo {
   ConnId id = 0;
   std::string client_address;  // "127.0.0.1", no port
   uint16_t client_port = 0;
   std::string listener;                // "PLAINTEXT", as in listeners=
-  std::string protocol = "PLAINTEXT";  // what the listener speaks: listener.security.protocol.map
-  // The X.500 subject of the client's certificate, which may be empty; null: it has shown no certificate.
+  std::string protocol = "PLAINTEXT";  // security protocol, from listener.security.protocol.map
+  // The X.500 subject of the client certificate, which may be empty. nullopt if the client presented no certificate.
   std::optional<std::string> certificate_name{};
 };
 
 // Which memory budget a connection uses. The budgets are separate, so that no class can starve another.
 enum class TrafficClass : uint8_t { kUnauthenticated, kClient, kInterBroker };
 
-// Answers one request, exactly once, from any thread. The next frame of the connection is handled after that, or after
-// allow_pipelining(); answers are sent in the order of the requests either way.
+// Completes one request. Call exactly one of send(), send_last(), send_no_response() and close(), from any thread. The
+// connection's next request is handled after that, or after allow_pipelining(). Responses are always sent in request
+// order.
 class Reply {
  public:
   virtual ~Reply() = default;
-  // The connection's reactor, before the answer: the next request may start if its session says so (may_overlap).
+  // Lets the next request start before this one completes, if ClientSession::may_overlap() agrees. Call on the
+  // connection's reactor, before responding.
   virtual void allow_pipelining() {}
-  // The connection's reactor, before the response: the request may now wait for long. Its frame is no longer charged;
-  // `bytes` are charged to the connection instead until the response. A later call replaces the amount.
+  // Marks the request as long-waiting. Its frame is no longer charged to the memory pool. Instead, `bytes` are charged
+  // to the connection until the response is sent. A later call replaces the amount. Call on the connection's reactor,
+  // before responding.
   virtual void park(size_t /*bytes*/) {}
-  // Just before the answer, on the same thread: the connection takes no further request for that long.
+  // Mutes the connection for the given time after the response (KIP-219). Call just before responding, on the same
+  // thread.
   virtual void rest(Duration) {}
-  virtual void send(Chain body) = 0;  // the length prefix is added; body starts with the response header
-  // The same, and then the connection ends.
+  virtual void send(Chain body) = 0;  // `body` starts with the response header; the length prefix is added
+  // Sends the response and then closes the connection.
   virtual void send_last(Chain body) { send(std::move(body)); }
-  virtual void nothing() = 0;  // acks=0
-  virtual void close() = 0;    // drop the connection
+  virtual void nothing() = 0;  // for Produce with acks=0
+  virtual void close() = 0;  // closes the connection without a response
 };
 
 struct IncomingRequest {
   Slice frame;  // starts at the request header
   Now now;
-  Executor* reactor = nullptr;  // the thread that read it and that runs this call; timers of this request go there
+  // the executor that read the request and runs this call; use it for the request's timers
+  Executor* reactor = nullptr;
   std::shared_ptr<Reply> reply;
 };
 
-// One client's connection, from open to close, as whoever serves it sees it. Called on the connection's reactor only;
-// may live longer than the connection, for operations refer to it.
+// The server-side state of one client connection. Its methods are called only on the connection's reactor. It may
+// outlive the connection, because pending operations refer to it.
 class ClientSession {
  public:
   virtual ~ClientSession() = default;
   virtual void on_request(IncomingRequest request) = 0;
-  // Whether this request may start while earlier ones, which have let it, wait for their answers.
+  // Whether this request may start while earlier requests that called Reply::allow_pipelining() are still pending.
   virtual bool may_overlap(Bytes frame) const { return frame.empty(); }
-  // How long a frame the client may send now; configured: socket.request.max.bytes.
+  // The largest frame, in bytes, that the client may send in its current state. `configured` is
+  // socket.request.max.bytes.
   virtual size_t frame_max(size_t configured) const { return configured; }
   // Queried when the connection opens and after each request.
   virtual TrafficClass traffic_class() const { return TrafficClass::kClient; }
   // Memory that the session keeps between requests and whose size the client controls.
   virtual size_t retained_bytes() const { return 0; }
-  // Who the client is, for log messages. Empty if unknown.
+  // Identifies the client in log messages. Empty if unknown.
   virtual std::string describe() const { return {}; }
-  // The client has closed its side, and requests of it are still to come: none of them is to wait for news.
+  // The client has closed its side of the connection. Its remaining buffered requests should complete without waiting
+  // for new data.
   virtual void on_hung_up() {}
-  // Nothing can be answered any more: what the client waited for ends here. The last call.
+  // The connection is closed, so pending operations should be canceled. This is the last call.
   virtual void on_closed() = 0;
 };
 
-// Implemented by core/broker. Called on reactor threads, several at once.
+// Creates a session for each accepted connection. Implemented by core/broker. Called concurrently from reactor threads.
 class RequestService {
  public:
   virtual ~RequestService() = default;

@@ -1,5 +1,5 @@
-// The security plug-in classes that come with Kafka and whose work kz does itself. Source: SaslChannelBuilder.java and
-// LoginManager.java @ 3.4.0. Pure.
+// Recognizes Kafka's bundled security plugin classes, which kz implements natively. Source: SaslChannelBuilder.java and
+// LoginManager.java @ 3.4.0. Pure functions.
 #pragma once
 #include <string_view>
 

@@ -50,7 +50,7 @@ std::shared_ptr<EVP_PKEY> make_key(const char* type, OSSL_PARAM_BLD* parts) {
 
 std::shared_ptr<EVP_PKEY> rsa_key(const json::object& jwk) {
   const auto n = from_base64url(member_text(jwk, "n")), e = from_base64url(member_text(jwk, "e"));
-  if (!n || !e || n->size() < 256) return nullptr;  // less than 2048 bits protect nothing
+  if (!n || !e || n->size() < 256) return nullptr;  // reject keys shorter than 2048 bits
   const Number modulus(BN_bin2bn(octets(*n), static_cast<int>(n->size()), nullptr));
   const Number exponent(BN_bin2bn(octets(*e), static_cast<int>(e->size()), nullptr));
   OSSL_PARAM_BLD* const parts = OSSL_PARAM_BLD_new();
@@ -71,7 +71,7 @@ std::shared_ptr<EVP_PKEY> ec_key(const json::object& jwk) {
   return make_key("EC", parts);
 }
 
-// An ECDSA signature is two numbers of equal length here, and ASN.1 to OpenSSL.
+// Converts a JWS ECDSA signature (r and s concatenated) to the ASN.1 form that OpenSSL expects.
 std::string to_asn1(std::string_view signature) {
   if (signature.empty() || signature.size() % 2 != 0) return {};
   const size_t half = signature.size() / 2;
@@ -117,17 +117,17 @@ bool may_have_signed(const KeySet::Key& key, const std::string& id, const std::s
 
 std::expected<TokenClaims, std::string> claims_of(const json::object& claims, const TokenRules& rules) {
   KZ_TRY(const auto expires, time_claim(claims, "exp"));
-  if (!expires) return std::unexpected("it does not say when it expires");
+  if (!expires) return std::unexpected("the token has no exp claim");
   TokenClaims out{std::string(trim(member_text(claims, rules.subject_claim))), *expires};
-  if (out.subject.empty()) return std::unexpected("its claim " + rules.subject_claim + " names nobody");
+  if (out.subject.empty()) return std::unexpected("the token's claim " + rules.subject_claim + " is missing or empty");
   return out;
 }
 
-// What jose4j and Kafka demand of a token's form, also of the claims that nothing else here reads.
+// The structural checks of jose4j and Kafka, including those on claims that kz does not otherwise use.
 std::expected<void, std::string> check_form(const TokenParts& token, const TokenRules& rules) {
-  // RFC 7515, 4.1.11: no extension is understood here.
+  // RFC 7515, 4.1.11: kz supports no critical extensions.
   if (token.header.contains("crit"))
-    return std::unexpected("its header crit demands an extension that is not supported");
+    return std::unexpected("the token's header crit requires an extension that is not supported");
   const std::string content_type = lower(member_text(token.header, "cty"));
   if (content_type == "jwt" || content_type == "application/jwt")
     return std::unexpected("nested tokens are not supported");
@@ -135,7 +135,7 @@ std::expected<void, std::string> check_form(const TokenParts& token, const Token
        {std::pair(&token.header, "kid"), {&token.claims, "iss"}, {&token.claims, "sub"}, {&token.claims, "jti"}}) {
     const json::value* value = json_member(*object, name);
     if (value && !value->is_null() && !value->is_string())
-      return std::unexpected(std::string("its ") + name + " is not a string");
+      return std::unexpected(std::string("the token's ") + name + " is not a string");
   }
   const json::value* scope = json_member(token.claims, rules.scope_claim);
   if (!scope || !(scope->is_string() || scope->is_array())) return {};
@@ -143,7 +143,7 @@ std::expected<void, std::string> check_form(const TokenParts& token, const Token
   std::set<std::string_view> seen;
   for (const std::string& item : scopes) {
     if (!trim(item).empty() && seen.insert(trim(item)).second) continue;
-    return std::unexpected("its claim " + rules.scope_claim + " has an empty or repeated scope");
+    return std::unexpected("the token's claim " + rules.scope_claim + " has an empty or repeated scope");
   }
   return {};
 }
@@ -153,7 +153,7 @@ std::expected<void, std::string> check_form(const TokenParts& token, const Token
 std::expected<KeySet, std::string> KeySet::parse(std::string_view text) {
   const auto object = parse_json_object(text, "key set");
   const json::value* list = object ? object->if_contains("keys") : nullptr;
-  if (list == nullptr || !list->is_array()) return std::unexpected("it is no JSON web key set");
+  if (list == nullptr || !list->is_array()) return std::unexpected("not a JSON web key set");
   KeySet out;
   for (const json::value& item : list->as_array()) {
     if (!item.is_object()) continue;
@@ -165,7 +165,7 @@ std::expected<KeySet, std::string> KeySet::parse(std::string_view text) {
     auto key = kind == "RSA" ? rsa_key(jwk) : kind == "EC" ? ec_key(jwk) : nullptr;
     if (key) out.keys_.push_back({member_text(jwk, "kid"), member_text(jwk, "alg"), std::move(key)});
   }
-  if (out.keys_.empty()) return std::unexpected("no RSA key of 2048 bits or more and no EC key for signatures in it");
+  if (out.keys_.empty()) return std::unexpected("no RSA key of 2048 bits or more and no EC key for signatures found");
   return out;
 }
 
@@ -190,19 +190,19 @@ std::expected<TokenClaims, std::string> check_token(std::string_view token, cons
                        return may_have_signed(key, id, algorithm) &&
                               signed_by(key.key.get(), algorithm, parts->text, parts->signature);
                      });
-  if (!valid) return std::unexpected("no known key has signed it (alg=" + algorithm + ", kid=" + id + ")");
+  if (!valid) return std::unexpected("the token is not signed by a known key (alg=" + algorithm + ", kid=" + id + ")");
   KZ_CHECK(check_form(*parts, rules));
   auto claims = claims_of(parts->claims, rules);
   if (!claims) return claims;
   if (claims->expires_ms + rules.clock_skew_ms <= now_ms) {
     return std::unexpected("the token of " + claims->subject + " expired " +
-                           std::to_string((now_ms - claims->expires_ms) / 1000) + " s ago; are the clocks right?");
+                           std::to_string((now_ms - claims->expires_ms) / 1000) + " s ago; check for clock skew");
   }
   KZ_TRY(const auto issued, time_claim(parts->claims, "iat"));
   KZ_TRY(const auto from, time_claim(parts->claims, "nbf"));
-  if (!issued) return std::unexpected("the token of " + claims->subject + " does not say when it was issued");
+  if (!issued) return std::unexpected("the token of " + claims->subject + " has no iat claim");
   if (from && *from - rules.clock_skew_ms > now_ms) {
-    return std::unexpected("the token of " + claims->subject + " is not valid yet; are the clocks right?");
+    return std::unexpected("the token of " + claims->subject + " is not valid yet; check for clock skew");
   }
   if (claims->expires_ms < std::max(*issued, from.value_or(0))) {
     return std::unexpected("the token of " + claims->subject + " expires before it was issued or becomes valid");
@@ -210,14 +210,16 @@ std::expected<TokenClaims, std::string> check_token(std::string_view token, cons
   if (!rules.issuer.empty() && member_text(parts->claims, "iss") != rules.issuer) {
     return std::unexpected("the token of " + claims->subject + " is not from " + rules.issuer);
   }
-  // Whoever is not named must not take it (RFC 7519, 4.1.3), also who has no name: jose4j's AudValidator.
-  const bool for_somebody = parts->claims.contains("aud") || !rules.audiences.empty();
+  // Reject a token whose `aud` does not list us, even if no audience is configured (RFC 7519, 4.1.3; jose4j's
+  // AudValidator).
+  const bool check_audience = parts->claims.contains("aud") || !rules.audiences.empty();
   KZ_TRY(const auto audiences, list_claim(parts->claims, "aud"));
-  if (for_somebody && std::ranges::find_first_of(audiences, rules.audiences) == audiences.end()) {
+  if (check_audience && std::ranges::find_first_of(audiences, rules.audiences) == audiences.end()) {
     return std::unexpected("the token of " + claims->subject +
-                           " is for another audience than sasl.oauthbearer.expected.audience");
+                           " has an audience that does not match sasl.oauthbearer.expected.audience");
   }
-  // A login lasts as long as its token: this one would be over before its first request.
+  // The session ends when the token expires. Extend a token that is within the clock skew, or its first request would
+  // fail.
   if (claims->expires_ms <= now_ms) claims->expires_ms += rules.clock_skew_ms;
   return claims;
 }

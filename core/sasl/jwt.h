@@ -1,7 +1,7 @@
-// Signed JSON web tokens, checked with the public keys of whoever issues them:
+// Validates signed JSON Web Tokens against the issuer's public keys.
 //   token := base64url(header) "." base64url(claims) "." base64url(signature)       RFC 7515, RFC 7519
 //   keys  := {"keys":[{"kty":"RSA","kid":...,"n":...,"e":...} | {"kty":"EC","crv":...,"x":...,"y":...}]}   RFC 7517
-// Algorithms: RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512 (RFC 7518). Which claims count:
+// Algorithms: RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512 (RFC 7518). Claim validation:
 // ValidatorAccessTokenValidator.java, ClaimValidationUtils.java @ 3.4.0; KIP-768.
 // Immutable values; thread-safe.
 #pragma once
@@ -18,12 +18,12 @@ namespace kz::sasl {
 
 class KeySet {
  public:
-  // Keys of other kinds are left out. The error is one line; also when none is left.
+  // Parses a JWKS document and skips unsupported keys. Fails with a one-line message if no usable key remains.
   static std::expected<KeySet, std::string> parse(std::string_view json);
 
   struct Key {
     std::string id;         // kid; may be empty
-    std::string algorithm;  // alg; empty: any that fits the key
+    std::string algorithm;  // alg; if empty, any algorithm for this key type
     std::shared_ptr<EVP_PKEY> key;
   };
   const std::vector<Key>& keys() const { return keys_; }
@@ -32,10 +32,10 @@ class KeySet {
   std::vector<Key> keys_;
 };
 
-// What a token must say beside its signature.
+// The claims that a token must have in addition to a valid signature.
 struct TokenRules {
-  std::string issuer;  // sasl.oauthbearer.expected.issuer; empty: any
-  // sasl.oauthbearer.expected.audience, one of them; empty: tokens for nobody in particular.
+  std::string issuer;  // sasl.oauthbearer.expected.issuer; if empty, any issuer is accepted
+  // sasl.oauthbearer.expected.audience. The token must list one of these. If empty, the token must have no `aud`.
   std::vector<std::string> audiences;
   int64_t clock_skew_ms = 30'000;     // sasl.oauthbearer.clock.skew.seconds
   std::string subject_claim = "sub";  // sasl.oauthbearer.sub.claim.name
@@ -46,12 +46,12 @@ struct TokenClaims {
   std::string subject;
   int64_t expires_ms = 0;
 };
-// The error is one line for the log: what is wrong with the token, never the token itself.
+// Verifies the signature and the claims. The error is a one-line log message that never contains the token.
 std::expected<TokenClaims, std::string> check_token(std::string_view token, const KeySet& keys, const TokenRules& rules,
                                                     int64_t now_ms);
-// Does the token name a key (kid) that is not among these? Its issuer may have a new one.
+// Whether the token's key id (kid) is missing from `keys`. The issuer may have rotated its keys.
 bool names_other_key(std::string_view token, const KeySet& keys);
-// Without a look at the signature: whose token it is and how long it lasts, for the client that shows it.
+// Extracts the subject and expiration time without verifying the signature. For clients that inspect their own token.
 std::expected<TokenClaims, std::string> read_token(std::string_view token, const TokenRules& rules);
 
 }  // namespace kz::sasl

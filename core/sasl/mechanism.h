@@ -1,5 +1,5 @@
-// One SASL exchange (RFC 4422) from either side, whatever the mechanism: messages in, messages out.
-// Thread rule: one thread at a time.
+// Mechanism-independent interfaces for the client and server side of a SASL exchange (RFC 4422). They do no I/O. Not
+// thread-safe.
 #pragma once
 #include <cstdint>
 #include <memory>
@@ -12,9 +12,9 @@ namespace kz::sasl {
 
 struct Step {
   enum class Kind : uint8_t { kContinue, kDone, kFailed } kind = Kind::kFailed;
-  std::string token;  // for the other side; may be empty
-  std::string why;    // of kFailed, for the log of this side: it may say whether there is such a user
-  std::string told;   // of kFailed: what the other side may be told; empty: only that the credentials are invalid
+  std::string token;  // to send to the peer; may be empty
+  std::string why;  // kFailed: the reason, for the local log only, as it may reveal whether the user exists
+  std::string told;  // kFailed: the message for the peer; if empty, a generic message is sent
 
   static Step next(std::string token) { return {Kind::kContinue, std::move(token), {}, {}}; }
   static Step done(std::string token = {}) { return {Kind::kDone, std::move(token), {}, {}}; }
@@ -23,18 +23,18 @@ struct Step {
   }
 };
 
-// Who has logged in.
+// The authenticated user.
 struct Identity {
   std::string user;
-  bool by_token = false;              // with a delegation token of this user
-  std::optional<int64_t> expires_ms;  // when the credentials do, since the epoch
+  bool by_token = false;  // authenticated with one of the user's delegation tokens
+  std::optional<int64_t> expires_ms;  // expiration time of the credentials, since the Unix epoch
 };
 
 class Server {
  public:
   virtual ~Server() = default;
   virtual Step step(std::string_view response) = 0;
-  // After kDone. Before that the user may be there already, for the log.
+  // Valid after kDone. Before that, `user` may hold the claimed name, for logging only.
   const Identity& identity() const { return identity_; }
 
  protected:
@@ -44,7 +44,8 @@ class Server {
 class Client {
  public:
   virtual ~Client() = default;
-  // First with nothing, then with what the server says. kDone: the server has proved what the mechanism has it prove.
+  // Call first with an empty challenge, then with each server message. kDone means that the exchange is complete,
+  // including any verification of the server.
   virtual Step step(std::string_view challenge) = 0;
 };
 

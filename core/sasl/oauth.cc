@@ -14,8 +14,8 @@ Step OauthServer::step(std::string_view response) {
   if (!response.starts_with("n,") || header_end == std::string_view::npos || header_end < 3) {
     return Step::failed("malformed OAUTHBEARER message");
   }
-  std::string_view on_behalf = response.substr(2, header_end - 3);  // without the comma behind it
-  if (on_behalf.starts_with("a=")) on_behalf.remove_prefix(2);
+  std::string_view authorization_id = response.substr(2, header_end - 3);  // without the trailing comma
+  if (authorization_id.starts_with("a=")) authorization_id.remove_prefix(2);
   std::string_view token;
   for (std::string_view rest = response.substr(header_end + 1); !rest.empty();) {
     const size_t end = std::min(rest.find(kSeparator), rest.size());
@@ -28,8 +28,8 @@ Step OauthServer::step(std::string_view response) {
     problem_ = claims.error();
     return Step::next("{\"status\":\"invalid_token\"}");
   }
-  if (!on_behalf.empty() && on_behalf != claims->subject) {
-    const std::string text = "Authentication failed: Client requested an authorization id (" + std::string(on_behalf) +
+  if (!authorization_id.empty() && authorization_id != claims->subject) {
+    const std::string text = "Authentication failed: Client requested an authorization id (" + std::string(authorization_id) +
                              ") that is different from the token's principal name (" + claims->subject + ")";
     return Step::failed(text, text);
   }
@@ -44,7 +44,7 @@ Step OauthClient::step(std::string_view challenge) {
     for (const auto& [name, value] : extensions_) message += name + "=" + value + kSeparator;
     return Step::next(message + kSeparator);
   }
-  // An error is acknowledged; the server then ends the exchange with it.
+  // Acknowledge an error challenge. The server then fails the exchange.
   return challenge.empty() ? Step::done() : Step::next(std::string(1, kSeparator));
 }
 

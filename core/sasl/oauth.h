@@ -1,6 +1,6 @@
-// SASL OAUTHBEARER (RFC 7628): a token instead of a password.
+// SASL OAUTHBEARER (RFC 7628): authentication with a bearer token.
 //   client := "n," ["a=" user] "," ^A "auth=Bearer " token ^A {key "=" value ^A} ^A        ^A is the octet 1
-//   server := "" | {"status":"invalid_token"}, which the client answers with ^A
+//   server := "" | {"status":"invalid_token"}, which the client acknowledges with ^A
 // Source: OAuthBearerSaslServer, OAuthBearerSaslClient, OAuthBearerClientInitialResponse @ 3.4.0; KIP-255.
 #pragma once
 #include <expected>
@@ -22,7 +22,7 @@ class OauthServer final : public Server {
 
  private:
   const Check check_;
-  std::string problem_;  // told already; the client's word ends the exchange
+  std::string problem_;  // validation error; the exchange fails when the client acknowledges it
 };
 
 class OauthClient final : public Client {

@@ -11,22 +11,22 @@ bool same_secret(std::string_view a, std::string_view b) {
 }
 
 Step PlainServer::step(std::string_view response) {
-  const auto refuse = [](std::string text) { return Step::failed(text, text); };
+  const auto reject = [](std::string text) { return Step::failed(text, text); };
   const auto nulls = std::ranges::count(response, '\0');
   if (nulls != 2) {
-    return refuse("Invalid SASL/PLAIN response: expected 3 tokens, got " +
+    return reject("Invalid SASL/PLAIN response: expected 3 tokens, got " +
                   std::to_string(std::min<long>(nulls, 3) + 1));
   }
   const size_t first = response.find('\0'), second = response.find('\0', first + 1);
-  const std::string_view on_behalf = response.substr(0, first), password = response.substr(second + 1);
+  const std::string_view authorization_id = response.substr(0, first), password = response.substr(second + 1);
   identity_.user = response.substr(first + 1, second - first - 1);
-  if (identity_.user.empty()) return refuse("Authentication failed: username not specified");
-  if (password.empty()) return refuse("Authentication failed: password not specified");
+  if (identity_.user.empty()) return reject("Authentication failed: username not specified");
+  if (password.empty()) return reject("Authentication failed: password not specified");
   if (std::string why = verify_(identity_.user, password); !why.empty()) {
     return Step::failed(std::move(why), "Authentication failed: Invalid username or password");
   }
-  if (!on_behalf.empty() && on_behalf != identity_.user) {
-    return refuse("Authentication failed: Client requested an authorization id that is different from username");
+  if (!authorization_id.empty() && authorization_id != identity_.user) {
+    return reject("Authentication failed: Client requested an authorization id that is different from username");
   }
   return Step::done();
 }

@@ -1,4 +1,5 @@
-// SASL PLAIN (RFC 4616): [authzid] NUL user NUL password. Texts for the other side: PlainSaslServer.java @ 3.4.0.
+// SASL PLAIN (RFC 4616): [authzid] NUL user NUL password. Client-visible messages are from PlainSaslServer.java @
+// 3.4.0.
 #pragma once
 #include <functional>
 #include <string>
@@ -10,7 +11,7 @@ namespace kz::sasl {
 
 class PlainServer final : public Server {
  public:
-  // verify: is this the user's password? Empty: it is; else why not, for the log.
+  // Checks a password. Returns an empty string on success, or the reason for the log.
   using Verify = std::function<std::string(const std::string& user, std::string_view password)>;
   explicit PlainServer(Verify verify) : verify_(std::move(verify)) {}
   Step step(std::string_view response) override;
@@ -29,7 +30,7 @@ class PlainClient final : public Client {
   bool sent_ = false;
 };
 
-// Compares in a time that does not tell how much of it is right.
+// Compares two secrets in constant time.
 bool same_secret(std::string_view a, std::string_view b);
 
 }  // namespace kz::sasl

@@ -33,7 +33,8 @@ std::string exclusive_or(std::string a, std::string_view b) {
   return a;
 }
 
-// "x=..." at the front of the text up to the next comma; the text goes on behind it. Null: something else is there.
+// Consumes a leading "name=value," attribute and returns its value. Returns nullopt if the text starts with something
+// else.
 std::optional<std::string_view> attribute(std::string_view& text, char name) {
   if (text.size() < 2 || text[0] != name || text[1] != '=') return std::nullopt;
   const size_t comma = std::min(text.find(','), text.size());
@@ -42,7 +43,7 @@ std::optional<std::string_view> attribute(std::string_view& text, char name) {
   return value;
 }
 
-// Names have "," and "=" as =2C and =3D.
+// In names, "," and "=" are escaped as =2C and =3D.
 std::string encoded_name(std::string_view name) {
   std::string out;
   for (const char c : name) out += c == '=' ? "=3D" : c == ',' ? "=2C" : std::string(1, c);
@@ -158,19 +159,19 @@ Step ScramServer::step(std::string_view response) {
 Step ScramServer::first(std::string_view message) {
   const auto malformed = [] { return Step::failed("malformed first message"); };
   std::string_view rest = message;
-  if (!rest.starts_with("n,")) return Step::failed("the client asks for channel binding, which Kafka does not have");
+  if (!rest.starts_with("n,")) return Step::failed("the client requested channel binding, which Kafka does not support");
   rest.remove_prefix(2);
-  std::optional<std::string> on_behalf;
+  std::optional<std::string> authorization_id;
   if (const auto id = attribute(rest, 'a')) {
-    on_behalf = decoded_name(*id);
-    if (!on_behalf) return malformed();
+    authorization_id = decoded_name(*id);
+    if (!authorization_id) return malformed();
   } else if (rest.starts_with(',')) {
     rest.remove_prefix(1);
   } else {
     return malformed();
   }
   header_ = message.substr(0, message.size() - rest.size());
-  so_far_ = rest;
+  auth_message_ = rest;
   attribute(rest, 'm');  // reserved, and ignored
   const auto user = attribute(rest, 'n');
   const auto client_nonce = attribute(rest, 'r');
@@ -184,7 +185,7 @@ Step ScramServer::first(std::string_view message) {
     return Step::failed(token ? "there is no delegation token " + name_
                               : "user " + name_ + " has no " + std::string(scram_name(mechanism_)) + " credentials");
   }
-  if (on_behalf && *on_behalf != name_) {
+  if (authorization_id && *authorization_id != name_) {
     const std::string text =
         "Authentication failed: Client requested an authorization id that is different from username";
     return Step::failed(text, text);
@@ -194,11 +195,11 @@ Step ScramServer::first(std::string_view message) {
   }
   credential_ = std::move(*found);
   nonce_.insert(0, *client_nonce);
-  std::string answer =
+  std::string server_first =
       "r=" + nonce_ + ",s=" + to_base64(credential_.salt) + ",i=" + std::to_string(credential_.iterations);
-  so_far_ += "," + answer + ",";
+  auth_message_ += "," + server_first + ",";
   state_ = State::kFinal;
-  return Step::next(std::move(answer));
+  return Step::next(std::move(server_first));
 }
 
 Step ScramServer::final(std::string_view message) {
@@ -208,17 +209,17 @@ Step ScramServer::final(std::string_view message) {
   const size_t proof_at = message.rfind(",p=");
   if (!binding || !nonces || proof_at == std::string_view::npos) return Step::failed("malformed final message");
   const auto proof = from_base64(message.substr(proof_at + 3));
-  // librdkafka 2.0 says its own nonce twice; what counts is that ours is there.
+  // librdkafka 2.0 repeats its own nonce, so check only the suffix.
   if (from_base64(*binding) != header_ || !nonces->ends_with(nonce_) || !proof) {
     return Step::failed("the final message does not belong to this exchange");
   }
-  so_far_ += message.substr(0, proof_at);
-  const std::string signature = hmac(mechanism_, credential_.stored_key, so_far_);
-  const bool right = proof->size() == signature.size() &&
+  auth_message_ += message.substr(0, proof_at);
+  const std::string signature = hmac(mechanism_, credential_.stored_key, auth_message_);
+  const bool proof_valid = proof->size() == signature.size() &&
                      same_secret(digest(mechanism_, exclusive_or(signature, *proof)), credential_.stored_key);
   const std::string server_key = std::exchange(credential_, {}).server_key;
-  if (!right) return Step::failed("the password of " + name_ + " is wrong");
-  return Step::done("v=" + to_base64(hmac(mechanism_, server_key, so_far_)));
+  if (!proof_valid) return Step::failed("the password of " + name_ + " is wrong");
+  return Step::done("v=" + to_base64(hmac(mechanism_, server_key, auth_message_)));
 }
 
 // ---- client ----
@@ -229,8 +230,8 @@ Step ScramClient::step(std::string_view challenge) {
     first_ = "n=" + encoded_name(user_) + ",r=" + nonce_ + (token_ ? ",tokenauth=true" : "");
     return Step::next("n,," + first_);
   }
-  if (state_ == State::kChallenged) return answer(challenge);
-  if (challenge.starts_with("e=")) return Step::failed("the server refuses: " + std::string(challenge.substr(2)));
+  if (state_ == State::kChallenged) return client_final_message(challenge);
+  if (challenge.starts_with("e=")) return Step::failed("the server rejected the authentication: " + std::string(challenge.substr(2)));
   const auto signature = attribute(challenge, 'v');
   const auto bytes = signature ? from_base64(*signature) : std::nullopt;
   if (!bytes || !same_secret(*bytes, signature_))
@@ -238,7 +239,7 @@ Step ScramClient::step(std::string_view challenge) {
   return Step::done();
 }
 
-Step ScramClient::answer(std::string_view message) {
+Step ScramClient::client_final_message(std::string_view message) {
   std::string_view rest = message;
   attribute(rest, 'm');
   const auto nonces = attribute(rest, 'r');

@@ -1,4 +1,4 @@
-// SCRAM-SHA-256 and SCRAM-SHA-512 (RFC 5802, RFC 7677), without channel binding, as Kafka has them.
+// SCRAM-SHA-256 and SCRAM-SHA-512 (RFC 5802, RFC 7677) as implemented by Kafka, without channel binding.
 //   client-first := "n," ["a=" user] "," "n=" user ",r=" nonce {"," extension}    extension: tokenauth=true
 //   server-first := "r=" nonces ",s=" base64(salt) ",i=" iterations
 //   client-final := "c=" base64("n," ["a=" user] ",") ",r=" nonces ",p=" base64(proof)
@@ -17,7 +17,7 @@
 
 namespace kz::sasl {
 
-// The numbers are those of AlterUserScramCredentials.
+// The values are the mechanism ids of AlterUserScramCredentials.
 enum class ScramMechanism : int8_t { kSha256 = 1, kSha512 = 2 };
 inline constexpr ScramMechanism kScramMechanisms[] = {ScramMechanism::kSha256, ScramMechanism::kSha512};
 inline constexpr int32_t kScramIterationsMin = 4096, kScramIterationsMax = 16384;
@@ -28,7 +28,7 @@ std::optional<ScramMechanism> scram_mechanism(int8_t number);
 
 std::string hmac(ScramMechanism mechanism, std::string_view key, std::string_view text);
 
-// What the server keeps of a password.
+// The credential that the server stores instead of the password.
 struct ScramCredential {
   std::string salt, stored_key, server_key;
   int32_t iterations = 0;
@@ -44,7 +44,8 @@ std::optional<ScramCredential> decode_scram_credential(std::string_view text);
 
 class ScramServer final : public Server {
  public:
-  // The credential of a user, or of the delegation token of that id; then the identity becomes its owner's. Null: none.
+  // Looks up the credential of a user or, if `token` is set, of a delegation token id. For a token, it sets `identity`
+  // to the token's owner. Returns nullopt if there is no credential.
   using Find = std::function<std::optional<ScramCredential>(const std::string& name, bool token, Identity& identity)>;
   // nonce: printable, at least 16 unpredictable bytes.
   ScramServer(ScramMechanism mechanism, Find find, std::string nonce)
@@ -57,16 +58,16 @@ class ScramServer final : public Server {
 
   const ScramMechanism mechanism_;
   const Find find_;
-  std::string nonce_;  // then the client's before it
+  std::string nonce_;  // the client nonce is prepended after the first message
   std::string name_;   // user or token id, for the log
   ScramCredential credential_;
-  std::string header_, so_far_;  // of the client's first message; what both have said, for the signature
+  std::string header_, auth_message_;  // the client's GS2 header, and the AuthMessage built so far
   enum class State : uint8_t { kFirst, kFinal, kOver } state_ = State::kFirst;
 };
 
 class ScramClient final : public Client {
  public:
-  // token: user and password are the id and the HMAC of a delegation token.
+  // If `token` is set, `user` and `password` are the id and the HMAC of a delegation token.
   ScramClient(ScramMechanism mechanism, std::string user, std::string password, bool token, std::string nonce)
       : mechanism_(mechanism),
         user_(std::move(user)),
@@ -76,7 +77,7 @@ class ScramClient final : public Client {
   Step step(std::string_view challenge) override;
 
  private:
-  Step answer(std::string_view message);
+  Step client_final_message(std::string_view message);
 
   const ScramMechanism mechanism_;
   const std::string user_, password_;

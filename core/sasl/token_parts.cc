@@ -10,7 +10,7 @@
 namespace kz::sasl {
 namespace {
 
-// The members of a well-formed JSON object as they are written, with duplicates.
+// Counts the top-level members of a well-formed JSON object, including duplicates.
 size_t count_members(std::string_view json) {
   size_t members = 0;
   int depth = 0;
@@ -30,7 +30,7 @@ size_t count_members(std::string_view json) {
 
 std::expected<TokenParts, std::string> split_token(std::string_view token) {
   const size_t first = token.find('.'), second = token.rfind('.');
-  const auto malformed = [] { return std::unexpected(std::string("it is no signed JSON web token")); };
+  const auto malformed = [] { return std::unexpected(std::string("the token is not a well-formed JSON web token")); };
   if (first == std::string_view::npos || second == first) return malformed();
   const auto header = from_base64url(token.substr(0, first));
   const auto claims = from_base64url(token.substr(first + 1, second - first - 1));
@@ -39,7 +39,7 @@ std::expected<TokenParts, std::string> split_token(std::string_view token) {
   auto header_object = parse_json_object(*header, "token"), claims_object = parse_json_object(*claims, "token");
   if (!header_object || !claims_object) return malformed();
   if (header_object->size() != count_members(*header) || claims_object->size() != count_members(*claims)) {
-    return std::unexpected("a header or a claim occurs twice in it");
+    return std::unexpected("a header or a claim occurs twice in the token");
   }
   return TokenParts{std::move(*header_object), std::move(*claims_object), token.substr(0, second),
                     std::move(*signature)};
@@ -50,7 +50,7 @@ std::expected<std::optional<int64_t>, std::string> time_claim(const boost::json:
   if (value == nullptr || value->is_null()) return std::nullopt;
   const double seconds = value->is_number() ? value->to_number<double>() : -1;
   if (seconds >= 0 && seconds < 1e12) return static_cast<int64_t>(seconds * 1000);
-  return std::unexpected(fmt::format("its claim {} is not a number of seconds since 1970", name));
+  return std::unexpected(fmt::format("the token's claim {} is not a number of seconds since 1970", name));
 }
 
 std::expected<std::vector<std::string>, std::string> list_claim(const boost::json::object& claims,
@@ -61,7 +61,7 @@ std::expected<std::vector<std::string>, std::string> list_claim(const boost::jso
   const boost::json::array items = value->is_array() ? value->get_array() : boost::json::array(1, *value);
   for (const boost::json::value& item : items) {
     if (!item.is_string())
-      return std::unexpected(fmt::format("its claim {} is neither a string nor a list of strings", name));
+      return std::unexpected(fmt::format("the token's claim {} is neither a string nor a list of strings", name));
     out.emplace_back(item.get_string());
   }
   return out;

@@ -15,16 +15,16 @@
 namespace kz::sasl {
 namespace {
 
-std::string option_or(const LoginOptions& options, const std::string& name, std::string_view otherwise) {
+std::string option_or(const LoginOptions& options, const std::string& name, std::string_view fallback) {
   const auto it = options.find(name);
   const std::string_view value = it == options.end() ? "" : trim(it->second);
-  return std::string(value.empty() ? otherwise : value);
+  return std::string(value.empty() ? fallback : value);
 }
 
 template <class Number>
 std::expected<Number, std::string> number_option(const LoginOptions& options, const std::string& name,
-                                                 std::string_view otherwise) {
-  const std::string text = option_or(options, name, otherwise);
+                                                 std::string_view fallback) {
+  const std::string text = option_or(options, name, fallback);
   Number number{};
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error == std::errc{} && end == text.data() + text.size() && std::isfinite(number)) return number;
@@ -68,17 +68,17 @@ std::expected<TokenClaims, std::string> check_unsecured_token(std::string_view t
                                                               int64_t now_ms) {
   KZ_TRY(const TokenParts parts, split_token(token));
   if (json_text(parts.header, "alg") != "none" || !parts.signature.empty()) {
-    return std::unexpected("it is signed, and this listener takes unsecured tokens");
+    return std::unexpected("the token is signed, but this listener accepts only unsecured tokens");
   }
   const std::string subject = json_text(parts.claims, rules.subject_claim).value_or("");
-  if (trim(subject).empty()) return std::unexpected("its claim " + rules.subject_claim + " names nobody");
+  if (trim(subject).empty()) return std::unexpected("the token's claim " + rules.subject_claim + " is missing or empty");
   KZ_TRY(const auto expires, time_claim(parts.claims, "exp"));
   KZ_TRY(const auto issued, time_claim(parts.claims, "iat"));
   if (!expires || *expires + rules.clock_skew_ms <= now_ms) {
     return std::unexpected("the token of " + subject + " has expired or has no claim exp");
   }
   if (issued && (*issued > now_ms + rules.clock_skew_ms || *issued >= *expires)) {
-    return std::unexpected("the token of " + subject + " was issued in the future; are the clocks right?");
+    return std::unexpected("the token of " + subject + " was issued in the future; check for clock skew");
   }
   KZ_TRY(const auto scopes, list_claim(parts.claims, rules.scope_claim));
   for (const std::string& required : rules.required_scopes) {
@@ -106,7 +106,7 @@ std::expected<std::string, std::string> make_unsecured_token(const LoginOptions&
   }
   const std::string subject_claim = option_or(options, "unsecuredLoginPrincipalClaimName", "sub");
   if (trim(json_text(claims, subject_claim).value_or("")).empty()) {
-    return std::unexpected("the OAUTHBEARER login module names no user: set unsecuredLoginStringClaim_" +
+    return std::unexpected("the OAUTHBEARER login module specifies no user: set unsecuredLoginStringClaim_" +
                            subject_claim);
   }
   return to_base64url(R"({"alg":"none"})") + "." + to_base64url(boost::json::serialize(claims)) + ".";

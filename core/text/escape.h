@@ -1,4 +1,4 @@
-// Makes text that a client chose safe to show. Pure functions.
+// Escapes client-supplied text so that it is safe to print or log. Pure functions.
 #pragma once
 #include <cstddef>
 #include <string>

@@ -8,7 +8,7 @@
 namespace kz {
 namespace {
 
-// Digits and exponent as Java lays them out: plain between 1e-3 and 1e7, else d.dddEn.
+// Converts to Java's notation: decimal between 1e-3 and 1e7, otherwise d.dddEn.
 std::string java_number(std::string_view scientific) {
   const bool negative = scientific.front() == '-';
   if (negative) scientific.remove_prefix(1);

@@ -17,7 +17,7 @@ std::string narrow(std::wstring::const_iterator from, std::wstring::const_iterat
   return encode_utf8(std::u32string(from, to));
 }
 
-// The replacement with the groups of one match put into it.
+// Expands the group references in `replacement` for one match.
 std::string substitute(std::string_view replacement, const boost::wsmatch& found) {
   std::string out;
   const auto append = [&out](const boost::wssub_match& group) {
@@ -35,7 +35,7 @@ std::string substitute(std::string_view replacement, const boost::wsmatch& found
       i = end;
       continue;
     }
-    // As many digits as still name a group.
+    // Consume digits as long as they form a valid group number.
     size_t group = 0, digits = 0;
     while (c == '$' && i + 1 + digits < replacement.size()) {
       const char digit = replacement[i + 1 + digits];
@@ -90,7 +90,7 @@ std::expected<JavaRegex, std::string> JavaRegex::compile(const std::string& text
 bool JavaRegex::matches(const std::string& text) const {
   try {
     return boost::regex_match(wide(text), impl_->regex);
-  } catch (const std::exception&) {  // the engine gave up: the expression takes exponential time
+  } catch (const std::exception&) {  // Boost hit its complexity limit (exponential backtracking)
     return false;
   }
 }
@@ -105,7 +105,7 @@ std::optional<std::string> JavaRegex::replace(const std::string& text, const std
       out += narrow(from, found[0].first) + substitute(replacement, found);
       from = found[0].second;
     });
-  } catch (const std::exception&) {  // as above
+  } catch (const std::exception&) {  // complexity limit
     return std::nullopt;
   }
   return out + narrow(from, whole.end());
@@ -118,12 +118,12 @@ std::vector<std::string_view> JavaRegex::split(std::string_view text) const {
   auto from = whole.begin();
   try {
     each_match(whole, impl_->regex, [&](const boost::wsmatch& found) {
-      if (found[0].second == whole.begin()) return;  // nothing, found in front of everything
+      if (found[0].second == whole.begin()) return;  // an empty match at the start does not split
       parts.push_back(rest.substr(0, narrow(from, found[0].first).size()));
       rest.remove_prefix(parts.back().size() + narrow(found[0].first, found[0].second).size());
       from = found[0].second;
     });
-  } catch (const std::exception&) {  // as above: the rest is one part
+  } catch (const std::exception&) {  // complexity limit: the remainder becomes the last part
   }
   if (parts.empty()) return {text};
   parts.push_back(rest);

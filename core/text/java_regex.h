@@ -1,5 +1,5 @@
-// JavaRegex: regular expressions of options and configurations as java.util.regex reads them, over UTF-8 text. The
-// engine is Boost.Regex; core/text/java_regex_syntax.h translates the pattern and rejects what Boost would misread.
+// JavaRegex: regular expressions with java.util.regex syntax, for options and configuration values in UTF-8. The engine
+// is Boost.Regex. java_regex_syntax.h translates the pattern and rejects constructs that Boost would misinterpret.
 #pragma once
 #include <expected>
 #include <memory>
@@ -12,14 +12,14 @@ namespace kz {
 
 class JavaRegex {
  public:
-  // Error: what is wrong, without the expression.
+  // The error describes the syntax problem and does not repeat the pattern.
   static std::expected<JavaRegex, std::string> compile(const std::string& text);
-  // The whole text, as Matcher.matches.
+  // Whether the entire text matches, like Matcher.matches.
   bool matches(const std::string& text) const;
-  // If the whole text matches: with the groups put into the replacement, as String.replaceAll. $1 and ${name} are
-  // groups; a $ of a group that is not there, and what follows a backslash, stand for themselves.
+  // Like String.replaceAll, but returns nullopt unless the entire text matches. $1 and ${name} refer to groups. A
+  // reference to a nonexistent group number and a character after a backslash are copied literally.
   std::optional<std::string> replace(const std::string& text, const std::string& replacement) const;
-  // What stands between the matches, as Pattern.split: empty parts at the end are left out. Views into text.
+  // Like Pattern.split: trailing empty strings are dropped. The results are views into `text`.
   std::vector<std::string_view> split(std::string_view text) const;
 
  private:

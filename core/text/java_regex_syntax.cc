@@ -15,7 +15,7 @@ using namespace std::string_view_literals;
 
 constexpr char32_t kCodePointMax = 0x10FFFF;
 constexpr std::u32string_view kLineEnds = U"\n\r\u0085\u2028\u2029";
-// Java's $ and \Z also match in front of a final line terminator.
+// Java's $ and \Z also match before a final line terminator.
 constexpr std::u32string_view kEndOfInput = U"(?=(?:\r\n|[\n\r\u0085\u2028\u2029])?\\z)";
 
 // The predefined and the POSIX classes, as pairs of first and last code point.
@@ -92,13 +92,13 @@ class RegexTranslator {
     rest_.remove_prefix(expected.size());
     return true;
   }
-  // The next `size` code points; none if there are fewer.
+  // Consumes `size` code points. Returns an empty view if fewer remain.
   std::u32string_view take_exactly(size_t size) {
     const std::u32string_view part = rest_.substr(0, size <= rest_.size() ? size : 0);
     rest_.remove_prefix(part.size());
     return part;
   }
-  // Everything in front of `end`, which is consumed too.
+  // Consumes the input up to and including `end`, and returns the part before `end`.
   std::u32string_view take_until(std::u32string_view end) {
     const std::u32string_view part = take_exactly(std::min(rest_.size(), rest_.find(end)));
     take(end);
@@ -132,7 +132,7 @@ class RegexTranslator {
     return {};
   }
 
-  // Behind "(?".
+  // Called after "(?" was consumed.
   Step group() {
     out_ += U'?';
     if (rest_.empty() || U":=!<>"sv.contains(rest_.front())) return {};
@@ -193,7 +193,7 @@ class RegexTranslator {
     return {};
   }
 
-  // Written out as ranges, so that neither the locale nor Boost's own class names decide.
+  // Expands the class to explicit ranges, so the result does not depend on the locale or on Boost's class definitions.
   Step named_class(const std::string& name, bool negated) {
     std::u32string ranges = class_ranges(name);
     if (ranges.empty()) return std::unexpected("\\p{" + name + "} is not supported");
@@ -212,7 +212,7 @@ class RegexTranslator {
   std::u32string_view rest_;
   std::u32string out_;
   bool in_class_ = false;
-  // A flag was named: from there on Boost, which knows the flag's scope, interprets . and $.
+  // Set after an s or m flag was seen. From then on, . and $ are left to Boost, which tracks the flag's scope.
   bool dot_all_ = false, multiline_ = false;
 };
 

@@ -1,4 +1,5 @@
-// Fields of JSON objects that other programs wrote: what is not there, or is something else, is nothing. Pure.
+// Lenient accessors for JSON objects written by other programs. A field that is missing or has the wrong type yields
+// nullopt. Pure functions.
 #pragma once
 #include <boost/json/fwd.hpp>
 #include <boost/json/object.hpp>
@@ -11,12 +12,12 @@
 
 namespace kz {
 
-// kMalformed: it is no JSON, or no object. what: for the error.
+// Fails with kMalformed if the text is not a JSON object. `what` becomes Error::what.
 Result<boost::json::object> parse_json_object(std::string_view text, const char* what);
 
-const boost::json::value* json_member(const boost::json::object& object, std::string_view key);  // null: none
+const boost::json::value* json_member(const boost::json::object& object, std::string_view key);  // null if absent
 std::optional<std::string> json_text(const boost::json::object& object, std::string_view key);
-// A whole number, also as a string of digits: Kafka's timestamps and block bounds are.
+// Returns an integer field. Also accepts a string of digits, which Kafka uses for timestamps and producer id blocks.
 std::optional<int64_t> json_number(const boost::json::object& object, std::string_view key);
 
 }  // namespace kz

@@ -1,4 +1,4 @@
-// Prometheus' text format 0.0.4, which pages of metrics are written in. Pure functions that append to a text.
+// Writes metrics in the Prometheus text exposition format 0.0.4. Pure functions.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -6,14 +6,15 @@
 
 namespace kz::prometheus {
 
-// What stands between the quotes of a label. Prometheus drops a whole page that is not UTF-8, so each byte that is not
-// printable (escape.h) becomes U+FFFD and two hex digits. A literal U+FFFD is doubled: different names stay different.
+// Escapes a label value. Prometheus rejects an entire scrape that is not valid UTF-8, so each unprintable byte (see
+// escape.h) becomes U+FFFD followed by two hex digits. A literal U+FFFD is doubled to keep distinct values distinct.
 std::string escaped(std::string_view text);
 // name="value"
 std::string label(std::string_view name, std::string_view value);
-// "# HELP" and "# TYPE", before the samples of a family, which all follow each other. type: counter, gauge or summary.
+// Appends the "# HELP" and "# TYPE" lines. All samples of the family must follow directly. `type` is counter, gauge or
+// summary.
 void head(std::string& out, std::string_view name, std::string_view type, std::string_view help);
-// labels: label()s with commas between them; empty: none.
+// Appends one sample. `labels` is a comma-separated list of label() results and may be empty.
 void sample(std::string& out, std::string_view name, std::string_view labels, int64_t value);
 void sample(std::string& out, std::string_view name, std::string_view labels, double value);
 

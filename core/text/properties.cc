@@ -12,7 +12,7 @@ namespace {
 
 bool blank(char c) { return c == ' ' || c == '\t' || c == '\f'; }
 
-// Java reads ISO-8859-1, and editors write UTF-8: bytes that are not UTF-8 are taken as the former.
+// Java reads ISO-8859-1, but editors write UTF-8. Text that is not valid UTF-8 is treated as ISO-8859-1.
 std::string latin1_to_utf8(std::string text) {
   if (std::string unused; !repair_utf8(text, unused)) return text;
   std::string out;
@@ -52,7 +52,7 @@ bool next_logical_line(std::string_view text, size_t& pos, int& line, std::strin
 Result<std::string> unescape(std::string_view in, int line) {
   std::string out;
   uint32_t high_surrogate = 0;
-  size_t high_end = 0;  // the size of `out` behind it
+  size_t high_end = 0;  // size of `out` just after the high surrogate
   for (size_t i = 0; i < in.size(); ++i) {
     if (in[i] != '\\' || i + 1 == in.size()) {
       out += in[i];

@@ -1,4 +1,4 @@
-// java.util.Properties text: server.properties, zoo.cfg, meta.properties, --command-config files.
+// Parses java.util.Properties files: server.properties, zoo.cfg, meta.properties and --command-config files.
 // Grammar: Properties.load (Java SE documentation): comments # and !, separators = : or white space, \ continuation,
 // \uXXXX and \n \t \r \f escapes. Bytes above 0x7f are taken as UTF-8 (Java reads ISO-8859-1 unless given a Reader).
 #pragma once
@@ -20,7 +20,7 @@ struct Property {
 // All assignments in file order (duplicates kept; the last wins). Error detail: line number of a bad \u escape.
 Result<std::vector<Property>> parse_properties(std::string_view text);
 
-// Without the assignments of keys that are assigned again further down: those do not count, whatever they say.
+// Keeps only the last assignment of each key. Overridden assignments have no effect, even if their values are invalid.
 std::vector<Property> last_assignments(std::vector<Property> properties);
 
 // Last assignment wins.

@@ -1,4 +1,4 @@
-// Small things that parsers of text share. ASCII alone, whatever the locale.
+// String helpers shared by the text parsers. They handle ASCII only and ignore the locale.
 #pragma once
 #include <string>
 #include <string_view>
@@ -6,7 +6,7 @@
 
 namespace kz {
 
-// Without the white space at both ends (as isspace in the C locale).
+// Removes leading and trailing white space (isspace in the C locale).
 inline std::string_view trim(std::string_view s) {
   constexpr std::string_view kSpace = " \t\r\n\f\v";
   const size_t from = s.find_first_not_of(kSpace);
@@ -33,7 +33,7 @@ inline bool equals_ignore_case(std::string_view a, std::string_view b) {
   return a.size() == b.size() && lower(a) == lower(b);
 }
 
-// Of bytes: two small digits each.
+// Encodes each byte as two lowercase hex digits.
 inline std::string hex_text(std::string_view bytes) {
   constexpr std::string_view kDigits = "0123456789abcdef";
   std::string out;
@@ -44,7 +44,7 @@ inline std::string hex_text(std::string_view bytes) {
   return out;
 }
 
-// What stands between commas, trimmed; empty items are left out.
+// Splits at commas and trims each item. Empty items are dropped.
 inline std::vector<std::string> comma_list(std::string_view s) {
   std::vector<std::string> out;
   while (!s.empty()) {

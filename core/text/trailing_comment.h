@@ -1,5 +1,5 @@
-// Detects a comment written after a value in a properties file. The format has none: Properties.load makes "#" and
-// what follows part of the value. Tutorials print such lines all the same. Pure.
+// Detects a comment after a value in a properties file. The format has no trailing comments: Properties.load treats "#"
+// and the rest of the line as part of the value. Some tutorials show such lines anyway. Pure functions.
 #pragma once
 #include <algorithm>
 #include <optional>
@@ -12,7 +12,7 @@ namespace kz {
 
 // Views into the text that was split.
 struct TrailingComment {
-  std::string_view value;  // what precedes the comment, trimmed
+  std::string_view value;  // the text before the comment, trimmed
   bool after_space;        // white space precedes it: a comment is likely even where "#" is legal in the value
 };
 

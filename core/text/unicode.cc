@@ -11,7 +11,7 @@ namespace ucd = boost::spirit::ucd;
 constexpr char32_t kStrayByte = 0xDC00;
 constexpr char32_t kLastCodePoint = 0x10FFFF;
 
-// The code point at the front of a text that starts with a multi-byte sequence of this size; null: ill-formed.
+// Decodes the `size`-byte sequence at the start of `text`. Returns nullopt if it is ill-formed.
 std::optional<char32_t> decode_sequence(std::string_view text, size_t size) {
   if (text.size() < size) return std::nullopt;
   char32_t code = static_cast<unsigned char>(text[0]) & (0x7Fu >> size);
@@ -77,7 +77,7 @@ std::string_view general_category(char32_t code) {
                                           "CcCfCoCsCn", "PdPsPePcPoPiPf", "SmScSkSo"};
   if (code > kLastCodePoint) return "Cn";
   const auto category = static_cast<size_t>(ucd::get_category(code));
-  // Its table has a zero, which reads as Lu, for code points that are not assigned.
+  // Boost's table holds zero, which means Lu, for unassigned code points.
   if (category == 0 && !ucd::is_uppercase(code)) return "Cn";
   return kGroups[category / 8].substr(category % 8 * 2, 2);
 }

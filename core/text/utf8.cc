@@ -23,7 +23,7 @@ bool repair_utf8(std::string_view text, std::string& out) {
   };
   const auto continues = [&](size_t at) { return at < n && (p[at] & 0xC0) == 0x80; };
   while (i < n) {
-    // Eight ASCII bytes at a time: almost all text is.
+    // Fast path: skip eight ASCII bytes at a time.
     while (i + 8 <= n) {
       uint64_t word;
       std::memcpy(&word, p + i, 8);

@@ -1,4 +1,4 @@
-// UTF-8 as Java reads it.
+// UTF-8 validation, and Java's UTF-16 view of a string (length, chars, hash code).
 #pragma once
 #include <cstddef>
 #include <cstdint>
@@ -7,20 +7,20 @@
 
 namespace kz {
 
-// What Java's UTF-8 decoder makes of bytes: each maximal ill-formed part becomes U+FFFD. False: the text was well
-// formed and `out` is untouched.
+// Writes `text` to `out` with each maximal ill-formed subsequence replaced by U+FFFD, as Java's decoder does. Returns
+// false and leaves `out` unchanged if the text is well formed.
 bool repair_utf8(std::string_view text, std::string& out);
-// The text itself, or what repair_utf8 makes of it.
+// Returns the text, repaired by repair_utf8 if necessary.
 std::string valid_utf8(std::string text);
 
 // The size in bytes of the character with which `s` begins; 0 if that is not valid UTF-8 (RFC 3629: no surrogates, no
 // overlong forms). `s` is not empty.
 size_t utf8_sequence_size(std::string_view s);
 
-// String.length(): what lies beyond the 16 bits of a char counts twice.
+// String.length(): a code point above U+FFFF has length 2.
 size_t utf16_length(std::string_view text);
 
-// The chars of a Java String; what is not well formed counts byte by byte.
+// Calls put(char16_t) for each UTF-16 code unit. A stray or truncated sequence is passed byte by byte.
 template <class Put>
 void each_utf16(std::string_view text, Put put) {
   for (size_t i = 0; i < text.size();) {

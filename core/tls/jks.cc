@@ -45,7 +45,7 @@ Result<std::vector<JksEntry>> read_jks(Bytes file, std::optional<std::string_vie
   if (file.size() < 12 + kDigest) return fail(Errc::kTruncated, "JKS key store", static_cast<int64_t>(file.size()));
   const Bytes body = file.first(file.size() - kDigest);
   Reader in(body);
-  if (in.u32() != kMagic) return fail(Errc::kMalformed, "JKS key store: other first bytes");
+  if (in.u32() != kMagic) return fail(Errc::kMalformed, "JKS key store: invalid magic number");
   const uint32_t version = in.u32();
   if (version != 1 && version != 2) return fail(Errc::kUnsupportedVersion, "JKS key store", version);
   const auto certificate = [&in, version] {
@@ -64,12 +64,12 @@ Result<std::vector<JksEntry>> read_jks(Bytes file, std::optional<std::string_vie
     } else if (tag == 2) {
       entry.certificates.push_back(certificate());
     } else if (in.ok()) {
-      return fail(Errc::kMalformed, "JKS key store: unknown kind of entry", tag);
+      return fail(Errc::kMalformed, "JKS key store: unknown entry type", tag);
     }
     entries.push_back(std::move(entry));
   }
   KZ_CHECK(in.status("JKS key store"));
-  if (!in.at_end()) return fail(Errc::kMalformed, "JKS key store: bytes behind the last entry");
+  if (!in.at_end()) return fail(Errc::kMalformed, "JKS key store: trailing data after the last entry");
   if (password && sha1({utf16_be(*password), "Mighty Aphrodite", as_text(body)}) != as_text(file.last(kDigest))) {
     return fail(Errc::kChecksum, "JKS key store: the password is wrong or the file was changed");
   }
@@ -88,7 +88,7 @@ Result<std::string> open_jks_key(std::string_view protected_key, std::string_vie
   X509_ALGOR_get0(&id, nullptr, nullptr, algorithm);
   std::array<char, 64> name{};
   if (OBJ_obj2txt(name.data(), name.size(), id, 1) <= 0 || name.data() != kSunKeyProtector) {
-    return fail(Errc::kUnsupportedVersion, "JKS key entry: not protected as Java does it");
+    return fail(Errc::kUnsupportedVersion, "JKS key entry: unsupported key protection algorithm");
   }
   const std::string_view data(reinterpret_cast<const char*>(ASN1_STRING_get0_data(octets)),
                               static_cast<size_t>(ASN1_STRING_length(octets)));

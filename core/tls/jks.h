@@ -1,4 +1,4 @@
-// Java's own key store format, JKS, for reading. Source: sun.security.provider.JavaKeyStore and KeyProtector (OpenJDK).
+// Reads Java key stores in JKS format. Source: sun.security.provider.JavaKeyStore and KeyProtector (OpenJDK).
 //
 //   store   := 0xFEEDFEED version:u32 count:u32 entry* digest[20]        version 1 or 2
 //   entry   := tag:u32 alias:utf date_ms:i64 (key | cert)                tag 1: key, 2: cert
@@ -7,8 +7,9 @@
 //   utf     := size:u16 bytes[size]
 //   digest  := SHA-1(password as UTF-16BE, "Mighty Aphrodite", all before)
 //
-// `protected` is an EncryptedPrivateKeyInfo of Sun's algorithm 1.3.6.1.4.1.42.2.17.1.1: salt[20] body check[20], the
-// body xor a stream of SHA-1(password, previous block), from the salt on; check = SHA-1(password, PKCS #8).
+// `protected` is an EncryptedPrivateKeyInfo with Sun's algorithm 1.3.6.1.4.1.42.2.17.1.1: salt[20] body check[20]. The
+// body is XORed with a key stream whose blocks are SHA-1(password, previous block), starting from the salt. check =
+// SHA-1(password, PKCS #8 key).
 #pragma once
 #include <optional>
 #include <string>
@@ -22,15 +23,15 @@ namespace kz::tls {
 
 struct JksEntry {
   std::string alias;
-  std::string key;                        // protected; empty for a trusted certificate
+  std::string key;  // encrypted; empty for a trusted certificate
   std::vector<std::string> certificates;  // DER
 };
 
 bool is_jks(Bytes file);
-// kMalformed, kTruncated; kChecksum: another password, or the file was changed. Without a password the digest is not
-// checked, as in Java.
+// Errors: kMalformed, kTruncated, kChecksum (wrong password or modified file). As in Java, the digest is not checked
+// without a password.
 Result<std::vector<JksEntry>> read_jks(Bytes file, std::optional<std::string_view> password);
-// The key as PKCS #8. kChecksum: another password.
+// Decrypts a key to PKCS #8. Fails with kChecksum if the password is wrong.
 Result<std::string> open_jks_key(std::string_view protected_key, std::string_view password);
 
 }  // namespace kz::tls

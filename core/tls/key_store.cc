@@ -43,7 +43,7 @@ std::expected<StoreContent, std::string> read_jks_store(Bytes file, const std::s
 std::expected<StoreContent, std::string> read_store(Bytes file, std::string_view type, const std::string& password,
                                                     const std::optional<std::string>& key_password) {
   const std::string_view text = as_text(file);
-  // Java's keys say JKS where nobody set a type, and PEM is told by its first look.
+  // The type defaults to JKS if it is not configured, so also detect PEM from the content.
   if (type == "PEM" || (!is_jks(file) && text.contains("-----BEGIN CERTIFICATE-----"))) {
     return read_pem(text, key_password);
   }
@@ -82,8 +82,8 @@ std::expected<std::vector<KeyEntry>, std::string> read_key_store(Bytes file, std
                                                                  const std::string& password,
                                                                  const std::string& key_password) {
   KZ_TRY(StoreContent store, read_store(file, type, password, key_password.empty() ? password : key_password));
-  // The key decides the principal, so the choice must be Java's. SunX509KeyManagerImpl goes by key type, elliptic
-  // curves first, and then iterates over a HashMap of the aliases.
+  // The key determines the principal, so kz must choose the same key as Java. SunX509KeyManagerImpl prefers elliptic
+  // curve keys, and then iterates over a HashMap of the aliases.
   const size_t buckets = std::max<size_t>(16, std::bit_ceil((store.keys.size() * 4 + 2) / 3));
   std::ranges::stable_sort(store.keys, {}, [buckets](const KeyEntry& entry) {
     const uint32_t hash = java_hash(lower(entry.alias));
@@ -97,7 +97,7 @@ std::expected<std::vector<Certificate>, std::string> read_trust_store(Bytes file
   KZ_TRY(StoreContent store, read_store(file, type, password, std::nullopt));
   if (store.trusted.empty()) {
     return std::unexpected(
-        "no trusted certificate in it; add one with keytool -importcert (openssl pkcs12 marks none as trusted)");
+        "no trusted certificate found; add one with keytool -importcert (openssl pkcs12 marks none as trusted)");
   }
   return std::move(store.trusted);
 }

@@ -1,4 +1,4 @@
-// Keys and certificates of a store file, whatever its format: PEM, PKCS #12, JKS. Pure functions.
+// Reads keys and certificates from PEM, PKCS #12 and JKS stores. Pure functions.
 #pragma once
 #include <openssl/evp.h>
 #include <openssl/x509.h>
@@ -29,11 +29,11 @@ struct KeyEntry {
   std::vector<Certificate> chain;  // the key's own certificate first; never empty
 };
 
-// For both functions, `type` is "JKS", "PKCS12" or "PEM". As in Java, either of the first two opens files of both. The
-// error is one line about the content, without the file's name.
+// For both functions, `type` is "JKS", "PKCS12" or "PEM". As in Java, JKS and PKCS12 each accept both formats. Errors
+// are one-line messages that do not include the file name.
 
-// The private keys, in the order in which Java's default key manager tries them. key_password: empty if it is the
-// store's.
+// Returns the private keys in the order in which Java's default key manager tries them. An empty `key_password` means
+// that the store password is used.
 std::expected<std::vector<KeyEntry>, std::string> read_key_store(Bytes file, std::string_view type,
                                                                  const std::string& password,
                                                                  const std::string& key_password = {});
@@ -44,7 +44,7 @@ std::expected<std::vector<KeyEntry>, std::string> read_key_store(Bytes file, std
 std::expected<std::vector<Certificate>, std::string> read_trust_store(Bytes file, std::string_view type,
                                                                       const std::string& password);
 
-// By the extension, as KeyStoreFileType.java @ 3.8.0 has it; empty when there is none of those.
+// Infers the store type from the file extension, like KeyStoreFileType.java @ 3.8.0. Empty if the extension is unknown.
 std::string_view store_type(std::string_view file_name);
 
 }  // namespace kz::tls

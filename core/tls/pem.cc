@@ -36,7 +36,8 @@ std::string without_space(std::string_view body) {
 }
 
 std::expected<PrivateKey, std::string> pem_key(const PemBlock& block, std::string password) {
-  // OpenSSL needs line breaks. A body with headers (Proc-Type:, DEK-Info:) can only be read if it still has its own.
+  // OpenSSL requires line breaks, so rewrap the body. A body with headers (Proc-Type:, DEK-Info:) must be left as it
+  // is.
   std::string body(block.body);
   if (!body.contains(':')) {
     const std::string digits = without_space(block.body);
@@ -45,13 +46,13 @@ std::expected<PrivateKey, std::string> pem_key(const PemBlock& block, std::strin
   }
   const std::string text = fmt::format("-----BEGIN {0}-----{1}-----END {0}-----\n", block.label, body);
   const std::unique_ptr<BIO, Freed<BIO_free_all>> in(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
-  // With a password, even an empty one, none is asked for on the terminal.
+  // Passing a password, even an empty one, stops OpenSSL from prompting on the terminal.
   PrivateKey key(PEM_read_bio_PrivateKey(in.get(), nullptr, nullptr, password.data()));
   if (key) return key;
   const bool encrypted = block.label.starts_with("ENCRYPTED") || block.body.contains("ENCRYPTED");
   return std::unexpected(fmt::format(
       "the private key cannot be read: {}{}", take_openssl_error(),
-      encrypted ? "; is the password right? Obsolete key encryption (DES, RC2, RC4) is not supported; convert such a "
+      encrypted ? "; check the password. Obsolete key encryption (DES, RC2, RC4) is not supported; convert such a "
                   "key: openssl pkcs8 -topk8 -v2 aes-256-cbc -provider legacy -provider default"
                 : ""));
 }
@@ -76,7 +77,7 @@ std::expected<StoreContent, std::string> read_pem(std::string_view text,
       KZ_TRY(entry.key, pem_key(block, *key_password));
     }
   }
-  if (out.trusted.empty()) return std::unexpected("no PEM certificate in it");
+  if (out.trusted.empty()) return std::unexpected("no PEM certificate found");
   if (entry.key) out.keys.push_back(std::move(entry));
   return out;
 }

@@ -1,4 +1,5 @@
-// Walks the bags itself: PKCS12_parse returns one key only, and does not tell trusted certificates from a key's chain.
+// Iterates over the bags directly, because PKCS12_parse returns only one key and does not distinguish trusted
+// certificates from a key's chain.
 #include <fmt/format.h>
 #include <openssl/err.h>
 #include <openssl/pkcs12.h>
@@ -23,13 +24,13 @@ void free_safes(STACK_OF(PKCS7) * safes) { sk_PKCS7_pop_free(safes, PKCS7_free);
 void free_bags(STACK_OF(PKCS12_SAFEBAG) * bags) { sk_PKCS12_SAFEBAG_pop_free(bags, PKCS12_SAFEBAG_free); }
 using Bags = std::unique_ptr<STACK_OF(PKCS12_SAFEBAG), Freed<free_bags>>;
 
-// Java 8 protected certificates by a cipher that OpenSSL does not have at hand any more.
+// Java 8 encrypts certificates with RC2, which OpenSSL's default provider no longer includes.
 OSSL_LIB_CTX* legacy_library() {
   static OSSL_LIB_CTX* const library = [] {
-    OSSL_LIB_CTX* made = OSSL_LIB_CTX_new();
-    OSSL_PROVIDER_load(made, "default");
-    add_rc2(made);
-    return made;
+    OSSL_LIB_CTX* context = OSSL_LIB_CTX_new();
+    OSSL_PROVIDER_load(context, "default");
+    add_rc2(context);
+    return context;
   }();
   return library;
 }
@@ -50,7 +51,7 @@ Bags bags_of(PKCS7* safe, const char* password) {
 struct Bag {
   const PKCS12_SAFEBAG* bag = nullptr;
   std::string alias, key_id;  // may be empty
-  Certificate certificate;    // null: a key
+  Certificate certificate;  // null if the bag holds a key
   bool trusted = false;
 };
 
@@ -71,7 +72,8 @@ Bag describe(PKCS12_SAFEBAG* bag) {
   return out;
 }
 
-// The certificate of a key: by the public key if the key was decrypted, else by the attributes. Null: none.
+// Finds the certificate of a key, by public key if the key was decrypted and otherwise by bag attributes. Null if there
+// is none.
 X509* own_certificate(const Bag& key, EVP_PKEY* decrypted, const std::vector<Bag>& certificates) {
   X509* best = nullptr;
   int best_score = decrypted ? -1 : 0;
@@ -117,7 +119,7 @@ std::expected<StoreContent, std::string> read_pkcs12(Bytes file, const std::stri
   auto* at = reinterpret_cast<const unsigned char*>(file.data());
   const std::unique_ptr<PKCS12, Freed<PKCS12_free>> store(d2i_PKCS12(nullptr, &at, static_cast<long>(file.size())));
   if (!store) return failed("neither a PKCS12 nor a JKS key store");
-  // The format tells an empty password from an absent one.
+  // PKCS #12 distinguishes an empty password from an absent one.
   const bool has_mac = PKCS12_mac_present(store.get()) == 1;
   const char* const secret =
       password.empty() && has_mac && PKCS12_verify_mac(store.get(), nullptr, 0) == 1 ? nullptr : password.c_str();
@@ -152,7 +154,7 @@ std::expected<StoreContent, std::string> read_pkcs12(Bytes file, const std::stri
     if (key_password) {
       key = decrypt_key(bag.bag, *key_password == password ? secret : key_password->c_str());
       if (!key)
-        return failed(fmt::format("PKCS12 key store: is the key's password right? Also, {}", kObsoleteEncryption));
+        return failed(fmt::format("PKCS12 key store: cannot decrypt the key; check the key password. Note that {}", kObsoleteEncryption));
     }
     X509* const own = own_certificate(bag, key.get(), certificates);
     if (own) out.trusted.push_back(share(own));

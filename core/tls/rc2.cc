@@ -12,7 +12,7 @@
 #include <array>
 #include <memory>
 
-// Its functions are deprecated in favour of the module.
+// OpenSSL's RC2 functions are deprecated in favor of the legacy provider.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 
@@ -24,8 +24,8 @@ constexpr size_t kRc2Block = RC2_BLOCK, kRc2KeyBytes = 5;
 struct Rc2Decryption {
   RC2_KEY key;
   std::array<unsigned char, kRc2Block> iv;
-  std::array<unsigned char, kRc2Block> waiting;  // the last block is the padding's: each waits for the next
-  size_t waits = 0;
+  std::array<unsigned char, kRc2Block> pending;  // held back until more input arrives, because the last block is padded
+  size_t pending_bytes = 0;
 };
 
 Rc2Decryption& rc2(void* context) { return *static_cast<Rc2Decryption*>(context); }
@@ -36,7 +36,7 @@ void rc2_free(void* context) { delete &rc2(context); }
 int rc2_init(void* context, const unsigned char* key, size_t key_size, const unsigned char* iv, size_t iv_size,
              const OSSL_PARAM*) {
   Rc2Decryption& d = rc2(context);
-  d.waits = 0;
+  d.pending_bytes = 0;
   if (key != nullptr) {
     if (key_size != kRc2KeyBytes) return 0;
     RC2_set_key(&d.key, kRc2KeyBytes, key, 8 * kRc2KeyBytes);
@@ -48,33 +48,33 @@ int rc2_init(void* context, const unsigned char* key, size_t key_size, const uns
   return 1;
 }
 
-int rc2_update(void* context, unsigned char* out, size_t* out_size, size_t out_room, const unsigned char* in,
+int rc2_update(void* context, unsigned char* out, size_t* out_size, size_t out_capacity, const unsigned char* in,
                size_t in_size) {
   Rc2Decryption& d = rc2(context);
   *out_size = 0;
   while (in_size > 0) {
-    if (d.waits == kRc2Block) {
-      if (*out_size + kRc2Block > out_room) return 0;
-      RC2_cbc_encrypt(d.waiting.data(), out + *out_size, kRc2Block, &d.key, d.iv.data(), RC2_DECRYPT);
+    if (d.pending_bytes == kRc2Block) {
+      if (*out_size + kRc2Block > out_capacity) return 0;
+      RC2_cbc_encrypt(d.pending.data(), out + *out_size, kRc2Block, &d.key, d.iv.data(), RC2_DECRYPT);
       *out_size += kRc2Block;
-      d.waits = 0;
+      d.pending_bytes = 0;
     }
-    const size_t step = std::min(in_size, kRc2Block - d.waits);
-    std::copy_n(in, step, d.waiting.begin() + d.waits);
-    d.waits += step;
+    const size_t step = std::min(in_size, kRc2Block - d.pending_bytes);
+    std::copy_n(in, step, d.pending.begin() + d.pending_bytes);
+    d.pending_bytes += step;
     in += step;
     in_size -= step;
   }
   return 1;
 }
 
-int rc2_final(void* context, unsigned char* out, size_t* out_size, size_t out_room) {
+int rc2_final(void* context, unsigned char* out, size_t* out_size, size_t out_capacity) {
   Rc2Decryption& d = rc2(context);
-  if (d.waits != kRc2Block) return 0;
+  if (d.pending_bytes != kRc2Block) return 0;
   std::array<unsigned char, kRc2Block> last;
-  RC2_cbc_encrypt(d.waiting.data(), last.data(), kRc2Block, &d.key, d.iv.data(), RC2_DECRYPT);
+  RC2_cbc_encrypt(d.pending.data(), last.data(), kRc2Block, &d.key, d.iv.data(), RC2_DECRYPT);
   const size_t padding = last.back();
-  if (padding == 0 || padding > kRc2Block || kRc2Block - padding > out_room) return 0;
+  if (padding == 0 || padding > kRc2Block || kRc2Block - padding > out_capacity) return 0;
   if (!std::all_of(last.end() - static_cast<ptrdiff_t>(padding), last.end(), [&](auto c) { return c == padding; })) {
     return 0;
   }

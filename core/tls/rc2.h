@@ -1,11 +1,11 @@
-// RC2 with a key of 40 bits, CBC: in it the PKCS12 stores of Java 8 hold their certificates. OpenSSL has the cipher in
-// a module that is loaded at run time, which the static program cannot do; this is the same as part of the program.
+// A built-in OpenSSL provider for 40-bit RC2-CBC, which Java 8 uses for the certificates in PKCS #12 stores. OpenSSL
+// ships this cipher in a loadable module, which a statically linked binary cannot load.
 #pragma once
 #include <openssl/types.h>
 
 namespace kz::tls {
 
-// Adds the cipher, for decryption, to what this library context knows.
+// Registers the cipher (decryption only) with the library context.
 void add_rc2(OSSL_LIB_CTX* library);
 
 }  // namespace kz::tls

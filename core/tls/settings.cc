@@ -12,7 +12,7 @@ namespace {
 
 constexpr const char* kNoRevocation =
     "kz does not check certificates for revocation; remove the setting to accept revoked certificates";
-constexpr const char* kNoJavaCode = "Java classes cannot be loaded here; remove the key to use the built-in TLS";
+constexpr const char* kNoJavaCode = "Java classes cannot be loaded by kz; remove the key to use the built-in TLS";
 
 // Keys that select Java code, with the values that select the JDK's own.
 constexpr std::pair<const char*, std::string_view> kJdkImplementations[] = {
@@ -28,7 +28,7 @@ std::expected<Settings, std::string> read_settings(const std::string& prefix, co
   Settings out;
   out.prefix = prefix;
   const auto text = [&](const char* key) { return lookup(prefix + key).value_or(""); };
-  // Java's parseBoolean: "true" in any case, all else is false.
+  // Like Java's parseBoolean: only "true", ignoring case, is true.
   const auto boolean = [&](const char* key, bool otherwise) {
     const auto value = lookup(prefix + key);
     return value ? upper(trim(*value)) == "TRUE" : otherwise;
@@ -42,7 +42,7 @@ std::expected<Settings, std::string> read_settings(const std::string& prefix, co
   for (const auto& [name, s] : {std::pair{"keyStore", &out.key_store}, std::pair{"trustStore", &out.trust_store}}) {
     if (s->type.empty() || s->type == "JKS" || s->type == "PKCS12" || s->type == "PEM") continue;
     return std::unexpected(
-        fmt::format("{}{}.type={}: not a type that kz reads; it is JKS, PKCS12 or PEM", prefix, name, s->type));
+        fmt::format("{}{}.type={}: unsupported store type; expected JKS, PKCS12 or PEM", prefix, name, s->type));
   }
   if (auto protocol = text("protocol"); !protocol.empty()) out.protocol = std::move(protocol);
   out.enabled_protocols = comma_list(text("enabledProtocols"));
@@ -50,7 +50,7 @@ std::expected<Settings, std::string> read_settings(const std::string& prefix, co
   if (const auto auth = text("clientAuth"); !auth.empty()) {
     const std::string name = upper(auth);
     if (name != "NONE" && name != "WANT" && name != "NEED") {
-      return std::unexpected(fmt::format("{}clientAuth={}: it is none, want or need", prefix, auth));
+      return std::unexpected(fmt::format("{}clientAuth={}: expected none, want or need", prefix, auth));
     }
     out.client_auth = name == "NONE" ? ClientAuth::kNone : name == "WANT" ? ClientAuth::kWant : ClientAuth::kNeed;
   }
@@ -101,7 +101,7 @@ JvmDefaults read_jvm_defaults(const std::map<std::string, std::string>& system_p
   JvmDefaults out;
   out.trust_store.location = text("javax.net.ssl.trustStore");
   out.trust_store.password = text("javax.net.ssl.trustStorePassword");
-  out.trust_store.type = "JKS";  // the content tells the format
+  out.trust_store.type = "JKS";  // the actual format is detected from the content
   if (equals_ignore_case(text("com.sun.net.ssl.checkRevocation"), "true")) {
     out.unsupported = fmt::format("-Dcom.sun.net.ssl.checkRevocation=true: {}", kNoRevocation);
   }
@@ -131,7 +131,7 @@ std::expected<Settings, std::string> read_kafka_settings(const std::string& pref
     if (text(key).empty() || std::ranges::find(names, upper(text(key))) != names.end()) continue;
     return std::unexpected(fmt::format("{}{}={}: {}", prefix, key, text(key), kNoJavaCode));
   }
-  // A misspelled location must not make the system's authorities trusted.
+  // A misspelled location key must not silently fall back to trusting the system CAs.
   if (!out.trust_store.given() && !out.trust_store.password.empty()) {
     return std::unexpected(
         fmt::format("{0}ssl.truststore.password is set, but {0}ssl.truststore.location is not", prefix));
@@ -140,27 +140,27 @@ std::expected<Settings, std::string> read_kafka_settings(const std::string& pref
     return std::unexpected(
         fmt::format("{0}ssl.keystore.key and {0}ssl.keystore.certificate.chain: set both or neither", prefix));
   }
-  // A key and its certificates come by two keys; together they are what a file would hold.
+  // The key and its certificate chain are configured separately. Concatenate them as in a PEM file.
   if (!out.key_store.pem.empty()) out.key_store.pem += "\n" + text("ssl.keystore.certificate.chain");
   for (const auto& [name, s] : {std::pair{"keystore", &out.key_store}, std::pair{"truststore", &out.trust_store}}) {
     if (s->type.empty()) s->type = "JKS";
     const std::string key = fmt::format("{}ssl.{}", prefix, name);
     if (s->type != "JKS" && s->type != "PKCS12" && s->type != "PEM") {
-      return std::unexpected(fmt::format("{}.type={}: it is JKS, PKCS12 or PEM", key, s->type));
+      return std::unexpected(fmt::format("{}.type={}: expected JKS, PKCS12 or PEM", key, s->type));
     }
     if (s->pem.empty()) continue;
     if (s->type != "PEM")
-      return std::unexpected(fmt::format("{}.type={}: with the PEM text given it is PEM", key, s->type));
-    if (!s->location.empty()) return std::unexpected(key + ".location and the PEM text: one of them is enough");
+      return std::unexpected(fmt::format("{}.type={}: the type must be PEM when inline PEM text is given", key, s->type));
+    if (!s->location.empty()) return std::unexpected(key + ".location and inline PEM text are both set; set only one of them");
   }
   out.protocol = "TLSv1.3";
   if (auto protocol = text("ssl.protocol"); !protocol.empty()) out.protocol = std::move(protocol);
   out.enabled_protocols = comma_list(lookup("ssl.enabled.protocols").value_or("TLSv1.2,TLSv1.3"));
   out.cipher_suites = comma_list(text("ssl.cipher.suites"));
-  // A word that is not known must not open the port to everybody.
+  // Reject unknown values, so that a typo does not disable client authentication.
   const std::string auth(trim(text("ssl.client.auth")));
   if (!auth.empty() && auth != "none" && auth != "requested" && auth != "required") {
-    return std::unexpected(fmt::format("{}ssl.client.auth={}: it is none, requested or required", prefix, auth));
+    return std::unexpected(fmt::format("{}ssl.client.auth={}: expected none, requested or required", prefix, auth));
   }
   out.client_auth = auth == "required"    ? ClientAuth::kNeed
                     : auth == "requested" ? ClientAuth::kWant

@@ -1,4 +1,4 @@
-// What a TLS port or client is made from, as ZooKeeper's ssl.* and ssl.quorum.* keys say it, and Kafka's ssl.* keys.
+// TLS settings for a listener or client, read from ZooKeeper's ssl.* and ssl.quorum.* keys or Kafka's ssl.* keys.
 // Source: X509Util.java, SSLContextAndOptions.java @ 3.8.0; SslConfigs.java, DefaultSslEngineFactory.java @ 3.4.0.
 #pragma once
 #include <cstdint>
@@ -14,18 +14,18 @@
 
 namespace kz::tls {
 
-// A file with keys and certificates.
+// A key store or trust store.
 struct StoreSettings {
-  std::string location;  // empty: none
+  std::string location;  // empty if not set
   std::string password;
-  std::string password_path;  // a file with the password, which goes before `password`
-  std::string type;           // JKS, PKCS12 or PEM; empty: by the file's extension
-  std::string key_password;   // of the key in it, if it has one of its own
-  std::string pem;            // the content itself, instead of a file
+  std::string password_path;  // a file that holds the password; overrides `password`
+  std::string type;  // JKS, PKCS12 or PEM; if empty, inferred from the file extension
+  std::string key_password;  // password of the private key, if it differs from the store password
+  std::string pem;  // inline PEM content, used instead of a file
   bool given() const { return !location.empty() || !pem.empty(); }
 };
 
-// How the keys are called behind their prefix, for messages.
+// The configuration key names without their prefix, for error messages.
 struct KeyNames {
   const char* key_store = "keyStore";
   const char* trust_store = "trustStore";
@@ -37,36 +37,38 @@ struct KeyNames {
 enum class ClientAuth : uint8_t { kNone, kWant, kNeed };
 
 struct Settings {
-  std::string prefix = "ssl.";  // of the keys, for messages
+  std::string prefix = "ssl.";  // key prefix, for error messages
   KeyNames names;
   StoreSettings key_store, trust_store;
   std::string protocol = "TLSv1.2";
-  std::vector<std::string> enabled_protocols;  // empty: the protocol alone
-  std::vector<std::string> cipher_suites;      // IANA's names, as Java's; empty: forward secrecy with AES
+  std::vector<std::string> enabled_protocols;  // if empty, only `protocol` is enabled
+  std::vector<std::string> cipher_suites;  // IANA names, as in Java; if empty, AES suites with forward secrecy
   ClientAuth client_auth = ClientAuth::kNeed;
-  bool verify_server_name = true;   // a client looks whether the certificate names the server
-  bool verify_client_name = false;  // the quorum ports do so with who connects
-  // The name must be the one that was dialled (RFC 6125). ZooKeeper also takes the peer's address and its name in DNS.
+  bool verify_server_name = true;  // clients verify the server's host name
+  bool verify_client_name = false;  // servers verify the client's host name (quorum ports)
+  // If set, the certificate must match the name that the client connected to (RFC 6125). ZooKeeper also accepts the
+  // peer's IP address and its reverse DNS name.
   bool dialled_name_only = false;
-  Duration detection_timeout = ms(5000);  // with port unification: how long a silent peer may turn out to speak TLS
+  Duration detection_timeout = ms(5000);  // with port unification: how long to wait for a TLS handshake
 };
 
-// What Java's system properties say about all TLS connections of a process. Source: the JSSE Reference Guide (Java 17).
+// Process-wide TLS settings from Java system properties. Source: the JSSE Reference Guide (Java 17).
 struct JvmDefaults {
-  StoreSettings trust_store;  // javax.net.ssl.trustStore: replaces the system's authorities where no trust store is set
-  std::string unsupported;    // one line about a restriction that kz cannot apply; TLS must not be used then
+  StoreSettings trust_store;  // javax.net.ssl.trustStore: the default trust store, instead of the system CAs
+  std::string unsupported;  // describes a restriction that kz cannot enforce; if set, TLS must not be used
 };
 JvmDefaults read_jvm_defaults(const std::map<std::string, std::string>& system_properties);
 
-// The value of a key, without the prefix's "zookeeper.": "ssl.quorum.keyStore.location".
+// Returns the value of a key such as "ssl.quorum.keyStore.location" (without the "zookeeper." prefix).
 using Lookup = std::function<std::optional<std::string>(const std::string& key)>;
 
-// The settings under a prefix ("ssl.", "ssl.quorum."); else one line that names the key, its value and what is allowed.
+// Reads ZooKeeper's settings under `prefix` ("ssl." or "ssl.quorum."). The error names the key, its value and the
+// allowed values.
 std::expected<Settings, std::string> read_settings(const std::string& prefix, const Lookup& lookup);
 // Whether read_settings or its callers use this key; `name` is without the prefix.
 bool is_zookeeper_tls_key(std::string_view name);
-// The same as read_settings from Kafka's keys, for a listener or a client. prefix: "" or "listener.name.x.", for
-// messages; lookup is asked for keys without it.
+// Like read_settings, but for Kafka's keys. `prefix` ("" or "listener.name.x.") is used only in error messages, and
+// `lookup` is called without it.
 std::expected<Settings, std::string> read_kafka_settings(const std::string& prefix, const Lookup& lookup);
 
 }  // namespace kz::tls

@@ -1,4 +1,4 @@
-// The readers behind key_store.h, one for each format. Errors are one line about the content. Pure functions.
+// The format-specific readers used by key_store.h. Errors are one-line messages. Pure functions.
 #pragma once
 #include <optional>
 
@@ -15,11 +15,11 @@ struct StoreContent {
 // RFC 7292, with the bag attributes of sun.security.pkcs12.PKCS12KeyStore (OpenJDK 17).
 std::expected<StoreContent, std::string> read_pkcs12(Bytes file, const std::string& password,
                                                      const std::optional<std::string>& key_password);
-// RFC 7468. As in Kafka's PemParser, any white space may stand for a line break.
+// RFC 7468. As in Kafka's PemParser, any white space is accepted in place of a line break.
 std::expected<StoreContent, std::string> read_pem(std::string_view text,
                                                   const std::optional<std::string>& key_password);
 
-// Null: not a DER certificate.
+// Returns null if the input is not a DER certificate.
 Certificate parse_certificate(std::string_view der);
 // Another reference to the same certificate.
 Certificate share(X509* certificate);

@@ -11,7 +11,7 @@
 namespace kz::tls {
 namespace {
 
-// Those that RFC 2253 has; every other is written as its number, and its value in hexadecimal.
+// The attribute keywords of RFC 2253. Other attributes are written as an OID with a hexadecimal value.
 const char* keyword(int id) {
   switch (id) {
     case NID_commonName:
@@ -37,7 +37,7 @@ const char* keyword(int id) {
   }
 }
 
-// What is read besides, in capitals.
+// The keywords that Java accepts when parsing, in upper case.
 constexpr std::string_view kKeywords[] = {"CN",          "C",        "L",          "ST",           "S",
                                           "O",           "OU",       "T",          "IP",           "STREET",
                                           "DC",          "DNQ",      "SURNAME",    "GIVENNAME",    "UID",
@@ -91,7 +91,7 @@ bool valid_keyword(std::string_view text) {
   std::string name = upper(text);
   if (std::find(std::begin(kKeywords), std::end(kKeywords), name) != std::end(kKeywords)) return true;
   if (name.starts_with("OID.")) name.erase(0, 4);
-  // A number: two parts or more, the first 0 to 2.
+  // An OID has at least two components, and the first is 0, 1 or 2.
   const auto digit = [](char c) { return c >= '0' && c <= '9'; };
   if (name.size() < 3 || name[0] < '0' || name[0] > '2' || name[1] != '.' || !digit(name.back())) return false;
   for (size_t i = 2; i < name.size(); ++i) {
@@ -100,7 +100,7 @@ bool valid_keyword(std::string_view text) {
   return true;
 }
 
-// The value before the next separator is taken off the text. False: none that Java reads.
+// Consumes an attribute value up to the next separator. Returns false if Java would reject it.
 bool take_value(std::string_view& text) {
   const auto at_separator = [&] { return text.empty() || text[0] == ',' || text[0] == ';' || text[0] == '+'; };
   const auto skip_spaces = [&] {

@@ -60,7 +60,8 @@ BrokerFigures::Cluster gather_cluster(const MetadataImage& image, std::string_vi
   return out;
 }
 
-// As the JMX exporter's rules make them of "kafka.server:type=Produce,user=...,client-id=...": Kafka has users encoded.
+// The labels that the JMX exporter derives from "kafka.server:type=Produce,user=...,client-id=...". Kafka URL-encodes
+// the user.
 std::string quota_labels(const ClientQuotas::Usage& used) {
   constexpr const char* kResources[] = {"Produce", "Fetch", "Request", "ControllerMutation"};
   std::string out = prometheus::label("resource", kResources[static_cast<size_t>(used.kind)]);

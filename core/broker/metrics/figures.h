@@ -1,4 +1,4 @@
-// All that a broker's page of metrics shows, gathered at one moment.
+// A snapshot of all metrics that a broker exports at /metrics.
 #pragma once
 #include <array>
 #include <cstdint>
@@ -41,12 +41,12 @@ struct BrokerFigures {
     std::string labels;  // resource="Produce",user="...",clientId="..."
     ClientQuotas::Usage used;
   };
-  // Of a partition that nobody leads.
+  // A partition without a live leader.
   struct Leaderless {
     std::string labels;
     int32_t replicas = 0, in_sync = 0;
   };
-  // What the controller tells for all: sums over the pages of a cluster come out right.
+  // Cluster-wide metrics. Only the controller reports them, so sums across brokers are correct.
   struct Cluster {
     std::vector<std::pair<BrokerId, std::string>> brokers;  // with host:port
     std::vector<std::pair<std::string, size_t>> topics;     // label, partitions
@@ -55,31 +55,31 @@ struct BrokerFigures {
     std::vector<Leaderless> leaderless;
     int64_t unclean_elections = 0;
   };
-  // Measured by the composition, which has the system's clocks and sockets.
+  // Filled in by the server, which has access to the system's clocks and sockets.
   struct Process {
-    double network_idle = 1;                                // share of the network threads' time
+    double network_idle = 1;  // fraction of time that the network threads were idle
     std::map<std::string, int32_t> connections;             // by listener
     std::optional<std::pair<int64_t, int64_t>> disk_bytes;  // read, written
   };
 
   BrokerId id = -1;
   BrokerState state = BrokerState::kRunning;
-  std::vector<Replica> replicas;  // by name
+  std::vector<Replica> replicas;  // sorted by topic and partition
   std::vector<Topic> topics;
   std::array<int64_t, kTrafficInAll> traffic{};
   std::vector<RequestFigures> requests;
   std::vector<Directory> directories;
-  std::vector<GroupCoordinator::Figures> groups;  // that this broker coordinates
-  std::map<TopicPartition, Offset> ends;          // of what they read, where this broker leads
+  std::vector<GroupCoordinator::Figures> groups;  // the groups that this broker coordinates
+  std::map<TopicPartition, Offset> ends;  // high watermarks of their partitions that are led here
   size_t fetch_sessions = 0;
   std::vector<Quota> quotas;
-  std::optional<Cluster> cluster;  // nothing: another broker is the controller
+  std::optional<Cluster> cluster;  // set only on the controller
   Process process;
 };
 
-// Any thread, but for the start and the end of the broker. No guard is held for more than one partition or group.
+// Callable from any thread while the broker is running. No lock is held for longer than one partition or group.
 BrokerFigures gather_figures(Broker& broker, ClusterMember& member, TimePoint now);
-// Whom to ask for the ends that groups need and `figures` does not have.
+// The partitions whose end offsets are still needed to compute consumer lag, grouped by leader.
 std::map<BrokerId, std::vector<TopicPartition>> ends_to_ask(const BrokerFigures& figures, const MetadataImage& image);
 
 }  // namespace kz::broker

@@ -1,8 +1,8 @@
-// BrokerPage: the text of a broker's /metrics, piece by piece. Names are those that dashboards know: of Kafka's own
-// metrics as the sample rules of Prometheus' JMX exporter make them (kafka-2_0_0.yml), and of kafka_exporter. What
-// kafka_exporter tells of a whole cluster is on one broker's page each: on the controller's what concerns all, on the
-// leader's what concerns a partition, on the coordinator's what concerns a group.
-// Owned by whoever sends it; not thread-safe.
+// MetricsWriter: renders a broker's /metrics response in chunks.
+// Metric names match existing dashboards. They are Kafka's JMX metrics as renamed by the sample rules of the Prometheus
+// JMX exporter (kafka-2_0_0.yml), plus those of kafka_exporter. Each kafka_exporter metric is reported by exactly one
+// broker: cluster metrics by the controller, partition metrics by the leader, and group metrics by the coordinator.
+// Owned by the HTTP response. Not thread-safe.
 #pragma once
 #include <functional>
 #include <memory>
@@ -17,13 +17,15 @@ namespace kz::broker {
 
 class BrokerPage {
  public:
-  // ends: of partitions that other brokers lead; may come while the page is being written.
+  // `ends` holds the end offsets of partitions led by other brokers. They may arrive while the response is being
+  // written.
   BrokerPage(BrokerFigures figures, std::shared_ptr<const RemoteLogEndOffsets> ends);
-  BrokerPage(const BrokerPage&) = delete;  // its families refer to its figures
+  BrokerPage(const BrokerPage&) = delete;  // families_ refers to other members
   BrokerPage& operator=(const BrokerPage&) = delete;
 
   enum class Next : uint8_t { kMore, kLast, kLater };
-  // Appends the next piece, some 64 KB. kLater: nothing, for the answers of other brokers are not there yet.
+  // Appends the next chunk of about 64 KB. Returns kLater, without appending, while waiting for other brokers' end
+  // offsets.
   Next write(std::string& out);
 
  private:
@@ -31,8 +33,8 @@ class BrokerPage {
     const char* name;
     const char* type;
     const char* help;
-    // Gives line() what there is to say of the thing of that index, which may be nothing. False: there is none.
-    std::function<bool(size_t index)> say;
+    // Writes the samples, if any, for the item at `index`. Returns false if `index` is past the end.
+    std::function<bool(size_t index)> emit;
   };
   struct Request {
     std::string label;
@@ -41,7 +43,7 @@ class BrokerPage {
   struct Committed {
     std::string labels;
     Offset offset = 0;
-    std::optional<Offset> lag;  // nothing: the partition's leader has not answered
+    std::optional<Offset> lag;  // nullopt if the partition's leader did not respond
   };
   struct GroupTopic {
     std::string labels;
@@ -52,8 +54,8 @@ class BrokerPage {
   void line(std::string_view labels, Number value, std::string_view suffix = {});
   template <class Number>
   void add(const char* name, const char* type, const char* help, Number value);
-  template <class Things, class F>
-  void add_each(const char* name, const char* type, const char* help, const Things& things, F say);
+  template <class Items, class F>
+  void add_each(const char* name, const char* type, const char* help, const Items& items, F emit);
   void add_broker();
   void add_replicas();
   void add_controller();
@@ -65,14 +67,14 @@ class BrokerPage {
   void add_coordinator();
   void add_groups();
 
-  const BrokerFigures figures_;
+  const BrokerFigures snapshot_;
   const std::shared_ptr<const RemoteLogEndOffsets> ends_;
   std::vector<Request> requests_;
   std::vector<Committed> committed_;
   std::vector<GroupTopic> group_topics_;
   std::vector<Family> families_;
   size_t family_ = 0, index_ = 0;
-  bool has_head_ = false, has_groups_ = false;
+  bool header_written_ = false, has_groups_ = false;
   std::string* out_ = nullptr;  // while write() runs
 };
 

@@ -1,4 +1,4 @@
-// What is told of one replica of this broker.
+// The metrics of one replica on this broker.
 #pragma once
 #include <cstdint>
 
@@ -7,18 +7,18 @@
 namespace kz::broker {
 
 struct PartitionFigures {
-  // As the leader knows it; a follower's are false and 0.
+  // Leader state. On a follower, the flags are false and the counts are 0.
   bool leads = false;
   bool leader_is_preferred = false;
   bool reassigning = false;
-  int32_t replicas = 0;  // without those that a reassignment adds
+  int32_t replicas = 0;  // excludes replicas that a reassignment is adding
   int32_t in_sync = 0;
   int32_t min_in_sync = 1;  // min.insync.replicas
 
   bool offline = false;                // its directory failed
-  bool has_set_aside_records = false;  // committed records that its leader lost
+  bool has_set_aside_records = false;  // holds committed records that the leader lost
   Offset log_start = 0, log_end = 0, high_watermark = 0, last_stable = 0;
-  Offset behind = 0;  // records of the leader that this follower lacks, as of its last answer
+  Offset behind = 0;  // follower lag in records, as of the last fetch response
   int64_t bytes = 0, segments = 0;
 
   bool under_replicated() const { return leads && in_sync < replicas; }

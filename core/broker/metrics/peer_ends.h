@@ -1,5 +1,5 @@
-// RemoteLogEndOffsets: where partitions end that other brokers lead, as those answer: what consumer groups lag behind.
-// Thread-safe: the answers come on another thread than that of the page which waits for them.
+// RemoteLogEndOffsets: collects the end offsets of partitions led by other brokers, to compute consumer group lag.
+// Thread-safe, because responses arrive on a different thread than the one that writes the metrics.
 #pragma once
 #include <map>
 #include <optional>
@@ -15,15 +15,15 @@ class RemoteLogEndOffsets {
  public:
   using Ends = std::map<TopicPartition, Offset>;
 
-  explicit RemoteLogEndOffsets(size_t answers) : state_(State{answers, {}}) {}
-  // One broker's; empty: it gave none.
+  explicit RemoteLogEndOffsets(size_t broker_count) : state_(State{broker_count, {}}) {}
+  // Adds one broker's response. Pass an empty map if the request failed.
   void answer(Ends ends) {
     state_.with([&](State& s) {
       s.ends.merge(ends);
       if (s.awaited > 0) --s.awaited;
     });
   }
-  // Too late: it goes without what is missing.
+  // Stops waiting for the outstanding responses.
   void give_up() {
     state_.with([](State& s) { s.awaited = 0; });
   }

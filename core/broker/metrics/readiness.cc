@@ -7,14 +7,14 @@
 namespace kz::broker {
 namespace {
 
-// Partitions of one kind of trouble: how many, and an example.
-struct Missing {
+// Counts the partitions with one kind of problem and remembers the first as an example.
+struct ProblemPartitions {
   int64_t count = 0;
   std::string first;
   void add(const std::string& topic, int32_t partition) {
     if (count++ == 0) first = fmt::format("{}-{}", topic, partition);
   }
-  void tell(const char* what, std::vector<std::string>& out) const {
+  void report(const char* what, std::vector<std::string>& out) const {
     if (count > 0) out.push_back(fmt::format("{} of its partitions {}, such as {}", count, what, first));
   }
 };
@@ -24,8 +24,8 @@ struct Missing {
 std::vector<std::string> what_is_missing(const Broker& broker, const ClusterMember& member) {
   if (!member.registered()) return {"its ZooKeeper session expired, and it is not registered again yet"};
   const MetadataImagePtr image = broker.image();
-  if (!image->alive(broker.id())) return {"the controller does not know it yet"};
-  Missing unloaded, failed;
+  if (!image->alive(broker.id())) return {"the controller has not sent it the cluster metadata yet"};
+  ProblemPartitions unloaded, failed;
   for (const auto& [name, topic] : image->topics()) {
     for (const auto& [number, p] : topic->partitions) {
       if (std::ranges::find(p.replicas, broker.id()) == p.replicas.end()) continue;
@@ -38,10 +38,10 @@ std::vector<std::string> what_is_missing(const Broker& broker, const ClusterMemb
     }
   }
   std::vector<std::string> out;
-  unloaded.tell("are not loaded yet", out);
-  failed.tell("are on a failed log directory", out);
-  if (member.groups().loading()) out.emplace_back("it still reads the state of consumer groups");
-  if (member.transactions().loading()) out.emplace_back("it still reads the state of transactions");
+  unloaded.report("are not loaded yet", out);
+  failed.report("are on a failed log directory", out);
+  if (member.groups().loading()) out.emplace_back("the group coordinator is still loading");
+  if (member.transactions().loading()) out.emplace_back("the transaction coordinator is still loading");
   return out;
 }
 

@@ -1,5 +1,4 @@
-// Whether a broker serves all that it should: for probes that send clients to it, or go on to the next broker of a
-// rolling restart.
+// The broker's readiness check, for load balancer probes and rolling restarts.
 #pragma once
 #include <string>
 #include <vector>
@@ -9,7 +8,8 @@
 
 namespace kz::broker {
 
-// What is missing, one line for people each; empty: ready. Any thread, once the broker has joined its cluster.
+// Returns one line for each reason why the broker is not ready, or an empty list. Callable from any thread after the
+// broker has joined the cluster.
 std::vector<std::string> what_is_missing(const Broker& broker, const ClusterMember& member);
 
 }  // namespace kz::broker

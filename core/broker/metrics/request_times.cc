@@ -9,7 +9,7 @@ namespace {
 constexpr size_t kPerDoubling = 8;
 constexpr Duration kRecent = ms(60'000);
 
-thread_local uint64_t running_request = 0;  // whose handler runs on this thread and has not answered yet; 0: none
+thread_local uint64_t running_request = 0;  // id of the unanswered request whose handler is running, or 0
 
 uint64_t new_request_id() {
   static std::atomic<uint64_t> threads{0};
@@ -57,18 +57,18 @@ Durations& Durations::operator-=(const Durations& o) {
 }
 
 RequestTimes::~RequestTimes() {
-  for (auto& kinds : places_) {
-    for (auto& place : kinds) delete place.load();
+  for (auto& kinds : shards_) {
+    for (auto& shard : kinds) delete shard.load();
   }
 }
 
-RequestTimes::Place& RequestTimes::place(size_t kind) {
-  std::atomic<Place*>& slot = places_[counting_place()][kind];
-  Place* known = slot.load(std::memory_order_acquire);
+RequestTimes::Shard& RequestTimes::shard(size_t kind) {
+  std::atomic<Shard*>& slot = shards_[counting_place()][kind];
+  Shard* known = slot.load(std::memory_order_acquire);
   if (known != nullptr) return *known;
-  auto* const made = new Place;
-  if (slot.compare_exchange_strong(known, made, std::memory_order_acq_rel)) return *made;
-  delete made;
+  auto* const created = new Shard;
+  if (slot.compare_exchange_strong(known, created, std::memory_order_acq_rel)) return *created;
+  delete created;
   return *known;
 }
 
@@ -79,17 +79,17 @@ std::vector<RequestFigures> RequestTimes::figures() const {
     figures.kind = kind;
     Durations at_once, handlers, later;
     bool any = false;
-    for (const auto& kinds : places_) {
-      const Place* place = kinds[kind].load(std::memory_order_acquire);
-      if (place == nullptr) continue;
+    for (const auto& kinds : shards_) {
+      const Shard* shard = kinds[kind].load(std::memory_order_acquire);
+      if (shard == nullptr) continue;
       any = true;
       for (size_t v = 0; v < figures.answered.size(); ++v) {
-        figures.answered[v] += place->answered[v].load(std::memory_order_relaxed);
+        figures.answered[v] += shard->answered[v].load(std::memory_order_relaxed);
       }
       for (size_t b = 0; b < Durations::kBuckets; ++b) {
-        at_once[b] += place->at_once[b].load(std::memory_order_relaxed);
-        handlers[b] += place->handlers[b].load(std::memory_order_relaxed);
-        later[b] += place->later[b].load(std::memory_order_relaxed);
+        at_once[b] += shard->at_once[b].load(std::memory_order_relaxed);
+        handlers[b] += shard->handlers[b].load(std::memory_order_relaxed);
+        later[b] += shard->later[b].load(std::memory_order_relaxed);
       }
     }
     if (!any) continue;
@@ -109,13 +109,13 @@ RequestTimer::RequestTimer(RequestTimes& times, size_t kind, int16_t version, Ti
     : times_(&times), executor_(&executor), arrived_(arrived), id_(new_request_id()), kind_(kind), version_(version) {}
 
 void RequestTimer::count() {
-  RequestTimes::Place& place = std::exchange(times_, nullptr)->place(kind_);
+  RequestTimes::Shard& shard = std::exchange(times_, nullptr)->shard(kind_);
   const size_t bucket = Durations::bucket_of(executor_->clock() - arrived_);
   const bool at_once = running_request == id_;
   if (at_once) running_request = 0;
-  (at_once ? place.at_once : place.later)[bucket].fetch_add(1, std::memory_order_relaxed);
-  const size_t version = std::min(static_cast<size_t>(std::max<int16_t>(version_, 0)), place.answered.size() - 1);
-  place.answered[version].fetch_add(1, std::memory_order_relaxed);
+  (at_once ? shard.at_once : shard.later)[bucket].fetch_add(1, std::memory_order_relaxed);
+  const size_t version = std::min(static_cast<size_t>(std::max<int16_t>(version_, 0)), shard.answered.size() - 1);
+  shard.answered[version].fetch_add(1, std::memory_order_relaxed);
 }
 
 RunningHandler::RunningHandler(const RequestTimer& timer)
@@ -126,7 +126,7 @@ RunningHandler::RunningHandler(const RequestTimer& timer)
 void RunningHandler::end() {
   if (running_request == id_) {
     const size_t bucket = Durations::bucket_of(executor_->clock() - arrived_);
-    times_->place(kind_).handlers[bucket].fetch_add(1, std::memory_order_relaxed);
+    times_->shard(kind_).handlers[bucket].fetch_add(1, std::memory_order_relaxed);
   }
   running_request = outer_;
 }

@@ -1,7 +1,7 @@
-// How many requests of each kind a broker answers, and how long they take: Kafka's RequestMetrics. Measured only while
-// there is a page that shows it. Source: RequestChannel.scala @ 3.4.0.
-// Requests run on the thread that reads them. What is done before the handler returns is local time; whoever answers
-// later has waited: for other replicas, for records, for members of a group.
+// Request counts and latencies per API, like Kafka's RequestMetrics. Collected only if the metrics endpoint is enabled.
+// Source: RequestChannel.scala @ 3.4.0.
+// A request is handled on the thread that read it. Local time lasts until the handler returns. A request that completes
+// later has also waited for replicas, records or group members, which is reported as remote time.
 #pragma once
 #include <array>
 #include <atomic>
@@ -17,16 +17,16 @@
 
 namespace kz::broker {
 
-// How often something took how long, to an eighth of the time. A value.
+// A histogram of durations with a relative resolution of 1/8.
 class Durations {
  public:
-  static constexpr size_t kBuckets = 240;  // of microseconds: one each below 8, then eight for every doubling
+  static constexpr size_t kBuckets = 240;  // in microseconds: linear below 8, then eight per power of two
   static size_t bucket_of(Duration time);
   uint32_t& operator[](size_t bucket) { return counts_[bucket]; }
   uint64_t count() const;
-  // Milliseconds that a share q (0 to 1) stays below; 0 when nothing was measured.
+  // The q-quantile (0 to 1) in milliseconds, or 0 if the histogram is empty.
   double quantile_ms(double q) const;
-  // Counts may have wrapped around; differences are right all the same.
+  // Counts may wrap around. Differences are still correct.
   Durations& operator+=(const Durations& o);
   Durations& operator-=(const Durations& o);
 
@@ -34,10 +34,10 @@ class Durations {
   std::array<uint32_t, kBuckets> counts_{};
 };
 
-// One kind of request, since the start.
+// The cumulative metrics of one request type since startup.
 struct RequestFigures {
   static constexpr size_t kVersions = 16;
-  size_t kind = 0;                            // its api key, or kFollowerFetch
+  size_t kind = 0;  // the API key, or kFollowerFetch
   std::array<int64_t, kVersions> answered{};  // by version
   Durations total, local, remote;
 };
@@ -47,7 +47,7 @@ class RequestTimer;
 // Thread-safe.
 class RequestTimes {
  public:
-  // Followers' fetches are a kind of their own, above every api key.
+  // Follower fetches are tracked separately, under an id above all API keys.
   static constexpr size_t kFollowerFetch = 80;
   static constexpr size_t kKinds = kFollowerFetch + 1;
 
@@ -55,27 +55,28 @@ class RequestTimes {
   ~RequestTimes();
   RequestTimes(const RequestTimes&) = delete;
   RequestTimes& operator=(const RequestTimes&) = delete;
-  // Kinds that were answered.
+  // Returns the metrics of each request type that has been seen.
   std::vector<RequestFigures> figures() const;
 
  private:
   friend class RequestTimer;
   friend class RunningHandler;
-  struct Place {
+  struct Shard {
     std::array<std::atomic<int64_t>, RequestFigures::kVersions> answered{};
-    // at_once: answered by the handler. Else handlers: until it returned, and later: until the answer.
+    // at_once: total time of requests completed within their handler. For other requests, `handlers` is the time until
+    // the handler returned and `later` is the time until the response.
     std::array<std::atomic<uint32_t>, Durations::kBuckets> at_once{}, handlers{}, later{};
   };
-  Place& place(size_t kind);
+  Shard& shard(size_t kind);
 
-  std::array<std::array<std::atomic<Place*>, kKinds>, kCountingPlaces> places_{};  // made when first used
+  std::array<std::array<std::atomic<Shard*>, kKinds>, kCountingPlaces> shards_{};  // allocated on first use
 };
 
-// One request, from its arrival to its answer; goes where the request goes. Without times it does nothing.
+// Times one request from arrival to response, and moves with the request. A default-constructed timer does nothing.
 class RequestTimer {
  public:
   RequestTimer() = default;
-  // arrived: when it was read. The executor is the thread that did, and has the clock.
+  // `arrived` is when the request was read. `executor` provides the clock.
   RequestTimer(RequestTimes& times, size_t kind, int16_t version, TimePoint arrived, const Executor& executor);
   RequestTimer(RequestTimer&& o) noexcept { *this = std::move(o); }
   RequestTimer& operator=(RequestTimer&& o) noexcept {
@@ -87,7 +88,7 @@ class RequestTimer {
     version_ = o.version_;
     return *this;
   }
-  // Any thread; the first call counts.
+  // Records the response. Callable from any thread. Later calls are ignored.
   void answered() {
     if (times_ != nullptr) count();
   }
@@ -99,12 +100,12 @@ class RequestTimer {
   RequestTimes* times_ = nullptr;
   const Executor* executor_ = nullptr;
   TimePoint arrived_;
-  uint64_t id_ = 0;  // of all requests of the process
+  uint64_t id_ = 0;  // unique within the process
   size_t kind_ = 0;
   int16_t version_ = 0;
 };
 
-// Lives while the request's handler runs.
+// Scope guard that measures the local time of a request's handler.
 class RunningHandler {
  public:
   explicit RunningHandler(const RequestTimer& timer);
@@ -122,14 +123,14 @@ class RunningHandler {
   const TimePoint arrived_;
   const uint64_t id_;
   const size_t kind_;
-  uint64_t outer_ = 0;  // a handler may start the next request
+  uint64_t outer_ = 0;  // the enclosing request, as a handler may start the next one
 };
 
-// Times of the last one or two minutes (or since the look before last, if that is longer ago): a quantile over weeks
-// would hide what happens. Not thread-safe.
+// Restricts latency histograms to the last one to two minutes, or longer if scrapes are less frequent. A quantile over
+// weeks would hide current behavior. Not thread-safe.
 class RecentRequests {
  public:
-  // Takes away from figures, which only grow, what is too old; the numbers of answers stay.
+  // Subtracts old samples from the cumulative histograms. Request counts are not changed.
   void narrow(std::vector<RequestFigures>& figures, TimePoint now);
 
  private:

@@ -1,6 +1,6 @@
-// What comes in and goes out, by topic and in all: Kafka's BrokerTopicMetrics. Counted only while there is a page that
-// shows it. Source: BrokerTopicStats in KafkaRequestHandler.scala @ 3.4.0.
-// Thread rule: any thread counts, with relaxed atomics; whoever reads meanwhile may miss the last ones.
+// Per-topic and broker-wide traffic counters, like Kafka's BrokerTopicMetrics. Collected only if the metrics endpoint
+// is enabled. Source: BrokerTopicStats in KafkaRequestHandler.scala @ 3.4.0.
+// Thread-safe. The counters are relaxed atomics, so a reader may miss the latest increments.
 #pragma once
 #include <array>
 #include <atomic>
@@ -12,16 +12,16 @@
 namespace kz::broker {
 
 enum class Traffic : uint8_t {
-  // Of each topic, and in all.
+  // Counted per topic and broker-wide.
   kMessagesIn,
   kBytesIn,
   kBytesOut,
   kBytesRejected,  // batches above max.message.bytes
   kProduceRequests,
   kFetchRequests,
-  kFailedProduceRequests,  // but for reasons that are the client's, or pass by themselves
+  kFailedProduceRequests,  // excludes client errors and transient errors
   kFailedFetchRequests,
-  // In all alone.
+  // Counted broker-wide only.
   kReplicationBytesIn,
   kReplicationBytesOut,
   kIsrShrinks,
@@ -30,8 +30,8 @@ enum class Traffic : uint8_t {
 inline constexpr size_t kTrafficOfTopics = static_cast<size_t>(Traffic::kReplicationBytesIn);
 inline constexpr size_t kTrafficInAll = static_cast<size_t>(Traffic::kIsrExpands) + 1;
 
-// Threads that count the same thing all the time do it in memory of their own: two on one cache line cost each other
-// more than what they count. This is the place of the calling thread.
+// Hot counters are sharded by thread to avoid cache line contention. counter_shard() returns the calling thread's
+// shard.
 inline constexpr size_t kCountingPlaces = 16;
 inline size_t counting_place() {
   static std::atomic<size_t> next{0};
@@ -42,26 +42,27 @@ inline size_t counting_place() {
 class BrokerTraffic {
  public:
   void add(Traffic what, int64_t n) {
-    places_[counting_place()].counts[static_cast<size_t>(what)].fetch_add(n, std::memory_order_relaxed);
+    shards_[counting_place()].counts[static_cast<size_t>(what)].fetch_add(n, std::memory_order_relaxed);
   }
   int64_t sum(Traffic what) const {
     int64_t out = 0;
-    for (const Place& place : places_) out += place.counts[static_cast<size_t>(what)].load(std::memory_order_relaxed);
+    for (const Shard& shard : shards_) out += shard.counts[static_cast<size_t>(what)].load(std::memory_order_relaxed);
     return out;
   }
 
  private:
-  struct alignas(64) Place {
+  struct alignas(64) Shard {
     std::array<std::atomic<int64_t>, kTrafficInAll> counts{};
   };
-  std::array<Place, kCountingPlaces> places_;
+  std::array<Shard, kCountingPlaces> shards_;
 };
 
-// Shared by the partitions of a topic that are here; begins at 0 when the first of them comes, as Kafka's.
+// The counters of one topic, shared by its local partitions. As in Kafka, they start at 0 when the first partition is
+// created.
 class TopicTraffic {
  public:
   explicit TopicTraffic(std::shared_ptr<BrokerTraffic> all) : all_(std::move(all)) {}
-  // One of the first kTrafficOfTopics.
+  // `what` must be a per-topic counter.
   void add(Traffic what, int64_t n) {
     counts_[static_cast<size_t>(what)].fetch_add(n, std::memory_order_relaxed);
     all_->add(what, n);

@@ -23,7 +23,7 @@ std::optional<double> quota_in(const ConfigMap& config, const char* key) {
   double value = 0;
   const char* end = given->second.data() + given->second.size();
   const auto parsed = std::from_chars(given->second.data(), end, value);
-  // A limit below zero never held anybody up in Kafka.
+  // Kafka never throttles with a negative limit.
   return parsed.ec == std::errc{} && parsed.ptr == end && value >= 0 ? std::optional(value) : std::nullopt;
 }
 
@@ -58,25 +58,25 @@ void ClientQuotas::set(const std::string& type, const std::string& entity, const
   } else {
     owner.client_id = owner_name(entity);
   }
-  book(QuotaKind::kProduce).set(owner, quota_in(config, "producer_byte_rate"));
-  book(QuotaKind::kFetch).set(owner, quota_in(config, "consumer_byte_rate"));
-  book(QuotaKind::kRequest).set(owner, quota_in(config, "request_percentage"));
+  manager(QuotaKind::kProduce).set(owner, quota_in(config, "producer_byte_rate"));
+  manager(QuotaKind::kFetch).set(owner, quota_in(config, "consumer_byte_rate"));
+  manager(QuotaKind::kRequest).set(owner, quota_in(config, "request_percentage"));
   mutations_.set(owner, quota_in(config, "controller_mutation_rate"));
 }
 
 int32_t ClientQuotas::use(QuotaKind kind, const QuotaClient& client, double amount, TimePoint now) {
-  Rates& rates = book(kind);
+  Rates& rates = manager(kind);
   if (!rates.any()) return 0;
   const int32_t wait_ms = rates.with(client, now, 0, [&](SampledRate& used, double limit) {
     used.record(rates.window(), amount, now);
     return used.wait_ms(rates.window(), limit, now);
   });
-  // Work that was done is not undone by a long wait: a client of an expensive request comes back after one sample.
+  // As in Kafka, the throttle time of the request quota is capped at one sample length.
   return kind == QuotaKind::kRequest ? std::min(wait_ms, static_cast<int32_t>(rates.window().length_ms())) : wait_ms;
 }
 
 int64_t ClientQuotas::fetch_bytes_max(const QuotaClient& client) const {
-  const Rates& rates = book(QuotaKind::kFetch);
+  const Rates& rates = manager(QuotaKind::kFetch);
   if (!rates.any()) return INT64_MAX;
   const auto limit = rates.limit(client);
   if (!limit) return INT64_MAX;
@@ -108,13 +108,13 @@ ClientQuotas::Mutation ClientQuotas::mutate(const QuotaClient& client, int32_t p
 
 void ClientQuotas::waited(QuotaKind kind, const QuotaClient& client, int32_t wait_ms, TimePoint now) {
   if (kind == QuotaKind::kMutation) return mutations_.waited(client, wait_ms, now);
-  book(kind).waited(client, wait_ms, now);
+  manager(kind).waited(client, wait_ms, now);
 }
 
 std::vector<ClientQuotas::Usage> ClientQuotas::usage(TimePoint now) {
   std::vector<Usage> out;
   for (const QuotaKind kind : {QuotaKind::kProduce, QuotaKind::kFetch, QuotaKind::kRequest}) {
-    Rates& rates = book(kind);
+    Rates& rates = manager(kind);
     rates.each(now, [&](const QuotaShare& share, SampledRate& used, double wait_ms) {
       out.push_back({kind, share.user, share.client_id, used.rate(rates.window(), now), wait_ms});
     });

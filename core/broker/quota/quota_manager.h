@@ -1,4 +1,4 @@
-// QuotaManager: limits of one kind, and what each client has used of them. Meter: SampledRate or TokenBucket.
+// QuotaManager: the limits of one quota type and each client's usage. Meter is SampledRate or TokenBucket.
 // Thread-safe.
 #pragma once
 #include <atomic>
@@ -14,7 +14,7 @@
 namespace kz::broker {
 
 struct QuotaClient {
-  std::string_view user, client_id;  // "alice"; the id may be empty
+  std::string_view user, client_id;  // the user name without "User:"; the client id may be empty
 };
 
 template <class Meter>
@@ -23,7 +23,7 @@ class QuotaManager {
   explicit QuotaManager(SampleWindow window) : window_(window) {}
 
   const SampleWindow& window() const { return window_; }
-  // Whether there is a limit for anybody; one plain read.
+  // Whether any limit is configured. Lock-free.
   bool any() const { return any_.load(std::memory_order_relaxed); }
 
   void set(const QuotaOwner& owner, std::optional<double> limit) {
@@ -40,16 +40,16 @@ class QuotaManager {
     });
   }
 
-  // step(meter, limit) with what the client's share has used; without a limit `otherwise`.
+  // Returns step(meter, limit) for the quota that applies to the client, or `fallback` if none applies.
   template <class R, class F>
-  R with(const QuotaClient& client, TimePoint now, R otherwise, F step) {
+  R with(const QuotaClient& client, TimePoint now, R fallback, F step) {
     return state_.with([&](State& s) {
       const auto share = s.limits.find(client.user, client.client_id);
-      return share ? step(s.account(*share, now).used, share->limit) : otherwise;
+      return share ? step(s.account(*share, now).used, share->limit) : fallback;
     });
   }
 
-  // The client was told to wait, for this limit.
+  // Records that the client was throttled by this quota.
   void waited(const QuotaClient& client, int32_t wait_ms, TimePoint now) {
     state_.with([&](State& s) {
       const auto share = s.limits.find(client.user, client.client_id);
@@ -60,7 +60,7 @@ class QuotaManager {
     });
   }
 
-  // What those have used who did so in the last hour, for monitors. visit(share, meter, average wait in milliseconds)
+  // Calls visit(share, meter, average throttle time in ms) for each quota that was used in the last hour.
   template <class F>
   void each(TimePoint now, F visit) {
     state_.with([&](State& s) {
@@ -73,11 +73,11 @@ class QuotaManager {
   }
 
  private:
-  // ClientQuotaManager.InactiveSensorExpirationTimeSeconds; and how often somebody looks.
-  static constexpr Duration kIdle = std::chrono::hours(1), kLook = std::chrono::minutes(1);
+  // ClientQuotaManager.InactiveSensorExpirationTimeSeconds, and how often idle accounts are purged.
+  static constexpr Duration kIdle = std::chrono::hours(1), kPurgeInterval = std::chrono::minutes(1);
 
   struct Account {
-    QuotaShare share;  // with the limit that held when it was last used
+    QuotaShare share;  // with the limit at the time of last use
     Meter used;
     SampledRate waits_ms, waits;
     TimePoint last;
@@ -85,7 +85,7 @@ class QuotaManager {
   struct State {
     QuotaTable limits;
     std::unordered_map<std::string, Account> accounts;
-    TimePoint looked;
+    TimePoint last_purge;
 
     Account& account(const QuotaShare& share, TimePoint now) {
       std::string key = share.user;
@@ -93,8 +93,8 @@ class QuotaManager {
       key += share.client_id;
       auto known = accounts.find(key);
       if (known == accounts.end()) {
-        if (now - looked > kLook) {
-          looked = now;
+        if (now - last_purge > kPurgeInterval) {
+          last_purge = now;
           std::erase_if(accounts, [&](const auto& a) { return now - a.second.last > kIdle; });
         }
         known = accounts.emplace(std::move(key), Account{share, {}, {}, {}, now}).first;

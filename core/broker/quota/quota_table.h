@@ -1,5 +1,5 @@
-// QuotaTable: the limits of one kind, by user and client id, and which of them holds for a client. The first that is
-// set does:
+// QuotaTable: the configured limits of one quota type, by user and client id. The first one that is set, in this order,
+// applies to a client:
 //   users/<user>/clients/<id>       users/<user>/clients/<default>       users/<user>
 //   users/<default>/clients/<id>    users/<default>/clients/<default>    users/<default>
 //   clients/<id>                    clients/<default>
@@ -13,22 +13,23 @@
 
 namespace kz::broker {
 
-// Whose limit it is. Nothing: it does not go by that; an empty name: all that have none of their own.
+// The entity that a quota is configured for. nullopt means that the component is absent, and an empty name means
+// <default>.
 struct QuotaOwner {
   std::optional<std::string> user, client_id;
 };
 
-// Those who use one limit together: a user's connections, or a client id's, or those that agree in both.
+// A group of connections that share one quota: those with the same user, the same client id, or both.
 struct QuotaShare {
-  std::string user, client_id;  // empty: it does not matter
-  double limit = 0;             // a second
+  std::string user, client_id;  // empty if not part of the group's key
+  double limit = 0;  // per second
 };
 
 class QuotaTable {
  public:
-  // No limit: removed.
+  // A `limit` of nullopt removes the quota.
   void set(const QuotaOwner& owner, std::optional<double> limit);
-  // Nothing: no limit holds. A client without an id is nobody's <default>.
+  // Returns nullopt if no quota applies. An empty client id does not match a <default> client id.
   std::optional<QuotaShare> find(std::string_view user, std::string_view client_id) const;
   bool empty() const { return users_.empty() && other_users_.empty() && clients_.empty(); }
 

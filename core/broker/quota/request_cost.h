@@ -1,6 +1,6 @@
-// RequestCost: what one request costs of the thread that runs its handler, on its client's account. Made only where a
-// quota (request_percentage) wants to know. Source: ClientRequestQuotaManager.scala, RequestChannel.Request @ 3.4.0.
-// Thread-safe: the answer may come from another thread while the handler still runs.
+// RequestCost: measures the handler time of one request and charges it to the client's request_percentage quota.
+// Created only if such a quota is configured. Source: ClientRequestQuotaManager.scala, RequestChannel.Request @ 3.4.0.
+// Thread-safe, because another thread may send the response while the handler is still running.
 #pragma once
 #include <atomic>
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace kz::broker {
 
 class RequestCost {
  public:
-  // The handler begins. quotas and executor outlive the object.
+  // Construct when the handler starts. `quotas` and `executor` must outlive the object.
   RequestCost(ClientQuotas& quotas, const Executor& executor, std::string user, std::string client_id)
       : quotas_(quotas),
         executor_(executor),
@@ -22,13 +22,13 @@ class RequestCost {
         client_id_(std::move(client_id)),
         since_ns_(executor.clock().ns) {}
 
-  // The answer is due: how many milliseconds the client has to wait, with what it has cost so far.
+  // Charges the time so far and returns the throttle time in milliseconds. Call just before responding.
   int32_t on_answer() { return charge(); }
-  // An answer that comes later costs no more.
+  // Charges the handler's time. Time spent waiting afterward is not charged.
   void on_handler_end() {
     if (since_ns_.load() != 0) charge();
   }
-  // It is nobody's: what brokers ask of each other.
+  // Exempts the request from the quota, for inter-broker requests.
   void forget() { since_ns_ = 0; }
 
  private:
@@ -42,7 +42,7 @@ class RequestCost {
   ClientQuotas& quotas_;
   const Executor& executor_;
   const std::string user_, client_id_;
-  std::atomic<int64_t> since_ns_;  // 0: nothing is to be counted any more
+  std::atomic<int64_t> since_ns_;  // 0 after the request was charged or exempted
 };
 
 }  // namespace kz::broker

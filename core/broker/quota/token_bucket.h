@@ -1,5 +1,6 @@
-// TokenBucket: how many partitions a client may still create or delete. It holds what a whole window brings and may be
-// overdrawn by one change. Source: TokenBucket.java, ControllerMutationQuotaManager.scala @ 3.4.0; KIP-599.
+// TokenBucket: tracks how many partitions a client may still create or delete. Its capacity is the quota for one full
+// window, and a single mutation may overdraw it. Source: TokenBucket.java, ControllerMutationQuotaManager.scala @
+// 3.4.0; KIP-599.
 // A value; not thread-safe.
 #pragma once
 #include <cstdint>
@@ -17,7 +18,7 @@ class TokenBucket {
     taken_.record(window, amount, now);
   }
   double rate(const SampleWindow& window, TimePoint now) { return taken_.rate(window, now); }
-  // Milliseconds until it is no longer overdrawn; 0: it is not.
+  // Milliseconds until the balance is no longer negative, or 0.
   int32_t wait_ms(const SampleWindow& window, double limit, TimePoint now) {
     refill(window, limit, now);
     if (*tokens_ >= 0) return 0;
@@ -31,7 +32,7 @@ class TokenBucket {
  private:
   void refill(const SampleWindow& window, double limit, TimePoint now);
 
-  std::optional<double> tokens_;  // nothing: full
+  std::optional<double> tokens_;  // nullopt until first used, which means full
   SampledRate taken_;
   TimePoint last_;
 };

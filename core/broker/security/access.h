@@ -1,5 +1,5 @@
-// Access: what the sender of one request may do, asked of the authorizer in the words of handlers; without an
-// authorizer everything. Lives as long as a call: it refers to the request's context.
+// Access: authorization checks for the sender of one request. Without an authorizer, every check passes. It refers to
+// the request's context, so it must not be kept beyond the current call.
 #pragma once
 #include <algorithm>
 #include <iterator>
@@ -43,7 +43,7 @@ class Access {
   bool some_topic(Operation operation) const {
     return authorizer_ == nullptr || authorizer_->allows_some(caller(), operation, kafka::ResourceType::kTopic);
   }
-  // As the bit field of the protocol. Only with an authorizer.
+  // The authorized_operations bit field of the protocol. Requires an authorizer.
   int32_t allowed_operations(kafka::ResourceType type, std::string_view name) const {
     return authorizer_->allowed_operations(caller(), type, name);
   }
@@ -53,12 +53,12 @@ class Access {
   const Authorizer* const authorizer_;
 };
 
-// Moves out of the list what does not pass, in the order that it had.
+// Removes the elements for which `may` returns false and returns them. Both lists keep their order.
 template <class T, class May>
 std::vector<T> take_refused(std::vector<T>& list, May may) {
-  const auto refused = std::stable_partition(list.begin(), list.end(), may);
-  std::vector<T> out(std::make_move_iterator(refused), std::make_move_iterator(list.end()));
-  list.erase(refused, list.end());
+  const auto denied = std::stable_partition(list.begin(), list.end(), may);
+  std::vector<T> out(std::make_move_iterator(denied), std::make_move_iterator(list.end()));
+  list.erase(denied, list.end());
   return out;
 }
 

@@ -52,7 +52,7 @@ bool AclFilter::fits(const AclEntry& entry) const {
 }
 
 std::vector<AclResource> AclFilter::named_resources() const {
-  // Numbers that nobody knows here name no list, and must not reach that of another resource.
+  // An unknown resource type must not be mapped to the ACLs of another type.
   if (type < ResourceType::kTopic || type > ResourceType::kUser || !name) return {};
   if (pattern == PatternType::kLiteral || pattern == PatternType::kPrefixed) return {{type, pattern, *name}};
   if (pattern != PatternType::kAny) return {};
@@ -87,7 +87,8 @@ Result<AclSet> decode_acls(std::string_view json) {
     AclEntry entry{acl_field(one, "principal"), acl_field(one, "host"),
                    kafka::acl_operation(acl_field(one, "operation")),
                    kafka::acl_permission(acl_field(one, "permissionType"))};
-    // A denial that concerns nobody, or nothing, would not be noticed. But Kafka stores an empty host if asked to.
+    // Reject an invalid principal, operation or permission: a DENY entry would silently match nothing. An empty host is
+    // accepted, because Kafka stores it.
     if (entry.principal.find(':') == std::string::npos || !json_text(one, "host") ||
         entry.operation < AclOperation::kAll || entry.permission < AclPermission::kDeny) {
       return fail(Errc::kMalformed, "access control entry");

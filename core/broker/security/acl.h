@@ -1,4 +1,4 @@
-// Access control lists as values, and as ZooKeeper has them:
+// ACL value types and their encoding in ZooKeeper:
 //   /kafka-acl/<Type>/<name>, /kafka-acl-extended/prefixed/<Type>/<name>    encode_acls
 //   /kafka-acl-changes/acl_changes_N                                        "TOPIC:name"
 //   /kafka-acl-extended-changes/acl_changes_N                               {"version":1,"resourceType":"TOPIC",...}
@@ -17,7 +17,7 @@
 namespace kz::broker {
 
 struct AclEntry {
-  std::string principal;  // "User:alice"; "User:*" is everybody
+  std::string principal;  // "User:alice", or "User:*" for all users
   std::string host = "*";
   kafka::AclOperation operation = kafka::AclOperation::kAll;
   kafka::AclPermission permission = kafka::AclPermission::kAllow;
@@ -26,7 +26,7 @@ struct AclEntry {
 };
 using AclSet = std::set<AclEntry>;
 
-// One resource, or with kPrefixed all whose names begin so.
+// A resource pattern: one resource or, with kPrefixed, all resources whose names start with `name`.
 struct AclResource {
   kafka::ResourceType type = kafka::ResourceType::kTopic;
   kafka::PatternType pattern = kafka::PatternType::kLiteral;
@@ -43,7 +43,7 @@ struct AclBinding {
 
 struct AclFilter {
   kafka::ResourceType type = kafka::ResourceType::kAny;
-  kafka::PatternType pattern = kafka::PatternType::kAny;  // kMatch: whatever applies to the name
+  kafka::PatternType pattern = kafka::PatternType::kAny;  // kMatch: all patterns that apply to the name
   std::optional<std::string> name;
   std::optional<std::string> principal;
   std::optional<std::string> host;
@@ -52,12 +52,12 @@ struct AclFilter {
 
   bool fits(const AclResource& resource) const;
   bool fits(const AclEntry& entry) const;
-  // The resources that it can mean when it names one; empty: any number of them.
+  // The resource patterns that this filter names exactly. Empty if it does not name specific ones.
   std::vector<AclResource> named_resources() const;
 };
 
 std::string encode_acls(const AclSet& acls);
-// Empty data is an empty set.
+// Empty data decodes to an empty set.
 Result<AclSet> decode_acls(std::string_view json);
 
 namespace zkpath {
@@ -66,6 +66,6 @@ std::string acl_changes(kafka::PatternType pattern);  // "/kafka-acl-changes"
 std::string acl(const AclResource& resource);
 }  // namespace zkpath
 std::string encode_acl_change(const AclResource& resource);
-Result<AclResource> decode_acl_change(std::string_view text);  // either form
+Result<AclResource> decode_acl_change(std::string_view text);  // accepts both notification formats
 
 }  // namespace kz::broker

@@ -18,7 +18,7 @@ namespace {
 constexpr int kUpdateTriesMax = 10;
 constexpr PatternType kStoredPatterns[] = {PatternType::kLiteral, PatternType::kPrefixed};
 
-AclSet nobody() { return {{"User:*", "*", kafka::AclOperation::kAll, kafka::AclPermission::kDeny}}; }
+AclSet deny_all() { return {{"User:*", "*", kafka::AclOperation::kAll, kafka::AclPermission::kDeny}}; }
 
 std::vector<std::string> acl_paths() {
   std::vector<std::string> out = {"/kafka-acl", "/kafka-acl-extended", "/kafka-acl-extended/prefixed"};
@@ -31,7 +31,7 @@ std::vector<std::string> acl_paths() {
   return out;
 }
 
-// AclAuthorizer.validateAclBinding; what Java cannot even make an object of is refused with the same words.
+// AclAuthorizer.validateAclBinding. Bindings that Java could not even construct are rejected with the same message.
 bool storable(const AclBinding& binding) {
   const auto& [resource, entry] = binding;
   const bool known =
@@ -39,7 +39,7 @@ bool storable(const AclBinding& binding) {
       (resource.pattern == PatternType::kLiteral || resource.pattern == PatternType::kPrefixed) &&
       entry.operation >= kafka::AclOperation::kAll && entry.operation <= kafka::AclOperation::kDescribeTokens &&
       (entry.permission == kafka::AclPermission::kAllow || entry.permission == kafka::AclPermission::kDeny);
-  // One entry that is no text would make the whole list unreadable, with the denials in it.
+  // One entry with invalid UTF-8 would make the whole znode unreadable, including its DENY entries.
   std::string repaired;
   for (const std::string* text : {&resource.name, &entry.principal, &entry.host}) {
     if (repair_utf8(*text, repaired)) return false;
@@ -53,10 +53,10 @@ AclStore::AclStore(ZkPort& zk, Executor& executor, Authorizer& authorizer)
     : zk_(zk),
       executor_(executor),
       authorizer_(authorizer),
-      literal_notes_(zk, executor, zkpath::acl_changes(PatternType::kLiteral) + "/acl_changes_",
-                     [this] { load_again(); }),
-      prefixed_notes_(zk, executor, zkpath::acl_changes(PatternType::kPrefixed) + "/acl_changes_",
-                      [this] { load_again(); }),
+      literal_notifications_(zk, executor, zkpath::acl_changes(PatternType::kLiteral) + "/acl_changes_",
+                     [this] { schedule_reload(); }),
+      prefixed_notifications_(zk, executor, zkpath::acl_changes(PatternType::kPrefixed) + "/acl_changes_",
+                      [this] { schedule_reload(); }),
       queue_(executor) {
   zk_.add_listener(this);
 }
@@ -74,16 +74,16 @@ void AclStore::start(std::move_only_function<void(ZkCode)> done) {
   queue_.add([this, d = std::move(done)]() mutable { return load(std::move(d)); });
 }
 
-// Changes are watched before all is read, so that none falls in between.
+// Sets the notification watches before reading the ACLs, so that no change is missed.
 Task<> AclStore::load(std::move_only_function<void(ZkCode)> done) {
   for (const std::string& path : acl_paths()) {  // parents first
-    const ZkResult made = co_await zk_ask(zk_, ZkRequest::create(path));
-    if (made.ok() || made.code == ZkCode::kNodeExists) continue;
-    if (done) done(made.code);
+    const ZkResult created = co_await zk_ask(zk_, ZkRequest::create(path));
+    if (created.ok() || created.code == ZkCode::kNodeExists) continue;
+    if (done) done(created.code);
     co_return;
   }
-  for (ZkChangeNotifications* notes : {&literal_notes_, &prefixed_notes_}) {
-    Task<std::vector<std::string>> reading = notes->read();
+  for (ZkChangeNotifications* notifications : {&literal_notifications_, &prefixed_notifications_}) {
+    Task<std::vector<std::string>> reading = notifications->read();
     co_await reading;
   }
   std::vector<AclResource> all;
@@ -92,14 +92,14 @@ Task<> AclStore::load(std::move_only_function<void(ZkCode)> done) {
       const auto type = static_cast<ResourceType>(i);
       const std::string path = zkpath::acl_root(pattern) + "/" + std::string(resource_name(type));
       ZkResult names = co_await zk_ask(zk_, ZkRequest::children(path));
-      if (!names.ok()) {  // what is known holds
-        done ? done(names.code) : literal_notes_.missed(names);
+      if (!names.ok()) {  // keep the cached ACLs
+        done ? done(names.code) : literal_notifications_.missed(names);
         co_return;
       }
       for (std::string& name : names.children) all.push_back({type, pattern, std::move(name)});
     }
   }
-  // Lists that went while nobody looked.
+  // Drop cached ACLs whose znodes were deleted while no watch was set.
   for (const AclBinding& known : authorizer_.find({})) {
     if (std::ranges::find(all, known.resource) == all.end()) authorizer_.set(known.resource, {});
   }
@@ -114,38 +114,38 @@ Task<> AclStore::reload(std::vector<AclResource> resources) {
   const std::vector<ZkResult> lists = co_await zk_ask(zk_, std::move(reads));
   for (size_t i = 0; i < resources.size(); ++i) {
     if (read_failed(lists[i])) {
-      hold(resources[i], zk_code_name(lists[i].code));
-      literal_notes_.missed(lists[i]);  // reads all ACLs again later
+      fail_closed(resources[i], zk_code_name(lists[i].code));
+      literal_notifications_.missed(lists[i]);  // reads all ACLs again later
     } else if (auto acls = decode_acls(lists[i].data)) {
       authorizer_.set(resources[i], std::move(*acls));
     } else {
-      hold(resources[i], "it is no list: " + lists[i].data);
+      fail_closed(resources[i], "invalid ACL data: " + lists[i].data);
     }
   }
 }
 
-void AclStore::hold(const AclResource& resource, std::string_view why) {
+void AclStore::fail_closed(const AclResource& resource, std::string_view why) {
   const AclSet before = authorizer_.acls(resource);
-  const bool known = !before.empty() && before != nobody();
-  if (!known) authorizer_.set(resource, nobody());
-  log_.error("The ACLs of {} cannot be read, and until they can {}. {}: {}", resource.text(),
-             known ? "what was known of them holds" : "only super.users may do anything there", zkpath::acl(resource),
+  const bool known = !before.empty() && before != deny_all();
+  if (!known) authorizer_.set(resource, deny_all());
+  log_.error("The ACLs of {} cannot be read. Until they can be read, {}. {}: {}", resource.text(),
+             known ? "the last known ACLs apply" : "only super.users have access", zkpath::acl(resource),
              why);
 }
 
 void AclStore::on_watch(ZkWatch what, const std::string& path) {
   if (!started_ || what != ZkWatch::kChildrenChanged) return;
-  for (ZkChangeNotifications* notes : {&literal_notes_, &prefixed_notes_}) {
-    if (path == notes->path()) queue_.add([this, notes] { return follow(notes); });
+  for (ZkChangeNotifications* notifications : {&literal_notifications_, &prefixed_notifications_}) {
+    if (path == notifications->path()) queue_.add([this, notifications] { return process_notifications(notifications); });
   }
 }
 
-void AclStore::load_again() {
+void AclStore::schedule_reload() {
   if (started_) queue_.add([this] { return load(nullptr); });
 }
 
-Task<> AclStore::follow(ZkChangeNotifications* notes) {
-  Task<std::vector<std::string>> reading = notes->read();
+Task<> AclStore::process_notifications(ZkChangeNotifications* notifications) {
+  Task<std::vector<std::string>> reading = notifications->read();
   const std::vector<std::string> changes = co_await reading;
   std::set<AclResource> resources;
   for (const std::string& change : changes) {
@@ -153,23 +153,23 @@ Task<> AclStore::follow(ZkChangeNotifications* notes) {
       log_.info("Processing Acl change notification for {}", resource->text());
       resources.insert(std::move(*resource));
     } else {
-      log_.error("A note under {} cannot be read: {}", notes->path(), change);
+      log_.error("A change notification under {} cannot be read: {}", notifications->path(), change);
     }
   }
   Task<> changed = reload({resources.begin(), resources.end()});
   co_await changed;
 }
 
-Task<ApiError> AclStore::update(AclResource resource, Change change, bool mend) {
+Task<ApiError> AclStore::update(AclResource resource, Change change, bool repair) {
   const std::string path = zkpath::acl(resource);
   for (int tries = 0; tries < kUpdateTriesMax; ++tries) {
     const ZkResult node = co_await zk_ask(zk_, ZkRequest::get(path));
     if (read_failed(node)) break;
     const auto stored = decode_acls(node.data);
-    if (!stored) hold(resource, "it is no list: " + node.data);
+    if (!stored) fail_closed(resource, "invalid ACL data: " + node.data);
     const AclSet current = stored ? *stored : authorizer_.acls(resource);
     const AclSet next = change(current);
-    if (next == current && (stored || !mend)) {
+    if (next == current && (stored || !repair)) {
       authorizer_.set(resource, next);
       co_return ApiError{};
     }
@@ -181,15 +181,15 @@ Task<ApiError> AclStore::update(AclResource resource, Change change, bool mend) 
     } else {
       write = ZkOp::create(path, encode_acls(next));
     }
-    ZkChangeNotifications& notes = resource.pattern == PatternType::kPrefixed ? prefixed_notes_ : literal_notes_;
-    Answer<ZkResult> writing = notes.write(std::move(write), encode_acl_change(resource));
+    ZkChangeNotifications& notifications = resource.pattern == PatternType::kPrefixed ? prefixed_notifications_ : literal_notifications_;
+    Answer<ZkResult> writing = notifications.write(std::move(write), encode_acl_change(resource));
     const ZkResult written = co_await writing;
     if (written.ok()) {
       log_.info("Updated ACLs for {}", resource.text());
       authorizer_.set(resource, next);
       co_return ApiError{};
     }
-    // Another broker was faster, or this write was sent twice: again, from what is there now.
+    // Another broker changed the znode first, or this write was sent twice. Read it again and retry.
     const ZkCode code = written.code;
     if (code != ZkCode::kBadVersion && code != ZkCode::kNodeExists && code != ZkCode::kNoNode) break;
   }
@@ -240,8 +240,8 @@ Task<> AclStore::do_remove(std::vector<AclFilter> filters, RemoveDone done) {
   std::vector<std::vector<Removed>> out(filters.size());
   for (const AclResource& resource : resources) {
     if (std::ranges::none_of(filters, [&](const AclFilter& f) { return f.fits(resource); })) continue;
-    std::map<AclEntry, size_t> gone;  // by the first filter that fits
-    Change drop = [&filters, &resource, &gone](const AclSet& current) {
+    std::map<AclEntry, size_t> removed_by;  // entry -> index of the first matching filter
+    Change drop = [&filters, &resource, &removed_by](const AclSet& current) {
       AclSet next;
       for (const AclEntry& entry : current) {
         const auto filter =
@@ -249,14 +249,14 @@ Task<> AclStore::do_remove(std::vector<AclFilter> filters, RemoveDone done) {
         if (filter == filters.end()) {
           next.insert(entry);
         } else {
-          gone[entry] = static_cast<size_t>(filter - filters.begin());
+          removed_by[entry] = static_cast<size_t>(filter - filters.begin());
         }
       }
       return next;
     };
     Task<ApiError> updating = update(resource, std::move(drop), false);
     const ApiError outcome = co_await updating;
-    for (const auto& [entry, filter] : gone) out[filter].push_back({{resource, entry}, outcome});
+    for (const auto& [entry, filter] : removed_by) out[filter].push_back({{resource, entry}, outcome});
   }
   done(std::move(out));
 }

@@ -1,10 +1,10 @@
-// AclStore: the access control lists in ZooKeeper: read at start, followed, changed for requests, each by a write that
-// names the version that it changes. The authorizer goes by what this tells it.
-// A list that cannot be read may have forbidden anything: what was known of it before holds on, and if that is nothing,
-// as after a start, all but super.users are locked out until somebody writes it anew. (Apache's broker does not start,
-// or takes it for an empty one.) Source: AclAuthorizer.scala (loadCache, updateResourceAcls, deleteAcls),
-// KafkaZkClient.createAclPaths @ 3.4.0. Thread rule: the executor of the ZooKeeper session, but for create() and
-// remove(), which any thread may call.
+// AclStore: keeps the Authorizer in sync with the ACLs in ZooKeeper. It loads them at startup, watches change
+// notifications, and applies changes with conditional writes.
+// It fails closed, because an unreadable ACL znode may contain DENY entries. The last known ACLs of that resource stay
+// in effect. If there are none, as after a restart, only super.users have access until the znode is rewritten. (Apache
+// Kafka either fails to start or treats the list as empty.)
+// Source: AclAuthorizer.scala (loadCache, updateResourceAcls, deleteAcls), KafkaZkClient.createAclPaths @ 3.4.0.
+// Thread rule: runs on the ZooKeeper session's executor. create() and remove() are callable from any thread.
 #pragma once
 #include <functional>
 #include <memory>
@@ -25,36 +25,36 @@ namespace kz::broker {
 
 class AclStore final : private ZkPort::Listener {
  public:
-  // All outlive the store.
+  // The arguments must outlive the store.
   AclStore(ZkPort& zk, Executor& executor, Authorizer& authorizer);
   ~AclStore() override;
 
-  // Makes the znodes, reads all lists and follows them from then on.
+  // Creates the parent znodes, loads all ACLs and starts watching for changes.
   void start(std::move_only_function<void(ZkCode)> done);
 
-  // One outcome a binding, when the authorizer of this broker goes by it.
+  // Receives one result per binding, after this broker's authorizer has been updated.
   using CreateDone = std::move_only_function<void(std::vector<ApiError>)>;
   void create(std::vector<AclBinding> bindings, CreateDone done);
   struct Removed {
     AclBinding binding;
     ApiError error;
   };
-  // By filter; a binding that several fit is the first one's.
+  // Receives the removed bindings per filter. A binding that matches several filters is reported for the first.
   using RemoveDone = std::move_only_function<void(std::vector<std::vector<Removed>>)>;
   void remove(std::vector<AclFilter> filters, RemoveDone done);
 
  private:
   void on_watch(ZkWatch what, const std::string& path) override;
-  void on_session_ready() override { load_again(); }
-  void load_again();
+  void on_session_ready() override { schedule_reload(); }
+  void schedule_reload();
   Task<> load(std::move_only_function<void(ZkCode)> done);
-  Task<> follow(ZkChangeNotifications* notes);
+  Task<> process_notifications(ZkChangeNotifications* notifications);
   Task<> reload(std::vector<AclResource> resources);
-  void hold(const AclResource& resource, std::string_view why);
-  // change: what the list is to be, from what it is. A list that could not be read is written anew when it changes, and
-  // if `mend` in any case.
+  void fail_closed(const AclResource& resource, std::string_view why);
+  // Maps the current ACLs of a resource to the new ones. update() rewrites an unreadable znode if the ACLs change, or
+  // always if `repair` is set.
   using Change = std::function<AclSet(const AclSet&)>;
-  Task<ApiError> update(AclResource resource, Change change, bool mend);
+  Task<ApiError> update(AclResource resource, Change change, bool repair);
   Task<> do_create(std::vector<AclBinding> bindings, CreateDone done);
   Task<> do_remove(std::vector<AclFilter> filters, RemoveDone done);
   void enqueue(TaskQueue::Job job);  // any thread
@@ -63,7 +63,7 @@ class AclStore final : private ZkPort::Listener {
   Executor& executor_;
   Authorizer& authorizer_;
   log::Logger log_{"kafka.security.authorizer.AclAuthorizer"};
-  ZkChangeNotifications literal_notes_, prefixed_notes_;
+  ZkChangeNotifications literal_notifications_, prefixed_notifications_;
   bool started_ = false;
   TaskQueue queue_;
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);

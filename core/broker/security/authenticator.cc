@@ -16,13 +16,13 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr Duration kRenewalPause = ms(1000);  // a client that renews more often is refused
-constexpr int kApiVersionsRequestsMax = 8;    // before the login; a client needs two at most (KIP-511)
+constexpr Duration kReauthIntervalMin = ms(1000);  // minimum interval between re-authentications
+constexpr int kApiVersionsRequestsMax = 8;  // before authentication; clients need at most two (KIP-511)
 constexpr size_t kNonceRandom = 24;
-constexpr int64_t kLoginMaxMs = int64_t{100} * 365 * 24 * 3600 * 1000;  // tokens may be meant for ever
+constexpr int64_t kLoginMaxMs = int64_t{100} * 365 * 24 * 3600 * 1000;  // caps tokens that never expire
 
 template <class Response>
-Chain answer_of(const kafka::RequestHeader& header, const Response& response) {
+Chain encode_sasl_response(const kafka::RequestHeader& header, const Response& response) {
   return kafka::encode_response(header.correlation_id, header.api_version, response);
 }
 
@@ -34,72 +34,72 @@ bool readable_version(int16_t version) {
 }  // namespace
 
 std::string Authenticator::invalid_credentials() const {
-  return std::string("Authentication failed during ") + (known_ ? "re-authentication" : "authentication") +
+  return std::string("Authentication failed during ") + (authenticated_ ? "re-authentication" : "authentication") +
          " due to invalid credentials with SASL mechanism " + mechanism_->name;
 }
 
-Authenticator::Verdict Authenticator::refuse(std::string why, Chain answer) {
+Authenticator::Verdict Authenticator::reject(std::string why, Chain answer) {
   state_ = State::kFailed;
   server_.reset();
   return {Verdict::Kind::kRefuse, std::move(answer), std::move(why)};
 }
 
 Authenticator::Verdict Authenticator::take(const Slice& frame, Now now) {
-  if (state_ == State::kFailed) return refuse("a request after a login that failed");
+  if (state_ == State::kFailed) return reject("received a request after authentication failed");
   frame_ms_ = now.wall_ms;
   login_bytes_ = state_ == State::kAuthenticating ? login_bytes_ + frame.size() : 0;
   if (state_ == State::kAuthenticating && bare_tokens_) return token(frame, now);
   if (state_ == State::kComplete) {
     if (!expires_) return {};
-    // Without an end there is nothing to renew, and a handshake is a mistake that its handler answers.
+    // Only a session that expires can re-authenticate. Otherwise the SaslHandshake handler returns an error.
     Reader peek{frame.bytes()};
     const bool renewal =
-        peek.i16() == kafka::SaslHandshakeRequest::kApiKey && (!renewed_ || now.mono - *renewed_ >= kRenewalPause);
+        peek.i16() == kafka::SaslHandshakeRequest::kApiKey && (!reauthenticated_at_ || now.mono - *reauthenticated_at_ >= kReauthIntervalMin);
     if (!renewal) {
-      return now.mono < *expires_ ? Verdict{} : refuse("the login has expired and was not renewed");
+      return now.mono < *expires_ ? Verdict{} : reject("the session has expired and the client did not re-authenticate");
     }
   }
   Reader reader(frame);
   const auto header = kafka::decode_request_header(reader);
-  if (!header) return refuse("no login but something else: does the client use SASL?");
+  if (!header) return reject("malformed request before authentication: does the client use SASL?");
   if (state_ == State::kAuthenticating) {
     if (header->api_key == kafka::SaslAuthenticateRequest::kApiKey) return authenticate(*header, reader, now);
   } else {
     if (header->api_key == kafka::ApiVersionsRequest::kApiKey) {
       if (++api_versions_requests_ <= kApiVersionsRequestsMax) return {};
-      return refuse("too many ApiVersions requests without a login");
+      return reject("too many ApiVersions requests before authentication");
     }
     if (header->api_key == kafka::SaslHandshakeRequest::kApiKey) return handshake(*header, reader, now);
   }
-  return refuse("request " + std::string(kafka::api_name(header->api_key)) +
-                " without a login: the client has to use SASL on this listener");
+  return reject("request " + std::string(kafka::api_name(header->api_key)) +
+                " before authentication: the client has to use SASL on this listener");
 }
 
 Authenticator::Verdict Authenticator::handshake(const kafka::RequestHeader& header, Reader& body, Now now) {
   if (!readable_version<kafka::SaslHandshakeRequest>(header.api_version))
-    return refuse("unknown version of SaslHandshake");
+    return reject("unknown version of SaslHandshake");
   const auto request = kafka::decode_body<kafka::SaslHandshakeRequest>(body, header.api_version);
-  if (!request) return refuse("malformed SaslHandshake");
+  if (!request) return reject("malformed SaslHandshake");
   kafka::SaslHandshakeResponse response;
   for (const auto& m : settings_->mechanisms) response.mechanisms.push_back(m.name);
   const auto* wanted = settings_->mechanism(request->mechanism);
   if (wanted == nullptr) {
     response.error_code = ErrorCode::kUnsupportedSaslMechanism;
-    return refuse("the client wants SASL mechanism " + request->mechanism + ", which this listener does not offer",
-                  answer_of(header, response));
+    return reject("the client requested SASL mechanism " + request->mechanism + ", which this listener does not offer",
+                  encode_sasl_response(header, response));
   }
-  if (known_ && wanted != mechanism_) {
-    return refuse("SASL mechanism '" + request->mechanism +
+  if (authenticated_ && wanted != mechanism_) {
+    return reject("SASL mechanism '" + request->mechanism +
                   "' requested by client is not supported for "
                   "re-authentication of mechanism '" +
                   mechanism_->name + "'");
   }
   mechanism_ = wanted;
   bare_tokens_ = header.api_version == 0;
-  if (known_) renewed_ = now.mono;
+  if (authenticated_) reauthenticated_at_ = now.mono;
   server_ = make_server(*wanted);
   state_ = State::kAuthenticating;
-  return {Verdict::Kind::kAnswer, answer_of(header, response), {}};
+  return {Verdict::Kind::kAnswer, encode_sasl_response(header, response), {}};
 }
 
 std::unique_ptr<sasl::Server> Authenticator::make_server(const ListenerSecurity::Mechanism& mechanism) const {
@@ -129,25 +129,25 @@ std::unique_ptr<sasl::Server> Authenticator::make_server(const ListenerSecurity:
       });
 }
 
-std::string Authenticator::conclude(Now now) {
-  const sasl::Identity& now_known = server_->identity();
-  if (known_ && (now_known.user != identity_.user || now_known.by_token != identity_.by_token)) {
-    return "Cannot change principals during re-authentication from User." + identity_.user + ": User." + now_known.user;
+std::string Authenticator::finish_authentication(Now now) {
+  const sasl::Identity& peer = server_->identity();
+  if (authenticated_ && (peer.user != identity_.user || peer.by_token != identity_.by_token)) {
+    return "Cannot change principals during re-authentication from User." + identity_.user + ": User." + peer.user;
   }
-  // SCRAM has looked at it one frame ago.
-  if (now_known.by_token && now_known.expires_ms.value_or(INT64_MAX) < now.wall_ms)
+  // SCRAM checked the token one frame earlier, and it may have expired since.
+  if (peer.by_token && peer.expires_ms.value_or(INT64_MAX) < now.wall_ms)
     return "The delegation token has expired";
-  // The shorter of what the listener and the credentials allow.
+  // The session lifetime is the shorter of connections.max.reauth.ms and the credential's remaining lifetime.
   int64_t lifetime = mechanism_->max_reauth_ms;
-  if (now_known.expires_ms) {
-    const int64_t left = std::max<int64_t>(*now_known.expires_ms - now.wall_ms, 0);
+  if (peer.expires_ms) {
+    const int64_t left = std::max<int64_t>(*peer.expires_ms - now.wall_ms, 0);
     lifetime = lifetime > 0 ? std::min(lifetime, left) : left;
   }
   expires_.reset();
-  if (now_known.expires_ms || mechanism_->max_reauth_ms > 0) expires_ = now.mono + ms(std::min(lifetime, kLoginMaxMs));
+  if (peer.expires_ms || mechanism_->max_reauth_ms > 0) expires_ = now.mono + ms(std::min(lifetime, kLoginMaxMs));
   lifetime_ms_ = lifetime;
-  if (!known_) identity_ = now_known;
-  known_ = true;
+  if (!authenticated_) identity_ = peer;
+  authenticated_ = true;
   state_ = State::kComplete;
   server_.reset();
   return {};
@@ -155,29 +155,29 @@ std::string Authenticator::conclude(Now now) {
 
 Authenticator::Verdict Authenticator::authenticate(const kafka::RequestHeader& header, Reader& body, Now now) {
   if (!readable_version<kafka::SaslAuthenticateRequest>(header.api_version)) {
-    return refuse("unknown version of SaslAuthenticate");
+    return reject("unknown version of SaslAuthenticate");
   }
   const auto request = kafka::decode_body<kafka::SaslAuthenticateRequest>(body, header.api_version);
-  if (!request) return refuse("malformed SaslAuthenticate");
+  if (!request) return reject("malformed SaslAuthenticate");
   sasl::Step step = server_->step(request->auth_bytes.text());
-  std::string why = step.kind == sasl::Step::Kind::kDone ? conclude(now) : std::move(step.why);
+  std::string why = step.kind == sasl::Step::Kind::kDone ? finish_authentication(now) : std::move(step.why);
   kafka::SaslAuthenticateResponse response;
   if (!why.empty()) {
     response.error_code = ErrorCode::kSaslAuthenticationFailed;
-    const bool told = step.kind == sasl::Step::Kind::kDone;
-    response.error_message = told ? why : step.told.empty() ? invalid_credentials() : step.told;
-    return refuse(std::move(why), answer_of(header, response));
+    const bool reveal_reason = step.kind == sasl::Step::Kind::kDone;
+    response.error_message = reveal_reason ? why : step.told.empty() ? invalid_credentials() : step.told;
+    return reject(std::move(why), encode_sasl_response(header, response));
   }
   response.auth_bytes = Slice::copy_of(step.token);
   if (complete()) response.session_lifetime_ms = lifetime_ms_;
-  return {Verdict::Kind::kAnswer, answer_of(header, response), {}};
+  return {Verdict::Kind::kAnswer, encode_sasl_response(header, response), {}};
 }
 
-// Clients before SaslAuthenticate learn of a failure by the end of the connection.
+// SaslHandshake v0 has no error response, so closing the connection signals the failure.
 Authenticator::Verdict Authenticator::token(const Slice& bytes, Now now) {
   sasl::Step step = server_->step(bytes.text());
-  std::string why = step.kind == sasl::Step::Kind::kDone ? conclude(now) : std::move(step.why);
-  if (!why.empty()) return refuse(std::move(why));
+  std::string why = step.kind == sasl::Step::Kind::kDone ? finish_authentication(now) : std::move(step.why);
+  if (!why.empty()) return reject(std::move(why));
   return {Verdict::Kind::kAnswer, Chain(Slice::copy_of(step.token)), {}};
 }
 

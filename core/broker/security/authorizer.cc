@@ -14,11 +14,11 @@ using kafka::ResourceType;
 
 namespace {
 
-constexpr std::string_view kEverybody = "User:*";
+constexpr std::string_view kWildcardPrincipal = "User:*";
 
 size_t index_of(ResourceType type) { return static_cast<size_t>(type) & 7; }
 
-// Who may read, write, delete or alter may also describe; who may alter configurations may read them.
+// Read, Write, Delete and Alter imply Describe. AlterConfigs implies DescribeConfigs.
 bool covers(AclOperation granted, AclOperation wanted) {
   if (granted == wanted || granted == AclOperation::kAll) return true;
   if (wanted == AclOperation::kDescribe) {
@@ -28,8 +28,8 @@ bool covers(AclOperation granted, AclOperation wanted) {
   return wanted == AclOperation::kDescribeConfigs && granted == AclOperation::kAlterConfigs;
 }
 
-bool concerns(const AclEntry& entry, const Authorizer::Caller& caller) {
-  return (entry.principal == caller.principal || entry.principal == kEverybody) &&
+bool matches_caller(const AclEntry& entry, const Authorizer::Caller& caller) {
+  return (entry.principal == caller.principal || entry.principal == kWildcardPrincipal) &&
          (entry.host == caller.host || entry.host == "*");
 }
 
@@ -41,15 +41,15 @@ bool same_operation(const AclEntry& entry, AclOperation operation) {
 
 Authorizer::Authorizer(Config config) : config_(std::move(config)), table_(std::make_shared<const Table>()) {}
 
-void Authorizer::each_list(const OfType& lists, std::string_view name,
+void Authorizer::each_list(const AclsOfType& lists, std::string_view name,
                            const std::function<bool(const AclSet&)>& visit) {
   for (const std::string_view literal : {name, kafka::kAnyResource}) {
     const auto it = lists.literal.find(literal);
     if (it != lists.literal.end() && !visit(it->second)) return;
     if (name == kafka::kAnyResource) break;
   }
-  // From the longest prefix that is listed to the shortest: what stands before `name` in the order of names and is no
-  // prefix of it leads on to what both have in common.
+  // Visit the matching prefixes from longest to shortest. If the nearest preceding key is not a prefix of the name,
+  // continue the search from their common prefix.
   std::string_view rest = name;
   while (!lists.prefixed.empty()) {
     auto it = lists.prefixed.upper_bound(rest);
@@ -74,7 +74,7 @@ bool Authorizer::decide(const Caller& caller, AclOperation operation, ResourceTy
   each_list((*lists)[index_of(type)], name, [&](const AclSet& acls) {
     any = true;
     for (const AclEntry& entry : acls) {
-      if (!concerns(entry, caller)) continue;
+      if (!matches_caller(entry, caller)) continue;
       if (entry.permission == AclPermission::kDeny) denied = denied || same_operation(entry, operation);
       if (entry.permission == AclPermission::kAllow) allowed = allowed || covers(entry.operation, operation);
     }
@@ -86,18 +86,18 @@ bool Authorizer::decide(const Caller& caller, AclOperation operation, ResourceTy
 bool Authorizer::allows(const Caller& caller, AclOperation operation, ResourceType type, std::string_view name,
                         Audit audit, size_t references) const {
   const bool allowed = decide(caller, operation, type, name);
-  note(caller, operation, type, "LITERAL", name, allowed, audit, references);
+  log_audit(caller, operation, type, "LITERAL", name, allowed, audit, references);
   return allowed;
 }
 
-// AclAuthorizer.authorizeByResourceType: a right counts unless a denial covers all that it is for.
+// AclAuthorizer.authorizeByResourceType: an ALLOW entry applies unless a DENY entry covers all of its resources.
 bool Authorizer::decide_some(const Caller& caller, AclOperation operation, ResourceType type) const {
   if (config_.super_users.contains(caller.principal)) return true;
   const std::shared_ptr<const Table> lists = table();
-  const OfType& own = (*lists)[index_of(type)];
+  const AclsOfType& own = (*lists)[index_of(type)];
   const auto has = [&](const AclSet& acls, AclPermission permission) {
     return std::ranges::any_of(acls, [&](const AclEntry& e) {
-      return e.permission == permission && concerns(e, caller) && same_operation(e, operation);
+      return e.permission == permission && matches_caller(e, caller) && same_operation(e, operation);
     });
   };
   const auto denied = [&](const ByName& names, std::string_view name) {
@@ -124,7 +124,7 @@ bool Authorizer::decide_some(const Caller& caller, AclOperation operation, Resou
 
 bool Authorizer::allows_some(const Caller& caller, AclOperation operation, ResourceType type) const {
   const bool allowed = decide_some(caller, operation, type);
-  note(caller, operation, type, "UNKNOWN", "NONE", allowed, Audit::kAsked, 0);
+  log_audit(caller, operation, type, "UNKNOWN", "NONE", allowed, Audit::kAsked, 0);
   return allowed;
 }
 
@@ -136,7 +136,7 @@ int32_t Authorizer::allowed_operations(const Caller& caller, ResourceType type, 
   return out;
 }
 
-void Authorizer::note(const Caller& caller, AclOperation operation, ResourceType type, std::string_view pattern,
+void Authorizer::log_audit(const Caller& caller, AclOperation operation, ResourceType type, std::string_view pattern,
                       std::string_view name, bool allowed, Audit audit, size_t references) const {
   using log::Level;
   const bool quiet = audit == Audit::kFilter || (!allowed && audit == Audit::kAllowedOnly);
@@ -156,7 +156,7 @@ std::vector<AclBinding> Authorizer::find(const AclFilter& filter) const {
   const std::shared_ptr<const Table> lists = table();
   std::vector<AclBinding> out;
   for (size_t type = 0; type < lists->size(); ++type) {
-    const OfType& own = (*lists)[type];
+    const AclsOfType& own = (*lists)[type];
     for (const auto& [pattern, names] :
          {std::pair(PatternType::kLiteral, &own.literal), std::pair(PatternType::kPrefixed, &own.prefixed)}) {
       for (const auto& [name, acls] : *names) {
@@ -173,7 +173,7 @@ std::vector<AclBinding> Authorizer::find(const AclFilter& filter) const {
 
 AclSet Authorizer::acls(const AclResource& resource) const {
   const std::shared_ptr<const Table> lists = table();
-  const OfType& own = (*lists)[index_of(resource.type)];
+  const AclsOfType& own = (*lists)[index_of(resource.type)];
   const ByName& names = resource.pattern == PatternType::kPrefixed ? own.prefixed : own.literal;
   const auto it = names.find(resource.name);
   return it == names.end() ? AclSet{} : it->second;
@@ -181,9 +181,9 @@ AclSet Authorizer::acls(const AclResource& resource) const {
 
 void Authorizer::set(const AclResource& resource, AclSet acls) {
   table_.with([&](std::shared_ptr<const Table>& current) {
-    // Readers keep the old one; when there are none it is changed in place, as while all are loaded.
+    // Copy on write. Without concurrent readers, as during the initial load, the table is modified in place.
     auto next = current.use_count() == 1 ? std::const_pointer_cast<Table>(current) : std::make_shared<Table>(*current);
-    OfType& own = (*next)[index_of(resource.type)];
+    AclsOfType& own = (*next)[index_of(resource.type)];
     ByName& names = resource.pattern == PatternType::kPrefixed ? own.prefixed : own.literal;
     if (acls.empty()) {
       names.erase(resource.name);
@@ -205,13 +205,13 @@ std::expected<std::optional<Authorizer::Config>, std::string> authorizer_config(
     if (user.empty()) continue;
     if (user.find(':') == std::string_view::npos) {
       return std::unexpected("super.users=" + users + ": '" + std::string(user) +
-                             "' is no principal; they are given as User:admin, separated by semicolons");
+                             "' is not a principal; expected entries such as User:admin, separated by semicolons");
     }
     out.super_users.emplace(user);
   }
   const std::string open = lower(trim(configs.value(kAllowWithoutAclsKey).value_or("false")));
   if (open != "true" && open != "false") {
-    return std::unexpected("allow.everyone.if.no.acl.found=" + open + ": it is true or false");
+    return std::unexpected("allow.everyone.if.no.acl.found=" + open + ": expected true or false");
   }
   out.allow_without_acls = open == "true";
   return out;

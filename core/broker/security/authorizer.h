@@ -1,6 +1,7 @@
-// Authorizer: who may do what, by the lists that it was told. Which rights a request needs is in guard.h; how the lists
-// come from ZooKeeper in acl_store.h. Source: AclAuthorizer.scala @ 3.4.0; KIP-290 (prefixes), KIP-679 (any resource).
-// Thread-safe; a question takes the guard for as long as it takes to copy a pointer.
+// Authorizer: evaluates ACLs from an in-memory cache, which AclStore fills from ZooKeeper. The authorize() overloads
+// define which permissions each request needs.
+// Source: AclAuthorizer.scala @ 3.4.0; KIP-290 (prefixed ACLs), KIP-679 (authorization by resource type).
+// Thread-safe. A check holds the lock only to copy a pointer to the current table.
 #pragma once
 #include <array>
 #include <cstdint>
@@ -29,42 +30,42 @@ class Authorizer {
   };
   explicit Authorizer(Config config);
 
-  // Who asks, and for which request: an api key.
+  // The sender of a request. `request` is the API key.
   struct Caller {
     std::string_view principal;
     std::string_view host;
     int16_t request = 0;
   };
-  // What is at stake, for the audit log: kAsked is refused aloud, kFilter decides what is shown, kAllowedOnly is one of
-  // several ways to the same end.
+  // Controls the audit log. kRequired logs grants and denials. kAllowedOnly is for one of several alternative checks,
+  // so denials are logged only at TRACE. kFilter is for filtering a response, and logs only at TRACE.
   enum class Audit : uint8_t { kAsked, kAllowedOnly, kFilter };
   bool allows(const Caller& caller, kafka::AclOperation operation, kafka::ResourceType type, std::string_view name,
               Audit audit = Audit::kAsked, size_t references = 1) const;
-  // Is there any resource of the type on which the caller may do it?
+  // Whether the caller may perform the operation on at least one resource of this type.
   bool allows_some(const Caller& caller, kafka::AclOperation operation, kafka::ResourceType type) const;
-  // All that the caller may do there, as the bit field of the protocol.
+  // The operations that the caller may perform on the resource, as the protocol's authorized_operations bit field.
   int32_t allowed_operations(const Caller& caller, kafka::ResourceType type, std::string_view name) const;
 
-  // The lists as this broker goes by them.
+  // Access to the cached ACLs.
   std::vector<AclBinding> find(const AclFilter& filter) const;
   AclSet acls(const AclResource& resource) const;
-  void set(const AclResource& resource, AclSet acls);  // empty: none
+  void set(const AclResource& resource, AclSet acls);  // an empty set removes the resource
 
  private:
   using ByName = std::map<std::string, AclSet, std::less<>>;
-  struct OfType {
+  struct AclsOfType {
     ByName literal, prefixed;
   };
-  using Table = std::array<OfType, 8>;  // by ResourceType
+  using Table = std::array<AclsOfType, 8>;  // by ResourceType
   std::shared_ptr<const Table> table() const {
     return table_.with([](const auto& current) { return current; });
   }
-  // The lists that apply to the name, at most one call each. visit returns whether to go on.
-  static void each_list(const OfType& lists, std::string_view name, const std::function<bool(const AclSet&)>& visit);
+  // Calls `visit` once for each ACL set that applies to the name, until it returns false.
+  static void each_list(const AclsOfType& lists, std::string_view name, const std::function<bool(const AclSet&)>& visit);
   bool decide(const Caller& caller, kafka::AclOperation operation, kafka::ResourceType type,
               std::string_view name) const;
   bool decide_some(const Caller& caller, kafka::AclOperation operation, kafka::ResourceType type) const;
-  void note(const Caller& caller, kafka::AclOperation operation, kafka::ResourceType type, std::string_view pattern,
+  void log_audit(const Caller& caller, kafka::AclOperation operation, kafka::ResourceType type, std::string_view pattern,
             std::string_view name, bool allowed, Audit audit, size_t references) const;
 
   const Config config_;
@@ -72,8 +73,8 @@ class Authorizer {
   log::Logger audit_log_{"kafka.authorizer.logger"};
 };
 
-// What authorizer.class.name, super.users and allow.everyone.if.no.acl.found say. Null: no authorizer. The error is one
-// line for the user.
+// Reads authorizer.class.name, super.users and allow.everyone.if.no.acl.found. Returns nullopt if no authorizer is
+// configured. The error is a one-line message for the user.
 std::expected<std::optional<Authorizer::Config>, std::string> authorizer_config(const BrokerConfigs& configs);
 
 }  // namespace kz::broker

@@ -57,7 +57,8 @@ std::optional<ConfigMap> ConfigPasswords::close(ConfigMap config, const ConfigMa
 
 ConfigMap without_passwords(ConfigMap config) {
   for (auto& [name, value] : config) {
-    const bool known = find_broker_or_listener_key(name) || find_topic_key(name);  // a plugin's may be a secret
+    // unknown keys may hold plugin secrets
+    const bool known = find_broker_or_listener_key(name) || find_topic_key(name);
     if (!known || password_key(name)) value = "[hidden]";
   }
   return config;

@@ -1,6 +1,6 @@
-// ConfigPasswords: the dynamic configuration of one broker between /config/brokers/<id>, where its passwords are
-// encrypted, and its plain form. Source: DynamicBrokerConfig.scala (toPersistentProps, fromPersistentProps,
-// maybeReEncodePasswords) @ 3.4.0; KIP-226. Never changes; any thread.
+// ConfigPasswords: encrypts and decrypts the passwords in a broker's dynamic configuration (/config/brokers/<id>).
+// Source: DynamicBrokerConfig.scala (toPersistentProps, fromPersistentProps, maybeReEncodePasswords) @ 3.4.0; KIP-226.
+// Immutable and thread-safe.
 #pragma once
 #include <expected>
 #include <optional>
@@ -14,24 +14,25 @@ namespace kz::broker {
 
 class ConfigPasswords {
  public:
-  // By password.encoder.*; without a secret there are none. The error is one line for the user.
+  // Reads password.encoder.*. Without a secret, no password can be stored. The error is a one-line message for the
+  // user.
   static std::expected<ConfigPasswords, std::string> make(const KafkaConfig& config);
 
   struct Opened {
-    ConfigMap config;                     // plain
-    std::vector<std::string> unreadable;  // left out
+    ConfigMap config;  // with decrypted passwords
+    std::vector<std::string> unreadable;  // keys that could not be decrypted; omitted from `config`
     bool old_secret = false;              // some are still encrypted with password.encoder.old.secret
   };
   Opened open(const ConfigMap& stored) const;
-  // Passwords that `stored` has already, by the present secret, stay as they are. Nothing: there is a password but no
-  // secret.
+  // Encrypts the passwords in `config`. An unchanged password keeps its ciphertext from `stored` if that uses the
+  // current secret. Returns nullopt if there is a password but no secret is configured.
   std::optional<ConfigMap> close(ConfigMap config, const ConfigMap& stored, const RandomBytes& random) const;
 
  private:
   std::optional<PasswordEncoder> encoder_, old_;
 };
 
-// For the log.
+// Masks secret values, for logging.
 ConfigMap without_passwords(ConfigMap config);
 
 }  // namespace kz::broker

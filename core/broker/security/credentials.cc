@@ -56,7 +56,7 @@ bool Credentials::take_wanted_issuer_keys(const std::string& url) {
 }
 
 void Credentials::set_token(DelegationToken token, std::string hmac) {
-  // Only its times have changed: a password takes milliseconds to make.
+  // If only the timestamps changed, keep the SCRAM credentials. Deriving them takes milliseconds.
   const bool known = state_.with([&](State& state) {
     const auto stored = state.tokens.find(token.id);
     if (stored == state.tokens.end() || stored->second.token.hmac != hmac) return false;
@@ -64,7 +64,7 @@ void Credentials::set_token(DelegationToken token, std::string hmac) {
     return true;
   });
   if (known) return;
-  // The password is the secret in base64; its salt has to be the same for everybody who asks, and tells nothing.
+  // The password is the base64-encoded HMAC. The token id serves as the salt, because it is stable and not secret.
   ByMechanism passwords;
   const std::string password = to_base64(hmac);
   for (const sasl::ScramMechanism mechanism : sasl::kScramMechanisms) {

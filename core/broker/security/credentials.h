@@ -1,6 +1,6 @@
-// Credentials: what SCRAM users and delegation tokens have to prove, as ZooKeeper keeps it, and the public keys of
-// those who issue OAuth tokens. Source: CredentialProvider.java, DelegationTokenCache.java, Sanitizer.java @ 3.4.0;
-// KIP-84, KIP-48. Thread-safe.
+// Credentials: the broker's cache of SCRAM credentials and delegation tokens from ZooKeeper, and of the public keys of
+// OAuth token issuers.
+// Source: CredentialProvider.java, DelegationTokenCache.java, Sanitizer.java @ 3.4.0; KIP-84, KIP-48. Thread-safe.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -25,27 +25,29 @@ struct DelegationToken {
   std::string owner, requester;  // "User:alice"
   std::vector<std::string> renewers;
   int64_t issued_ms = 0, expires_ms = 0, max_ms = 0;
-  bool concerns(std::string_view principal) const;  // its owner's or a renewer's
+  bool concerns(std::string_view principal) const;  // whether it is the owner, the requester or a renewer
 };
 
 class Credentials {
  public:
-  // What /config/users/<user> holds now; the user's name is decoded. Passwords that cannot be read are left out.
+  // Replaces a user's credentials with those in /config/users/<user>. `user` is URL-decoded. Malformed credentials are
+  // ignored.
   void set_user(const std::string& user, const ConfigMap& config);
   std::optional<sasl::ScramCredential> scram(sasl::ScramMechanism mechanism, const std::string& user) const;
 
-  // By sasl.oauthbearer.jwks.endpoint.url. Null: they could not be read yet.
+  // Key sets by sasl.oauthbearer.jwks.endpoint.url. issuer_keys() returns null until the first successful fetch.
   void set_issuer_keys(const std::string& url, std::shared_ptr<const sasl::KeySet> keys);
   std::shared_ptr<const sasl::KeySet> issuer_keys(const std::string& url) const;
-  // Somebody has shown a token of another key: whoever reads them looks again.
+  // Requests a refresh of the key set, because a client presented a token with an unknown key id.
   void want_issuer_keys(const std::string& url);
-  // Were they wanted since the last call?
+  // Returns whether a refresh was requested, and clears the request.
   bool take_wanted_issuer_keys(const std::string& url);
 
-  // hmac: the secret that goes with the token.
+  // `hmac` is the token's secret.
   void set_token(DelegationToken token, std::string hmac);
   void remove_token(const std::string& id);
-  // Its password for SCRAM, with the owner's identity; null: there is none, or it has expired.
+  // Returns the token's SCRAM credential and sets `identity` to its owner. Returns nullopt if the token is unknown or
+  // expired.
   std::optional<sasl::ScramCredential> token_scram(sasl::ScramMechanism mechanism, const std::string& id,
                                                    int64_t now_ms, sasl::Identity& identity) const;
   std::optional<DelegationToken> token_of(std::string_view hmac) const;

@@ -1,7 +1,8 @@
-// Which right each request needs: asked before its handler, when there is an authorizer. A guard takes out of the
-// request what the sender may not do or know of, and has the answer say so (RequestContext::set_response_filter); handlers see only
-// the rest. False: the request was answered as a whole. Fetch and the requests about delegation tokens ask by
-// themselves, for what they are about is known only there.
+// Per-request authorization. If an authorizer is configured, authorize() runs before the request's handler. It removes
+// the unauthorized resources from the request and adds their errors to the response
+// (RequestContext::set_response_filter), so the handler sees only authorized resources. It returns false if it has
+// already sent a response for the whole request. Fetch and the delegation token requests are authorized in their
+// handlers, where the resources are resolved.
 // Source: KafkaApis.scala, AclApis.scala, the getErrorResponse of each request @ 3.4.0.
 #pragma once
 #include "core/kafka/api.h"

@@ -1,4 +1,4 @@
-// The cluster as a whole: what brokers ask of each other, and what administrators do. One right, or nothing.
+// Authorizes inter-broker and administrative requests. Each needs a single permission on the cluster resource.
 #include <map>
 #include <set>
 
@@ -15,33 +15,34 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr ErrorCode kRefused = ErrorCode::kClusterAuthorizationFailed;
-std::string refused_text() { return std::string(kafka::error_message(kRefused)); }
+constexpr ErrorCode kClusterDenied = ErrorCode::kClusterAuthorizationFailed;
+std::string cluster_denied_message() { return std::string(kafka::error_message(kClusterDenied)); }
 
-// The right, or the answer without it: fill completes what has the code already.
+// Returns true if the operation is allowed on the cluster. Otherwise responds with CLUSTER_AUTHORIZATION_FAILED, after
+// `fill` has added any per-resource errors.
 template <class Response, class Fill>
-bool cluster_right(const Access& access, AclOperation operation, Fill fill) {
+bool authorize_cluster_operation(const Access& access, AclOperation operation, Fill fill) {
   if (access.cluster(operation)) return true;
   Response response;
-  if constexpr (requires { response.error_code; }) response.error_code = kRefused;
-  if constexpr (requires { response.error_message; }) response.error_message = refused_text();
+  if constexpr (requires { response.error_code; }) response.error_code = kClusterDenied;
+  if constexpr (requires { response.error_message; }) response.error_message = cluster_denied_message();
   fill(response);
   access.context.respond(response);
   return false;
 }
 template <class Response>
-bool cluster_right(const Access& access, AclOperation operation) {
-  return cluster_right<Response>(access, operation, [](Response&) {});
+bool authorize_cluster_operation(const Access& access, AclOperation operation) {
+  return authorize_cluster_operation<Response>(access, operation, [](Response&) {});
 }
 
 }  // namespace
 
-// ---- between brokers ----
+// ---- inter-broker requests ----
 
 bool guard(const Access& access, kafka::LeaderAndIsrRequest& request) {
-  return cluster_right<kafka::LeaderAndIsrResponse>(access, AclOperation::kClusterAction, [&](auto& response) {
+  return authorize_cluster_operation<kafka::LeaderAndIsrResponse>(access, AclOperation::kClusterAction, [&](auto& response) {
     for (const auto& p : request.ungrouped_partition_states) {
-      response.partition_errors.push_back({p.topic_name, p.partition_index, kRefused});
+      response.partition_errors.push_back({p.topic_name, p.partition_index, kClusterDenied});
     }
     for (const auto& topic : request.topic_states) {
       auto* into = &response.partition_errors;
@@ -49,49 +50,49 @@ bool guard(const Access& access, kafka::LeaderAndIsrRequest& request) {
         response.topics.emplace_back().topic_id = topic.topic_id;
         into = &response.topics.back().partition_errors;
       }
-      for (const auto& p : topic.partition_states) into->push_back({topic.topic_name, p.partition_index, kRefused});
+      for (const auto& p : topic.partition_states) into->push_back({topic.topic_name, p.partition_index, kClusterDenied});
     }
   });
 }
 bool guard(const Access& access, kafka::StopReplicaRequest& request) {
-  return cluster_right<kafka::StopReplicaResponse>(access, AclOperation::kClusterAction, [&](auto& response) {
+  return authorize_cluster_operation<kafka::StopReplicaResponse>(access, AclOperation::kClusterAction, [&](auto& response) {
     for (const auto& p : request.ungrouped_partitions) {
-      response.partition_errors.push_back({p.topic_name, p.partition_index, kRefused});
+      response.partition_errors.push_back({p.topic_name, p.partition_index, kClusterDenied});
     }
     for (const auto& topic : request.topics) {
-      for (const int32_t p : topic.partition_indexes) response.partition_errors.push_back({topic.name, p, kRefused});
+      for (const int32_t p : topic.partition_indexes) response.partition_errors.push_back({topic.name, p, kClusterDenied});
     }
     for (const auto& topic : request.topic_states) {
       for (const auto& p : topic.partition_states) {
-        response.partition_errors.push_back({topic.topic_name, p.partition_index, kRefused});
+        response.partition_errors.push_back({topic.topic_name, p.partition_index, kClusterDenied});
       }
     }
   });
 }
 bool guard(const Access& access, kafka::UpdateMetadataRequest&) {
-  return cluster_right<kafka::UpdateMetadataResponse>(access, AclOperation::kClusterAction);
+  return authorize_cluster_operation<kafka::UpdateMetadataResponse>(access, AclOperation::kClusterAction);
 }
 bool guard(const Access& access, kafka::ControlledShutdownRequest&) {
-  return cluster_right<kafka::ControlledShutdownResponse>(access, AclOperation::kClusterAction);
+  return authorize_cluster_operation<kafka::ControlledShutdownResponse>(access, AclOperation::kClusterAction);
 }
 bool guard(const Access& access, kafka::AlterPartitionRequest&) {
-  return cluster_right<kafka::AlterPartitionResponse>(access, AclOperation::kClusterAction);
+  return authorize_cluster_operation<kafka::AlterPartitionResponse>(access, AclOperation::kClusterAction);
 }
 bool guard(const Access& access, kafka::AllocateProducerIdsRequest&) {
-  return cluster_right<kafka::AllocateProducerIdsResponse>(access, AclOperation::kClusterAction);
+  return authorize_cluster_operation<kafka::AllocateProducerIdsResponse>(access, AclOperation::kClusterAction);
 }
 bool guard(const Access& access, kafka::EnvelopeRequest&) {
-  return cluster_right<kafka::EnvelopeResponse>(access, AclOperation::kClusterAction);
+  return authorize_cluster_operation<kafka::EnvelopeResponse>(access, AclOperation::kClusterAction);
 }
 bool guard(const Access& access, kafka::WriteTxnMarkersRequest& request) {
-  return cluster_right<kafka::WriteTxnMarkersResponse>(access, AclOperation::kClusterAction, [&](auto& response) {
+  return authorize_cluster_operation<kafka::WriteTxnMarkersResponse>(access, AclOperation::kClusterAction, [&](auto& response) {
     for (const auto& marker : request.markers) {
       auto& out = response.markers.emplace_back();
       out.producer_id = marker.producer_id;
       for (const auto& topic : marker.topics) {
         auto& t = out.topics.emplace_back();
         t.name = topic.name;
-        for (const int32_t p : topic.partition_indexes) t.partitions.push_back({p, kRefused});
+        for (const int32_t p : topic.partition_indexes) t.partitions.push_back({p, kClusterDenied});
       }
     }
   });
@@ -100,30 +101,30 @@ bool guard(const Access& access, kafka::WriteTxnMarkersRequest& request) {
 // ---- access control and credentials ----
 
 bool guard(const Access& access, kafka::DescribeAclsRequest&) {
-  return cluster_right<kafka::DescribeAclsResponse>(access, AclOperation::kDescribe);
+  return authorize_cluster_operation<kafka::DescribeAclsResponse>(access, AclOperation::kDescribe);
 }
 bool guard(const Access& access, kafka::CreateAclsRequest& request) {
-  return cluster_right<kafka::CreateAclsResponse>(access, AclOperation::kAlter, [&](auto& response) {
-    response.results.resize(request.creations.size(), {kRefused, refused_text()});
+  return authorize_cluster_operation<kafka::CreateAclsResponse>(access, AclOperation::kAlter, [&](auto& response) {
+    response.results.resize(request.creations.size(), {kClusterDenied, cluster_denied_message()});
   });
 }
 bool guard(const Access& access, kafka::DeleteAclsRequest& request) {
-  return cluster_right<kafka::DeleteAclsResponse>(access, AclOperation::kAlter, [&](auto& response) {
-    response.filter_results.resize(request.filters.size(), {kRefused, refused_text(), {}});
+  return authorize_cluster_operation<kafka::DeleteAclsResponse>(access, AclOperation::kAlter, [&](auto& response) {
+    response.filter_results.resize(request.filters.size(), {kClusterDenied, cluster_denied_message(), {}});
   });
 }
 bool guard(const Access& access, kafka::DescribeUserScramCredentialsRequest&) {
-  return cluster_right<kafka::DescribeUserScramCredentialsResponse>(access, AclOperation::kDescribe);
+  return authorize_cluster_operation<kafka::DescribeUserScramCredentialsResponse>(access, AclOperation::kDescribe);
 }
 bool guard(const Access& access, kafka::AlterUserScramCredentialsRequest& request) {
-  return cluster_right<kafka::AlterUserScramCredentialsResponse>(access, AclOperation::kAlter, [&](auto& response) {
+  return authorize_cluster_operation<kafka::AlterUserScramCredentialsResponse>(access, AclOperation::kAlter, [&](auto& response) {
     std::set<std::string> users;
     for (const auto& deletion : request.deletions) users.insert(deletion.name);
     for (const auto& upsertion : request.upsertions) users.insert(upsertion.name);
-    for (const std::string& user : users) response.results.push_back({user, kRefused, refused_text()});
+    for (const std::string& user : users) response.results.push_back({user, kClusterDenied, cluster_denied_message()});
   });
 }
-// Tokens are for their owners; what else it takes depends on whose they are: delegation_tokens.cc.
+// Delegation token requests are authorized in their handlers, because the check depends on the token's owner.
 bool guard(const Access&, kafka::CreateDelegationTokenRequest&) { return true; }
 bool guard(const Access&, kafka::RenewDelegationTokenRequest&) { return true; }
 bool guard(const Access&, kafka::ExpireDelegationTokenRequest&) { return true; }
@@ -134,21 +135,21 @@ bool guard(const Access&, kafka::SaslAuthenticateRequest&) { return true; }
 // ---- quotas, features ----
 
 bool guard(const Access& access, kafka::DescribeClientQuotasRequest&) {
-  return cluster_right<kafka::DescribeClientQuotasResponse>(access, AclOperation::kDescribeConfigs,
+  return authorize_cluster_operation<kafka::DescribeClientQuotasResponse>(access, AclOperation::kDescribeConfigs,
                                                             [](auto& response) { response.entries.reset(); });
 }
 bool guard(const Access& access, kafka::AlterClientQuotasRequest& request) {
-  return cluster_right<kafka::AlterClientQuotasResponse>(access, AclOperation::kAlterConfigs, [&](auto& response) {
+  return authorize_cluster_operation<kafka::AlterClientQuotasResponse>(access, AclOperation::kAlterConfigs, [&](auto& response) {
     for (const auto& entry : request.entries) {
       auto& out = response.entries.emplace_back();
-      out.error_code = kRefused;
-      out.error_message = refused_text();
+      out.error_code = kClusterDenied;
+      out.error_message = cluster_denied_message();
       for (const auto& part : entry.entity) out.entity.push_back({part.entity_type, part.entity_name});
     }
   });
 }
 bool guard(const Access& access, kafka::UpdateFeaturesRequest&) {
-  return cluster_right<kafka::UpdateFeaturesResponse>(access, AclOperation::kAlter);
+  return authorize_cluster_operation<kafka::UpdateFeaturesResponse>(access, AclOperation::kAlter);
 }
 
 // ---- brokers, partitions, directories ----
@@ -163,10 +164,10 @@ bool guard(const Access& access, kafka::DescribeClusterRequest& request) {
   return true;
 }
 bool guard(const Access& access, kafka::DescribeLogDirsRequest&) {
-  return cluster_right<kafka::DescribeLogDirsResponse>(access, AclOperation::kDescribe);
+  return authorize_cluster_operation<kafka::DescribeLogDirsResponse>(access, AclOperation::kDescribe);
 }
 bool guard(const Access& access, kafka::AlterReplicaLogDirsRequest& request) {
-  return cluster_right<kafka::AlterReplicaLogDirsResponse>(access, AclOperation::kAlter, [&](auto& response) {
+  return authorize_cluster_operation<kafka::AlterReplicaLogDirsResponse>(access, AclOperation::kAlter, [&](auto& response) {
     std::map<std::string, std::set<int32_t>> named;
     for (const auto& dir : request.dirs) {
       for (const auto& topic : dir.topics) named[topic.name].insert(topic.partitions.begin(), topic.partitions.end());
@@ -174,31 +175,31 @@ bool guard(const Access& access, kafka::AlterReplicaLogDirsRequest& request) {
     for (const auto& [topic, partitions] : named) {
       auto& out = response.results.emplace_back();
       out.topic_name = topic;
-      for (const int32_t p : partitions) out.partitions.push_back({p, kRefused});
+      for (const int32_t p : partitions) out.partitions.push_back({p, kClusterDenied});
     }
   });
 }
 bool guard(const Access& access, kafka::ElectLeadersRequest& request) {
-  return cluster_right<kafka::ElectLeadersResponse>(access, AclOperation::kAlter, [&](auto& response) {
+  return authorize_cluster_operation<kafka::ElectLeadersResponse>(access, AclOperation::kAlter, [&](auto& response) {
     if (!request.topic_partitions) return;
     for (const auto& topic : *request.topic_partitions) {
       auto& out = response.replica_election_results.emplace_back();
       out.topic = topic.topic;
-      for (const int32_t p : topic.partitions) out.partition_result.push_back({p, kRefused, std::nullopt});
+      for (const int32_t p : topic.partitions) out.partition_result.push_back({p, kClusterDenied, std::nullopt});
     }
   });
 }
 bool guard(const Access& access, kafka::AlterPartitionReassignmentsRequest& request) {
-  return cluster_right<kafka::AlterPartitionReassignmentsResponse>(access, AclOperation::kAlter, [&](auto& response) {
+  return authorize_cluster_operation<kafka::AlterPartitionReassignmentsResponse>(access, AclOperation::kAlter, [&](auto& response) {
     for (const auto& topic : request.topics) {
       auto& out = response.responses.emplace_back();
       out.name = topic.name;
-      for (const auto& p : topic.partitions) out.partitions.push_back({p.partition_index, kRefused, refused_text()});
+      for (const auto& p : topic.partitions) out.partitions.push_back({p.partition_index, kClusterDenied, cluster_denied_message()});
     }
   });
 }
 bool guard(const Access& access, kafka::ListPartitionReassignmentsRequest& request) {
-  return cluster_right<kafka::ListPartitionReassignmentsResponse>(access, AclOperation::kDescribe, [&](auto& response) {
+  return authorize_cluster_operation<kafka::ListPartitionReassignmentsResponse>(access, AclOperation::kDescribe, [&](auto& response) {
     if (!request.topics) return;
     for (const auto& topic : *request.topics) {
       auto& out = response.topics.emplace_back();

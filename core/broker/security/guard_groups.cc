@@ -1,4 +1,4 @@
-// Consumer groups and transactions.
+// Authorizes consumer group and transaction requests.
 #include <map>
 #include <set>
 
@@ -32,18 +32,18 @@ using kafka::ErrorCode;
 
 namespace {
 
-// Answers with nothing but the code.
+// Responds with only a top-level error code.
 template <class Response>
-bool refuse_with(const Access& access, ErrorCode code) {
+bool reject_with(const Access& access, ErrorCode code) {
   Response response;
   response.error_code = code;
   access.context.respond(response);
   return false;
 }
 
-// Every partition of the topics with one code: OffsetCommit, TxnOffsetCommit, OffsetDelete.
+// Adds every partition of `topics` with the given error, for OffsetCommit, TxnOffsetCommit and OffsetDelete.
 template <class Response, class Topics>
-void add_refused(Response& response, const Topics& topics, ErrorCode code) {
+void add_partition_errors(Response& response, const Topics& topics, ErrorCode code) {
   for (const auto& topic : topics) {
     auto& out = response.topics.emplace_back();
     out.name = topic.name;
@@ -52,21 +52,21 @@ void add_refused(Response& response, const Topics& topics, ErrorCode code) {
 }
 
 template <class Response, class Topics>
-void refuse_topics(const Access& access, Topics& topics, AclOperation operation) {
-  auto refused = take_refused(topics, [&](const auto& topic) { return access.topic(operation, topic.name); });
-  if (refused.empty()) return;
-  access.context.set_response_filter<Response>([refused = std::move(refused)](Response& response) {
+void filter_authorized_topics(const Access& access, Topics& topics, AclOperation operation) {
+  auto denied = take_refused(topics, [&](const auto& topic) { return access.topic(operation, topic.name); });
+  if (denied.empty()) return;
+  access.context.set_response_filter<Response>([denied = std::move(denied)](Response& response) {
     if constexpr (requires { response.error_code; }) {
-      if (response.error_code != ErrorCode::kNone) return;  // an error of the whole group stands alone
+      if (response.error_code != ErrorCode::kNone) return;  // a group-level error has no partition results
     }
-    add_refused(response, refused, ErrorCode::kTopicAuthorizationFailed);
+    add_partition_errors(response, denied, ErrorCode::kTopicAuthorizationFailed);
   });
 }
 
 template <class Response, class Topics>
-bool refuse_partitions(const Access& access, const Topics& topics, ErrorCode code) {
+bool reject_partitions(const Access& access, const Topics& topics, ErrorCode code) {
   Response response;
-  add_refused(response, topics, code);
+  add_partition_errors(response, topics, code);
   access.context.respond(response);
   return false;
 }
@@ -77,26 +77,26 @@ bool guard(const Access& access, kafka::FindCoordinatorRequest& request) {
   using enum kafka::CoordinatorType;
   const int16_t version = access.context.version();
   const auto type = version >= 1 ? static_cast<kafka::CoordinatorType>(request.key_type) : kGroup;
-  if (type != kGroup && type != kTransaction) return true;  // refused by the handler
+  if (type != kGroup && type != kTransaction) return true;  // rejected by the handler
   const ErrorCode code =
       type == kGroup ? ErrorCode::kGroupAuthorizationFailed : ErrorCode::kTransactionalIdAuthorizationFailed;
-  const auto may = [&](const std::string& key) {
+  const auto is_authorized = [&](const std::string& key) {
     return type == kGroup ? access.group(AclOperation::kDescribe, key)
                           : access.transactional_id(AclOperation::kDescribe, key);
   };
   kafka::FindCoordinatorResponse response;
   if (version < 4) {
-    if (may(request.key)) return true;
+    if (is_authorized(request.key)) return true;
     response.error_code = code;
     response.error_message = std::string(kafka::error_message(code));
     response.node_id = response.port = -1;
     access.context.respond(response);
     return false;
   }
-  auto refused = take_refused(request.coordinator_keys, may);
-  if (refused.empty()) return true;
-  const auto add = [refused = std::move(refused), code](kafka::FindCoordinatorResponse& out) {
-    for (const std::string& key : refused) {
+  auto denied = take_refused(request.coordinator_keys, is_authorized);
+  if (denied.empty()) return true;
+  const auto add = [denied = std::move(denied), code](kafka::FindCoordinatorResponse& out) {
+    for (const std::string& key : denied) {
       auto& one = out.coordinators.emplace_back();
       one.key = key;
       one.node_id = one.port = -1;
@@ -123,36 +123,36 @@ bool guard(const Access& access, kafka::JoinGroupRequest& request) {
 
 bool guard(const Access& access, kafka::SyncGroupRequest& request) {
   const bool incomplete = access.context.version() >= 5 && !(request.protocol_type && request.protocol_name);
-  return incomplete /* refused by the handler */ || access.group(AclOperation::kRead, request.group_id) ||
-         refuse_with<kafka::SyncGroupResponse>(access, ErrorCode::kGroupAuthorizationFailed);
+  return incomplete /* rejected by the handler */ || access.group(AclOperation::kRead, request.group_id) ||
+         reject_with<kafka::SyncGroupResponse>(access, ErrorCode::kGroupAuthorizationFailed);
 }
 bool guard(const Access& access, kafka::HeartbeatRequest& request) {
   return access.group(AclOperation::kRead, request.group_id) ||
-         refuse_with<kafka::HeartbeatResponse>(access, ErrorCode::kGroupAuthorizationFailed);
+         reject_with<kafka::HeartbeatResponse>(access, ErrorCode::kGroupAuthorizationFailed);
 }
 bool guard(const Access& access, kafka::LeaveGroupRequest& request) {
   return access.group(AclOperation::kRead, request.group_id) ||
-         refuse_with<kafka::LeaveGroupResponse>(access, ErrorCode::kGroupAuthorizationFailed);
+         reject_with<kafka::LeaveGroupResponse>(access, ErrorCode::kGroupAuthorizationFailed);
 }
 
 bool guard(const Access& access, kafka::OffsetCommitRequest& request) {
   using Response = kafka::OffsetCommitResponse;
   if (!access.group(AclOperation::kRead, request.group_id)) {
-    return refuse_partitions<Response>(access, request.topics, ErrorCode::kGroupAuthorizationFailed);
+    return reject_partitions<Response>(access, request.topics, ErrorCode::kGroupAuthorizationFailed);
   }
-  refuse_topics<Response>(access, request.topics, AclOperation::kRead);
+  filter_authorized_topics<Response>(access, request.topics, AclOperation::kRead);
   return true;
 }
 
 namespace {
 
-// The partitions of topics that the sender may not describe, as they are answered.
-template <class Answered, class Asked>
-std::vector<Answered> take_hidden_offsets(const Access& access, std::optional<std::vector<Asked>>& topics) {
-  std::vector<Answered> out;
-  if (!topics) return out;  // all of them: hide_offsets() leaves out what may not be seen
-  const auto may = [&](const Asked& topic) { return access.topic(AclOperation::kDescribe, topic.name); };
-  for (const Asked& topic : take_refused(*topics, may)) {
+// Removes the topics that the sender may not describe, and returns their response entries.
+template <class ResponseTopic, class RequestTopic>
+std::vector<ResponseTopic> take_hidden_offsets(const Access& access, std::optional<std::vector<RequestTopic>>& topics) {
+  std::vector<ResponseTopic> out;
+  if (!topics) return out;  // all topics were requested, so hide_offsets() filters the response
+  const auto is_authorized = [&](const RequestTopic& topic) { return access.topic(AclOperation::kDescribe, topic.name); };
+  for (const RequestTopic& topic : take_refused(*topics, is_authorized)) {
     auto& one = out.emplace_back();
     one.name = topic.name;
     for (const int32_t index : topic.partition_indexes) {
@@ -165,22 +165,22 @@ std::vector<Answered> take_hidden_offsets(const Access& access, std::optional<st
   return out;
 }
 
-template <class Answered>
-void hide_offsets(const Access& access, bool all, const std::vector<Answered>& refused, std::vector<Answered>& topics) {
+template <class ResponseTopic>
+void hide_offsets(const Access& access, bool all, const std::vector<ResponseTopic>& denied, std::vector<ResponseTopic>& topics) {
   if (all) {
-    std::erase_if(topics, [&](const Answered& t) { return !access.topic(AclOperation::kDescribe, t.name); });
+    std::erase_if(topics, [&](const ResponseTopic& t) { return !access.topic(AclOperation::kDescribe, t.name); });
   }
-  topics.insert(topics.end(), refused.begin(), refused.end());
+  topics.insert(topics.end(), denied.begin(), denied.end());
 }
 
 using FetchedOffsets = kafka::OffsetFetchResponse;
 
-bool guard_offsets_of_one(const Access& access, kafka::OffsetFetchRequest& request) {
+bool authorize_single_group_offset_fetch(const Access& access, kafka::OffsetFetchRequest& request) {
   const int16_t version = access.context.version();
   if (!access.group(AclOperation::kDescribe, request.group_id)) {
     FetchedOffsets response;
     response.error_code = ErrorCode::kGroupAuthorizationFailed;
-    if (version < 2 && request.topics) {  // no place for an error of the group
+    if (version < 2 && request.topics) {  // these versions have no top-level error code
       for (const auto& topic : *request.topics) {
         auto& out = response.topics.emplace_back();
         out.name = topic.name;
@@ -193,12 +193,12 @@ bool guard_offsets_of_one(const Access& access, kafka::OffsetFetchRequest& reque
     return false;
   }
   const bool all = !request.topics;
-  auto refused = take_hidden_offsets<FetchedOffsets::OffsetFetchResponseTopic>(access, request.topics);
-  if (!all && refused.empty()) return true;
+  auto denied = take_hidden_offsets<FetchedOffsets::OffsetFetchResponseTopic>(access, request.topics);
+  if (!all && denied.empty()) return true;
   access.context.set_response_filter<FetchedOffsets>(
-      [all, refused = std::move(refused), &broker = access.broker](FetchedOffsets& response, RequestContext& context) {
+      [all, denied = std::move(denied), &broker = access.broker](FetchedOffsets& response, RequestContext& context) {
         if (response.error_code != ErrorCode::kNone && context.version() >= 2) return;
-        hide_offsets(Access(broker, context), all, refused, response.topics);
+        hide_offsets(Access(broker, context), all, denied, response.topics);
       });
   return true;
 }
@@ -206,31 +206,31 @@ bool guard_offsets_of_one(const Access& access, kafka::OffsetFetchRequest& reque
 }  // namespace
 
 bool guard(const Access& access, kafka::OffsetFetchRequest& request) {
-  if (access.context.version() < 8) return guard_offsets_of_one(access, request);
+  if (access.context.version() < 8) return authorize_single_group_offset_fetch(access, request);
   using FetchedGroup = FetchedOffsets::OffsetFetchResponseGroup;
-  const auto refused = take_refused(
+  const auto denied = take_refused(
       request.groups, [&](const auto& group) { return access.group(AclOperation::kDescribe, group.group_id); });
   struct Hidden {
     bool all;
-    std::vector<FetchedOffsets::OffsetFetchResponseTopics> refused;
+    std::vector<FetchedOffsets::OffsetFetchResponseTopics> denied;
   };
-  std::vector<Hidden> hidden;  // of the groups that are left, which are answered in this order
+  std::vector<Hidden> hidden;  // one per authorized group, in response order
   for (auto& group : request.groups) {
     const bool all = !group.topics;
     hidden.push_back({all, take_hidden_offsets<FetchedOffsets::OffsetFetchResponseTopics>(access, group.topics)});
   }
-  std::vector<FetchedGroup> refusals;
-  for (const auto& group : refused) refusals.push_back({group.group_id, {}, ErrorCode::kGroupAuthorizationFailed});
-  access.context.set_response_filter<FetchedOffsets>([hidden = std::move(hidden), refusals = std::move(refusals),
+  std::vector<FetchedGroup> denials;
+  for (const auto& group : denied) denials.push_back({group.group_id, {}, ErrorCode::kGroupAuthorizationFailed});
+  access.context.set_response_filter<FetchedOffsets>([hidden = std::move(hidden), denials = std::move(denials),
                                         &broker = access.broker](FetchedOffsets& response, RequestContext& context) {
     const Access later(broker, context);
     for (size_t i = 0; i < hidden.size() && i < response.groups.size(); ++i) {
       FetchedGroup& group = response.groups[i];
       if (group.error_code == ErrorCode::kNone) {
-        hide_offsets(later, hidden[i].all, hidden[i].refused, group.topics);
+        hide_offsets(later, hidden[i].all, hidden[i].denied, group.topics);
       }
     }
-    response.groups.insert(response.groups.end(), refusals.begin(), refusals.end());
+    response.groups.insert(response.groups.end(), denials.begin(), denials.end());
   });
   return true;
 }
@@ -238,14 +238,14 @@ bool guard(const Access& access, kafka::OffsetFetchRequest& request) {
 bool guard(const Access& access, kafka::OffsetDeleteRequest& request) {
   using Response = kafka::OffsetDeleteResponse;
   if (!access.group(AclOperation::kDelete, request.group_id)) {
-    return refuse_with<Response>(access, ErrorCode::kGroupAuthorizationFailed);
+    return reject_with<Response>(access, ErrorCode::kGroupAuthorizationFailed);
   }
-  refuse_topics<Response>(access, request.topics, AclOperation::kRead);
+  filter_authorized_topics<Response>(access, request.topics, AclOperation::kRead);
   return true;
 }
 
 bool guard(const Access& access, kafka::DescribeGroupsRequest& request) {
-  auto refused =
+  auto denied =
       take_refused(request.groups, [&](const auto& id) { return access.group(AclOperation::kDescribe, id); });
   std::map<std::string, int32_t> operations;
   if (request.include_authorized_operations) {
@@ -253,16 +253,16 @@ bool guard(const Access& access, kafka::DescribeGroupsRequest& request) {
       operations[id] = access.allowed_operations(kafka::ResourceType::kGroup, id);
     }
   }
-  if (refused.empty() && operations.empty()) return true;
+  if (denied.empty() && operations.empty()) return true;
   access.context.set_response_filter<kafka::DescribeGroupsResponse>(
-      [refused = std::move(refused), operations = std::move(operations)](auto& response) {
+      [denied = std::move(denied), operations = std::move(operations)](auto& response) {
         for (auto& group : response.groups) {
           const auto allowed = operations.find(group.group_id);
           if (allowed != operations.end() && group.error_code == ErrorCode::kNone) {
             group.authorized_operations = allowed->second;
           }
         }
-        for (const std::string& id : refused) {
+        for (const std::string& id : denied) {
           auto& out = response.groups.emplace_back();
           out.group_id = id;
           out.error_code = ErrorCode::kGroupAuthorizationFailed;
@@ -271,7 +271,7 @@ bool guard(const Access& access, kafka::DescribeGroupsRequest& request) {
   return true;
 }
 
-// Who may describe the cluster sees all groups.
+// Describe on the cluster allows listing all groups.
 bool guard(const Access& access, kafka::ListGroupsRequest&) {
   if (access.cluster(AclOperation::kDescribe, Access::Audit::kAllowedOnly)) return true;
   access.context.set_response_filter<kafka::ListGroupsResponse>(
@@ -285,12 +285,12 @@ bool guard(const Access& access, kafka::ListGroupsRequest&) {
 }
 
 bool guard(const Access& access, kafka::DeleteGroupsRequest& request) {
-  const auto refusals =
+  const auto denials =
       take_refused(request.groups_names, [&](const auto& id) { return access.group(AclOperation::kDelete, id); });
-  std::set<std::string> refused(refusals.begin(), refusals.end());
-  if (refused.empty()) return true;
-  access.context.set_response_filter<kafka::DeleteGroupsResponse>([refused = std::move(refused)](auto& response) {
-    for (const std::string& id : refused) response.results.push_back({id, ErrorCode::kGroupAuthorizationFailed});
+  std::set<std::string> denied(denials.begin(), denials.end());
+  if (denied.empty()) return true;
+  access.context.set_response_filter<kafka::DeleteGroupsResponse>([denied = std::move(denied)](auto& response) {
+    for (const std::string& id : denied) response.results.push_back({id, ErrorCode::kGroupAuthorizationFailed});
   });
   return true;
 }
@@ -298,15 +298,15 @@ bool guard(const Access& access, kafka::DeleteGroupsRequest& request) {
 // ---- transactions ----
 
 bool guard(const Access& access, kafka::AddPartitionsToTxnRequest& request) {
-  const bool own = access.transactional_id(AclOperation::kWrite, request.transactional_id);
+  const bool id_authorized = access.transactional_id(AclOperation::kWrite, request.transactional_id);
   std::vector<bool> allowed;
-  bool all = own;
+  bool all = id_authorized;
   for (const auto& topic : request.topics) {
-    allowed.push_back(own && !kafka::is_internal_topic(topic.name) && access.topic(AclOperation::kWrite, topic.name));
+    allowed.push_back(id_authorized && !kafka::is_internal_topic(topic.name) && access.topic(AclOperation::kWrite, topic.name));
     all = all && allowed.back();
   }
   if (all) return true;
-  // All or nothing: partitions that could have been added say that this was not tried.
+  // The request is atomic, so the authorized partitions fail with OPERATION_NOT_ATTEMPTED.
   const MetadataImagePtr image = access.broker.image();
   kafka::AddPartitionsToTxnResponse response;
   for (size_t i = 0; i < request.topics.size(); ++i) {
@@ -314,7 +314,7 @@ bool guard(const Access& access, kafka::AddPartitionsToTxnRequest& request) {
     auto& out = response.results.emplace_back();
     out.name = name;
     for (const int32_t p : request.topics[i].partitions) {
-      ErrorCode code = own ? ErrorCode::kTopicAuthorizationFailed : ErrorCode::kTransactionalIdAuthorizationFailed;
+      ErrorCode code = id_authorized ? ErrorCode::kTopicAuthorizationFailed : ErrorCode::kTransactionalIdAuthorizationFailed;
       if (allowed[i]) {
         const bool known = image->partition(name, p) != nullptr;
         code = known ? ErrorCode::kOperationNotAttempted : ErrorCode::kUnknownTopicOrPartition;
@@ -329,41 +329,41 @@ bool guard(const Access& access, kafka::AddPartitionsToTxnRequest& request) {
 bool guard(const Access& access, kafka::AddOffsetsToTxnRequest& request) {
   using Response = kafka::AddOffsetsToTxnResponse;
   if (!access.transactional_id(AclOperation::kWrite, request.transactional_id)) {
-    return refuse_with<Response>(access, ErrorCode::kTransactionalIdAuthorizationFailed);
+    return reject_with<Response>(access, ErrorCode::kTransactionalIdAuthorizationFailed);
   }
   return access.group(AclOperation::kRead, request.group_id) ||
-         refuse_with<Response>(access, ErrorCode::kGroupAuthorizationFailed);
+         reject_with<Response>(access, ErrorCode::kGroupAuthorizationFailed);
 }
 
 bool guard(const Access& access, kafka::EndTxnRequest& request) {
   return access.transactional_id(AclOperation::kWrite, request.transactional_id) ||
-         refuse_with<kafka::EndTxnResponse>(access, ErrorCode::kTransactionalIdAuthorizationFailed);
+         reject_with<kafka::EndTxnResponse>(access, ErrorCode::kTransactionalIdAuthorizationFailed);
 }
 
 bool guard(const Access& access, kafka::TxnOffsetCommitRequest& request) {
   using Response = kafka::TxnOffsetCommitResponse;
   if (!access.transactional_id(AclOperation::kWrite, request.transactional_id)) {
-    return refuse_partitions<Response>(access, request.topics, ErrorCode::kTransactionalIdAuthorizationFailed);
+    return reject_partitions<Response>(access, request.topics, ErrorCode::kTransactionalIdAuthorizationFailed);
   }
   if (!access.group(AclOperation::kRead, request.group_id)) {
-    return refuse_partitions<Response>(access, request.topics, ErrorCode::kGroupAuthorizationFailed);
+    return reject_partitions<Response>(access, request.topics, ErrorCode::kGroupAuthorizationFailed);
   }
-  refuse_topics<Response>(access, request.topics, AclOperation::kRead);
+  filter_authorized_topics<Response>(access, request.topics, AclOperation::kRead);
   return true;
 }
 
 bool guard(const Access& access, kafka::DescribeTransactionsRequest& request) {
-  auto refused = take_refused(request.transactional_ids,
+  auto denied = take_refused(request.transactional_ids,
                               [&](const auto& id) { return access.transactional_id(AclOperation::kDescribe, id); });
   access.context.set_response_filter<kafka::DescribeTransactionsResponse>(
-      [refused = std::move(refused), &broker = access.broker](kafka::DescribeTransactionsResponse& response,
+      [denied = std::move(denied), &broker = access.broker](kafka::DescribeTransactionsResponse& response,
                                                               RequestContext& context) {
         const Access later(broker, context);
         for (auto& state : response.transaction_states) {
           std::erase_if(state.topics,
                         [&](const auto& topic) { return !later.topic(AclOperation::kDescribe, topic.topic); });
         }
-        for (const std::string& id : refused) {
+        for (const std::string& id : denied) {
           auto& out = response.transaction_states.emplace_back();
           out.transactional_id = id;
           out.error_code = ErrorCode::kTransactionalIdAuthorizationFailed;

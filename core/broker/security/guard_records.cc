@@ -1,4 +1,4 @@
-// Records and offsets: Produce, ListOffsets, OffsetForLeaderEpoch, DeleteRecords, DescribeProducers, InitProducerId.
+// Authorizes Produce, ListOffsets, OffsetForLeaderEpoch, DeleteRecords, DescribeProducers and InitProducerId.
 #include "core/broker/admin/topic_name.h"
 #include "core/broker/api/handlers.h"
 #include "core/broker/api/refuse_produce.h"
@@ -24,24 +24,24 @@ bool guard(const Access& access, kafka::ProduceRequest& request) {
     refuse_produce(access.context, request, ErrorCode::kTransactionalIdAuthorizationFailed);
     return false;
   }
-  const auto refused = take_refused(request.topic_data, [&](const auto& topic) {
+  const auto denied = take_refused(request.topic_data, [&](const auto& topic) {
     return access.topic(AclOperation::kWrite, topic.name, Access::Audit::kAsked, topic.partition_data.size());
   });
-  if (refused.empty()) return true;
-  std::vector<kafka::ProduceResponse::TopicProduceResponse> answers;
-  for (const auto& topic : refused) answers.push_back(refused_topic(topic, ErrorCode::kTopicAuthorizationFailed));
-  access.context.set_response_filter<kafka::ProduceResponse>([answers = std::move(answers)](kafka::ProduceResponse& response) {
-    response.responses.insert(response.responses.end(), answers.begin(), answers.end());
+  if (denied.empty()) return true;
+  std::vector<kafka::ProduceResponse::TopicProduceResponse> errors;
+  for (const auto& topic : denied) errors.push_back(refused_topic(topic, ErrorCode::kTopicAuthorizationFailed));
+  access.context.set_response_filter<kafka::ProduceResponse>([errors = std::move(errors)](kafka::ProduceResponse& response) {
+    response.responses.insert(response.responses.end(), errors.begin(), errors.end());
   });
   return true;
 }
 
 bool guard(const Access& access, kafka::ListOffsetsRequest& request) {
-  auto refused = take_refused(request.topics,
+  auto denied = take_refused(request.topics,
                               [&](const auto& topic) { return access.topic(AclOperation::kDescribe, topic.name); });
-  if (refused.empty()) return true;
-  access.context.set_response_filter<kafka::ListOffsetsResponse>([refused = std::move(refused)](auto& response) {
-    for (const auto& topic : refused) {
+  if (denied.empty()) return true;
+  access.context.set_response_filter<kafka::ListOffsetsResponse>([denied = std::move(denied)](auto& response) {
+    for (const auto& topic : denied) {
       auto& out = response.topics.emplace_back();
       out.name = topic.name;
       for (const auto& partition : topic.partitions) {
@@ -56,11 +56,11 @@ bool guard(const Access& access, kafka::ListOffsetsRequest& request) {
 
 bool guard(const Access& access, kafka::OffsetForLeaderEpochRequest& request) {
   if (access.cluster(AclOperation::kClusterAction, Access::Audit::kAllowedOnly)) return true;
-  auto refused = take_refused(request.topics,
+  auto denied = take_refused(request.topics,
                               [&](const auto& topic) { return access.topic(AclOperation::kDescribe, topic.topic); });
-  if (refused.empty()) return true;
-  access.context.set_response_filter<kafka::OffsetForLeaderEpochResponse>([refused = std::move(refused)](auto& response) {
-    for (const auto& topic : refused) {
+  if (denied.empty()) return true;
+  access.context.set_response_filter<kafka::OffsetForLeaderEpochResponse>([denied = std::move(denied)](auto& response) {
+    for (const auto& topic : denied) {
       auto& out = response.topics.emplace_back();
       out.topic = topic.topic;
       for (const auto& partition : topic.partitions) {
@@ -72,11 +72,11 @@ bool guard(const Access& access, kafka::OffsetForLeaderEpochRequest& request) {
 }
 
 bool guard(const Access& access, kafka::DeleteRecordsRequest& request) {
-  auto refused =
+  auto denied =
       take_refused(request.topics, [&](const auto& topic) { return access.topic(AclOperation::kDelete, topic.name); });
-  if (refused.empty()) return true;
-  access.context.set_response_filter<kafka::DeleteRecordsResponse>([refused = std::move(refused)](auto& response) {
-    for (const auto& topic : refused) {
+  if (denied.empty()) return true;
+  access.context.set_response_filter<kafka::DeleteRecordsResponse>([denied = std::move(denied)](auto& response) {
+    for (const auto& topic : denied) {
       auto& out = response.topics.emplace_back();
       out.name = topic.name;
       for (const auto& p : topic.partitions) {
@@ -88,12 +88,12 @@ bool guard(const Access& access, kafka::DeleteRecordsRequest& request) {
 }
 
 bool guard(const Access& access, kafka::DescribeProducersRequest& request) {
-  auto refused = take_refused(request.topics, [&](const auto& topic) {
+  auto denied = take_refused(request.topics, [&](const auto& topic) {
     return !valid_topic_name(topic.name) || access.topic(AclOperation::kRead, topic.name);
   });
-  if (refused.empty()) return true;
-  access.context.set_response_filter<kafka::DescribeProducersResponse>([refused = std::move(refused)](auto& response) {
-    for (const auto& topic : refused) {
+  if (denied.empty()) return true;
+  access.context.set_response_filter<kafka::DescribeProducersResponse>([denied = std::move(denied)](auto& response) {
+    for (const auto& topic : denied) {
       auto& out = response.topics.emplace_back();
       out.name = topic.name;
       for (const int32_t index : topic.partition_indexes) {
@@ -107,7 +107,7 @@ bool guard(const Access& access, kafka::DescribeProducersRequest& request) {
   return true;
 }
 
-// An idempotent producer needs no more than to write to some topic (KIP-679).
+// An idempotent producer only needs Write permission on at least one topic (KIP-679).
 bool guard(const Access& access, kafka::InitProducerIdRequest& request) {
   kafka::InitProducerIdResponse response;
   response.producer_epoch = -1;
@@ -123,7 +123,7 @@ bool guard(const Access& access, kafka::InitProducerIdRequest& request) {
   return false;
 }
 
-bool guard(const Access&, kafka::FetchRequest&) { return true; }        // FetchOperation
-bool guard(const Access&, kafka::ApiVersionsRequest&) { return true; }  // for everybody
+bool guard(const Access&, kafka::FetchRequest&) { return true; }  // authorized in FetchOperation
+bool guard(const Access&, kafka::ApiVersionsRequest&) { return true; }  // needs no permission
 
 }  // namespace kz::broker

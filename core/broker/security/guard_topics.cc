@@ -1,4 +1,4 @@
-// Topics: Metadata, and what creates, grows, deletes and configures them.
+// Authorizes Metadata requests and the requests that create, expand, delete and configure topics.
 #include <map>
 #include <set>
 
@@ -23,14 +23,14 @@ using Audit = Access::Audit;
 
 namespace {
 
-// What a refused topic is answered where only the controller can act: who is none says that first.
-ErrorCode refused_by_controller(const Access& access) {
+// The error for an unauthorized topic in a controller-only request. NOT_CONTROLLER takes precedence.
+ErrorCode denied_topic_error(const Access& access) {
   return access.broker.image()->controller_id() == access.broker.id() ? ErrorCode::kTopicAuthorizationFailed
                                                                       : ErrorCode::kNotController;
 }
 
-std::string message_of_refusal(ErrorCode code, const char* refused) {
-  return code == ErrorCode::kTopicAuthorizationFailed ? refused : std::string(kafka::error_message(code));
+std::string denial_message(ErrorCode code, const char* denied) {
+  return code == ErrorCode::kTopicAuthorizationFailed ? denied : std::string(kafka::error_message(code));
 }
 
 }  // namespace
@@ -40,13 +40,13 @@ std::string message_of_refusal(ErrorCode code, const char* refused) {
 namespace {
 
 struct MetadataView {
-  std::vector<kafka::MetadataResponse::MetadataResponseTopic> refused;
-  bool all = false;   // every topic was asked for: those that may not be seen are left out
-  bool none = false;  // nothing is left of what was asked for
+  std::vector<kafka::MetadataResponse::MetadataResponseTopic> denied;
+  bool all = false;  // all topics were requested; unauthorized ones are omitted
+  bool none = false;  // every requested topic was denied
   bool cluster_operations = false, topic_operations = false;
 };
 
-void amend_metadata(const MetadataView& view, const Access& access, kafka::MetadataResponse& response) {
+void filter_metadata(const MetadataView& view, const Access& access, kafka::MetadataResponse& response) {
   if (view.none) response.topics.clear();
   if (view.all) {
     std::erase_if(response.topics, [&](const auto& topic) {
@@ -55,7 +55,7 @@ void amend_metadata(const MetadataView& view, const Access& access, kafka::Metad
   }
   if (view.topic_operations) {
     for (auto& topic : response.topics) {
-      if (!topic.name) continue;  // an id that nobody knows
+      if (!topic.name) continue;  // unknown topic id
       topic.topic_authorized_operations = access.allowed_operations(kafka::ResourceType::kTopic, *topic.name);
     }
   }
@@ -65,7 +65,7 @@ void amend_metadata(const MetadataView& view, const Access& access, kafka::Metad
             ? access.allowed_operations(kafka::ResourceType::kCluster, kafka::kClusterName)
             : 0;
   }
-  response.topics.insert(response.topics.end(), view.refused.begin(), view.refused.end());
+  response.topics.insert(response.topics.end(), view.denied.begin(), view.denied.end());
 }
 
 }  // namespace
@@ -78,15 +78,15 @@ bool guard(const Access& access, kafka::MetadataRequest& request) {
   view.all = !request.topics || (version == 0 && request.topics->empty());
   if (!view.all) {
     const MetadataImagePtr image = access.broker.image();
-    // Before the controller has told which topics there are, none is made: the client asks again.
+    // Do not auto-create topics before the first UpdateMetadata has arrived. The client will retry.
     if (image->brokers().empty()) request.allow_auto_topic_creation = false;
     const bool creates = request.allow_auto_topic_creation && access.broker.config().auto_create_topics_enable;
     std::optional<bool> creates_all;
-    const auto may = [&](const auto& topic) {
-      if (version < 12 && (!topic.name || !topic.topic_id.is_zero())) return true;  // refused by the handler
+    const auto is_authorized = [&](const auto& topic) {
+      if (version < 12 && (!topic.name || !topic.topic_id.is_zero())) return true;  // rejected by the handler
       const TopicInfo* known =
           topic.topic_id.is_zero() ? image->topic(topic.name.value_or("")) : image->topic(topic.topic_id);
-      if (!topic.topic_id.is_zero() && known == nullptr) return true;  // an unknown id tells nothing
+      if (!topic.topic_id.is_zero() && known == nullptr) return true;  // an unknown id reveals nothing
       const std::string name = known ? known->name : topic.name.value_or("");
       if (!access.topic(AclOperation::kDescribe, name)) return false;
       if (known || !creates) return true;
@@ -94,19 +94,19 @@ bool guard(const Access& access, kafka::MetadataRequest& request) {
       return *creates_all || access.topic(AclOperation::kCreate, name);
     };
     std::set<std::pair<kafka::Uuid, std::optional<std::string>>> seen;
-    for (auto& topic : take_refused(*request.topics, may)) {
+    for (auto& topic : take_refused(*request.topics, is_authorized)) {
       if (!seen.emplace(topic.topic_id, topic.name).second) continue;
-      auto& out = view.refused.emplace_back();
+      auto& out = view.denied.emplace_back();
       out.error_code = ErrorCode::kTopicAuthorizationFailed;
       out.topic_id = topic.topic_id;
       out.name = topic.topic_id.is_zero() ? topic.name : std::nullopt;
     }
-    view.none = request.topics->empty();  // which version 0 takes for all
+    view.none = request.topics->empty();  // in version 0, the handler would treat an empty list as all topics
   }
-  if (!view.all && view.refused.empty() && !view.cluster_operations && !view.topic_operations) return true;
+  if (!view.all && view.denied.empty() && !view.cluster_operations && !view.topic_operations) return true;
   access.context.set_response_filter<kafka::MetadataResponse>(
       [view = std::move(view), &broker = access.broker](kafka::MetadataResponse& response, RequestContext& context) {
-        amend_metadata(view, Access(broker, context), response);
+        filter_metadata(view, Access(broker, context), response);
       });
   return true;
 }
@@ -115,15 +115,15 @@ bool guard(const Access& access, kafka::MetadataRequest& request) {
 
 bool guard(const Access& access, kafka::CreateTopicsRequest& request) {
   const bool all = access.cluster(AclOperation::kCreate, Audit::kAllowedOnly);
-  std::set<std::string> hidden;  // whose configuration may not be told
+  std::set<std::string> hidden;  // topics whose configuration the sender may not describe
   for (const auto& topic : request.topics) {
     if (!access.topic(AclOperation::kDescribeConfigs, topic.name, Audit::kAllowedOnly)) hidden.insert(topic.name);
   }
-  auto refused = take_refused(
+  auto denied = take_refused(
       request.topics, [&](const auto& topic) { return all || access.topic(AclOperation::kCreate, topic.name); });
-  if (refused.empty() && hidden.empty()) return true;
-  const ErrorCode code = refused_by_controller(access);
-  access.context.set_response_filter<kafka::CreateTopicsResponse>([refused = std::move(refused), hidden, code](auto& response) {
+  if (denied.empty() && hidden.empty()) return true;
+  const ErrorCode code = denied_topic_error(access);
+  access.context.set_response_filter<kafka::CreateTopicsResponse>([denied = std::move(denied), hidden, code](auto& response) {
     for (auto& topic : response.topics) {
       if (topic.error_code != ErrorCode::kNone || !hidden.contains(topic.name)) continue;
       topic.topic_config_error_code = ErrorCode::kTopicAuthorizationFailed;
@@ -132,11 +132,11 @@ bool guard(const Access& access, kafka::CreateTopicsRequest& request) {
       topic.replication_factor = -1;
       topic.configs->clear();
     }
-    for (const auto& topic : refused) {
+    for (const auto& topic : denied) {
       auto& out = response.topics.emplace_back();
       out.name = topic.name;
       out.error_code = code;
-      out.error_message = message_of_refusal(code, "Authorization failed.");
+      out.error_message = denial_message(code, "Authorization failed.");
       if (code == ErrorCode::kTopicAuthorizationFailed && hidden.contains(topic.name)) {
         out.topic_config_error_code = code;
       }
@@ -147,41 +147,41 @@ bool guard(const Access& access, kafka::CreateTopicsRequest& request) {
 
 bool guard(const Access& access, kafka::DeleteTopicsRequest& request) {
   const MetadataImagePtr image = access.broker.image();
-  kafka::DeleteTopicsResponse refused;
-  ErrorCode code = refused_by_controller(access);
+  kafka::DeleteTopicsResponse denied;
+  ErrorCode code = denied_topic_error(access);
   if (code == ErrorCode::kTopicAuthorizationFailed && !access.broker.config().delete_topic_enable) {
     code = access.context.version() < 3 ? ErrorCode::kInvalidRequest : ErrorCode::kTopicDeletionDisabled;
   }
   for (const std::string& name :
        take_refused(request.topic_names, [&](const auto& n) { return access.topic(AclOperation::kDelete, n); })) {
-    refused.responses.push_back({name, {}, code, {}});
+    denied.responses.push_back({name, {}, code, {}});
   }
-  // A topic that is named by its id keeps its name from who may not describe it.
+  // If the topic is specified by id, do not reveal its name to a sender without Describe permission.
   std::erase_if(request.topics, [&](const auto& topic) {
     const bool by_id = !topic.topic_id.is_zero();
     const TopicInfo* known = by_id ? image->topic(topic.topic_id) : nullptr;
-    if (by_id && (known == nullptr || topic.name)) return false;  // answered by the handler
+    if (by_id && (known == nullptr || topic.name)) return false;  // the handler reports the error
     const std::string name = known ? known->name : topic.name.value_or("");
     const bool described = !by_id || access.topic(AclOperation::kDescribe, name);
     if (described && access.topic(AclOperation::kDelete, name)) return false;
-    refused.responses.push_back({described ? std::optional(name) : std::nullopt, topic.topic_id, code, {}});
+    denied.responses.push_back({described ? std::optional(name) : std::nullopt, topic.topic_id, code, {}});
     return true;
   });
-  if (refused.responses.empty()) return true;
-  access.context.set_response_filter<kafka::DeleteTopicsResponse>([refused = std::move(refused.responses)](auto& response) {
-    response.responses.insert(response.responses.end(), refused.begin(), refused.end());
+  if (denied.responses.empty()) return true;
+  access.context.set_response_filter<kafka::DeleteTopicsResponse>([denied = std::move(denied.responses)](auto& response) {
+    response.responses.insert(response.responses.end(), denied.begin(), denied.end());
   });
   return true;
 }
 
 bool guard(const Access& access, kafka::CreatePartitionsRequest& request) {
-  auto refused =
+  auto denied =
       take_refused(request.topics, [&](const auto& topic) { return access.topic(AclOperation::kAlter, topic.name); });
-  if (refused.empty()) return true;
-  const ErrorCode code = refused_by_controller(access);
-  access.context.set_response_filter<kafka::CreatePartitionsResponse>([refused = std::move(refused), code](auto& response) {
-    for (const auto& topic : refused) {
-      response.results.push_back({topic.name, code, message_of_refusal(code, "The topic authorization is failed.")});
+  if (denied.empty()) return true;
+  const ErrorCode code = denied_topic_error(access);
+  access.context.set_response_filter<kafka::CreatePartitionsResponse>([denied = std::move(denied), code](auto& response) {
+    for (const auto& topic : denied) {
+      response.results.push_back({topic.name, code, denial_message(code, "The topic authorization is failed.")});
     }
   });
   return true;
@@ -191,59 +191,60 @@ bool guard(const Access& access, kafka::CreatePartitionsRequest& request) {
 
 namespace {
 
-// Rights to a resource of a configuration: a topic's, or else the cluster's.
-std::optional<ErrorCode> config_refusal(const Access& access, AclOperation operation, int8_t type,
+// Returns the error if the sender lacks the permission: on the topic for topic configs, on the cluster for broker
+// configs.
+std::optional<ErrorCode> config_authorization_error(const Access& access, AclOperation operation, int8_t type,
                                         const std::string& name) {
   if (type == kafka::config_resource::kTopic) {
     if (access.topic(operation, name)) return std::nullopt;
     return ErrorCode::kTopicAuthorizationFailed;
   }
   const bool of_broker = type == kafka::config_resource::kBroker || type == kafka::config_resource::kBrokerLogger;
-  if (!of_broker) return std::nullopt;  // refused by the handler
+  if (!of_broker) return std::nullopt;  // rejected by the handler
   if (access.cluster(operation)) return std::nullopt;
   return ErrorCode::kClusterAuthorizationFailed;
 }
 
 template <class Response, class Request>
-void guard_alterations(const Access& access, Request& request) {
-  Response refused;
+void authorize_config_changes(const Access& access, Request& request) {
+  Response denied;
   std::erase_if(request.resources, [&](const auto& resource) {
     const auto code =
-        config_refusal(access, AclOperation::kAlterConfigs, resource.resource_type, resource.resource_name);
-    if (code) refused.responses.push_back({*code, std::nullopt, resource.resource_type, resource.resource_name});
+        config_authorization_error(access, AclOperation::kAlterConfigs, resource.resource_type, resource.resource_name);
+    if (code) denied.responses.push_back({*code, std::nullopt, resource.resource_type, resource.resource_name});
     return code.has_value();
   });
-  if (refused.responses.empty()) return;
-  access.context.set_response_filter<Response>([refused = std::move(refused.responses)](Response& response) {
-    response.responses.insert(response.responses.end(), refused.begin(), refused.end());
+  if (denied.responses.empty()) return;
+  access.context.set_response_filter<Response>([denied = std::move(denied.responses)](Response& response) {
+    response.responses.insert(response.responses.end(), denied.begin(), denied.end());
   });
 }
 
 }  // namespace
 
 bool guard(const Access& access, kafka::AlterConfigsRequest& request) {
-  guard_alterations<kafka::AlterConfigsResponse>(access, request);
+  authorize_config_changes<kafka::AlterConfigsResponse>(access, request);
   return true;
 }
 bool guard(const Access& access, kafka::IncrementalAlterConfigsRequest& request) {
-  guard_alterations<kafka::IncrementalAlterConfigsResponse>(access, request);
+  authorize_config_changes<kafka::IncrementalAlterConfigsResponse>(access, request);
   return true;
 }
 
 bool guard(const Access& access, kafka::DescribeConfigsRequest& request) {
-  kafka::DescribeConfigsResponse refused;
+  kafka::DescribeConfigsResponse denied;
   std::erase_if(request.resources, [&](const auto& resource) {
     const auto code =
-        config_refusal(access, AclOperation::kDescribeConfigs, resource.resource_type, resource.resource_name);
+        config_authorization_error(access, AclOperation::kDescribeConfigs, resource.resource_type, resource.resource_name);
     if (code) {
-      refused.results.push_back(
+      denied.results.push_back(
           {*code, std::string(kafka::error_message(*code)), resource.resource_type, resource.resource_name, {}});
     }
     return code.has_value();
   });
-  if (refused.results.empty()) return true;
-  access.context.set_response_filter<kafka::DescribeConfigsResponse>([refused = std::move(refused.results)](auto& response) {
-    response.results.insert(response.results.end(), refused.begin(), refused.end());
+  if (denied.results.empty()) return true;
+  access.context.set_response_filter<kafka::DescribeConfigsResponse>([denied = std::move(denied.results)](auto& response) {
+    response.results.insert(response.results.end(), denied.begin(), denied.end());
   });
   return true;
 }

@@ -11,40 +11,41 @@ namespace kz::broker {
 namespace {
 
 constexpr const char* kJaasKey = "sasl.jaas.config";
-constexpr std::string_view kServedMechanisms = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER";
+constexpr std::string_view kSupportedMechanisms = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER";
 
 bool uses_tls(const Endpoint& endpoint) { return endpoint.security_protocol.ends_with("SSL"); }
 bool uses_sasl(const Endpoint& endpoint) { return endpoint.security_protocol.starts_with("SASL"); }
 
-bool served_mechanism(const std::string& name) {
+bool is_supported_mechanism(const std::string& name) {
   return name == kPlain || name == kOauthBearer || sasl::scram_mechanism(name).has_value();
 }
 
-// Classes that Java would ask, and that decide who may log in as whom. mechanism: "" or "plain.".
-std::string java_class_in_the_way(const BrokerConfigs& configs, const Endpoint& endpoint,
+// Returns an error if a custom Java authentication plugin is configured. `mechanism` is a key prefix such as "plain.",
+// or empty.
+std::string unsupported_plugin_error(const BrokerConfigs& configs, const Endpoint& endpoint,
                                   const std::string& mechanism = {}) {
   for (const char* name : sasl::kPluginClassKeys) {
     const std::string key = mechanism + name;
     if (endpoint.security_protocol == "PLAINTEXT" && key != "principal.builder.class") continue;
     const auto value = configs.listener_value(endpoint.listener, key);
     if (!value || value->empty() || sasl::is_builtin_class(name, *value)) continue;
-    return key + "=" + *value + ": Java classes cannot be loaded here; remove the key to go without it";
+    return key + "=" + *value + ": Java classes cannot be loaded by kz; remove the key to run without it";
   }
   return {};
 }
 
-// listener.name.LISTENER.oauthbearer.KEY goes before the listener's and the broker's.
+// listener.name.LISTENER.oauthbearer.KEY overrides the listener-level and broker-level keys.
 std::optional<std::string> token_setting(const BrokerConfigs& configs, const Endpoint& endpoint, const char* key) {
   auto own = configs.value("listener.name." + lower(endpoint.listener) + ".oauthbearer." + key);
   return own ? own : configs.listener_value(endpoint.listener, key);
 }
 
 std::expected<TokenIssuer, std::string> token_issuer(const BrokerConfigs& configs, const Endpoint& endpoint) {
-  const auto text = [&](const char* key, const char* otherwise) {
-    return token_setting(configs, endpoint, key).value_or(otherwise);
+  const auto text = [&](const char* key, const char* fallback) {
+    return token_setting(configs, endpoint, key).value_or(fallback);
   };
-  const auto number = [&](const char* key, const char* otherwise) {
-    return std::clamp<int64_t>(std::strtoll(text(key, otherwise).c_str(), nullptr, 10), 1, int64_t{1} << 40);
+  const auto number = [&](const char* key, const char* fallback) {
+    return std::clamp<int64_t>(std::strtoll(text(key, fallback).c_str(), nullptr, 10), 1, int64_t{1} << 40);
   };
   TokenIssuer out;
   out.keys_url = text("sasl.oauthbearer.jwks.endpoint.url", "");
@@ -55,7 +56,7 @@ std::expected<TokenIssuer, std::string> token_issuer(const BrokerConfigs& config
                            "unsecured tokens in development, give the login module unsecuredLoginStringClaim_sub)");
   }
   if (!out.keys_url.starts_with("file:") && !out.keys_url.starts_with("http:") && !out.keys_url.starts_with("https:")) {
-    return std::unexpected(key + "=" + out.keys_url + ": it begins with file:, http: or https:");
+    return std::unexpected(key + "=" + out.keys_url + ": the URL must begin with file:, http: or https:");
   }
   out.refresh_ms = number("sasl.oauthbearer.jwks.endpoint.refresh.ms", "3600000");
   out.retry_ms = number("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", "100");
@@ -71,7 +72,7 @@ std::expected<TokenIssuer, std::string> token_issuer(const BrokerConfigs& config
 TokenRenewal token_renewal(const BrokerConfigs& configs, const Endpoint& endpoint) {
   const auto number = [&](const char* key, double low, double high) {
     const std::string text = token_setting(configs, endpoint, key).value_or(find_broker_key(key)->default_value);
-    return std::min(high, std::max(low, std::strtod(text.c_str(), nullptr)));  // unlike clamp, also of NaN
+    return std::min(high, std::max(low, std::strtod(text.c_str(), nullptr)));  // unlike std::clamp, also handles NaN
   };
   return {number("sasl.login.refresh.window.factor", 0.5, 1),  // Kafka's range
           static_cast<int64_t>(number("sasl.login.retry.backoff.ms", 1, INT32_MAX)),
@@ -79,10 +80,11 @@ TokenRenewal token_renewal(const BrokerConfigs& configs, const Endpoint& endpoin
 }
 
 std::string unknown_module(const std::string& place, const zk::JaasEntry& entry) {
-  return place + ": the login module " + entry.module + " is not built in, and Java classes cannot be loaded here";
+  return place + ": the login module " + entry.module + " is not built in, and Java classes cannot be loaded by kz";
 }
 
-// The login module of a mechanism: from its key, else from the section of the listener or of all in the file.
+// Finds a mechanism's login module in sasl.jaas.config, or else in the JAAS file's <listener>.KafkaServer or
+// KafkaServer section.
 std::expected<zk::JaasEntry, std::string> login_module(const BrokerConfigs& configs, const zk::JaasFile& jaas,
                                                        const Endpoint& endpoint, const std::string& mechanism) {
   const std::string listener = lower(endpoint.listener);
@@ -101,7 +103,7 @@ std::expected<zk::JaasEntry, std::string> login_module(const BrokerConfigs& conf
     auto entry = zk::parse_jaas_config(*text);
     if (!entry) return std::unexpected(name + ": " + entry.error());
     if (!built_in(*entry)) return std::unexpected(unknown_module(name, *entry));
-    // PLAIN's users count in its own module only.
+    // PLAIN users are read only from PlainLoginModule.
     if (mechanism != kPlain || entry->module == wanted) found = std::move(*entry);
   } else if (section != jaas.end()) {
     // A section may hold modules for each mechanism. Of two options with one name, the first applies.
@@ -115,14 +117,14 @@ std::expected<zk::JaasEntry, std::string> login_module(const BrokerConfigs& conf
       found->options.insert(entry.options.begin(), entry.options.end());
     }
   }
-  // SCRAM's users are in ZooKeeper; a module is only needed to log in at other brokers.
+  // SCRAM users are stored in ZooKeeper, so a login module is needed only to authenticate to other brokers.
   if (found || mechanism != kPlain) return found.value_or(zk::JaasEntry{});
   return std::unexpected("listener " + endpoint.listener + " has no users for " + mechanism + ": set " + name + "=" +
                          std::string(zk::kPlainLoginModule) + " required user_alice=\"secret\";");
 }
 
-// Apache takes unsecured tokens unless a validator class is named. kz takes them only if the configuration asks for
-// them and names neither that class nor keys.
+// Apache Kafka accepts unsecured tokens unless a validator class is configured. kz requires an opt-in: either the
+// unsecured validator class, or unsecured login options without a JWKS URL.
 bool wants_unsecured_tokens(const BrokerConfigs& configs, const Endpoint& endpoint, const zk::JaasEntry& login) {
   const std::string validator = token_setting(configs, endpoint, "sasl.server.callback.handler.class").value_or("");
   if (!validator.empty()) return validator.ends_with(".OAuthBearerUnsecuredValidatorCallbackHandler");
@@ -142,7 +144,7 @@ std::expected<ListenerSecurity, std::string> listener_security(const BrokerConfi
   ListenerSecurity out;
   out.tls = uses_tls(endpoint);
   out.sasl = uses_sasl(endpoint);
-  if (std::string why = java_class_in_the_way(configs, endpoint); !why.empty()) return std::unexpected(std::move(why));
+  if (std::string why = unsupported_plugin_error(configs, endpoint); !why.empty()) return std::unexpected(std::move(why));
   if (endpoint.security_protocol == "PLAINTEXT") return out;
   const auto config = configs.current();
   out.failure_delay_ms = config->connection_failed_authentication_delay_ms;
@@ -157,12 +159,12 @@ std::expected<ListenerSecurity, std::string> listener_security(const BrokerConfi
   }
   const auto enabled = configs.listener_value(endpoint.listener, "sasl.enabled.mechanisms").value_or("GSSAPI");
   for (std::string& name : comma_list(enabled)) {
-    if (!served_mechanism(name)) {
+    if (!is_supported_mechanism(name)) {
       return std::unexpected("listener " + endpoint.listener + ": sasl.enabled.mechanisms=" + enabled + ": " + name +
-                             " is not served (allowed: " + std::string(kServedMechanisms) + ")");
+                             " is not supported (allowed: " + std::string(kSupportedMechanisms) + ")");
     }
     const std::string prefix = lower(name) + ".";
-    if (std::string why = java_class_in_the_way(configs, endpoint, prefix); !why.empty()) {
+    if (std::string why = unsupported_plugin_error(configs, endpoint, prefix); !why.empty()) {
       return std::unexpected(std::move(why));
     }
     auto login = login_module(configs, jaas, endpoint, name);
@@ -179,7 +181,7 @@ std::expected<ListenerSecurity, std::string> listener_security(const BrokerConfi
     out.mechanisms.push_back({std::move(name), std::move(*login), std::strtoll(reauth.c_str(), nullptr, 10)});
   }
   if (out.mechanisms.empty()) {
-    return std::unexpected("listener " + endpoint.listener + ": sasl.enabled.mechanisms names none");
+    return std::unexpected("listener " + endpoint.listener + ": sasl.enabled.mechanisms is empty");
   }
   return out;
 }
@@ -189,7 +191,8 @@ std::expected<std::optional<tls::Settings>, std::string> listener_tls(const Brok
   if (!uses_tls(endpoint)) return std::nullopt;
   const std::string prefix = "listener.name." + lower(endpoint.listener) + ".";
   auto settings = tls::read_kafka_settings("", [&](const std::string& key) -> std::optional<std::string> {
-    // With SASL a certificate says nothing of the user; who wants one shown all the same says so for the listener.
+    // With SASL, the certificate does not determine the principal, so only the listener-prefixed key enables client
+    // certificates.
     if (key == "ssl.client.auth" && uses_sasl(endpoint)) return configs.value(prefix + key);
     return configs.listener_value(endpoint.listener, key);
   });
@@ -221,8 +224,8 @@ std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, c
   if (!uses_sasl(*endpoint)) return out;
   out.mechanism = configs.listener_value(endpoint->listener, "sasl.mechanism.inter.broker.protocol").value_or("GSSAPI");
   const std::string key = "sasl.mechanism.inter.broker.protocol=" + out.mechanism;
-  if (!served_mechanism(out.mechanism)) {
-    return std::unexpected(key + ": it is not served (allowed: " + std::string(kServedMechanisms) + ")");
+  if (!is_supported_mechanism(out.mechanism)) {
+    return std::unexpected(key + ": the mechanism is not supported (allowed: " + std::string(kSupportedMechanisms) + ")");
   }
   auto login = login_module(configs, jaas, *endpoint, out.mechanism);
   if (!login) return std::unexpected(std::move(login.error()));
@@ -241,7 +244,7 @@ std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, c
   }
   if (!out.login.options.contains("username") || !out.login.options.contains("password")) {
     return std::unexpected(key + ": the login module of listener " + endpoint->listener +
-                           " has no username and password for this broker at the others");
+                           " has no username and password for inter-broker authentication");
   }
   return out;
 }

@@ -1,6 +1,7 @@
-// How a listener finds out who its clients are: its own keys (listener.name.<listener>.*) before the broker's.
+// Reads the authentication settings of a listener. Keys with the prefix listener.name.<listener>. override the
+// broker's.
 // Source: ChannelBuilders.java, SaslChannelBuilder.java, JaasContext.java, BrokerSecurityConfigs.java @ 3.4.0; KIP-103,
-// KIP-226. Values; immutable once a listener has them.
+// KIP-226. The settings are immutable after they are installed.
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -22,23 +23,23 @@ namespace kz::broker {
 inline constexpr const char* kPlain = "PLAIN";
 inline constexpr const char* kOauthBearer = "OAUTHBEARER";
 
-// How OAuth tokens are checked; KIP-768.
+// Settings for validating OAuth tokens (KIP-768).
 struct TokenIssuer {
   std::string keys_url;  // sasl.oauthbearer.jwks.endpoint.url: file: or http(s):
   int64_t refresh_ms = 3600000;
-  int64_t retry_ms = 100, retry_max_ms = 10000;  // between reads that fail: doubled each time, up to the second
+  int64_t retry_ms = 100, retry_max_ms = 10000;  // initial and maximum exponential backoff after a failed fetch
   sasl::TokenRules rules;
-  std::map<std::string, std::string> options;  // of the login module: ssl.* for the way to the keys
+  std::map<std::string, std::string> options;  // login module options; ssl.* applies to the JWKS connection
 };
 
 struct ListenerSecurity {
   bool tls = false, sasl = false;
-  std::optional<PrincipalMapper> mapper;  // of certificate names; with TLS alone
+  std::optional<PrincipalMapper> mapper;  // maps certificate names to principals; only for TLS without SASL
 
   struct Mechanism {
     std::string name;           // "SCRAM-SHA-512"
     zk::JaasEntry login;        // the options of its login module
-    int64_t max_reauth_ms = 0;  // connections.max.reauth.ms; 0: a login lasts as long as the connection
+    int64_t max_reauth_ms = 0;  // connections.max.reauth.ms; 0 disables re-authentication
   };
   std::vector<Mechanism> mechanisms;  // sasl.enabled.mechanisms
   // With OAUTHBEARER, one of these two is set.
@@ -50,28 +51,28 @@ struct ListenerSecurity {
   const Mechanism* mechanism(std::string_view name) const;
 };
 
-// jaas: the file of java.security.auth.login.config, for listeners without sasl.jaas.config; may be empty. The error is
-// one line that names the key and the remedy.
+// `jaas` is the java.security.auth.login.config file, used for listeners without sasl.jaas.config, and may be empty.
+// The error is a one-line message that names the key and the remedy.
 std::expected<ListenerSecurity, std::string> listener_security(const BrokerConfigs& configs, const zk::JaasFile& jaas,
                                                                const Endpoint& endpoint);
-// Its keys and certificates; null: it speaks plain text.
+// The listener's TLS settings, or nullopt if it does not use TLS.
 std::expected<std::optional<tls::Settings>, std::string> listener_tls(const BrokerConfigs& configs,
                                                                       const Endpoint& endpoint);
 
-// Why some listener of this configuration cannot be served; empty: all can.
+// Validates the security settings of all listeners. Returns the first error, or an empty string.
 std::string unusable_listener(const BrokerConfigs& configs, const zk::JaasFile& jaas);
 
-// When a broker asks an identity provider for its next token: sasl.login.*.
+// When the broker refreshes its own OAuth token (sasl.login.*).
 struct TokenRenewal {
   double life_share = 0;
-  int64_t retry_ms = 0, retry_max_ms = 0;  // between tries that fail: doubled each time, up to the second
+  int64_t retry_ms = 0, retry_max_ms = 0;  // initial and maximum exponential backoff after a failure
 };
 
-// How this broker logs in to others on that listener, where it listens in the same way.
+// The settings with which this broker authenticates to other brokers on a listener.
 struct PeerLogin {
   std::string mechanism;  // sasl.mechanism.inter.broker.protocol; empty: no SASL
   zk::JaasEntry login;
-  std::string token_url;  // sasl.oauthbearer.token.endpoint.url, with OAUTHBEARER; empty: an unsecured token
+  std::string token_url;  // sasl.oauthbearer.token.endpoint.url; if empty, OAUTHBEARER uses an unsecured token
   TokenRenewal renewal;
   std::optional<tls::Settings> tls;
 };

@@ -18,14 +18,14 @@ namespace {
 
 constexpr size_t kEncoderSaltBytes = 256;
 constexpr size_t kTagBytes = 16;
-constexpr int32_t kIterationsMax = 100'000'000;  // of a stored one: whoever writes there must not stop the broker
+constexpr int32_t kIterationsMax = 100'000'000;  // a stored value must not stall the broker
 
 using CipherContext = std::unique_ptr<EVP_CIPHER_CTX, void (*)(EVP_CIPHER_CTX*)>;
 
 const unsigned char* raw(std::string_view s) { return reinterpret_cast<const unsigned char*>(s.data()); }
 unsigned char* raw(std::string& s) { return reinterpret_cast<unsigned char*>(s.data()); }
 
-// Null: not served.
+// Returns null if the cipher or key length is not supported.
 const EVP_CIPHER* cipher_of(std::string_view name, int32_t key_bits) {
   const char* mode = name == "AES/CBC/PKCS5Padding" ? "-cbc" : name == "AES/GCM/NoPadding" ? "-gcm" : nullptr;
   if (!mode || (key_bits != 128 && key_bits != 192 && key_bits != 256)) return nullptr;
@@ -35,7 +35,7 @@ const EVP_CIPHER* cipher_of(std::string_view name, int32_t key_bits) {
 const EVP_MD* digest_of(std::string_view key_factory) {
   constexpr std::string_view kPrefix = "PBKDF2WithHmac";
   if (!key_factory.starts_with(kPrefix)) return nullptr;
-  // Java's. OpenSSL knows more names, also of digests with which it then derives no key.
+  // Accept only Java's digests. OpenSSL has others, some of which fail in key derivation.
   for (const char* name : {"SHA1", "SHA224", "SHA256", "SHA384", "SHA512"}) {
     if (equals_ignore_case(key_factory.substr(kPrefix.size()), name)) return EVP_get_digestbyname(name);
   }
@@ -68,7 +68,7 @@ std::map<std::string, std::string, std::less<>> pairs_of(std::string_view text) 
 std::expected<PasswordEncoder, std::string> PasswordEncoder::make(std::string secret, PasswordEncoding encoding) {
   if (!digest_of(encoding.key_factory)) {
     return std::unexpected("password.encoder.keyfactory.algorithm=" + encoding.key_factory +
-                           " is not served (allowed: PBKDF2WithHmacSHA512, PBKDF2WithHmacSHA256, PBKDF2WithHmacSHA1)");
+                           " is not supported (allowed: PBKDF2WithHmacSHA512, PBKDF2WithHmacSHA256, PBKDF2WithHmacSHA1)");
   }
   if (!cipher_of(encoding.cipher, encoding.key_bits) || encoding.iterations < 1) {
     return std::unexpected("Passwords cannot be encrypted with " + encoding.cipher + ", a key of " +
@@ -147,7 +147,7 @@ std::optional<std::string> PasswordEncoder::decode(std::string_view encoded) con
   ok = ok && EVP_DecryptFinal_ex(context.get(), raw(password) + body, &end) == 1;
   if (!ok) return std::nullopt;
   password.resize(static_cast<size_t>(body) + static_cast<size_t>(end));
-  // One wrong secret in 256 passes the cipher's own check.
+  // About one wrong secret in 256 passes the padding check, so validate the plaintext too.
   std::string repaired;
   const bool text_of_that_length =
       !repair_utf8(password, repaired) && utf16_length(password) == static_cast<size_t>(length);

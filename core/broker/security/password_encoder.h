@@ -1,9 +1,9 @@
-// PasswordEncoder: a password encrypted with a secret, as ZooKeeper keeps those of dynamic broker configuration. Pairs
-// in any order:
+// PasswordEncoder: encrypts the passwords of dynamic broker configuration for storage in ZooKeeper. The encoded form is
+// a list of pairs in any order:
 //   keyFactoryAlgorithm:PBKDF2WithHmacSHA512,cipherAlgorithm:AES/CBC/PKCS5Padding,keyLength:128,salt:<base64>,
 //   iterations:4096,encryptedPassword:<base64>,passwordLength:6,initializationVector:<base64>
-//   [,authenticationTagLength:128]            with AES/GCM/NoPadding, whose tag ends the encrypted password
-// The length is Java's, in UTF-16 units. Source: PasswordEncoder.scala @ 3.4.0; KIP-226. A value.
+//   [,authenticationTagLength:128]            with AES/GCM/NoPadding, whose tag follows the ciphertext
+// passwordLength is in UTF-16 code units. Source: PasswordEncoder.scala @ 3.4.0; KIP-226. Immutable.
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -15,7 +15,7 @@
 
 namespace kz::broker {
 
-// How passwords are encrypted from now on: password.encoder.*.
+// The parameters for encrypting new passwords (password.encoder.*).
 struct PasswordEncoding {
   std::string key_factory = "PBKDF2WithHmacSHA512";
   std::string cipher = "AES/CBC/PKCS5Padding";
@@ -25,11 +25,11 @@ struct PasswordEncoding {
 
 class PasswordEncoder {
  public:
-  // The error says what is not possible, without the secret.
+  // Fails for unsupported parameters. The error never contains the secret.
   static std::expected<PasswordEncoder, std::string> make(std::string secret, PasswordEncoding encoding);
 
   std::string encode(std::string_view password, const RandomBytes& random) const;
-  // However it was encrypted. Nothing: not with this secret, or it is no encrypted password.
+  // Decrypts with the parameters stored in `encoded`. Returns nullopt if the secret is wrong or the input is malformed.
   std::optional<std::string> decode(std::string_view encoded) const;
 
  private:

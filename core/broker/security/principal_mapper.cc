@@ -11,12 +11,12 @@ namespace kz::broker {
 namespace {
 
 struct MappingRule {
-  std::optional<JavaRegex> pattern;  // none: DEFAULT, the name as it is
+  std::optional<JavaRegex> pattern;  // nullopt for DEFAULT, which keeps the name unchanged
   std::string replacement;
-  char letters = 0;  // 'L' or 'U'
+  char letter_case = 0;  // 'L' or 'U'
 };
 
-// Up to the next slash that no backslash protects; the text goes on behind it.
+// Consumes the text through the next unescaped slash, and returns the part before the slash.
 std::optional<std::string> up_to_slash(std::string_view& text) {
   for (size_t i = 0; i < text.size(); ++i) {
     if (text[i] == '\\') {
@@ -30,7 +30,7 @@ std::optional<std::string> up_to_slash(std::string_view& text) {
   return std::nullopt;
 }
 
-// A $ that is neither escaped nor a reference to a group. With it Java fails for every name that the rule matches.
+// Detects a $ that is neither escaped nor a group reference. Java would fail for every name that such a rule matches.
 bool has_stray_dollar(const std::string& replacement) {
   for (size_t i = 0; i < replacement.size(); ++i) {
     if (replacement[i] == '\\') {
@@ -50,9 +50,9 @@ struct PrincipalMapper::Rules {
 
 std::expected<PrincipalMapper, std::string> PrincipalMapper::parse(std::string_view text) {
   auto rules = std::make_shared<Rules>();
-  const auto refuse = [&](std::string_view at) {
+  const auto reject = [&](std::string_view at) {
     return std::unexpected("ssl.principal.mapping.rules: '" + std::string(at) +
-                           "' is no rule; rules are DEFAULT and RULE:pattern/replacement/[LU], separated by commas");
+                           "' is not a valid rule; rules are DEFAULT and RULE:pattern/replacement/[LU], separated by commas");
   };
   for (text = trim(text); !text.empty(); text = trim(text)) {
     const std::string_view whole = text;
@@ -63,20 +63,20 @@ std::expected<PrincipalMapper, std::string> PrincipalMapper::parse(std::string_v
       text.remove_prefix(5);
       const auto pattern = up_to_slash(text);
       auto replacement = pattern ? up_to_slash(text) : std::nullopt;
-      if (!replacement || has_stray_dollar(*replacement)) return refuse(whole);
+      if (!replacement || has_stray_dollar(*replacement)) return reject(whole);
       auto compiled = JavaRegex::compile(*pattern);
       if (!compiled) return std::unexpected("ssl.principal.mapping.rules: " + *pattern + ": " + compiled.error());
       rule.pattern = std::move(*compiled);
       rule.replacement = std::move(*replacement);
       if (!text.empty() && (text[0] == 'L' || text[0] == 'U')) {
-        rule.letters = text[0];
+        rule.letter_case = text[0];
         text.remove_prefix(1);
       }
     } else {
-      return refuse(whole);
+      return reject(whole);
     }
     text = trim(text);
-    if (!text.empty() && text[0] != ',') return refuse(whole);
+    if (!text.empty() && text[0] != ',') return reject(whole);
     if (!text.empty()) text.remove_prefix(1);
     rules->list.push_back(std::move(rule));
   }
@@ -88,8 +88,8 @@ std::optional<std::string> PrincipalMapper::map(const std::string& name) const {
     if (!rule.pattern) return name;
     auto mapped = rule.pattern->replace(name, rule.replacement);
     if (!mapped) continue;
-    if (rule.letters == 'L') return to_lower_case(*mapped);
-    if (rule.letters == 'U') return to_upper_case(*mapped);
+    if (rule.letter_case == 'L') return to_lower_case(*mapped);
+    if (rule.letter_case == 'U') return to_upper_case(*mapped);
     return mapped;
   }
   return std::nullopt;

@@ -1,5 +1,5 @@
-// ssl.principal.mapping.rules: what the name in a client's certificate becomes as a user. The first rule that fits
-// decides:
+// PrincipalMapper: maps the distinguished name of a client certificate to a user name, according to
+// ssl.principal.mapping.rules. The first matching rule applies:
 //   rules := rule {"," rule}     rule := "DEFAULT" | "RULE:" pattern "/" replacement "/" ["L" | "U"]
 // Source: SslPrincipalMapper.java @ 3.4.0; KIP-371. Immutable.
 #pragma once
@@ -15,7 +15,7 @@ class PrincipalMapper {
  public:
   // The error is one line for the user.
   static std::expected<PrincipalMapper, std::string> parse(std::string_view rules);
-  // Null: no rule fits.
+  // Returns nullopt if no rule matches.
   std::optional<std::string> map(const std::string& certificate_name) const;
 
  private:

@@ -1,4 +1,4 @@
-// Security: what a broker's sessions and handlers need to know of who its clients are and what they may do.
+// Security: the broker's authentication and authorization state, shared by sessions and request handlers.
 // Thread-safe.
 #pragma once
 #include <functional>
@@ -18,14 +18,14 @@ namespace kz::broker {
 
 class Security {
  public:
-  // Why a listener cannot change over to the keys and certificates that are wanted; empty: it can.
+  // Checks whether a listener can switch to new key and trust stores. Returns an error message, or an empty string.
   using StoreCheck = std::function<std::string(const BrokerConfigs& now, const BrokerConfigs& wanted,
                                                const zk::JaasFile&, const Endpoint&)>;
   struct Config {
     RandomBytes random{};
-    zk::JaasFile jaas{};                             // of java.security.auth.login.config
-    std::optional<Authorizer::Config> authorizer{};  // nothing: everybody may do everything
-    StoreCheck unusable_store{};                     // null: there are no files
+    zk::JaasFile jaas{};  // from java.security.auth.login.config
+    std::optional<Authorizer::Config> authorizer{};  // nullopt allows all requests
+    StoreCheck unusable_store{};  // may be null if there is no file system
   };
   explicit Security(Config config)
       : random(std::move(config.random)),
@@ -37,17 +37,17 @@ class Security {
   const zk::JaasFile jaas;
   const StoreCheck unusable_store;
 
-  // Null: everybody may do everything.
+  // Null if no authorizer is configured.
   Authorizer* authorizer() const { return authorizer_.get(); }
 
   Credentials& credentials() { return credentials_; }
 
-  // For connections that open from now on.
+  // The settings apply to new connections only.
   void set_listener(const std::string& name, ListenerSecurity settings) {
     auto shared = std::make_shared<const ListenerSecurity>(std::move(settings));
     listeners_.with([&](auto& listeners) { listeners[name] = std::move(shared); });
   }
-  // Null: a listener that knows nobody.
+  // Returns null if no settings are installed for the listener.
   std::shared_ptr<const ListenerSecurity> listener(const std::string& name) const {
     return listeners_.with([&](const auto& listeners) {
       const auto it = listeners.find(name);
@@ -55,7 +55,7 @@ class Security {
     });
   }
 
-  // Whose keys are read over the network.
+  // The token issuers whose keys are fetched over HTTP, by URL.
   std::map<std::string, TokenIssuer> remote_issuers() const {
     return listeners_.with([](const auto& listeners) {
       std::map<std::string, TokenIssuer> out;

@@ -17,9 +17,9 @@ using kafka::ErrorCode;
 namespace {
 
 constexpr const char* kTokens = "/delegation_token/tokens";
-constexpr const char* kTokenNotes = "/delegation_token/token_changes";
-// Anybody may have a token and name its renewers, but what is too much for ZooKeeper (jute.maxbuffer) costs the broker
-// its connection.
+constexpr const char* kTokenChanges = "/delegation_token/token_changes";
+// Any user can create a token with a long renewer list. A write above jute.maxbuffer would make ZooKeeper drop the
+// broker's connection.
 constexpr size_t kTokenBytesMax = 64 * 1024;
 
 std::string token_path(const std::string& id) { return std::string(kTokens) + "/" + id; }
@@ -79,7 +79,7 @@ TokenStore::TokenStore(Config config, ZkPort& zk, Executor& executor, Rng& rng, 
       rng_(rng),
       credentials_(credentials),
       is_controller_(std::move(is_controller)),
-      notes_(zk, executor, std::string(kTokenNotes) + "/token_change_", [this] { load_again(); }),
+      notifications_(zk, executor, std::string(kTokenChanges) + "/token_change_", [this] { schedule_reload(); }),
       queue_(executor) {
   zk_.add_listener(this);
 }
@@ -93,7 +93,7 @@ std::string TokenStore::hmac_of(const std::string& id) const {
   return sasl::hmac(sasl::ScramMechanism::kSha512, config_.secret, id);
 }
 
-void TokenStore::take(DelegationToken token) {
+void TokenStore::cache_token(DelegationToken token) {
   std::string hmac = hmac_of(token.id);
   credentials_.set_token(std::move(token), std::move(hmac));
 }
@@ -111,24 +111,24 @@ void TokenStore::start(std::move_only_function<void(ZkCode)> done) {
 }
 
 void TokenStore::on_watch(ZkWatch what, const std::string& path) {
-  if (started_ && what == ZkWatch::kChildrenChanged && path == kTokenNotes) queue_.add([this] { return follow(); });
+  if (started_ && what == ZkWatch::kChildrenChanged && path == kTokenChanges) queue_.add([this] { return process_notifications(); });
 }
 
-void TokenStore::load_again() {
+void TokenStore::schedule_reload() {
   if (started_) queue_.add([this] { return load(nullptr); });
 }
 
 Task<> TokenStore::load(std::move_only_function<void(ZkCode)> done) {
-  for (const char* path : {"/delegation_token", kTokens, kTokenNotes}) {
-    const ZkResult made = co_await zk_ask(zk_, ZkRequest::create(path));
-    if (made.ok() || made.code == ZkCode::kNodeExists) continue;
-    if (done) done(made.code);
+  for (const char* path : {"/delegation_token", kTokens, kTokenChanges}) {
+    const ZkResult created = co_await zk_ask(zk_, ZkRequest::create(path));
+    if (created.ok() || created.code == ZkCode::kNodeExists) continue;
+    if (done) done(created.code);
     co_return;
   }
-  Task<std::vector<std::string>> reading = notes_.read();
+  Task<std::vector<std::string>> reading = notifications_.read();
   co_await reading;
   const ZkResult names = co_await zk_ask(zk_, ZkRequest::children(kTokens));
-  if (read_failed(names) && !done) notes_.missed(names);
+  if (read_failed(names) && !done) notifications_.missed(names);
   for (const auto& known : credentials_.tokens()) {
     const auto& all = names.children;
     if (names.ok() && std::ranges::find(all, known.token.id) == all.end()) credentials_.remove_token(known.token.id);
@@ -138,8 +138,8 @@ Task<> TokenStore::load(std::move_only_function<void(ZkCode)> done) {
   if (done) done(names.code);
 }
 
-Task<> TokenStore::follow() {
-  Task<std::vector<std::string>> reading = notes_.read();
+Task<> TokenStore::process_notifications() {
+  Task<std::vector<std::string>> reading = notifications_.read();
   std::vector<std::string> ids = co_await reading;
   Task<> tokens = reload(std::move(ids));
   co_await tokens;
@@ -151,10 +151,10 @@ Task<> TokenStore::reload(std::vector<std::string> ids) {
   const std::vector<ZkResult> nodes = co_await zk_ask(zk_, std::move(reads));
   for (size_t i = 0; i < ids.size(); ++i) {
     if (nodes[i].code == ZkCode::kNoNode) credentials_.remove_token(ids[i]);
-    if (read_failed(nodes[i])) notes_.missed(nodes[i]);
+    if (read_failed(nodes[i])) notifications_.missed(nodes[i]);
     if (!nodes[i].ok()) continue;
     if (auto token = decode_token(nodes[i].data)) {
-      take(std::move(*token));
+      cache_token(std::move(*token));
     } else {
       log_.error("The delegation token {} cannot be read", ids[i]);
     }
@@ -164,20 +164,20 @@ Task<> TokenStore::reload(std::vector<std::string> ids) {
 Task<bool> TokenStore::store(DelegationToken token) {
   const std::string path = token_path(token.id), json = encode_token(token, config_.protocol_version);
   if (json.size() > kTokenBytesMax) co_return false;
-  zk_.create(path, json, ZkMode::kPersistent, [](const ZkResult&) {});  // the next answer says whether it is there
-  Answer<ZkResult> writing = notes_.write(ZkOp::set(path, json), token.id);
+  zk_.create(path, json, ZkMode::kPersistent, [](const ZkResult&) {});  // a failure shows up in the next write
+  Answer<ZkResult> writing = notifications_.write(ZkOp::set(path, json), token.id);
   const ZkResult written = co_await writing;
   if (!written.ok()) co_return false;
-  take(std::move(token));
+  cache_token(std::move(token));
   co_return true;
 }
 
 Task<bool> TokenStore::remove(std::string id) {
-  Answer<ZkResult> removing = notes_.write(ZkOp::remove(token_path(id)), id);
+  Answer<ZkResult> removing = notifications_.write(ZkOp::remove(token_path(id)), id);
   ZkResult removed = co_await removing;
-  if (removed.code == ZkCode::kNoNode) {  // perhaps by hand: the others still know it
-    Answer<ZkResult> noting = notes_.write(std::nullopt, id);
-    removed = co_await noting;
+  if (removed.code == ZkCode::kNoNode) {  // perhaps deleted manually; other brokers may still cache it
+    Answer<ZkResult> notifying = notifications_.write(std::nullopt, id);
+    removed = co_await notifying;
   }
   if (!removed.ok()) co_return false;
   credentials_.remove_token(id);
@@ -253,9 +253,9 @@ void TokenStore::remove_expired() {
     if (std::min(known.token.max_ms, known.token.expires_ms) >= now) continue;
     log_.info("Delegation token expired for token: {} for owner: {}", known.token.id, known.token.owner);
     queue_.add([this, id = known.token.id]() -> Task<> {
-      // The task's own copy: this closure does not outlive its call.
-      return [](TokenStore* self, std::string gone) -> Task<> {
-        Task<bool> removing = self->remove(std::move(gone));
+      // Pass the id by value, because the coroutine outlives this closure.
+      return [](TokenStore* self, std::string expired_id) -> Task<> {
+        Task<bool> removing = self->remove(std::move(expired_id));
         co_await removing;
       }(this, id);
     });

@@ -1,8 +1,9 @@
-// TokenStore: delegation tokens in ZooKeeper, which every broker knows; their secrets are an HMAC that each computes.
+// TokenStore: stores delegation tokens in ZooKeeper and caches them on every broker. The secret (HMAC) is not stored;
+// each broker computes it.
 //   /delegation_token/tokens/<id>                        encode_token
 //   /delegation_token/token_changes/token_change_N       the id
 // Source: DelegationTokenManager.scala, ZkData.scala @ 3.4.0; KIP-48, KIP-373.
-// Thread rule: the executor of the ZooKeeper session, but for what requests ask, which any thread may call.
+// Thread rule: runs on the ZooKeeper session's executor. create() and change() are callable from any thread.
 #pragma once
 #include <functional>
 #include <memory>
@@ -23,7 +24,8 @@
 
 namespace kz::broker {
 
-// protocol_version: of the cluster; before 3.3 brokers refuse the form that has a requester.
+// `protocol_version` is the inter-broker protocol version. Brokers before 3.3 reject the format that includes a
+// requester.
 std::string encode_token(const DelegationToken& token, int32_t protocol_version);
 Result<DelegationToken> decode_token(std::string_view json);
 
@@ -36,7 +38,7 @@ class TokenStore final : private ZkPort::Listener {
   };
   static Config config_of(const KafkaConfig& config);
 
-  // All outlive the store. is_controller: it removes what has expired.
+  // The references must outlive the store. Only the controller removes expired tokens.
   TokenStore(Config config, ZkPort& zk, Executor& executor, Rng& rng, Credentials& credentials,
              std::function<bool()> is_controller);
   ~TokenStore() override;
@@ -44,24 +46,24 @@ class TokenStore final : private ZkPort::Listener {
   void start(std::move_only_function<void(ZkCode)> done);
 
   using CreateDone = std::move_only_function<void(kafka::ErrorCode, Credentials::TokenWithSecret)>;
-  // lifetime_ms: at most; not positive: the longest there is.
+  // `lifetime_ms` is capped at delegation.token.max.lifetime.ms. Zero or a negative value selects that maximum.
   void create(std::string owner, std::string requester, std::vector<std::string> renewers, int64_t lifetime_ms,
               CreateDone done);
-  // Another end for the token with this secret: period_ms from now. renew: a negative one is the usual period; else it
-  // ends now. expires_ms: -1 with an error.
+  // Sets the expiration time of the token with this HMAC to `period_ms` from now. A negative period means the default
+  // period if `renew` is set, and immediate expiration otherwise. On error, `expires_ms` is -1.
   using ChangeDone = std::move_only_function<void(kafka::ErrorCode, int64_t expires_ms)>;
   void change(bool renew, std::string principal, std::string hmac, int64_t period_ms, ChangeDone done);
 
  private:
   void on_watch(ZkWatch what, const std::string& path) override;
-  void on_session_ready() override { load_again(); }
-  void load_again();
+  void on_session_ready() override { schedule_reload(); }
+  void schedule_reload();
   void enqueue(TaskQueue::Job job);
   void remove_expired();
   std::string hmac_of(const std::string& id) const;
-  void take(DelegationToken token);
+  void cache_token(DelegationToken token);
   Task<> load(std::move_only_function<void(ZkCode)> done);
-  Task<> follow();
+  Task<> process_notifications();
   Task<> reload(std::vector<std::string> ids);
   Task<bool> store(DelegationToken token);
   Task<bool> remove(std::string id);
@@ -75,7 +77,7 @@ class TokenStore final : private ZkPort::Listener {
   Credentials& credentials_;
   const std::function<bool()> is_controller_;
   log::Logger log_{"kafka.server.DelegationTokenManager"};
-  ZkChangeNotifications notes_;
+  ZkChangeNotifications notifications_;
   bool started_ = false;
   TimerId check_timer_ = 0;
   TaskQueue queue_;
