@@ -2,9 +2,9 @@
 // ValidList @ 3.4.0; ThrottledReplicaListValidator.scala, MetadataVersionValidator.java.
 #include <algorithm>
 #include <charconv>
-#include <cmath>
 #include <limits>
 
+#include "core/text/java_number.h"
 #include "core/text/text.h"
 #include "core/config/config_table.h"
 #include "core/config/kafka_config.h"
@@ -62,24 +62,6 @@ std::optional<double> parse_double(std::string_view text) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (error != std::errc{} || end != text.data() + text.size() || text.empty()) return std::nullopt;
   return value;
-}
-
-// Double.toString: the shortest digits, always with a point, exponents from 10^7 and below 10^-3.
-std::string java_double(double value) {
-  if (std::isnan(value)) return "NaN";
-  if (std::isinf(value)) return value < 0 ? "-Infinity" : "Infinity";
-  char buffer[64];
-  const double magnitude = std::fabs(value);
-  const bool plain = magnitude == 0 || (magnitude >= 1e-3 && magnitude < 1e7);
-  const auto result = std::to_chars(buffer, buffer + sizeof(buffer), value,
-                                    plain ? std::chars_format::fixed : std::chars_format::scientific);
-  std::string text(buffer, result.ptr);
-  const size_t e = text.find('e');
-  std::string mantissa = text.substr(0, e);
-  if (mantissa.find('.') == std::string::npos) mantissa += ".0";
-  if (e == std::string::npos) return mantissa;
-  const int exponent = std::stoi(text.substr(e + 1));
-  return mantissa + "E" + std::to_string(exponent);
 }
 
 bool throttled_list_ok(const std::vector<std::string>& items) {

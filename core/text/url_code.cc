@@ -1,6 +1,7 @@
 #include "core/text/url_code.h"
 
 #include <charconv>
+#include <cstdint>
 
 namespace kz {
 

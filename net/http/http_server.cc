@@ -7,6 +7,7 @@
 #include <unordered_map>
 
 #include "core/base/log.h"
+#include "core/text/url_encoding.h"
 #include "net/listener.h"
 #include "net/stream.h"
 
@@ -30,12 +31,6 @@ constexpr size_t kConnectionsMax = 200;
 constexpr size_t kUnsentMax = 4 << 20;  // limits the output queued for a client that does not read
 constexpr Duration kLaterPause = ms(10);
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 std::string http_date(int64_t wall_ms) {
   return fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(static_cast<std::time_t>(wall_ms / 1000)));
 }
@@ -49,21 +44,6 @@ HttpResponse error_page(int status) {
 }
 
 }  // namespace
-
-std::string url_decode(std::string_view text, bool query) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (query && text[i] == '+') {
-      out += ' ';
-    } else if (text[i] == '%' && i + 2 < text.size() && hex_digit(text[i + 1]) >= 0 && hex_digit(text[i + 2]) >= 0) {
-      out += static_cast<char>(hex_digit(text[i + 1]) * 16 + hex_digit(text[i + 2]));
-      i += 2;
-    } else {
-      out += text[i];
-    }
-  }
-  return out;
-}
 
 HttpRequest parse_target(std::string_view target) {
   // The absolute form that proxies send: scheme://host/path.

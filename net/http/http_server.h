@@ -50,8 +50,6 @@ class HttpServer {
   std::shared_ptr<Impl> impl_;
 };
 
-// Decodes %XX, and '+' if `query` is set. Invalid escapes are left unchanged.
-std::string url_decode(std::string_view text, bool query);
 HttpRequest parse_target(std::string_view target);
 
 }  // namespace kz::net

@@ -1,10 +1,10 @@
 #include "cmd/zookeeper/common/zk_snapshot_tree.h"
 
 #include <algorithm>
-#include <numeric>
 
 #include "cmd/cli/command.h"
 #include "core/base/error_text.h"
+#include "core/text/java_hash_order.h"
 #include "core/text/utf8.h"
 #include "storage/fs.h"
 #include "storage/zk/snapshot.h"
@@ -30,15 +30,6 @@ std::string reason(const Error& error, const std::string& path) {
 }
 
 }  // namespace
-
-std::vector<size_t> java_hash_order(const std::vector<uint32_t>& hashes, size_t capacity) {
-  while (hashes.size() > capacity / 4 * 3) capacity *= 2;
-  std::vector<size_t> order(hashes.size());
-  std::iota(order.begin(), order.end(), size_t{0});
-  const auto bucket = [&](size_t i) { return (hashes[i] ^ hashes[i] >> 16) & (capacity - 1); };
-  std::stable_sort(order.begin(), order.end(), [&](size_t a, size_t b) { return bucket(a) < bucket(b); });
-  return order;
-}
 
 bool java_string_less(std::string_view a, std::string_view b) { return utf16(a) < utf16(b); }
 

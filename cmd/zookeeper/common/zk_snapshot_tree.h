@@ -13,8 +13,6 @@
 
 namespace kz::cmd {
 
-// The places of elements with these hashes, added in this order to a HashMap of that capacity, as it iterates.
-std::vector<size_t> java_hash_order(const std::vector<uint32_t>& hashes, size_t capacity);
 // String.compareTo() < 0: by UTF-16 units.
 bool java_string_less(std::string_view a, std::string_view b);
 

@@ -9,6 +9,7 @@
 #include "cmd/zookeeper/shell/zk_cli_commands.h"
 #include "cmd/zookeeper/common/zk_cli_text.h"
 #include "cmd/zookeeper/common/zk_snapshot_tree.h"
+#include "core/text/java_hash_order.h"
 #include "core/text/properties.h"
 #include "core/text/text.h"
 #include "core/text/utf8.h"

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <numeric>
 
+#include "core/text/java_hash_order.h"
 #include "core/text/prometheus.h"
 #include "core/text/utf8.h"
 
@@ -100,20 +101,6 @@ void Reservoir::clear() {
   values_ = {};
 }
 
-std::vector<size_t> java_hash_order(const std::vector<std::string_view>& keys) {
-  size_t buckets = 16;
-  while (keys.size() * 4 >= buckets * 3) buckets *= 2;
-  std::vector<size_t> bucket_of;
-  for (const std::string_view key : keys) {
-    const uint32_t hash = java_hash(key);
-    bucket_of.push_back((hash ^ (hash >> 16)) & (buckets - 1));
-  }
-  std::vector<size_t> order(keys.size());
-  std::iota(order.begin(), order.end(), size_t{0});
-  std::stable_sort(order.begin(), order.end(), [&](size_t a, size_t b) { return bucket_of[a] < bucket_of[b]; });
-  return order;
-}
-
 std::string_view top_namespace(std::string_view path) {
   if (path.size() < 2) return {};
   return path.substr(1, path.find('/', 1) - 1);
@@ -138,7 +125,7 @@ template <class Value>
 std::vector<size_t> KeyedMetric<Value>::order() const {
   std::vector<std::string_view> keys;
   for (const auto& entry : entries_) keys.push_back(entry->first);
-  return java_hash_order(keys);
+  return java_concurrent_hash_order(keys);
 }
 
 template class KeyedMetric<SampledSummary>;

@@ -94,9 +94,6 @@ class KeyedMetric {
   size_t last_ = 0;                                            // requests tend to stay in one namespace
 };
 
-// The order in which Java's ConcurrentHashMap walks these keys, given in the order of their insertion: indexes.
-std::vector<size_t> java_hash_order(const std::vector<std::string_view>& keys);
-
 // The first component of a path; empty for the root.
 std::string_view top_namespace(std::string_view path);
 

@@ -8,6 +8,7 @@
 #include <memory>
 #include <thread>
 
+#include "core/text/url_encoding.h"
 #include "tests/unit/net/socket_client.h"
 
 using namespace kz::net;

@@ -5,6 +5,7 @@
 
 #include <map>
 
+#include "core/text/java_hash_order.h"
 #include "core/zk/monitoring/monitor.h"
 #include "tests/unit/zk/harness.h"
 
@@ -58,8 +59,8 @@ TEST_CASE("percentiles interpolate between neighbours and survive more values th
 }
 
 TEST_CASE("sets have a line a key, in Java's hash order, and do not grow without end") {
-  CHECK(java_hash_order({"x0", "x1", "x2", "e0", "x3", "e1"}) == std::vector<size_t>{0, 1, 2, 3, 4, 5});
-  CHECK(java_hash_order({"4", "1", "2"}) == std::vector<size_t>{1, 2, 0});
+  CHECK(java_concurrent_hash_order({"x0", "x1", "x2", "e0", "x3", "e1"}) == std::vector<size_t>{0, 1, 2, 3, 4, 5});
+  CHECK(java_concurrent_hash_order({"4", "1", "2"}) == std::vector<size_t>{1, 2, 0});
   Metrics m;
   m.add(BasicSet::kWritePerNamespace, "app", 7);
   m.add(BasicSet::kWritePerNamespace, "app", 9);
