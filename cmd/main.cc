@@ -17,7 +17,7 @@
 #include "cmd/terminal/output.h"
 #include "cmd/process/process_title.h"
 #include "cmd/cli/run_command.h"
-#include "core/base/descriptors.h"
+#include "core/base/file_descriptors.h"
 #include "core/text/escape.h"
 
 namespace {
@@ -57,7 +57,7 @@ void raise_file_limit() {
   if (getrlimit(RLIMIT_NOFILE, &files) != 0) return;
   const rlim_t soft = std::exchange(files.rlim_cur, files.rlim_max);
   if (setrlimit(RLIMIT_NOFILE, &files) != 0) files.rlim_cur = soft;
-  if (files.rlim_cur != RLIM_INFINITY) kz::descriptors().set_limit(static_cast<int64_t>(files.rlim_cur));
+  if (files.rlim_cur != RLIM_INFINITY) kz::file_descriptor_budget().set_limit(static_cast<int64_t>(files.rlim_cur));
 }
 
 int unknown_command(const std::string& name) {

@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "core/base/descriptors.h"
+#include "core/base/file_descriptors.h"
 #include "core/base/log.h"
 
 namespace kz::net {
@@ -58,11 +58,11 @@ void Listener::accept_some() {
 // The kernel always allocates the lowest free file descriptor. If that is at or above the limit for connections, all
 // lower ones are in use.
 bool Listener::descriptors_left() const {
-  if (descriptors().limit() == DescriptorBudget::kNoLimit) return true;
+  if (file_descriptor_budget().limit() == FileDescriptorBudget::kNoLimit) return true;
   const int lowest = ::fcntl(watch_.fd(), F_DUPFD_CLOEXEC, 0);
   if (lowest < 0) return false;
   ::close(lowest);
-  return lowest < (kind_ == Kind::kClients ? descriptors().for_clients() : descriptors().for_servers());
+  return lowest < (kind_ == Kind::kClients ? file_descriptor_budget().for_clients() : file_descriptor_budget().for_servers());
 }
 
 void Listener::wait_for_descriptors(int error_number) {
@@ -73,7 +73,7 @@ void Listener::wait_for_descriptors(int error_number) {
       listener_log().warn(
           "Too many open files: new connections wait until others are closed. The limit is {} file descriptors, of "
           "which {} are reserved for files; raise the limit (ulimit -n, LimitNOFILE=)",
-          descriptors().limit(), descriptors().limit() - descriptors().for_clients());
+          file_descriptor_budget().limit(), file_descriptor_budget().limit() - file_descriptor_budget().for_clients());
     } else {
       listener_log().warn("Cannot accept new connections until others are closed: {}", std::strerror(error_number));
     }

@@ -1,5 +1,5 @@
 // Listener accepts connections on a listening socket and passes the non-blocking file descriptors to a callback. It
-// stops accepting when only the file descriptors reserved for log files are left (core/base/descriptors.h). New
+// stops accepting when only the file descriptors reserved for log files are left (core/base/file_descriptors.h). New
 // connections then wait in the listen backlog.
 // Except for the constructor, use it only on the reactor's thread.
 #pragma once

@@ -1,6 +1,6 @@
-// Bounds for what is configured of the disks' threads, to be used with at_most().
+// Bounds for what is configured of the disks' threads, to be used with clamp_config().
 #pragma once
-#include "core/base/at_most.h"
+#include "core/base/clamp_config.h"
 
 namespace kz::storage {
 

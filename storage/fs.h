@@ -13,7 +13,7 @@ namespace kz::storage {
 
 // No descriptor or no room is left for now: the disk is well, and what failed may be tried again.
 inline bool is_shortage(const Error& error) {
-  return error.code == Errc::kNoDescriptors || error.code == Errc::kDiskFull;
+  return error.code == Errc::kTooManyOpenFiles || error.code == Errc::kDiskFull;
 }
 
 // An open file. Reads may run from several threads; writes and truncate from one at a time.
@@ -62,7 +62,7 @@ enum class OpenMode : uint8_t {
 class OpenFiles;
 
 // Thread-safe. Paths are absolute or relative to the working directory. What opens something (also sync_directory, list
-// and lock) may fail with kNoDescriptors, which says nothing about the disk: try again when connections have ended.
+// and lock) may fail with kTooManyOpenFiles, which says nothing about the disk: try again when connections have ended.
 class FileSystem {
  public:
   FileSystem();

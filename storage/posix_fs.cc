@@ -45,7 +45,7 @@ Errc code_of(int error) {
       return Errc::kDiskFull;
     case EMFILE:
     case ENFILE:
-      return Errc::kNoDescriptors;  // of the process or the machine: no fault of the disk
+      return Errc::kTooManyOpenFiles;  // of the process or the machine: no fault of the disk
     case EINVAL:
     case ENAMETOOLONG:
       return Errc::kInvalidArgument;

@@ -45,7 +45,7 @@ void IssuerKeys::wait(Duration left) {
   const Duration nap = std::min(left, ms(issuer_.retry_max_ms));
   timer_ = reactor_.after(nap, [this, rest = left - nap] {
     timer_ = 0;
-    const bool wanted = credentials_.take_wanted_issuer_keys(issuer_.keys_url);
+    const bool wanted = credentials_.take_key_refresh_request(issuer_.keys_url);
     if (wanted || rest <= Duration{}) return read();
     wait(rest);
   });

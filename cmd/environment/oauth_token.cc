@@ -5,7 +5,7 @@
 #include "core/base/error_text.h"
 #include "core/text/json_fields.h"
 #include "core/text/text.h"
-#include "core/text/url_code.h"
+#include "core/text/url_encoding.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/bytes/base64.h"
 #include "core/sasl/unsecured_token.h"

@@ -12,7 +12,7 @@ namespace kz {
 class AgeClock {
  public:
   struct Reading {
-    Now now;  // the time to compute ages from
+    Now now;                // the time to compute ages from
     int64_t jumped_ms = 0;  // size of a clock jump since the last read(); negative if backward
   };
   // Call every few minutes. A jump is detected by comparing the progress of the wall clock and the monotonic clock.

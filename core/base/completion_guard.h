@@ -15,8 +15,8 @@ namespace kz {
 // so the executor may be destroyed too.
 template <class... Args>
 std::move_only_function<void(Args...)> guard_completion(Executor& executor, std::weak_ptr<int> alive,
-                                                   std::move_only_function<void(Args...)> done,
-                                                   std::type_identity_t<Args>... fallback) {
+                                                        std::move_only_function<void(Args...)> done,
+                                                        std::type_identity_t<Args>... fallback) {
   struct State {
     Executor& executor;
     std::weak_ptr<int> alive;

@@ -14,7 +14,7 @@ namespace kz {
   X(kChecksum, "checksum does not match")         \
   X(kIo, "input/output error")                    \
   X(kDiskFull, "no space left on device")         \
-  X(kNoDescriptors, "too many open files")        \
+  X(kTooManyOpenFiles, "too many open files")     \
   X(kNotFound, "not found")                       \
   X(kExists, "already exists")                    \
   X(kIsDirectory, "is a directory")               \

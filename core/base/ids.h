@@ -11,6 +11,6 @@ using BrokerId = int32_t;
 using Zxid = int64_t;  // ZooKeeper transaction id: epoch << 32 | counter
 using SessionId = int64_t;
 using ServerId = int64_t;  // ZooKeeper myid
-using ConnId = uint64_t;  // identifies a connection within this process; never reused
+using ConnId = uint64_t;   // identifies a connection within this process; never reused
 
 }  // namespace kz

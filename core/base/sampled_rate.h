@@ -10,7 +10,7 @@
 namespace kz {
 
 struct SampleWindow {
-  int32_t samples = 11;  // including the current, incomplete sample
+  int32_t samples = 11;        // including the current, incomplete sample
   Duration length = ms(1000);  // duration of one sample
   int64_t length_ms() const { return length / ms(1); }
   int64_t whole_ms() const { return samples * length_ms(); }

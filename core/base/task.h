@@ -82,12 +82,12 @@ class [[nodiscard]] Task {
 // Adapts a callback-based API to co_await:
 // `Future<int> result; send(result.callback()); int n = co_await result;`
 template <class T>
-class [[nodiscard]] Answer {
+class [[nodiscard]] Future {
  public:
-  Answer() : state_(std::make_shared<State>()) {}
-  Answer(Answer&&) noexcept = default;
-  Answer& operator=(Answer&&) = delete;
-  ~Answer() {
+  Future() : state_(std::make_shared<State>()) {}
+  Future(Future&&) noexcept = default;
+  Future& operator=(Future&&) = delete;
+  ~Future() {
     if (state_) state_->waiting = {};
   }
 

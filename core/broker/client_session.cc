@@ -75,21 +75,21 @@ bool BrokerSession::let_in(IncomingRequest& request) {
   Authenticator::Verdict verdict = authenticator_->take(request.frame, request.now);
   using Kind = Authenticator::Verdict::Kind;
   if (verdict.kind == Kind::kRequest) return true;
-  if (verdict.kind == Kind::kAnswer) {
+  if (verdict.kind == Kind::kRespond) {
     if (authenticator_->complete() && !known && principal_ == kAnonymous) {
       principal_ = "User:" + authenticator_->identity().user;
       by_token_ = authenticator_->identity().by_token;
     }
     if (authenticator_->complete() && traffic_class_ == TrafficClass::kUnauthenticated)
       traffic_class_ = TrafficClass::kClient;
-    request.reply->send(std::move(verdict.answer));
+    request.reply->send(std::move(verdict.response));
     return false;
   }
   apis_.log_failed_login(*this, verdict.why);
   // Whoever guesses passwords has to wait for each answer.
   request.reactor->after(ms(authenticator_->settings().failure_delay_ms),
-                         [reply = std::move(request.reply), answer = std::move(verdict.answer)]() mutable {
-                           answer.empty() ? reply->close() : reply->send_last(std::move(answer));
+                         [reply = std::move(request.reply), response = std::move(verdict.response)]() mutable {
+                           response.empty() ? reply->close() : reply->send_last(std::move(response));
                          });
   return false;
 }

@@ -161,8 +161,8 @@ Task<bool> ControlRequestHandler::read_configs(const RequestPtr& order) {
   return configs_.reload_topics(unread);
 }
 
-Answer<LeadershipResult> ControlRequestHandler::apply(RequestPtr order) {
-  Answer<LeadershipResult> answer;
+Future<LeadershipResult> ControlRequestHandler::apply(RequestPtr order) {
+  Future<LeadershipResult> answer;
   auto job = [&broker = broker_, &executor = executor_, &told = host_.on_leadership_change, order = std::move(order),
               done = answer.callback()]() mutable {
     LeadershipResult result;

@@ -63,7 +63,7 @@ class ControlRequestHandler {
   bool first_refusal(const ControlRequest& order);
   // false: the session ended, and what was read before it counts no more.
   Task<bool> read_configs(const RequestPtr& order);
-  Answer<LeadershipResult> apply(RequestPtr order);
+  Future<LeadershipResult> apply(RequestPtr order);
   void run(std::move_only_function<void()> job) const;
 
   Broker& broker_;

@@ -61,13 +61,13 @@ bool RequestContext::check_mutation_quota(int32_t partitions, bool strict) {
 }
 
 int32_t RequestContext::settle_quotas() {
-  if (const auto time = std::exchange(time_, nullptr)) slow_down(QuotaKind::kRequest, time->on_answer());
+  if (const auto time = std::exchange(time_, nullptr)) slow_down(QuotaKind::kRequest, time->on_response());
   const TimePoint now = request_.reactor->now().mono;
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(rest_until_ - now);
   if (left.count() <= 0) return 0;
-  if (request_.reply) request_.reply->rest(left);
+  if (request_.reply) request_.reply->throttle(left);
   const auto wait_ms = static_cast<int32_t>(std::min<int64_t>(left.count(), INT32_MAX));
-  quotas().waited(rest_for_, quota_client(), wait_ms, now);
+  quotas().record_throttle(rest_for_, quota_client(), wait_ms, now);
   return wait_ms;
 }
 

@@ -97,7 +97,7 @@ class RequestContext {
   void send(Chain frame) {
     if (auto reply = std::move(request_.reply)) {
       reply->send(std::move(frame));
-      timer_.answered();
+      timer_.completed();
     }
   }
   // Before the answer, on the reactor: the connection's next request may overlap this one's wait.
@@ -109,8 +109,8 @@ class RequestContext {
     if (amendment_) return close();  // all that such a client can notice
     wait_of_client();
     if (auto reply = std::move(request_.reply)) {
-      reply->nothing();
-      timer_.answered();
+      reply->send_no_response();
+      timer_.completed();
     }
   }
   void close() {

@@ -63,7 +63,7 @@ Task<> RestartFence::run_steps(Duration wait_max, std::move_only_function<void(O
           "({} partitions, such as {}-{})",
           pending_.size(), first.topic, first.partition);
     }
-    Answer<bool> paused;
+    Future<bool> paused;
     executor_.after(pause, [resume = paused.callback()] { resume(true); });
     co_await paused;
   }

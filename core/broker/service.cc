@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "core/base/at_most.h"
+#include "core/base/clamp_config.h"
 #include "core/text/text.h"
 
 namespace kz::broker {
@@ -12,7 +12,7 @@ namespace {
 
 QuotaWindow replication_window(std::string_view key, int32_t samples, int32_t seconds) {
   constexpr int32_t kSamplesMax = 1 << 16;  // 18 hours at least
-  return {at_most(kSamplesMax, key, samples), std::chrono::seconds(seconds)};
+  return {clamp_config(kSamplesMax, key, samples), std::chrono::seconds(seconds)};
 }
 
 // Dynamic keys that a running broker does not follow: its disk threads, its own login at the others, and how often it
@@ -51,7 +51,7 @@ Broker::Broker(BrokerConfigs& configs, LogStore& store, BrokerId id, std::string
       passwords_(ConfigPasswords::make(static_config_).value_or(ConfigPasswords())),
       log_("kafka.server.KafkaApis", "KafkaApi-" + std::to_string(id)) {
   store.config_of = [this](const std::string& topic) { return configs_.log_config(topic); };
-  store.is_alone = [this](const TopicPartition& tp) {
+  store.is_only_in_sync_replica = [this](const TopicPartition& tp) {
     const auto partition = replicas_.find(tp.topic, tp.partition);
     if (!partition) return false;
     const Partition::State state = partition->state();
@@ -108,7 +108,7 @@ void Broker::set_dynamic_broker_config(bool per_broker, const ConfigMap& stored)
         "it was stored?",
         key);
   }
-  const BrokerConfigs::LeftOut told = std::exchange(left_out_, configs_.set_dynamic(per_broker, properties));
+  const BrokerConfigs::IgnoredKeys told = std::exchange(left_out_, configs_.set_dynamic(per_broker, properties));
   for (const auto& [key, why] : left_out_) {
     if (told.contains(key) && told.at(key) == why) continue;
     log_.warn(

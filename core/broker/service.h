@@ -87,7 +87,7 @@ class Broker {
 
   BrokerConfigs& configs_;
   ConfigMap own_dynamic_, default_dynamic_;  // as last set
-  BrokerConfigs::LeftOut left_out_;          // of them, as last told
+  BrokerConfigs::IgnoredKeys left_out_;          // of them, as last told
   bool configured_ = false;
   const KafkaConfig static_config_;
   const BrokerId id_;

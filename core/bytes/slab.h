@@ -66,7 +66,7 @@ class Slice {
   }
 
   static Slice allocate(size_t size);  // uninitialized; fill through mutable_bytes() before sharing
-  static Slice copy_of(Bytes bytes);  // copies into a new slab of exactly this size
+  static Slice copy_of(Bytes bytes);   // copies into a new slab of exactly this size
   static Slice copy_of(std::string_view text) { return copy_of(as_bytes(text)); }
 
   const std::byte* data() const { return data_; }

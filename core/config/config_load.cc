@@ -37,7 +37,8 @@ std::optional<std::pair<std::string, std::string>> unsupported_plugin(const Kafk
                          std::string(kAclAuthorizer) + " is built in");
   }
   constexpr const char* kNoPolicies =
-      "policies are Java classes, which cannot be loaded by kz, and without the policy every request is accepted; remove the "
+      "policies are Java classes, which cannot be loaded by kz, and without the policy every request is accepted; "
+      "remove the "
       "key to run without it";
   if (config.create_topic_policy_class_name.value_or("") != "") {
     return std::pair("create.topic.policy.class.name", kNoPolicies);
@@ -72,7 +73,8 @@ std::vector<std::string> warnings_of(const ServerProperties& properties) {
       continue;
     }
     if (key) {
-      out.push_back(name + location_of(properties, name) + " is read from dynamic configuration only and is ignored here");
+      out.push_back(name + location_of(properties, name) +
+                    " is read from dynamic configuration only and is ignored here");
       continue;
     }
     if (name == kSuperUsersKey || name == kAllowWithoutAclsKey) continue;  // read by the authorizer
@@ -81,8 +83,8 @@ std::vector<std::string> warnings_of(const ServerProperties& properties) {
       if (r.name == name) removed = &r;
     }
     if (removed) {
-      std::string line =
-          name + location_of(properties, name) + " was removed in Kafka " + std::string(removed->version) + " and is ignored";
+      std::string line = name + location_of(properties, name) + " was removed in Kafka " +
+                         std::string(removed->version) + " and is ignored";
       if (!removed->instead.empty()) line += "; use " + std::string(removed->instead);
       out.push_back(std::move(line));
     } else {

@@ -4,10 +4,10 @@
 #include <charconv>
 #include <limits>
 
-#include "core/text/java_number.h"
-#include "core/text/text.h"
 #include "core/config/config_table.h"
 #include "core/config/kafka_config.h"
+#include "core/text/java_number.h"
+#include "core/text/text.h"
 
 namespace kz::broker {
 

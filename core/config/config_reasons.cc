@@ -9,8 +9,7 @@ namespace {
 constexpr std::string_view kKerberos = "Kerberos is not supported";
 constexpr std::string_view kTieredStorage = "there is no tiered storage";
 constexpr std::string_view kJvm = "there is no JVM, so no Java classes and no JMX";
-constexpr std::string_view kSizing =
-    "requests run on the network threads and use no sized queue or purgatory";
+constexpr std::string_view kSizing = "requests run on the network threads and use no sized queue or purgatory";
 
 struct Reason {
   std::string_view prefix;
@@ -44,7 +43,7 @@ constexpr Reason kReasons[] = {
 }  // namespace
 
 std::string_view no_effect_reason(const ConfigKey& key) {
-  if (key.honoured) return {};
+  if (key.implemented) return {};
   for (const Reason& r : kReasons) {
     if (key.name.starts_with(r.prefix)) return r.why;
   }

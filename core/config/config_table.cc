@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <array>
 
-#include "core/text/text.h"
 #include "core/config/config_keys.h"
 #include "core/config/kafka_config.h"
+#include "core/text/text.h"
 
 namespace kz::broker {
 
@@ -20,22 +20,22 @@ constexpr ConfigType kIntType = ConfigType::kInt, kLongType = ConfigType::kLong,
                      kPasswordOrNullType = kPasswordType;
 
 constexpr ConfigKey kBrokerKeys[] = {
-#define X(kind, member, name, default_value, constraint, dynamic, honoured, documentation) \
-  {name, k##kind##Type, default_value, constraint, ConfigDynamic::dynamic, "", honoured, documentation},
+#define X(kind, member, name, default_value, constraint, dynamic, implemented, documentation) \
+  {name, k##kind##Type, default_value, constraint, ConfigDynamic::dynamic, "", implemented, documentation},
     KZ_BROKER_CONFIG_TABLE(X)
 #undef X
 };
 
 constexpr ConfigKey kTopicKeys[] = {
-#define X(kind, member, name, default_value, constraint, synonyms, honoured, documentation) \
-  {name, k##kind##Type, default_value, constraint, ConfigDynamic::kClusterWide, synonyms, honoured, documentation},
+#define X(kind, member, name, default_value, constraint, synonyms, implemented, documentation) \
+  {name, k##kind##Type, default_value, constraint, ConfigDynamic::kClusterWide, synonyms, implemented, documentation},
     KZ_TOPIC_CONFIG_TABLE(X)
 #undef X
 };
 
 constexpr ConfigKey newer_key(std::string_view name, ConfigType type, const char* default_value, Constraint constraint,
-                              bool honoured, std::string_view documentation) {
-  return {name, type, default_value, constraint, ConfigDynamic::kClusterWide, "", honoured, documentation};
+                              bool implemented, std::string_view documentation) {
+  return {name, type, default_value, constraint, ConfigDynamic::kClusterWide, "", implemented, documentation};
 }
 
 // Source: LogConfig.java @ 3.9.1; KIP-390 (compression levels), KIP-405 and KIP-950 (tiered storage), KIP-937.
@@ -114,7 +114,8 @@ std::string_view listener_config_base(std::string_view name) {
                                       "sasl.server.callback.handler.class", "connections.max.reauth.ms"}) {
     if (key.ends_with(base) && key.size() > base.size() && key[key.size() - base.size() - 1] == '.') return base;
   }
-  const bool is_oauth_key = key.starts_with("oauthbearer.sasl.login.") || key.starts_with("oauthbearer.sasl.oauthbearer.");
+  const bool is_oauth_key =
+      key.starts_with("oauthbearer.sasl.login.") || key.starts_with("oauthbearer.sasl.oauthbearer.");
   return is_oauth_key ? key.substr(key.find('.') + 1) : key;
 }
 

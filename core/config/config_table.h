@@ -52,7 +52,7 @@ struct ConfigKey {
   Constraint constraint;
   ConfigDynamic dynamic;      // broker keys
   std::string_view synonyms;  // topic keys: broker keys in order of priority, comma separated
-  bool honoured;  // if false, the key is validated but has no effect, and setting it logs a warning
+  bool implemented;           // if false, the key is validated but has no effect, and setting it logs a warning
   std::string_view documentation;
   bool sensitive() const { return type == ConfigType::kPassword; }
 };

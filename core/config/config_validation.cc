@@ -54,8 +54,9 @@ std::expected<void, std::string> BrokerConfigs::validate_dynamic(const ConfigMap
     if (!key) continue;  // custom keys are kept for plugins
     // Resolving variables here would let anyone with AlterConfigs permission read the broker's files.
     if (first_variable(value)) {
-      return std::unexpected(name +
-                             " has a variable, ${...}, but variables are resolved only in server.properties; specify the value directly");
+      return std::unexpected(
+          name +
+          " has a variable, ${...}, but variables are resolved only in server.properties; specify the value directly");
     }
     if (auto parsed = parse_config(*key, value); !parsed) return std::unexpected(std::move(parsed.error()));
   }

@@ -4,8 +4,8 @@
 #include <tuple>
 #include <utility>
 
-#include "core/text/text.h"
 #include "core/config/variables.h"
+#include "core/text/text.h"
 
 namespace kz::broker {
 
@@ -25,7 +25,7 @@ std::string listener_key(std::string_view listener, std::string_view key) {
 constexpr std::string_view kNotDynamic = "it is not a dynamic broker key, or its value is invalid";
 
 // Returns the values that are valid individually.
-ConfigMap individually_valid(const ConfigMap& stored, bool per_broker, BrokerConfigs::LeftOut& left_out) {
+ConfigMap individually_valid(const ConfigMap& stored, bool per_broker, BrokerConfigs::IgnoredKeys& ignored_keys) {
   ConfigMap out;
   for (const auto& [name, value] : stored) {
     const ConfigKey* key = find_broker_or_listener_key(name);
@@ -34,7 +34,7 @@ ConfigMap individually_valid(const ConfigMap& stored, bool per_broker, BrokerCon
     const bool of_listener = per_broker && listener_security_key(listener_config_base(name));
     if (!key || (key->dynamic == ConfigDynamic::kReadOnly && !of_listener) || !parse_config(*key, value) ||
         first_variable(value)) {
-      left_out[name] = kNotDynamic;
+      ignored_keys[name] = kNotDynamic;
     } else {
       out[name] = value;
     }
@@ -103,10 +103,11 @@ std::string BrokerConfigs::find_offending_key(const State& state, const ConfigPr
 // Recomputes the effective configuration from the stored values. If a new value conflicts with other settings, the key
 // keeps its previous value until the broker restarts.
 void BrokerConfigs::recompute(State& state) {
-  state.left_out.clear();
-  ConfigMap own_before = std::exchange(state.per_broker, individually_valid(state.stored_per_broker, true, state.left_out));
+  state.ignored_keys.clear();
+  ConfigMap own_before =
+      std::exchange(state.per_broker, individually_valid(state.stored_per_broker, true, state.ignored_keys));
   ConfigMap default_before =
-      std::exchange(state.cluster_default, individually_valid(state.stored_default, false, state.left_out));
+      std::exchange(state.cluster_default, individually_valid(state.stored_default, false, state.ignored_keys));
   for (;;) {
     auto config = KafkaConfig::from(merged(state));
     if (config) {
@@ -118,21 +119,21 @@ void BrokerConfigs::recompute(State& state) {
     ConfigMap& layer = own ? state.per_broker : state.cluster_default;
     if (layer.erase(key) == 0) return;  // the problem is in the static configuration
     layer.insert((own ? own_before : default_before).extract(key));
-    state.left_out[key] = config.error().message;
+    state.ignored_keys[key] = config.error().message;
   }
 }
 
-BrokerConfigs::LeftOut BrokerConfigs::set_dynamic(bool per_broker, const ConfigMap& properties) {
+BrokerConfigs::IgnoredKeys BrokerConfigs::set_dynamic(bool per_broker, const ConfigMap& properties) {
   return state_.with([&](State& s) {
     (per_broker ? s.stored_per_broker : s.stored_default) = properties;
     recompute(s);
-    return s.left_out;
+    return s.ignored_keys;
   });
 }
 
-std::expected<void, std::string> BrokerConfigs::check_together(bool per_broker, const ConfigMap& properties) const {
+std::expected<void, std::string> BrokerConfigs::check_consistency(bool per_broker, const ConfigMap& properties) const {
   const auto [before, stored] = state_.with(
-      [&](const State& s) { return std::pair(s.left_out, per_broker ? s.stored_per_broker : s.stored_default); });
+      [&](const State& s) { return std::pair(s.ignored_keys, per_broker ? s.stored_per_broker : s.stored_default); });
   for (const auto& [key, why] : copy_of_layers()->set_dynamic(per_broker, properties)) {
     if (why == kNotDynamic) continue;  // may belong to a plugin; Apache Kafka stores such keys too
     const bool set_now = properties.contains(key) && (!stored.contains(key) || stored.at(key) != properties.at(key));

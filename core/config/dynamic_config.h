@@ -63,7 +63,7 @@ struct ConfigEntry {
 // Thread-safe.
 class BrokerConfigs {
  public:
-  using LeftOut = std::map<std::string, std::string>;  // key -> reason
+  using IgnoredKeys = std::map<std::string, std::string>;  // key -> reason
 
   // `static_values` must have passed load_config().
   explicit BrokerConfigs(ConfigMap static_values);
@@ -75,7 +75,7 @@ class BrokerConfigs {
   // Applies the properties stored in /config/brokers/<id> (per_broker) or /config/brokers/<default>. Another broker or
   // a tool may have written invalid values. Values that do not parse or that would prevent a broker from starting are
   // ignored, and the rest take effect. Returns all currently ignored keys of both levels.
-  LeftOut set_dynamic(bool per_broker, const ConfigMap& properties);
+  IgnoredKeys set_dynamic(bool per_broker, const ConfigMap& properties);
   // Applies the overrides stored in /config/topics/<topic>.
   void set_topic(const std::string& topic, ConfigMap overrides);
 
@@ -97,7 +97,7 @@ class BrokerConfigs {
   std::expected<void, std::string> check_thread_counts(const ConfigMap& properties) const;
   // Checks that the values are consistent with each other and with the rest of the configuration. The error explains
   // why set_dynamic() would ignore one of them.
-  std::expected<void, std::string> check_together(bool per_broker, const ConfigMap& properties) const;
+  std::expected<void, std::string> check_consistency(bool per_broker, const ConfigMap& properties) const;
   // Validates the listeners that would result from this per-broker configuration
   // (DynamicListenerConfig.validateReconfiguration).
   std::expected<void, std::string> check_listeners(const ConfigMap& per_broker) const;
@@ -111,7 +111,7 @@ class BrokerConfigs {
     ConfigMap static_values;
     ConfigMap stored_per_broker, stored_default;
     ConfigMap per_broker, cluster_default;  // the valid subset of the stored values
-    LeftOut left_out;
+    IgnoredKeys ignored_keys;
     std::map<std::string, ConfigMap, std::less<>> topics;
     std::shared_ptr<const KafkaConfig> current;
   };

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "core/text/text.h"
 #include "core/config/kafka_config.h"
+#include "core/text/text.h"
 
 namespace kz::broker {
 namespace {

@@ -54,11 +54,11 @@ struct KafkaConfig {
 
   // Derived.
   int32_t protocol_version = 304;        // of inter.broker.protocol.version
-  bool controller_records_isr = true;  // AlterPartition is used (2.7-IV2+); before, leaders wrote the ISR
+  bool controller_records_isr = true;    // AlterPartition is used (2.7-IV2+); before, leaders wrote the ISR
   std::vector<std::string> data_dirs;    // log.dirs, else log.dir
   std::vector<Endpoint> bind_endpoints;  // listeners; host "" = all interfaces
   std::vector<Endpoint> advertised;      // advertised.listeners, else listeners
-  std::string inter_broker_listener;  // names a listener in `advertised`
+  std::string inter_broker_listener;     // names a listener in `advertised`
   // The listener for control requests: control.plane.listener.name, or else inter_broker_listener.
   std::string control_listener;
   int64_t retention_ms = 604800000;                     // log.retention.{ms,minutes,hours}; -1 unlimited
@@ -66,7 +66,7 @@ struct KafkaConfig {
   int64_t roll_jitter_ms = 0;                           // log.roll.jitter.{ms,hours}
   int64_t flush_ms = INT64_MAX;                         // log.flush.interval.ms, else log.flush.scheduler.interval.ms
   std::map<std::string, int32_t> connection_overrides;  // max.connections.per.ip.overrides, by host name or address
-  int32_t zookeeper_connect_timeout_ms = 0;  // zookeeper.connection.timeout.ms, else the session timeout
+  int32_t zookeeper_connect_timeout_ms = 0;             // zookeeper.connection.timeout.ms, else the session timeout
   bool uses_topic_ids() const { return protocol_version >= 208; }
 
   // Parses and validates the explicitly set properties, and fills in the defaults.

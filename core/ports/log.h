@@ -65,8 +65,8 @@ struct LogAppendInfo {
   int64_t log_append_time_ms = -1;  // -1 with CreateTime
   Offset log_start_offset = 0;
   Offset log_end_offset = 0;  // immediately after the append
-  bool duplicate = false;  // a retry of an idempotent batch; the offsets are those of the first append
-  bool ended_txn = false;  // a transaction marker was appended, so the last stable offset may have advanced
+  bool duplicate = false;     // a retry of an idempotent batch; the offsets are those of the first append
+  bool ended_txn = false;     // a transaction marker was appended, so the last stable offset may have advanced
 };
 
 struct RecordError {
@@ -84,7 +84,7 @@ using AppendResult = std::expected<LogAppendInfo, AppendFailure>;
 
 // Limits on decompressing and rewriting the batches of one request.
 struct CodecBudget {
-  size_t bytes = SIZE_MAX;  // remaining work; see kafka::Decompressor::set_budget
+  size_t bytes = SIZE_MAX;                       // remaining work; see kafka::Decompressor::set_budget
   size_t rewrite_bytes_max = size_t{256} << 20;  // uncompressed size of one batch that is held in memory
 };
 
@@ -94,8 +94,8 @@ struct AbortedTxn {
 };
 
 struct LogReadInfo {
-  Chain records;  // complete batches; the first may start before the requested offset
-  Offset end_offset = -1;  // upper bound for the offsets in `records`; -1 if unknown
+  Chain records;                    // complete batches; the first may start before the requested offset
+  Offset end_offset = -1;           // upper bound for the offsets in `records`; -1 if unknown
   Offset next_offset = 0;           // the log end offset at the time of the read
   std::vector<AbortedTxn> aborted;  // filled by read_committed() only
 };
@@ -253,8 +253,8 @@ class LogStore {
   // Completes a move: the future log replaces the current log. The swap is ordered with the log's other operations, and
   // existing PartitionLog pointers stay valid. `done` is called once, on any thread. It receives false if the future
   // log lags by more than `remaining_bytes_max` or has diverged, and kNotFound or kCancelled if the move was canceled.
-  virtual void end_move(const TopicPartition& tp, int64_t remaining_bytes_max,
-                        std::move_only_function<void(Result<bool>)> done) = 0;
+  virtual void complete_move(const TopicPartition& tp, int64_t remaining_bytes_max,
+                             std::move_only_function<void(Result<bool>)> done) = 0;
 
   // Loads the result of a read into memory, for callers that parse the records instead of sending them.
   virtual Result<Slice> load(const Chain& records) const = 0;
@@ -268,14 +268,14 @@ class LogStore {
   // Periodic maintenance, called by the server's timers on a disk thread.
   virtual void enforce_retention(Now now) = 0;
   virtual void flush_dirty(Now now) = 0;  // log.flush.interval.ms
-  virtual void write_checkpoints() = 0;  // recovery points, log start offsets, high watermarks
+  virtual void write_checkpoints() = 0;   // recovery points, log start offsets, high watermarks
   // The broker sets the next three callbacks before logs are loaded. They cannot be constructor arguments, because the
   // store is constructed before the broker.
-  
+
   // Returns the effective configuration of a topic.
   std::function<LogConfig(const std::string& topic)> config_of;
   // Whether this replica is the leader and the only member of the ISR. Called from any thread.
-  std::function<bool(const TopicPartition&)> is_alone;
+  std::function<bool(const TopicPartition&)> is_only_in_sync_replica;
   // A directory failed; called once per directory, from any thread.
   std::function<void(const std::string& directory, const std::string& why)> on_directory_failed;
 };

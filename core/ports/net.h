@@ -76,12 +76,12 @@ class Reply {
   virtual void park(size_t /*bytes*/) {}
   // Mutes the connection for the given time after the response (KIP-219). Call just before responding, on the same
   // thread.
-  virtual void rest(Duration) {}
+  virtual void throttle(Duration) {}
   virtual void send(Chain body) = 0;  // `body` starts with the response header; the length prefix is added
   // Sends the response and then closes the connection.
   virtual void send_last(Chain body) { send(std::move(body)); }
-  virtual void nothing() = 0;  // for Produce with acks=0
-  virtual void close() = 0;  // closes the connection without a response
+  virtual void send_no_response() = 0;  // for Produce with acks=0
+  virtual void close() = 0;             // closes the connection without a response
 };
 
 struct IncomingRequest {

@@ -12,10 +12,10 @@
 #include <optional>
 #include <set>
 
-#include "core/text/json_fields.h"
-#include "core/text/text.h"
 #include "core/bytes/base64.h"
 #include "core/sasl/token_parts.h"
+#include "core/text/json_fields.h"
+#include "core/text/text.h"
 
 namespace kz::sasl {
 namespace {
@@ -175,7 +175,7 @@ std::expected<TokenClaims, std::string> read_token(std::string_view token, const
   return claims_of(parts->claims, rules);
 }
 
-bool names_other_key(std::string_view token, const KeySet& keys) {
+bool has_unknown_key_id(std::string_view token, const KeySet& keys) {
   const auto parts = split_token(token);
   const std::string id = parts ? member_text(parts->header, "kid") : "";
   return !id.empty() && std::ranges::find(keys.keys(), id, &KeySet::Key::id) == keys.keys().end();

@@ -50,7 +50,7 @@ struct TokenClaims {
 std::expected<TokenClaims, std::string> check_token(std::string_view token, const KeySet& keys, const TokenRules& rules,
                                                     int64_t now_ms);
 // Whether the token's key id (kid) is missing from `keys`. The issuer may have rotated its keys.
-bool names_other_key(std::string_view token, const KeySet& keys);
+bool has_unknown_key_id(std::string_view token, const KeySet& keys);
 // Extracts the subject and expiration time without verifying the signature. For clients that inspect their own token.
 std::expected<TokenClaims, std::string> read_token(std::string_view token, const TokenRules& rules);
 

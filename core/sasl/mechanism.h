@@ -12,21 +12,21 @@ namespace kz::sasl {
 
 struct Step {
   enum class Kind : uint8_t { kContinue, kDone, kFailed } kind = Kind::kFailed;
-  std::string token;  // to send to the peer; may be empty
-  std::string why;  // kFailed: the reason, for the local log only, as it may reveal whether the user exists
-  std::string told;  // kFailed: the message for the peer; if empty, a generic message is sent
+  std::string token;           // to send to the peer; may be empty
+  std::string why;             // kFailed: the reason, for the local log only, as it may reveal whether the user exists
+  std::string client_message;  // kFailed: the message for the peer; if empty, a generic message is sent
 
   static Step next(std::string token) { return {Kind::kContinue, std::move(token), {}, {}}; }
   static Step done(std::string token = {}) { return {Kind::kDone, std::move(token), {}, {}}; }
-  static Step failed(std::string why, std::string told = {}) {
-    return {Kind::kFailed, {}, std::move(why), std::move(told)};
+  static Step failed(std::string why, std::string client_message = {}) {
+    return {Kind::kFailed, {}, std::move(why), std::move(client_message)};
   }
 };
 
 // The authenticated user.
 struct Identity {
   std::string user;
-  bool by_token = false;  // authenticated with one of the user's delegation tokens
+  bool by_token = false;              // authenticated with one of the user's delegation tokens
   std::optional<int64_t> expires_ms;  // expiration time of the credentials, since the Unix epoch
 };
 

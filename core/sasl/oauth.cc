@@ -29,8 +29,9 @@ Step OauthServer::step(std::string_view response) {
     return Step::next("{\"status\":\"invalid_token\"}");
   }
   if (!authorization_id.empty() && authorization_id != claims->subject) {
-    const std::string text = "Authentication failed: Client requested an authorization id (" + std::string(authorization_id) +
-                             ") that is different from the token's principal name (" + claims->subject + ")";
+    const std::string text = "Authentication failed: Client requested an authorization id (" +
+                             std::string(authorization_id) + ") that is different from the token's principal name (" +
+                             claims->subject + ")";
     return Step::failed(text, text);
   }
   identity_ = {claims->subject, false, claims->expires_ms};

@@ -6,7 +6,7 @@
 
 namespace kz::sasl {
 
-bool same_secret(std::string_view a, std::string_view b) {
+bool constant_time_equals(std::string_view a, std::string_view b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
 }
 

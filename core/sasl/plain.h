@@ -31,6 +31,6 @@ class PlainClient final : public Client {
 };
 
 // Compares two secrets in constant time.
-bool same_secret(std::string_view a, std::string_view b);
+bool constant_time_equals(std::string_view a, std::string_view b);
 
 }  // namespace kz::sasl

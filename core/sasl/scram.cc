@@ -159,7 +159,8 @@ Step ScramServer::step(std::string_view response) {
 Step ScramServer::first(std::string_view message) {
   const auto malformed = [] { return Step::failed("malformed first message"); };
   std::string_view rest = message;
-  if (!rest.starts_with("n,")) return Step::failed("the client requested channel binding, which Kafka does not support");
+  if (!rest.starts_with("n,"))
+    return Step::failed("the client requested channel binding, which Kafka does not support");
   rest.remove_prefix(2);
   std::optional<std::string> authorization_id;
   if (const auto id = attribute(rest, 'a')) {
@@ -215,8 +216,9 @@ Step ScramServer::final(std::string_view message) {
   }
   auth_message_ += message.substr(0, proof_at);
   const std::string signature = hmac(mechanism_, credential_.stored_key, auth_message_);
-  const bool proof_valid = proof->size() == signature.size() &&
-                     same_secret(digest(mechanism_, exclusive_or(signature, *proof)), credential_.stored_key);
+  const bool proof_valid =
+      proof->size() == signature.size() &&
+      constant_time_equals(digest(mechanism_, exclusive_or(signature, *proof)), credential_.stored_key);
   const std::string server_key = std::exchange(credential_, {}).server_key;
   if (!proof_valid) return Step::failed("the password of " + name_ + " is wrong");
   return Step::done("v=" + to_base64(hmac(mechanism_, server_key, auth_message_)));
@@ -231,10 +233,11 @@ Step ScramClient::step(std::string_view challenge) {
     return Step::next("n,," + first_);
   }
   if (state_ == State::kChallenged) return client_final_message(challenge);
-  if (challenge.starts_with("e=")) return Step::failed("the server rejected the authentication: " + std::string(challenge.substr(2)));
+  if (challenge.starts_with("e="))
+    return Step::failed("the server rejected the authentication: " + std::string(challenge.substr(2)));
   const auto signature = attribute(challenge, 'v');
   const auto bytes = signature ? from_base64(*signature) : std::nullopt;
-  if (!bytes || !same_secret(*bytes, signature_))
+  if (!bytes || !constant_time_equals(*bytes, signature_))
     return Step::failed("Invalid server signature in server final message");
   return Step::done();
 }

@@ -4,8 +4,8 @@
 
 #include <boost/json.hpp>
 
-#include "core/text/json_fields.h"
 #include "core/bytes/base64.h"
+#include "core/text/json_fields.h"
 
 namespace kz::sasl {
 namespace {

@@ -7,10 +7,10 @@
 #include <charconv>
 #include <cmath>
 
-#include "core/text/json_fields.h"
-#include "core/text/text.h"
 #include "core/bytes/base64.h"
 #include "core/sasl/token_parts.h"
+#include "core/text/json_fields.h"
+#include "core/text/text.h"
 
 namespace kz::sasl {
 namespace {
@@ -71,7 +71,8 @@ std::expected<TokenClaims, std::string> check_unsecured_token(std::string_view t
     return std::unexpected("the token is signed, but this listener accepts only unsecured tokens");
   }
   const std::string subject = json_text(parts.claims, rules.subject_claim).value_or("");
-  if (trim(subject).empty()) return std::unexpected("the token's claim " + rules.subject_claim + " is missing or empty");
+  if (trim(subject).empty())
+    return std::unexpected("the token's claim " + rules.subject_claim + " is missing or empty");
   KZ_TRY(const auto expires, time_claim(parts.claims, "exp"));
   KZ_TRY(const auto issued, time_claim(parts.claims, "iat"));
   if (!expires || *expires + rules.clock_skew_ms <= now_ms) {

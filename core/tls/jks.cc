@@ -7,8 +7,8 @@
 #include <initializer_list>
 #include <memory>
 
-#include "core/text/utf8.h"
 #include "core/bytes/reader.h"
+#include "core/text/utf8.h"
 
 namespace kz::tls {
 namespace {

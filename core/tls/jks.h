@@ -23,7 +23,7 @@ namespace kz::tls {
 
 struct JksEntry {
   std::string alias;
-  std::string key;  // encrypted; empty for a trusted certificate
+  std::string key;                        // encrypted; empty for a trusted certificate
   std::vector<std::string> certificates;  // DER
 };
 

@@ -51,7 +51,7 @@ Bags bags_of(PKCS7* safe, const char* password) {
 struct Bag {
   const PKCS12_SAFEBAG* bag = nullptr;
   std::string alias, key_id;  // may be empty
-  Certificate certificate;  // null if the bag holds a key
+  Certificate certificate;    // null if the bag holds a key
   bool trusted = false;
 };
 
@@ -154,7 +154,8 @@ std::expected<StoreContent, std::string> read_pkcs12(Bytes file, const std::stri
     if (key_password) {
       key = decrypt_key(bag.bag, *key_password == password ? secret : key_password->c_str());
       if (!key)
-        return failed(fmt::format("PKCS12 key store: cannot decrypt the key; check the key password. Note that {}", kObsoleteEncryption));
+        return failed(fmt::format("PKCS12 key store: cannot decrypt the key; check the key password. Note that {}",
+                                  kObsoleteEncryption));
     }
     X509* const own = own_certificate(bag, key.get(), certificates);
     if (own) out.trusted.push_back(share(own));

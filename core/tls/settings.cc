@@ -150,8 +150,10 @@ std::expected<Settings, std::string> read_kafka_settings(const std::string& pref
     }
     if (s->pem.empty()) continue;
     if (s->type != "PEM")
-      return std::unexpected(fmt::format("{}.type={}: the type must be PEM when inline PEM text is given", key, s->type));
-    if (!s->location.empty()) return std::unexpected(key + ".location and inline PEM text are both set; set only one of them");
+      return std::unexpected(
+          fmt::format("{}.type={}: the type must be PEM when inline PEM text is given", key, s->type));
+    if (!s->location.empty())
+      return std::unexpected(key + ".location and inline PEM text are both set; set only one of them");
   }
   out.protocol = "TLSv1.3";
   if (auto protocol = text("ssl.protocol"); !protocol.empty()) out.protocol = std::move(protocol);
@@ -165,7 +167,7 @@ std::expected<Settings, std::string> read_kafka_settings(const std::string& pref
   out.client_auth = auth == "required"    ? ClientAuth::kNeed
                     : auth == "requested" ? ClientAuth::kWant
                                           : ClientAuth::kNone;
-  out.dialled_name_only = true;
+  out.strict_host_name_check = true;
   out.verify_server_name = !lookup("ssl.endpoint.identification.algorithm").value_or("https").empty();
   return out;
 }

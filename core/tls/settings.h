@@ -19,9 +19,9 @@ struct StoreSettings {
   std::string location;  // empty if not set
   std::string password;
   std::string password_path;  // a file that holds the password; overrides `password`
-  std::string type;  // JKS, PKCS12 or PEM; if empty, inferred from the file extension
-  std::string key_password;  // password of the private key, if it differs from the store password
-  std::string pem;  // inline PEM content, used instead of a file
+  std::string type;           // JKS, PKCS12 or PEM; if empty, inferred from the file extension
+  std::string key_password;   // password of the private key, if it differs from the store password
+  std::string pem;            // inline PEM content, used instead of a file
   bool given() const { return !location.empty() || !pem.empty(); }
 };
 
@@ -42,20 +42,20 @@ struct Settings {
   StoreSettings key_store, trust_store;
   std::string protocol = "TLSv1.2";
   std::vector<std::string> enabled_protocols;  // if empty, only `protocol` is enabled
-  std::vector<std::string> cipher_suites;  // IANA names, as in Java; if empty, AES suites with forward secrecy
+  std::vector<std::string> cipher_suites;      // IANA names, as in Java; if empty, AES suites with forward secrecy
   ClientAuth client_auth = ClientAuth::kNeed;
-  bool verify_server_name = true;  // clients verify the server's host name
+  bool verify_server_name = true;   // clients verify the server's host name
   bool verify_client_name = false;  // servers verify the client's host name (quorum ports)
   // If set, the certificate must match the name that the client connected to (RFC 6125). ZooKeeper also accepts the
   // peer's IP address and its reverse DNS name.
-  bool dialled_name_only = false;
+  bool strict_host_name_check = false;
   Duration detection_timeout = ms(5000);  // with port unification: how long to wait for a TLS handshake
 };
 
 // Process-wide TLS settings from Java system properties. Source: the JSSE Reference Guide (Java 17).
 struct JvmDefaults {
   StoreSettings trust_store;  // javax.net.ssl.trustStore: the default trust store, instead of the system CAs
-  std::string unsupported;  // describes a restriction that kz cannot enforce; if set, TLS must not be used
+  std::string unsupported;    // describes a restriction that kz cannot enforce; if set, TLS must not be used
 };
 JvmDefaults read_jvm_defaults(const std::map<std::string, std::string>& system_properties);
 

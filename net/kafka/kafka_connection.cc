@@ -31,7 +31,7 @@ class ReplyOnce final : public Reply {
     KZ_ASSERT(connection_->reactor().on_thread());
     connection_->park(request_, bytes);
   }
-  void rest(Duration time) override { throttle_time_ = time; }
+  void throttle(Duration time) override { throttle_time_ = time; }
   void send(Chain body) override {
     claim();
     complete(std::move(body));
@@ -40,7 +40,7 @@ class ReplyOnce final : public Reply {
     claim();
     complete(std::move(body), true);
   }
-  void nothing() override {
+  void send_no_response() override {
     claim();
     complete(std::nullopt);
   }

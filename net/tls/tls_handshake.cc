@@ -33,7 +33,7 @@ const log::Logger& handshake_log() {
 bool matches_host(const TlsConfig& config, X509* certificate, const std::string& host) {
   using enum tls::CommonNameRule;
   return tls::certificate_names_host(
-      certificate, host, config.context->settings().dialled_name_only ? kWithoutDnsNames : kWithoutAltNames);
+      certificate, host, config.context->settings().strict_host_name_check ? kWithoutDnsNames : kWithoutAltNames);
 }
 
 std::string reverse_lookup(const Address& address) {
@@ -140,7 +140,7 @@ void TlsHandshakes::verify_hostname(Attempt& attempt) {
   const std::string& host = attempt.peer.host;
   if (!host.empty() && matches_host(attempt.config, certificate, host)) return end(attempt.id, {});
   static constexpr const char* kHostMismatch = "the certificate does not match the host name";
-  if (settings.dialled_name_only) return end(attempt.id, fail(kTlsRejected, kHostMismatch));
+  if (settings.strict_host_name_check) return end(attempt.id, fail(kTlsRejected, kHostMismatch));
   if (matches_host(attempt.config, certificate, attempt.peer.address.ip())) return end(attempt.id, {});
   if (!host.empty() && parse_numeric(host, 0).empty()) return end(attempt.id, fail(kTlsRejected, kHostMismatch));
   const auto on_name = [this, weak = attempt.weak_from_this()](const std::string& name) {

@@ -18,10 +18,10 @@ namespace {
 CleanerOptions within_bounds(CleanerOptions options) {
   constexpr int64_t kMapBytesMax = int64_t{2} << 30;  // of a thread, as Kafka's
   constexpr int64_t kIoBytesMax = int64_t{256} << 20;
-  options.threads = at_most(kDiskThreadsMax, "log.cleaner.threads", options.threads);
-  options.dedupe_buffer_bytes = at_most(kMapBytesMax * std::max(options.threads, 1), "log.cleaner.dedupe.buffer.size",
+  options.threads = clamp_config(kDiskThreadsMax, "log.cleaner.threads", options.threads);
+  options.dedupe_buffer_bytes = clamp_config(kMapBytesMax * std::max(options.threads, 1), "log.cleaner.dedupe.buffer.size",
                                         options.dedupe_buffer_bytes);
-  options.io_buffer_bytes = at_most(kIoBytesMax, "log.cleaner.io.buffer.size", options.io_buffer_bytes);
+  options.io_buffer_bytes = clamp_config(kIoBytesMax, "log.cleaner.io.buffer.size", options.io_buffer_bytes);
   return options;
 }
 
@@ -199,7 +199,7 @@ void LogCleaner::failed(const std::shared_ptr<Log>& log, const Error& error) {
   const std::string name = partition_directory(log->topic_partition());
   switch (error.code) {
     case Errc::kDiskFull:
-    case Errc::kNoDescriptors:
+    case Errc::kTooManyOpenFiles:
       if (!told_of_shortage_.exchange(true))
         log_.warn("Log {} cannot be cleaned now: {}. It will be tried again", name, error_text(error));
       return;

@@ -59,7 +59,7 @@ Result<std::set<std::string>> clear_leftovers(FileSystem& fs, const std::string&
     to = std::max(to, base + 1);
     for (;;) {
       const auto batch = scan.next();
-      if (!batch && !is_damage(batch.error())) return std::unexpected(batch.error());
+      if (!batch && !is_corruption(batch.error())) return std::unexpected(batch.error());
       if (!batch || !*batch) break;
       to = std::max(to, (*batch)->last_offset + 1);
     }
@@ -121,7 +121,7 @@ class LogLoading {
     auto id = read_partition_metadata(fs_, dir_);
     if (id)
       out_.topic_id = *id;
-    else if (!is_damage(id.error()))
+    else if (!is_corruption(id.error()))
       return std::unexpected(id.error());
     else
       loader_log().warn("Ignoring {}/{}: {}", dir_, kPartitionMetadataName, id.error().what);
@@ -163,7 +163,7 @@ class LogLoading {
   Status open_segment(Offset base) {
     KZ_TRY(auto segment, Segment::open(fs_, dir_, base));
     if (auto ok = segment->open_indexes(); !ok) {
-      if (ok.error().code != Errc::kNotFound && !is_damage(ok.error())) return std::unexpected(ok.error());
+      if (ok.error().code != Errc::kNotFound && !is_corruption(ok.error())) return std::unexpected(ok.error());
       if (clean_ || base < recovery_point_)
         loader_log().warn("The index of {} is missing or damaged ({}); rebuilding it", segment->file().path(),
                           ok.error().what);

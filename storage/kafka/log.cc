@@ -172,7 +172,7 @@ void LogEnvironment::tell_full(const std::string& why) const {
 }
 
 bool Log::outlives_full_disk() const {
-  return dir().ends_with(kFutureDirectorySuffix) || (env().is_alone && env().is_alone(tp_));
+  return dir().ends_with(kFutureDirectorySuffix) || (env().is_only_in_sync_replica && env().is_only_in_sync_replica(tp_));
 }
 
 void Log::storage_failed(const Error& error, const char* doing) {
@@ -183,7 +183,7 @@ AppendResult Log::store_failed(const Error& error, const char* doing) {
   const auto why = fmt::format("Error while {} for {} in dir {}: {} ({}, {})", doing, tp_name_, parent_directory(dir()),
                                error_text(error), error.what, error.detail);
   // The disk is well, and nothing was changed: whoever asked asks again.
-  if (error.code == Errc::kNoDescriptors) return refuse(kafka::ErrorCode::kKafkaStorageError, why);
+  if (error.code == Errc::kTooManyOpenFiles) return refuse(kafka::ErrorCode::kKafkaStorageError, why);
   if (error.code == Errc::kDiskFull && outlives_full_disk()) {
     env().tell_full(why);
     return refuse(kafka::ErrorCode::kKafkaStorageError, why);

@@ -38,7 +38,7 @@ struct LogEnvironment {
   mutable std::atomic<int> slow_writes_left{0};
   // Whether nobody else could serve the partition: on a full disk its log is read on, and takes no records until there
   // is room. Others go offline with their directory. Any thread; empty: none is.
-  std::function<bool(const TopicPartition&)> is_alone;
+  std::function<bool(const TopicPartition&)> is_only_in_sync_replica;
   mutable std::atomic<bool> full{false};  // there was no room, and people have been told
   void tell_full(const std::string& why) const;
   // All its logs are being closed: whoever does that syncs the file system behind them, once, and they do not.

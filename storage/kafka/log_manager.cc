@@ -67,7 +67,7 @@ void LogManager::make_environment(Directory& directory, int sync_threads) {
     environment->background = [this, pool](DiskPool::Job job) { return submit(*pool, std::move(job)); };
   }
   environment->on_failure = [this, &directory](const std::string& why) { directory_failed(directory, why); };
-  environment->is_alone = [this](const TopicPartition& tp) { return is_alone && is_alone(tp); };
+  environment->is_only_in_sync_replica = [this](const TopicPartition& tp) { return is_only_in_sync_replica && is_only_in_sync_replica(tp); };
   environment->later = [this](int64_t delay_ms, std::move_only_function<void()> job) {
     later(delay_ms, std::move(job));
   };

@@ -68,7 +68,7 @@ class LogManager final : public LogStore {
   std::string directory_of(const TopicPartition& tp) const override;
   FutureLog future_of(const TopicPartition& tp) const override;
   Status move_to(const TopicPartition& tp, const std::string& directory) override;
-  void end_move(const TopicPartition& tp, int64_t rest_max_bytes,
+  void complete_move(const TopicPartition& tp, int64_t rest_max_bytes,
                 std::move_only_function<void(Result<bool>)> done) override;
   Result<Slice> load(const Chain& records) const override;
   std::vector<DirInfo> directories() const override;

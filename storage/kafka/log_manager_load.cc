@@ -19,7 +19,7 @@ constexpr int64_t kLoadProgressMs = 5000;
 // Recovery reads much, and who has named a number may know the disk. After a clean stop a log is a few small files.
 size_t loading_threads(const LogThreads& threads, bool clean) {
   const auto named =
-      static_cast<size_t>(at_most(kDiskThreadsMax, "num.recovery.threads.per.data.dir", threads.recovery));
+      static_cast<size_t>(clamp_config(kDiskThreadsMax, "num.recovery.threads.per.data.dir", threads.recovery));
   return named > 0 && !clean ? named : std::max<size_t>(named, std::clamp(threads.cores, 1u, 8u));
 }
 

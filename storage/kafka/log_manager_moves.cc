@@ -82,7 +82,7 @@ Status LogManager::move_to(const TopicPartition& tp, const std::string& director
   return {};
 }
 
-void LogManager::end_move(const TopicPartition& tp, int64_t rest_max_bytes,
+void LogManager::complete_move(const TopicPartition& tp, int64_t rest_max_bytes,
                           std::move_only_function<void(Result<bool>)> done) {
   Entry now;
   Entry future;

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/base/corruption.h"
-#include "core/base/descriptors.h"
+#include "core/base/file_descriptors.h"
 #include "storage/kafka/log.h"
 
 namespace kz::storage {
@@ -32,7 +32,7 @@ auto Log::retry_if_segments_changed(Look look) {
   uint64_t layout = layout_;
   std::shared_ptr<Segment> segment;  // the last one that was looked into
   auto out = look(segment);
-  while (!out && (out.error().code == Errc::kNotFound || is_damage(out.error()))) {
+  while (!out && (out.error().code == Errc::kNotFound || is_corruption(out.error()))) {
     {
       std::lock_guard lock(mutex_);
       if (cutting_ || moved_) out = fail(Errc::kCancelled, "reading a log that is being cut or deleted");
@@ -41,7 +41,7 @@ auto Log::retry_if_segments_changed(Look look) {
     }
     out = look(segment);
   }
-  if (!out && is_damage(out.error()) && segment) tell_damage(*segment, out.error(), layout);
+  if (!out && is_corruption(out.error()) && segment) tell_damage(*segment, out.error(), layout);
   return out;
 }
 
@@ -82,7 +82,7 @@ std::vector<AbortedTxn> without_ends(const std::vector<AbortedEntry>& entries) {
 bool holds_scarce_descriptor(Chain& records) {
   return std::ranges::any_of(records.pieces(), [](const Chain::Piece& piece) {
     const auto* file = std::get_if<FileSlice>(&piece);
-    return file != nullptr && descriptors().scarce(file->fd);
+    return file != nullptr && file_descriptor_budget().scarce(file->fd);
   });
 }
 

@@ -98,13 +98,13 @@ Result<Offset> rebuild_producers(FileSystem& fs, const std::string& dir, const S
     if (next != segments.end() && next->first <= table.end_offset()) continue;
     Segment& segment = *it->second;
     const auto first = segment.find(table.end_offset(), segment.size());
-    if (!first && !is_damage(first.error())) return std::unexpected(first.error());
+    if (!first && !is_corruption(first.error())) return std::unexpected(first.error());
     if (!first) tell_damage(segment, first.error());
     if (!first || !*first) continue;
     BatchScan scan(segment.file(), (*first)->position, segment.size());
     for (;;) {
       const auto found = scan.next(false);
-      if (!found && !is_damage(found.error())) return std::unexpected(found.error());
+      if (!found && !is_corruption(found.error())) return std::unexpected(found.error());
       if (!found) tell_damage(segment, found.error());
       if (!found || !*found || (*found)->info.last_offset >= end) break;
       const auto& batch = *found;

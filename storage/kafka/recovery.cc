@@ -37,7 +37,7 @@ Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, lo
   for (;;) {
     auto batch = scan.next(true);
     if (!batch) {
-      if (!is_damage(batch.error())) return std::unexpected(batch.error());
+      if (!is_corruption(batch.error())) return std::unexpected(batch.error());
       why = fmt::format("{} ({})", error_text(batch.error()), batch.error().what);
       break;
     }

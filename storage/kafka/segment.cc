@@ -308,7 +308,7 @@ Status Segment::load_max_timestamp() {
   HeaderScan scan(file_, offset_index_.lookup(largest.offset).position, size());
   while (true) {
     const auto batch = scan.next();
-    if (!batch && !is_damage(batch.error())) return std::unexpected(batch.error());
+    if (!batch && !is_corruption(batch.error())) return std::unexpected(batch.error());
     if (!batch || !*batch) break;
     if ((*batch)->max_timestamp > largest.timestamp) largest = {(*batch)->max_timestamp, (*batch)->last_offset};
   }

@@ -198,7 +198,7 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
   for (auto it = files->rbegin(); it != files->rend() && tried < kSnapshotsTried; ++it) {
     const std::string path = snapshot_dir_ + "/" + it->name;
     const auto pass_over = [&](const Error& error) -> DataDirResult<void> {
-      if (is_damage(error)) return {};
+      if (is_corruption(error)) return {};
       all_read = failure(error, "Snapshot {} cannot be read: {}. Make it readable, or restore it from a backup", path,
                          error_text(error));
       return begins_epoch(it->zxid) ? all_read : DataDirResult<void>();

@@ -52,7 +52,7 @@ Status TxnLog::append(std::span<const LogRecord> batch) {
   if (batch.empty()) return {};
   failed_ = true;
   if (const Status ready = append_to_file(batch.front().zxid); !ready) {
-    failed_ = ready.error().code != Errc::kNoDescriptors;
+    failed_ = ready.error().code != Errc::kTooManyOpenFiles;
     return ready;
   }
   for (const auto& record : batch) {
@@ -113,7 +113,7 @@ Status TxnLog::sync_file() {
 Status TxnLog::sync() {
   if (failed_) return fail(Errc::kIo, "transaction log failed before");
   const Status done = file_ ? sync_file() : Status{};
-  failed_ = !done && done.error().code != Errc::kNoDescriptors;
+  failed_ = !done && done.error().code != Errc::kTooManyOpenFiles;
   return done;
 }
 

@@ -27,7 +27,7 @@ struct LogRecord {
   Slice payload;  // TxnHeader, body, digest
 };
 
-// Used by one thread at a time. After a failure every call fails: what the file holds is then unknown. kNoDescriptors
+// Used by one thread at a time. After a failure every call fails: what the file holds is then unknown. kTooManyOpenFiles
 // is none: nothing of the batch was written, or nothing is lost but the sync, and the same call may be made again.
 class TxnLog {
  public:

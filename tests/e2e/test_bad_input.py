@@ -215,9 +215,9 @@ def test_a_zookeeper_among_the_brokers_is_told_and_passed_over(dev, topic):
     ("num.network.threads=0\n", ["num.network.threads", "0"]),
     ("log.cleanup.policy=shred\n", ["log.cleanup.policy", "shred"]),
     ("listeners=nonsense\n", ["listeners", "nonsense"]),
-    ("authorizer.class.name=com.example.Open\n", ["server.properties:3", "Java classes cannot be loaded here"]),
+    ("authorizer.class.name=com.example.Open\n", ["server.properties:3", "Java classes cannot be loaded by kz"]),
     ("listeners=SSL://:0\nsecurity.inter.broker.protocol=SSL\n", ["listener SSL", "ssl.keystore.location"]),
-    ("listeners=SASL_PLAINTEXT://:0\nsecurity.inter.broker.protocol=SASL_PLAINTEXT\n", ["GSSAPI is not served", "SCRAM-SHA-512"]),
+    ("listeners=SASL_PLAINTEXT://:0\nsecurity.inter.broker.protocol=SASL_PLAINTEXT\n", ["GSSAPI is not supported", "SCRAM-SHA-512"]),
 ])
 def test_broken_server_properties(kz, tmp_path, text, words):
     path = tmp_path / "server.properties"

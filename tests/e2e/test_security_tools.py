@@ -155,7 +155,7 @@ def test_logins_are_renewed_while_records_flow(cluster, topic):
     producer.stdin.close()
     assert producer.wait(kzlib.LIMIT) == 0
     assert consumer.communicate(timeout=kzlib.LIMIT)[0].split() == [b"%d" % i for i in range(40)]
-    assert "login has expired" not in c.brokers[0].process.output()
+    assert "session has expired and the client" not in c.brokers[0].process.output()
 
 
 def test_tokens_of_an_identity_provider(cluster, topic):
@@ -171,8 +171,8 @@ def test_tokens_of_an_identity_provider(cluster, topic):
     fetched = c.login("fetched", "OAUTHBEARER", "oauthbearer.OAuthBearer", 'clientId="kz" clientSecret="client-secret"',
                       f"sasl.oauthbearer.token.endpoint.url={c.provider.url}\n")
     assert topic in c.as_(fetched, "topics", "--list", check=0).stdout
-    for token, reason in ((c.provider.token("carol", -700), "the token of carol expired"), (c.provider.token("carol", aud="x"), "is for another audience"),
-                          (c.provider.token("carol")[:-9] + "AAAAAAAAA", "no known key has signed it")):
+    for token, reason in ((c.provider.token("carol", -700), "the token of carol expired"), (c.provider.token("carol", aud="x"), "has an audience that does not match"),
+                          (c.provider.token("carol")[:-9] + "AAAAAAAAA", "not signed by a known key")):
         file.write_text(token)
         refused = c.as_(carol, "topics", "--list", check=1)
         assert "kz topics: " in refused.stderr and "Exception" not in refused.stderr, refused.stderr

@@ -66,7 +66,7 @@ struct KeptReply final : Reply {
     KZ_ASSERT_MSG(!std::exchange(done, true), "a request was answered twice");
     frame = *storage::read_chain(body);
   }
-  void nothing() override { KZ_ASSERT(!std::exchange(done, true)); }
+  void send_no_response() override { KZ_ASSERT(!std::exchange(done, true)); }
   void close() override { KZ_ASSERT(!std::exchange(done, true)); }
   bool done = false;
   std::optional<Slice> frame;

@@ -56,7 +56,7 @@ class ZnodeAcls final : public AclStore {
         for (const std::string& name : names) {
           const AclResource resource{type, pattern, name};
           const bool wanted = filters.empty() || std::ranges::any_of(filters, [&](const AclResource& f) {
-                                return filter_of(f).fits(resource);
+                                return filter_of(f).matches(resource);
                               });
           if (!wanted) continue;
           const std::string path = broker::zkpath::acl(resource);

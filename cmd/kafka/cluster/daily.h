@@ -16,7 +16,7 @@ struct ExplainedKey {
   std::string key;
   std::string of;  // "broker", "topic", "client", "quota" or "zookeeper"
   std::string meaning;
-  std::string allowed;  // "an integer of 32 bits, at least 1"
+  std::string allowed;  // "a 32-bit integer, at least 1"
   std::string default_value;
   std::string set_in;
   std::string at_run_time;  // how it changes without a restart, or that it does not

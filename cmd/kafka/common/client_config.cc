@@ -95,7 +95,7 @@ std::expected<void, JavaException> ClientConfig::check() const {
       return std::unexpected(
           config_exception(parsed.error(), says_what ? "" : "allowed: " + broker::config_allowed(k->key)));
     }
-    if (!k->key.honoured) logger.warn("{}={} has no effect in kz", key, value);
+    if (!k->key.implemented) logger.warn("{}={} has no effect in kz", key, value);
   }
   if (!unknown.empty()) logger.warn("These configurations '[{}]' were supplied but are not used yet.", unknown);
   for (const char* java : sasl::kPluginClassKeys) {

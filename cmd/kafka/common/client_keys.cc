@@ -10,9 +10,9 @@ using broker::Constraint;
 constexpr uint8_t kA = 1, kP = 2, kC = 4, kAll = 7;
 
 // honoured: false = known, typed, checked, without effect here and said so.
-constexpr ClientKey key(std::string_view name, ConfigType type, const char* value, uint8_t kinds, bool honoured,
+constexpr ClientKey key(std::string_view name, ConfigType type, const char* value, uint8_t kinds, bool implemented,
                         Constraint constraint = Constraint::none()) {
-  return {{name, type, value, constraint, ConfigDynamic::kReadOnly, {}, honoured, {}}, kinds};
+  return {{name, type, value, constraint, ConfigDynamic::kReadOnly, {}, implemented, {}}, kinds};
 }
 
 constexpr auto kB = ConfigType::kBoolean;

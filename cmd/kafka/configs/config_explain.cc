@@ -53,7 +53,7 @@ std::string related_keys(const broker::ConfigKey& key, bool of_topic) {
 }
 
 std::string note_of(const broker::ConfigKey& key, std::string related) {
-  if (key.honoured) return related;
+  if (key.implemented) return related;
   return "no effect on kz's brokers: " + std::string(broker::no_effect_reason(key));
 }
 
@@ -84,7 +84,7 @@ void explain_kafka(const std::string& name, std::vector<ExplainedKey>& out) {
                                                      : "";
   out.push_back({name, "client", said, broker::config_allowed(client->key), shown_default(client->key.default_value),
                  "the client's properties (" + kinds + ")", "no: the client has to be started anew",
-                 client->key.honoured ? "" : "no effect on kz's own tools"});
+                 client->key.implemented ? "" : "no effect on kz's own tools"});
 }
 
 // Source: QuotaConfigs.java @ 3.4.0.

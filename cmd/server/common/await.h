@@ -55,9 +55,9 @@ class Awaited : public std::enable_shared_from_this<Awaited<T>> {
 // Runs begin(done) on the reactor; the answer is what `done` was called with, on any thread, or nothing after `limit`
 // or soon after give_up() is true. Called, and answered, on `home`.
 template <class T, class F>
-Answer<std::optional<T>> await(Executor& home, net::Reactor& reactor, Duration limit, F begin,
+Future<std::optional<T>> await(Executor& home, net::Reactor& reactor, Duration limit, F begin,
                                std::function<bool()> give_up = {}) {
-  Answer<std::optional<T>> answer;
+  Future<std::optional<T>> answer;
   const auto awaited = std::make_shared<Awaited<T>>(home, answer.callback(), std::move(give_up));
   awaited->wait(home.now().mono + limit);
   reactor.post([awaited, begin = std::move(begin)]() mutable {

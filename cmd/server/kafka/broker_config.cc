@@ -23,7 +23,7 @@ constexpr const char* kZkConnectKey = "zookeeper.connect";
 bool is_free_text(const ConfigKey& key) {
   const bool text = key.type == broker::ConfigType::kString || key.type == broker::ConfigType::kList;
   return key.sensitive() ||
-         (text && (!key.honoured || key.name == "broker.rack" || key.name == "ssl.principal.mapping.rules" ||
+         (text && (!key.implemented || key.name == "broker.rack" || key.name == "ssl.principal.mapping.rules" ||
                    key.name.starts_with("sasl.oauthbearer.")));
 }
 

@@ -39,7 +39,7 @@ broker::LogDirMovesConfig moves_config(const broker::KafkaConfig& config) {
   broker::LogDirMovesConfig out;
   out.threads =
       std::max(config.num_replica_alter_log_dirs_threads.value_or(static_cast<int32_t>(config.data_dirs.size())), 1);
-  out.threads = at_most(storage::kDiskThreadsMax, "num.replica.alter.log.dirs.threads", out.threads);
+  out.threads = clamp_config(storage::kDiskThreadsMax, "num.replica.alter.log.dirs.threads", out.threads);
   out.round_bytes = config.replica_fetch_max_bytes;
   out.backoff = ms(config.replica_fetch_backoff_ms);
   return out;

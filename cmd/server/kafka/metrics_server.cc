@@ -12,7 +12,7 @@
 #include "cmd/server/common/liveness_probe.h"
 #include "cmd/server/common/zookeeper_environment.h"
 #include "core/text/prometheus.h"
-#include "core/broker/metrics/page.h"
+#include "core/broker/metrics/metrics_writer.h"
 #include "core/broker/metrics/readiness.h"
 #include "net/http/http_server.h"
 #include "net/socket.h"
@@ -139,7 +139,7 @@ class MetricsServer::Impl {
  private:
   // A page on its way.
   struct Metrics {
-    std::unique_ptr<broker::BrokerPage> page;
+    std::unique_ptr<broker::MetricsWriter> page;
   };
 
   net::HttpResponse answer(const net::HttpRequest& request) {
@@ -173,7 +173,7 @@ class MetricsServer::Impl {
     if (!missing_.empty()) {
       missing.push_back(missing_);
     } else if (parts_) {
-      missing = broker::what_is_missing(parts_->broker, parts_->member);
+      missing = broker::readiness_problems(parts_->broker, parts_->member);
     }
     missing.insert(missing.end(), stuck_.begin(), stuck_.end());
     if (missing.empty()) return {200, kPlainText, "ready\n"};
@@ -194,33 +194,33 @@ class MetricsServer::Impl {
       metrics.page = make_page();
     }
     switch (metrics.page->write(text)) {
-      case broker::BrokerPage::Next::kLater:
+      case broker::MetricsWriter::Next::kLater:
         return net::HttpPiece::kLater;
-      case broker::BrokerPage::Next::kLast:
+      case broker::MetricsWriter::Next::kLast:
         return net::HttpPiece::kLast;
       default:
         return net::HttpPiece::kMore;
     }
   }
 
-  std::unique_ptr<broker::BrokerPage> make_page() {
+  std::unique_ptr<broker::MetricsWriter> make_page() {
     const TimePoint now = reactor_.now().mono;
     broker::Broker& broker = parts_->broker;
-    broker::BrokerFigures figures = broker::gather_figures(broker, parts_->member, now);
+    broker::BrokerMetrics figures = broker::collect_metrics(broker, parts_->member, now);
     figures.state = state_;
     recent_.narrow(figures.requests, now);
     const auto threads = static_cast<size_t>(std::max(1, broker.configs().current()->num_network_threads));
     figures.process.network_idle = idle_->look(now, std::min(threads, parts_->network.size()));
     figures.process.connections = parts_->link.connections_by_listener();
     figures.process.disk_bytes = disk_bytes(fs_);
-    auto asked = broker::ends_to_ask(figures, *broker.image());
+    auto asked = broker::missing_end_offsets(figures, *broker.image());
     const auto ends = std::make_shared<broker::RemoteLogEndOffsets>(asked.size());
     for (auto& [leader, partitions] : asked) {
       parts_->peers.ask_for_ends(leader, std::move(partitions),
-                                 [ends](broker::RemoteLogEndOffsets::Ends found) { ends->answer(std::move(found)); });
+                                 [ends](broker::RemoteLogEndOffsets::Ends found) { ends->add_response(std::move(found)); });
     }
     if (!asked.empty()) reactor_.after(kPeersAnswer, [ends] { ends->give_up(); });
-    return std::make_unique<broker::BrokerPage>(std::move(figures), ends);
+    return std::make_unique<broker::MetricsWriter>(std::move(figures), ends);
   }
 
   storage::FileSystem& fs_;

@@ -37,7 +37,7 @@ void ProviderToken::answered(const Token& body) {
     failures_ = 0;
     const auto claims = sasl::read_token(*token, {});
     left_ms = claims ? static_cast<int64_t>(static_cast<double>(claims->expires_ms - reactor_.now().wall_ms) *
-                                            renewal_.life_share)
+                                            renewal_.refresh_window_factor)
                      : kUnknownLifeMs;
     left_ms = std::max(left_ms, kRenewalMinMs);
     token_->with([&](Token& last) { last = std::move(token); });

@@ -134,7 +134,7 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
     auto finished = [this, alive = alive_, job, done = std::move(done)](auto result) mutable {
       if (!*alive) return;
       if constexpr (std::is_same_v<decltype(result), Status>) {
-        if (!result && result.error().code == Errc::kNoDescriptors) {
+        if (!result && result.error().code == Errc::kTooManyOpenFiles) {
           reactor_.after(ms(100), [this, alive, job = std::move(job), done = std::move(done)]() mutable {
             if (*alive) run_on_disk(std::move(job), std::move(done));
           });

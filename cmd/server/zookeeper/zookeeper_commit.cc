@@ -146,7 +146,7 @@ void GroupCommit::count(const Outcome& outcome) {
 }
 
 void GroupCommit::finished(const Outcome& outcome, size_t roll_at, Zxid last) {
-  if (!outcome.status && outcome.status.error().code == Errc::kNoDescriptors && !stopped_) {
+  if (!outcome.status && outcome.status.error().code == Errc::kTooManyOpenFiles && !stopped_) {
     logger_.warn("The transaction log in {} waits: {}", data_dir_.log_dir(), error_text(outcome.status.error()));
     in_flight_ = true;
     retry_timer_ = reactor_.after(kDescriptorRetry, [this, roll_at, last, alive = alive_] {

@@ -185,7 +185,7 @@ std::expected<ConfigMap, ApiError> AdminManager::altered(const ConfigAlteration&
         BrokerConfigs::validate_dynamic(without_stored_variables(out, alteration), !alteration.resource_name.empty());
     if (valid) valid = broker_.configs().check_thread_counts(out);
     if (valid && !alteration.resource_name.empty()) valid = broker_.configs().check_listeners(out);
-    if (valid) valid = broker_.configs().check_together(!alteration.resource_name.empty(), out);
+    if (valid) valid = broker_.configs().check_consistency(!alteration.resource_name.empty(), out);
     if (valid && !alteration.resource_name.empty()) {
       const Security& security = broker_.security();
       const auto wanted = broker_.configs().with(out);

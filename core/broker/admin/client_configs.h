@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/text/url_code.h"
+#include "core/text/url_encoding.h"
 #include "core/broker/zk/payloads.h"
 #include "core/config/config_table.h"
 

@@ -20,7 +20,7 @@ Status decode_and_handle(const Services& services, RequestContext& context, Read
                                   .share_frame = std::is_same_v<Request, kafka::ProduceRequest>};
   KZ_TRY(Request request, kafka::decode_request_body<Request>(body, context.version(), decoding));
   if (!context.reserve(decoding.weight)) return {};
-  if (!services.broker.security().authorizer() || guard(Access(services.broker, context), request)) {
+  if (!services.broker.security().authorizer() || authorize(Access(services.broker, context), request)) {
     handle(services, context, std::move(request));
   }
   return {};

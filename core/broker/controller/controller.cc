@@ -134,8 +134,8 @@ bool Controller::lost_session(const Results& results) {
   return true;
 }
 
-Answer<Controller::Results> Controller::ask(std::vector<ZkRequest> requests) {
-  Answer<Results> answer;
+Future<Controller::Results> Controller::ask(std::vector<ZkRequest> requests) {
+  Future<Results> answer;
   zk_all(zk_, std::move(requests),
          [this, alive = std::weak_ptr<int>(alive_), id = event_id_, done = answer.callback()](Results r) mutable {
            if (alive.expired() || id != event_id_ || lost_session(r)) return;
@@ -144,8 +144,8 @@ Answer<Controller::Results> Controller::ask(std::vector<ZkRequest> requests) {
   return answer;
 }
 
-Answer<ZkResult> Controller::ask_one(ZkRequest request) {
-  Answer<ZkResult> answer;
+Future<ZkResult> Controller::ask_one(ZkRequest request) {
+  Future<ZkResult> answer;
   std::vector<ZkRequest> one;
   one.push_back(std::move(request));
   zk_all(zk_, std::move(one),
@@ -156,7 +156,7 @@ Answer<ZkResult> Controller::ask_one(ZkRequest request) {
   return answer;
 }
 
-Answer<Controller::OpResults> Controller::write(std::vector<ZkOp> ops) {
+Future<Controller::OpResults> Controller::write(std::vector<ZkOp> ops) {
   std::vector<ZkRequest> requests;
   requests.reserve(ops.size());
   for (ZkOp& op : ops) {
@@ -165,7 +165,7 @@ Answer<Controller::OpResults> Controller::write(std::vector<ZkOp> ops) {
     both.push_back(std::move(op));
     requests.push_back(ZkRequest::multi(std::move(both)));
   }
-  Answer<OpResults> answer;
+  Future<OpResults> answer;
   zk_all(zk_, std::move(requests),
          [this, alive = std::weak_ptr<int>(alive_), id = event_id_, done = answer.callback()](Results results) mutable {
            if (alive.expired() || id != event_id_ || lost_session(results)) return;
@@ -190,8 +190,8 @@ Answer<Controller::OpResults> Controller::write(std::vector<ZkOp> ops) {
   return answer;
 }
 
-Answer<bool> Controller::back_off(int tries) {
-  Answer<bool> answer;
+Future<bool> Controller::back_off(int tries) {
+  Future<bool> answer;
   const int64_t wait_ms = std::min(int64_t{10} << std::min(tries - 1, 7), int64_t{1000});
   executor_.after(ms(wait_ms), [done = answer.callback()]() mutable { done(true); });
   return answer;

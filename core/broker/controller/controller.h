@@ -123,12 +123,12 @@ class Controller final : private ZkPort::Listener {
   void on_session_ready() override;
 
   // -- ZooKeeper for the event under way (controller.cc). An answer that says that the session is over cuts it off.
-  Answer<Results> ask(std::vector<ZkRequest> requests);
-  Answer<ZkResult> ask_one(ZkRequest request);
+  Future<Results> ask(std::vector<ZkRequest> requests);
+  Future<ZkResult> ask_one(ZkRequest request);
   // Each op in a multi with the epoch check. One result an op; a failed check resigns and cuts the event off.
-  Answer<OpResults> write(std::vector<ZkOp> ops);
+  Future<OpResults> write(std::vector<ZkOp> ops);
   // The pause before another try, of which there were `tries`: 10 ms, 20 ms and so on, at most a second.
-  Answer<bool> back_off(int tries);
+  Future<bool> back_off(int tries);
   bool lost_session(const Results& results);
 
   // -- reads that fail (failed_reads.cc). Such a read says nothing about the znode, and has set no watch.

@@ -95,7 +95,7 @@ Task<> Controller::start_deletion(std::vector<std::string> topics) {
 
 // From here on a change of the topic's znode means nothing to this controller.
 Task<> Controller::complete_deletion(std::string topic) {
-  Answer<ZkResult> listed;
+  Future<ZkResult> listed;
   zk_list_recursive(zk_, zkpath::topic(topic),
                     [done = listed.callback()](ZkCode code, std::vector<std::string> paths) mutable {
                       ZkResult r;

@@ -13,7 +13,7 @@ Task<> Controller::stand_for_election() {
 
 Task<> Controller::register_again() {
   if (host_.reregister) {
-    Answer<bool> registered;
+    Future<bool> registered;
     host_.reregister(registered.callback());
     const bool free = co_await registered;
     if (!free) co_return;

@@ -127,7 +127,7 @@ bool CoordinatorLog::read_back(const Gained& gained, int32_t buffer_bytes, size_
   if (read) return true;
   const int32_t number = gained.tenure->partition;
   const std::string why = fmt::format("Error loading {}-{}: {}", topic_, number, error_text(read.error()));
-  if (is_damage(read.error())) {
+  if (is_corruption(read.error())) {
     log_.error("{}; what was read is served", why);
     return true;
   }

@@ -21,7 +21,7 @@ struct ProblemPartitions {
 
 }  // namespace
 
-std::vector<std::string> what_is_missing(const Broker& broker, const ClusterMember& member) {
+std::vector<std::string> readiness_problems(const Broker& broker, const ClusterMember& member) {
   if (!member.registered()) return {"its ZooKeeper session expired, and it is not registered again yet"};
   const MetadataImagePtr image = broker.image();
   if (!image->alive(broker.id())) return {"the controller has not sent it the cluster metadata yet"};

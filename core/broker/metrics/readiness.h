@@ -10,6 +10,6 @@ namespace kz::broker {
 
 // Returns one line for each reason why the broker is not ready, or an empty list. Callable from any thread after the
 // broker has joined the cluster.
-std::vector<std::string> what_is_missing(const Broker& broker, const ClusterMember& member);
+std::vector<std::string> readiness_problems(const Broker& broker, const ClusterMember& member);
 
 }  // namespace kz::broker

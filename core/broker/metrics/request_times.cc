@@ -19,20 +19,20 @@ uint64_t new_request_id() {
 
 }  // namespace
 
-size_t Durations::bucket_of(Duration time) {
+size_t LatencyHistogram::bucket_of(Duration time) {
   const auto us = static_cast<uint64_t>(std::max<int64_t>(0, time.count() / 1000));
   if (us < kPerDoubling) return us;
   const auto doublings = static_cast<size_t>(std::bit_width(us)) - 4;
   return std::min(kBuckets - 1, (doublings + 1) * kPerDoubling + ((us >> doublings) & (kPerDoubling - 1)));
 }
 
-uint64_t Durations::count() const {
+uint64_t LatencyHistogram::count() const {
   uint64_t out = 0;
   for (const uint32_t n : counts_) out += n;
   return out;
 }
 
-double Durations::quantile_ms(double q) const {
+double LatencyHistogram::quantile_ms(double q) const {
   const uint64_t all = count();
   if (all == 0) return 0;
   const auto wanted = std::max<uint64_t>(1, static_cast<uint64_t>(q * static_cast<double>(all) + 0.5));
@@ -46,12 +46,12 @@ double Durations::quantile_ms(double q) const {
   return (static_cast<double>(first) + static_cast<double>((uint64_t{1} << doublings) - 1) / 2) / 1000;
 }
 
-Durations& Durations::operator+=(const Durations& o) {
+LatencyHistogram& LatencyHistogram::operator+=(const LatencyHistogram& o) {
   for (size_t i = 0; i < kBuckets; ++i) counts_[i] += o.counts_[i];
   return *this;
 }
 
-Durations& Durations::operator-=(const Durations& o) {
+LatencyHistogram& LatencyHistogram::operator-=(const LatencyHistogram& o) {
   for (size_t i = 0; i < kBuckets; ++i) counts_[i] -= o.counts_[i];
   return *this;
 }
@@ -63,7 +63,7 @@ RequestTimes::~RequestTimes() {
 }
 
 RequestTimes::Shard& RequestTimes::shard(size_t kind) {
-  std::atomic<Shard*>& slot = shards_[counting_place()][kind];
+  std::atomic<Shard*>& slot = shards_[counter_shard()][kind];
   Shard* known = slot.load(std::memory_order_acquire);
   if (known != nullptr) return *known;
   auto* const created = new Shard;
@@ -72,34 +72,34 @@ RequestTimes::Shard& RequestTimes::shard(size_t kind) {
   return *known;
 }
 
-std::vector<RequestFigures> RequestTimes::figures() const {
-  std::vector<RequestFigures> out;
+std::vector<RequestMetrics> RequestTimes::metrics() const {
+  std::vector<RequestMetrics> out;
   for (size_t kind = 0; kind < kKinds; ++kind) {
-    RequestFigures figures;
-    figures.kind = kind;
-    Durations at_once, handlers, later;
+    RequestMetrics of_kind;
+    of_kind.kind = kind;
+    LatencyHistogram at_once, handlers, later;
     bool any = false;
     for (const auto& kinds : shards_) {
-      const Shard* shard = kinds[kind].load(std::memory_order_acquire);
-      if (shard == nullptr) continue;
+      const Shard* counts = kinds[kind].load(std::memory_order_acquire);
+      if (counts == nullptr) continue;
       any = true;
-      for (size_t v = 0; v < figures.answered.size(); ++v) {
-        figures.answered[v] += shard->answered[v].load(std::memory_order_relaxed);
+      for (size_t v = 0; v < of_kind.completed.size(); ++v) {
+        of_kind.completed[v] += counts->completed[v].load(std::memory_order_relaxed);
       }
-      for (size_t b = 0; b < Durations::kBuckets; ++b) {
-        at_once[b] += shard->at_once[b].load(std::memory_order_relaxed);
-        handlers[b] += shard->handlers[b].load(std::memory_order_relaxed);
-        later[b] += shard->later[b].load(std::memory_order_relaxed);
+      for (size_t b = 0; b < LatencyHistogram::kBuckets; ++b) {
+        at_once[b] += counts->at_once[b].load(std::memory_order_relaxed);
+        handlers[b] += counts->handlers[b].load(std::memory_order_relaxed);
+        later[b] += counts->later[b].load(std::memory_order_relaxed);
       }
     }
     if (!any) continue;
-    figures.total = at_once;
-    figures.total += later;
-    figures.local = at_once;
-    figures.local += handlers;
-    figures.remote = later;
-    figures.remote[0] += static_cast<uint32_t>(at_once.count());
-    out.push_back(figures);
+    of_kind.total = at_once;
+    of_kind.total += later;
+    of_kind.local = at_once;
+    of_kind.local += handlers;
+    of_kind.remote = later;
+    of_kind.remote[0] += static_cast<uint32_t>(at_once.count());
+    out.push_back(of_kind);
   }
   return out;
 }
@@ -110,12 +110,12 @@ RequestTimer::RequestTimer(RequestTimes& times, size_t kind, int16_t version, Ti
 
 void RequestTimer::count() {
   RequestTimes::Shard& shard = std::exchange(times_, nullptr)->shard(kind_);
-  const size_t bucket = Durations::bucket_of(executor_->clock() - arrived_);
+  const size_t bucket = LatencyHistogram::bucket_of(executor_->clock() - arrived_);
   const bool at_once = running_request == id_;
   if (at_once) running_request = 0;
   (at_once ? shard.at_once : shard.later)[bucket].fetch_add(1, std::memory_order_relaxed);
-  const size_t version = std::min(static_cast<size_t>(std::max<int16_t>(version_, 0)), shard.answered.size() - 1);
-  shard.answered[version].fetch_add(1, std::memory_order_relaxed);
+  const size_t version = std::min(static_cast<size_t>(std::max<int16_t>(version_, 0)), shard.completed.size() - 1);
+  shard.completed[version].fetch_add(1, std::memory_order_relaxed);
 }
 
 RunningHandler::RunningHandler(const RequestTimer& timer)
@@ -125,19 +125,19 @@ RunningHandler::RunningHandler(const RequestTimer& timer)
 
 void RunningHandler::end() {
   if (running_request == id_) {
-    const size_t bucket = Durations::bucket_of(executor_->clock() - arrived_);
+    const size_t bucket = LatencyHistogram::bucket_of(executor_->clock() - arrived_);
     times_->shard(kind_).handlers[bucket].fetch_add(1, std::memory_order_relaxed);
   }
   running_request = outer_;
 }
 
-void RecentRequests::narrow(std::vector<RequestFigures>& figures, TimePoint now) {
+void RecentRequests::narrow(std::vector<RequestMetrics>& metrics, TimePoint now) {
   if (newer_at_ == TimePoint{} || now - newer_at_ >= kRecent) {
     older_ = std::exchange(newer_, {});
-    for (const RequestFigures& f : figures) newer_[f.kind] = {f.total, f.local, f.remote};
+    for (const RequestMetrics& f : metrics) newer_[f.kind] = {f.total, f.local, f.remote};
     newer_at_ = now;
   }
-  for (RequestFigures& f : figures) {
+  for (RequestMetrics& f : metrics) {
     const auto old = older_.find(f.kind);
     if (old == older_.end()) continue;
     f.total -= old->second.total;

@@ -13,12 +13,12 @@
 
 #include "core/base/executor.h"
 #include "core/base/time.h"
-#include "core/broker/metrics/traffic.h"
+#include "core/broker/metrics/broker_topic_stats.h"
 
 namespace kz::broker {
 
 // A histogram of durations with a relative resolution of 1/8.
-class Durations {
+class LatencyHistogram {
  public:
   static constexpr size_t kBuckets = 240;  // in microseconds: linear below 8, then eight per power of two
   static size_t bucket_of(Duration time);
@@ -27,19 +27,19 @@ class Durations {
   // The q-quantile (0 to 1) in milliseconds, or 0 if the histogram is empty.
   double quantile_ms(double q) const;
   // Counts may wrap around. Differences are still correct.
-  Durations& operator+=(const Durations& o);
-  Durations& operator-=(const Durations& o);
+  LatencyHistogram& operator+=(const LatencyHistogram& o);
+  LatencyHistogram& operator-=(const LatencyHistogram& o);
 
  private:
   std::array<uint32_t, kBuckets> counts_{};
 };
 
 // The cumulative metrics of one request type since startup.
-struct RequestFigures {
+struct RequestMetrics {
   static constexpr size_t kVersions = 16;
-  size_t kind = 0;  // the API key, or kFollowerFetch
-  std::array<int64_t, kVersions> answered{};  // by version
-  Durations total, local, remote;
+  size_t kind = 0;                             // the API key, or kFollowerFetch
+  std::array<int64_t, kVersions> completed{};  // by version
+  LatencyHistogram total, local, remote;
 };
 
 class RequestTimer;
@@ -56,20 +56,20 @@ class RequestTimes {
   RequestTimes(const RequestTimes&) = delete;
   RequestTimes& operator=(const RequestTimes&) = delete;
   // Returns the metrics of each request type that has been seen.
-  std::vector<RequestFigures> figures() const;
+  std::vector<RequestMetrics> metrics() const;
 
  private:
   friend class RequestTimer;
   friend class RunningHandler;
   struct Shard {
-    std::array<std::atomic<int64_t>, RequestFigures::kVersions> answered{};
+    std::array<std::atomic<int64_t>, RequestMetrics::kVersions> completed{};
     // at_once: total time of requests completed within their handler. For other requests, `handlers` is the time until
     // the handler returned and `later` is the time until the response.
-    std::array<std::atomic<uint32_t>, Durations::kBuckets> at_once{}, handlers{}, later{};
+    std::array<std::atomic<uint32_t>, LatencyHistogram::kBuckets> at_once{}, handlers{}, later{};
   };
   Shard& shard(size_t kind);
 
-  std::array<std::array<std::atomic<Shard*>, kKinds>, kCountingPlaces> shards_{};  // allocated on first use
+  std::array<std::array<std::atomic<Shard*>, kKinds>, kCounterShards> shards_{};  // allocated on first use
 };
 
 // Times one request from arrival to response, and moves with the request. A default-constructed timer does nothing.
@@ -89,7 +89,7 @@ class RequestTimer {
     return *this;
   }
   // Records the response. Callable from any thread. Later calls are ignored.
-  void answered() {
+  void completed() {
     if (times_ != nullptr) count();
   }
 
@@ -131,11 +131,11 @@ class RunningHandler {
 class RecentRequests {
  public:
   // Subtracts old samples from the cumulative histograms. Request counts are not changed.
-  void narrow(std::vector<RequestFigures>& figures, TimePoint now);
+  void narrow(std::vector<RequestMetrics>& metrics, TimePoint now);
 
  private:
   struct Times {
-    Durations total, local, remote;
+    LatencyHistogram total, local, remote;
   };
   using Seen = std::map<size_t, Times>;  // by kind
   Seen older_, newer_;

@@ -106,9 +106,9 @@ ClientQuotas::Mutation ClientQuotas::mutate(const QuotaClient& client, int32_t p
   });
 }
 
-void ClientQuotas::waited(QuotaKind kind, const QuotaClient& client, int32_t wait_ms, TimePoint now) {
-  if (kind == QuotaKind::kMutation) return mutations_.waited(client, wait_ms, now);
-  manager(kind).waited(client, wait_ms, now);
+void ClientQuotas::record_throttle(QuotaKind kind, const QuotaClient& client, int32_t wait_ms, TimePoint now) {
+  if (kind == QuotaKind::kMutation) return mutations_.record_throttle(client, wait_ms, now);
+  manager(kind).record_throttle(client, wait_ms, now);
 }
 
 std::vector<ClientQuotas::Usage> ClientQuotas::usage(TimePoint now) {

@@ -53,14 +53,14 @@ class ClientQuotas {
   Mutation mutate(const QuotaClient& client, int32_t partitions, bool strict, TimePoint now);
 
   // Records that a response was throttled, for the metrics.
-  void waited(QuotaKind kind, const QuotaClient& client, int32_t wait_ms, TimePoint now);
+  void record_throttle(QuotaKind kind, const QuotaClient& client, int32_t wait_ms, TimePoint now);
   // Recent usage of one quota. `user` and `client_id` are as in QuotaShare.
   struct Usage {
     QuotaKind kind = QuotaKind::kProduce;
     std::string user, client_id;
     double rate = 0;
     double wait_ms = 0;  // average over throttled responses
-    double tokens = 0;  // kMutation only: the remaining tokens
+    double tokens = 0;   // kMutation only: the remaining tokens
   };
   std::vector<Usage> usage(TimePoint now);
 

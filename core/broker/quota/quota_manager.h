@@ -50,7 +50,7 @@ class QuotaManager {
   }
 
   // Records that the client was throttled by this quota.
-  void waited(const QuotaClient& client, int32_t wait_ms, TimePoint now) {
+  void record_throttle(const QuotaClient& client, int32_t wait_ms, TimePoint now) {
     state_.with([&](State& s) {
       const auto share = s.limits.find(client.user, client.client_id);
       if (!share) return;

@@ -22,7 +22,7 @@ struct QuotaOwner {
 // A group of connections that share one quota: those with the same user, the same client id, or both.
 struct QuotaShare {
   std::string user, client_id;  // empty if not part of the group's key
-  double limit = 0;  // per second
+  double limit = 0;             // per second
 };
 
 class QuotaTable {

@@ -23,7 +23,7 @@ class RequestCost {
         since_ns_(executor.clock().ns) {}
 
   // Charges the time so far and returns the throttle time in milliseconds. Call just before responding.
-  int32_t on_answer() { return charge(); }
+  int32_t on_response() { return charge(); }
   // Charges the handler's time. Time spent waiting afterward is not charged.
   void on_handler_end() {
     if (since_ns_.load() != 0) charge();

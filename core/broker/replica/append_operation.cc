@@ -19,15 +19,15 @@ bool usual_refusal(ErrorCode code) {
          code == ErrorCode::kUnknownTopicOrPartition || code == ErrorCode::kKafkaStorageError;
 }
 
-void count_append(TopicTraffic& traffic, int64_t bytes, const AppendResult& result) {
-  traffic.add(Traffic::kProduceRequests, 1);
+void count_append(TopicStats& traffic, int64_t bytes, const AppendResult& result) {
+  traffic.add(TopicMetric::kProduceRequests, 1);
   if (result) {
-    traffic.add(Traffic::kBytesIn, bytes);
-    if (result->first_offset >= 0) traffic.add(Traffic::kMessagesIn, result->last_offset - result->first_offset + 1);
+    traffic.add(TopicMetric::kBytesIn, bytes);
+    if (result->first_offset >= 0) traffic.add(TopicMetric::kMessagesIn, result->last_offset - result->first_offset + 1);
     return;
   }
-  if (result.error().code == ErrorCode::kMessageTooLarge) traffic.add(Traffic::kBytesRejected, bytes);
-  if (!usual_refusal(result.error().code)) traffic.add(Traffic::kFailedProduceRequests, 1);
+  if (result.error().code == ErrorCode::kMessageTooLarge) traffic.add(TopicMetric::kBytesRejected, bytes);
+  if (!usual_refusal(result.error().code)) traffic.add(TopicMetric::kFailedProduceRequests, 1);
 }
 
 }  // namespace

@@ -15,7 +15,7 @@ namespace {
 
 // What of one topic leaves with an answer.
 struct FetchedTopic {
-  TopicTraffic* traffic = nullptr;  // null: nobody counts, or nothing of it is here
+  TopicStats* traffic = nullptr;  // null: nobody counts, or nothing of it is here
   int64_t partitions = 0, bytes = 0, failed = 0;
 
   void add(const Partition& partition, ErrorCode code, size_t size) {
@@ -26,13 +26,13 @@ struct FetchedTopic {
   }
   void count(bool follower) const {
     if (traffic == nullptr) return;
-    traffic->add(Traffic::kFetchRequests, partitions);
-    if (failed > 0) traffic->add(Traffic::kFailedFetchRequests, failed);
+    traffic->add(TopicMetric::kFetchRequests, partitions);
+    if (failed > 0) traffic->add(TopicMetric::kFailedFetchRequests, failed);
     if (bytes == 0) return;
     if (follower) {
-      traffic->all().add(Traffic::kReplicationBytesOut, bytes);
+      traffic->all().add(TopicMetric::kReplicationBytesOut, bytes);
     } else {
-      traffic->add(Traffic::kBytesOut, bytes);
+      traffic->add(TopicMetric::kBytesOut, bytes);
     }
   }
 };

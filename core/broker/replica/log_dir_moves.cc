@@ -126,7 +126,7 @@ void LogDirMoves::finish(const TopicPartition& tp, Move& move) {
   move.busy = true;
   ++busy_;
   run_([tp, bytes = move.last_bytes_max, &store = replicas_.store(), &executor = executor_, alive = alive_] {
-    store.end_move(tp, bytes, [tp, &executor, alive](const Result<bool>& moved) {
+    store.complete_move(tp, bytes, [tp, &executor, alive](const Result<bool>& moved) {
       executor.post([tp, moved, alive] {
         if (*alive != nullptr) (*alive)->finished(tp, moved);
       });

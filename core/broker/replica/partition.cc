@@ -12,14 +12,14 @@ namespace kz::broker {
 using kafka::ErrorCode;
 
 Partition::Partition(BrokerId self, TopicPartition tp, std::shared_ptr<PartitionLog> log, Duration lag_max,
-                     std::shared_ptr<TopicTraffic> traffic)
+                     std::shared_ptr<TopicStats> traffic)
     : self_(self), tp_(std::move(tp)), log_(std::move(log)), lag_max_(lag_max), traffic_(std::move(traffic)) {
   configure(log_->config());
 }
 
-PartitionFigures Partition::figures() const {
-  PartitionFigures out = guarded_.with([&](const Inner& s) {
-    PartitionFigures f;
+PartitionMetrics Partition::figures() const {
+  PartitionMetrics out = guarded_.with([&](const Inner& s) {
+    PartitionMetrics f;
     f.behind = s.behind;
     if (!s.is_leader) return f;
     f.leads = true;
@@ -265,7 +265,7 @@ void Partition::isr_recorded(LeaderEpoch leader_epoch, int32_t partition_epoch, 
     if (!s.is_leader || s.leader_epoch != leader_epoch || partition_epoch < s.partition_epoch) return;
     s.partition_epoch = partition_epoch;
     if (traffic_ && isr.size() != s.isr.size()) {
-      traffic_->all().add(isr.size() < s.isr.size() ? Traffic::kIsrShrinks : Traffic::kIsrExpands, 1);
+      traffic_->all().add(isr.size() < s.isr.size() ? TopicMetric::kIsrShrinks : TopicMetric::kIsrExpands, 1);
     }
     s.isr = isr;
     s.followers.record(std::move(isr));

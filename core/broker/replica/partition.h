@@ -11,8 +11,8 @@
 
 #include "core/base/guarded.h"
 #include "core/base/ids.h"
-#include "core/broker/metrics/partition_figures.h"
-#include "core/broker/metrics/traffic.h"
+#include "core/broker/metrics/partition_metrics.h"
+#include "core/broker/metrics/broker_topic_stats.h"
 #include "core/broker/replica/delayed.h"
 #include "core/broker/replica/uncommitted_bytes.h"
 #include "core/broker/replica/isr.h"
@@ -85,13 +85,13 @@ class Partition : public std::enable_shared_from_this<Partition> {
 
   // lag_max: replica.lag.time.max.ms. traffic: the topic's; null: nobody wants to know.
   Partition(BrokerId self, TopicPartition tp, std::shared_ptr<PartitionLog> log, Duration lag_max = ms(30000),
-            std::shared_ptr<TopicTraffic> traffic = nullptr);
+            std::shared_ptr<TopicStats> traffic = nullptr);
 
   const TopicPartition& topic_partition() const { return tp_; }
   kafka::Uuid topic_id() const { return log_->topic_id(); }
   PartitionLog& log() const { return *log_; }
-  const std::shared_ptr<TopicTraffic>& traffic() const { return traffic_; }
-  PartitionFigures figures() const;
+  const std::shared_ptr<TopicStats>& traffic() const { return traffic_; }
+  PartitionMetrics figures() const;
   State state() const {
     return guarded_.with([](const Inner& s) -> State { return s; });
   }
@@ -191,7 +191,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   const TopicPartition tp_;
   const std::shared_ptr<PartitionLog> log_;
   const Duration lag_max_;
-  const std::shared_ptr<TopicTraffic> traffic_;
+  const std::shared_ptr<TopicStats> traffic_;
   std::atomic<bool> throttled_as_leader_{false};
   std::atomic<bool> throttled_as_follower_{false};
   Guarded<Inner> guarded_;

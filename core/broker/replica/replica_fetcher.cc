@@ -211,7 +211,7 @@ void ReplicaFetcher::take(const TopicPartition& tp, Followed& f, const kafka::Fe
   slot->leaders_start = data.log_start_offset;
   round->outstanding.fetch_add(1);
   if (const auto& traffic = f.partition->traffic()) {
-    traffic->all().add(Traffic::kReplicationBytesIn, static_cast<int64_t>(data.records.size()));
+    traffic->all().add(TopicMetric::kReplicationBytesIn, static_cast<int64_t>(data.records.size()));
   }
   if (config_.quota && f.partition->throttled_as_follower()) {
     config_.quota->record(static_cast<int64_t>(data.records.size()), executor_.now().mono);

@@ -90,15 +90,15 @@ void ReplicaManager::stop_hosting(const std::string& topic, const std::set<int32
 }
 
 // All partitions of a topic share it.
-std::shared_ptr<TopicTraffic> ReplicaManager::traffic_of(const std::string& topic) const {
+std::shared_ptr<TopicStats> ReplicaManager::traffic_of(const std::string& topic) const {
   if (!traffic_) return nullptr;
-  std::shared_ptr<TopicTraffic> known =
-      shard(topic).hosted.with([&](const Hosted& hosted) -> std::shared_ptr<TopicTraffic> {
+  std::shared_ptr<TopicStats> known =
+      shard(topic).hosted.with([&](const Hosted& hosted) -> std::shared_ptr<TopicStats> {
         const auto it = hosted.find(topic);
         if (it == hosted.end()) return nullptr;
         return it->second.front().partition->traffic();
       });
-  return known ? known : std::make_shared<TopicTraffic>(traffic_);
+  return known ? known : std::make_shared<TopicStats>(traffic_);
 }
 
 LeadershipResult ReplicaManager::become_leader_or_follower(const LeaderAndIsrUpdate& update, LeadershipChange* told) {
@@ -298,7 +298,7 @@ bool ReplicaManager::start_append(AppendOperation& operation, size_t index, cons
   const auto epoch = (*partition)->check_append(options.acks);
   if (!epoch) {
     if (const auto& traffic = (*partition)->traffic(); traffic && epoch.error() == ErrorCode::kNotEnoughReplicas) {
-      traffic->add(Traffic::kFailedProduceRequests, 1);
+      traffic->add(TopicMetric::kFailedProduceRequests, 1);
     }
     return reject(epoch.error());
   }

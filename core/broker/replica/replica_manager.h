@@ -86,8 +86,8 @@ class ReplicaManager {
   bool missing_log_has_leader() const;
 
   // Before the first partition is hosted: what comes in and goes out is counted from now on.
-  void count_traffic() { traffic_ = std::make_shared<BrokerTraffic>(); }
-  const BrokerTraffic* traffic() const { return traffic_.get(); }  // null: nobody counts
+  void count_traffic() { traffic_ = std::make_shared<BrokerTopicStats>(); }
+  const BrokerTopicStats* traffic() const { return traffic_.get(); }  // null: nobody counts
 
   // Null: not hosted here.
   std::shared_ptr<Partition> find(std::string_view topic, int32_t partition) const;
@@ -148,12 +148,12 @@ class ReplicaManager {
   void log_lost(const std::vector<const LeaderAndIsrPartition*>& lost) const;
   void host(std::shared_ptr<Partition> partition);
   void stop_hosting(const std::string& topic, const std::set<int32_t>& numbers);
-  std::shared_ptr<TopicTraffic> traffic_of(const std::string& topic) const;
+  std::shared_ptr<TopicStats> traffic_of(const std::string& topic) const;
 
   const BrokerId self_;
   LogStore& store_;
   const Duration lag_max_;
-  std::shared_ptr<BrokerTraffic> traffic_;
+  std::shared_ptr<BrokerTopicStats> traffic_;
   ReplicationQuota leader_quota_;
   ReplicationQuota follower_quota_;
   LostLeaders lost_leaders_;

@@ -24,19 +24,19 @@ class Access {
   Broker& broker;
   RequestContext& context;
 
-  bool topic(Operation operation, std::string_view name, Audit audit = Audit::kAsked, size_t references = 1) const {
+  bool topic(Operation operation, std::string_view name, Audit audit = Audit::kRequired, size_t references = 1) const {
     return may(operation, kafka::ResourceType::kTopic, name, audit, references);
   }
-  bool group(Operation operation, std::string_view name, Audit audit = Audit::kAsked) const {
+  bool group(Operation operation, std::string_view name, Audit audit = Audit::kRequired) const {
     return may(operation, kafka::ResourceType::kGroup, name, audit);
   }
-  bool transactional_id(Operation operation, std::string_view name, Audit audit = Audit::kAsked) const {
+  bool transactional_id(Operation operation, std::string_view name, Audit audit = Audit::kRequired) const {
     return may(operation, kafka::ResourceType::kTransactionalId, name, audit);
   }
-  bool cluster(Operation operation, Audit audit = Audit::kAsked) const {
+  bool cluster(Operation operation, Audit audit = Audit::kRequired) const {
     return may(operation, kafka::ResourceType::kCluster, kafka::kClusterName, audit);
   }
-  bool may(Operation operation, kafka::ResourceType type, std::string_view name, Audit audit = Audit::kAsked,
+  bool may(Operation operation, kafka::ResourceType type, std::string_view name, Audit audit = Audit::kRequired,
            size_t references = 1) const {
     return authorizer_ == nullptr || authorizer_->allows(caller(), operation, type, name, audit, references);
   }
@@ -55,7 +55,7 @@ class Access {
 
 // Removes the elements for which `may` returns false and returns them. Both lists keep their order.
 template <class T, class May>
-std::vector<T> take_refused(std::vector<T>& list, May may) {
+std::vector<T> extract_denied(std::vector<T>& list, May may) {
   const auto denied = std::stable_partition(list.begin(), list.end(), may);
   std::vector<T> out(std::make_move_iterator(denied), std::make_move_iterator(list.end()));
   list.erase(denied, list.end());

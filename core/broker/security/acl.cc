@@ -35,7 +35,7 @@ std::string AclResource::text() const {
          ", patternType=" + std::string(pattern_constant(pattern)) + ")";
 }
 
-bool AclFilter::fits(const AclResource& resource) const {
+bool AclFilter::matches(const AclResource& resource) const {
   if (type != ResourceType::kAny && type != resource.type) return false;
   const bool any = pattern == PatternType::kAny;
   if (!any && pattern != PatternType::kMatch && pattern != resource.pattern) return false;
@@ -45,7 +45,7 @@ bool AclFilter::fits(const AclResource& resource) const {
   return *name == resource.name || resource.name == kafka::kAnyResource;
 }
 
-bool AclFilter::fits(const AclEntry& entry) const {
+bool AclFilter::matches(const AclEntry& entry) const {
   return (!principal || *principal == entry.principal) && (!host || *host == entry.host) &&
          (operation == AclOperation::kAny || operation == entry.operation) &&
          (permission == AclPermission::kAny || permission == entry.permission);

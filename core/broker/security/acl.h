@@ -50,8 +50,8 @@ struct AclFilter {
   kafka::AclOperation operation = kafka::AclOperation::kAny;
   kafka::AclPermission permission = kafka::AclPermission::kAny;
 
-  bool fits(const AclResource& resource) const;
-  bool fits(const AclEntry& entry) const;
+  bool matches(const AclResource& resource) const;
+  bool matches(const AclEntry& entry) const;
   // The resource patterns that this filter names exactly. Empty if it does not name specific ones.
   std::vector<AclResource> named_resources() const;
 };

@@ -4,9 +4,9 @@
 #include <map>
 #include <set>
 
-#include "core/text/utf8.h"
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_reads.h"
+#include "core/text/utf8.h"
 
 namespace kz::broker {
 
@@ -54,9 +54,9 @@ AclStore::AclStore(ZkPort& zk, Executor& executor, Authorizer& authorizer)
       executor_(executor),
       authorizer_(authorizer),
       literal_notifications_(zk, executor, zkpath::acl_changes(PatternType::kLiteral) + "/acl_changes_",
-                     [this] { schedule_reload(); }),
+                             [this] { schedule_reload(); }),
       prefixed_notifications_(zk, executor, zkpath::acl_changes(PatternType::kPrefixed) + "/acl_changes_",
-                      [this] { schedule_reload(); }),
+                              [this] { schedule_reload(); }),
       queue_(executor) {
   zk_.add_listener(this);
 }
@@ -129,14 +129,14 @@ void AclStore::fail_closed(const AclResource& resource, std::string_view why) {
   const bool known = !before.empty() && before != deny_all();
   if (!known) authorizer_.set(resource, deny_all());
   log_.error("The ACLs of {} cannot be read. Until they can be read, {}. {}: {}", resource.text(),
-             known ? "the last known ACLs apply" : "only super.users have access", zkpath::acl(resource),
-             why);
+             known ? "the last known ACLs apply" : "only super.users have access", zkpath::acl(resource), why);
 }
 
 void AclStore::on_watch(ZkWatch what, const std::string& path) {
   if (!started_ || what != ZkWatch::kChildrenChanged) return;
   for (ZkChangeNotifications* notifications : {&literal_notifications_, &prefixed_notifications_}) {
-    if (path == notifications->path()) queue_.add([this, notifications] { return process_notifications(notifications); });
+    if (path == notifications->path())
+      queue_.add([this, notifications] { return process_notifications(notifications); });
   }
 }
 
@@ -181,8 +181,9 @@ Task<ApiError> AclStore::update(AclResource resource, Change change, bool repair
     } else {
       write = ZkOp::create(path, encode_acls(next));
     }
-    ZkChangeNotifications& notifications = resource.pattern == PatternType::kPrefixed ? prefixed_notifications_ : literal_notifications_;
-    Answer<ZkResult> writing = notifications.write(std::move(write), encode_acl_change(resource));
+    ZkChangeNotifications& notifications =
+        resource.pattern == PatternType::kPrefixed ? prefixed_notifications_ : literal_notifications_;
+    Future<ZkResult> writing = notifications.write(std::move(write), encode_acl_change(resource));
     const ZkResult written = co_await writing;
     if (written.ok()) {
       log_.info("Updated ACLs for {}", resource.text());
@@ -239,13 +240,13 @@ Task<> AclStore::do_remove(std::vector<AclFilter> filters, RemoveDone done) {
   }
   std::vector<std::vector<Removed>> out(filters.size());
   for (const AclResource& resource : resources) {
-    if (std::ranges::none_of(filters, [&](const AclFilter& f) { return f.fits(resource); })) continue;
+    if (std::ranges::none_of(filters, [&](const AclFilter& f) { return f.matches(resource); })) continue;
     std::map<AclEntry, size_t> removed_by;  // entry -> index of the first matching filter
     Change drop = [&filters, &resource, &removed_by](const AclSet& current) {
       AclSet next;
       for (const AclEntry& entry : current) {
         const auto filter =
-            std::ranges::find_if(filters, [&](const AclFilter& f) { return f.fits(resource) && f.fits(entry); });
+            std::ranges::find_if(filters, [&](const AclFilter& f) { return f.matches(resource) && f.matches(entry); });
         if (filter == filters.end()) {
           next.insert(entry);
         } else {

@@ -17,7 +17,7 @@ using kafka::ErrorCode;
 namespace {
 
 constexpr Duration kReauthIntervalMin = ms(1000);  // minimum interval between re-authentications
-constexpr int kApiVersionsRequestsMax = 8;  // before authentication; clients need at most two (KIP-511)
+constexpr int kApiVersionsRequestsMax = 8;         // before authentication; clients need at most two (KIP-511)
 constexpr size_t kNonceRandom = 24;
 constexpr int64_t kLoginMaxMs = int64_t{100} * 365 * 24 * 3600 * 1000;  // caps tokens that never expire
 
@@ -41,7 +41,7 @@ std::string Authenticator::invalid_credentials() const {
 Authenticator::Verdict Authenticator::reject(std::string why, Chain answer) {
   state_ = State::kFailed;
   server_.reset();
-  return {Verdict::Kind::kRefuse, std::move(answer), std::move(why)};
+  return {Verdict::Kind::kReject, std::move(answer), std::move(why)};
 }
 
 Authenticator::Verdict Authenticator::take(const Slice& frame, Now now) {
@@ -53,10 +53,11 @@ Authenticator::Verdict Authenticator::take(const Slice& frame, Now now) {
     if (!expires_) return {};
     // Only a session that expires can re-authenticate. Otherwise the SaslHandshake handler returns an error.
     Reader peek{frame.bytes()};
-    const bool renewal =
-        peek.i16() == kafka::SaslHandshakeRequest::kApiKey && (!reauthenticated_at_ || now.mono - *reauthenticated_at_ >= kReauthIntervalMin);
+    const bool renewal = peek.i16() == kafka::SaslHandshakeRequest::kApiKey &&
+                         (!reauthenticated_at_ || now.mono - *reauthenticated_at_ >= kReauthIntervalMin);
     if (!renewal) {
-      return now.mono < *expires_ ? Verdict{} : reject("the session has expired and the client did not re-authenticate");
+      return now.mono < *expires_ ? Verdict{}
+                                  : reject("the session has expired and the client did not re-authenticate");
     }
   }
   Reader reader(frame);
@@ -99,7 +100,7 @@ Authenticator::Verdict Authenticator::handshake(const kafka::RequestHeader& head
   if (authenticated_) reauthenticated_at_ = now.mono;
   server_ = make_server(*wanted);
   state_ = State::kAuthenticating;
-  return {Verdict::Kind::kAnswer, encode_sasl_response(header, response), {}};
+  return {Verdict::Kind::kRespond, encode_sasl_response(header, response), {}};
 }
 
 std::unique_ptr<sasl::Server> Authenticator::make_server(const ListenerSecurity::Mechanism& mechanism) const {
@@ -117,7 +118,7 @@ std::unique_ptr<sasl::Server> Authenticator::make_server(const ListenerSecurity:
           const std::string& url = settings_->issuer->keys_url;
           const auto keys = credentials_.issuer_keys(url);
           if (!keys) return std::unexpected("the keys of " + url + " could not be read yet");
-          if (sasl::names_other_key(token, *keys)) credentials_.want_issuer_keys(url);
+          if (sasl::has_unknown_key_id(token, *keys)) credentials_.request_key_refresh(url);
           return sasl::check_token(token, *keys, settings_->issuer->rules, frame_ms_);
         });
   }
@@ -125,7 +126,8 @@ std::unique_ptr<sasl::Server> Authenticator::make_server(const ListenerSecurity:
       [&options = mechanism.login.options](const std::string& user, std::string_view password) {
         const auto known = options.find("user_" + user);
         if (known == options.end()) return "there is no user " + user;
-        return sasl::same_secret(known->second, password) ? std::string() : "the password of " + user + " is wrong";
+        return sasl::constant_time_equals(known->second, password) ? std::string()
+                                                                   : "the password of " + user + " is wrong";
       });
 }
 
@@ -135,8 +137,7 @@ std::string Authenticator::finish_authentication(Now now) {
     return "Cannot change principals during re-authentication from User." + identity_.user + ": User." + peer.user;
   }
   // SCRAM checked the token one frame earlier, and it may have expired since.
-  if (peer.by_token && peer.expires_ms.value_or(INT64_MAX) < now.wall_ms)
-    return "The delegation token has expired";
+  if (peer.by_token && peer.expires_ms.value_or(INT64_MAX) < now.wall_ms) return "The delegation token has expired";
   // The session lifetime is the shorter of connections.max.reauth.ms and the credential's remaining lifetime.
   int64_t lifetime = mechanism_->max_reauth_ms;
   if (peer.expires_ms) {
@@ -165,12 +166,14 @@ Authenticator::Verdict Authenticator::authenticate(const kafka::RequestHeader& h
   if (!why.empty()) {
     response.error_code = ErrorCode::kSaslAuthenticationFailed;
     const bool reveal_reason = step.kind == sasl::Step::Kind::kDone;
-    response.error_message = reveal_reason ? why : step.told.empty() ? invalid_credentials() : step.told;
+    response.error_message = reveal_reason                 ? why
+                             : step.client_message.empty() ? invalid_credentials()
+                                                           : step.client_message;
     return reject(std::move(why), encode_sasl_response(header, response));
   }
   response.auth_bytes = Slice::copy_of(step.token);
   if (complete()) response.session_lifetime_ms = lifetime_ms_;
-  return {Verdict::Kind::kAnswer, encode_sasl_response(header, response), {}};
+  return {Verdict::Kind::kRespond, encode_sasl_response(header, response), {}};
 }
 
 // SaslHandshake v0 has no error response, so closing the connection signals the failure.
@@ -178,7 +181,7 @@ Authenticator::Verdict Authenticator::token(const Slice& bytes, Now now) {
   sasl::Step step = server_->step(bytes.text());
   std::string why = step.kind == sasl::Step::Kind::kDone ? finish_authentication(now) : std::move(step.why);
   if (!why.empty()) return reject(std::move(why));
-  return {Verdict::Kind::kAnswer, Chain(Slice::copy_of(step.token)), {}};
+  return {Verdict::Kind::kRespond, Chain(Slice::copy_of(step.token)), {}};
 }
 
 }  // namespace kz::broker

@@ -28,10 +28,10 @@ class Authenticator {
   struct Verdict {
     enum class Kind : uint8_t {
       kRequest,  // pass the frame to the request handlers
-      kAnswer,
-      kRefuse,  // after settings().failure_delay_ms, send the response (if any) and close
+      kRespond,
+      kReject,  // after settings().failure_delay_ms, send the response (if any) and close
     } kind = Kind::kRequest;
-    Chain answer;
+    Chain response;
     std::string why;  // the reason for a rejection, for the log
   };
   Verdict take(const Slice& frame, Now now);
@@ -53,7 +53,7 @@ class Authenticator {
   // Finishes an authentication that the mechanism accepted, and sets the session's expiration time. Returns an error
   // message if it must be rejected anyway.
   std::string finish_authentication(Now now);
-  Verdict reject(std::string why, Chain answer = {});
+  Verdict reject(std::string why, Chain response = {});
   std::string invalid_credentials() const;
 
   const std::shared_ptr<const ListenerSecurity> settings_;
@@ -67,9 +67,9 @@ class Authenticator {
   size_t login_bytes_ = 0;         // received since the handshake
   int api_versions_requests_ = 0;  // before authentication
   sasl::Identity identity_;
-  int64_t frame_ms_ = 0;  // arrival of the latest frame; a client may pause between frames
-  int64_t lifetime_ms_ = 0;  // session lifetime sent to the client; 0 for unlimited
-  std::optional<TimePoint> expires_;  // a request after this time closes the connection
+  int64_t frame_ms_ = 0;                         // arrival of the latest frame; a client may pause between frames
+  int64_t lifetime_ms_ = 0;                      // session lifetime sent to the client; 0 for unlimited
+  std::optional<TimePoint> expires_;             // a request after this time closes the connection
   std::optional<TimePoint> reauthenticated_at_;  // start of the last re-authentication
 };
 

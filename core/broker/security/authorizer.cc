@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/text/text.h"
 #include "core/kafka/api.h"
+#include "core/text/text.h"
 
 namespace kz::broker {
 
@@ -124,7 +124,7 @@ bool Authorizer::decide_some(const Caller& caller, AclOperation operation, Resou
 
 bool Authorizer::allows_some(const Caller& caller, AclOperation operation, ResourceType type) const {
   const bool allowed = decide_some(caller, operation, type);
-  log_audit(caller, operation, type, "UNKNOWN", "NONE", allowed, Audit::kAsked, 0);
+  log_audit(caller, operation, type, "UNKNOWN", "NONE", allowed, Audit::kRequired, 0);
   return allowed;
 }
 
@@ -137,7 +137,7 @@ int32_t Authorizer::allowed_operations(const Caller& caller, ResourceType type, 
 }
 
 void Authorizer::log_audit(const Caller& caller, AclOperation operation, ResourceType type, std::string_view pattern,
-                      std::string_view name, bool allowed, Audit audit, size_t references) const {
+                           std::string_view name, bool allowed, Audit audit, size_t references) const {
   using log::Level;
   const bool quiet = audit == Audit::kFilter || (!allowed && audit == Audit::kAllowedOnly);
   const Level level = quiet ? Level::kTrace : allowed ? Level::kDebug : Level::kInfo;
@@ -161,9 +161,9 @@ std::vector<AclBinding> Authorizer::find(const AclFilter& filter) const {
          {std::pair(PatternType::kLiteral, &own.literal), std::pair(PatternType::kPrefixed, &own.prefixed)}) {
       for (const auto& [name, acls] : *names) {
         const AclResource resource{static_cast<ResourceType>(type), pattern, name};
-        if (!filter.fits(resource)) continue;
+        if (!filter.matches(resource)) continue;
         for (const AclEntry& entry : acls) {
-          if (filter.fits(entry)) out.push_back({resource, entry});
+          if (filter.matches(entry)) out.push_back({resource, entry});
         }
       }
     }

@@ -38,9 +38,9 @@ class Authorizer {
   };
   // Controls the audit log. kRequired logs grants and denials. kAllowedOnly is for one of several alternative checks,
   // so denials are logged only at TRACE. kFilter is for filtering a response, and logs only at TRACE.
-  enum class Audit : uint8_t { kAsked, kAllowedOnly, kFilter };
+  enum class Audit : uint8_t { kRequired, kAllowedOnly, kFilter };
   bool allows(const Caller& caller, kafka::AclOperation operation, kafka::ResourceType type, std::string_view name,
-              Audit audit = Audit::kAsked, size_t references = 1) const;
+              Audit audit = Audit::kRequired, size_t references = 1) const;
   // Whether the caller may perform the operation on at least one resource of this type.
   bool allows_some(const Caller& caller, kafka::AclOperation operation, kafka::ResourceType type) const;
   // The operations that the caller may perform on the resource, as the protocol's authorized_operations bit field.
@@ -61,12 +61,13 @@ class Authorizer {
     return table_.with([](const auto& current) { return current; });
   }
   // Calls `visit` once for each ACL set that applies to the name, until it returns false.
-  static void each_list(const AclsOfType& lists, std::string_view name, const std::function<bool(const AclSet&)>& visit);
+  static void each_list(const AclsOfType& lists, std::string_view name,
+                        const std::function<bool(const AclSet&)>& visit);
   bool decide(const Caller& caller, kafka::AclOperation operation, kafka::ResourceType type,
               std::string_view name) const;
   bool decide_some(const Caller& caller, kafka::AclOperation operation, kafka::ResourceType type) const;
-  void log_audit(const Caller& caller, kafka::AclOperation operation, kafka::ResourceType type, std::string_view pattern,
-            std::string_view name, bool allowed, Audit audit, size_t references) const;
+  void log_audit(const Caller& caller, kafka::AclOperation operation, kafka::ResourceType type,
+                 std::string_view pattern, std::string_view name, bool allowed, Audit audit, size_t references) const;
 
   const Config config_;
   Guarded<std::shared_ptr<const Table>> table_;

@@ -19,7 +19,7 @@ class ConfigPasswords {
   static std::expected<ConfigPasswords, std::string> make(const KafkaConfig& config);
 
   struct Opened {
-    ConfigMap config;  // with decrypted passwords
+    ConfigMap config;                     // with decrypted passwords
     std::vector<std::string> unreadable;  // keys that could not be decrypted; omitted from `config`
     bool old_secret = false;              // some are still encrypted with password.encoder.old.secret
   };

@@ -47,11 +47,11 @@ std::shared_ptr<const sasl::KeySet> Credentials::issuer_keys(const std::string& 
   });
 }
 
-void Credentials::want_issuer_keys(const std::string& url) {
+void Credentials::request_key_refresh(const std::string& url) {
   state_.with([&](State& state) { state.wanted_issuers.insert(url); });
 }
 
-bool Credentials::take_wanted_issuer_keys(const std::string& url) {
+bool Credentials::take_key_refresh_request(const std::string& url) {
   return state_.with([&](State& state) { return state.wanted_issuers.erase(url) > 0; });
 }
 
@@ -95,7 +95,7 @@ std::optional<sasl::ScramCredential> Credentials::token_scram(sasl::ScramMechani
 std::optional<DelegationToken> Credentials::token_of(std::string_view hmac) const {
   return state_.with([&](const State& state) -> std::optional<DelegationToken> {
     for (const auto& [id, stored] : state.tokens) {
-      if (sasl::same_secret(stored.token.hmac, hmac)) return stored.token.token;
+      if (sasl::constant_time_equals(stored.token.hmac, hmac)) return stored.token.token;
     }
     return std::nullopt;
   });

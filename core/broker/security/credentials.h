@@ -39,9 +39,9 @@ class Credentials {
   void set_issuer_keys(const std::string& url, std::shared_ptr<const sasl::KeySet> keys);
   std::shared_ptr<const sasl::KeySet> issuer_keys(const std::string& url) const;
   // Requests a refresh of the key set, because a client presented a token with an unknown key id.
-  void want_issuer_keys(const std::string& url);
+  void request_key_refresh(const std::string& url);
   // Returns whether a refresh was requested, and clears the request.
-  bool take_wanted_issuer_keys(const std::string& url);
+  bool take_key_refresh_request(const std::string& url);
 
   // `hmac` is the token's secret.
   void set_token(DelegationToken token, std::string hmac);

@@ -17,7 +17,7 @@ namespace kz::broker {
 
 class Access;
 
-#define X(key, name, ...) bool guard(const Access& access, kafka::name##Request& request);
+#define X(key, name, ...) bool authorize(const Access& access, kafka::name##Request& request);
 KZ_KAFKA_API_TABLE(X)
 #undef X
 

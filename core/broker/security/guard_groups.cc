@@ -53,7 +53,7 @@ void add_partition_errors(Response& response, const Topics& topics, ErrorCode co
 
 template <class Response, class Topics>
 void filter_authorized_topics(const Access& access, Topics& topics, AclOperation operation) {
-  auto denied = take_refused(topics, [&](const auto& topic) { return access.topic(operation, topic.name); });
+  auto denied = extract_denied(topics, [&](const auto& topic) { return access.topic(operation, topic.name); });
   if (denied.empty()) return;
   access.context.set_response_filter<Response>([denied = std::move(denied)](Response& response) {
     if constexpr (requires { response.error_code; }) {
@@ -73,7 +73,7 @@ bool reject_partitions(const Access& access, const Topics& topics, ErrorCode cod
 
 }  // namespace
 
-bool guard(const Access& access, kafka::FindCoordinatorRequest& request) {
+bool authorize(const Access& access, kafka::FindCoordinatorRequest& request) {
   using enum kafka::CoordinatorType;
   const int16_t version = access.context.version();
   const auto type = version >= 1 ? static_cast<kafka::CoordinatorType>(request.key_type) : kGroup;
@@ -93,7 +93,7 @@ bool guard(const Access& access, kafka::FindCoordinatorRequest& request) {
     access.context.respond(response);
     return false;
   }
-  auto denied = take_refused(request.coordinator_keys, is_authorized);
+  auto denied = extract_denied(request.coordinator_keys, is_authorized);
   if (denied.empty()) return true;
   const auto add = [denied = std::move(denied), code](kafka::FindCoordinatorResponse& out) {
     for (const std::string& key : denied) {
@@ -112,7 +112,7 @@ bool guard(const Access& access, kafka::FindCoordinatorRequest& request) {
   return false;
 }
 
-bool guard(const Access& access, kafka::JoinGroupRequest& request) {
+bool authorize(const Access& access, kafka::JoinGroupRequest& request) {
   if (access.group(AclOperation::kRead, request.group_id)) return true;
   kafka::JoinGroupResponse response;
   response.error_code = ErrorCode::kGroupAuthorizationFailed;
@@ -121,21 +121,21 @@ bool guard(const Access& access, kafka::JoinGroupRequest& request) {
   return false;
 }
 
-bool guard(const Access& access, kafka::SyncGroupRequest& request) {
+bool authorize(const Access& access, kafka::SyncGroupRequest& request) {
   const bool incomplete = access.context.version() >= 5 && !(request.protocol_type && request.protocol_name);
   return incomplete /* rejected by the handler */ || access.group(AclOperation::kRead, request.group_id) ||
          reject_with<kafka::SyncGroupResponse>(access, ErrorCode::kGroupAuthorizationFailed);
 }
-bool guard(const Access& access, kafka::HeartbeatRequest& request) {
+bool authorize(const Access& access, kafka::HeartbeatRequest& request) {
   return access.group(AclOperation::kRead, request.group_id) ||
          reject_with<kafka::HeartbeatResponse>(access, ErrorCode::kGroupAuthorizationFailed);
 }
-bool guard(const Access& access, kafka::LeaveGroupRequest& request) {
+bool authorize(const Access& access, kafka::LeaveGroupRequest& request) {
   return access.group(AclOperation::kRead, request.group_id) ||
          reject_with<kafka::LeaveGroupResponse>(access, ErrorCode::kGroupAuthorizationFailed);
 }
 
-bool guard(const Access& access, kafka::OffsetCommitRequest& request) {
+bool authorize(const Access& access, kafka::OffsetCommitRequest& request) {
   using Response = kafka::OffsetCommitResponse;
   if (!access.group(AclOperation::kRead, request.group_id)) {
     return reject_partitions<Response>(access, request.topics, ErrorCode::kGroupAuthorizationFailed);
@@ -151,8 +151,10 @@ template <class ResponseTopic, class RequestTopic>
 std::vector<ResponseTopic> take_hidden_offsets(const Access& access, std::optional<std::vector<RequestTopic>>& topics) {
   std::vector<ResponseTopic> out;
   if (!topics) return out;  // all topics were requested, so hide_offsets() filters the response
-  const auto is_authorized = [&](const RequestTopic& topic) { return access.topic(AclOperation::kDescribe, topic.name); };
-  for (const RequestTopic& topic : take_refused(*topics, is_authorized)) {
+  const auto is_authorized = [&](const RequestTopic& topic) {
+    return access.topic(AclOperation::kDescribe, topic.name);
+  };
+  for (const RequestTopic& topic : extract_denied(*topics, is_authorized)) {
     auto& one = out.emplace_back();
     one.name = topic.name;
     for (const int32_t index : topic.partition_indexes) {
@@ -166,7 +168,8 @@ std::vector<ResponseTopic> take_hidden_offsets(const Access& access, std::option
 }
 
 template <class ResponseTopic>
-void hide_offsets(const Access& access, bool all, const std::vector<ResponseTopic>& denied, std::vector<ResponseTopic>& topics) {
+void hide_offsets(const Access& access, bool all, const std::vector<ResponseTopic>& denied,
+                  std::vector<ResponseTopic>& topics) {
   if (all) {
     std::erase_if(topics, [&](const ResponseTopic& t) { return !access.topic(AclOperation::kDescribe, t.name); });
   }
@@ -205,10 +208,10 @@ bool authorize_single_group_offset_fetch(const Access& access, kafka::OffsetFetc
 
 }  // namespace
 
-bool guard(const Access& access, kafka::OffsetFetchRequest& request) {
+bool authorize(const Access& access, kafka::OffsetFetchRequest& request) {
   if (access.context.version() < 8) return authorize_single_group_offset_fetch(access, request);
   using FetchedGroup = FetchedOffsets::OffsetFetchResponseGroup;
-  const auto denied = take_refused(
+  const auto denied = extract_denied(
       request.groups, [&](const auto& group) { return access.group(AclOperation::kDescribe, group.group_id); });
   struct Hidden {
     bool all;
@@ -221,21 +224,22 @@ bool guard(const Access& access, kafka::OffsetFetchRequest& request) {
   }
   std::vector<FetchedGroup> denials;
   for (const auto& group : denied) denials.push_back({group.group_id, {}, ErrorCode::kGroupAuthorizationFailed});
-  access.context.set_response_filter<FetchedOffsets>([hidden = std::move(hidden), denials = std::move(denials),
-                                        &broker = access.broker](FetchedOffsets& response, RequestContext& context) {
-    const Access later(broker, context);
-    for (size_t i = 0; i < hidden.size() && i < response.groups.size(); ++i) {
-      FetchedGroup& group = response.groups[i];
-      if (group.error_code == ErrorCode::kNone) {
-        hide_offsets(later, hidden[i].all, hidden[i].denied, group.topics);
-      }
-    }
-    response.groups.insert(response.groups.end(), denials.begin(), denials.end());
-  });
+  access.context.set_response_filter<FetchedOffsets>(
+      [hidden = std::move(hidden), denials = std::move(denials), &broker = access.broker](FetchedOffsets& response,
+                                                                                          RequestContext& context) {
+        const Access later(broker, context);
+        for (size_t i = 0; i < hidden.size() && i < response.groups.size(); ++i) {
+          FetchedGroup& group = response.groups[i];
+          if (group.error_code == ErrorCode::kNone) {
+            hide_offsets(later, hidden[i].all, hidden[i].denied, group.topics);
+          }
+        }
+        response.groups.insert(response.groups.end(), denials.begin(), denials.end());
+      });
   return true;
 }
 
-bool guard(const Access& access, kafka::OffsetDeleteRequest& request) {
+bool authorize(const Access& access, kafka::OffsetDeleteRequest& request) {
   using Response = kafka::OffsetDeleteResponse;
   if (!access.group(AclOperation::kDelete, request.group_id)) {
     return reject_with<Response>(access, ErrorCode::kGroupAuthorizationFailed);
@@ -244,9 +248,9 @@ bool guard(const Access& access, kafka::OffsetDeleteRequest& request) {
   return true;
 }
 
-bool guard(const Access& access, kafka::DescribeGroupsRequest& request) {
+bool authorize(const Access& access, kafka::DescribeGroupsRequest& request) {
   auto denied =
-      take_refused(request.groups, [&](const auto& id) { return access.group(AclOperation::kDescribe, id); });
+      extract_denied(request.groups, [&](const auto& id) { return access.group(AclOperation::kDescribe, id); });
   std::map<std::string, int32_t> operations;
   if (request.include_authorized_operations) {
     for (const std::string& id : request.groups) {
@@ -272,7 +276,7 @@ bool guard(const Access& access, kafka::DescribeGroupsRequest& request) {
 }
 
 // Describe on the cluster allows listing all groups.
-bool guard(const Access& access, kafka::ListGroupsRequest&) {
+bool authorize(const Access& access, kafka::ListGroupsRequest&) {
   if (access.cluster(AclOperation::kDescribe, Access::Audit::kAllowedOnly)) return true;
   access.context.set_response_filter<kafka::ListGroupsResponse>(
       [&broker = access.broker](kafka::ListGroupsResponse& response, RequestContext& context) {
@@ -284,9 +288,9 @@ bool guard(const Access& access, kafka::ListGroupsRequest&) {
   return true;
 }
 
-bool guard(const Access& access, kafka::DeleteGroupsRequest& request) {
+bool authorize(const Access& access, kafka::DeleteGroupsRequest& request) {
   const auto denials =
-      take_refused(request.groups_names, [&](const auto& id) { return access.group(AclOperation::kDelete, id); });
+      extract_denied(request.groups_names, [&](const auto& id) { return access.group(AclOperation::kDelete, id); });
   std::set<std::string> denied(denials.begin(), denials.end());
   if (denied.empty()) return true;
   access.context.set_response_filter<kafka::DeleteGroupsResponse>([denied = std::move(denied)](auto& response) {
@@ -297,12 +301,13 @@ bool guard(const Access& access, kafka::DeleteGroupsRequest& request) {
 
 // ---- transactions ----
 
-bool guard(const Access& access, kafka::AddPartitionsToTxnRequest& request) {
+bool authorize(const Access& access, kafka::AddPartitionsToTxnRequest& request) {
   const bool id_authorized = access.transactional_id(AclOperation::kWrite, request.transactional_id);
   std::vector<bool> allowed;
   bool all = id_authorized;
   for (const auto& topic : request.topics) {
-    allowed.push_back(id_authorized && !kafka::is_internal_topic(topic.name) && access.topic(AclOperation::kWrite, topic.name));
+    allowed.push_back(id_authorized && !kafka::is_internal_topic(topic.name) &&
+                      access.topic(AclOperation::kWrite, topic.name));
     all = all && allowed.back();
   }
   if (all) return true;
@@ -314,7 +319,8 @@ bool guard(const Access& access, kafka::AddPartitionsToTxnRequest& request) {
     auto& out = response.results.emplace_back();
     out.name = name;
     for (const int32_t p : request.topics[i].partitions) {
-      ErrorCode code = id_authorized ? ErrorCode::kTopicAuthorizationFailed : ErrorCode::kTransactionalIdAuthorizationFailed;
+      ErrorCode code =
+          id_authorized ? ErrorCode::kTopicAuthorizationFailed : ErrorCode::kTransactionalIdAuthorizationFailed;
       if (allowed[i]) {
         const bool known = image->partition(name, p) != nullptr;
         code = known ? ErrorCode::kOperationNotAttempted : ErrorCode::kUnknownTopicOrPartition;
@@ -326,7 +332,7 @@ bool guard(const Access& access, kafka::AddPartitionsToTxnRequest& request) {
   return false;
 }
 
-bool guard(const Access& access, kafka::AddOffsetsToTxnRequest& request) {
+bool authorize(const Access& access, kafka::AddOffsetsToTxnRequest& request) {
   using Response = kafka::AddOffsetsToTxnResponse;
   if (!access.transactional_id(AclOperation::kWrite, request.transactional_id)) {
     return reject_with<Response>(access, ErrorCode::kTransactionalIdAuthorizationFailed);
@@ -335,12 +341,12 @@ bool guard(const Access& access, kafka::AddOffsetsToTxnRequest& request) {
          reject_with<Response>(access, ErrorCode::kGroupAuthorizationFailed);
 }
 
-bool guard(const Access& access, kafka::EndTxnRequest& request) {
+bool authorize(const Access& access, kafka::EndTxnRequest& request) {
   return access.transactional_id(AclOperation::kWrite, request.transactional_id) ||
          reject_with<kafka::EndTxnResponse>(access, ErrorCode::kTransactionalIdAuthorizationFailed);
 }
 
-bool guard(const Access& access, kafka::TxnOffsetCommitRequest& request) {
+bool authorize(const Access& access, kafka::TxnOffsetCommitRequest& request) {
   using Response = kafka::TxnOffsetCommitResponse;
   if (!access.transactional_id(AclOperation::kWrite, request.transactional_id)) {
     return reject_partitions<Response>(access, request.topics, ErrorCode::kTransactionalIdAuthorizationFailed);
@@ -352,12 +358,12 @@ bool guard(const Access& access, kafka::TxnOffsetCommitRequest& request) {
   return true;
 }
 
-bool guard(const Access& access, kafka::DescribeTransactionsRequest& request) {
-  auto denied = take_refused(request.transactional_ids,
-                              [&](const auto& id) { return access.transactional_id(AclOperation::kDescribe, id); });
+bool authorize(const Access& access, kafka::DescribeTransactionsRequest& request) {
+  auto denied = extract_denied(request.transactional_ids,
+                               [&](const auto& id) { return access.transactional_id(AclOperation::kDescribe, id); });
   access.context.set_response_filter<kafka::DescribeTransactionsResponse>(
       [denied = std::move(denied), &broker = access.broker](kafka::DescribeTransactionsResponse& response,
-                                                              RequestContext& context) {
+                                                            RequestContext& context) {
         const Access later(broker, context);
         for (auto& state : response.transaction_states) {
           std::erase_if(state.topics,
@@ -372,7 +378,7 @@ bool guard(const Access& access, kafka::DescribeTransactionsRequest& request) {
   return true;
 }
 
-bool guard(const Access& access, kafka::ListTransactionsRequest&) {
+bool authorize(const Access& access, kafka::ListTransactionsRequest&) {
   access.context.set_response_filter<kafka::ListTransactionsResponse>(
       [&broker = access.broker](kafka::ListTransactionsResponse& response, RequestContext& context) {
         const Access later(broker, context);

@@ -18,27 +18,28 @@ namespace kz::broker {
 using kafka::AclOperation;
 using kafka::ErrorCode;
 
-bool guard(const Access& access, kafka::ProduceRequest& request) {
+bool authorize(const Access& access, kafka::ProduceRequest& request) {
   const auto& id = request.transactional_id;
   if (has_transactional_records(request) && !(id && access.transactional_id(AclOperation::kWrite, *id))) {
     refuse_produce(access.context, request, ErrorCode::kTransactionalIdAuthorizationFailed);
     return false;
   }
-  const auto denied = take_refused(request.topic_data, [&](const auto& topic) {
-    return access.topic(AclOperation::kWrite, topic.name, Access::Audit::kAsked, topic.partition_data.size());
+  const auto denied = extract_denied(request.topic_data, [&](const auto& topic) {
+    return access.topic(AclOperation::kWrite, topic.name, Access::Audit::kRequired, topic.partition_data.size());
   });
   if (denied.empty()) return true;
   std::vector<kafka::ProduceResponse::TopicProduceResponse> errors;
   for (const auto& topic : denied) errors.push_back(refused_topic(topic, ErrorCode::kTopicAuthorizationFailed));
-  access.context.set_response_filter<kafka::ProduceResponse>([errors = std::move(errors)](kafka::ProduceResponse& response) {
-    response.responses.insert(response.responses.end(), errors.begin(), errors.end());
-  });
+  access.context.set_response_filter<kafka::ProduceResponse>(
+      [errors = std::move(errors)](kafka::ProduceResponse& response) {
+        response.responses.insert(response.responses.end(), errors.begin(), errors.end());
+      });
   return true;
 }
 
-bool guard(const Access& access, kafka::ListOffsetsRequest& request) {
-  auto denied = take_refused(request.topics,
-                              [&](const auto& topic) { return access.topic(AclOperation::kDescribe, topic.name); });
+bool authorize(const Access& access, kafka::ListOffsetsRequest& request) {
+  auto denied = extract_denied(request.topics,
+                               [&](const auto& topic) { return access.topic(AclOperation::kDescribe, topic.name); });
   if (denied.empty()) return true;
   access.context.set_response_filter<kafka::ListOffsetsResponse>([denied = std::move(denied)](auto& response) {
     for (const auto& topic : denied) {
@@ -54,10 +55,10 @@ bool guard(const Access& access, kafka::ListOffsetsRequest& request) {
   return true;
 }
 
-bool guard(const Access& access, kafka::OffsetForLeaderEpochRequest& request) {
+bool authorize(const Access& access, kafka::OffsetForLeaderEpochRequest& request) {
   if (access.cluster(AclOperation::kClusterAction, Access::Audit::kAllowedOnly)) return true;
-  auto denied = take_refused(request.topics,
-                              [&](const auto& topic) { return access.topic(AclOperation::kDescribe, topic.topic); });
+  auto denied = extract_denied(request.topics,
+                               [&](const auto& topic) { return access.topic(AclOperation::kDescribe, topic.topic); });
   if (denied.empty()) return true;
   access.context.set_response_filter<kafka::OffsetForLeaderEpochResponse>([denied = std::move(denied)](auto& response) {
     for (const auto& topic : denied) {
@@ -71,9 +72,9 @@ bool guard(const Access& access, kafka::OffsetForLeaderEpochRequest& request) {
   return true;
 }
 
-bool guard(const Access& access, kafka::DeleteRecordsRequest& request) {
-  auto denied =
-      take_refused(request.topics, [&](const auto& topic) { return access.topic(AclOperation::kDelete, topic.name); });
+bool authorize(const Access& access, kafka::DeleteRecordsRequest& request) {
+  auto denied = extract_denied(request.topics,
+                               [&](const auto& topic) { return access.topic(AclOperation::kDelete, topic.name); });
   if (denied.empty()) return true;
   access.context.set_response_filter<kafka::DeleteRecordsResponse>([denied = std::move(denied)](auto& response) {
     for (const auto& topic : denied) {
@@ -87,8 +88,8 @@ bool guard(const Access& access, kafka::DeleteRecordsRequest& request) {
   return true;
 }
 
-bool guard(const Access& access, kafka::DescribeProducersRequest& request) {
-  auto denied = take_refused(request.topics, [&](const auto& topic) {
+bool authorize(const Access& access, kafka::DescribeProducersRequest& request) {
+  auto denied = extract_denied(request.topics, [&](const auto& topic) {
     return !valid_topic_name(topic.name) || access.topic(AclOperation::kRead, topic.name);
   });
   if (denied.empty()) return true;
@@ -108,7 +109,7 @@ bool guard(const Access& access, kafka::DescribeProducersRequest& request) {
 }
 
 // An idempotent producer only needs Write permission on at least one topic (KIP-679).
-bool guard(const Access& access, kafka::InitProducerIdRequest& request) {
+bool authorize(const Access& access, kafka::InitProducerIdRequest& request) {
   kafka::InitProducerIdResponse response;
   response.producer_epoch = -1;
   if (request.transactional_id) {
@@ -123,7 +124,7 @@ bool guard(const Access& access, kafka::InitProducerIdRequest& request) {
   return false;
 }
 
-bool guard(const Access&, kafka::FetchRequest&) { return true; }  // authorized in FetchOperation
-bool guard(const Access&, kafka::ApiVersionsRequest&) { return true; }  // needs no permission
+bool authorize(const Access&, kafka::FetchRequest&) { return true; }        // authorized in FetchOperation
+bool authorize(const Access&, kafka::ApiVersionsRequest&) { return true; }  // needs no permission
 
 }  // namespace kz::broker

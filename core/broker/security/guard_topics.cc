@@ -41,7 +41,7 @@ namespace {
 
 struct MetadataView {
   std::vector<kafka::MetadataResponse::MetadataResponseTopic> denied;
-  bool all = false;  // all topics were requested; unauthorized ones are omitted
+  bool all = false;   // all topics were requested; unauthorized ones are omitted
   bool none = false;  // every requested topic was denied
   bool cluster_operations = false, topic_operations = false;
 };
@@ -70,7 +70,7 @@ void filter_metadata(const MetadataView& view, const Access& access, kafka::Meta
 
 }  // namespace
 
-bool guard(const Access& access, kafka::MetadataRequest& request) {
+bool authorize(const Access& access, kafka::MetadataRequest& request) {
   const int16_t version = access.context.version();
   MetadataView view;
   view.cluster_operations = request.include_cluster_authorized_operations;
@@ -94,7 +94,7 @@ bool guard(const Access& access, kafka::MetadataRequest& request) {
       return *creates_all || access.topic(AclOperation::kCreate, name);
     };
     std::set<std::pair<kafka::Uuid, std::optional<std::string>>> seen;
-    for (auto& topic : take_refused(*request.topics, is_authorized)) {
+    for (auto& topic : extract_denied(*request.topics, is_authorized)) {
       if (!seen.emplace(topic.topic_id, topic.name).second) continue;
       auto& out = view.denied.emplace_back();
       out.error_code = ErrorCode::kTopicAuthorizationFailed;
@@ -113,39 +113,40 @@ bool guard(const Access& access, kafka::MetadataRequest& request) {
 
 // ---- creation and deletion ----
 
-bool guard(const Access& access, kafka::CreateTopicsRequest& request) {
+bool authorize(const Access& access, kafka::CreateTopicsRequest& request) {
   const bool all = access.cluster(AclOperation::kCreate, Audit::kAllowedOnly);
   std::set<std::string> hidden;  // topics whose configuration the sender may not describe
   for (const auto& topic : request.topics) {
     if (!access.topic(AclOperation::kDescribeConfigs, topic.name, Audit::kAllowedOnly)) hidden.insert(topic.name);
   }
-  auto denied = take_refused(
+  auto denied = extract_denied(
       request.topics, [&](const auto& topic) { return all || access.topic(AclOperation::kCreate, topic.name); });
   if (denied.empty() && hidden.empty()) return true;
   const ErrorCode code = denied_topic_error(access);
-  access.context.set_response_filter<kafka::CreateTopicsResponse>([denied = std::move(denied), hidden, code](auto& response) {
-    for (auto& topic : response.topics) {
-      if (topic.error_code != ErrorCode::kNone || !hidden.contains(topic.name)) continue;
-      topic.topic_config_error_code = ErrorCode::kTopicAuthorizationFailed;
-      topic.topic_id = {};
-      topic.num_partitions = -1;
-      topic.replication_factor = -1;
-      topic.configs->clear();
-    }
-    for (const auto& topic : denied) {
-      auto& out = response.topics.emplace_back();
-      out.name = topic.name;
-      out.error_code = code;
-      out.error_message = denial_message(code, "Authorization failed.");
-      if (code == ErrorCode::kTopicAuthorizationFailed && hidden.contains(topic.name)) {
-        out.topic_config_error_code = code;
-      }
-    }
-  });
+  access.context.set_response_filter<kafka::CreateTopicsResponse>(
+      [denied = std::move(denied), hidden, code](auto& response) {
+        for (auto& topic : response.topics) {
+          if (topic.error_code != ErrorCode::kNone || !hidden.contains(topic.name)) continue;
+          topic.topic_config_error_code = ErrorCode::kTopicAuthorizationFailed;
+          topic.topic_id = {};
+          topic.num_partitions = -1;
+          topic.replication_factor = -1;
+          topic.configs->clear();
+        }
+        for (const auto& topic : denied) {
+          auto& out = response.topics.emplace_back();
+          out.name = topic.name;
+          out.error_code = code;
+          out.error_message = denial_message(code, "Authorization failed.");
+          if (code == ErrorCode::kTopicAuthorizationFailed && hidden.contains(topic.name)) {
+            out.topic_config_error_code = code;
+          }
+        }
+      });
   return true;
 }
 
-bool guard(const Access& access, kafka::DeleteTopicsRequest& request) {
+bool authorize(const Access& access, kafka::DeleteTopicsRequest& request) {
   const MetadataImagePtr image = access.broker.image();
   kafka::DeleteTopicsResponse denied;
   ErrorCode code = denied_topic_error(access);
@@ -153,7 +154,7 @@ bool guard(const Access& access, kafka::DeleteTopicsRequest& request) {
     code = access.context.version() < 3 ? ErrorCode::kInvalidRequest : ErrorCode::kTopicDeletionDisabled;
   }
   for (const std::string& name :
-       take_refused(request.topic_names, [&](const auto& n) { return access.topic(AclOperation::kDelete, n); })) {
+       extract_denied(request.topic_names, [&](const auto& n) { return access.topic(AclOperation::kDelete, n); })) {
     denied.responses.push_back({name, {}, code, {}});
   }
   // If the topic is specified by id, do not reveal its name to a sender without Describe permission.
@@ -168,22 +169,24 @@ bool guard(const Access& access, kafka::DeleteTopicsRequest& request) {
     return true;
   });
   if (denied.responses.empty()) return true;
-  access.context.set_response_filter<kafka::DeleteTopicsResponse>([denied = std::move(denied.responses)](auto& response) {
-    response.responses.insert(response.responses.end(), denied.begin(), denied.end());
-  });
+  access.context.set_response_filter<kafka::DeleteTopicsResponse>(
+      [denied = std::move(denied.responses)](auto& response) {
+        response.responses.insert(response.responses.end(), denied.begin(), denied.end());
+      });
   return true;
 }
 
-bool guard(const Access& access, kafka::CreatePartitionsRequest& request) {
+bool authorize(const Access& access, kafka::CreatePartitionsRequest& request) {
   auto denied =
-      take_refused(request.topics, [&](const auto& topic) { return access.topic(AclOperation::kAlter, topic.name); });
+      extract_denied(request.topics, [&](const auto& topic) { return access.topic(AclOperation::kAlter, topic.name); });
   if (denied.empty()) return true;
   const ErrorCode code = denied_topic_error(access);
-  access.context.set_response_filter<kafka::CreatePartitionsResponse>([denied = std::move(denied), code](auto& response) {
-    for (const auto& topic : denied) {
-      response.results.push_back({topic.name, code, denial_message(code, "The topic authorization is failed.")});
-    }
-  });
+  access.context.set_response_filter<kafka::CreatePartitionsResponse>(
+      [denied = std::move(denied), code](auto& response) {
+        for (const auto& topic : denied) {
+          response.results.push_back({topic.name, code, denial_message(code, "The topic authorization is failed.")});
+        }
+      });
   return true;
 }
 
@@ -194,7 +197,7 @@ namespace {
 // Returns the error if the sender lacks the permission: on the topic for topic configs, on the cluster for broker
 // configs.
 std::optional<ErrorCode> config_authorization_error(const Access& access, AclOperation operation, int8_t type,
-                                        const std::string& name) {
+                                                    const std::string& name) {
   if (type == kafka::config_resource::kTopic) {
     if (access.topic(operation, name)) return std::nullopt;
     return ErrorCode::kTopicAuthorizationFailed;
@@ -222,20 +225,20 @@ void authorize_config_changes(const Access& access, Request& request) {
 
 }  // namespace
 
-bool guard(const Access& access, kafka::AlterConfigsRequest& request) {
+bool authorize(const Access& access, kafka::AlterConfigsRequest& request) {
   authorize_config_changes<kafka::AlterConfigsResponse>(access, request);
   return true;
 }
-bool guard(const Access& access, kafka::IncrementalAlterConfigsRequest& request) {
+bool authorize(const Access& access, kafka::IncrementalAlterConfigsRequest& request) {
   authorize_config_changes<kafka::IncrementalAlterConfigsResponse>(access, request);
   return true;
 }
 
-bool guard(const Access& access, kafka::DescribeConfigsRequest& request) {
+bool authorize(const Access& access, kafka::DescribeConfigsRequest& request) {
   kafka::DescribeConfigsResponse denied;
   std::erase_if(request.resources, [&](const auto& resource) {
-    const auto code =
-        config_authorization_error(access, AclOperation::kDescribeConfigs, resource.resource_type, resource.resource_name);
+    const auto code = config_authorization_error(access, AclOperation::kDescribeConfigs, resource.resource_type,
+                                                 resource.resource_name);
     if (code) {
       denied.results.push_back(
           {*code, std::string(kafka::error_message(*code)), resource.resource_type, resource.resource_name, {}});
@@ -243,9 +246,10 @@ bool guard(const Access& access, kafka::DescribeConfigsRequest& request) {
     return code.has_value();
   });
   if (denied.results.empty()) return true;
-  access.context.set_response_filter<kafka::DescribeConfigsResponse>([denied = std::move(denied.results)](auto& response) {
-    response.results.insert(response.results.end(), denied.begin(), denied.end());
-  });
+  access.context.set_response_filter<kafka::DescribeConfigsResponse>(
+      [denied = std::move(denied.results)](auto& response) {
+        response.results.insert(response.results.end(), denied.begin(), denied.end());
+      });
   return true;
 }
 

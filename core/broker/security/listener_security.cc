@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "core/text/text.h"
 #include "core/sasl/builtin_classes.h"
 #include "core/sasl/scram.h"
+#include "core/text/text.h"
 
 namespace kz::broker {
 
@@ -23,7 +23,7 @@ bool is_supported_mechanism(const std::string& name) {
 // Returns an error if a custom Java authentication plugin is configured. `mechanism` is a key prefix such as "plain.",
 // or empty.
 std::string unsupported_plugin_error(const BrokerConfigs& configs, const Endpoint& endpoint,
-                                  const std::string& mechanism = {}) {
+                                     const std::string& mechanism = {}) {
   for (const char* name : sasl::kPluginClassKeys) {
     const std::string key = mechanism + name;
     if (endpoint.security_protocol == "PLAINTEXT" && key != "principal.builder.class") continue;
@@ -144,7 +144,8 @@ std::expected<ListenerSecurity, std::string> listener_security(const BrokerConfi
   ListenerSecurity out;
   out.tls = uses_tls(endpoint);
   out.sasl = uses_sasl(endpoint);
-  if (std::string why = unsupported_plugin_error(configs, endpoint); !why.empty()) return std::unexpected(std::move(why));
+  if (std::string why = unsupported_plugin_error(configs, endpoint); !why.empty())
+    return std::unexpected(std::move(why));
   if (endpoint.security_protocol == "PLAINTEXT") return out;
   const auto config = configs.current();
   out.failure_delay_ms = config->connection_failed_authentication_delay_ms;
@@ -225,7 +226,8 @@ std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, c
   out.mechanism = configs.listener_value(endpoint->listener, "sasl.mechanism.inter.broker.protocol").value_or("GSSAPI");
   const std::string key = "sasl.mechanism.inter.broker.protocol=" + out.mechanism;
   if (!is_supported_mechanism(out.mechanism)) {
-    return std::unexpected(key + ": the mechanism is not supported (allowed: " + std::string(kSupportedMechanisms) + ")");
+    return std::unexpected(key + ": the mechanism is not supported (allowed: " + std::string(kSupportedMechanisms) +
+                           ")");
   }
   auto login = login_module(configs, jaas, *endpoint, out.mechanism);
   if (!login) return std::unexpected(std::move(login.error()));

@@ -64,7 +64,7 @@ std::string unusable_listener(const BrokerConfigs& configs, const zk::JaasFile& 
 
 // When the broker refreshes its own OAuth token (sasl.login.*).
 struct TokenRenewal {
-  double life_share = 0;
+  double refresh_window_factor = 0;
   int64_t retry_ms = 0, retry_max_ms = 0;  // initial and maximum exponential backoff after a failure
 };
 

@@ -8,9 +8,9 @@
 #include <memory>
 
 #include "core/base/check.h"
+#include "core/bytes/base64.h"
 #include "core/text/text.h"
 #include "core/text/utf8.h"
-#include "core/bytes/base64.h"
 
 namespace kz::broker {
 
@@ -67,8 +67,9 @@ std::map<std::string, std::string, std::less<>> pairs_of(std::string_view text) 
 
 std::expected<PasswordEncoder, std::string> PasswordEncoder::make(std::string secret, PasswordEncoding encoding) {
   if (!digest_of(encoding.key_factory)) {
-    return std::unexpected("password.encoder.keyfactory.algorithm=" + encoding.key_factory +
-                           " is not supported (allowed: PBKDF2WithHmacSHA512, PBKDF2WithHmacSHA256, PBKDF2WithHmacSHA1)");
+    return std::unexpected(
+        "password.encoder.keyfactory.algorithm=" + encoding.key_factory +
+        " is not supported (allowed: PBKDF2WithHmacSHA512, PBKDF2WithHmacSHA256, PBKDF2WithHmacSHA1)");
   }
   if (!cipher_of(encoding.cipher, encoding.key_bits) || encoding.iterations < 1) {
     return std::unexpected("Passwords cannot be encrypted with " + encoding.cipher + ", a key of " +

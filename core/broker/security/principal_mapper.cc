@@ -51,8 +51,9 @@ struct PrincipalMapper::Rules {
 std::expected<PrincipalMapper, std::string> PrincipalMapper::parse(std::string_view text) {
   auto rules = std::make_shared<Rules>();
   const auto reject = [&](std::string_view at) {
-    return std::unexpected("ssl.principal.mapping.rules: '" + std::string(at) +
-                           "' is not a valid rule; rules are DEFAULT and RULE:pattern/replacement/[LU], separated by commas");
+    return std::unexpected(
+        "ssl.principal.mapping.rules: '" + std::string(at) +
+        "' is not a valid rule; rules are DEFAULT and RULE:pattern/replacement/[LU], separated by commas");
   };
   for (text = trim(text); !text.empty(); text = trim(text)) {
     const std::string_view whole = text;

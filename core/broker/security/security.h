@@ -23,9 +23,9 @@ class Security {
                                                const zk::JaasFile&, const Endpoint&)>;
   struct Config {
     RandomBytes random{};
-    zk::JaasFile jaas{};  // from java.security.auth.login.config
+    zk::JaasFile jaas{};                             // from java.security.auth.login.config
     std::optional<Authorizer::Config> authorizer{};  // nullopt allows all requests
-    StoreCheck unusable_store{};  // may be null if there is no file system
+    StoreCheck unusable_store{};                     // may be null if there is no file system
   };
   explicit Security(Config config)
       : random(std::move(config.random)),

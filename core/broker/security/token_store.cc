@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "core/text/json_fields.h"
 #include "core/base/saturating_add.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/kafka/uuid.h"
+#include "core/text/json_fields.h"
 
 namespace kz::broker {
 
@@ -111,7 +111,8 @@ void TokenStore::start(std::move_only_function<void(ZkCode)> done) {
 }
 
 void TokenStore::on_watch(ZkWatch what, const std::string& path) {
-  if (started_ && what == ZkWatch::kChildrenChanged && path == kTokenChanges) queue_.add([this] { return process_notifications(); });
+  if (started_ && what == ZkWatch::kChildrenChanged && path == kTokenChanges)
+    queue_.add([this] { return process_notifications(); });
 }
 
 void TokenStore::schedule_reload() {
@@ -165,7 +166,7 @@ Task<bool> TokenStore::store(DelegationToken token) {
   const std::string path = token_path(token.id), json = encode_token(token, config_.protocol_version);
   if (json.size() > kTokenBytesMax) co_return false;
   zk_.create(path, json, ZkMode::kPersistent, [](const ZkResult&) {});  // a failure shows up in the next write
-  Answer<ZkResult> writing = notifications_.write(ZkOp::set(path, json), token.id);
+  Future<ZkResult> writing = notifications_.write(ZkOp::set(path, json), token.id);
   const ZkResult written = co_await writing;
   if (!written.ok()) co_return false;
   cache_token(std::move(token));
@@ -173,10 +174,10 @@ Task<bool> TokenStore::store(DelegationToken token) {
 }
 
 Task<bool> TokenStore::remove(std::string id) {
-  Answer<ZkResult> removing = notifications_.write(ZkOp::remove(token_path(id)), id);
+  Future<ZkResult> removing = notifications_.write(ZkOp::remove(token_path(id)), id);
   ZkResult removed = co_await removing;
   if (removed.code == ZkCode::kNoNode) {  // perhaps deleted manually; other brokers may still cache it
-    Answer<ZkResult> notifying = notifications_.write(std::nullopt, id);
+    Future<ZkResult> notifying = notifications_.write(std::nullopt, id);
     removed = co_await notifying;
   }
   if (!removed.ok()) co_return false;

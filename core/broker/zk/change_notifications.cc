@@ -61,7 +61,7 @@ void ZkChangeNotifications::missed(const ZkResult& failed) {
   });
 }
 
-Answer<ZkResult> ZkChangeNotifications::write(std::optional<ZkOp> change, std::string text) {
+Future<ZkResult> ZkChangeNotifications::write(std::optional<ZkOp> change, std::string text) {
   std::vector<ZkOp> ops;
   if (change) ops.push_back(std::move(*change));
   ops.push_back(ZkOp::create(prefix_, std::move(text), ZkMode::kPersistentSequential));

@@ -34,7 +34,7 @@ class ZkChangeNotifications {
   // This read may hide a change: read_all follows after a pause, unless a new session will.
   void missed(const ZkResult& failed);
   // A change and its note in one transaction: whatever becomes of the answer, there is none without the other.
-  Answer<ZkResult> write(std::optional<ZkOp> change, std::string text);
+  Future<ZkResult> write(std::optional<ZkOp> change, std::string text);
 
  private:
   void purge();

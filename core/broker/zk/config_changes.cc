@@ -112,14 +112,14 @@ Task<> ConfigChanges::apply_notes(std::vector<std::string> notes) {
 
 Task<> ConfigChanges::read_unreadable() { co_await reload(unreadable_); }
 
-Answer<ConfigChanges::Nodes> ConfigChanges::read(const Entities& entities) {
+Future<ConfigChanges::Nodes> ConfigChanges::read(const Entities& entities) {
   std::vector<ZkRequest> reads;
   for (const std::string& entity : entities) reads.push_back(ZkRequest::get("/config/" + entity));
   return zk_ask(zk_, std::move(reads));
 }
 
 Task<std::expected<ConfigChanges::Nodes, ZkResult>> ConfigChanges::read_all() {
-  Answer<ConfigEntities> listing;
+  Future<ConfigEntities> listing;
   list_config_entities(zk_, {"topics", "users", "clients", "ips"}, listing.callback());
   const ConfigEntities listed = co_await listing;
   if (!listed) co_return std::unexpected(listed.error());

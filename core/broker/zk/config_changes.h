@@ -52,7 +52,7 @@ class ConfigChanges final : private ZkPort::Listener {
   Task<> read_noted();
   Task<> apply_notes(std::vector<std::string> notes);
   Task<> read_unreadable();
-  Answer<Nodes> read(const Entities& entities);
+  Future<Nodes> read(const Entities& entities);
   // Error: the read for whose failure not all is there.
   Task<std::expected<Nodes, ZkResult>> read_all();
   Task<bool> reload(Entities entities);

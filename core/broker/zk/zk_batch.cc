@@ -131,14 +131,14 @@ void zk_all(ZkPort& zk, std::vector<ZkRequest> requests, ZkAllDone done) {
   }
 }
 
-Answer<std::vector<ZkResult>> zk_ask(ZkPort& zk, std::vector<ZkRequest> requests) {
-  Answer<std::vector<ZkResult>> answer;
+Future<std::vector<ZkResult>> zk_ask(ZkPort& zk, std::vector<ZkRequest> requests) {
+  Future<std::vector<ZkResult>> answer;
   zk_all(zk, std::move(requests), answer.callback());
   return answer;
 }
 
-Answer<ZkResult> zk_ask(ZkPort& zk, ZkRequest request) {
-  Answer<ZkResult> answer;
+Future<ZkResult> zk_ask(ZkPort& zk, ZkRequest request) {
+  Future<ZkResult> answer;
   std::vector<ZkRequest> one;
   one.push_back(std::move(request));
   zk_all(zk, std::move(one),

@@ -35,8 +35,8 @@ using ZkAllDone = std::move_only_function<void(std::vector<ZkResult>)>;
 void zk_all(ZkPort& zk, std::vector<ZkRequest> requests, ZkAllDone done);
 
 // The same for a task.
-Answer<std::vector<ZkResult>> zk_ask(ZkPort& zk, std::vector<ZkRequest> requests);
-Answer<ZkResult> zk_ask(ZkPort& zk, ZkRequest request);
+Future<std::vector<ZkResult>> zk_ask(ZkPort& zk, std::vector<ZkRequest> requests);
+Future<ZkResult> zk_ask(ZkPort& zk, ZkRequest request);
 
 // Every node below and including `path`, parents first; a missing path gives an empty list.
 void zk_list_recursive(ZkPort& zk, std::string path,

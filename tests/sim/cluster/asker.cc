@@ -45,7 +45,7 @@ Task<> SimAsker::run() {
 }
 
 Task<> SimAsker::pause() {
-  Answer<bool> over;
+  Future<bool> over;
   reactor_->after(std::chrono::microseconds{rng_.between(1000, 100'000)},
                   [back = over.callback()]() mutable { back(true); });
   co_await over;
@@ -54,7 +54,7 @@ Task<> SimAsker::pause() {
 Task<BrokerId> SimAsker::find_coordinator(kafka::CoordinatorType kind, const std::string& key) {
   const BrokerId node = client_->pick_node();
   if (node == client::kNoNode) co_return client::kNoNode;
-  Answer<std::optional<client::Coordinator>> answer;
+  Future<std::optional<client::Coordinator>> answer;
   auto done = [back = answer.callback()](Result<client::Coordinator> found) mutable {
     back(found ? std::optional<client::Coordinator>(std::move(*found)) : std::nullopt);
   };

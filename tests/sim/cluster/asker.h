@@ -59,7 +59,7 @@ class SimAsker {
 
 template <class Resp, class Req>
 Task<std::optional<Resp>> SimAsker::ask(BrokerId node, Req request) {
-  Answer<std::optional<Resp>> answer;
+  Future<std::optional<Resp>> answer;
   auto done = [back = answer.callback()](Result<Resp> response, int16_t) mutable {
     back(response ? std::optional<Resp>(std::move(*response)) : std::nullopt);
   };

@@ -64,7 +64,7 @@ Status SimDisk::charge(const std::string& path, bool opens) {
     ++slow_operations_;
     delay_ += slow_each_;
   }
-  if ((fail_at_ == operations_ && (opens || fail_at_code_ != Errc::kNoDescriptors)) || cut_at_ == operations_) {
+  if ((fail_at_ == operations_ && (opens || fail_at_code_ != Errc::kTooManyOpenFiles)) || cut_at_ == operations_) {
     dark_ = cut_at_ == operations_;
     interrupted_ = true;
     return fail(dark_ ? Errc::kIo : fail_at_code_, "injected", EIO);

@@ -48,7 +48,7 @@ class SimDisk final : public storage::FileSystem {
   void power_loss();
   // Everything so far becomes durable (a clean unmount).
   void sync_all();
-  // The n-th operation from now (1 = the next) fails once; 0 = never. With kNoDescriptors only if it opens something.
+  // The n-th operation from now (1 = the next) fails once; 0 = never. With kTooManyOpenFiles only if it opens something.
   void fail_nth_operation(int64_t n, Errc code = Errc::kIo);
   void count_stats() { stats_count_ = true; }  // stat() is an operation from now on, and can fail
   // Power goes during the n-th operation from now: it and all later ones fail with kIo until power_loss().

@@ -15,8 +15,8 @@ namespace {
 // A fake asynchronous service. complete_all() completes the pending requests.
 struct FakeService {
   std::vector<std::move_only_function<void(std::string)>> pending;
-  Answer<std::string> request() {
-    Answer<std::string> answer;
+  Future<std::string> request() {
+    Future<std::string> answer;
     pending.push_back(answer.callback());
     return answer;
   }
@@ -66,10 +66,10 @@ TEST_CASE("a task destroyed while suspended releases its state and does not resu
 }
 
 TEST_CASE("awaiting an available result does not suspend") {
-  Answer<int> answer;
+  Future<int> answer;
   answer.callback()(7);
   int got = 0;
-  const auto step = [](Answer<int>& from, int& to) -> Task<> { to = co_await from; };
+  const auto step = [](Future<int>& from, int& to) -> Task<> { to = co_await from; };
   Task<> task = step(answer, got);
   task.start();
   CHECK(got == 7);

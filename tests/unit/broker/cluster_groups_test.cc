@@ -277,7 +277,7 @@ TEST_CASE("coordinators do not serve a log that they could not read") {
   };
 
   SUBCASE("without descriptors they go on loading") {
-    fail_reads(Errc::kNoDescriptors);
+    fail_reads(Errc::kTooManyOpenFiles);
     n.crash_and_restart();
     n.data.reactor.advance(ms(20'000));
     CHECK(c.commit(8) == ErrorCode::kCoordinatorLoadInProgress);

@@ -94,7 +94,7 @@ TEST_CASE("a coordinator loads behind the last append of its time as a follower"
 TEST_CASE("offsets of a topic that was deleted while their load was put off are never served") {
   CoordinatorFixture c;
   REQUIRE(c.commit(7, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
-  c.f.store.log(kTopic, 0).read_error = Errc::kNoDescriptors;
+  c.f.store.log(kTopic, 0).read_error = Errc::kTooManyOpenFiles;
   c.boot();
   c.groups->on_topics_deleted({kTp.topic});
   c.f.store.log(kTopic, 0).read_error.reset();

@@ -84,7 +84,7 @@ TEST_CASE("sasl.login.* says when a broker asks for its next token") {
                 {"listener.name.sasl_plaintext.oauthbearer.sasl.login.refresh.window.factor", "0.75"},
                 {"listener.name.sasl_plaintext.sasl.login.retry.backoff.ms", "7"}});
   const TokenRenewal renewal = peer_login(configs, {}, "SASL_PLAINTEXT").value().renewal;
-  CHECK(renewal.life_share == 0.75);
+  CHECK(renewal.refresh_window_factor == 0.75);
   CHECK(renewal.retry_ms == 7);
   CHECK(renewal.retry_max_ms == 10000);
 }
@@ -110,7 +110,7 @@ TEST_CASE("a dynamic key is named in the log only when it does not apply at once
   CHECK(said("num.io.threads", "4").contains("when the broker starts"));
   CHECK(said("sasl.mechanism.inter.broker.protocol", "PLAIN").contains("when the broker starts"));
   CHECK(said("listener.name.plaintext.num.network.threads", "2").contains("no effect"));
-  CHECK(said("sasl.login.refresh.window.jitter", "0.1").contains("window.factor alone"));
+  CHECK(said("sasl.login.refresh.window.jitter", "0.1").contains("only sasl.login.refresh.window.factor"));
 }
 
 }  // namespace

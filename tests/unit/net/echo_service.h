@@ -7,7 +7,7 @@
 #include <ranges>
 #include <set>
 
-#include "core/base/descriptors.h"
+#include "core/base/file_descriptors.h"
 #include "net/kafka/socket_server.h"
 #include "tests/unit/net/socket_client.h"
 
@@ -73,17 +73,17 @@ class EchoService final : public RequestService {
       }
       case 'r':
         release();
-        return r.reply->nothing();
+        return r.reply->send_no_response();
       case 'z':
         std::this_thread::sleep_for(ms(20));
         [[fallthrough]];
       case 'n':
-        return r.reply->nothing();
+        return r.reply->send_no_response();
       case 'x':
         return r.reply->close();
       case 's':
       case 'S':
-        r.reply->rest(text[0] == 's' ? ms(300) : kNever);
+        r.reply->throttle(text[0] == 's' ? ms(300) : kNever);
         return r.reply->send(Chain(r.frame));
       case 'd':
         return;

@@ -28,10 +28,10 @@ TEST_CASE("a request target is split into a path and query parameters") {
 }
 
 TEST_CASE("invalid percent escapes are left unchanged") {
-  CHECK(url_decode("%", false) == "%");
-  CHECK(url_decode("%4", false) == "%4");
-  CHECK(url_decode("%zz%41", false) == "%zzA");
-  CHECK(url_decode("a+b", false) == "a+b");
+  CHECK(kz::url_decode("%", false) == "%");
+  CHECK(kz::url_decode("%4", false) == "%4");
+  CHECK(kz::url_decode("%zz%41", false) == "%zzA");
+  CHECK(kz::url_decode("a+b", false) == "a+b");
 }
 
 namespace {

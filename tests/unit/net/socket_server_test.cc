@@ -274,7 +274,7 @@ TEST_CASE("new connections wait when only the file descriptors reserved for file
   // Each connection uses two file descriptors in this process. Allow three connections and the fourth client's socket.
   int64_t limit = 0;
   while (limit - limit / 8 < lowest + 7) ++limit;
-  descriptors().set_limit(limit);
+  file_descriptor_budget().set_limit(limit);
   std::vector<std::unique_ptr<SocketClient>> served;
   for (int i = 0; i < 3; ++i) {
     served.push_back(std::make_unique<SocketClient>(f.port));
@@ -287,7 +287,7 @@ TEST_CASE("new connections wait when only the file descriptors reserved for file
   CHECK(f.server.connections() == 3);
   served.clear();
   CHECK(waits.read_frame() == "e waiting");
-  descriptors().set_limit(DescriptorBudget::kNoLimit);
+  file_descriptor_budget().set_limit(FileDescriptorBudget::kNoLimit);
 }
 
 TEST_CASE("the server can be closed while clients connect, send and disconnect") {

@@ -75,24 +75,24 @@ TEST_CASE("a token is accepted if a known key signed it and its claims are valid
   TokenRules rules{"https://idp", {"kafka"}, 30'000, "sub"};
   CHECK(problem(token, rules).empty());
   rules.audiences = {"y"};
-  CHECK(problem(token, rules) == "the token of alice is for another audience than sasl.oauthbearer.expected.audience");
-  CHECK(problem(token, {}).starts_with("the token of alice is for another audience"));
+  CHECK(problem(token, rules) == "the token of alice has an audience that does not match sasl.oauthbearer.expected.audience");
+  CHECK(problem(token, {}).starts_with("the token of alice has an audience that does not match"));
   CHECK(problem(issuer.token(R"({"sub":"a","iat":1699999000,"exp":1700000100})"), {}).empty());
   rules.issuer = "https://other";
   CHECK(problem(token, rules) == "the token of alice is not from https://other");
   CHECK(problem(token, usual, kNow + 129'000).empty());
-  CHECK(problem(token, usual, kNow + 131'000) == "the token of alice expired 31 s ago; are the clocks right?");
-  CHECK(problem(stranger.token(kClaims), usual) == "no known key has signed it (alg=ES256, kid=k1)");
-  CHECK(problem(issuer.token(kClaims, "k2"), usual) == "no known key has signed it (alg=ES256, kid=k2)");
-  CHECK(names_other_key(issuer.token(kClaims, "k2"), *keys));
-  CHECK_FALSE(names_other_key(stranger.token(kClaims), *keys));
-  CHECK_FALSE(names_other_key("a.b", *keys));
-  CHECK(problem(url64(R"({"alg":"none"})") + "." + url64(kClaims) + ".", usual).starts_with("no known key"));
+  CHECK(problem(token, usual, kNow + 131'000) == "the token of alice expired 31 s ago; check for clock skew");
+  CHECK(problem(stranger.token(kClaims), usual) == "the token is not signed by a known key (alg=ES256, kid=k1)");
+  CHECK(problem(issuer.token(kClaims, "k2"), usual) == "the token is not signed by a known key (alg=ES256, kid=k2)");
+  CHECK(has_unknown_key_id(issuer.token(kClaims, "k2"), *keys));
+  CHECK_FALSE(has_unknown_key_id(stranger.token(kClaims), *keys));
+  CHECK_FALSE(has_unknown_key_id("a.b", *keys));
+  CHECK(problem(url64(R"({"alg":"none"})") + "." + url64(kClaims) + ".", usual).starts_with("the token is not signed by a known key"));
   std::string changed = token;
   changed[token.find('.') + 5] ^= 1;
   CHECK_FALSE(problem(changed, usual).empty());
-  CHECK(problem("a.b", usual) == "it is no signed JSON web token");
-  CHECK(problem(issuer.token(R"({"sub":"a"})"), usual) == "it does not say when it expires");
+  CHECK(problem("a.b", usual) == "the token is not a well-formed JSON web token");
+  CHECK(problem(issuer.token(R"({"sub":"a"})"), usual) == "the token has no exp claim");
 }
 
 TEST_CASE("a signed token with a malformed claim is rejected") {
@@ -103,11 +103,11 @@ TEST_CASE("a signed token with a malformed claim is rejected") {
     return claims ? "" : claims.error();
   };
   CHECK(problem(R"(,"x":{"sub":"\":{"})").empty());
-  CHECK(problem(R"(,"nbf":"1")") == "its claim nbf is not a number of seconds since 1970");
-  CHECK(problem(R"(,"nbf":1700000000000)") == "its claim nbf is not a number of seconds since 1970");
-  CHECK(problem(R"(,"sub":"b")") == "a header or a claim occurs twice in it");
-  CHECK(problem("", "").starts_with("no known key"));
-  CHECK(problem("", R"(k1","alg":"ES384)").starts_with("no known key"));
+  CHECK(problem(R"(,"nbf":"1")") == "the token's claim nbf is not a number of seconds since 1970");
+  CHECK(problem(R"(,"nbf":1700000000000)") == "the token's claim nbf is not a number of seconds since 1970");
+  CHECK(problem(R"(,"sub":"b")") == "a header or a claim occurs twice in the token");
+  CHECK(problem("", "").starts_with("the token is not signed by a known key"));
+  CHECK(problem("", R"(k1","alg":"ES384)").starts_with("the token is not signed by a known key"));
 }
 
 TEST_CASE("an unsecured token carries the claims of the login module, and the client sends extensions") {
@@ -138,7 +138,7 @@ TEST_CASE("OAUTHBEARER: a rejected token gets an error response, which the clien
   CHECK(run("good").first.kind == Step::Kind::kDone);
   CHECK(run("good").second == "alice");
   CHECK(run("other").first.why == "bad");
-  CHECK(run("other").first.told == R"({"status":"invalid_token"})");
+  CHECK(run("other").first.client_message == R"({"status":"invalid_token"})");
   CHECK(OauthServer(check)
             .step("n,a=bob,\x01"
                   "auth=Bearer good\x01\x01")

@@ -119,12 +119,12 @@ TEST_CASE("PLAIN: valid credentials are accepted, and failures use Kafka's messa
   using namespace std::string_view_literals;
   CHECK(say("\0alice\0secret"sv).kind == Kind::kDone);
   CHECK(say("alice\0alice\0secret"sv).kind == Kind::kDone);
-  CHECK(say("\0alice\0wrong"sv).told == "Authentication failed: Invalid username or password");
-  CHECK(say("bob\0alice\0secret"sv).told ==
+  CHECK(say("\0alice\0wrong"sv).client_message == "Authentication failed: Invalid username or password");
+  CHECK(say("bob\0alice\0secret"sv).client_message ==
         "Authentication failed: Client requested an authorization id that is different from username");
-  CHECK(say("\0\0secret"sv).told == "Authentication failed: username not specified");
-  CHECK(say("\0alice\0"sv).told == "Authentication failed: password not specified");
-  CHECK(say("alice"sv).told == "Invalid SASL/PLAIN response: expected 3 tokens, got 1");
+  CHECK(say("\0\0secret"sv).client_message == "Authentication failed: username not specified");
+  CHECK(say("\0alice\0"sv).client_message == "Authentication failed: password not specified");
+  CHECK(say("alice"sv).client_message == "Invalid SASL/PLAIN response: expected 3 tokens, got 1");
   CHECK(PlainClient("alice", "secret").step("").token == "\0alice\0secret"sv);
 }
 

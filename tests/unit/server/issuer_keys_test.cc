@@ -46,7 +46,7 @@ TEST_CASE("keys are read again soon after a token of another one was shown, not 
   CHECK(eventually([&] { return credentials.issuer_keys(issuer.keys_url) != nullptr; }));
   std::this_thread::sleep_for(std::chrono::milliseconds(100));
   CHECK(asked == 1);
-  credentials.want_issuer_keys(issuer.keys_url);
+  credentials.request_key_refresh(issuer.keys_url);
   CHECK(eventually([&] { return asked == 2; }));
   reactor.run_sync([&] {
     keys.reset();

@@ -59,7 +59,7 @@ struct Server {
 
 TEST_CASE("a transaction log that cannot be opened for want of descriptors waits for them") {
   Server s;
-  s.disk.fail_paths("/log.", Errc::kNoDescriptors);
+  s.disk.fail_paths("/log.", Errc::kTooManyOpenFiles);
   s.append(3);
   const int64_t before = s.disk.operations();
   REQUIRE(eventually([&] { return s.disk.operations() > before + 2; }));  // it has tried more than once
@@ -67,7 +67,7 @@ TEST_CASE("a transaction log that cannot be opened for want of descriptors waits
   s.append(2);
   s.disk.fail_paths("");
   CHECK(eventually([&] { return s.durable == 5; }));
-  s.disk.fail_paths("/log.6", Errc::kNoDescriptors);  // the next file, while the batch's first part is in this one
+  s.disk.fail_paths("/log.6", Errc::kTooManyOpenFiles);  // the next file, while the batch's first part is in this one
   s.append(1, true);
   s.disk.fail_paths("");
   CHECK(eventually([&] { return s.durable == 6; }));
@@ -77,7 +77,7 @@ TEST_CASE("a transaction log that cannot be opened for want of descriptors waits
 
 TEST_CASE("what waited for descriptors is written when the server stops") {
   Server s;
-  s.disk.fail_paths("/log.", Errc::kNoDescriptors);
+  s.disk.fail_paths("/log.", Errc::kTooManyOpenFiles);
   s.append(3);
   const int64_t before = s.disk.operations();
   REQUIRE(eventually([&] { return s.disk.operations() > before; }));

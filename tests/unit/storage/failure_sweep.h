@@ -30,7 +30,7 @@ struct DiskFault {
 // test(DiskFault&) calls during() once.
 template <class Test>
 void sweep_failures(Test test) {
-  for (const Errc code : {Errc::kIo, Errc::kNoDescriptors, Errc::kPermission}) {
+  for (const Errc code : {Errc::kIo, Errc::kTooManyOpenFiles, Errc::kPermission}) {
     for (DiskFault fault{code, 1};; ++fault.n) {
       INFO("operation ", fault.n, ": ", std::string(errc_text(code)));
       test(fault);

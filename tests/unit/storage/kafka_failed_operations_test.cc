@@ -95,7 +95,7 @@ void sweep_cut(const std::function<Status(Log&)>& cut) {
   sweep_failures([&](DiskFault& fault) {
     Swept f;
     const Status done = fault.during(f.disk, [&] { return cut(f.log()); });
-    if (fault.code == Errc::kNoDescriptors) REQUIRE(f.all_online());
+    if (fault.code == Errc::kTooManyOpenFiles) REQUIRE(f.all_online());
     REQUIRE(f.log().segment_count() > 0);
     if (f.all_online())
       REQUIRE(seen_of(f.log()) == (done ? after : before));
@@ -183,11 +183,11 @@ TEST_CASE("failed operations: the end of a move") {
     REQUIRE(f.m->move_to(kSwept, "/b"));
     const auto end = [&] {
       const Answer<Result<bool>> moved;
-      f.m->end_move(kSwept, INT64_MAX, moved.take());
+      f.m->complete_move(kSwept, INT64_MAX, moved.take());
       return moved.get().value_or(false);
     };
     const bool moved = fault.during(f.disk, end);
-    if (!moved && fault.code == Errc::kNoDescriptors) REQUIRE(end());
+    if (!moved && fault.code == Errc::kTooManyOpenFiles) REQUIRE(end());
     f.start_again();
     REQUIRE(seen_of(f.log()) == written);
   });

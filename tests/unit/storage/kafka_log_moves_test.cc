@@ -19,9 +19,9 @@ std::vector<std::string> directories(sim::SimDisk& disk, const std::string& dir)
   return out;
 }
 
-Result<bool> end_move(LogManager& m, int64_t rest_max_bytes = INT64_MAX) {
+Result<bool> complete_move(LogManager& m, int64_t rest_max_bytes = INT64_MAX) {
   std::optional<Result<bool>> out;
-  m.end_move(kTp, rest_max_bytes, [&](Result<bool> r) { out = r; });
+  m.complete_move(kTp, rest_max_bytes, [&](Result<bool> r) { out = r; });
   REQUIRE(out.has_value());
   return *out;
 }
@@ -76,9 +76,9 @@ TEST_CASE("a log that moves goes on in its new directory, and nobody who holds i
   REQUIRE(f.m->move_to(kTp, "/b"));
   CHECK(f.m->future_of(kTp).directory == "/b");
   CHECK(f.m->all().size() == 1);
-  CHECK(end_move(*f.m, 100) == false);  // more is missing than writers should wait for
+  CHECK(complete_move(*f.m, 100) == false);  // more is missing than writers should wait for
   const auto reader = f.log->read(0, 100, INT64_MAX, true);
-  REQUIRE(end_move(*f.m) == true);
+  REQUIRE(complete_move(*f.m) == true);
 
   CHECK(f.m->find_log(kTp) == f.log);
   CHECK(f.m->directory_of(kTp) == "/b");
@@ -117,7 +117,7 @@ TEST_CASE("a move begins with the directory, is replaced by another one, and end
   CHECK(directories(f.disk, "/b")[0].ends_with("-delete"));
   REQUIRE(m->move_to(kTp, "/a"));
   CHECK(!m->future_of(kTp).log);
-  CHECK(end_move(*m).error().code == Errc::kNotFound);
+  CHECK(complete_move(*m).error().code == Errc::kNotFound);
   CHECK(m->move_to(kTp, "/nowhere").error().code == Errc::kIo);
   CHECK(m->move_to({std::string(249, 'x'), 0}, "/b").error().code == Errc::kOutOfRange);
   // What is deleted in the middle of a move leaves nothing.
@@ -135,16 +135,16 @@ TEST_CASE("a copy with other records than the log does not take its place") {
   REQUIRE(truncate(*f.log, 10));
   REQUIRE(append(*f.log, batch_of(10), 101));
   REQUIRE(copy->log_end_offset() == f.log->log_end_offset());
-  CHECK(end_move(*f.m) == false);
+  CHECK(complete_move(*f.m) == false);
   REQUIRE(truncate(dynamic_cast<Log&>(*copy), 10));
-  CHECK(end_move(*f.m) == true);
+  CHECK(complete_move(*f.m) == true);
 }
 
 TEST_CASE("a directory that fails ends the moves to it, and nothing else") {
   Moving f;
   REQUIRE(f.m->move_to(kTp, "/b"));
   f.disk.fail_paths("/b/t-0");
-  CHECK(!end_move(*f.m));
+  CHECK(!complete_move(*f.m));
   CHECK(f.failed == std::vector<std::string>{"/b"});
   CHECK(!f.m->future_of(kTp).log);
   CHECK(f.m->directory_of(kTp) == "/a");
@@ -164,7 +164,7 @@ TEST_CASE("a power loss at any point of the last steps of a move loses nothing, 
       REQUIRE(f.m->move_to(kTp, "/b"));
       f.m->write_checkpoints();
       f.disk.cut_power_at(n);
-      f.m->end_move(kTp, INT64_MAX, [](const Result<bool>&) {});
+      f.m->complete_move(kTp, INT64_MAX, [](const Result<bool>&) {});
       done = !f.disk.dark();
       if (kill) f.disk.sync_all();  // what a killed program wrote is there
       f.disk.power_loss();
@@ -173,7 +173,7 @@ TEST_CASE("a power loss at any point of the last steps of a move loses nothing, 
       CHECK(f.contents() == before);
       if (f.m->directory_of(kTp) == "/a") {
         REQUIRE(f.m->move_to(kTp, "/b"));
-        REQUIRE(end_move(*f.m) == true);
+        REQUIRE(complete_move(*f.m) == true);
       }
       CHECK(f.contents() == before);
       f.m->remove_due(INT64_MAX);

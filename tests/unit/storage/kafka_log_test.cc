@@ -333,7 +333,7 @@ TEST_CASE("a write that fails takes the directory offline and nothing is acknowl
 
 TEST_CASE("on a full disk a log that nobody else has is read on, and takes records again when there is room") {
   LogFixture f;
-  f.environment->is_alone = [](const TopicPartition&) { return true; };
+  f.environment->is_only_in_sync_replica = [](const TopicPartition&) { return true; };
   f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size());
   auto log = f.create();
   REQUIRE(append(*log, batch_of(1)));

@@ -149,7 +149,7 @@ TEST_CASE("races: no log moves into a directory that is being closed") {
   const auto log = m->find_log(tp);
   REQUIRE(m->directory_of(tp) == "/b");
   REQUIRE(m->move_to(tp, "/a"));
-  once(f.watched.before_sync, [&] { m->end_move(tp, INT64_MAX, [](Result<bool>) {}); });
+  once(f.watched.before_sync, [&] { m->complete_move(tp, INT64_MAX, [](Result<bool>) {}); });
   m->shutdown();
   CHECK(f.disk.present("/a/.kafka_cleanshutdown"));
   CHECK(log->gone());

@@ -5,7 +5,7 @@
 
 #include <filesystem>
 
-#include "core/base/descriptors.h"
+#include "core/base/file_descriptors.h"
 #include "storage/descriptor_reserve.h"
 #include "storage/kafka/log_manager.h"
 #include "storage/kafka/names.h"
@@ -132,17 +132,17 @@ TEST_CASE("a partition that was passed over for want of descriptors is read when
   REQUIRE(m->get_or_create({"t", 0}, {}, kafka::Uuid{}, true));
   const auto log = m->find_log({"t", 0});
   REQUIRE(append(*log, batch_of(1)));
-  const int64_t limit = descriptors().limit();
+  const int64_t limit = file_descriptor_budget().limit();
   posix_fs().open_files().close_idle(SIZE_MAX);
   {
     NoDescriptors none;
     ::close(none.taken.back());
-    descriptors().set_limit(none.taken.back());
+    file_descriptor_budget().set_limit(none.taken.back());
     none.taken.pop_back();
     CHECK(log->read(0, 1000, 1, false).value().records.empty());
   }
   CHECK_FALSE(log->read(0, 1000, 1, false).value().records.empty());
-  descriptors().set_limit(limit);
+  file_descriptor_budget().set_limit(limit);
   m->shutdown();
 }
 
@@ -170,7 +170,7 @@ TEST_CASE("a write for which no descriptor is left is refused and may be repeate
   f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size());
   auto log = f.create();
   REQUIRE(append(*log, batch_of(1)));
-  f.disk.fail_paths("/data", Errc::kNoDescriptors, EMFILE);
+  f.disk.fail_paths("/data", Errc::kTooManyOpenFiles, EMFILE);
   CHECK(append(*log, batch_of(1)).error().code == kafka::ErrorCode::kKafkaStorageError);  // would roll
   CHECK(!log->flush());
   CHECK(f.failures.empty());
@@ -189,8 +189,8 @@ TEST_CASE("a log that cannot start anew for want of a descriptor has all its rec
     f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size());
     auto log = f.create();
     for (int i = 0; i < 3; ++i) REQUIRE(append(*log, batch_of(1)));
-    f.disk.fail_paths(storage::segment_file_name(start, ""), Errc::kNoDescriptors, EMFILE);
-    CHECK(restart(*log, start).error().code == Errc::kNoDescriptors);
+    f.disk.fail_paths(storage::segment_file_name(start, ""), Errc::kTooManyOpenFiles, EMFILE);
+    CHECK(restart(*log, start).error().code == Errc::kTooManyOpenFiles);
     f.disk.fail_paths("");
     CHECK(f.failures.empty());
     CHECK(log->log_end_offset() == 3);

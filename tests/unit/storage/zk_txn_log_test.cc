@@ -381,12 +381,12 @@ TEST_CASE("out of descriptors, the log has written nothing and takes the same ba
   prepare_log(disk);
   TxnLog log(disk, kZkTxnLogDir, {.preallocate_bytes = 0});
   const auto r = record(1);
-  disk.fail_paths("/log.", Errc::kNoDescriptors);
-  CHECK(log.append({&r, 1}).error().code == Errc::kNoDescriptors);
+  disk.fail_paths("/log.", Errc::kTooManyOpenFiles);
+  CHECK(log.append({&r, 1}).error().code == Errc::kTooManyOpenFiles);
   CHECK_FALSE(log.failed());
   disk.fail_paths("");
   REQUIRE(log.append({&r, 1}).has_value());
-  disk.fail_paths(kZkTxnLogDir, Errc::kNoDescriptors);  // the directory has to be opened to be synced
+  disk.fail_paths(kZkTxnLogDir, Errc::kTooManyOpenFiles);  // the directory has to be opened to be synced
   CHECK_FALSE(log.sync().has_value());
   disk.fail_paths("");
   CHECK(log.sync().has_value());

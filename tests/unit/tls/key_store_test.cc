@@ -80,9 +80,9 @@ TEST_CASE("JKS, current PKCS12 and Java 8 PKCS12 stores can be read") {
 TEST_CASE("a wrong password and a corrupt store give different errors") {
   CHECK(read("key.jks", "changeit").error() == "JKS key store: the password is wrong or the file was changed");
   CHECK(read("key.p12", "").error() == "PKCS12 key store: the password is wrong");
-  CHECK(read_key_store(as_bytes(golden("key.p12")), "PKCS12", "changeit", "guess").error().contains("key's password"));
+  CHECK(read_key_store(as_bytes(golden("key.p12")), "PKCS12", "changeit", "guess").error().contains("check the key password"));
   CHECK(read_key_store(as_bytes("no store"), "JKS", "").error() == "neither a PKCS12 nor a JKS key store");
-  CHECK(read_key_store(as_bytes("no store"), "PEM", "").error() == "no PEM certificate in it");
+  CHECK(read_key_store(as_bytes("no store"), "PEM", "").error() == "no PEM certificate found");
   const std::string whole = golden("key.jks");
   for (size_t size = 0; size < whole.size(); ++size) {
     CHECK(!read_jks(as_bytes(std::string_view(whole).substr(0, size)), kUmlauts));
@@ -116,9 +116,9 @@ TEST_CASE("ssl.* keys are parsed into settings, with Java's defaults") {
   CHECK(settings("ssl.", {{"ssl.ocsp", "true"}}).error().starts_with("ssl.ocsp=true: kz does not check"));
   CHECK(settings("ssl.", {{"ssl.clientHostnameVerification", "true"}})->verify_client_name);
   CHECK(!settings("ssl.quorum.", {{"ssl.quorum.hostnameVerification", "false"}})->verify_client_name);
-  CHECK(settings("ssl.", {{"ssl.clientAuth", "maybe"}}).error() == "ssl.clientAuth=maybe: it is none, want or need");
+  CHECK(settings("ssl.", {{"ssl.clientAuth", "maybe"}}).error() == "ssl.clientAuth=maybe: expected none, want or need");
   CHECK(settings("ssl.", {{"ssl.trustStore.type", "bcfks"}}).error() ==
-        "ssl.trustStore.type=BCFKS: not a type that kz reads; it is JKS, PKCS12 or PEM");
+        "ssl.trustStore.type=BCFKS: unsupported store type; expected JKS, PKCS12 or PEM");
 }
 
 TEST_CASE("ssl.client.auth ignores surrounding whitespace and rejects unknown values") {
@@ -134,6 +134,6 @@ TEST_CASE("ssl.client.auth ignores surrounding whitespace and rejects unknown va
   for (const std::string word : {"REQUIRED", "require", "true"}) {
     const auto refused = with(word);
     REQUIRE_FALSE(refused);
-    CHECK(refused.error() == "ssl.client.auth=" + word + ": it is none, requested or required");
+    CHECK(refused.error() == "ssl.client.auth=" + word + ": expected none, requested or required");
   }
 }

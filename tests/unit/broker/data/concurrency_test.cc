@@ -89,7 +89,7 @@ class LinkReply final : public Reply {
   void send(Chain body) override {
     executor_.post([then = then_, body = std::move(body)]() mutable { then(std::move(body)); });
   }
-  void nothing() override {}
+  void send_no_response() override {}
   void close() override {}
 
  private:

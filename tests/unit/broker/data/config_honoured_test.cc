@@ -65,12 +65,12 @@ TEST_CASE("honoured keys are read somewhere, and keys that are read are called h
   // Read only to reject values that select Java code.
   const std::set<std::string> checked = {"security_providers", "ssl_keymanager_algorithm", "ssl_provider",
                                          "ssl_trustmanager_algorithm"};
-#define X(kind, member, name, default_value, constraint, dynamic, honoured, documentation) \
+#define X(kind, member, name, default_value, constraint, dynamic, implemented, documentation) \
   {                                                                                        \
     INFO(name);                                                                            \
     const bool named = by_name.find("\"" name "\"") != std::string::npos;                  \
     const bool exempt = prepared.contains(#member) || checked.contains(#member);           \
-    if (!exempt) CHECK((named || used.contains(#member)) == honoured);                     \
+    if (!exempt) CHECK((named || used.contains(#member)) == implemented);                     \
   }
   KZ_BROKER_CONFIG_TABLE(X)
 #undef X

@@ -174,7 +174,7 @@ TEST_CASE("a problem names file, line, key, value and what is allowed") {
   CHECK(
       loaded.error().to_string() ==
       "server.properties:3: num.partitions=many: Invalid value many for configuration num.partitions: Not a number of "
-      "type INT (allowed: an integer of 32 bits, at least 1)");
+      "type INT (allowed: a 32-bit integer, at least 1)");
   const auto secret = load_config(file("ssl.key.password=hunter2\nbroker.id=x\n"));
   REQUIRE_FALSE(secret.has_value());
   CHECK(secret.error().to_string().find("hunter2") == std::string::npos);
@@ -205,12 +205,12 @@ TEST_CASE("keys that contradict each other are refused") {
   CHECK(problem("authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:a\n").empty());
   CHECK(
       problem("authorizer.class.name=com.example.Open\n") ==
-      "server.properties:2: authorizer.class.name=com.example.Open: Java classes cannot be loaded here, and without it "
-      "everybody may do everything; kafka.security.authorizer.AclAuthorizer is built in");
+      "server.properties:2: authorizer.class.name=com.example.Open: Java classes cannot be loaded by kz, and without "
+      "an authorizer all requests are allowed; kafka.security.authorizer.AclAuthorizer is built in");
   CHECK(problem("authorizer.zookeeper.url=z:1\n").find("the broker's own ZooKeeper") != std::string::npos);
-  CHECK(problem("create.topic.policy.class.name=com.example.Names\n").find("cannot be loaded here") !=
+  CHECK(problem("create.topic.policy.class.name=com.example.Names\n").find("cannot be loaded by kz") !=
         std::string::npos);
-  CHECK(problem("alter.config.policy.class.name=com.example.Names\n").find("cannot be loaded here") !=
+  CHECK(problem("alter.config.policy.class.name=com.example.Names\n").find("cannot be loaded by kz") !=
         std::string::npos);
   CHECK(problem("authorizer.class.name=\ncreate.topic.policy.class.name=\n").empty());
   // Nor who says it for one listener alone.
@@ -220,7 +220,7 @@ TEST_CASE("keys that contradict each other are refused") {
   CHECK(problem("listener.name.plaintext.plain.connections.max.reauth.ms=an hour\n").find("Not a number") !=
         std::string::npos);
   CHECK(problem("listener.name.plaintext.ssl.client.auth=required \n").empty());
-  CHECK(problem("process.roles=broker\n").find("KRaft mode is not served") != std::string::npos);
+  CHECK(problem("process.roles=broker\n").find("KRaft mode is not supported") != std::string::npos);
   const std::string two =
       "listeners=PLAINTEXT://:1,OWN://:2\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,OWN:SSL\n";
   CHECK(problem(two + "control.plane.listener.name=own\n").empty());
@@ -252,15 +252,15 @@ TEST_CASE("unknown, removed and idle keys warn and do not stop the broker") {
   CHECK(loaded->warnings[0].find("host.name (server.properties:3) was removed in Kafka 3.0") != std::string::npos);
   CHECK(loaded->warnings[0].find("use listeners") != std::string::npos);
   CHECK(loaded->warnings[1] == "hostname (server.properties:2) is not a known key and is ignored");
-  CHECK(loaded->warnings[2] == "No effect, Kerberos is not served: sasl.kerberos.kinit.cmd");
+  CHECK(loaded->warnings[2] == "No effect, Kerberos is not supported: sasl.kerberos.kinit.cmd");
   CHECK(loaded->warnings[3] == "No effect, there is no JVM, so no Java classes and no JMX: security.providers");
 }
 
 TEST_CASE("every key without effect has a reason of its own kind") {
   for (const ConfigKey& key : broker_config_keys()) {
     INFO(key.name);
-    CHECK(no_effect_reason(key).empty() == key.honoured);
-    CHECK(no_effect_reason(key) != "it belongs to what is not served here");
+    CHECK(no_effect_reason(key).empty() == key.implemented);
+    CHECK(no_effect_reason(key) != "kz does not support this feature");
   }
 }
 

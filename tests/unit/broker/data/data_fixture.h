@@ -99,7 +99,7 @@ class TestReply final : public Reply {
  public:
   explicit TestReply(std::shared_ptr<Answer> answer) : answer_(std::move(answer)) {}
   void allow_pipelining() override { answer_->next_may_start = true; }
-  void rest(Duration time) override { answer_->rest = time; }
+  void throttle(Duration time) override { answer_->rest = time; }
   void send(Chain body) override {
     REQUIRE(answer_->pending());
     Slice whole = Slice::allocate(body.size());
@@ -115,7 +115,7 @@ class TestReply final : public Reply {
     send(std::move(body));
     answer_->last = true;
   }
-  void nothing() override {
+  void send_no_response() override {
     REQUIRE(answer_->pending());
     answer_->nothing = true;
   }

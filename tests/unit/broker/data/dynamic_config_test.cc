@@ -14,12 +14,12 @@ TEST_CASE("a dynamic value with which no broker would start is refused; one that
     for (const bool own : {false, true}) {
       BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"}});
       ConfigMap stored{{key, value}, {"log.retention.ms", "-1"}};
-      CHECK(configs.check_together(own, stored).error().find(key) != std::string::npos);
+      CHECK(configs.check_consistency(own, stored).error().find(key) != std::string::npos);
       const auto left_out = configs.set_dynamic(own, stored);
       CHECK((left_out.size() == 1 && left_out.contains(key)));
       CHECK(configs.log_config("t").retention_ms == -1);
       stored["message.max.bytes"] = "100";
-      CHECK(configs.check_together(own, stored));
+      CHECK(configs.check_consistency(own, stored));
     }
   }
 }
@@ -31,7 +31,7 @@ TEST_CASE("a running broker keeps a key's last right value, and blames no key th
   stored["log.retention.ms"] = "0";
   CHECK(configs.set_dynamic(false, stored).contains("log.retention.ms"));
   CHECK(configs.log_config("t").retention_ms == -1);
-  CHECK_FALSE(configs.check_together(true, {{"log.retention.ms", "0"}}));
+  CHECK_FALSE(configs.check_consistency(true, {{"log.retention.ms", "0"}}));
   stored["log.retention.ms"] = "5";
   stored["log.cleaner.threads"] = "1000";
   const auto left_out = configs.set_dynamic(false, stored);
@@ -43,7 +43,7 @@ TEST_CASE("a default that needs a value of the broker's own counts while that is
   configs.set_dynamic(false, {{"max.connections.per.ip", "0"}});
   CHECK(configs.set_dynamic(true, {{"max.connections.per.ip.overrides", "10.0.0.5:1"}}).empty());
   CHECK(configs.current()->max_connections_per_ip == 0);
-  CHECK_FALSE(configs.check_together(true, {}));
+  CHECK_FALSE(configs.check_consistency(true, {}));
 }
 
 TEST_CASE("the text of a variable never becomes a dynamic password") {

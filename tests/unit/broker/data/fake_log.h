@@ -157,7 +157,7 @@ class FakeLog final : public PartitionLog {
   }
   Status flush() override { return {}; }
   bool offline() const override { return is_offline; }
-  void storage_failed(const Error& error, const char*) override { is_offline = error.code != Errc::kNoDescriptors; }
+  void storage_failed(const Error& error, const char*) override { is_offline = error.code != Errc::kTooManyOpenFiles; }
 
   void set_last_stable(Offset offset) { stable_ = offset; }
   void force_high_watermark(Offset offset) { high_watermark_ = offset; }
@@ -244,7 +244,7 @@ class FakeStore final : public LogStore {
   Status move_to(const TopicPartition& tp, const std::string&) override {
     return logs.contains(tp) ? Status{} : fail(Errc::kNotFound, "log");
   }
-  void end_move(const TopicPartition&, int64_t, std::move_only_function<void(Result<bool>)> done) override {
+  void complete_move(const TopicPartition&, int64_t, std::move_only_function<void(Result<bool>)> done) override {
     done(fail(Errc::kNotFound, "log"));
   }
   Result<Slice> load(const Chain& chain) const override {

@@ -1,5 +1,5 @@
 // A broker's page of metrics: its text, what is counted, and whether the broker is ready.
-#include "core/broker/metrics/page.h"
+#include "core/broker/metrics/metrics_writer.h"
 
 #include <charconv>
 #include <set>
@@ -48,22 +48,22 @@ struct ReadPage {
   }
 };
 
-std::string whole(BrokerFigures figures, std::shared_ptr<const RemoteLogEndOffsets> ends = std::make_shared<RemoteLogEndOffsets>(0)) {
-  BrokerPage page(std::move(figures), std::move(ends));
+std::string whole(BrokerMetrics figures, std::shared_ptr<const RemoteLogEndOffsets> ends = std::make_shared<RemoteLogEndOffsets>(0)) {
+  MetricsWriter page(std::move(figures), std::move(ends));
   std::string out;
   while (true) {
-    const BrokerPage::Next next = page.write(out);
-    REQUIRE(next != BrokerPage::Next::kLater);
-    if (next == BrokerPage::Next::kLast) return out;
+    const MetricsWriter::Next next = page.write(out);
+    REQUIRE(next != MetricsWriter::Next::kLater);
+    if (next == MetricsWriter::Next::kLast) return out;
   }
 }
 
 TEST_CASE("numbers and names are written as Prometheus reads them") {
-  BrokerFigures f;
+  BrokerMetrics f;
   f.id = 3;
   f.topics.push_back({"topic=\"a\"", {7, 700}});
   f.traffic[0] = 9;
-  BrokerFigures::Replica leads{{}, "topic=\"a\",partition=\"0\""};
+  BrokerMetrics::Replica leads{{}, "topic=\"a\",partition=\"0\""};
   leads.leads = leads.leader_is_preferred = true;
   leads.replicas = 3;
   leads.in_sync = 2;
@@ -72,7 +72,7 @@ TEST_CASE("numbers and names are written as Prometheus reads them") {
   leads.high_watermark = 10;
   leads.last_stable = 4;
   leads.bytes = 123456789012;
-  BrokerFigures::Replica follows{{}, "topic=\"a\",partition=\"1\""};
+  BrokerMetrics::Replica follows{{}, "topic=\"a\",partition=\"1\""};
   follows.log_end = 5;
   follows.behind = 40;
   f.replicas = {leads, follows};
@@ -106,8 +106,8 @@ TEST_CASE("numbers and names are written as Prometheus reads them") {
 }
 
 TEST_CASE("the controller tells of all brokers and topics, and of partitions that nobody leads") {
-  BrokerFigures f;
-  f.cluster = BrokerFigures::Cluster{};
+  BrokerMetrics f;
+  f.cluster = BrokerMetrics::Cluster{};
   f.cluster->brokers = {{0, "h:9092"}, {1, "h:9093"}};
   f.cluster->topics = {{"topic=\"a\"", 2}};
   f.cluster->partitions = 2;
@@ -125,21 +125,21 @@ TEST_CASE("the controller tells of all brokers and topics, and of partitions tha
 }
 
 TEST_CASE("groups lag behind their partitions' leaders, whose answers the page waits for") {
-  BrokerFigures f;
+  BrokerMetrics f;
   f.id = 0;
   f.groups.push_back({"g", GroupState::kStable, 2, {{{"a", 0}, 3}, {{"a", 1}, 8}, {{"b", 0}, 5}}});
   f.ends[{"a", 0}] = 10;
   const auto ends = std::make_shared<RemoteLogEndOffsets>(2);
-  BrokerPage written(std::move(f), ends);
+  MetricsWriter written(std::move(f), ends);
   std::string text;
-  CHECK(written.write(text) == BrokerPage::Next::kMore);
+  CHECK(written.write(text) == MetricsWriter::Next::kMore);
   const size_t before = text.size();
-  CHECK(written.write(text) == BrokerPage::Next::kLater);
+  CHECK(written.write(text) == MetricsWriter::Next::kLater);
   CHECK(text.size() == before);
-  ends->answer({{{"a", 1}, 7}});
-  CHECK(written.write(text) == BrokerPage::Next::kLater);
+  ends->add_response({{{"a", 1}, 7}});
+  CHECK(written.write(text) == MetricsWriter::Next::kLater);
   ends->give_up();  // b's leader says nothing
-  CHECK(written.write(text) == BrokerPage::Next::kLast);
+  CHECK(written.write(text) == MetricsWriter::Next::kLast);
   const ReadPage page(text);
   CHECK(page["kafka_consumergroup_members{consumergroup=\"g\"}"] == "2");
   CHECK(page["kafka_consumergroup_current_offset{consumergroup=\"g\",topic=\"a\",partition=\"1\"}"] == "8");
@@ -157,27 +157,27 @@ TEST_CASE("ends are asked of the leaders, once each") {
   const auto led_by = [](BrokerId id) { return PartitionInfo{id, 0, 0, 0, {0, 1, 2}, {0}, {}}; };
   update.topics.push_back({"a", {}, {{0, led_by(0)}, {1, led_by(1)}, {2, led_by(1)}, {3, led_by(2)}}});
   const auto image = MetadataImage().apply(update);
-  BrokerFigures f;
+  BrokerMetrics f;
   f.id = 0;
   f.ends[{"a", 0}] = 1;
   const std::vector<std::pair<TopicPartition, Offset>> all = {
       {{"a", 0}, 0}, {{"a", 1}, 0}, {{"a", 2}, 0}, {{"a", 3}, 0}, {{"gone", 0}, 0}};
   f.groups = {{"g", GroupState::kEmpty, 0, all}, {"h", GroupState::kEmpty, 0, all}};
-  const auto asked = ends_to_ask(f, *image);
+  const auto asked = missing_end_offsets(f, *image);
   REQUIRE(asked.size() == 1);  // broker 2 is dead
   CHECK(asked.at(1) == std::vector<TopicPartition>{{"a", 1}, {"a", 2}});
 }
 
 TEST_CASE("ten thousand partitions come in pieces") {
-  BrokerFigures f;
+  BrokerMetrics f;
   for (int i = 0; i < 10'000; ++i) {
-    BrokerFigures::Replica r{{}, "topic=\"a\",partition=\"" + std::to_string(i) + "\""};
+    BrokerMetrics::Replica r{{}, "topic=\"a\",partition=\"" + std::to_string(i) + "\""};
     r.leads = true;
     f.replicas.push_back(std::move(r));
   }
-  BrokerPage page(std::move(f), std::make_shared<RemoteLogEndOffsets>(0));
+  MetricsWriter page(std::move(f), std::make_shared<RemoteLogEndOffsets>(0));
   size_t pieces = 0, lines = 0;
-  for (auto next = BrokerPage::Next::kMore; next != BrokerPage::Next::kLast; ++pieces) {
+  for (auto next = MetricsWriter::Next::kMore; next != MetricsWriter::Next::kLast; ++pieces) {
     std::string piece;
     next = page.write(piece);
     CHECK(piece.size() < 100'000);
@@ -207,7 +207,7 @@ TEST_CASE("a broker's page shows what it did") {
   n.ask<kafka::FetchResponse>(fetch, 11);
   const std::string size = std::to_string(bytes);
   {
-    const ReadPage page(whole(gather_figures(*n.data.broker, *n.member, n.data.reactor.now().mono)));
+    const ReadPage page(whole(collect_metrics(*n.data.broker, *n.member, n.data.reactor.now().mono)));
     CHECK(page["kafka_server_brokertopicmetrics_messagesin_total{topic=\"t\"}"] == "3");
     CHECK(page["kafka_server_brokertopicmetrics_messagesin_total"] == "3");
     CHECK(page["kafka_server_brokertopicmetrics_bytesin_total{topic=\"t\"}"] == size);
@@ -228,7 +228,7 @@ TEST_CASE("a broker's page shows what it did") {
   remove.topic_names = {"t"};
   remove.timeout_ms = 1000;
   n.ask<kafka::DeleteTopicsResponse>(remove, 5);
-  const ReadPage page(whole(gather_figures(*n.data.broker, *n.member, n.data.reactor.now().mono)));
+  const ReadPage page(whole(collect_metrics(*n.data.broker, *n.member, n.data.reactor.now().mono)));
   CHECK(page["kafka_server_brokertopicmetrics_messagesin_total{topic=\"t\"}"] == "(none)");
   CHECK(page["kafka_server_brokertopicmetrics_messagesin_total"] == "3");
 }
@@ -237,7 +237,7 @@ TEST_CASE("clients with quotas are on the page, under the names of the JMX expor
   Node n;
   REQUIRE(n.create("t").error_code == ErrorCode::kNone);
   const auto page = [&] {
-    return ReadPage(whole(gather_figures(*n.data.broker, *n.member, n.data.reactor.now().mono)));
+    return ReadPage(whole(collect_metrics(*n.data.broker, *n.member, n.data.reactor.now().mono)));
   };
   kafka::ProduceRequest produce;
   produce.acks = 1;
@@ -245,14 +245,14 @@ TEST_CASE("clients with quotas are on the page, under the names of the JMX expor
   n.ask<kafka::ProduceResponse>(produce, 9);
   CHECK(page()["kafka_server_quota_byte_rate{resource=\"Produce\",clientId=\"test\"}"] == "(none)");
   n.data.broker->quotas().set("clients", "test", {{"producer_byte_rate", "1"}});
-  const auto answer = n.ask<kafka::ProduceResponse>(produce, 9);
-  CHECK(answer.throttle_time_ms > 0);
+  const auto response = n.ask<kafka::ProduceResponse>(produce, 9);
+  CHECK(response.throttle_time_ms > 0);
   n.data.broker->quotas().set("users", "<default>", {{"request_percentage", "1000"}});
   n.ask<kafka::ProduceResponse>(produce, 9);
   const ReadPage after = page();
   const std::string produced = "{resource=\"Produce\",clientId=\"test\"}";
   CHECK(std::stod(after["kafka_server_quota_byte_rate" + produced]) > 10);
-  CHECK(std::stod(after["kafka_server_quota_throttle_time" + produced]) >= answer.throttle_time_ms);
+  CHECK(std::stod(after["kafka_server_quota_throttle_time" + produced]) >= response.throttle_time_ms);
   CHECK(after["kafka_server_quota_request_time" + produced] == "(none)");
   CHECK(after["kafka_server_quota_request_time{resource=\"Request\",user=\"ANONYMOUS\"}"] != "(none)");
   CHECK(after["kafka_server_quota_throttle_time{resource=\"Request\",user=\"ANONYMOUS\"}"] == "0");
@@ -261,7 +261,7 @@ TEST_CASE("clients with quotas are on the page, under the names of the JMX expor
 TEST_CASE("a broker is ready when it has all its partitions") {
   Node n;
   REQUIRE(n.create("t", 2).error_code == ErrorCode::kNone);
-  CHECK(what_is_missing(*n.data.broker, *n.member).empty());
+  CHECK(readiness_problems(*n.data.broker, *n.member).empty());
   // Partitions that it should have and that it was not told to open yet.
   MetadataUpdate update = n.data.cluster();
   const std::vector<BrokerId> here = {DataFixture::kSelf}, there = {8};
@@ -271,7 +271,7 @@ TEST_CASE("a broker is ready when it has all its partitions") {
                             {1, PartitionInfo{8, 0, 0, 0, here, here, {}}},
                             {2, PartitionInfo{8, 0, 0, 0, here, here, {}}}}});
   n.data.broker->apply_metadata(update);
-  CHECK(what_is_missing(*n.data.broker, *n.member) ==
+  CHECK(readiness_problems(*n.data.broker, *n.member) ==
         std::vector<std::string>{"2 of its partitions are not loaded yet, such as u-1"});
 }
 

@@ -33,36 +33,36 @@ kafka::FetchRequest from_offset(const std::string& topic, Offset offset, BrokerI
   return request;
 }
 
-const RequestFigures* kind_of(const std::vector<RequestFigures>& all, size_t kind) {
-  const auto it = std::ranges::find(all, kind, &RequestFigures::kind);
+const RequestMetrics* kind_of(const std::vector<RequestMetrics>& all, size_t kind) {
+  const auto it = std::ranges::find(all, kind, &RequestMetrics::kind);
   return it == all.end() ? nullptr : &*it;
 }
 
 TEST_CASE("a duration is known to an eighth, from a microsecond to an hour") {
   size_t last = 0;
   for (int64_t us = 0; us < 4'000'000'000; us += 1 + us / 5) {
-    const size_t bucket = Durations::bucket_of(microseconds(us));
-    REQUIRE(bucket < Durations::kBuckets);
+    const size_t bucket = LatencyHistogram::bucket_of(microseconds(us));
+    REQUIRE(bucket < LatencyHistogram::kBuckets);
     CHECK(bucket >= last);
     last = bucket;
-    Durations one;
+    LatencyHistogram one;
     ++one[bucket];
     const double shown = one.quantile_ms(0.5) * 1000;
     CHECK(std::abs(shown - static_cast<double>(us)) <= static_cast<double>(us) / 8);
   }
-  CHECK(Durations::bucket_of(std::chrono::hours(100)) == Durations::kBuckets - 1);
-  CHECK(Durations::bucket_of(microseconds(-1)) == 0);
+  CHECK(LatencyHistogram::bucket_of(std::chrono::hours(100)) == LatencyHistogram::kBuckets - 1);
+  CHECK(LatencyHistogram::bucket_of(microseconds(-1)) == 0);
 }
 
 TEST_CASE("quantiles") {
-  Durations d;
+  LatencyHistogram d;
   CHECK(d.quantile_ms(0.99) == 0);
-  for (int us = 1; us <= 7; ++us) d[Durations::bucket_of(microseconds(us))] += 100;
-  d[Durations::bucket_of(microseconds(8000))] += 7;  // one in a hundred
+  for (int us = 1; us <= 7; ++us) d[LatencyHistogram::bucket_of(microseconds(us))] += 100;
+  d[LatencyHistogram::bucket_of(microseconds(8000))] += 7;  // one in a hundred
   CHECK(d.quantile_ms(0.5) == doctest::Approx(0.004));
   CHECK(d.quantile_ms(0.98) == doctest::Approx(0.007));
   CHECK(d.quantile_ms(0.999) == doctest::Approx(8).epsilon(0.07));
-  Durations before = d;
+  LatencyHistogram before = d;
   d[3] += 5;
   d -= before;
   CHECK(d.count() == 5);
@@ -82,16 +82,16 @@ TEST_CASE("who answers at once has worked, who answers later has waited") {
   f.reactor.advance(ms(600));
   REQUIRE_FALSE(waiting->pending());
 
-  const auto all = f.broker->request_times()->figures();
-  const RequestFigures* produce = kind_of(all, 0);
+  const auto all = f.broker->request_times()->metrics();
+  const RequestMetrics* produce = kind_of(all, 0);
   REQUIRE(produce != nullptr);
-  CHECK(produce->answered[9] == 1);
-  CHECK(produce->answered[7] == 1);
+  CHECK(produce->completed[9] == 1);
+  CHECK(produce->completed[7] == 1);
   CHECK(produce->total.count() == 2);
   CHECK(produce->remote.quantile_ms(1) == 0);
-  const RequestFigures* fetch = kind_of(all, 1);
+  const RequestMetrics* fetch = kind_of(all, 1);
   REQUIRE(fetch != nullptr);
-  CHECK(fetch->answered[11] == 2);
+  CHECK(fetch->completed[11] == 2);
   CHECK(fetch->total.count() == 2);
   CHECK(fetch->local.count() == 2);
   CHECK(fetch->remote.count() == 2);
@@ -109,24 +109,24 @@ TEST_CASE("fetches of followers are a kind of their own, in every version") {
     f.send(from_offset("t", 0, 8), version, "follower", 100 + static_cast<ConnId>(version));
     f.reactor.advance(ms(600));
   }
-  const auto all = f.broker->request_times()->figures();
+  const auto all = f.broker->request_times()->metrics();
   CHECK(kind_of(all, 1) == nullptr);
-  const RequestFigures* followers = kind_of(all, RequestTimes::kFollowerFetch);
+  const RequestMetrics* followers = kind_of(all, RequestTimes::kFollowerFetch);
   REQUIRE(followers != nullptr);
-  for (size_t version = 0; version <= 13; ++version) CHECK(followers->answered[version] == 1);
+  for (size_t version = 0; version <= 13; ++version) CHECK(followers->completed[version] == 1);
 }
 
 TEST_CASE("times are those of the last minutes, numbers those since the start") {
   RecentRequests recent;
-  RequestFigures grows;
+  RequestMetrics grows;
   TimePoint now{1'000'000'000};
   const auto look = [&] {
-    std::vector<RequestFigures> figures{grows};
-    recent.narrow(figures, now);
-    return figures.front();
+    std::vector<RequestMetrics> metrics{grows};
+    recent.narrow(metrics, now);
+    return metrics.front();
   };
   const auto come = [&](int n) {
-    grows.answered[0] += n;
+    grows.completed[0] += n;
     grows.total[3] += static_cast<uint32_t>(n);
   };
   come(5);
@@ -134,11 +134,11 @@ TEST_CASE("times are those of the last minutes, numbers those since the start") 
   for (int i = 0; i < 12; ++i) {
     now = now + ms(15'000);
     come(1);
-    const RequestFigures f = look();
+    const RequestMetrics f = look();
     CHECK(f.total.count() <= 13);
     if (i >= 8) CHECK(f.total.count() <= 8);  // two minutes and a bit
     if (i >= 8) CHECK(f.total.count() >= 4);
-    CHECK(f.answered[0] == 6 + i);
+    CHECK(f.completed[0] == 6 + i);
   }
 }
 

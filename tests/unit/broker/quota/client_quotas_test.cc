@@ -150,8 +150,8 @@ TEST_CASE("what clients with quotas use, and how long they wait, is there for mo
   f.use(QuotaKind::kProduce, 1e6, "bob");  // has no such quota
   f.quotas.fetch({"bob", "app"}, 2000, f.now);
   f.quotas.mutate({"alice", "app"}, 5, true, f.now);
-  f.quotas.waited(QuotaKind::kProduce, {"alice", "app"}, 300, f.now);
-  f.quotas.waited(QuotaKind::kProduce, {"alice", "other"}, 100, f.now);
+  f.quotas.record_throttle(QuotaKind::kProduce, {"alice", "app"}, 300, f.now);
+  f.quotas.record_throttle(QuotaKind::kProduce, {"alice", "other"}, 100, f.now);
   const auto used = f.quotas.usage(f.now);
   REQUIRE(used.size() == 3);
   CHECK(used[0].kind == QuotaKind::kProduce);

@@ -58,13 +58,13 @@ TEST_CASE("filters find names, patterns and what applies to a name") {
   filter.type = kTopic;
   filter.name = "foo";
   filter.pattern = PatternType::kMatch;
-  CHECK((filter.fits(foo) && filter.fits(fo) && filter.fits(all)));
+  CHECK((filter.matches(foo) && filter.matches(fo) && filter.matches(all)));
   CHECK(filter.named_resources().empty());
   filter.pattern = PatternType::kAny;
-  CHECK((filter.fits(foo) && !filter.fits(fo) && !filter.fits(all)));
+  CHECK((filter.matches(foo) && !filter.matches(fo) && !filter.matches(all)));
   CHECK(filter.named_resources().size() == 2);
   filter.pattern = kPrefixed;
-  CHECK_FALSE(filter.fits(foo));
+  CHECK_FALSE(filter.matches(foo));
   CHECK(filter.named_resources().size() == 1);
   filter.type = static_cast<ResourceType>(10);
   CHECK(filter.named_resources().empty());

@@ -6,7 +6,7 @@
 
 namespace kz::broker {
 
-struct PartitionFigures {
+struct PartitionMetrics {
   // Leader state. On a follower, the flags are false and the counts are 0.
   bool leads = false;
   bool leader_is_preferred = false;

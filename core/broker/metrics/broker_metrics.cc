@@ -1,11 +1,11 @@
-#include "core/broker/metrics/figures.h"
+#include "core/broker/metrics/broker_metrics.h"
 
 #include <fmt/format.h>
 
 #include <set>
 
-#include "core/text/prometheus.h"
 #include "core/broker/admin/client_configs.h"
+#include "core/text/prometheus.h"
 
 namespace kz::broker {
 namespace {
@@ -15,7 +15,7 @@ std::string partition_labels(const std::string& label, int32_t partition) {
   return fmt::format("{},partition=\"{}\"", label, partition);
 }
 
-void gather_replicas(ReplicaManager& replicas, BrokerFigures& out) {
+void gather_replicas(ReplicaManager& replicas, BrokerMetrics& out) {
   const auto all = replicas.all();
   out.replicas.reserve(all.size());
   std::string topic, label;
@@ -25,20 +25,21 @@ void gather_replicas(ReplicaManager& replicas, BrokerFigures& out) {
       topic = tp.topic;
       label = topic_label(topic);
       if (const auto& traffic = partition->traffic()) {
-        BrokerFigures::Topic& counted = out.topics.emplace_back();
+        BrokerMetrics::Topic& counted = out.topics.emplace_back();
         counted.label = label;
-        for (size_t i = 0; i < kTrafficOfTopics; ++i) counted.counts[i] = traffic->count(static_cast<Traffic>(i));
+        for (size_t i = 0; i < kPerTopicMetricCount; ++i)
+          counted.counts[i] = traffic->count(static_cast<TopicMetric>(i));
       }
     }
     out.replicas.push_back({partition->figures(), partition_labels(label, tp.partition)});
   }
-  if (const BrokerTraffic* traffic = replicas.traffic()) {
-    for (size_t i = 0; i < kTrafficInAll; ++i) out.traffic[i] = traffic->sum(static_cast<Traffic>(i));
+  if (const BrokerTopicStats* traffic = replicas.traffic()) {
+    for (size_t i = 0; i < kTopicMetricCount; ++i) out.traffic[i] = traffic->sum(static_cast<TopicMetric>(i));
   }
 }
 
-BrokerFigures::Cluster gather_cluster(const MetadataImage& image, std::string_view listener) {
-  BrokerFigures::Cluster out;
+BrokerMetrics::Cluster gather_cluster(const MetadataImage& image, std::string_view listener) {
+  BrokerMetrics::Cluster out;
   for (const auto& [id, broker] : image.brokers()) {
     const Endpoint* endpoint = broker.endpoint(listener);
     if (endpoint == nullptr && !broker.endpoints.empty()) endpoint = &broker.endpoints.front();
@@ -72,11 +73,11 @@ std::string quota_labels(const ClientQuotas::Usage& used) {
 
 }  // namespace
 
-BrokerFigures gather_figures(Broker& broker, ClusterMember& member, TimePoint now) {
-  BrokerFigures out;
+BrokerMetrics collect_metrics(Broker& broker, ClusterMember& member, TimePoint now) {
+  BrokerMetrics out;
   out.id = broker.id();
   gather_replicas(broker.replicas(), out);
-  if (broker.request_times()) out.requests = broker.request_times()->figures();
+  if (broker.request_times()) out.requests = broker.request_times()->metrics();
   for (const auto& dir : broker.replicas().store().directories()) out.directories.push_back({dir.path, dir.offline});
   out.fetch_sessions = broker.fetch_sessions().size();
   for (ClientQuotas::Usage& used : broker.quotas().usage(now)) {
@@ -100,14 +101,15 @@ BrokerFigures gather_figures(Broker& broker, ClusterMember& member, TimePoint no
   return out;
 }
 
-std::map<BrokerId, std::vector<TopicPartition>> ends_to_ask(const BrokerFigures& figures, const MetadataImage& image) {
+std::map<BrokerId, std::vector<TopicPartition>> missing_end_offsets(const BrokerMetrics& snapshot,
+                                                                    const MetadataImage& image) {
   std::map<BrokerId, std::vector<TopicPartition>> out;
   std::set<TopicPartition> seen;
-  for (const auto& group : figures.groups) {
+  for (const auto& group : snapshot.groups) {
     for (const auto& [tp, offset] : group.committed) {
-      if (figures.ends.contains(tp) || !seen.insert(tp).second) continue;
+      if (snapshot.ends.contains(tp) || !seen.insert(tp).second) continue;
       const PartitionInfo* info = image.partition(tp.topic, tp.partition);
-      if (info != nullptr && info->leader != figures.id && image.alive(info->leader)) out[info->leader].push_back(tp);
+      if (info != nullptr && info->leader != snapshot.id && image.alive(info->leader)) out[info->leader].push_back(tp);
     }
   }
   return out;

@@ -9,7 +9,7 @@ namespace kz {
 
 // Returns min(configured, max). Logs a warning that names `key` if the value was capped.
 template <class T>
-T at_most(T max, std::string_view key, T configured) {
+T clamp_config(T max, std::string_view key, T configured) {
   if (configured <= max) return configured;
   log::Logger("kafka.server.KafkaServer")
       .warn("{}={}: {} is used, the maximum that kz supports. Lower the setting", key, configured, max);

@@ -1,14 +1,14 @@
 // Source: rules of examples/kafka-2_0_0.yml in prometheus/jmx_exporter; KafkaController.scala, Partition.scala,
 // ReplicaManager.scala, UnifiedLog.scala, RequestChannel.scala @ 3.4.0; kafka_exporter.go in danielqsj/kafka_exporter.
-#include "core/broker/metrics/page.h"
+#include "core/broker/metrics/metrics_writer.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "core/text/prometheus.h"
 #include "core/kafka/api.h"
 #include "core/kafka/message/fetch.h"
+#include "core/text/prometheus.h"
 
 namespace kz::broker {
 namespace {
@@ -19,34 +19,34 @@ constexpr const char* kCounter = "counter";
 constexpr const char* kSummary = "summary";
 
 struct TrafficFamily {
-  Traffic what;
+  TopicMetric what;
   const char* name;
   const char* help;
 };
 constexpr TrafficFamily kTrafficFamilies[] = {
-    {Traffic::kMessagesIn, "kafka_server_brokertopicmetrics_messagesin_total", "Records appended to the log."},
-    {Traffic::kBytesIn, "kafka_server_brokertopicmetrics_bytesin_total", "Record bytes received from producers."},
-    {Traffic::kBytesOut, "kafka_server_brokertopicmetrics_bytesout_total", "Record bytes sent to consumers."},
-    {Traffic::kBytesRejected, "kafka_server_brokertopicmetrics_bytesrejected_total",
+    {TopicMetric::kMessagesIn, "kafka_server_brokertopicmetrics_messagesin_total", "Records appended to the log."},
+    {TopicMetric::kBytesIn, "kafka_server_brokertopicmetrics_bytesin_total", "Record bytes received from producers."},
+    {TopicMetric::kBytesOut, "kafka_server_brokertopicmetrics_bytesout_total", "Record bytes sent to consumers."},
+    {TopicMetric::kBytesRejected, "kafka_server_brokertopicmetrics_bytesrejected_total",
      "Bytes of batches rejected for exceeding the maximum size."},
-    {Traffic::kProduceRequests, "kafka_server_brokertopicmetrics_totalproducerequests_total",
+    {TopicMetric::kProduceRequests, "kafka_server_brokertopicmetrics_totalproducerequests_total",
      "Produce requests, counted once per partition."},
-    {Traffic::kFetchRequests, "kafka_server_brokertopicmetrics_totalfetchrequests_total",
+    {TopicMetric::kFetchRequests, "kafka_server_brokertopicmetrics_totalfetchrequests_total",
      "Fetch requests, counted once per partition."},
-    {Traffic::kFailedProduceRequests, "kafka_server_brokertopicmetrics_failedproducerequests_total",
+    {TopicMetric::kFailedProduceRequests, "kafka_server_brokertopicmetrics_failedproducerequests_total",
      "Produce requests that failed, counted once per partition."},
-    {Traffic::kFailedFetchRequests, "kafka_server_brokertopicmetrics_failedfetchrequests_total",
+    {TopicMetric::kFailedFetchRequests, "kafka_server_brokertopicmetrics_failedfetchrequests_total",
      "Fetch requests that failed, counted once per partition."},
-    {Traffic::kReplicationBytesIn, "kafka_server_brokertopicmetrics_replicationbytesin_total",
+    {TopicMetric::kReplicationBytesIn, "kafka_server_brokertopicmetrics_replicationbytesin_total",
      "Record bytes replicated from leaders."},
-    {Traffic::kReplicationBytesOut, "kafka_server_brokertopicmetrics_replicationbytesout_total",
+    {TopicMetric::kReplicationBytesOut, "kafka_server_brokertopicmetrics_replicationbytesout_total",
      "Record bytes replicated to followers."},
-    {Traffic::kIsrShrinks, "kafka_server_replicamanager_isrshrinks_total", "Number of ISR shrinks."},
-    {Traffic::kIsrExpands, "kafka_server_replicamanager_isrexpands_total", "Number of ISR expansions."},
+    {TopicMetric::kIsrShrinks, "kafka_server_replicamanager_isrshrinks_total", "Number of ISR shrinks."},
+    {TopicMetric::kIsrExpands, "kafka_server_replicamanager_isrexpands_total", "Number of ISR expansions."},
 };
 
-using Replica = BrokerFigures::Replica;
-using Leaderless = BrokerFigures::Leaderless;
+using Replica = BrokerMetrics::Replica;
+using Leaderless = BrokerMetrics::Leaderless;
 
 struct ReplicaFamily {
   const char* name;
@@ -72,9 +72,10 @@ constexpr ReplicaFamily kReplicaFamilies[] = {
      [](const Replica& r) -> int64_t { return r.segments; }, nullptr},
     {"kafka_log_log_logstartoffset", "Log start offset.", false,
      [](const Replica& r) -> int64_t { return r.log_start; }, nullptr},
-    {"kafka_log_log_logendoffset", "Log end offset.", false,
-     [](const Replica& r) -> int64_t { return r.log_end; }, nullptr},
-    {"kafka_log_log_size", "Size of the log in bytes.", false, [](const Replica& r) -> int64_t { return r.bytes; }, nullptr},
+    {"kafka_log_log_logendoffset", "Log end offset.", false, [](const Replica& r) -> int64_t { return r.log_end; },
+     nullptr},
+    {"kafka_log_log_size", "Size of the log in bytes.", false, [](const Replica& r) -> int64_t { return r.bytes; },
+     nullptr},
     {"kafka_topic_partition_current_offset", "High watermark of the partition.", true,
      [](const Replica& r) -> int64_t { return r.high_watermark; }, nullptr},
     {"kafka_topic_partition_oldest_offset", "Offset of the oldest record.", true,
@@ -107,8 +108,8 @@ int64_t count_of(const Items& items, F predicate) {
 
 }  // namespace
 
-BrokerPage::BrokerPage(BrokerFigures figures, std::shared_ptr<const RemoteLogEndOffsets> ends)
-    : snapshot_(std::move(figures)), ends_(std::move(ends)) {
+MetricsWriter::MetricsWriter(BrokerMetrics metrics, std::shared_ptr<const RemoteLogEndOffsets> ends)
+    : snapshot_(std::move(metrics)), ends_(std::move(ends)) {
   add_broker();
   add_replicas();
   add_controller();
@@ -121,7 +122,7 @@ BrokerPage::BrokerPage(BrokerFigures figures, std::shared_ptr<const RemoteLogEnd
 }
 
 template <class Number>
-void BrokerPage::line(std::string_view labels, Number value, std::string_view suffix) {
+void MetricsWriter::line(std::string_view labels, Number value, std::string_view suffix) {
   const Family& family = families_[family_];
   if (!std::exchange(header_written_, true)) prometheus::head(*out_, family.name, family.type, family.help);
   if (suffix.empty()) return prometheus::sample(*out_, family.name, labels, value);
@@ -130,7 +131,7 @@ void BrokerPage::line(std::string_view labels, Number value, std::string_view su
 
 // Adds a family with a single unlabeled sample.
 template <class Number>
-void BrokerPage::add(const char* name, const char* type, const char* help, Number value) {
+void MetricsWriter::add(const char* name, const char* type, const char* help, Number value) {
   families_.push_back({name, type, help, [this, value](size_t i) {
                          if (i > 0) return false;
                          line("", value);
@@ -140,7 +141,7 @@ void BrokerPage::add(const char* name, const char* type, const char* help, Numbe
 
 // `items` must live as long as the writer.
 template <class Items, class F>
-void BrokerPage::add_each(const char* name, const char* type, const char* help, const Items& items, F emit) {
+void MetricsWriter::add_each(const char* name, const char* type, const char* help, const Items& items, F emit) {
   families_.push_back({name, type, help, [all = &items, emit](size_t i) {
                          if (i >= all->size()) return false;
                          emit((*all)[i]);
@@ -148,7 +149,7 @@ void BrokerPage::add_each(const char* name, const char* type, const char* help, 
                        }});
 }
 
-BrokerPage::Next BrokerPage::write(std::string& out) {
+MetricsWriter::Next MetricsWriter::write(std::string& out) {
   const size_t begin = out.size();
   out_ = &out;
   while (out.size() - begin < kChunkBytes) {
@@ -167,16 +168,15 @@ BrokerPage::Next BrokerPage::write(std::string& out) {
   return Next::kMore;
 }
 
-void BrokerPage::add_broker() {
-  const BrokerFigures& f = snapshot_;
+void MetricsWriter::add_broker() {
+  const BrokerMetrics& f = snapshot_;
   add("kafka_server_kafkaserver_brokerstate", kGauge, "Broker state: 1 starting, 3 running, 6 and 7 shutting down.",
       static_cast<int64_t>(f.state));
   // Requests are handled on the network threads, so both thread pools report the same value.
   for (const char* name : {"kafka_network_socketserver_networkprocessoravgidlepercent",
                            "kafka_network_socketserver_networkprocessoravgidle_percent",
                            "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent"}) {
-    add(name, kGauge, "Fraction of time (0 to 1) that the request threads were idle.",
-        f.process.network_idle);
+    add(name, kGauge, "Fraction of time (0 to 1) that the request threads were idle.", f.process.network_idle);
   }
   families_.push_back({"kafka_server_socket_server_metrics_connection_count", kGauge, "Open connections.",
                        [this, at = f.process.connections.begin()](size_t) mutable {
@@ -199,7 +199,7 @@ void BrokerPage::add_broker() {
            [this](const auto& d) { line(prometheus::label("logDirectory", d.path), int64_t{d.offline}); });
 }
 
-void BrokerPage::add_replicas() {
+void MetricsWriter::add_replicas() {
   const auto& all = snapshot_.replicas;
   const auto count = [&](const char* name, const char* help, bool (*predicate)(const Replica&)) {
     add(name, kGauge, help, count_of(all, predicate));
@@ -210,7 +210,8 @@ void BrokerPage::add_replicas() {
         [](const Replica& r) { return r.leads; });
   count("kafka_server_replicamanager_offlinereplicacount", "Replicas in offline log directories.",
         [](const Replica& r) { return r.offline; });
-  count("kz_replicas_with_set_aside_records", "Replicas that set aside committed records because the leader had lost them.",
+  count("kz_replicas_with_set_aside_records",
+        "Replicas that set aside committed records because the leader had lost them.",
         [](const Replica& r) { return r.has_set_aside_records; });
   count("kafka_server_replicamanager_underreplicatedpartitions", "Under-replicated partitions that this broker leads.",
         [](const Replica& r) { return r.under_replicated(); });
@@ -232,26 +233,27 @@ void BrokerPage::add_replicas() {
                        }});
 }
 
-void BrokerPage::add_controller() {
+void MetricsWriter::add_controller() {
   // As in Kafka, brokers other than the controller report zero.
-  const BrokerFigures::Cluster none;
-  const BrokerFigures::Cluster& c = snapshot_.cluster ? *snapshot_.cluster : none;
+  const BrokerMetrics::Cluster none;
+  const BrokerMetrics::Cluster& c = snapshot_.cluster ? *snapshot_.cluster : none;
   add("kafka_controller_kafkacontroller_activecontrollercount", kGauge, "1 if this broker is the controller.",
       int64_t{snapshot_.cluster.has_value()});
   add("kafka_controller_kafkacontroller_activebrokercount", kGauge, "Live brokers (controller only).",
       static_cast<int64_t>(c.brokers.size()));
   add("kafka_controller_kafkacontroller_globaltopiccount", kGauge, "Topics in the cluster (controller only).",
       static_cast<int64_t>(c.topics.size()));
-  add("kafka_controller_kafkacontroller_globalpartitioncount", kGauge, "Partitions in the cluster (controller only).", c.partitions);
+  add("kafka_controller_kafkacontroller_globalpartitioncount", kGauge, "Partitions in the cluster (controller only).",
+      c.partitions);
   add("kafka_controller_kafkacontroller_offlinepartitionscount", kGauge,
       "Partitions without a leader (controller only).", static_cast<int64_t>(c.leaderless.size()));
   add("kafka_controller_kafkacontroller_preferredreplicaimbalancecount", kGauge,
       "Partitions not led by their preferred replica (controller only).", c.imbalanced);
-  add("kafka_controller_controllerstats_uncleanleaderelections_total", kCounter,
-      "Number of unclean leader elections.", c.unclean_elections);
+  add("kafka_controller_controllerstats_uncleanleaderelections_total", kCounter, "Number of unclean leader elections.",
+      c.unclean_elections);
 }
 
-void BrokerPage::add_coordinator() {
+void MetricsWriter::add_coordinator() {
   const auto count = [this](const char* name, const char* help, GroupState state) {
     add(name, kGauge, help, count_of(snapshot_.groups, [&](const auto& g) { return g.state == state; }));
   };
@@ -259,18 +261,18 @@ void BrokerPage::add_coordinator() {
       static_cast<int64_t>(snapshot_.groups.size()));
   int64_t offsets = 0;
   for (const auto& g : snapshot_.groups) offsets += static_cast<int64_t>(g.committed.size());
-  add("kafka_coordinator_group_groupmetadatamanager_numoffsets", kGauge, "Committed offsets of the groups on this broker.", offsets);
+  add("kafka_coordinator_group_groupmetadatamanager_numoffsets", kGauge,
+      "Committed offsets of the groups on this broker.", offsets);
   count("kafka_coordinator_group_groupmetadatamanager_numgroupsempty", "Groups in state Empty.", GroupState::kEmpty);
-  count("kafka_coordinator_group_groupmetadatamanager_numgroupspreparingrebalance", "Groups in state PreparingRebalance.",
-        GroupState::kPreparingRebalance);
+  count("kafka_coordinator_group_groupmetadatamanager_numgroupspreparingrebalance",
+        "Groups in state PreparingRebalance.", GroupState::kPreparingRebalance);
   count("kafka_coordinator_group_groupmetadatamanager_numgroupscompletingrebalance",
         "Groups in state CompletingRebalance.", GroupState::kCompletingRebalance);
   count("kafka_coordinator_group_groupmetadatamanager_numgroupsstable", "Groups in state Stable.", GroupState::kStable);
-  count("kafka_coordinator_group_groupmetadatamanager_numgroupsdead", "Groups in state Dead.",
-        GroupState::kDead);
+  count("kafka_coordinator_group_groupmetadatamanager_numgroupsdead", "Groups in state Dead.", GroupState::kDead);
 }
 
-void BrokerPage::add_traffic() {
+void MetricsWriter::add_traffic() {
   for (const TrafficFamily& family : kTrafficFamilies) {
     const auto what = static_cast<size_t>(family.what);
     families_.push_back({family.name, kCounter, family.help, [this, what](size_t i) {
@@ -278,8 +280,8 @@ void BrokerPage::add_traffic() {
                              line("", snapshot_.traffic[what]);
                              return true;
                            }
-                           if (what >= kTrafficOfTopics || i > snapshot_.topics.size()) return false;
-                           const BrokerFigures::Topic& topic = snapshot_.topics[i - 1];
+                           if (what >= kPerTopicMetricCount || i > snapshot_.topics.size()) return false;
+                           const BrokerMetrics::Topic& topic = snapshot_.topics[i - 1];
                            // As in Kafka, a topic's counter appears only after it was first incremented.
                            if (topic.counts[what] != 0) line(topic.label, topic.counts[what]);
                            return true;
@@ -287,50 +289,50 @@ void BrokerPage::add_traffic() {
   }
 }
 
-void BrokerPage::add_requests() {
-  RequestFigures fetches;
-  for (const RequestFigures& f : snapshot_.requests) {
+void MetricsWriter::add_requests() {
+  RequestMetrics fetches;
+  for (const RequestMetrics& f : snapshot_.requests) {
     requests_.push_back({prometheus::label("request", request_name(f.kind)), f});
     const bool fetch = f.kind == static_cast<size_t>(kafka::FetchRequest::kApiKey);
     if (!fetch && f.kind != RequestTimes::kFollowerFetch) continue;
-    for (size_t v = 0; v < f.answered.size(); ++v) fetches.answered[v] += f.answered[v];
+    for (size_t v = 0; v < f.completed.size(); ++v) fetches.completed[v] += f.completed[v];
     fetches.total += f.total;
     fetches.local += f.local;
     fetches.remote += f.remote;
   }
-  if (std::ranges::any_of(fetches.answered, [](int64_t n) { return n > 0; })) {
+  if (std::ranges::any_of(fetches.completed, [](int64_t n) { return n > 0; })) {
     requests_.push_back({prometheus::label("request", "Fetch"), fetches});
   }
   add_each("kafka_network_requestmetrics_requests_total", kCounter, "Completed requests.", requests_,
            [this](const Request& r) {
-             for (size_t v = 0; v < r.figures.answered.size(); ++v) {
-               if (r.figures.answered[v] == 0) continue;
-               line(fmt::format("{},version=\"{}\"", r.label, v), r.figures.answered[v]);
+             for (size_t v = 0; v < r.metrics.completed.size(); ++v) {
+               if (r.metrics.completed[v] == 0) continue;
+               line(fmt::format("{},version=\"{}\"", r.label, v), r.metrics.completed[v]);
              }
            });
-  const auto times = [this](const char* name, const char* help, Durations RequestFigures::* of) {
+  const auto times = [this](const char* name, const char* help, LatencyHistogram RequestMetrics::* of) {
     add_each(name, kSummary, help, requests_, [this, of](const Request& r) {
       for (const auto& [q, text] : kQuantiles) {
-        line(fmt::format("{},quantile=\"{}\"", r.label, text), (r.figures.*of).quantile_ms(q));
+        line(fmt::format("{},quantile=\"{}\"", r.label, text), (r.metrics.*of).quantile_ms(q));
       }
       int64_t count = 0;
-      for (const int64_t n : r.figures.answered) count += n;
+      for (const int64_t n : r.metrics.completed) count += n;
       line(r.label, count, "_count");
     });
   };
   times("kafka_network_requestmetrics_totaltimems", "Total request time in milliseconds, over the last 1 to 2 minutes.",
-        &RequestFigures::total);
-  times("kafka_network_requestmetrics_localtimems", "Request processing time in milliseconds, over the last 1 to 2 minutes.",
-        &RequestFigures::local);
+        &RequestMetrics::total);
+  times("kafka_network_requestmetrics_localtimems",
+        "Request processing time in milliseconds, over the last 1 to 2 minutes.", &RequestMetrics::local);
   times("kafka_network_requestmetrics_remotetimems",
         "Milliseconds that a request waited for replicas, records or group members, over the last 1 to 2 minutes.",
-        &RequestFigures::remote);
+        &RequestMetrics::remote);
 }
 
-void BrokerPage::add_quotas() {
+void MetricsWriter::add_quotas() {
   using Usage = ClientQuotas::Usage;
   const auto family = [this](const char* name, const char* help, double Usage::* of, auto applies_to) {
-    add_each(name, kGauge, help, snapshot_.quotas, [this, of, applies_to](const BrokerFigures::Quota& quota) {
+    add_each(name, kGauge, help, snapshot_.quotas, [this, of, applies_to](const BrokerMetrics::Quota& quota) {
       if (applies_to(quota.used.kind)) line(quota.labels, quota.used.*of);
     });
   };
@@ -338,16 +340,16 @@ void BrokerPage::add_quotas() {
          [](QuotaKind k) { return k == QuotaKind::kProduce || k == QuotaKind::kFetch; });
   family("kafka_server_quota_request_time", "Percentage of one thread's time used by clients with a request quota.",
          &Usage::rate, [](QuotaKind k) { return k == QuotaKind::kRequest; });
-  family("kafka_server_quota_mutation_rate", "Partitions created or deleted per second by clients with a mutation quota.",
-         &Usage::rate, [](QuotaKind k) { return k == QuotaKind::kMutation; });
-  family("kafka_server_quota_tokens", "Partition mutations remaining before the client is throttled.",
-         &Usage::tokens, [](QuotaKind k) { return k == QuotaKind::kMutation; });
-  family("kafka_server_quota_throttle_time",
-         "Average throttle time in milliseconds of recent throttled responses.",
+  family("kafka_server_quota_mutation_rate",
+         "Partitions created or deleted per second by clients with a mutation quota.", &Usage::rate,
+         [](QuotaKind k) { return k == QuotaKind::kMutation; });
+  family("kafka_server_quota_tokens", "Partition mutations remaining before the client is throttled.", &Usage::tokens,
+         [](QuotaKind k) { return k == QuotaKind::kMutation; });
+  family("kafka_server_quota_throttle_time", "Average throttle time in milliseconds of recent throttled responses.",
          &Usage::wait_ms, [](QuotaKind) { return true; });
 }
 
-void BrokerPage::add_partitions() {
+void MetricsWriter::add_partitions() {
   for (const ReplicaFamily& row : kReplicaFamilies) {
     families_.push_back({row.name, kGauge, row.help, [this, family = &row](size_t i) {
                            const auto& replicas = snapshot_.replicas;
@@ -372,9 +374,9 @@ void BrokerPage::add_partitions() {
            });
 }
 
-void BrokerPage::add_cluster() {
+void MetricsWriter::add_cluster() {
   if (!snapshot_.cluster) return;
-  const BrokerFigures::Cluster& c = *snapshot_.cluster;
+  const BrokerMetrics::Cluster& c = *snapshot_.cluster;
   add("kafka_brokers", kGauge, "Number of live brokers in the cluster.", static_cast<int64_t>(c.brokers.size()));
   add_each("kafka_broker_info", kGauge, "1 for each broker of the cluster.", c.brokers, [this](const auto& b) {
     line(fmt::format("id=\"{}\",{}", b.first, prometheus::label("address", b.second)), int64_t{1});
@@ -383,7 +385,7 @@ void BrokerPage::add_cluster() {
            [this](const auto& t) { line(t.first, static_cast<int64_t>(t.second)); });
 }
 
-void BrokerPage::add_groups() {
+void MetricsWriter::add_groups() {
   for (const auto& group : snapshot_.groups) {
     const std::string label = prometheus::label("consumergroup", group.id);
     std::string_view topic;
@@ -404,14 +406,14 @@ void BrokerPage::add_groups() {
            [this](const auto& g) { line(prometheus::label("consumergroup", g.id), static_cast<int64_t>(g.members)); });
   add_each("kafka_consumergroup_current_offset", kGauge, "Offset that the group has committed.", committed_,
            [this](const Committed& c) { line(c.labels, c.offset); });
-  add_each("kafka_consumergroup_current_offset_sum", kGauge, "Sum of the group's committed offsets over the topic's partitions.",
-           group_topics_, [this](const GroupTopic& t) { line(t.labels, t.offsets); });
-  add_each("kafka_consumergroup_lag", kGauge, "Consumer group lag in records.", committed_,
-           [this](const Committed& c) {
-             if (c.lag) line(c.labels, *c.lag);
-           });
-  add_each("kafka_consumergroup_lag_sum", kGauge, "Sum of the group's lag over the topic's partitions.",
-           group_topics_, [this](const GroupTopic& t) { line(t.labels, t.lag); });
+  add_each("kafka_consumergroup_current_offset_sum", kGauge,
+           "Sum of the group's committed offsets over the topic's partitions.", group_topics_,
+           [this](const GroupTopic& t) { line(t.labels, t.offsets); });
+  add_each("kafka_consumergroup_lag", kGauge, "Consumer group lag in records.", committed_, [this](const Committed& c) {
+    if (c.lag) line(c.labels, *c.lag);
+  });
+  add_each("kafka_consumergroup_lag_sum", kGauge, "Sum of the group's lag over the topic's partitions.", group_topics_,
+           [this](const GroupTopic& t) { line(t.labels, t.lag); });
 }
 
 }  // namespace kz::broker

@@ -17,7 +17,7 @@ class RemoteLogEndOffsets {
 
   explicit RemoteLogEndOffsets(size_t broker_count) : state_(State{broker_count, {}}) {}
   // Adds one broker's response. Pass an empty map if the request failed.
-  void answer(Ends ends) {
+  void add_response(Ends ends) {
     state_.with([&](State& s) {
       s.ends.merge(ends);
       if (s.awaited > 0) --s.awaited;

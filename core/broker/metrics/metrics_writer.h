@@ -10,18 +10,18 @@
 #include <string_view>
 #include <vector>
 
-#include "core/broker/metrics/figures.h"
-#include "core/broker/metrics/peer_ends.h"
+#include "core/broker/metrics/broker_metrics.h"
+#include "core/broker/metrics/remote_log_end_offsets.h"
 
 namespace kz::broker {
 
-class BrokerPage {
+class MetricsWriter {
  public:
   // `ends` holds the end offsets of partitions led by other brokers. They may arrive while the response is being
   // written.
-  BrokerPage(BrokerFigures figures, std::shared_ptr<const RemoteLogEndOffsets> ends);
-  BrokerPage(const BrokerPage&) = delete;  // families_ refers to other members
-  BrokerPage& operator=(const BrokerPage&) = delete;
+  MetricsWriter(BrokerMetrics metrics, std::shared_ptr<const RemoteLogEndOffsets> ends);
+  MetricsWriter(const MetricsWriter&) = delete;  // families_ refers to other members
+  MetricsWriter& operator=(const MetricsWriter&) = delete;
 
   enum class Next : uint8_t { kMore, kLast, kLater };
   // Appends the next chunk of about 64 KB. Returns kLater, without appending, while waiting for other brokers' end
@@ -38,7 +38,7 @@ class BrokerPage {
   };
   struct Request {
     std::string label;
-    RequestFigures figures;
+    RequestMetrics metrics;
   };
   struct Committed {
     std::string labels;
@@ -67,7 +67,7 @@ class BrokerPage {
   void add_coordinator();
   void add_groups();
 
-  const BrokerFigures snapshot_;
+  const BrokerMetrics snapshot_;
   const std::shared_ptr<const RemoteLogEndOffsets> ends_;
   std::vector<Request> requests_;
   std::vector<Committed> committed_;

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "core/broker/cluster_member.h"
-#include "core/broker/metrics/partition_figures.h"
+#include "core/broker/metrics/broker_topic_stats.h"
+#include "core/broker/metrics/partition_metrics.h"
 #include "core/broker/metrics/request_times.h"
-#include "core/broker/metrics/traffic.h"
 #include "core/broker/service.h"
 
 namespace kz::broker {
@@ -25,13 +25,13 @@ enum class BrokerState : uint8_t {
   kShuttingDown = 7
 };
 
-struct BrokerFigures {
-  struct Replica : PartitionFigures {
+struct BrokerMetrics {
+  struct Replica : PartitionMetrics {
     std::string labels;  // topic="...",partition="..."
   };
   struct Topic {
     std::string label;
-    std::array<int64_t, kTrafficOfTopics> counts{};
+    std::array<int64_t, kPerTopicMetricCount> counts{};
   };
   struct Directory {
     std::string path;
@@ -57,7 +57,7 @@ struct BrokerFigures {
   };
   // Filled in by the server, which has access to the system's clocks and sockets.
   struct Process {
-    double network_idle = 1;  // fraction of time that the network threads were idle
+    double network_idle = 1;                                // fraction of time that the network threads were idle
     std::map<std::string, int32_t> connections;             // by listener
     std::optional<std::pair<int64_t, int64_t>> disk_bytes;  // read, written
   };
@@ -66,11 +66,11 @@ struct BrokerFigures {
   BrokerState state = BrokerState::kRunning;
   std::vector<Replica> replicas;  // sorted by topic and partition
   std::vector<Topic> topics;
-  std::array<int64_t, kTrafficInAll> traffic{};
-  std::vector<RequestFigures> requests;
+  std::array<int64_t, kTopicMetricCount> traffic{};
+  std::vector<RequestMetrics> requests;
   std::vector<Directory> directories;
   std::vector<GroupCoordinator::Figures> groups;  // the groups that this broker coordinates
-  std::map<TopicPartition, Offset> ends;  // high watermarks of their partitions that are led here
+  std::map<TopicPartition, Offset> ends;          // high watermarks of their partitions that are led here
   size_t fetch_sessions = 0;
   std::vector<Quota> quotas;
   std::optional<Cluster> cluster;  // set only on the controller
@@ -78,8 +78,9 @@ struct BrokerFigures {
 };
 
 // Callable from any thread while the broker is running. No lock is held for longer than one partition or group.
-BrokerFigures gather_figures(Broker& broker, ClusterMember& member, TimePoint now);
+BrokerMetrics collect_metrics(Broker& broker, ClusterMember& member, TimePoint now);
 // The partitions whose end offsets are still needed to compute consumer lag, grouped by leader.
-std::map<BrokerId, std::vector<TopicPartition>> ends_to_ask(const BrokerFigures& figures, const MetadataImage& image);
+std::map<BrokerId, std::vector<TopicPartition>> missing_end_offsets(const BrokerMetrics& snapshot,
+                                                                    const MetadataImage& image);
 
 }  // namespace kz::broker

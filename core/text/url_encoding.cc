@@ -1,4 +1,4 @@
-#include "core/text/url_code.h"
+#include "core/text/url_encoding.h"
 
 #include <charconv>
 #include <cstdint>

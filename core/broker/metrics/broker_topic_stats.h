@@ -11,7 +11,7 @@
 
 namespace kz::broker {
 
-enum class Traffic : uint8_t {
+enum class TopicMetric : uint8_t {
   // Counted per topic and broker-wide.
   kMessagesIn,
   kBytesIn,
@@ -27,24 +27,24 @@ enum class Traffic : uint8_t {
   kIsrShrinks,
   kIsrExpands,
 };
-inline constexpr size_t kTrafficOfTopics = static_cast<size_t>(Traffic::kReplicationBytesIn);
-inline constexpr size_t kTrafficInAll = static_cast<size_t>(Traffic::kIsrExpands) + 1;
+inline constexpr size_t kPerTopicMetricCount = static_cast<size_t>(TopicMetric::kReplicationBytesIn);
+inline constexpr size_t kTopicMetricCount = static_cast<size_t>(TopicMetric::kIsrExpands) + 1;
 
 // Hot counters are sharded by thread to avoid cache line contention. counter_shard() returns the calling thread's
 // shard.
-inline constexpr size_t kCountingPlaces = 16;
-inline size_t counting_place() {
+inline constexpr size_t kCounterShards = 16;
+inline size_t counter_shard() {
   static std::atomic<size_t> next{0};
-  static thread_local const size_t mine = next.fetch_add(1, std::memory_order_relaxed) % kCountingPlaces;
+  static thread_local const size_t mine = next.fetch_add(1, std::memory_order_relaxed) % kCounterShards;
   return mine;
 }
 
-class BrokerTraffic {
+class BrokerTopicStats {
  public:
-  void add(Traffic what, int64_t n) {
-    shards_[counting_place()].counts[static_cast<size_t>(what)].fetch_add(n, std::memory_order_relaxed);
+  void add(TopicMetric what, int64_t n) {
+    shards_[counter_shard()].counts[static_cast<size_t>(what)].fetch_add(n, std::memory_order_relaxed);
   }
-  int64_t sum(Traffic what) const {
+  int64_t sum(TopicMetric what) const {
     int64_t out = 0;
     for (const Shard& shard : shards_) out += shard.counts[static_cast<size_t>(what)].load(std::memory_order_relaxed);
     return out;
@@ -52,27 +52,27 @@ class BrokerTraffic {
 
  private:
   struct alignas(64) Shard {
-    std::array<std::atomic<int64_t>, kTrafficInAll> counts{};
+    std::array<std::atomic<int64_t>, kTopicMetricCount> counts{};
   };
-  std::array<Shard, kCountingPlaces> shards_;
+  std::array<Shard, kCounterShards> shards_;
 };
 
 // The counters of one topic, shared by its local partitions. As in Kafka, they start at 0 when the first partition is
 // created.
-class TopicTraffic {
+class TopicStats {
  public:
-  explicit TopicTraffic(std::shared_ptr<BrokerTraffic> all) : all_(std::move(all)) {}
+  explicit TopicStats(std::shared_ptr<BrokerTopicStats> all) : all_(std::move(all)) {}
   // `what` must be a per-topic counter.
-  void add(Traffic what, int64_t n) {
+  void add(TopicMetric what, int64_t n) {
     counts_[static_cast<size_t>(what)].fetch_add(n, std::memory_order_relaxed);
     all_->add(what, n);
   }
-  int64_t count(Traffic what) const { return counts_[static_cast<size_t>(what)].load(std::memory_order_relaxed); }
-  BrokerTraffic& all() const { return *all_; }
+  int64_t count(TopicMetric what) const { return counts_[static_cast<size_t>(what)].load(std::memory_order_relaxed); }
+  BrokerTopicStats& all() const { return *all_; }
 
  private:
-  const std::shared_ptr<BrokerTraffic> all_;
-  std::array<std::atomic<int64_t>, kTrafficOfTopics> counts_{};
+  const std::shared_ptr<BrokerTopicStats> all_;
+  std::array<std::atomic<int64_t>, kPerTopicMetricCount> counts_{};
 };
 
 }  // namespace kz::broker

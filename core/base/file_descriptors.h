@@ -7,7 +7,7 @@
 
 namespace kz {
 
-class DescriptorBudget {
+class FileDescriptorBudget {
  public:
   static constexpr int64_t kNoLimit = INT64_MAX;
 
@@ -27,8 +27,8 @@ class DescriptorBudget {
 };
 
 // The process-wide budget.
-inline DescriptorBudget& descriptors() {
-  static DescriptorBudget budget;
+inline FileDescriptorBudget& file_descriptor_budget() {
+  static FileDescriptorBudget budget;
   return budget;
 }
 
