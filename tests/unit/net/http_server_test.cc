@@ -11,6 +11,7 @@
 #include "core/text/url_encoding.h"
 #include "tests/unit/net/socket_client.h"
 
+using namespace kz;
 using namespace kz::net;
 
 TEST_CASE("a request target is split into a path and query parameters") {
@@ -28,10 +29,10 @@ TEST_CASE("a request target is split into a path and query parameters") {
 }
 
 TEST_CASE("invalid percent escapes are left unchanged") {
-  CHECK(kz::url_decode("%", false) == "%");
-  CHECK(kz::url_decode("%4", false) == "%4");
-  CHECK(kz::url_decode("%zz%41", false) == "%zzA");
-  CHECK(kz::url_decode("a+b", false) == "a+b");
+  CHECK(url_decode("%", false) == "%");
+  CHECK(url_decode("%4", false) == "%4");
+  CHECK(url_decode("%zz%41", false) == "%zzA");
+  CHECK(url_decode("a+b", false) == "a+b");
 }
 
 namespace {

@@ -88,11 +88,11 @@ class HandExecutor final : public Executor {
 struct Answer {
   std::optional<Slice> frame;
   bool last = false;  // the connection ends behind it
-  bool send_no_response = false;
+  bool no_response = false;
   bool closed = false;
   bool next_may_start = false;
   Duration rest{};  // of the connection, behind the answer
-  bool pending() const { return !frame && !send_no_response && !closed; }
+  bool pending() const { return !frame && !no_response && !closed; }
 };
 
 class TestReply final : public Reply {
@@ -117,7 +117,7 @@ class TestReply final : public Reply {
   }
   void send_no_response() override {
     REQUIRE(answer_->pending());
-    answer_->send_no_response = true;
+    answer_->no_response = true;
   }
   void close() override {
     REQUIRE(answer_->pending());

@@ -61,7 +61,7 @@ TEST_CASE("versions below 3 bring messages of the formats before record batches"
 TEST_CASE("acks=0 has no answer, and an error closes the connection") {
   DataFixture f;
   f.make_topic("t", 1);
-  CHECK(f.send(produce("t", 0, f.batch({"a"}), 0), 9)->nothing);
+  CHECK(f.send(produce("t", 0, f.batch({"a"}), 0), 9)->no_response);
   CHECK(f.store.log("t", 0).log_end_offset() == 1);
   CHECK(f.send(produce("t", 5, f.batch({"a"}), 0), 9)->closed);
   CHECK(f.send(produce("nope", 0, f.batch({"a"}), 0), 9)->closed);

@@ -46,7 +46,7 @@ TEST_CASE("a producer beyond its quota is answered at once, and its connection r
   CHECK(first->rest == ms(response.throttle_time_ms));
   // Without an answer there is still the rest.
   const auto silent = f.send(produce_of(20000, 0), 9);
-  CHECK(silent->nothing);
+  CHECK(silent->no_response);
   CHECK(silent->rest > ms(30000));
   // Versions before 1 have no place for the time.
   CHECK(f.send(produce_of(1), 0)->rest > ms(30000));
