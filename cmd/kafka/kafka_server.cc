@@ -10,19 +10,19 @@
 #include <cstdlib>
 
 #include "cmd/cli/command.h"
-#include "cmd/process/daemon.h"
 #include "cmd/cli/help.h"
 #include "cmd/environment/config_providers.h"
-#include "cmd/process/session_watchdog.h"
-#include "cmd/process/logging.h"
-#include "cmd/process/process_title.h"
-#include "cmd/server/kafka/broker.h"
-#include "cmd/server/kafka/broker_config.h"
-#include "cmd/server/kafka/broker_zookeeper.h"
-#include "cmd/process/shutdown_deadline.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_login.h"
 #include "cmd/environment/zk_tls.h"
+#include "cmd/process/daemon.h"
+#include "cmd/process/logging.h"
+#include "cmd/process/process_title.h"
+#include "cmd/process/session_watchdog.h"
+#include "cmd/process/shutdown_deadline.h"
+#include "cmd/server/kafka/broker.h"
+#include "cmd/server/kafka/broker_config.h"
+#include "cmd/server/kafka/broker_zookeeper.h"
 #include "core/base/error_text.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/config/environment.h"
@@ -136,7 +136,7 @@ std::expected<void, std::string> read_logins(server::BrokerOptions& options) {
   KZ_TRY(ZkProperties zookeeper, load_system_properties(Launcher::kKafkaServer));
   KZ_TRY(options.jaas, load_jaas_file(zookeeper));
   KZ_TRY(options.zookeeper_login, zk_client_login(zookeeper));
-  options.zookeeper_frame_max = zk_frame_max(zookeeper, broker::kZkAnswerBytesMax);
+  options.zookeeper_frame_max = zk_frame_max(zookeeper, broker::kZkResponseBytesMax);
   add_kafka_properties({options.properties.values.begin(), options.properties.values.end()}, zookeeper);
   auto tls = zk_client_tls(zookeeper);
   if (!tls) return std::unexpected(tls.error());

@@ -188,13 +188,13 @@ Controller::Host ClusterMember::controller_host(BrokerChannelFactory channels) {
   return out;
 }
 
-MarkerSender::Host ClusterMember::marker_host(decltype(MarkerSender::Host::ask) ask) {
+MarkerSender::Host ClusterMember::marker_host(decltype(MarkerSender::Host::send_remote) ask) {
   MarkerSender::Host out;
   out.write = [this](kafka::WriteTxnMarkersRequest request, Caller from, MarkerSender::Written done) {
     write_txn_markers(broker_.replicas(), groups_, std::move(request), ms(broker_.config().request_timeout_ms), from,
                       std::move(done));
   };
-  out.ask = std::move(ask);
+  out.send_remote = std::move(ask);
   return out;
 }
 

@@ -43,7 +43,7 @@ class ClusterMember : private ZkPort::Listener {
     // ControlledShutdown of the controller of another process. Empty: there are no others.
     std::function<void(int64_t broker_epoch, Controller::ShutdownDone done)> ask_to_leave;
     // WriteTxnMarkers of another broker, answered on the executor. Empty: there are no others.
-    decltype(MarkerSender::Host::ask) ask_for_markers;
+    decltype(MarkerSender::Host::send_remote) ask_for_markers;
   };
   // All outlive the member.
   ClusterMember(Broker& broker, ZkPort& zk, Executor& executor, Rng& rng, Host host = {});
@@ -87,7 +87,7 @@ class ClusterMember : private ZkPort::Listener {
   void on_watch(ZkWatch what, const std::string& path) override;
   void on_session_expired() override { registered_ = false; }
   Controller::Host controller_host(BrokerChannelFactory channels);
-  MarkerSender::Host marker_host(decltype(MarkerSender::Host::ask) ask);
+  MarkerSender::Host marker_host(decltype(MarkerSender::Host::send_remote) ask);
   void apply_config(const std::string& type, const std::string& entity, const ConfigMap& config);
   void load_acls(Done done);
   void load_tokens(Done done);

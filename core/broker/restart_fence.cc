@@ -84,7 +84,7 @@ Task<RestartFence::Step> RestartFence::find_replicas() {
   std::vector<ZkRequest> listings;
   listings.push_back(ZkRequest::children(zkpath::kTopics));
   listings.push_back(ZkRequest::children(zkpath::kDeleteTopics));
-  const std::vector<ZkResult> listed = co_await zk_ask(zk_, std::move(listings));
+  const std::vector<ZkResult> listed = co_await zk_send(zk_, std::move(listings));
   for (const ZkResult& listing : listed) {
     if (Step read = check_read(listing); !read) co_return read;
   }
@@ -93,7 +93,7 @@ Task<RestartFence::Step> RestartFence::find_replicas() {
   for (const std::string& topic : listed[0].children) {
     if (!deleting.contains(topic)) reads.push_back(ZkRequest::get(zkpath::topic(topic)));
   }
-  const std::vector<ZkResult> topics = co_await zk_ask(zk_, std::move(reads));
+  const std::vector<ZkResult> topics = co_await zk_send(zk_, std::move(reads));
   for (const ZkResult& result : topics) {
     if (Step read = check_read(result); !read) co_return read;
     const auto topic = result.ok() ? decode_topic(result.data) : fail(Errc::kNotFound);
@@ -127,7 +127,7 @@ Task<RestartFence::Step> RestartFence::settle_pending(bool may_wait) {
     reads.push_back(ZkRequest::get(zkpath::state(tp)));
   }
   reads.push_back(ZkRequest::children(zkpath::kBrokerIds));
-  const std::vector<ZkResult> states = co_await zk_ask(zk_, std::move(reads));
+  const std::vector<ZkResult> states = co_await zk_send(zk_, std::move(reads));
   const ZkResult& ids = states.back();
   if (read_failed(ids)) co_return std::unexpected(read_failure(ids));
   if (lists_broker(ids, self_)) {
@@ -158,7 +158,7 @@ Task<RestartFence::Step> RestartFence::settle_pending(bool may_wait) {
     }
   }
 
-  const std::vector<ZkResult> results = co_await zk_ask(zk_, std::move(writes));
+  const std::vector<ZkResult> results = co_await zk_send(zk_, std::move(writes));
   for (size_t i = 0; i < results.size(); ++i) {
     const auto& [tp, offline] = written_for[i];
     if (results[i].code == ZkCode::kBadVersion) continue;

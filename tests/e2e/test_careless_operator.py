@@ -74,8 +74,8 @@ def test_an_address_that_nobody_reaches(cluster):
     second.stop()
     second.extra = f"advertised.listeners=PLAINTEXT://{nowhere}\n"
     second.start(wait=False)
-    [line] = kzlib.wait_for("the controller to say it", lambda: lines(first, f"Broker 1 did not take an order at {nowhere}: "))
-    assert "its advertised.listeners must name an address that this machine reaches" in line
+    [line] = kzlib.wait_for("the controller to say it", lambda: lines(first, f"Failed to send a control request to broker 1 at {nowhere}: "))
+    assert "its advertised.listeners must be reachable from this host" in line
 
 
 def test_a_log_directory_that_was_taken_out(cluster):
@@ -97,8 +97,8 @@ def test_a_log_directory_that_was_taken_out(cluster):
     [lost] = [d.name for d in away.iterdir() if re.fullmatch(r"t-\d", d.name)]
     broker.start()
     kzlib.wait_for("the broker to name what is missing", lambda: lines(
-        broker, f"The logs of 1 partitions that no other broker leads, the first of them {lost}, are in none of this broker's"))
-    assert str(broker.data) in lines(broker, "put it back before new records are written")[0]
+        broker, f"The logs of 1 partitions that no other broker leads (first: {lost}) were not found in the log directories"))
+    assert str(broker.data) in lines(broker, "restore the directory before new records are written")[0]
     broker.stop()
     broker.dirs.append(away)
     broker.start()
@@ -120,7 +120,7 @@ def test_a_start_on_an_empty_zookeeper(cluster):
 
     restart_zookeeper(lambda: data.rename(kept))
     for broker in cluster.brokers:
-        kzlib.wait_for("the brokers to say it", lambda: lines(broker, "ZooKeeper holds nothing of this Kafka cluster"))  # noqa: B023
+        kzlib.wait_for("the brokers to say it", lambda: lines(broker, "ZooKeeper no longer has any data for this Kafka cluster"))  # noqa: B023
     first.stop()
     first.start(wait=False)
     assert first.process.ends() == 1
@@ -128,7 +128,7 @@ def test_a_start_on_an_empty_zookeeper(cluster):
     assert kzlib.run(cluster.kz, "zk-cli", "-server", cluster.zookeeper, "ls", "/", check=0).stdout.endswith("[zookeeper]\n")
     # Whoever was the controller: the one that is left says why there is none, instead of a minute's silence.
     asked = kzlib.run(cluster.kz, "topics", "--bootstrap-server", f"127.0.0.1:{second.port}", "--describe", check=1, timeout=30)
-    assert "ZooKeeper holds nothing of this Kafka cluster" in asked.stdout + asked.stderr
+    assert "ZooKeeper no longer has any data for this Kafka cluster" in asked.stdout + asked.stderr
 
     def put_back():
         shutil.rmtree(data)

@@ -29,4 +29,4 @@ def test_dynamic_threads(kz, tmp_path):
         threads = [comm.read_text() for comm in pathlib.Path(f"/proc/{follower.process.pid}/task").glob("*/comm")]
         assert threads.count("kafka-log-sync\n") == 2
         assert "Loaded 4 of 4 logs" in follower.process.output()
-        assert "Up to 2 fetchers" in follower.process.output()
+        assert "replica fetcher pool to 2 per leader" in follower.process.output()

@@ -41,7 +41,7 @@ def test_a_zookeeper_that_comes_back_empty(kz, tmp_path):
         zk.stop()
         shutil.rmtree(data)
         zk = zookeeper("zk-2.log")
-        lost = "ZooKeeper holds nothing of this Kafka cluster any more"
+        lost = "ZooKeeper no longer has any data for this Kafka cluster"
         kzlib.wait_for("the broker to say it", lambda: lost in broker.output())
         refused = kzlib.run(kz, "topics", *server, "--create", "--topic", "after", check=1)
         assert lost in refused.stdout + refused.stderr

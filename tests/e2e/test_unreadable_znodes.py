@@ -109,7 +109,7 @@ def test_delete_topics_names_the_unreadable_znode(dev, znodes, topic):
     dev.create_topic(topic)
     with unreadable(znodes, f"/brokers/topics/{topic}"):
         said = refusal(dev, "topics --bootstrap-server {at} --delete --topic {topic}", at=dev.bootstrap, topic=topic)
-    assert f"NOAUTH to a read of /brokers/topics/{topic}" in said
+    assert f"NOAUTH for a read of /brokers/topics/{topic}" in said
 
 
 def test_tools_do_not_take_unreadable_or_malformed_znodes_for_absent(kz, tmp_path):

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_login.h"
+#include "cmd/kafka/common/java_text.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/broker/zk/znode_acl.h"
@@ -50,7 +50,7 @@ std::expected<std::unique_ptr<Znodes>, ToolError> Znodes::open(const std::string
   config.session_timeout_ms = session_ms;
   config.retry_lost = true;
   config.sasl = *login;
-  config.frame_max = zk_frame_max(more, broker::kZkAnswerBytesMax);
+  config.frame_max = zk_frame_max(more, broker::kZkResponseBytesMax);
   net::ConnectorOptions connector;
   connector.tls = std::move(*tls);
   const bool secret = secure.value_or(config.sasl.has_value());
@@ -207,7 +207,7 @@ std::expected<std::optional<broker::TopicNode>, ToolError> Znodes::topic(const s
   KZ_TRY(const std::string data, content(zkpath::topic(name)));
   if (data.empty()) return std::nullopt;
   auto node = broker::decode_topic(data);
-  if (!node) return std::unexpected(illegal_argument(broker::no_assignment_in(zkpath::topic(name))));
+  if (!node) return std::unexpected(illegal_argument(broker::invalid_assignment_message(zkpath::topic(name))));
   return *node;
 }
 
@@ -236,7 +236,7 @@ std::expected<broker::ConfigMap, ToolError> Znodes::config(const std::string& ty
   const std::string path = zkpath::config(type, entity);
   KZ_TRY(const std::string data, content(path));
   auto map = broker::decode_config(data);
-  if (!map) return std::unexpected(illegal_argument(broker::no_config_in(path)));
+  if (!map) return std::unexpected(illegal_argument(broker::invalid_config_message(path)));
   return std::move(*map);
 }
 

@@ -20,7 +20,7 @@ broker::ReplicationConfig replication_config(broker::Broker& broker) {
   broker::ReplicationConfig out;
   out.fetcher.self = broker.id();
   out.fetcher.quota = &broker.replicas().follower_quota();
-  out.fetcher.lost_leaders = &broker.replicas().lost_leaders();
+  out.fetcher.suspected_leaders = &broker.replicas().suspected_leaders();
   out.fetcher.wait_max_ms = config.replica_fetch_wait_max_ms;
   out.fetcher.min_bytes = config.replica_fetch_min_bytes;
   out.fetcher.response_max_bytes = config.replica_fetch_response_max_bytes;
@@ -116,7 +116,7 @@ broker::ClusterMember::Host BrokerPeers::host() {
   };
   out.on_roles = [this](std::vector<TopicPartition> partitions) {
     if (!replication_) return;
-    log_dir_moves_->look_at(partitions);
+    log_dir_moves_->resume_moves(partitions);
     replication_->roles_changed(std::move(partitions));
   };
   out.on_metadata = [this] {
@@ -130,7 +130,7 @@ broker::ClusterMember::Host BrokerPeers::host() {
     ask_to_leave(epoch, std::move(done));
   };
   out.ask_for_markers = [this](BrokerId id, kafka::WriteTxnMarkersRequest request,
-                               broker::MarkerSender::Answer answer) {
+                               broker::MarkerSender::ResponseHandler answer) {
     ask_for_markers(id, std::move(request), std::move(answer));
   };
   return out;
@@ -160,15 +160,15 @@ void BrokerPeers::start(broker::ClusterMember& member) {
     version_check_ = std::make_unique<broker::PeerVersionCheck>(broker_.id(), config.inter_broker_listener,
                                                                 connections_config("version check", access_),
                                                                 *connector_, reactor_, rng_);
-    isr_changes_ = std::make_unique<broker::IsrChanges>(
+    isr_changes_ = std::make_unique<broker::AlterPartitionManager>(
         broker_.replicas(), reactor_, ms(config.replica_lag_time_max_ms),
-        [this](kafka::AlterPartitionRequest request, broker::IsrChanges::Answer answer) {
+        [this](kafka::AlterPartitionRequest request, broker::AlterPartitionManager::ResponseHandler answer) {
           alter(std::move(request), std::move(answer));
         });
     broker::ReplicationConfig replication = replication_config(broker_);
     replication.connections.login = access_.login;
-    replication_ =
-        std::make_unique<broker::Replication>(std::move(replication), broker_.replicas(), *connector_, reactor_, rng_);
+    replication_ = std::make_unique<broker::ReplicaFetcherManager>(std::move(replication), broker_.replicas(),
+                                                                   *connector_, reactor_, rng_);
     const broker::LogDirMovesConfig moves = moves_config(config);
     log_dir_moves_ = std::make_unique<broker::LogDirMoves>(
         moves, broker_.replicas(), reactor_, [this, threads = moves.threads](std::move_only_function<void()> job) {
@@ -192,7 +192,7 @@ void BrokerPeers::follow(const broker::KafkaConfig& config) {
 }
 
 void BrokerPeers::leave() {
-  if (replication_) replication_->leave();
+  if (replication_) replication_->begin_shutdown();
 }
 
 void BrokerPeers::stop() {
@@ -218,7 +218,7 @@ void BrokerPeers::leave_control() {
   control_connector_.reset();
 }
 
-void BrokerPeers::alter(kafka::AlterPartitionRequest request, broker::IsrChanges::Answer answer) {
+void BrokerPeers::alter(kafka::AlterPartitionRequest request, broker::AlterPartitionManager::ResponseHandler answer) {
   request.broker_epoch = member_->orders().broker_epoch();
   // 2.7 has version 0 alone; later ones take ids, unless some topic has none.
   bool ids = broker_.config().protocol_version >= 208;
@@ -239,7 +239,7 @@ void BrokerPeers::alter(kafka::AlterPartitionRequest request, broker::IsrChanges
   };
   if (by_controller) return member_->controller().alter_partitions(std::move(request), version, std::move(back));
   control_.post([&zk = zk_, request = std::move(request), back = std::move(back)]() mutable {
-    broker::record_isr(zk, std::move(request), std::move(back));
+    broker::write_isr_to_zookeeper(zk, std::move(request), std::move(back));
   });
 }
 
@@ -257,7 +257,7 @@ void BrokerPeers::ask_to_leave(int64_t broker_epoch, broker::Controller::Shutdow
 }
 
 void BrokerPeers::ask_for_markers(BrokerId id, kafka::WriteTxnMarkersRequest request,
-                                  broker::MarkerSender::Answer answer) {
+                                  broker::MarkerSender::ResponseHandler answer) {
   reactor_.post([this, id, request = std::move(request), answer = std::move(answer)]() mutable {
     client::SendOptions options;
     // TransactionMarkerChannelManager.scala: 2.7 knows the first version alone.

@@ -52,7 +52,7 @@ class BrokerPeers {
   // What changes while a broker runs: num.replica.fetchers. From start() to stop().
   void follow(const broker::KafkaConfig& config);
   // From start() to stop().
-  broker::IsrChanges* isr_changes() const { return isr_changes_.get(); }
+  broker::AlterPartitionManager* isr_changes() const { return isr_changes_.get(); }
   broker::LogDirMoves* log_dir_moves() const { return log_dir_moves_.get(); }
   net::Reactor& reactor() { return reactor_; }  // of the replica fetchers
   // Before the controller is asked to let this broker go.
@@ -67,9 +67,10 @@ class BrokerPeers {
   void leave_control();
 
  private:
-  void alter(kafka::AlterPartitionRequest request, broker::IsrChanges::Answer answer);
+  void alter(kafka::AlterPartitionRequest request, broker::AlterPartitionManager::ResponseHandler answer);
   void ask_to_leave(int64_t broker_epoch, broker::Controller::ShutdownDone done);
-  void ask_for_markers(BrokerId id, kafka::WriteTxnMarkersRequest request, broker::MarkerSender::Answer answer);
+  void ask_for_markers(BrokerId id, kafka::WriteTxnMarkersRequest request,
+                       broker::MarkerSender::ResponseHandler answer);
 
   net::ConnectorOptions connector_options(const PeerAccess& access) const;
   client::ConnectionsConfig connections_config(const char* what, const PeerAccess& access) const;
@@ -92,8 +93,8 @@ class BrokerPeers {
   std::unique_ptr<broker::PeerLink> marker_link_;
   std::unique_ptr<broker::PeerLink> ends_link_;  // from the first question on
   std::unique_ptr<broker::PeerVersionCheck> version_check_;
-  std::unique_ptr<broker::IsrChanges> isr_changes_;
-  std::unique_ptr<broker::Replication> replication_;
+  std::unique_ptr<broker::AlterPartitionManager> isr_changes_;
+  std::unique_ptr<broker::ReplicaFetcherManager> replication_;
   std::unique_ptr<broker::LogDirMoves> log_dir_moves_;
   std::optional<storage::DiskPool> movers_;  // from the first move on
   bool running_ = false;

@@ -106,7 +106,7 @@ void AdminManager::grow(std::shared_ptr<Growth> growth, const ZkResult& node) {
   }
   if (read_failed(node)) return refuse(ErrorCode::kUnknownServerError, read_failure(node));
   auto topic = node.ok() ? decode_topic(node.data) : fail(Errc::kNotFound);
-  if (node.ok() && !topic) return refuse(ErrorCode::kUnknownServerError, no_assignment_in(node.path));
+  if (node.ok() && !topic) return refuse(ErrorCode::kUnknownServerError, invalid_assignment_message(node.path));
   if (!topic || topic->partitions.empty()) {
     return refuse(ErrorCode::kUnknownTopicOrPartition, fmt::format("The topic '{}' does not exist.", name));
   }

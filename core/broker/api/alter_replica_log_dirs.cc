@@ -19,11 +19,11 @@ void handle(const Services& services, RequestContext& context, kafka::AlterRepli
       for (const int32_t p : topic.partitions) last[{topic.name, p}] = dir.path;
     }
   }
-  LogDirMoves::Wishes wishes(last.begin(), last.end());
+  LogDirMoves::Destinations destinations(last.begin(), last.end());
   std::vector<TopicPartition> asked;
   for (const auto& [tp, directory] : last) asked.push_back(tp);
-  services.moves->alter(std::move(wishes), [later = std::make_shared<RequestContext>(context.respond_later()),
-                                            asked = std::move(asked)](std::vector<kafka::ErrorCode> codes) {
+  services.moves->alter(std::move(destinations), [later = std::make_shared<RequestContext>(context.respond_later()),
+                                                  asked = std::move(asked)](std::vector<kafka::ErrorCode> codes) {
     kafka::AlterReplicaLogDirsResponse response;
     for (size_t i = 0; i < asked.size(); ++i) {
       if (response.results.empty() || response.results.back().topic_name != asked[i].topic) {

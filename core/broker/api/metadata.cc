@@ -228,12 +228,13 @@ void answer_metadata(Broker& broker, TopicAdmin* admin, RequestContext& context,
   auto_create(broker, *admin, context.respond_later(), std::move(request), std::move(topics), std::move(missing));
 }
 
-bool names_lost_leader(const LostLeaders& lost, const MetadataImage& image, const MetadataRequest& request,
+bool names_lost_leader(const SuspectedLeaders& lost, const MetadataImage& image, const MetadataRequest& request,
                        TimePoint now) {
-  if (lost.none()) return false;
+  if (lost.empty()) return false;
   const auto led_by_lost = [&](const TopicInfo* topic) {
-    return topic != nullptr &&
-           std::ranges::any_of(topic->partitions, [&](const auto& p) { return lost.doubted(p.second.leader, now); });
+    return topic != nullptr && std::ranges::any_of(topic->partitions, [&](const auto& p) {
+             return lost.is_suspected(p.second.leader, now);
+           });
   };
   if (!request.topics) {
     return std::ranges::any_of(image.topics(), [&](const auto& entry) { return led_by_lost(entry.second.get()); });
@@ -247,7 +248,7 @@ bool names_lost_leader(const LostLeaders& lost, const MetadataImage& image, cons
 // And where a leader has just died, the next one is named in a moment.
 bool about_to_change(Broker& broker, const MetadataRequest& request, TimePoint now) {
   const MetadataImagePtr image = broker.image();
-  return image->brokers().empty() || names_lost_leader(broker.replicas().lost_leaders(), *image, request, now);
+  return image->brokers().empty() || names_lost_leader(broker.replicas().suspected_leaders(), *image, request, now);
 }
 
 // A client that asks again after a while has lost a leader, or refreshes what it knows: neither minds this. A process

@@ -26,7 +26,7 @@ void refuse(RequestContext& context, const ApiError& why) {
 void handle(const Services& services, RequestContext& context, kafka::AlterPartitionReassignmentsRequest&& request) {
   using Response = kafka::AlterPartitionReassignmentsResponse;
   if (const ApiError none = services.admin->unavailable(); !none.ok()) return refuse<Response>(context, none);
-  WantedReplicas wanted;
+  ReassignmentTargets wanted;
   for (auto& topic : request.topics) {
     for (auto& p : topic.partitions) wanted[{topic.name, p.partition_index}] = std::move(p.replicas);
   }

@@ -152,7 +152,7 @@ void append_on_workers(Broker& broker, std::shared_ptr<Pending> pending, std::sh
                               rejected = size_t{0}]() mutable {
     if (abandoned(*pending, deadline)) return false;
     if (!broker.replicas().start_append(*operation, next, entries[next], pending->context.now(), budget)) {
-      operation->refuse(next, ErrorCode::kMessageTooLarge);
+      operation->reject(next, ErrorCode::kMessageTooLarge);
       budget.bytes = 0;
       ++rejected;
     }
@@ -232,7 +232,7 @@ void handle(const Services& services, RequestContext& context, ProduceRequest&& 
       AppendEntry entry{out.name, partition.index, partition.records ? std::move(*partition.records) : Slice{}};
       if (has_sequences && refused.any()) {
         const TopicPartition tp{out.name, partition.index};
-        if (refused.note_batch(tp)) entry.refused = gap(services.broker, tp, entry.records);
+        if (refused.note_batch(tp)) entry.error = gap(services.broker, tp, entry.records);
       }
       entries.push_back(std::move(entry));
     }

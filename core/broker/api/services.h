@@ -11,7 +11,7 @@ class Broker;
 class Controller;
 class ControlRequestHandler;
 class GroupCoordinator;
-class IsrChanges;
+class AlterPartitionManager;
 class LogDirMoves;
 class ProducerIds;
 class TokenStore;
@@ -30,9 +30,9 @@ struct Services {
   ZkOffsetStore* zk_offsets = nullptr;
   TransactionCoordinator* transactions = nullptr;
   ProducerIds* producer_ids = nullptr;
-  AclStore* acls = nullptr;      // null: there is no authorizer
-  TokenStore* tokens = nullptr;  // null: there is no delegation.token.secret.key
-  IsrChanges* isr = nullptr;     // records who is in sync
+  AclStore* acls = nullptr;              // null: there is no authorizer
+  TokenStore* tokens = nullptr;          // null: there is no delegation.token.secret.key
+  AlterPartitionManager* isr = nullptr;  // records who is in sync
   LogDirMoves* moves = nullptr;
   // Whether a host name means something; empty: nobody can say, and it is believed. found may come on any thread.
   std::function<void(const std::string& host, std::move_only_function<void(bool found)> found)> find_host{};

@@ -1,4 +1,4 @@
-// AllocateProducerIds: Apache's brokers ask the controller for producer ids since inter.broker.protocol.version 3.0.
+// Handles AllocateProducerIds, which Apache brokers use from inter.broker.protocol.version 3.0 on.
 // Source: KafkaController.processAllocateProducerIds, ZkProducerIdManager.getNewProducerIdBlock @ 3.4.0; KIP-730.
 #include "core/base/completion_guard.h"
 #include "core/broker/controller/controller.h"
@@ -19,35 +19,35 @@ void Controller::allocate_producer_ids(BrokerId id, int64_t broker_epoch, Produc
 
 Task<> Controller::do_allocate_producer_ids(BrokerId id, int64_t broker_epoch, ProducerIdsDone done) {
   const auto live = context_.live.find(id);
-  std::expected<ProducerIdBlock, ErrorCode> answer = std::unexpected(ErrorCode::kNone);
+  std::expected<ProducerIdBlock, ErrorCode> result = std::unexpected(ErrorCode::kNone);
   if (!active()) {
-    answer = std::unexpected(ErrorCode::kNotController);
+    result = std::unexpected(ErrorCode::kNotController);
   } else if (live == context_.live.end()) {
-    answer = std::unexpected(ErrorCode::kBrokerIdNotRegistered);
+    result = std::unexpected(ErrorCode::kBrokerIdNotRegistered);
   } else if (live->second.epoch != broker_epoch) {
-    answer = std::unexpected(ErrorCode::kStaleBrokerEpoch);
+    result = std::unexpected(ErrorCode::kStaleBrokerEpoch);
   }
-  // Brokers also take blocks themselves: a version that moved means that one was faster.
-  for (int tries = 0; !answer && answer.error() == ErrorCode::kNone; ++tries) {
+  // Brokers may also claim blocks directly in ZooKeeper, so retry after a version conflict.
+  for (int tries = 0; !result && result.error() == ErrorCode::kNone; ++tries) {
     if (tries > 0) co_await back_off(tries);
-    const ZkResult node = co_await ask_one(ZkRequest::get(zkpath::kProducerIdBlock));
+    const ZkResult node = co_await zk_call(ZkRequest::get(zkpath::kProducerIdBlock));
     if (node.code == ZkCode::kNoNode) {
-      co_await ask_one(ZkRequest::create(zkpath::kProducerIdBlock, {}));
+      co_await zk_call(ZkRequest::create(zkpath::kProducerIdBlock, {}));
       continue;
     }
     const auto block = next_producer_id_block(node.data, id);
     if (!node.ok() || !block) {
-      log_.error("No producer ids for broker {}: {} holds '{}' ({})", id, zkpath::kProducerIdBlock, node.data,
-                 zk_code_name(node.code));
-      answer = std::unexpected(ErrorCode::kUnknownServerError);
+      log_.error("Failed to allocate producer ids for broker {}: {} contains '{}' ({})", id, zkpath::kProducerIdBlock,
+                 node.data, zk_code_name(node.code));
+      result = std::unexpected(ErrorCode::kUnknownServerError);
       break;
     }
     ZkRequest claim = ZkRequest::set(zkpath::kProducerIdBlock, encode_producer_id_block(*block), node.stat.version);
-    const ZkResult claimed = co_await ask_one(std::move(claim));
-    if (claimed.ok()) answer = *block;
-    if (!claimed.ok() && claimed.code != ZkCode::kBadVersion) answer = std::unexpected(ErrorCode::kUnknownServerError);
+    const ZkResult claimed = co_await zk_call(std::move(claim));
+    if (claimed.ok()) result = *block;
+    if (!claimed.ok() && claimed.code != ZkCode::kBadVersion) result = std::unexpected(ErrorCode::kUnknownServerError);
   }
-  post([d = std::move(done), answer]() mutable { d(answer); });
+  post([d = std::move(done), result]() mutable { d(result); });
 }
 
 }  // namespace kz::broker

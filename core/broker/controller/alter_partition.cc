@@ -1,5 +1,5 @@
-// AlterPartition: the leader of a partition proposes its ISR. Source: KafkaController.tryProcessAlterPartition @ 3.4.0;
-// KIP-497, KIP-704, KIP-841.
+// Handles AlterPartition, with which a partition's leader proposes a new ISR.
+// Source: KafkaController.tryProcessAlterPartition @ 3.4.0; KIP-497, KIP-704, KIP-841.
 #include <algorithm>
 
 #include "core/base/completion_guard.h"
@@ -16,16 +16,16 @@ namespace {
 constexpr int16_t kTopicIdsSince = 2;
 
 AlterPartitionResponse::TopicData& topic_of(AlterPartitionResponse& response, const std::string& name, kafka::Uuid id) {
-  const auto there = std::ranges::find_if(
+  const auto existing = std::ranges::find_if(
       response.topics, [&](const auto& t) { return name.empty() ? t.topic_id == id : t.topic_name == name; });
-  if (there != response.topics.end()) return *there;
+  if (existing != response.topics.end()) return *existing;
   AlterPartitionResponse::TopicData& topic = response.topics.emplace_back();
   topic.topic_name = name;
   topic.topic_id = id;
   return topic;
 }
 
-// What the request asks for; partitions of unknown topic ids are answered right away.
+// Extracts the proposals from the request. Partitions with an unknown topic id get their error in `response` directly.
 std::vector<IsrProposal> proposals_of(const ControllerContext& context, const AlterPartitionRequest& request,
                                       int16_t version, AlterPartitionResponse& response) {
   std::vector<IsrProposal> out;
@@ -34,9 +34,9 @@ std::vector<IsrProposal> proposals_of(const ControllerContext& context, const Al
     const bool by_id = version >= kTopicIdsSince;
     for (const auto& p : topic.partitions) {
       if (by_id && known == context.topic_names.end()) {
-        auto& refused = topic_of(response, {}, topic.topic_id).partitions.emplace_back();
-        refused.partition_index = p.partition_index;
-        refused.error_code = ErrorCode::kUnknownTopicId;
+        auto& rejected = topic_of(response, {}, topic.topic_id).partitions.emplace_back();
+        rejected.partition_index = p.partition_index;
+        rejected.error_code = ErrorCode::kUnknownTopicId;
         continue;
       }
       out.push_back({{by_id ? known->second : topic.topic_name, p.partition_index},
@@ -51,8 +51,8 @@ std::vector<IsrProposal> proposals_of(const ControllerContext& context, const Al
   return out;
 }
 
-void answer(const ControllerContext& context, const TopicPartition& tp, ErrorCode code, int16_t version,
-            AlterPartitionResponse& response) {
+void add_result(const ControllerContext& context, const TopicPartition& tp, ErrorCode code, int16_t version,
+                AlterPartitionResponse& response) {
   const auto topic = context.topics.find(tp.topic);
   const kafka::Uuid id = topic == context.topics.end() ? kafka::Uuid{} : topic->second.id;
   auto& out = topic_of(response, tp.topic, id).partitions.emplace_back();
@@ -92,14 +92,14 @@ Task<> Controller::do_alter_partitions(AlterPartitionRequest request, int16_t ve
   } else {
     IsrPlan plan = plan_alter_partitions(context_, proposals_of(context_, request, version, response));
     PartitionErrors results;
-    std::vector<TopicPartition> stale = co_await carry_out(std::move(plan.changes), results);
+    std::vector<TopicPartition> stale = co_await write_states(std::move(plan.changes), results);
     for (const TopicPartition& tp : stale) results[tp] = ErrorCode::kInvalidUpdateVersion;
-    // The next proposal is judged by what is in force.
-    co_await reread(std::move(stale));
-    results.merge(plan.refused);
-    for (TopicPartition& tp : plan.as_they_are) results[std::move(tp)] = ErrorCode::kNone;
+    // Reload, so that the next proposal is validated against the current state.
+    co_await reload_states(std::move(stale));
+    results.merge(plan.rejected);
+    for (TopicPartition& tp : plan.unchanged) results[std::move(tp)] = ErrorCode::kNone;
     for (const auto& [tp, code] : results) {
-      answer(context_, tp, code, version, response);
+      add_result(context_, tp, code, version, response);
       named.push_back(tp);
     }
     batch_.add_update_metadata(context_.live_brokers(), named);

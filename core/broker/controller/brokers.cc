@@ -1,5 +1,6 @@
-// Brokers that come, go, change or fail. Source: KafkaController.processBrokerChange, onBrokerStartup, onBrokerFailure,
-// doControlledShutdown, processLogDirEventNotification, processIsrChangeNotification @ 3.4.0.
+// The controller's handling of broker startup, failure and controlled shutdown, and of notifications from brokers.
+// Source: KafkaController.processBrokerChange, onBrokerStartup, onBrokerFailure, doControlledShutdown,
+// processLogDirEventNotification, processIsrChangeNotification @ 3.4.0.
 #include <algorithm>
 
 #include "core/base/completion_guard.h"
@@ -15,11 +16,11 @@ void Controller::add_channel(const BrokerNode& node) {
   if (auto channel = host_.channels(node)) channels_[node.id] = std::move(channel);
 }
 
-// Registrations that are gone or malformed are left out. A live broker whose registration cannot be read stays live.
+// Omits missing and malformed registrations. A live broker stays live if the read of its registration fails.
 Task<BrokerNodes> Controller::read_brokers(std::vector<std::string> ids) {
   std::vector<ZkRequest> reads;
   for (const std::string& id : ids) reads.push_back(ZkRequest::get(std::string(zkpath::kBrokerIds) + "/" + id, true));
-  const Results nodes = co_await ask(std::move(reads));
+  const Results nodes = co_await zk_batch(std::move(reads));
   BrokerNodes out;
   for (const ZkResult& node : nodes) {
     const auto id = zkpath::broker_id_of(node.path);
@@ -40,7 +41,7 @@ Task<BrokerNodes> Controller::read_brokers(std::vector<std::string> ids) {
 }
 
 Task<> Controller::process_broker_change() {
-  ZkResult list = co_await ask_one(ZkRequest::children(zkpath::kBrokerIds, true));
+  ZkResult list = co_await zk_call(ZkRequest::children(zkpath::kBrokerIds, true));
   if (!check_listing(list)) co_return;
   const BrokerNodes found = co_await read_brokers(std::move(list.children));
   const BrokerChanges changes = compare_brokers(context_.live, found);
@@ -54,7 +55,7 @@ Task<> Controller::process_broker_change() {
     add_channel(found.at(id));
   }
   co_await on_broker_startup(changes.added);
-  // A broker that went and came again failed in between.
+  // Treat a bounced broker as a failure followed by a startup.
   for (const BrokerId id : changes.bounced) context_.live.erase(id);
   co_await on_broker_failure(changes.bounced);
   for (const BrokerId id : changes.bounced) {
@@ -67,7 +68,7 @@ Task<> Controller::process_broker_change() {
 }
 
 Task<> Controller::process_broker_modified(BrokerId id) {
-  const ZkResult r = co_await ask_one(ZkRequest::get(zkpath::broker(id), true));
+  const ZkResult r = co_await zk_call(ZkRequest::get(zkpath::broker(id), true));
   if (!check_read(r, zkpath::broker(id), ZkWatch::kDataChanged)) co_return;
   const auto old = context_.live.find(id);
   auto node = r.ok() ? decode_broker(id, r.data) : fail(Errc::kNotFound);
@@ -87,14 +88,14 @@ Task<> Controller::on_broker_startup(std::vector<BrokerId> brokers) {
   std::erase_if(others, [&](BrokerId id) { return std::ranges::find(brokers, id) != brokers.end(); });
   batch_.add_update_metadata(others, {});
   batch_.flush();
-  // The newcomers get everything before they are told to lead or follow.
+  // New brokers get the full metadata before their first LeaderAndIsr request.
   batch_.add_update_metadata(brokers, context_.partitions_with_leaders());
   batch_.flush();
   const std::vector<PartitionReplica> replicas = context_.replicas_on(brokers);
   replicas_online(replicas);
   for (const auto& [tp, id] : context_.leftovers_on(brokers)) batch_.add_stop_replica(id, tp, true);
   batch_.flush();
-  co_await trigger_online_of(context_.all_partitions());
+  co_await trigger_online_state_change(context_.all_partitions());
   co_await resume_reassignments(reassignments_to(context_, brokers));
   std::vector<std::string> deleting;
   for (const PartitionReplica& r : replicas) {
@@ -120,11 +121,11 @@ Task<> Controller::on_replicas_offline(std::vector<PartitionReplica> replicas) {
   for (PartitionReplica& r : replicas) {
     (context_.queued_for_deletion(r.first.topic) ? deleting : kept).push_back(std::move(r));
   }
-  std::vector<TopicPartition> headless = context_.partitions_with_offline_leader();
-  for (const TopicPartition& tp : headless) context_.partition(tp)->state = PartitionState::kOffline;
-  co_await trigger_online_of(std::move(headless));
+  std::vector<TopicPartition> leaderless = context_.partitions_with_offline_leader();
+  for (const TopicPartition& tp : leaderless) context_.partition(tp)->state = PartitionState::kOffline;
+  co_await trigger_online_state_change(std::move(leaderless));
   co_await replicas_offline(std::move(kept));
-  // Whoever reads metadata must see that the broker is gone, also if nothing changed its leader.
+  // Send UpdateMetadata even if no leader changed, so that clients see that the broker is gone.
   batch_.add_update_metadata(context_.live_brokers(), {});
   batch_.flush();
   if (deleting.empty()) co_return;
@@ -138,13 +139,13 @@ Task<> Controller::on_replicas_offline(std::vector<PartitionReplica> replicas) {
 }
 
 Task<> Controller::process_log_dir_events() {
-  ZkResult list = co_await ask_one(ZkRequest::children(zkpath::kLogDirNotifications, true));
+  ZkResult list = co_await zk_call(ZkRequest::children(zkpath::kLogDirNotifications, true));
   if (!check_listing(list)) co_return;
   std::vector<ZkRequest> reads;
   for (const std::string& name : list.children) {
     reads.push_back(ZkRequest::get(std::string(zkpath::kLogDirNotifications) + "/" + name));
   }
-  const Results events = co_await ask(std::move(reads));
+  const Results events = co_await zk_batch(std::move(reads));
   std::vector<BrokerId> brokers;
   for (const ZkResult& event : events) {
     const auto id = event.ok() ? decode_log_dir_event(event.data) : fail(Errc::kNotFound);
@@ -153,21 +154,21 @@ Task<> Controller::process_log_dir_events() {
   // An unreadable notification may be about any broker.
   if (std::ranges::any_of(events, read_failed)) brokers = context_.live_brokers();
   if (!brokers.empty()) log_.info("Handling log directory failure for brokers {}", fmt::join(brokers, ","));
-  // The answers to LeaderAndIsr tell which replicas are lost.
+  // The LeaderAndIsr responses report which replicas are offline.
   replicas_online(context_.replicas_on(brokers));
   batch_.flush();
   co_await delete_children(zkpath::kLogDirNotifications, std::move(list.children));
 }
 
 Task<> Controller::process_isr_changes() {
-  ZkResult list = co_await ask_one(ZkRequest::children(zkpath::kIsrNotifications, true));
+  ZkResult list = co_await zk_call(ZkRequest::children(zkpath::kIsrNotifications, true));
   if (!check_listing(list)) co_return;
-  if (list.children.empty()) co_return;  // the removal of what was handled
+  if (list.children.empty()) co_return;  // triggered by our own deletion of the processed notifications
   std::vector<ZkRequest> reads;
   for (const std::string& name : list.children) {
     reads.push_back(ZkRequest::get(std::string(zkpath::kIsrNotifications) + "/" + name));
   }
-  const Results events = co_await ask(std::move(reads));
+  const Results events = co_await zk_batch(std::move(reads));
   std::set<TopicPartition> changed;
   for (const ZkResult& event : events) {
     const auto partitions = event.ok() ? decode_partition_list(event.data) : fail(Errc::kNotFound);
@@ -179,7 +180,7 @@ Task<> Controller::process_isr_changes() {
   std::vector<TopicPartition> partitions(changed.begin(), changed.end());
   // An unreadable notification may be about any partition.
   if (std::ranges::any_of(events, read_failed)) partitions = context_.all_partitions();
-  co_await reread(partitions);
+  co_await reload_states(partitions);
   batch_.add_update_metadata(context_.live_brokers(), partitions);
   batch_.flush();
   co_await complete_reassignments(partitions);

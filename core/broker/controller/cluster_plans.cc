@@ -44,7 +44,7 @@ RequestedElections plan_requested_elections(const ControllerContext& context, co
     const ControllerContext::Partition* p = context.partition(tp);
     const bool deleting = context.queued_for_deletion(tp.topic);
     if (!p || !p->leadership || deleting) {
-      if (!all) out.refused[tp] = deleting ? ErrorCode::kInvalidTopicException : ErrorCode::kUnknownTopicOrPartition;
+      if (!all) out.rejected[tp] = deleting ? ErrorCode::kInvalidTopicException : ErrorCode::kUnknownTopicOrPartition;
       continue;
     }
     const BrokerId leader = p->leadership->leader;
@@ -54,7 +54,7 @@ RequestedElections plan_requested_elections(const ControllerContext& context, co
     if (needed) {
       out.partitions.push_back(tp);
     } else if (!all) {
-      out.refused[tp] = ErrorCode::kElectionNotNeeded;
+      out.rejected[tp] = ErrorCode::kElectionNotNeeded;
     }
   }
   return out;

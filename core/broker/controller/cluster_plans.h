@@ -1,4 +1,4 @@
-// What the controller does about brokers, topics and elections that are asked for: pure functions of what it knows.
+// Pure functions that plan the controller's reaction to broker changes, election requests and topic deletions.
 // Source: KafkaController.processBrokerChange, doControlledShutdown, checkAndTriggerAutoLeaderRebalance,
 // processReplicaLeaderElection, TopicDeletionManager.scala @ 3.4.0.
 #pragma once
@@ -15,13 +15,13 @@ using BrokerNodes = std::map<BrokerId, BrokerNode>;
 
 struct BrokerChanges {
   std::vector<BrokerId> added;
-  std::vector<BrokerId> bounced;  // registered anew since: what the old process was told is forgotten
+  std::vector<BrokerId> bounced;  // re-registered with a higher broker epoch, so the broker needs all state again
   std::vector<BrokerId> dead;
   bool empty() const { return added.empty() && bounced.empty() && dead.empty(); }
 };
 BrokerChanges compare_brokers(const BrokerNodes& known, const BrokerNodes& found);
 
-// What a broker that wants to leave has to hand over; partitions without another replica stay with it.
+// The partitions that a broker leads and follows at controlled shutdown. Single-replica partitions are excluded.
 struct ShutdownPlan {
   std::vector<TopicPartition> led;
   std::vector<PartitionReplica> followed;
@@ -30,19 +30,22 @@ ShutdownPlan plan_shutdown(const ControllerContext& context, BrokerId broker);
 
 struct RequestedElections {
   std::vector<TopicPartition> partitions;
-  PartitionErrors refused;
+  PartitionErrors rejected;
 };
-// By request (KIP-460). unclean: only partitions without a live leader. Refusals are told for named partitions only.
+// Selects the partitions that need a requested election (KIP-460). An unclean election applies only to partitions
+// without a live leader. Errors are reported only for `named` partitions, not if `all` is set.
 RequestedElections plan_requested_elections(const ControllerContext& context, const std::vector<TopicPartition>& named,
                                             bool all, bool unclean);
-// Partitions to hand back to their preferred leaders: of brokers that lead too few of theirs.
+// Returns the partitions that need a preferred leader election because their preferred broker's leader imbalance
+// exceeds imbalance_percentage.
 std::vector<TopicPartition> plan_rebalance(const ControllerContext& context, int32_t imbalance_percentage);
 
-// One round of deletions: topics whose replicas are gone lose their znodes; if there are none, others are begun.
+// One round of topic deletion. `finished` lists the topics whose replicas are all deleted, so that their znodes can be
+// removed. Only if it is empty does `start` list the topics to begin deleting.
 struct DeletionPlan {
   std::vector<std::string> finished;
   std::vector<std::string> start;
-  std::vector<PartitionReplica> retry;  // replicas of `start` that could not be deleted before
+  std::vector<PartitionReplica> retry;  // replicas of `start` whose deletion failed earlier
 };
 DeletionPlan plan_deletions(const ControllerContext& context);
 

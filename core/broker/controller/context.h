@@ -1,6 +1,6 @@
-// What the controller knows: live brokers, topics, assignments, leadership, states of partitions and replicas,
-// deletions in progress. Source: ControllerContext.scala, PartitionStateMachine.scala, ReplicaStateMachine.scala
-// @ 3.4.0. Owned by the Controller; not thread-safe.
+// The controller's in-memory view of the cluster: live brokers, topics, assignments, leaders, partition and replica
+// states, and deletions in progress. Owned by the Controller; not thread-safe.
+// Source: ControllerContext.scala, PartitionStateMachine.scala, ReplicaStateMachine.scala @ 3.4.0.
 #pragma once
 #include <map>
 #include <optional>
@@ -14,10 +14,10 @@
 
 namespace kz::broker {
 
-// What to do about a topic whose znodes somebody removed by hand, as old recipes have it.
+// Advice for a topic whose znodes were removed by hand, as some old guides recommend.
 inline constexpr std::string_view kHalfDeletedRemedy =
-    "To end that, stop one broker after the other, remove the topic's directories from its log.dirs and start it "
-    "again; `topics --delete` spares you that";
+    "To clean up, stop each broker in turn, remove the topic's directories from its log.dirs and start it again. "
+    "Use `topics --delete` to avoid this";
 
 enum class PartitionState : uint8_t { kNew, kOnline, kOffline, kNonExistent };
 enum class ReplicaState : uint8_t {
@@ -51,14 +51,14 @@ class ControllerContext {
   std::map<BrokerId, BrokerNode> live;  // includes those shutting down
   std::set<BrokerId> shutting_down;
   std::map<BrokerId, std::set<TopicPartition>> offline_dirs;  // replicas on failed log directories
-  // Of replicas that were moved away, until their brokers say that the logs are deleted.
+  // Replicas removed by a reassignment, kept until their broker confirms that the log is deleted.
   std::map<BrokerId, std::set<TopicPartition>> leftover_logs;
   std::map<std::string, Topic> topics;
   std::map<kafka::Uuid, std::string> topic_names;  // by id
   std::set<std::string> to_delete;
   std::set<std::string> deletion_started;
   std::set<std::string> deletion_ineligible;
-  // Their znodes exist, but reading them failed. They are read again later.
+  // These znodes exist, but reading them failed. The read is retried later.
   std::set<std::string> unreadable_topics;
   std::set<TopicPartition> unreadable_states;
 
@@ -67,7 +67,7 @@ class ControllerContext {
   const Partition* partition(const TopicPartition& tp) const;
   bool queued_for_deletion(const std::string& topic) const { return to_delete.contains(topic); }
   bool being_reassigned(const std::string& topic) const;
-  // Live, not shutting down, and the replica not on a failed directory.
+  // Whether the broker is live and not shutting down, and the replica is not in an offline log directory.
   bool replica_online(BrokerId broker, const TopicPartition& tp) const;
   std::vector<BrokerId> live_brokers() const;
   std::vector<TopicPartition> all_partitions() const;
@@ -75,7 +75,7 @@ class ControllerContext {
   std::vector<TopicPartition> partitions_with_leaders() const;         // not being deleted
   std::vector<TopicPartition> partitions_with_offline_leader() const;  // not being deleted
   std::vector<PartitionReplica> replicas_on(const std::vector<BrokerId>& brokers) const;
-  // Logs that these brokers should not have any more.
+  // Returns the leftover logs on these brokers, except those of replicas that have been assigned to them again.
   std::vector<PartitionReplica> leftovers_on(const std::vector<BrokerId>& brokers) const;
   std::vector<PartitionReplica> replicas_of(const std::string& topic) const;
   std::vector<PartitionReplica> replicas_in_state(const std::string& topic, ReplicaState state) const;

@@ -1,5 +1,6 @@
-// What the controller tells one broker, and the port that delivers it. Source: ControllerChannelManager.scala @ 3.4.0.
-// The broker of this process gets the structs themselves, others get them as messages (control_wire.h).
+// A control request from the controller to one broker, and the interface that delivers it. The local broker receives
+// the structs directly; remote brokers receive Kafka requests (control_wire.h).
+// Source: ControllerChannelManager.scala @ 3.4.0.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -13,13 +14,13 @@
 namespace kz::broker {
 
 struct ControlRequest {
-  int64_t broker_epoch = -1;  // czxid of the receiver's /brokers/ids node: addressed to that incarnation only
+  int64_t broker_epoch = -1;  // czxid of the receiver's registration; a restarted broker rejects the request
   std::variant<LeaderAndIsrUpdate, MetadataUpdate, StopReplicaUpdate> body;
 };
 
-// The controller's queue to one broker: requests are applied one at a time in the order sent; sent again until answered
-// or until the channel is dropped. `done` may come on any thread, at most once; MetadataUpdate answers without
-// partitions.
+// The controller's request queue for one broker. Requests are delivered one at a time, in order, and are retried until
+// the broker responds or the channel is destroyed. `done` is called at most once, on any thread. The result of a
+// MetadataUpdate has no partitions.
 class BrokerChannel {
  public:
   using Done = std::move_only_function<void(LeadershipResult)>;
@@ -27,7 +28,7 @@ class BrokerChannel {
   virtual void send(ControlRequest request, Done done) = 0;
 };
 
-// Makes the channel to a broker that has appeared. Null: not reachable from here.
+// Creates the channel to a newly registered broker. Returns null if the broker is unreachable from this process.
 using BrokerChannelFactory = std::function<std::unique_ptr<BrokerChannel>(const BrokerNode& broker)>;
 
 }  // namespace kz::broker

@@ -9,7 +9,7 @@
 namespace kz::broker {
 namespace {
 
-// SecurityProtocol.java: the id is the place.
+// Indexed by the ids in SecurityProtocol.java.
 constexpr std::array<std::string_view, 4> kSecurityProtocols = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
 
 std::string security_protocol(int16_t id) {
@@ -204,17 +204,17 @@ kafka::LeaderAndIsrResponse to_response(const kafka::LeaderAndIsrRequest& reques
                                         int16_t version) {
   kafka::LeaderAndIsrResponse out;
   out.error_code = result.code;
-  // Of an order that is refused as a whole, each partition has that error.
-  std::vector<PartitionError> refused;
+  // If the whole request was rejected, every partition gets the top-level error.
+  std::vector<PartitionError> rejected;
   if (result.code != kafka::ErrorCode::kNone) {
     for (const auto& p : request.ungrouped_partition_states) {
-      refused.push_back({{p.topic_name, p.partition_index}, result.code});
+      rejected.push_back({{p.topic_name, p.partition_index}, result.code});
     }
     for (const auto& t : request.topic_states) {
-      for (const auto& p : t.partition_states) refused.push_back({{t.topic_name, p.partition_index}, result.code});
+      for (const auto& p : t.partition_states) rejected.push_back({{t.topic_name, p.partition_index}, result.code});
     }
   }
-  const auto& partitions = refused.empty() ? result.partitions : refused;
+  const auto& partitions = rejected.empty() ? result.partitions : rejected;
   if (version < 5) {
     for (const PartitionError& p : partitions) {
       out.partition_errors.push_back({p.tp.topic, p.tp.partition, p.code});
@@ -273,7 +273,7 @@ ControlVersions control_versions(int32_t protocol_version) {
   if (protocol_version >= 304) return {7, 8, 4};
   if (protocol_version >= 302) return {6, 7, 3};
   if (protocol_version >= 208) return {5, 7, 3};
-  return {4, 6, 3};  // 2.7, the oldest that kz speaks
+  return {4, 6, 3};  // 2.7, the oldest version that kz supports
 }
 
 }  // namespace kz::broker

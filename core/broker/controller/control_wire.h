@@ -1,4 +1,4 @@
-// The controller's orders as Kafka's messages, both ways; read at every version up to 3.4's. Pure functions.
+// Pure functions that convert control requests to and from Kafka's messages. They read every version up to Kafka 3.4.
 // Source: LeaderAndIsrRequest.java, UpdateMetadataRequest.java, StopReplicaRequest.java @ 3.4.0.
 #pragma once
 #include <cstdint>
@@ -14,19 +14,19 @@ ControlRequest from_wire(const kafka::LeaderAndIsrRequest& request);
 ControlRequest from_wire(const kafka::UpdateMetadataRequest& request);
 ControlRequest from_wire(const kafka::StopReplicaRequest& request);
 
-// For the versions of Kafka 2.7 and later (control_versions).
+// These support the versions of Kafka 2.7 and later (see control_versions).
 kafka::LeaderAndIsrRequest to_wire(int64_t broker_epoch, const LeaderAndIsrUpdate& update, int16_t version);
 kafka::UpdateMetadataRequest to_wire(int64_t broker_epoch, const MetadataUpdate& update);
 kafka::StopReplicaRequest to_wire(int64_t broker_epoch, const StopReplicaUpdate& update);
 
-// Answers. From version 5 on, LeaderAndIsr names topics by the ids that the request gave.
+// From version 5 on, a LeaderAndIsr response identifies topics by the ids in the request.
 kafka::LeaderAndIsrResponse to_response(const kafka::LeaderAndIsrRequest& request, const LeadershipResult& result,
                                         int16_t version);
 kafka::StopReplicaResponse to_response(const LeadershipResult& result);
 LeadershipResult from_response(const kafka::LeaderAndIsrResponse& response, const LeaderAndIsrUpdate& update);
 LeadershipResult from_response(const kafka::StopReplicaResponse& response);
 
-// The highest versions that every broker of a cluster with this inter.broker.protocol.version (207 = 2.7) reads.
+// The highest request versions that an inter.broker.protocol.version allows (207 means 2.7).
 struct ControlVersions {
   int16_t leader_and_isr = 7;
   int16_t update_metadata = 8;

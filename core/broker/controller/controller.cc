@@ -1,6 +1,5 @@
-// The event loop and its way to ZooKeeper. Source: ControllerEventManager.scala,
-// KafkaZkClient.retryRequestsUntilConnected
-// @ 3.4.0.
+// The controller's lifecycle, its dispatch of watches to events, and its access to ZooKeeper.
+// Source: KafkaController.scala, KafkaZkClient.retryRequestsUntilConnected @ 3.4.0.
 #include "core/broker/controller/controller.h"
 
 #include <algorithm>
@@ -29,13 +28,13 @@ Controller::~Controller() {
 }
 
 void Controller::startup() {
-  enqueue({"startup", [this] { return stand_for_election(); }});
+  enqueue({"startup", [this] { return run_for_controller(); }});
 }
 
 void Controller::shutdown() {
   stopped_ = true;
   queue_.clear();
-  cut();
+  abort_event();
   if (active()) resign("shutting down");
 }
 
@@ -67,12 +66,12 @@ Task<> Controller::process(Event event) {
   // Its last step is this one: whoever runs next may end it.
   post([this, id = event_id_] {
     if (id != event_id_) return;
-    cut();
+    abort_event();
     run_queue();
   });
 }
 
-void Controller::cut() {
+void Controller::abort_event() {
   ++event_id_;
   event_.reset();
   batch_.clear();
@@ -114,9 +113,9 @@ void Controller::on_watch(ZkWatch what, const std::string& path) {
 }
 
 void Controller::on_session_expired() {
-  // Whatever was under way belongs to a session that is no more.
+  // The current and the queued events belong to the expired session.
   queue_.clear();
-  cut();
+  abort_event();
   active_controller_ = -1;
   if (active()) resign("the ZooKeeper session expired");
 }
@@ -128,13 +127,13 @@ void Controller::on_session_ready() {
 bool Controller::lost_session(const Results& results) {
   const auto lost = std::ranges::find_if(results, session_ended);
   if (lost == results.end()) return false;
-  log_.warn("ZooKeeper answered {}; the event under way is given up", zk_code_name(lost->code));
-  cut();
+  log_.warn("Aborting controller event: ZooKeeper returned {}", zk_code_name(lost->code));
+  abort_event();
   post([this] { run_queue(); });
   return true;
 }
 
-Future<Controller::Results> Controller::ask(std::vector<ZkRequest> requests) {
+Future<Controller::Results> Controller::zk_batch(std::vector<ZkRequest> requests) {
   Future<Results> answer;
   zk_all(zk_, std::move(requests),
          [this, alive = std::weak_ptr<int>(alive_), id = event_id_, done = answer.callback()](Results r) mutable {
@@ -144,7 +143,7 @@ Future<Controller::Results> Controller::ask(std::vector<ZkRequest> requests) {
   return answer;
 }
 
-Future<ZkResult> Controller::ask_one(ZkRequest request) {
+Future<ZkResult> Controller::zk_call(ZkRequest request) {
   Future<ZkResult> answer;
   std::vector<ZkRequest> one;
   one.push_back(std::move(request));
@@ -177,8 +176,8 @@ Future<Controller::OpResults> Controller::write(std::vector<ZkOp> ops) {
                continue;
              }
              if (r.results[0].code != ZkCode::kOk && r.results[0].code != ZkCode::kRuntimeInconsistency) {
-               // Another controller has raised the epoch: this one must write nothing more.
-               cut();
+               // Another controller has incremented the epoch, so this one must stop writing.
+               abort_event();
                resign("the controller moved to another broker");
                enqueue({"controller-change", [this] { return controller_changed(false); }});
                return;

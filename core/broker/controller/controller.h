@@ -1,9 +1,11 @@
-// The controller of a ZooKeeper-mode cluster: elected by the ZooKeeper multi, fenced by /controller_epoch, it turns
-// znodes into leadership and tells the brokers. What is decided stands in *_plans.h; the steps here read, plan, write
-// and tell. Source: KafkaController.scala, ZkPartitionStateMachine, ZkReplicaStateMachine, TopicDeletionManager.scala
-// @ 3.4.0.
-// Thread rule: everything on the executor of its ZooKeeper session, but for what says "any thread". One event is
-// processed at a time; one whose session or controller epoch has passed is cut off where it waits.
+// The controller of a ZooKeeper-mode cluster. It watches the cluster's znodes, elects partition leaders and sends
+// control requests to the brokers. A broker becomes the controller by creating /controller; the version of
+// /controller_epoch fences the writes of former controllers.
+// Decisions are made by the pure functions in *_plans.h. The event handlers here read from ZooKeeper, call those
+// functions, write the result and notify the brokers.
+// Source: KafkaController.scala, ZkPartitionStateMachine, ZkReplicaStateMachine, TopicDeletionManager.scala @ 3.4.0.
+// Thread rule: runs on the executor of its ZooKeeper session, except where marked "any thread". Events are processed
+// one at a time. An event is aborted at its current suspension point when the session or the controller epoch ends.
 #pragma once
 #include <atomic>
 #include <deque>
@@ -31,7 +33,7 @@
 
 namespace kz::broker {
 
-// Plain values; the composition fills them from server.properties and inter.broker.protocol.version.
+// Derived from server.properties and inter.broker.protocol.version.
 struct ControllerConfig {
   BrokerId broker_id = 0;
   std::string inter_broker_listener = "PLAINTEXT";
@@ -48,28 +50,28 @@ struct ControllerConfig {
 
 class Controller final : private ZkPort::Listener {
  public:
-  // Whom the controller tells; each call comes from the executor, never from inside a step.
+  // Callbacks into the broker that hosts the controller. All run on the executor.
   struct Host {
     BrokerChannelFactory channels;
-    // Registers this broker again after its session expired, before the new election. false: it must not stand for
-    // election, as another broker has its id now.
+    // Registers this broker again after a session expiration, before the controller election. `done` gets false if
+    // another broker now has this id; this broker then does not take part in the election.
     std::function<void(std::move_only_function<void(bool)> done)> reregister;
-    // It has become able to serve or has resigned.
+    // Called when the controller has finished its failover or has resigned. Never called from inside an event.
     std::function<void(bool active)> on_active_changed;
-    // A topic's last znode is gone, or its deletion cannot go on for now.
+    // Called when a topic deletion has completed or is blocked. Never called from inside an event.
     std::function<void()> on_deletion;
-    // The one question, asked inside a step: unclean.leader.election.enable of topics without a value of their own,
-    // which changes while brokers run. Empty: false.
+    // Returns the current cluster-wide default of unclean.leader.election.enable; false if the callback is not set.
+    // Called from inside an event.
     std::function<bool()> unclean_by_default;
   };
-  // All outlive the controller.
+  // All references must outlive the controller.
   Controller(ControllerConfig config, ZkPort& zk, Executor& executor, Rng& rng, Host host);
   ~Controller() override;
   Controller(const Controller&) = delete;
   Controller& operator=(const Controller&) = delete;
 
   void startup();
-  // Resigns in memory (the session's end removes /controller).
+  // Resigns in memory only. Closing the session removes /controller.
   void shutdown();
 
   // Any thread.
@@ -77,29 +79,31 @@ class Controller final : private ZkPort::Listener {
   bool ready() const { return ready_.load(std::memory_order_acquire); }
   BrokerId active_controller() const { return active_controller_.load(std::memory_order_acquire); }
   int32_t epoch() const { return epoch_.load(std::memory_order_acquire); }
-  // Leaders that were not in sync and lost what others had, since the start.
+  // Number of leaders elected from outside the ISR since this broker started.
   int64_t unclean_elections() const { return unclean_elections_.load(std::memory_order_relaxed); }
-  // These are answered also when the controller resigns meanwhile: kNotController.
-  // Moves leaders away from a broker; the partitions that it still leads (KIP-143 drain).
+  // Moves leadership away from a broker that is shutting down. `done` gets the partitions that the broker still leads.
+  // controlled_shutdown(), alter_partitions() and allocate_producer_ids() complete with kNotController if the
+  // controller resigns first.
   using ShutdownDone = std::move_only_function<void(kafka::ErrorCode, std::vector<TopicPartition>)>;
   void controlled_shutdown(BrokerId id, int64_t broker_epoch, ShutdownDone done);
-  // ElectLeaders (KIP-460). unclean: only partitions without a leader. all: instead of `partitions`.
+  // ElectLeaders (KIP-460). unclean: elect only for partitions without a leader. all: ignore `partitions` and use all.
   using ElectDone = std::move_only_function<void(PartitionErrors)>;
   void elect_leaders(bool unclean, std::vector<TopicPartition> partitions, bool all, ElectDone done);
-  // AlterPartitionReassignments (KIP-455): answered when the moves have begun. nullopt: this is not the controller.
+  // AlterPartitionReassignments (KIP-455). `done` runs when the reassignments have started, or gets nullopt if this
+  // broker is not the controller.
   using ReassignDone = std::move_only_function<void(std::optional<ReassignmentErrors>)>;
-  void alter_reassignments(WantedReplicas wanted, ReassignDone done);
-  // A leader's other ISR, fenced by the version of the state's znode (KIP-497). version: of the request, also where its
-  // leader is of this process.
+  void alter_reassignments(ReassignmentTargets targets, ReassignDone done);
+  // AlterPartition (KIP-497): changes ISRs, fenced by the version of each state znode. `version` is the request's API
+  // version; a leader in this process must pass one too.
   using AlterDone = std::move_only_function<void(kafka::AlterPartitionResponse)>;
   void alter_partitions(kafka::AlterPartitionRequest request, int16_t version, AlterDone done);
-  // A block of producer ids for a broker that takes none from ZooKeeper itself (KIP-730).
+  // AllocateProducerIds (KIP-730): claims a block of producer ids in ZooKeeper on behalf of a broker.
   using ProducerIdsDone = std::move_only_function<void(std::expected<ProducerIdBlock, kafka::ErrorCode>)>;
   void allocate_producer_ids(BrokerId id, int64_t broker_epoch, ProducerIdsDone done);
-  // unclean.leader.election.enable became true for a topic (empty: by default).
+  // Call when unclean.leader.election.enable becomes true for `topic`, or for the cluster if `topic` is empty.
   void unclean_election_enabled(std::string topic);
 
-  // Executor thread: whether a topic is waiting to be deleted; the state for tests and admin calls.
+  // For administrative requests and tests. Executor thread.
   const ControllerContext& context() const { return context_; }
 
  private:
@@ -115,41 +119,42 @@ class Controller final : private ZkPort::Listener {
   void enqueue(Event event);
   void run_queue();
   Task<> process(Event event);
-  // Ends the event under way, wherever it waits. Never from inside one of its steps.
-  void cut();
+  // Aborts the current event at its suspension point. Must not be called from inside that event.
+  void abort_event();
   void post(std::move_only_function<void()> work);
   void on_watch(ZkWatch what, const std::string& path) override;
   void on_session_expired() override;
   void on_session_ready() override;
 
-  // -- ZooKeeper for the event under way (controller.cc). An answer that says that the session is over cuts it off.
-  Future<Results> ask(std::vector<ZkRequest> requests);
-  Future<ZkResult> ask_one(ZkRequest request);
-  // Each op in a multi with the epoch check. One result an op; a failed check resigns and cuts the event off.
+  // -- ZooKeeper access for the current event (controller.cc). The event is aborted if the session has ended.
+  Future<Results> zk_batch(std::vector<ZkRequest> requests);
+  Future<ZkResult> zk_call(ZkRequest request);
+  // Runs each op in its own multi with a controller epoch check, and returns one result per op. If the check fails, the
+  // controller resigns and the event is aborted.
   Future<OpResults> write(std::vector<ZkOp> ops);
-  // The pause before another try, of which there were `tries`: 10 ms, 20 ms and so on, at most a second.
+  // Waits before a retry: 10 ms after the first attempt, doubling up to one second.
   Future<bool> back_off(int tries);
   bool lost_session(const Results& results);
 
-  // -- reads that fail (failed_reads.cc). Such a read says nothing about the znode, and has set no watch.
-  // False if the read failed: the failure is logged, and `retry` is enqueued after a pause, once for each key.
+  // -- failed reads (failed_reads.cc). A failed read gives no information about the znode and sets no watch.
+  // Returns false if the read failed. It then logs the failure and enqueues `retry` after a delay, once per key.
   bool check_read(const ZkResult& read, Event retry);
-  // The same; the retry is the event that the watch on `path` would cause.
+  // As above, but the retry is the event that a watch on `path` would trigger.
   bool check_read(const ZkResult& read, const std::string& path, ZkWatch what);
   bool check_listing(const ZkResult& list) { return check_read(list, list.path, ZkWatch::kChildrenChanged); }
-  // The same for the state znode of a partition.
+  // As above, for the state znode of a partition.
   bool check_state_read(const ZkResult& read, const TopicPartition& tp);
   Task<> recover_unreadable_states();
 
-  // -- election (election.cc)
-  Task<> stand_for_election();
+  // -- controller election (controller_election.cc)
+  Task<> run_for_controller();
   Task<> register_again();
   Task<> watch_controller();
   Task<> controller_changed(bool gone);
   Task<> elect();
-  Task<> try_become(int32_t epoch, int32_t version);
-  Task<> won(int32_t epoch, int32_t version);
-  void resign(const char* why);
+  Task<> try_register_controller(int32_t epoch, int32_t version);
+  Task<> on_elected(int32_t epoch, int32_t version);
+  void resign(const char* reason);
 
   // -- failover (failover.cc)
   Task<> failover();
@@ -157,7 +162,7 @@ class Controller final : private ZkPort::Listener {
   Task<> load();
   Task<> load_topics();
   Task<> load_states();
-  Task<> start_machines();
+  Task<> start_state_machines();
   Task<> delete_children(const char* parent, std::vector<std::string> names);
   void schedule_rebalance(Duration delay);
   Task<> auto_rebalance();
@@ -174,54 +179,54 @@ class Controller final : private ZkPort::Listener {
   void add_channel(const BrokerNode& node);
   Task<> do_controlled_shutdown(BrokerId id, int64_t broker_epoch, ShutdownDone done);
 
-  // -- orders to brokers and what they answer (orders.cc)
+  // -- control requests and their responses (control_responses.cc)
   void send(BrokerId broker, ControlRequest request);
   Task<> on_leader_and_isr_response(BrokerId broker, LeadershipResult result);
-  Task<> on_stop_replica_response(BrokerId broker, LeadershipResult result, std::vector<TopicPartition> asked);
+  Task<> on_stop_replica_response(BrokerId broker, LeadershipResult result, std::vector<TopicPartition> requested);
 
-  // -- partition and replica states (states.cc, alter_partition.cc)
+  // -- partition and replica state machines (state_machines.cc, alter_partition.cc)
   Task<> initialize_partitions(std::vector<TopicPartition> partitions);
-  // Leadership that is in ZooKeeper already is taken over as it stands.
+  // Adopts the leader and ISR of new partitions whose state znodes already exist.
   Task<> adopt_states(std::vector<TopicPartition> partitions);
   Task<PartitionErrors> elect_partitions(std::vector<TopicPartition> partitions, ElectionKind kind, bool unclean);
   Task<std::set<std::string>> read_unclean_topics(std::set<std::string> topics);
   void count_unclean(const std::vector<StateChange>& changes);
-  Task<> elect_offline_of(std::vector<TopicPartition> partitions);
-  Task<> trigger_online_of(std::vector<TopicPartition> candidates);
+  Task<> elect_offline_partitions(std::vector<TopicPartition> partitions);
+  Task<> trigger_online_state_change(std::vector<TopicPartition> candidates);
   void replicas_online(const std::vector<PartitionReplica>& replicas);
   Task<> replicas_offline(std::vector<PartitionReplica> replicas);
-  // Writes the changes and tells the brokers. Partitions that another writer changed meanwhile come back, for a plan
-  // from what they are now.
-  Task<std::vector<TopicPartition>> carry_out(std::vector<StateChange> changes, PartitionErrors& results);
-  // The states as they are in ZooKeeper now.
-  Task<> reread(std::vector<TopicPartition> partitions);
+  // Writes the changes to ZooKeeper and adds the control requests to the batch. Returns the partitions that had a
+  // version conflict; the caller must reload them and plan again.
+  Task<std::vector<TopicPartition>> write_states(std::vector<StateChange> changes, PartitionErrors& results);
+  // Reloads the partition states from ZooKeeper.
+  Task<> reload_states(std::vector<TopicPartition> partitions);
   Task<> do_alter_partitions(kafka::AlterPartitionRequest request, int16_t version, AlterDone done);
 
   // -- producer ids (allocate_producer_ids.cc)
   Task<> do_allocate_producer_ids(BrokerId id, int64_t broker_epoch, ProducerIdsDone done);
 
-  // -- moving replicas (reassignment.cc)
-  Task<> do_alter_reassignments(WantedReplicas wanted, ReassignDone done);
+  // -- partition reassignment (reassignment.cc)
+  Task<> do_alter_reassignments(ReassignmentTargets targets, ReassignDone done);
   Task<ZkResult> read_reassignment_node();
   Task<> process_reassignment_node();
   Task<> unlist_reassignments(std::vector<TopicPartition> partitions, bool replaced);
-  // Begins moves, or goes on with them, and ends those that have nothing to wait for.
-  Task<ReassignmentErrors> reassign(Assigned next);
+  // Starts or resumes reassignments, and completes those whose target replicas are already in sync.
+  Task<ReassignmentErrors> reassign(Assignments next);
   Task<> resume_reassignments(std::vector<TopicPartition> partitions);
-  // Ends the moves of those that have all wanted replicas in sync.
+  // Completes the reassignments whose target replicas are all in sync.
   Task<> complete_reassignments(std::vector<TopicPartition> candidates);
   Task<> finish_reassignments(std::vector<TopicPartition> partitions);
-  Task<ReassignmentErrors> store_assignments(Assigned next);
-  // Tells all replicas the assignment in force.
+  Task<ReassignmentErrors> store_assignments(Assignments next);
+  // Bumps the leader epochs in order to send the current assignment to all replicas.
   Task<> renew_leader_epochs(std::vector<TopicPartition> partitions);
-  // Takes them out of the ISR, stops them and deletes their logs.
+  // Removes the replicas from the ISR, stops them and deletes their logs.
   Task<> delete_replicas(std::vector<PartitionReplica> replicas);
 
   // -- topics (topics.cc, deletion.cc)
   Task<> process_topic_change();
   Task<> process_partition_change(std::string topic);
   Task<> new_partitions(std::vector<TopicPartition> partitions);
-  Task<> take_topics(std::vector<std::string> names, Results nodes);
+  Task<> add_topics(std::vector<std::string> names, Results nodes);
   Task<> process_topic_deletion();
   Task<> process_preferred_election();
   Task<> do_elect_leaders(bool unclean, std::vector<TopicPartition> partitions, bool all, ElectDone done);
@@ -229,8 +234,8 @@ class Controller final : private ZkPort::Listener {
   Task<> resume_deletion_of(std::vector<std::string> topics);
   Task<> start_deletion(std::vector<std::string> topics);
   Task<> complete_deletion(std::string topic);
-  void halt_deletion(const std::vector<std::string>& topics, const char* why);
-  void tell_of_deletion();
+  void halt_deletion(const std::vector<std::string>& topics, const char* reason);
+  void notify_deletion();
 
   const ControllerConfig config_;
   ZkPort& zk_;
@@ -243,7 +248,7 @@ class Controller final : private ZkPort::Listener {
   RequestBatch batch_;
   std::map<BrokerId, std::unique_ptr<BrokerChannel>> channels_;
   std::deque<Event> queue_;
-  Task<> event_;  // under way
+  Task<> event_;  // the current event
   uint64_t event_id_ = 0;
   bool stopped_ = false;
   TimerId rebalance_timer_ = 0;

@@ -1,6 +1,6 @@
-// What a broker asks of others of its cluster, found by its metadata: PeerLink of any, ControllerLink of whoever is the
-// controller now. Source: BrokerToControllerChannelManager.scala, InterBrokerSendThread.scala @ 3.4.0.
-// Owner: one executor.
+// Sends requests to other brokers, using the addresses in the cluster metadata. PeerLink sends to any broker, and
+// ControllerLink to the current controller. Thread rule: owned by one executor.
+// Source: BrokerToControllerChannelManager.scala, InterBrokerSendThread.scala @ 3.4.0.
 #pragma once
 #include <string>
 #include <utility>
@@ -12,14 +12,14 @@ namespace kz::broker {
 
 class PeerLink {
  public:
-  // listener: inter.broker.listener.name. The replica manager has the metadata, and outlives the link.
+  // listener: inter.broker.listener.name. `replicas` provides the metadata and must outlive the link.
   PeerLink(client::ConnectionsConfig config, std::string listener, const ReplicaManager& replicas, Connector& connector,
            Executor& executor, Rng& rng)
       : listener_(std::move(listener)),
         replicas_(replicas),
         connections_(std::move(config), connector, executor, rng) {}
 
-  // kNotFound, before the return: there is no such broker now, or none with that listener.
+  // Calls `done` immediately with kNotFound if the broker is not live or does not have the listener.
   template <class Req, class Resp>
   void send(BrokerId id, Req request, client::SendOptions options, client::BrokerConnections::Done<Resp> done) {
     const MetadataImagePtr image = replicas_.image();
@@ -38,7 +38,7 @@ class PeerLink {
 
 class ControllerLink {
  public:
-  // As PeerLink's.
+  // The parameters are the same as for PeerLink.
   ControllerLink(client::ConnectionsConfig config, std::string listener, const ReplicaManager& replicas,
                  Connector& connector, Executor& executor, Rng& rng)
       : replicas_(replicas), peers_(std::move(config), std::move(listener), replicas, connector, executor, rng) {}

@@ -1,6 +1,6 @@
-// Deleting topics: replicas are stopped, then deleted, then the znodes go. Moves of its replicas end with a topic, as
-// with Kafka, whose check for them comes too early to find any. Source: TopicDeletionManager.scala,
-// KafkaController.processTopicDeletion @ 3.4.0.
+// Topic deletion: the controller stops the replicas, deletes them, and then removes the topic's znodes. Deletion also
+// ends any reassignment of the topic. Kafka behaves the same way, because its check for reassignments runs too early to
+// find any. Source: TopicDeletionManager.scala, KafkaController.processTopicDeletion @ 3.4.0.
 #include <algorithm>
 #include <iterator>
 
@@ -10,40 +10,40 @@
 namespace kz::broker {
 
 Task<> Controller::process_topic_deletion() {
-  ZkResult list = co_await ask_one(ZkRequest::children(zkpath::kDeleteTopics, true));
+  ZkResult list = co_await zk_call(ZkRequest::children(zkpath::kDeleteTopics, true));
   if (!check_listing(list)) co_return;
   std::vector<std::string> unknown;
-  std::vector<std::string> wanted;
+  std::vector<std::string> requested;
   for (std::string& name : list.children) {
     if (context_.unreadable_topics.contains(name)) continue;
-    (context_.topics.contains(name) ? wanted : unknown).push_back(std::move(name));
+    (context_.topics.contains(name) ? requested : unknown).push_back(std::move(name));
   }
   if (!unknown.empty()) log_.warn("Ignoring request to delete non-existing topics {}", fmt::join(unknown, ","));
-  if (!config_.delete_topic_enable && !wanted.empty()) {
-    log_.info("Removing {} since delete topic is disabled", fmt::join(wanted, ","));
-    std::ranges::move(wanted, std::back_inserter(unknown));
-    wanted.clear();
+  if (!config_.delete_topic_enable && !requested.empty()) {
+    log_.info("Removing {} since delete topic is disabled", fmt::join(requested, ","));
+    std::ranges::move(requested, std::back_inserter(unknown));
+    requested.clear();
   }
   co_await delete_children(zkpath::kDeleteTopics, std::move(unknown));
-  if (wanted.empty()) co_return;
-  log_.info("Starting topic deletion for topics {}", fmt::join(wanted, ","));
-  std::ranges::move(wanted, std::inserter(context_.to_delete, context_.to_delete.end()));
+  if (requested.empty()) co_return;
+  log_.info("Starting topic deletion for topics {}", fmt::join(requested, ","));
+  std::ranges::move(requested, std::inserter(context_.to_delete, context_.to_delete.end()));
   co_await resume_deletions();
 }
 
-void Controller::tell_of_deletion() {
+void Controller::notify_deletion() {
   post([this] {
     if (host_.on_deletion) host_.on_deletion();
   });
 }
 
-void Controller::halt_deletion(const std::vector<std::string>& topics, const char* why) {
+void Controller::halt_deletion(const std::vector<std::string>& topics, const char* reason) {
   for (const std::string& topic : topics) {
     if (!context_.queued_for_deletion(topic)) continue;
     if (context_.deletion_ineligible.insert(topic).second)
-      log_.info("Halted deletion of topic {} due to {}", topic, why);
+      log_.info("Halted deletion of topic {} due to {}", topic, reason);
   }
-  if (!topics.empty()) tell_of_deletion();
+  if (!topics.empty()) notify_deletion();
 }
 
 Task<> Controller::resume_deletion_of(std::vector<std::string> topics) {
@@ -82,7 +82,7 @@ Task<> Controller::start_deletion(std::vector<std::string> topics) {
       }
     }
   }
-  // Leader -2 in everyone's metadata first, so that clients hear that the topic is gone.
+  // First send leader -2 to all brokers, so that clients learn that the topic is gone.
   batch_.add_update_metadata(context_.live_brokers(), partitions);
   batch_.flush();
   co_await replicas_offline(alive);
@@ -93,7 +93,7 @@ Task<> Controller::start_deletion(std::vector<std::string> topics) {
   batch_.flush();
 }
 
-// From here on a change of the topic's znode means nothing to this controller.
+// Removes the topic's znodes and its state. The controller ignores later watch events for the topic.
 Task<> Controller::complete_deletion(std::string topic) {
   Future<ZkResult> listed;
   zk_list_recursive(zk_, zkpath::topic(topic),
@@ -103,23 +103,23 @@ Task<> Controller::complete_deletion(std::string topic) {
                       r.children = std::move(paths);
                       done(std::move(r));
                     });
-  const ZkResult there = co_await listed;
-  if (!there.ok()) {
-    log_.warn("Deletion of topic {} failed: ZooKeeper answered {}", topic, zk_code_name(there.code));
+  const ZkResult existing = co_await listed;
+  if (!existing.ok()) {
+    log_.warn("Deletion of topic {} failed: ZooKeeper returned {}", topic, zk_code_name(existing.code));
     context_.deletion_ineligible.insert(topic);
-    tell_of_deletion();
+    notify_deletion();
     co_return;
   }
   std::vector<ZkOp> ops;
-  for (auto it = there.children.rbegin(); it != there.children.rend(); ++it) ops.push_back(ZkOp::remove(*it));
+  for (auto it = existing.children.rbegin(); it != existing.children.rend(); ++it) ops.push_back(ZkOp::remove(*it));
   ops.push_back(ZkOp::remove(zkpath::config("topics", topic)));
   ops.push_back(ZkOp::remove(zkpath::delete_topic(topic)));
   co_await write(std::move(ops));
-  // What is listed there stands in the way of the next moves.
+  // Stale entries in /admin/reassign_partitions would block later reassignments.
   if (context_.being_reassigned(topic)) co_await unlist_reassignments(context_.partitions_of(topic), true);
   context_.remove_topic(topic);
   log_.info("Deletion of topic {} successfully completed", topic);
-  tell_of_deletion();
+  notify_deletion();
 }
 
 }  // namespace kz::broker

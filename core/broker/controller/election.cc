@@ -1,12 +1,11 @@
-// Who is the controller. Source: KafkaController.elect, maybeResign,
-// KafkaZkClient.registerControllerAndIncrementControllerEpoch
-// @ 3.4.0.
+// Election and resignation of the controller.
+// Source: KafkaController.elect, maybeResign, KafkaZkClient.registerControllerAndIncrementControllerEpoch @ 3.4.0.
 #include "core/broker/controller/controller.h"
 #include "core/broker/zk/paths.h"
 
 namespace kz::broker {
 
-Task<> Controller::stand_for_election() {
+Task<> Controller::run_for_controller() {
   co_await watch_controller();
   co_await elect();
 }
@@ -18,22 +17,22 @@ Task<> Controller::register_again() {
     const bool free = co_await registered;
     if (!free) co_return;
   }
-  co_await stand_for_election();
+  co_await run_for_controller();
 }
 
-Task<> Controller::watch_controller() { co_await ask_one(ZkRequest::exists(zkpath::kController, true)); }
+Task<> Controller::watch_controller() { co_await zk_call(ZkRequest::exists(zkpath::kController, true)); }
 
 Task<> Controller::controller_changed(bool gone) {
-  const ZkResult there = co_await ask_one(ZkRequest::get(zkpath::kController, true));
+  const ZkResult existing = co_await zk_call(ZkRequest::get(zkpath::kController, true));
   // The retry includes an election, because the znode may be gone by then.
-  if (!check_read(there, zkpath::kController, ZkWatch::kDeleted)) co_return;
-  const auto node = there.ok() ? decode_controller(there.data) : fail(Errc::kNotFound);
+  if (!check_read(existing, zkpath::kController, ZkWatch::kDeleted)) co_return;
+  const auto node = existing.ok() ? decode_controller(existing.data) : fail(Errc::kNotFound);
   active_controller_ = node ? node->broker : -1;
   if (active() && active_controller_ != config_.broker_id) {
-    resign(there.ok() ? "another controller was elected" : "/controller is gone");
+    resign(existing.ok() ? "another controller was elected" : "/controller is gone");
   }
-  // A get leaves no watch on a missing node.
-  if (there.code == ZkCode::kNoNode) co_await watch_controller();
+  // getData sets no watch on a missing znode.
+  if (existing.code == ZkCode::kNoNode) co_await watch_controller();
   if (gone) co_await elect();
 }
 
@@ -43,7 +42,7 @@ Task<> Controller::elect() {
     std::vector<ZkRequest> reads;
     reads.push_back(ZkRequest::get(zkpath::kController));
     reads.push_back(ZkRequest::get(zkpath::kControllerEpoch));
-    const Results r = co_await ask(std::move(reads));
+    const Results r = co_await zk_batch(std::move(reads));
     if (r[0].ok()) {
       const auto node = decode_controller(r[0].data);
       active_controller_ = node ? node->broker : -1;
@@ -57,29 +56,30 @@ Task<> Controller::elect() {
     if (r[1].ok()) {
       const auto epoch = decode_controller_epoch(r[1].data);
       if (epoch) {
-        co_await try_become(*epoch, r[1].stat.version);
+        co_await try_register_controller(*epoch, r[1].stat.version);
       } else {
-        log_.error("/controller_epoch holds '{}', which is not a number; no election is possible", r[1].data);
+        log_.error("/controller_epoch contains '{}', which is not a number; cannot elect a controller", r[1].data);
       }
       co_return;
     }
-    const ZkResult made = co_await ask_one(ZkRequest::create(zkpath::kControllerEpoch, encode_controller_epoch(0)));
-    if (made.ok()) {
-      co_await try_become(0, 0);
+    const ZkResult created = co_await zk_call(ZkRequest::create(zkpath::kControllerEpoch, encode_controller_epoch(0)));
+    if (created.ok()) {
+      co_await try_register_controller(0, 0);
       co_return;
     }
-    if (made.code != ZkCode::kNodeExists) {
-      log_.error("/controller_epoch cannot be created: ZooKeeper answered {}", zk_code_name(made.code));
+    if (created.code != ZkCode::kNodeExists) {
+      log_.error("Failed to create /controller_epoch: ZooKeeper returned {}", zk_code_name(created.code));
       co_return;
     }
   }
 }
 
-Task<> Controller::try_become(int32_t epoch, int32_t version) {
+Task<> Controller::try_register_controller(int32_t epoch, int32_t version) {
   if (epoch == INT32_MAX) {
     log_.error(
-        "/controller_epoch holds {}, which cannot be raised; no election is possible: stop all brokers, set it to the "
-        "highest controller_epoch in the partitions' state znodes (lower those that hold this number), and start them",
+        "Cannot elect a controller: /controller_epoch is {} and cannot be incremented. Stop all brokers, lower any "
+        "controller_epoch with this value in the partition state znodes, set /controller_epoch to the highest "
+        "controller_epoch in those znodes, and start the brokers",
         epoch);
     co_return;
   }
@@ -90,32 +90,32 @@ Task<> Controller::try_become(int32_t epoch, int32_t version) {
   std::vector<ZkOp> ops;
   ops.push_back(ZkOp::create(zkpath::kController, encode_controller(node), ZkMode::kEphemeral));
   ops.push_back(ZkOp::set(zkpath::kControllerEpoch, encode_controller_epoch(epoch + 1), version));
-  const ZkResult claimed = co_await ask_one(ZkRequest::multi(std::move(ops)));
+  const ZkResult claimed = co_await zk_call(ZkRequest::multi(std::move(ops)));
   if (claimed.ok()) {
-    co_await won(epoch + 1, claimed.results[1].stat.version);
+    co_await on_elected(epoch + 1, claimed.results[1].stat.version);
     co_return;
   }
   if (claimed.code != ZkCode::kNodeExists && claimed.code != ZkCode::kBadVersion) {
-    log_.warn("The election failed: ZooKeeper answered {}", zk_code_name(claimed.code));
+    log_.warn("Controller election failed: ZooKeeper returned {}", zk_code_name(claimed.code));
     co_return;
   }
-  // The answer to a multi that succeeded may have been lost; then both nodes tell that it did.
+  // Our multi may have succeeded on an earlier attempt whose response was lost. The two znodes show whether it did.
   std::vector<ZkRequest> reads;
   reads.push_back(ZkRequest::get(zkpath::kController));
   reads.push_back(ZkRequest::get(zkpath::kControllerEpoch));
-  const Results r = co_await ask(std::move(reads));
-  const auto there = r[0].ok() ? decode_controller(r[0].data) : fail(Errc::kNotFound);
-  const auto raised = r[1].ok() ? decode_controller_epoch(r[1].data) : fail(Errc::kNotFound);
-  const bool ours = there && raised && there->broker == config_.broker_id && *raised == epoch + 1 &&
+  const Results r = co_await zk_batch(std::move(reads));
+  const auto existing = r[0].ok() ? decode_controller(r[0].data) : fail(Errc::kNotFound);
+  const auto stored_epoch = r[1].ok() ? decode_controller_epoch(r[1].data) : fail(Errc::kNotFound);
+  const bool ours = existing && stored_epoch && existing->broker == config_.broker_id && *stored_epoch == epoch + 1 &&
                     r[0].stat.ephemeral_owner == zk_.session_id();
   if (ours) {
-    co_await won(epoch + 1, r[1].stat.version);
+    co_await on_elected(epoch + 1, r[1].stat.version);
   } else {
     co_await controller_changed(false);
   }
 }
 
-Task<> Controller::won(int32_t epoch, int32_t version) {
+Task<> Controller::on_elected(int32_t epoch, int32_t version) {
   context_.reset();
   context_.epoch = epoch;
   context_.epoch_zk_version = version;
@@ -127,8 +127,8 @@ Task<> Controller::won(int32_t epoch, int32_t version) {
   co_await failover();
 }
 
-void Controller::resign(const char* why) {
-  log_.info("Resigned: {}", why);
+void Controller::resign(const char* reason) {
+  log_.info("Resigned: {}", reason);
   active_.store(false, std::memory_order_release);
   ready_.store(false, std::memory_order_release);
   executor_.cancel(rebalance_timer_);

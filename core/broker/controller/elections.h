@@ -1,4 +1,4 @@
-// Who leads a partition: pure functions. Source: Election.scala and PartitionLeaderElectionAlgorithms @ 3.4.0.
+// Partition leader election as a pure function. Source: Election.scala, PartitionLeaderElectionAlgorithms @ 3.4.0.
 #pragma once
 #include <functional>
 #include <optional>
@@ -14,17 +14,18 @@ struct ElectionInput {
   TopicPartition tp;
   PartitionStateNode current;
   std::vector<BrokerId> replicas;         // assignment
-  std::vector<BrokerId> target_replicas;  // of a reassignment, else the assignment
+  std::vector<BrokerId> target_replicas;  // the reassignment's target, or else the assignment
   bool unclean_allowed = false;
 };
 
 struct ElectionResult {
-  std::optional<PartitionStateNode> state;  // none: no leader can be chosen. leader_epoch is already raised
-  std::vector<BrokerId> recipients;         // live replicas, who get LeaderAndIsr
+  std::optional<PartitionStateNode> state;  // with the leader epoch bumped; nullopt if no replica is eligible
+  std::vector<BrokerId> recipients;         // replicas that get a LeaderAndIsr request
 };
 
-// online: live, not shutting down and its directory not failed. shutting_down: those brokers that leave.
-// recovery_supported: inter.broker.protocol.version 3.2 or later (KIP-704).
+// online: whether a replica's broker is live and not shutting down, and its log directory is online.
+// shutting_down: whether a broker is in controlled shutdown.
+// recovery_supported: inter.broker.protocol.version is 3.2 or later (KIP-704).
 ElectionResult elect_leader(ElectionKind kind, const ElectionInput& input, bool recovery_supported,
                             const std::function<bool(BrokerId)>& online,
                             const std::function<bool(BrokerId)>& shutting_down);

@@ -1,4 +1,4 @@
-// What a broker does when it becomes the controller: zk-layout's failover sequence.
+// Controller failover: a newly elected controller loads the cluster state and resumes unfinished operations.
 // Source: KafkaController.onControllerFailover, initializeControllerContext @ 3.4.0.
 #include <algorithm>
 
@@ -12,7 +12,7 @@ Task<> Controller::failover() {
   co_await load();
   co_await load_topics();
   co_await load_states();
-  co_await start_machines();
+  co_await start_state_machines();
   co_await resume_reassignments(reassignments_to(context_, std::nullopt));
   co_await process_reassignment_node();
   co_await resume_deletions();
@@ -26,13 +26,13 @@ Task<> Controller::failover() {
 }
 
 Task<> Controller::setup_feature() {
-  const ZkResult there = co_await ask_one(ZkRequest::get(zkpath::kFeature));
-  if (there.ok() && decode_feature_enabled(there.data) == config_.uses_features) co_return;
-  const std::string wanted = encode_feature(config_.uses_features, config_.feature_min_levels);
-  // Named first: g++ 12 destroys the temporaries of a condition inside a co_await twice.
-  ZkRequest store = there.ok() ? ZkRequest::set(zkpath::kFeature, wanted, there.stat.version)
-                               : ZkRequest::create(zkpath::kFeature, wanted);
-  co_await ask_one(std::move(store));
+  const ZkResult existing = co_await zk_call(ZkRequest::get(zkpath::kFeature));
+  if (existing.ok() && decode_feature_enabled(existing.data) == config_.uses_features) co_return;
+  const std::string expected_data = encode_feature(config_.uses_features, config_.feature_min_levels);
+  // Use a named variable: g++ 12 destroys the temporaries of a conditional expression inside co_await twice.
+  ZkRequest store = existing.ok() ? ZkRequest::set(zkpath::kFeature, expected_data, existing.stat.version)
+                                  : ZkRequest::create(zkpath::kFeature, expected_data);
+  co_await zk_call(std::move(store));
 }
 
 Task<> Controller::load() {
@@ -43,16 +43,16 @@ Task<> Controller::load() {
   reads.push_back(ZkRequest::children(zkpath::kLogDirNotifications, true));
   reads.push_back(ZkRequest::children(zkpath::kIsrNotifications, true));
   reads.push_back(ZkRequest::exists(zkpath::kPreferredElection, true));
-  Results r = co_await ask(reads);
-  // Without brokers and topics nothing can be decided; the rest can follow.
+  Results r = co_await zk_batch(reads);
+  // The controller cannot start without the brokers and topics. The other listings can be retried later.
   for (int tries = 1; !check_listing(r[0]) || !check_listing(r[1]); ++tries) {
     co_await back_off(tries);
-    r = co_await ask(reads);
+    r = co_await zk_batch(reads);
   }
   for (const size_t i : {2U, 3U, 4U}) check_listing(r[i]);
   for (std::string& topic : r[1].children) context_.topics.try_emplace(std::move(topic));
   for (std::string& topic : r[2].children) context_.to_delete.insert(std::move(topic));
-  // What they told is part of what is read now.
+  // Pending notifications are obsolete, because the full state is loaded next.
   co_await delete_children(zkpath::kLogDirNotifications, std::move(r[3].children));
   co_await delete_children(zkpath::kIsrNotifications, std::move(r[4].children));
   context_.live = co_await read_brokers(std::move(r[0].children));
@@ -65,25 +65,25 @@ Task<> Controller::load_topics() {
     names.push_back(name);
     reads.push_back(ZkRequest::get(zkpath::topic(name), true));
   }
-  Results nodes = co_await ask(std::move(reads));
-  co_await take_topics(std::move(names), std::move(nodes));
+  Results nodes = co_await zk_batch(std::move(reads));
+  co_await add_topics(std::move(names), std::move(nodes));
 }
 
 Task<> Controller::load_states() {
-  co_await reread(context_.all_partitions());
+  co_await reload_states(context_.all_partitions());
   for (const auto& [id, node] : context_.live) add_channel(node);
 }
 
-Task<> Controller::start_machines() {
+Task<> Controller::start_state_machines() {
   if (!config_.delete_topic_enable && !context_.to_delete.empty()) {
-    // Requests to delete are thrown away; nobody waits for them.
+    // Topic deletion is disabled, so discard the pending requests.
     std::vector<std::string> names(context_.to_delete.begin(), context_.to_delete.end());
     context_.to_delete.clear();
     co_await delete_children(zkpath::kDeleteTopics, std::move(names));
   }
   std::erase_if(context_.to_delete, [&](const std::string& t) { return !context_.topics.contains(t); });
-  // Brokers learn who is alive before anything else, so that they can act on what follows; and with it of all topics:
-  // one that has just started answers its clients from what it is told first.
+  // Send UpdateMetadata first: brokers need the live brokers to act on LeaderAndIsr. Include all topics, because a
+  // broker that has just started serves clients from the first metadata that it receives.
   batch_.add_update_metadata(context_.live_brokers(), context_.partitions_with_leaders());
   batch_.flush();
 
@@ -109,7 +109,7 @@ Task<> Controller::start_machines() {
   replicas_online(online);
   batch_.flush();
   co_await replicas_offline(std::move(offline));
-  co_await trigger_online_of(context_.all_partitions());
+  co_await trigger_online_state_change(context_.all_partitions());
 }
 
 Task<> Controller::delete_children(const char* parent, std::vector<std::string> names) {

@@ -1,5 +1,5 @@
-// Orders to brokers and what they answer. Source: KafkaController.processLeaderAndIsrResponseReceived,
-// processTopicDeletionStopReplicaResponseReceived @ 3.4.0.
+// Sends control requests to brokers and handles their responses. Source:
+// KafkaController.processLeaderAndIsrResponseReceived, processTopicDeletionStopReplicaResponseReceived @ 3.4.0.
 #include <algorithm>
 
 #include "core/broker/controller/controller.h"
@@ -16,7 +16,7 @@ void Controller::send(BrokerId broker, ControlRequest request) {
       if (p.delete_partition) deletions.push_back(p.tp);
     }
   }
-  auto answered = [this, broker, leadership, deletions = std::move(deletions)](LeadershipResult result) mutable {
+  auto on_response = [this, broker, leadership, deletions = std::move(deletions)](LeadershipResult result) mutable {
     if (result.code != kafka::ErrorCode::kNone) {
       state_log_.warn("Received error {} from broker {}", kafka::error_name(result.code), broker);
     }
@@ -34,10 +34,10 @@ void Controller::send(BrokerId broker, ControlRequest request) {
     }
   };
   channel->second->send(std::move(request), [this, epoch = context_.epoch, alive = std::weak_ptr<int>(alive_),
-                                             answered = std::move(answered)](LeadershipResult result) mutable {
+                                             on_response = std::move(on_response)](LeadershipResult result) mutable {
     if (alive.expired()) return;
-    post([this, epoch, answered = std::move(answered), r = std::move(result)]() mutable {
-      if (active() && epoch == context_.epoch) answered(std::move(r));
+    post([this, epoch, on_response = std::move(on_response), r = std::move(result)]() mutable {
+      if (active() && epoch == context_.epoch) on_response(std::move(r));
     });
   });
 }
@@ -64,11 +64,11 @@ Task<> Controller::on_leader_and_isr_response(BrokerId broker, LeadershipResult 
 }
 
 Task<> Controller::on_stop_replica_response(BrokerId broker, LeadershipResult result,
-                                            std::vector<TopicPartition> asked) {
+                                            std::vector<TopicPartition> requested) {
   std::map<TopicPartition, kafka::ErrorCode> codes;
   for (PartitionError& p : result.partitions) codes.emplace(std::move(p.tp), p.code);
   std::vector<std::string> failed;
-  for (const TopicPartition& tp : asked) {
+  for (const TopicPartition& tp : requested) {
     const auto code = codes.find(tp);
     const bool deleted =
         result.code == kafka::ErrorCode::kNone && (code == codes.end() || code->second == kafka::ErrorCode::kNone);

@@ -15,7 +15,7 @@ bool contains(const std::vector<BrokerId>& brokers, BrokerId id) {
   return std::ranges::find(brokers, id) != brokers.end();
 }
 
-// What an election starts from; none: nothing is known of the partition's state.
+// Returns nullopt if the partition's state is unknown or was written by a newer controller.
 std::optional<ElectionInput> election_input(const ControllerContext& context, const TopicPartition& tp,
                                             const ElectionRules& rules) {
   const ControllerContext::Partition* p = context.partition(tp);
@@ -29,14 +29,14 @@ std::optional<ElectionInput> election_input(const ControllerContext& context, co
   return input;
 }
 
-ErrorCode check(const ControllerContext& context, const IsrProposal& wanted) {
-  const ControllerContext::Partition* p = context.partition(wanted.tp);
+ErrorCode check_epochs(const ControllerContext& context, const IsrProposal& proposal) {
+  const ControllerContext::Partition* p = context.partition(proposal.tp);
   if (!p || !p->leadership) return ErrorCode::kUnknownTopicOrPartition;
-  const PartitionStateNode& now = *p->leadership;
-  // Whoever knows more than this controller should look for the right one.
-  if (wanted.partition_epoch > now.partition_epoch || wanted.leader_epoch > now.leader_epoch)
+  const PartitionStateNode& current = *p->leadership;
+  // A leader with newer epochs than ours has heard from a newer controller.
+  if (proposal.partition_epoch > current.partition_epoch || proposal.leader_epoch > current.leader_epoch)
     return ErrorCode::kNotController;
-  if (wanted.leader_epoch < now.leader_epoch) return ErrorCode::kFencedLeaderEpoch;
+  if (proposal.leader_epoch < current.leader_epoch) return ErrorCode::kFencedLeaderEpoch;
   return ErrorCode::kNone;
 }
 
@@ -44,32 +44,33 @@ bool eligible(const ControllerContext& context, BrokerId id) {
   return context.live.contains(id) && !context.shutting_down.contains(id);
 }
 
-bool granted_already(const IsrProposal& wanted, const PartitionStateNode& now) {
-  if (wanted.leader != now.leader || wanted.recovering != now.recovering) return false;
-  if (wanted.isr == now.isr) return true;
+bool already_applied(const IsrProposal& proposal, const PartitionStateNode& current) {
+  if (proposal.leader != current.leader || proposal.recovering != current.recovering) return false;
+  if (proposal.isr == current.isr) return true;
   // The first attempt may have been recorded without some of the proposed replicas.
-  const bool retry = wanted.takes_refusal ? wanted.partition_epoch == now.partition_epoch - 1
-                                          : wanted.partition_epoch < now.partition_epoch;
-  return retry && std::ranges::all_of(now.isr, [&](BrokerId id) { return contains(wanted.isr, id); });
+  const bool retry = proposal.handles_rejection ? proposal.partition_epoch == current.partition_epoch - 1
+                                                : proposal.partition_epoch < current.partition_epoch;
+  return retry && std::ranges::all_of(current.isr, [&](BrokerId id) { return contains(proposal.isr, id); });
 }
 
-// A leader may propose a replica for what it fetched before it restarted with a shorter log (KAFKA-14139). KIP-903 puts
-// broker epochs into the request; these versions have none. So a broker is not added to a state that is older than its
-// registration. The state is written without it, which fences the proposal, and its next fetch makes a new one.
+// A leader may propose a replica based on fetches from before that replica restarted with a shorter log (KAFKA-14139).
+// KIP-903 adds broker epochs to the request, but these versions do not have them. So a broker is not added to the ISR
+// if it registered after the state was written. The state is written without it, which fences the proposal. The
+// broker's next fetch triggers a new one.
 bool may_have_restarted_since(const ControllerContext& context, const TopicPartition& tp, BrokerId id) {
   const ControllerContext::Partition& p = *context.partition(tp);
   return !contains(p.leadership->isr, id) && context.live.at(id).epoch > p.leadership_zxid;
 }
 
-// After the epochs: whether the change itself may be made.
-ErrorCode check_isr(const ControllerContext& context, const IsrProposal& wanted, const PartitionStateNode& now) {
-  if (wanted.partition_epoch < now.partition_epoch && !planted_bugs.ignore_isr_version)
+// Validates the proposed ISR. The caller has already checked the epochs with check_epochs().
+ErrorCode check_isr(const ControllerContext& context, const IsrProposal& proposal, const PartitionStateNode& current) {
+  if (proposal.partition_epoch < current.partition_epoch && !planted_bugs.ignore_isr_version)
     return ErrorCode::kInvalidUpdateVersion;
-  if (wanted.isr.empty() || !contains(wanted.isr, wanted.leader) || now.leader != wanted.leader)
+  if (proposal.isr.empty() || !contains(proposal.isr, proposal.leader) || current.leader != proposal.leader)
     return ErrorCode::kInvalidRequest;
-  if (wanted.recovering && (wanted.isr.size() > 1 || !now.recovering)) return ErrorCode::kInvalidRequest;
-  const bool fit = std::ranges::all_of(wanted.isr, [&](BrokerId id) { return eligible(context, id); });
-  return fit || !wanted.takes_refusal ? ErrorCode::kNone : ErrorCode::kIneligibleReplica;
+  if (proposal.recovering && (proposal.isr.size() > 1 || !current.recovering)) return ErrorCode::kInvalidRequest;
+  const bool fit = std::ranges::all_of(proposal.isr, [&](BrokerId id) { return eligible(context, id); });
+  return fit || !proposal.handles_rejection ? ErrorCode::kNone : ErrorCode::kIneligibleReplica;
 }
 
 }  // namespace
@@ -85,7 +86,7 @@ StatePlan plan_new_partitions(const ControllerContext& context, const std::vecto
       if (context.replica_online(id, tp)) change.state.isr.push_back(id);
     }
     if (change.state.isr.empty()) {
-      plan.refused[tp] = ErrorCode::kEligibleLeadersNotAvailable;
+      plan.rejected[tp] = ErrorCode::kEligibleLeadersNotAvailable;
       continue;
     }
     change.state.leader = change.state.isr[0];
@@ -97,7 +98,7 @@ StatePlan plan_new_partitions(const ControllerContext& context, const std::vecto
   return plan;
 }
 
-std::vector<ZkOp> creations(const StatePlan& plan) {
+std::vector<ZkOp> create_ops(const StatePlan& plan) {
   std::vector<ZkOp> ops;
   const std::string* topic = nullptr;
   for (const StateChange& change : plan.changes) {
@@ -119,15 +120,15 @@ StatePlan plan_elections(const ControllerContext& context, const std::vector<Top
   for (const TopicPartition& tp : partitions) {
     const std::optional<ElectionInput> input = election_input(context, tp, rules);
     if (!input) {
-      plan.refused[tp] = ErrorCode::kUnknownTopicOrPartition;
+      plan.rejected[tp] = ErrorCode::kUnknownTopicOrPartition;
       continue;
     }
     ElectionResult result = elect_leader(
         rules.kind, *input, rules.recovery_supported, [&](BrokerId id) { return context.replica_online(id, tp); },
         [&](BrokerId id) { return context.shutting_down.contains(id); });
     if (!result.state) {
-      plan.refused[tp] = rules.kind == ElectionKind::kPreferred ? ErrorCode::kPreferredLeaderNotAvailable
-                                                                : ErrorCode::kEligibleLeadersNotAvailable;
+      plan.rejected[tp] = rules.kind == ElectionKind::kPreferred ? ErrorCode::kPreferredLeaderNotAvailable
+                                                                 : ErrorCode::kEligibleLeadersNotAvailable;
       continue;
     }
     result.state->controller_epoch = context.epoch;
@@ -170,7 +171,7 @@ StatePlan plan_isr_removal(const ControllerContext& context, const std::vector<P
   return plan;
 }
 
-std::vector<ZkOp> updates(const std::vector<StateChange>& changes) {
+std::vector<ZkOp> update_ops(const std::vector<StateChange>& changes) {
   std::vector<ZkOp> ops;
   ops.reserve(changes.size());
   for (const StateChange& change : changes) {
@@ -182,27 +183,27 @@ std::vector<ZkOp> updates(const std::vector<StateChange>& changes) {
 
 IsrPlan plan_alter_partitions(const ControllerContext& context, const std::vector<IsrProposal>& proposals) {
   IsrPlan plan;
-  for (const IsrProposal& wanted : proposals) {
-    if (const ErrorCode code = check(context, wanted); code != ErrorCode::kNone) {
-      plan.refused[wanted.tp] = code;
+  for (const IsrProposal& proposal : proposals) {
+    if (const ErrorCode code = check_epochs(context, proposal); code != ErrorCode::kNone) {
+      plan.rejected[proposal.tp] = code;
       continue;
     }
-    const PartitionStateNode& now = *context.partition(wanted.tp)->leadership;
-    // Before the check of versions: the answer to the same request may have been lost.
-    if (granted_already(wanted, now)) {
-      plan.as_they_are.push_back(wanted.tp);
+    const PartitionStateNode& current = *context.partition(proposal.tp)->leadership;
+    // Check this before the partition epoch: the request may be a retry after a lost response.
+    if (already_applied(proposal, current)) {
+      plan.unchanged.push_back(proposal.tp);
       continue;
     }
-    if (const ErrorCode code = check_isr(context, wanted, now); code != ErrorCode::kNone) {
-      plan.refused[wanted.tp] = code;
+    if (const ErrorCode code = check_isr(context, proposal, current); code != ErrorCode::kNone) {
+      plan.rejected[proposal.tp] = code;
       continue;
     }
-    StateChange change{wanted.tp, now, {}};
-    change.state.isr = wanted.isr;
+    StateChange change{proposal.tp, current, {}};
+    change.state.isr = proposal.isr;
     std::erase_if(change.state.isr, [&](BrokerId id) {
-      return id != wanted.leader && (!eligible(context, id) || may_have_restarted_since(context, wanted.tp, id));
+      return id != proposal.leader && (!eligible(context, id) || may_have_restarted_since(context, proposal.tp, id));
     });
-    change.state.recovering = wanted.recovering;
+    change.state.recovering = proposal.recovering;
     change.state.controller_epoch = context.epoch;
     plan.changes.push_back(std::move(change));
   }

@@ -1,5 +1,5 @@
-// What the controller writes to the state znodes of partitions: pure functions of what it knows. Each change names the
-// version that the znode must still have, so that a plan made from old knowledge changes nothing and is made again.
+// Pure functions that plan the controller's writes to partition state znodes. Each change carries the expected znode
+// version. A plan based on stale state therefore fails without effect, and the controller plans again.
 // Source: ZkPartitionStateMachine, ZkReplicaStateMachine, KafkaController.tryProcessAlterPartition @ 3.4.0.
 #pragma once
 #include <map>
@@ -16,41 +16,42 @@ namespace kz::broker {
 
 struct StateChange {
   TopicPartition tp;
-  PartitionStateNode state;          // partition_epoch: the znode's version before; of a new partition 0
-  std::vector<BrokerId> recipients;  // of LeaderAndIsr, once it is written
+  PartitionStateNode state;          // partition_epoch is the expected znode version (0 for a new partition)
+  std::vector<BrokerId> recipients;  // brokers that get a LeaderAndIsr request after the write
   friend bool operator==(const StateChange&, const StateChange&) = default;
 };
 using PartitionErrors = std::map<TopicPartition, kafka::ErrorCode>;
 struct StatePlan {
   std::vector<StateChange> changes;
-  PartitionErrors refused;
+  PartitionErrors rejected;
 };
 
-// First leaders: all live replicas are in sync, the first one leads. Refused: no replica is alive.
+// Plans the initial state: the ISR is all online replicas, and the first one leads. A partition without an online
+// replica is rejected.
 StatePlan plan_new_partitions(const ControllerContext& context, const std::vector<TopicPartition>& partitions);
-// The znodes that plan needs, parents first; the last plan.changes.size() of them are the states.
-std::vector<ZkOp> creations(const StatePlan& plan);
+// Returns the ops that create the plan's znodes, parents first. The last plan.changes.size() ops create the states.
+std::vector<ZkOp> create_ops(const StatePlan& plan);
 
-// What elections need to know beside the context.
+// Election parameters that are not part of the ControllerContext.
 struct ElectionRules {
   ElectionKind kind = ElectionKind::kOffline;
   bool recovery_supported = true;          // inter.broker.protocol.version 3.2 or later (KIP-704)
-  bool unclean = false;                    // every partition may lose records
-  std::set<std::string> unclean_topics{};  // these may, by their configuration
+  bool unclean = false;                    // allow unclean election for every partition
+  std::set<std::string> unclean_topics{};  // topics whose configuration allows unclean election
 };
 StatePlan plan_elections(const ControllerContext& context, const std::vector<TopicPartition>& partitions,
                          const ElectionRules& rules);
-// Topics of partitions that nobody in sync can lead: their configuration decides.
+// Returns the topics that have a partition with no online ISR member. Only an unclean election can give it a leader.
 std::set<std::string> topics_without_isr(const ControllerContext& context,
                                          const std::vector<TopicPartition>& partitions);
 
-// Takes replicas out of their ISRs; the last one of an ISR stays, without leading.
+// Removes replicas from their ISRs. The last member stays in the ISR, but the partition loses its leader.
 StatePlan plan_isr_removal(const ControllerContext& context, const std::vector<PartitionReplica>& offline);
 
-// Writes of changes to znodes that are there.
-std::vector<ZkOp> updates(const std::vector<StateChange>& changes);
+// Returns the conditional updates of the existing state znodes.
+std::vector<ZkOp> update_ops(const std::vector<StateChange>& changes);
 
-// One partition of an AlterPartition request, as its leader wants it.
+// One partition of an AlterPartition request.
 struct IsrProposal {
   TopicPartition tp;
   BrokerId leader = -1;
@@ -58,14 +59,14 @@ struct IsrProposal {
   std::vector<BrokerId> isr;
   bool recovering = false;
   int32_t partition_epoch = 0;
-  // A leader of Kafka 2.7 whose wish is refused waits for ever, with the unfit replica holding its high watermark back.
-  // It gets a new version instead, without that replica.
-  bool takes_refusal = true;
+  // False for a Kafka 2.7 leader. After a rejection it would wait forever, while the ineligible replica holds back its
+  // high watermark. It gets a new partition epoch without that replica instead.
+  bool handles_rejection = true;
 };
 struct IsrPlan {
   std::vector<StateChange> changes;
-  PartitionErrors refused;
-  std::vector<TopicPartition> as_they_are;  // have that ISR already: a repeated request gets the same answer
+  PartitionErrors rejected;
+  std::vector<TopicPartition> unchanged;  // already have the proposed ISR; a retry gets the same response
 };
 IsrPlan plan_alter_partitions(const ControllerContext& context, const std::vector<IsrProposal>& proposals);
 

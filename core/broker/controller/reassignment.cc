@@ -1,7 +1,6 @@
-// Moving replicas between brokers, step by step. The topic's znode is written before anything is done and again when
-// all is done, so that another controller can go on from any point in between. Source:
-// KafkaController.onPartitionReassignment, processZkPartitionReassignment, processApiPartitionReassignment
-// @ 3.4.0; KIP-455.
+// Partition reassignment. The topic znode is written before the first step and again after the last one, so a new
+// controller can resume from any point in between. Source: KafkaController.onPartitionReassignment,
+// processZkPartitionReassignment, processApiPartitionReassignment @ 3.4.0; KIP-455.
 #include <algorithm>
 
 #include "core/broker/controller/controller.h"
@@ -12,22 +11,22 @@ namespace kz::broker {
 
 using kafka::ErrorCode;
 
-void Controller::alter_reassignments(WantedReplicas wanted, ReassignDone done) {
-  post([this, w = std::move(wanted), d = std::move(done)]() mutable {
+void Controller::alter_reassignments(ReassignmentTargets targets, ReassignDone done) {
+  post([this, w = std::move(targets), d = std::move(done)]() mutable {
     enqueue({{}, [this, v = std::move(w), e = std::move(d)]() mutable {
                return do_alter_reassignments(std::move(v), std::move(e));
              }});
   });
 }
 
-Task<> Controller::do_alter_reassignments(WantedReplicas wanted, ReassignDone done) {
+Task<> Controller::do_alter_reassignments(ReassignmentTargets targets, ReassignDone done) {
   std::optional<ReassignmentErrors> results;
   if (active()) {
-    ReassignmentPlan plan = plan_reassignments(context_, wanted, true);
-    results = std::move(plan.refused);
+    ReassignmentPlan plan = plan_reassignments(context_, targets, true);
+    results = std::move(plan.rejected);
     std::vector<TopicPartition> partitions;
     for (const auto& [tp, assignment] : plan.next) partitions.push_back(tp);
-    // Whatever the znode asks for these is out of date, also for the next controller.
+    // This request supersedes /admin/reassign_partitions. Remove the entries, or the next controller would apply them.
     co_await unlist_reassignments(partitions, true);
     ReassignmentErrors begun = co_await reassign(std::move(plan.next));
     results->merge(begun);
@@ -35,14 +34,14 @@ Task<> Controller::do_alter_reassignments(WantedReplicas wanted, ReassignDone do
   post([d = std::move(done), r = std::move(results)]() mutable { d(std::move(r)); });
 }
 
-// The node's data, watched.
+// Reads /admin/reassign_partitions and sets a watch on it.
 Task<ZkResult> Controller::read_reassignment_node() {
-  ZkResult node = co_await ask_one(ZkRequest::get(zkpath::kReassign, true));
+  ZkResult node = co_await zk_call(ZkRequest::get(zkpath::kReassign, true));
   while (node.code == ZkCode::kNoNode) {
-    // A get leaves no watch on a missing node.
-    const ZkResult there = co_await ask_one(ZkRequest::exists(zkpath::kReassign, true));
-    if (!check_read(there, zkpath::kReassign, ZkWatch::kDataChanged) || !there.ok()) break;
-    node = co_await ask_one(ZkRequest::get(zkpath::kReassign, true));
+    // getData sets no watch on a missing znode.
+    const ZkResult existing = co_await zk_call(ZkRequest::exists(zkpath::kReassign, true));
+    if (!check_read(existing, zkpath::kReassign, ZkWatch::kDataChanged) || !existing.ok()) break;
+    node = co_await zk_call(ZkRequest::get(zkpath::kReassign, true));
   }
   check_read(node, zkpath::kReassign, ZkWatch::kDataChanged);
   co_return node;
@@ -53,7 +52,7 @@ Task<> Controller::process_reassignment_node() {
   if (!node.ok()) co_return;
   const auto listed = decode_reassignment(node.data);
   if (!listed || listed->empty()) {
-    if (!listed) log_.error("{} cannot be read and is removed: {}", zkpath::kReassign, node.data);
+    if (!listed) log_.error("Removing {} because it cannot be parsed: {}", zkpath::kReassign, node.data);
     std::vector<ZkOp> ops;
     ops.push_back(ZkOp::remove(zkpath::kReassign, node.stat.version));
     co_await write(std::move(ops));
@@ -62,11 +61,11 @@ Task<> Controller::process_reassignment_node() {
   ReassignmentPlan plan = plan_reassignments(context_, plan_listed(context_, *listed), false);
   ReassignmentErrors failed = co_await reassign(std::move(plan.next));
   std::erase_if(failed, [](const auto& result) { return result.second.ok(); });
-  failed.merge(plan.refused);
+  failed.merge(plan.rejected);
   if (failed.empty()) co_return;
   std::vector<TopicPartition> partitions;
   for (const auto& [tp, error] : failed) {
-    log_.warn("{} asks for replicas of {}-{} that it does not get: {} {}", zkpath::kReassign, tp.topic, tp.partition,
+    log_.warn("Rejected the reassignment in {} for {}-{}: {} {}", zkpath::kReassign, tp.topic, tp.partition,
               kafka::error_name(error.code), error.message);
     partitions.push_back(tp);
   }
@@ -89,7 +88,7 @@ Task<> Controller::unlist_reassignments(std::vector<TopicPartition> partitions, 
   }
 }
 
-Task<ReassignmentErrors> Controller::reassign(Assigned next) {
+Task<ReassignmentErrors> Controller::reassign(Assignments next) {
   ReassignmentErrors results = co_await store_assignments(next);
   std::erase_if(next, [&](const auto& entry) { return !results[entry.first].ok(); });
   const std::vector<PartitionReplica> dropped = plan_dropped_replicas(context_, next);
@@ -98,14 +97,14 @@ Task<ReassignmentErrors> Controller::reassign(Assigned next) {
     if (ControllerContext::Partition* p = context_.partition(tp)) p->assignment = std::move(assignment);
     partitions.push_back(tp);
   }
-  // Leaders may have recorded their ISRs without the controller.
-  co_await reread(partitions);
+  // Leaders may have updated their ISRs directly in ZooKeeper.
+  co_await reload_states(partitions);
   for (const auto& [tp, id] : dropped) {
     ControllerContext::Partition* p = context_.partition(tp);
     if (p && p->leadership && p->leadership->leader == id) p->state = PartitionState::kOffline;
   }
-  // Whoever has lost its leader gets one that stays, and whoever never had one may have a live replica now.
-  co_await trigger_online_of(partitions);
+  // Elect leaders for partitions whose leader was dropped, and for leaderless ones that may now have a live replica.
+  co_await trigger_online_state_change(partitions);
   co_await delete_replicas(dropped);
   std::vector<TopicPartition> complete;
   std::vector<TopicPartition> waiting;
@@ -118,9 +117,9 @@ Task<ReassignmentErrors> Controller::reassign(Assigned next) {
 }
 
 Task<> Controller::resume_reassignments(std::vector<TopicPartition> partitions) {
-  Assigned as_they_are;
-  for (const TopicPartition& tp : partitions) as_they_are[tp] = context_.partition(tp)->assignment;
-  if (!as_they_are.empty()) co_await reassign(std::move(as_they_are));
+  Assignments unchanged;
+  for (const TopicPartition& tp : partitions) unchanged[tp] = context_.partition(tp)->assignment;
+  if (!unchanged.empty()) co_await reassign(std::move(unchanged));
 }
 
 Task<> Controller::complete_reassignments(std::vector<TopicPartition> candidates) {
@@ -132,8 +131,8 @@ Task<> Controller::complete_reassignments(std::vector<TopicPartition> candidates
   co_await finish_reassignments(std::move(candidates));
 }
 
-// A znode is changed only where the partitions are concerned: others may have been added since it was read last.
-Task<ReassignmentErrors> Controller::store_assignments(Assigned next) {
+// Updates only the given partitions in each topic znode, because partitions may have been added since it was last read.
+Task<ReassignmentErrors> Controller::store_assignments(Assignments next) {
   ReassignmentErrors results;
   std::map<std::string, std::vector<TopicPartition>> topics;
   for (const auto& [tp, assignment] : next) topics[tp.topic].push_back(tp);
@@ -141,7 +140,7 @@ Task<ReassignmentErrors> Controller::store_assignments(Assigned next) {
     if (tries > 0) co_await back_off(tries);
     std::vector<ZkRequest> reads;
     for (const auto& [name, partitions] : topics) reads.push_back(ZkRequest::get(zkpath::topic(name)));
-    const Results nodes = co_await ask(std::move(reads));
+    const Results nodes = co_await zk_batch(std::move(reads));
     std::vector<ZkOp> ops;
     std::vector<std::string> written;
     size_t i = 0;
@@ -161,16 +160,17 @@ Task<ReassignmentErrors> Controller::store_assignments(Assigned next) {
       ops.push_back(ZkOp::set(zkpath::topic(name), encode_topic(*topic), node.stat.version));
       written.push_back(name);
     }
-    const OpResults answers = co_await write(std::move(ops));
+    const OpResults write_results = co_await write(std::move(ops));
     std::map<std::string, std::vector<TopicPartition>> stale;
     for (size_t k = 0; k < written.size(); ++k) {
-      const ZkCode code = answers[k].code;
+      const ZkCode code = write_results[k].code;
       if (code == ZkCode::kOk) continue;
       if (code == ZkCode::kBadVersion) {
         stale[written[k]] = std::move(topics[written[k]]);
         continue;
       }
-      log_.error("The replicas of topic {} cannot be written: ZooKeeper answered {}", written[k], zk_code_name(code));
+      log_.error("Failed to write the replica assignment of topic {}: ZooKeeper returned {}", written[k],
+                 zk_code_name(code));
       for (const TopicPartition& tp : topics[written[k]]) {
         results[tp] = {ErrorCode::kUnknownServerError,
                        std::string(kafka::error_message(ErrorCode::kUnknownServerError))};
@@ -186,15 +186,15 @@ Task<> Controller::renew_leader_epochs(std::vector<TopicPartition> partitions) {
   for (int tries = 0; !partitions.empty(); ++tries) {
     if (tries > 0) {
       co_await back_off(tries);
-      co_await reread(partitions);
+      co_await reload_states(partitions);
     }
-    partitions = co_await carry_out(plan_new_epochs(context_, partitions), results);
+    partitions = co_await write_states(plan_new_epochs(context_, partitions), results);
   }
   for (const auto& [tp, code] : results) {
     ControllerContext::Partition* p = context_.partition(tp);
     if (!p || code != ErrorCode::kNone) continue;
     for (const BrokerId id : p->assignment.adding) p->replicas.try_emplace(id, ReplicaState::kNew);
-    // The others must not make a log in place of one that is on a failed directory.
+    // Only added replicas get is_new. The others must not create an empty log in place of one in an offline directory.
     if (!context_.queued_for_deletion(tp.topic)) batch_.add_leader_and_isr(p->assignment.adding, tp, true);
   }
   batch_.flush();
@@ -202,10 +202,10 @@ Task<> Controller::renew_leader_epochs(std::vector<TopicPartition> partitions) {
 
 Task<> Controller::finish_reassignments(std::vector<TopicPartition> partitions) {
   if (partitions.empty()) co_return;
-  Assigned done;
+  Assignments done;
   std::vector<PartitionReplica> arrived;
   std::vector<PartitionReplica> leaving;
-  std::vector<TopicPartition> headless;
+  std::vector<TopicPartition> leaderless;
   std::vector<TopicPartition> led;
   for (const TopicPartition& tp : partitions) {
     ControllerContext::Partition& p = *context_.partition(tp);
@@ -214,16 +214,16 @@ Task<> Controller::finish_reassignments(std::vector<TopicPartition> partitions) 
     const std::vector<BrokerId> replicas = p.assignment.target();
     const BrokerId leader = p.leadership ? p.leadership->leader : kNoLeader;
     const bool stays = std::ranges::find(replicas, leader) != replicas.end() && context_.replica_online(leader, tp);
-    (stays ? led : headless).push_back(tp);
-    log_.info("The replicas of {}-{} are {} from now on", tp.topic, tp.partition, fmt::join(replicas, ","));
+    (stays ? led : leaderless).push_back(tp);
+    log_.info("Completing the reassignment of {}-{} to replicas {}", tp.topic, tp.partition, fmt::join(replicas, ","));
     p.assignment = {replicas, {}, {}};
     done[tp] = p.assignment;
   }
   replicas_online(arrived);
-  co_await elect_partitions(std::move(headless), ElectionKind::kReassign, false);
+  co_await elect_partitions(std::move(leaderless), ElectionKind::kReassign, false);
   co_await renew_leader_epochs(std::move(led));
   co_await delete_replicas(std::move(leaving));
-  // Last: until here the znode tells which replicas are still to go.
+  // Write the assignment last: until now, the znode must record which replicas remain to be removed.
   co_await store_assignments(std::move(done));
   co_await unlist_reassignments(partitions, false);
   batch_.add_update_metadata(context_.live_brokers(), partitions);

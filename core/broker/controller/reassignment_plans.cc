@@ -16,7 +16,7 @@ bool among(const std::vector<BrokerId>& brokers, BrokerId id) {
   return std::ranges::find(brokers, id) != brokers.end();
 }
 
-// As Kafka's answers print a list.
+// Formats a list as Kafka's error messages do.
 std::string scala_buffer(const std::vector<BrokerId>& ids) {
   return fmt::format("ArrayBuffer({})", fmt::join(ids, ", "));
 }
@@ -55,8 +55,8 @@ ApiError check_next(const ControllerContext& context, const TopicPartition& tp, 
 
 }  // namespace
 
-ReplicaAssignment reassigned(const ReplicaAssignment& now, const std::vector<BrokerId>& target) {
-  const std::vector<BrokerId> origin = now.origin();
+ReplicaAssignment reassigned(const ReplicaAssignment& current, const std::vector<BrokerId>& target) {
+  const std::vector<BrokerId> origin = current.origin();
   ReplicaAssignment next;
   next.replicas = target;
   std::ranges::copy(without(origin, target), std::back_inserter(next.replicas));
@@ -65,30 +65,31 @@ ReplicaAssignment reassigned(const ReplicaAssignment& now, const std::vector<Bro
   return next;
 }
 
-ReassignmentPlan plan_reassignments(const ControllerContext& context, const WantedReplicas& wanted, bool only_live) {
+ReassignmentPlan plan_reassignments(const ControllerContext& context, const ReassignmentTargets& targets,
+                                    bool only_live) {
   ReassignmentPlan plan;
-  for (const auto& [tp, replicas] : wanted) {
+  for (const auto& [tp, replicas] : targets) {
     const ControllerContext::Partition* p = context.partition(tp);
-    const ReplicaAssignment now = p ? p->assignment : ReplicaAssignment{};
-    if (!replicas && !now.being_reassigned()) {
-      plan.refused[tp] = {ErrorCode::kNoReassignmentInProgress,
-                          std::string(kafka::error_message(ErrorCode::kNoReassignmentInProgress))};
+    const ReplicaAssignment current = p ? p->assignment : ReplicaAssignment{};
+    if (!replicas && !current.being_reassigned()) {
+      plan.rejected[tp] = {ErrorCode::kNoReassignmentInProgress,
+                           std::string(kafka::error_message(ErrorCode::kNoReassignmentInProgress))};
       continue;
     }
-    const std::vector<BrokerId> target = replicas ? *replicas : now.origin();
+    const std::vector<BrokerId> target = replicas ? *replicas : current.origin();
     ApiError error = check_list(target);
-    ReplicaAssignment next = reassigned(now, target);
+    ReplicaAssignment next = reassigned(current, target);
     if (error.ok()) error = check_next(context, tp, next, only_live);
     if (error.ok()) {
       plan.next[tp] = std::move(next);
     } else {
-      plan.refused[tp] = std::move(error);
+      plan.rejected[tp] = std::move(error);
     }
   }
   return plan;
 }
 
-std::vector<PartitionReplica> plan_dropped_replicas(const ControllerContext& context, const Assigned& next) {
+std::vector<PartitionReplica> plan_dropped_replicas(const ControllerContext& context, const Assignments& next) {
   std::vector<PartitionReplica> out;
   for (const auto& [tp, assignment] : next) {
     const ControllerContext::Partition* p = context.partition(tp);
@@ -137,12 +138,12 @@ std::vector<StateChange> plan_new_epochs(const ControllerContext& context,
   return out;
 }
 
-WantedReplicas plan_listed(const ControllerContext& context, const ListedReplicas& listed) {
-  WantedReplicas out;
+ReassignmentTargets plan_listed(const ControllerContext& context, const ListedReplicas& listed) {
+  ReassignmentTargets out;
   for (const auto& [tp, replicas] : listed) {
     const ControllerContext::Partition* p = context.partition(tp);
-    const bool under_way = p && p->assignment.being_reassigned() && p->assignment.target() == replicas;
-    if (!under_way) out[tp] = replicas;
+    const bool in_progress = p && p->assignment.being_reassigned() && p->assignment.target() == replicas;
+    if (!in_progress) out[tp] = replicas;
   }
   return out;
 }
@@ -153,7 +154,7 @@ ListedReplicas plan_unlisting(const ControllerContext& context, ListedReplicas l
     const auto entry = listed.find(tp);
     if (entry == listed.end()) continue;
     const ControllerContext::Partition* p = context.partition(tp);
-    // Another list than the one that was carried out is a wish that has not been looked at yet.
+    // An entry that differs from the completed assignment is a new request that has not been processed yet.
     if (replaced || !p || p->assignment.replicas == entry->second) listed.erase(entry);
   }
   return listed;

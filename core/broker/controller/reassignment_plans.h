@@ -1,8 +1,8 @@
-// Moving replicas between brokers: pure functions of what the controller knows. While a partition is moved, its
-// replicas are those wanted, in their order, and behind them those that it had; adding and removing tell them apart, so
-// that any controller can go on from the topic's znode. A move ends when all that are wanted are in sync. Source:
-// KafkaController.onPartitionReassignment, validateReplicas, maybeBuildReassignment, ReplicaAssignment.reassignTo
-// @ 3.4.0; KIP-455.
+// Pure functions that plan partition reassignments. During a reassignment, the replica list holds the target replicas
+// followed by the replicas being removed. `adding` and `removing` mark the difference, so any controller can resume
+// from the topic znode. A reassignment completes when all target replicas are in the ISR.
+// Source: KafkaController.onPartitionReassignment, validateReplicas, maybeBuildReassignment,
+// ReplicaAssignment.reassignTo @ 3.4.0; KIP-455.
 #pragma once
 #include <map>
 #include <optional>
@@ -14,41 +14,44 @@
 
 namespace kz::broker {
 
-// Where replicas are to be; none: where they were before the move that is under way.
-using WantedReplicas = std::map<TopicPartition, std::optional<std::vector<BrokerId>>>;
-using Assigned = std::map<TopicPartition, ReplicaAssignment>;
+// The target replicas of each partition. nullopt cancels the ongoing reassignment.
+using ReassignmentTargets = std::map<TopicPartition, std::optional<std::vector<BrokerId>>>;
+using Assignments = std::map<TopicPartition, ReplicaAssignment>;
 using ReassignmentErrors = std::map<TopicPartition, ApiError>;
-// What /admin/reassign_partitions lists.
+// The contents of /admin/reassign_partitions.
 using ListedReplicas = std::map<TopicPartition, std::vector<BrokerId>>;
 
-// From where the replicas are, or were before the move that this one replaces.
-ReplicaAssignment reassigned(const ReplicaAssignment& now, const std::vector<BrokerId>& target);
+// Returns the assignment during a reassignment to `target`. If one is ongoing, the new one starts from its original
+// replicas.
+ReplicaAssignment reassigned(const ReplicaAssignment& current, const std::vector<BrokerId>& target);
 
 struct ReassignmentPlan {
-  Assigned next;
-  ReassignmentErrors refused;
+  Assignments next;
+  ReassignmentErrors rejected;
 };
-// only_live: brokers that get a replica must be alive. Refused with Kafka's texts; beyond Kafka's refusals, also what
-// would delete the last replica in sync.
-ReassignmentPlan plan_reassignments(const ControllerContext& context, const WantedReplicas& wanted, bool only_live);
+// Validates the targets, with Kafka's error messages. Unlike Kafka, it also rejects a change that would delete the last
+// in-sync replica. only_live: brokers that get a new replica must be live.
+ReassignmentPlan plan_reassignments(const ControllerContext& context, const ReassignmentTargets& targets,
+                                    bool only_live);
 
-// Replicas that the next assignments have no place for: of moves that are cancelled or replaced.
-std::vector<PartitionReplica> plan_dropped_replicas(const ControllerContext& context, const Assigned& next);
+// Returns the replicas that `next` drops, because their reassignment was canceled or replaced.
+std::vector<PartitionReplica> plan_dropped_replicas(const ControllerContext& context, const Assignments& next);
 
-// Whether all replicas that a partition is to have are in sync, and one of them can lead.
+// Whether all target replicas are in the ISR and at least one of them is online.
 bool reassignment_complete(const ControllerContext& context, const TopicPartition& tp);
-// The moves under way that give replicas to one of these brokers; of nullopt: all. Those of a topic that is being
-// deleted end with it.
+// Returns the ongoing reassignments whose target includes one of `brokers`, or all of them for nullopt. Topics that are
+// being deleted are excluded.
 std::vector<TopicPartition> reassignments_to(const ControllerContext& context,
                                              const std::optional<std::vector<BrokerId>>& brokers);
 
-// The leaders as they are, with new epochs: brokers take another set of replicas only with a newer one.
+// Bumps the leader epochs without changing the leaders. Brokers accept a new assignment only with a newer epoch.
 std::vector<StateChange> plan_new_epochs(const ControllerContext& context,
                                          const std::vector<TopicPartition>& partitions);
 
-// What is asked for by /admin/reassign_partitions and not under way yet.
-WantedReplicas plan_listed(const ControllerContext& context, const ListedReplicas& listed);
-// What stays listed when these partitions are where they should be. replaced: other wishes for them have come since.
+// Returns the entries of /admin/reassign_partitions that have not been started yet.
+ReassignmentTargets plan_listed(const ControllerContext& context, const ListedReplicas& listed);
+// Returns the entries that stay in /admin/reassign_partitions after `partitions` have completed. replaced: a newer
+// request supersedes their entries, so remove them unconditionally.
 ListedReplicas plan_unlisting(const ControllerContext& context, ListedReplicas listed,
                               const std::vector<TopicPartition>& partitions, bool replaced);
 

@@ -37,8 +37,8 @@ RemoteChannel::~RemoteChannel() {
 }
 
 void RemoteChannel::send(ControlRequest request, Done done) {
-  orders_.push_back({std::move(request), std::move(done)});
-  if (orders_.size() == 1) next();
+  queue_.push_back({std::move(request), std::move(done)});
+  if (queue_.size() == 1) next();
 }
 
 template <class Req, class Resp>
@@ -48,40 +48,39 @@ void RemoteChannel::transmit(int16_t version_max, std::function<Req(int16_t)> ma
   options.max_version = version_max;
   connections_.send_versioned<Req, Resp>(broker_, std::move(make), options,
                                     [this, read = std::move(read)](Result<Resp> response, int16_t) {
-                                      if (!response) return answered(std::unexpected(response.error()));
-                                      answered(read(*response));
+                                      if (!response) return handle_response(std::unexpected(response.error()));
+                                      handle_response(read(*response));
                                     });
 }
 
 void RemoteChannel::next() {
-  const ControlRequest& order = orders_.front().request;
-  const int64_t epoch = order.broker_epoch;
+  const ControlRequest& queued = queue_.front().request;
+  const int64_t epoch = queued.broker_epoch;
   const ControlVersions versions = control_versions(config_.protocol_version);
-  if (const auto* leadership = std::get_if<LeaderAndIsrUpdate>(&order.body)) {
+  if (const auto* leadership = std::get_if<LeaderAndIsrUpdate>(&queued.body)) {
     transmit<kafka::LeaderAndIsrRequest, kafka::LeaderAndIsrResponse>(
         versions.leader_and_isr, [epoch, leadership](int16_t version) { return to_wire(epoch, *leadership, version); },
         [leadership](const kafka::LeaderAndIsrResponse& r) { return from_response(r, *leadership); });
-  } else if (const auto* stop = std::get_if<StopReplicaUpdate>(&order.body)) {
+  } else if (const auto* stop = std::get_if<StopReplicaUpdate>(&queued.body)) {
     transmit<kafka::StopReplicaRequest, kafka::StopReplicaResponse>(
         versions.stop_replica, [epoch, stop](int16_t) { return to_wire(epoch, *stop); },
         [](const kafka::StopReplicaResponse& r) { return from_response(r); });
   } else {
-    const auto* metadata = &std::get<MetadataUpdate>(order.body);
+    const auto* metadata = &std::get<MetadataUpdate>(queued.body);
     transmit<kafka::UpdateMetadataRequest, kafka::UpdateMetadataResponse>(
         versions.update_metadata, [epoch, metadata](int16_t) { return to_wire(epoch, *metadata); },
         [](const kafka::UpdateMetadataResponse& r) { return LeadershipResult{r.error_code, {}}; });
   }
 }
 
-void RemoteChannel::answered(Result<LeadershipResult> result) {
+void RemoteChannel::handle_response(Result<LeadershipResult> result) {
   if (!result) {
     if (failures_ == 0) {
-      const Errc why = result.error().code;
-      const bool elsewhere = why == Errc::kUnreachable || why == Errc::kRefused || why == Errc::kResolve;
-      log_.warn(
-          "Broker {} did not take an order at {}: {}; sending it again until it does or is gone{}", broker_,
-          address_.text(), error_text(result.error()),
-          elsewhere ? ". If it runs, its advertised.listeners must name an address that this machine reaches" : "");
+      const Errc reason = result.error().code;
+      const bool unreachable = reason == Errc::kUnreachable || reason == Errc::kRefused || reason == Errc::kResolve;
+      log_.warn("Failed to send a control request to broker {} at {}: {}; retrying while the broker is registered{}",
+                broker_, address_.text(), error_text(result.error()),
+                unreachable ? ". If it is running, its advertised.listeners must be reachable from this host" : "");
     }
     retry_ = executor_.after(ms(std::min<int64_t>(1000, int64_t{20} << std::min(failures_++, 6))), [this] {
       retry_ = 0;
@@ -90,10 +89,10 @@ void RemoteChannel::answered(Result<LeadershipResult> result) {
     return;
   }
   failures_ = 0;
-  Done done = std::move(orders_.front().done);
-  orders_.pop_front();
+  Done done = std::move(queue_.front().done);
+  queue_.pop_front();
   done(std::move(*result));
-  if (!orders_.empty()) next();
+  if (!queue_.empty()) next();
 }
 
 }  // namespace kz::broker

@@ -1,6 +1,7 @@
-// RemoteChannel: the controller's orders to a broker of another process, one at a time, each sent until it is answered.
+// Sends control requests to a broker in another process, one at a time. Each request is retried until the broker
+// responds.
 // Source: ControllerChannelManager.RequestSendThread @ 3.4.0.
-// Owner: the controller's executor.
+// Thread rule: the controller's executor.
 #pragma once
 #include <deque>
 #include <memory>
@@ -30,7 +31,7 @@ class RemoteChannel final : public BrokerChannel {
   void send(ControlRequest request, Done done) override;
 
  private:
-  struct Order {
+  struct QueuedRequest {
     ControlRequest request;
     Done done;
   };
@@ -38,7 +39,7 @@ class RemoteChannel final : public BrokerChannel {
   template <class Req, class Resp>
   void transmit(int16_t version_max, std::function<Req(int16_t)> make,
                 std::function<LeadershipResult(const Resp&)> read);
-  void answered(Result<LeadershipResult> result);
+  void handle_response(Result<LeadershipResult> result);
 
   const Config config_;
   const BrokerId broker_;
@@ -46,7 +47,7 @@ class RemoteChannel final : public BrokerChannel {
   Executor& executor_;
   log::Logger log_;
   client::BrokerConnections connections_;
-  std::deque<Order> orders_;  // the first one is under way
+  std::deque<QueuedRequest> queue_;  // the first one is in flight
   int failures_ = 0;
   TimerId retry_ = 0;
 };

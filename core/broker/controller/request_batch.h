@@ -1,5 +1,5 @@
-// What one step of the controller will tell the brokers, gathered per broker and sent in the order LeaderAndIsr,
-// UpdateMetadata, StopReplica. Source: AbstractControllerBrokerRequestBatch @ 3.4.0.
+// Collects control requests per broker, and sends them in the order LeaderAndIsr, UpdateMetadata, StopReplica.
+// Source: AbstractControllerBrokerRequestBatch @ 3.4.0.
 // Owned by the Controller; not thread-safe.
 #pragma once
 #include <functional>
@@ -16,15 +16,15 @@ namespace kz::broker {
 
 class RequestBatch {
  public:
-  // Both outlive the batch. `send` delivers to one live broker.
+  // `context` must outlive the batch. `send` delivers a request to one live broker.
   using Send = std::function<void(BrokerId, ControlRequest)>;
   RequestBatch(const ControllerContext& context, BrokerId own_id, std::string inter_broker_listener, Send send)
       : context_(context), own_id_(own_id), listener_(std::move(inter_broker_listener)), send_(std::move(send)) {}
 
-  // LeaderAndIsr to these brokers with the context's leadership, and UpdateMetadata of the partition to all.
+  // Adds the partition's current state to LeaderAndIsr for `brokers`, and to UpdateMetadata for all live brokers.
   void add_leader_and_isr(const std::vector<BrokerId>& brokers, const TopicPartition& tp, bool is_new);
   void add_stop_replica(BrokerId broker, const TopicPartition& tp, bool delete_partition);
-  // UpdateMetadata to these brokers; the partitions join what is sent to all of them.
+  // Adds recipients and partitions to UpdateMetadata. Every recipient gets all partitions in the batch.
   void add_update_metadata(const std::vector<BrokerId>& brokers, const std::vector<TopicPartition>& partitions);
   void flush();
   void clear();

@@ -1,11 +1,11 @@
-// Transitions of partitions and replicas: plans are made, written and told. Source: ZkPartitionStateMachine,
-// ZkReplicaStateMachine @ 3.4.0.
+// The partition and replica state machines. Each transition is planned, written to ZooKeeper and sent to the brokers.
+// Source: ZkPartitionStateMachine, ZkReplicaStateMachine @ 3.4.0.
 #include <algorithm>
 
-#include "core/text/text.h"
 #include "core/broker/controller/controller.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_reads.h"
+#include "core/text/text.h"
 
 namespace kz::broker {
 namespace {
@@ -21,25 +21,25 @@ std::string show(const PartitionStateNode& s) {
 
 Task<> Controller::initialize_partitions(std::vector<TopicPartition> partitions) {
   StatePlan plan = plan_new_partitions(context_, partitions);
-  if (!plan.refused.empty()) {
-    const TopicPartition& first = plan.refused.begin()->first;
+  if (!plan.rejected.empty()) {
+    const TopicPartition& first = plan.rejected.begin()->first;
     state_log_.warn(
-        "No assigned replica is alive of {} new partitions, the first of them {} with replicas [{}]: they "
-        "get a leader when one of their brokers is back",
-        plan.refused.size(), show(first), fmt::join(context_.partition(first)->assignment.replicas, ","));
+        "{} new partitions have no live replica (first: {} with replicas [{}]). They will get a leader when one of "
+        "their brokers starts",
+        plan.rejected.size(), show(first), fmt::join(context_.partition(first)->assignment.replicas, ","));
   }
-  // Parents that are there already answer NODEEXISTS, which is fine; the session keeps the order of what is sent.
-  std::vector<ZkOp> ops = creations(plan);
+  // The session preserves request order, so parents are created first. NODEEXISTS for a parent is harmless.
+  std::vector<ZkOp> ops = create_ops(plan);
   const size_t states = ops.size() - plan.changes.size();
   const OpResults results = co_await write(std::move(ops));
-  Zxid newest_registration = 0;  // a create returns no zxid; this lower bound serves as well
+  Zxid newest_registration = 0;  // create returns no zxid, but this lower bound is sufficient
   for (const auto& [id, node] : context_.live) newest_registration = std::max(newest_registration, node.epoch);
   std::vector<TopicPartition> existing;
   for (size_t i = 0; i < plan.changes.size(); ++i) {
     auto& [tp, state, recipients] = plan.changes[i];
     const ZkCode code = results[states + i].code;
     if (code == ZkCode::kNodeExists) {
-      // The answer to our own write may have been lost, or a former controller got this far.
+      // Either the response to our own write was lost, or a previous controller created the znode.
       existing.push_back(tp);
     } else if (code != ZkCode::kOk) {
       state_log_.warn("Controller {} epoch {} failed to change state for partition {} from New to Online: {}",
@@ -58,7 +58,7 @@ Task<> Controller::initialize_partitions(std::vector<TopicPartition> partitions)
 }
 
 Task<> Controller::adopt_states(std::vector<TopicPartition> partitions) {
-  co_await reread(partitions);
+  co_await reload_states(partitions);
   for (const TopicPartition& tp : partitions) {
     ControllerContext::Partition* p = context_.partition(tp);
     if (!p || !p->leadership) continue;
@@ -66,13 +66,13 @@ Task<> Controller::adopt_states(std::vector<TopicPartition> partitions) {
     batch_.add_leader_and_isr(p->leadership->isr, tp, true);
   }
   batch_.flush();
-  co_await elect_offline_of(std::move(partitions));
+  co_await elect_offline_partitions(std::move(partitions));
 }
 
-Task<> Controller::reread(std::vector<TopicPartition> partitions) {
+Task<> Controller::reload_states(std::vector<TopicPartition> partitions) {
   std::vector<ZkRequest> reads;
   for (const TopicPartition& tp : partitions) reads.push_back(ZkRequest::get(zkpath::state(tp)));
-  const Results r = co_await ask(std::move(reads));
+  const Results r = co_await zk_batch(std::move(reads));
   for (size_t i = 0; i < partitions.size(); ++i) {
     ControllerContext::Partition* p = context_.partition(partitions[i]);
     if (!p) continue;
@@ -81,7 +81,7 @@ Task<> Controller::reread(std::vector<TopicPartition> partitions) {
     if (auto state = decode_partition_state(r[i].data, r[i].stat.version)) {
       p->leadership = std::move(*state);
       p->leadership_zxid = r[i].stat.mzxid;
-      // Perhaps a change of our own, of which ZooKeeper's answer was lost: nobody has been told of it yet.
+      // This may be our own write whose response was lost. In that case the brokers have not been notified yet.
       if (before && before->leader_epoch < p->leadership->leader_epoch) {
         std::vector<BrokerId> replicas = p->assignment.replicas;
         std::erase_if(replicas, [&](BrokerId id) { return !context_.live.contains(id); });
@@ -94,8 +94,8 @@ Task<> Controller::reread(std::vector<TopicPartition> partitions) {
   }
 }
 
-Task<std::vector<TopicPartition>> Controller::carry_out(std::vector<StateChange> changes, PartitionErrors& results) {
-  const OpResults written = co_await write(updates(changes));
+Task<std::vector<TopicPartition>> Controller::write_states(std::vector<StateChange> changes, PartitionErrors& results) {
+  const OpResults written = co_await write(update_ops(changes));
   std::vector<TopicPartition> stale;
   for (size_t i = 0; i < changes.size(); ++i) {
     auto& [tp, state, recipients] = changes[i];
@@ -106,12 +106,12 @@ Task<std::vector<TopicPartition>> Controller::carry_out(std::vector<StateChange>
       continue;
     }
     if (written[i].code != ZkCode::kOk) {
-      state_log_.warn("The state of partition {} cannot be written: ZooKeeper answered {}", show(tp),
+      state_log_.warn("Failed to write the state of partition {}: ZooKeeper returned {}", show(tp),
                       zk_code_name(written[i].code));
       results[tp] = kafka::ErrorCode::kUnknownServerError;
       continue;
     }
-    KZ_ASSERT_MSG(!p->leadership || state.leader_epoch >= p->leadership->leader_epoch, "leader epochs never fall");
+    KZ_ASSERT_MSG(!p->leadership || state.leader_epoch >= p->leadership->leader_epoch, "leader epochs never decrease");
     state.partition_epoch = written[i].stat.version;
     p->leadership = std::move(state);
     p->leadership_zxid = written[i].stat.mzxid;
@@ -126,14 +126,15 @@ Task<std::vector<TopicPartition>> Controller::carry_out(std::vector<StateChange>
 Task<std::set<std::string>> Controller::read_unclean_topics(std::set<std::string> topics) {
   std::vector<ZkRequest> reads;
   for (const std::string& topic : topics) reads.push_back(ZkRequest::get(zkpath::config("topics", topic)));
-  const Results r = co_await ask(std::move(reads));
+  const Results r = co_await zk_batch(std::move(reads));
   std::set<std::string> out;
   size_t i = 0;
   for (const std::string& topic : topics) {
     bool unclean = host_.unclean_by_default && host_.unclean_by_default();
     const auto config = stored_config(r[i++]);
     if (!config) {
-      log_.warn("No unclean election for topic {}, which may forbid it. {}", topic, config.error());
+      log_.warn("Skipping unclean leader election for topic {} because its configuration is unreadable. {}", topic,
+                config.error());
       continue;
     }
     const auto own = config->find("unclean.leader.election.enable");
@@ -161,24 +162,24 @@ Task<PartitionErrors> Controller::elect_partitions(std::vector<TopicPartition> p
   for (int tries = 0; !partitions.empty(); ++tries) {
     if (tries > 0) {
       co_await back_off(tries);
-      co_await reread(partitions);
+      co_await reload_states(partitions);
     }
     if (kind == ElectionKind::kOffline && !unclean) {
       rules.unclean_topics = co_await read_unclean_topics(topics_without_isr(context_, partitions));
     }
     StatePlan plan = plan_elections(context_, partitions, rules);
-    for (const auto& [tp, code] : plan.refused) {
+    for (const auto& [tp, code] : plan.rejected) {
       state_log_.debug("Failed to elect leader for partition {}: {}", show(tp), kafka::error_name(code));
     }
-    results.merge(plan.refused);
+    results.merge(plan.rejected);
     count_unclean(plan.changes);
-    partitions = co_await carry_out(std::move(plan.changes), results);
+    partitions = co_await write_states(std::move(plan.changes), results);
   }
   batch_.flush();
   co_return results;
 }
 
-Task<> Controller::trigger_online_of(std::vector<TopicPartition> candidates) {
+Task<> Controller::trigger_online_state_change(std::vector<TopicPartition> candidates) {
   std::vector<TopicPartition> fresh;
   std::vector<TopicPartition> offline;
   for (TopicPartition& tp : candidates) {
@@ -191,10 +192,10 @@ Task<> Controller::trigger_online_of(std::vector<TopicPartition> candidates) {
     }
   }
   if (!fresh.empty()) co_await initialize_partitions(std::move(fresh));
-  co_await elect_offline_of(std::move(offline));
+  co_await elect_offline_partitions(std::move(offline));
 }
 
-Task<> Controller::elect_offline_of(std::vector<TopicPartition> partitions) {
+Task<> Controller::elect_offline_partitions(std::vector<TopicPartition> partitions) {
   std::erase_if(partitions, [this](const TopicPartition& tp) {
     const ControllerContext::Partition* p = context_.partition(tp);
     return !p || p->state != PartitionState::kOffline;
@@ -229,11 +230,11 @@ Task<> Controller::replicas_offline(std::vector<PartitionReplica> replicas) {
   PartitionErrors results;
   for (int tries = 1;; ++tries) {
     StatePlan plan = plan_isr_removal(context_, leaving);
-    const std::vector<TopicPartition> stale = co_await carry_out(std::move(plan.changes), results);
+    const std::vector<TopicPartition> stale = co_await write_states(std::move(plan.changes), results);
     if (stale.empty()) break;
     std::erase_if(leaving, [&](const PartitionReplica& r) { return !std::ranges::binary_search(stale, r.first); });
     co_await back_off(tries);
-    co_await reread(stale);
+    co_await reload_states(stale);
   }
   batch_.flush();
 }

@@ -1,5 +1,6 @@
-// Topics that appear, grow or are to be led anew. Source: KafkaController.processTopicChange,
-// processPartitionModifications, processTopicIds, processReplicaLeaderElection @ 3.4.0.
+// The controller's handling of new topics, added partitions and leader election requests.
+// Source: KafkaController.processTopicChange, processPartitionModifications, processTopicIds,
+// processReplicaLeaderElection @ 3.4.0.
 #include <algorithm>
 #include <climits>
 
@@ -9,9 +10,9 @@
 namespace kz::broker {
 
 Task<> Controller::process_topic_change() {
-  const ZkResult list = co_await ask_one(ZkRequest::children(zkpath::kTopics, true));
+  const ZkResult list = co_await zk_call(ZkRequest::children(zkpath::kTopics, true));
   if (!check_listing(list)) co_return;
-  // They are read again below. Requests to delete them have waited for that.
+  // Unreadable topics are read again below. Requests to delete them were skipped, so process those again too.
   if (!std::exchange(context_.unreadable_topics, {}).empty())
     on_watch(ZkWatch::kChildrenChanged, zkpath::kDeleteTopics);
   const std::set<std::string_view> names(list.children.begin(), list.children.end());
@@ -20,10 +21,10 @@ Task<> Controller::process_topic_change() {
     if (!names.contains(name)) deleted.push_back(name);
   }
   for (const std::string& name : deleted) context_.remove_topic(name);
-  if (!deleted.empty()) {  // a deletion takes them out of the context itself
+  if (!deleted.empty()) {  // a regular deletion removes the topic from the context itself
     log_.warn(
-        "Somebody took topics out of ZooKeeper without deleting them: [{}]. The brokers keep their logs and go on "
-        "showing them. {}",
+        "The znodes of topics [{}] were removed from ZooKeeper without a topic deletion. The brokers keep their logs "
+        "and still list them. {}",
         fmt::join(deleted, ", "), kHalfDeletedRemedy);
   }
   std::vector<std::string> added;
@@ -35,8 +36,8 @@ Task<> Controller::process_topic_change() {
   }
   if (added.empty() && deleted.empty()) co_return;
   log_.info("New topics: [{}], deleted topics: [{}]", fmt::join(added, ", "), fmt::join(deleted, ", "));
-  Results nodes = co_await ask(std::move(reads));
-  co_await take_topics(added, std::move(nodes));
+  Results nodes = co_await zk_batch(std::move(reads));
+  co_await add_topics(added, std::move(nodes));
   std::vector<TopicPartition> partitions;
   for (const std::string& name : added) {
     std::ranges::move(context_.partitions_of(name), std::back_inserter(partitions));
@@ -44,13 +45,13 @@ Task<> Controller::process_topic_change() {
   co_await new_partitions(std::move(partitions));
 }
 
-// Topics with what their znodes say; one without an id gets one.
-Task<> Controller::take_topics(std::vector<std::string> names, Results nodes) {
+// Adds topics to the context from their znodes, and assigns an id to each topic that has none.
+Task<> Controller::add_topics(std::vector<std::string> names, Results nodes) {
   std::vector<ZkOp> ops;
   for (size_t i = 0; i < names.size(); ++i) {
     if (!check_read(nodes[i], zkpath::kTopics, ZkWatch::kChildrenChanged)) context_.unreadable_topics.insert(names[i]);
     auto node = nodes[i].ok() ? decode_topic(nodes[i].data) : fail(Errc::kNotFound);
-    // No directory can have it, and it would be copied for each partition.
+    // Such a name cannot be a directory name, and storing a copy per partition would waste memory.
     if (names[i].size() > NAME_MAX) node = fail(Errc::kMalformed, "name too long");
     if (!node) {
       if (nodes[i].ok())
@@ -87,7 +88,7 @@ Task<> Controller::new_partitions(std::vector<TopicPartition> partitions) {
 }
 
 Task<> Controller::process_partition_change(std::string topic) {
-  const ZkResult r = co_await ask_one(ZkRequest::get(zkpath::topic(topic), true));
+  const ZkResult r = co_await zk_call(ZkRequest::get(zkpath::topic(topic), true));
   if (!check_read(r, zkpath::topic(topic), ZkWatch::kDataChanged)) co_return;
   const auto known = context_.topics.find(topic);
   auto node = r.ok() ? decode_topic(r.data) : fail(Errc::kNotFound);
@@ -115,20 +116,20 @@ Task<> Controller::process_partition_change(std::string topic) {
 }
 
 Task<> Controller::process_preferred_election() {
-  const ZkResult r = co_await ask_one(ZkRequest::get(zkpath::kPreferredElection, true));
+  const ZkResult r = co_await zk_call(ZkRequest::get(zkpath::kPreferredElection, true));
   if (!check_read(r, zkpath::kPreferredElection, ZkWatch::kDataChanged)) co_return;
   if (r.ok()) {
     const auto list = decode_partition_list(r.data);
     if (!list) log_.error("{} cannot be read: {}", zkpath::kPreferredElection, r.data);
-    RequestedElections wanted =
+    RequestedElections requested =
         plan_requested_elections(context_, list ? *list : std::vector<TopicPartition>(), false, false);
-    co_await elect_partitions(std::move(wanted.partitions), ElectionKind::kPreferred, false);
+    co_await elect_partitions(std::move(requested.partitions), ElectionKind::kPreferred, false);
     std::vector<ZkOp> ops;
     ops.push_back(ZkOp::remove(zkpath::kPreferredElection));
     co_await write(std::move(ops));
   }
-  // A get leaves no watch on a missing node.
-  co_await ask_one(ZkRequest::exists(zkpath::kPreferredElection, true));
+  // getData sets no watch on a missing znode.
+  co_await zk_call(ZkRequest::exists(zkpath::kPreferredElection, true));
 }
 
 void Controller::elect_leaders(bool unclean, std::vector<TopicPartition> partitions, bool all, ElectDone done) {
@@ -142,10 +143,10 @@ void Controller::elect_leaders(bool unclean, std::vector<TopicPartition> partiti
 Task<> Controller::do_elect_leaders(bool unclean, std::vector<TopicPartition> partitions, bool all, ElectDone done) {
   PartitionErrors results;
   if (active()) {
-    RequestedElections wanted = plan_requested_elections(context_, partitions, all, unclean);
-    results = co_await elect_partitions(std::move(wanted.partitions),
+    RequestedElections requested = plan_requested_elections(context_, partitions, all, unclean);
+    results = co_await elect_partitions(std::move(requested.partitions),
                                         unclean ? ElectionKind::kOffline : ElectionKind::kPreferred, unclean);
-    results.merge(wanted.refused);
+    results.merge(requested.rejected);
   } else {
     for (const TopicPartition& tp : partitions) results[tp] = kafka::ErrorCode::kNotController;
   }
@@ -156,7 +157,8 @@ void Controller::unclean_election_enabled(std::string topic) {
   post([this, topic = std::move(topic)] {
     enqueue({{},
              [this, topic] {
-               return trigger_online_of(topic.empty() ? context_.all_partitions() : context_.partitions_of(topic));
+               return trigger_online_state_change(topic.empty() ? context_.all_partitions()
+                                                                : context_.partitions_of(topic));
              },
              true});
   });

@@ -1,4 +1,4 @@
-// Where and when a coordinator's work is done.
+// The execution context of a coordinator call, and a helper that continues asynchronous work in such a context.
 #pragma once
 #include <atomic>
 #include <memory>
@@ -8,27 +8,28 @@
 
 namespace kz::broker {
 
-// Where a request comes from: its time and the executor of the thread that runs it.
+// The current time and the executor of the thread that runs a request.
 struct Caller {
   Now now;
   Executor* executor = nullptr;
 };
 
-// begin(done) starts something that calls done(Result) once, before it returns or later, from any thread. In the first
-// case then(Result, Caller) is called right there, with `from`; else on `later`, with its time, and not at all when
+// Calls begin(done), which must call done(Result) once, from any thread. If that happens synchronously, then(Result,
+// Caller) runs inline with `caller`. Otherwise it is posted to `later` and gets that executor's time. It is dropped if
 // `alive` has expired.
 template <class Result, class Begin, class Then>
-void begin_then(Caller from, Executor& later, std::weak_ptr<int> alive, Begin begin, Then then) {
+void begin_then(Caller caller, Executor& later, std::weak_ptr<int> alive, Begin begin, Then then) {
   static thread_local char here;
   const char* const caller_thread = &here;
   const auto inside = std::make_shared<std::atomic<bool>>(true);
-  begin([from, &later, alive = std::move(alive), caller_thread, inside, then = std::move(then)](Result result) mutable {
-    if (alive.expired()) return;
-    if (inside->load() && caller_thread == &here) return then(std::move(result), from);
-    later.post([&later, alive, result = std::move(result), then = std::move(then)]() mutable {
-      if (!alive.expired()) then(std::move(result), Caller{later.now(), &later});
-    });
-  });
+  begin(
+      [caller, &later, alive = std::move(alive), caller_thread, inside, then = std::move(then)](Result result) mutable {
+        if (alive.expired()) return;
+        if (inside->load() && caller_thread == &here) return then(std::move(result), caller);
+        later.post([&later, alive, result = std::move(result), then = std::move(then)]() mutable {
+          if (!alive.expired()) then(std::move(result), Caller{later.now(), &later});
+        });
+      });
   inside->store(false);
 }
 

@@ -5,10 +5,10 @@
 
 #include "core/base/corruption.h"
 #include "core/base/error_text.h"
-#include "core/text/utf8.h"
 #include "core/base/planted_bugs.h"
 #include "core/kafka/record/builder.h"
 #include "core/kafka/record/legacy.h"
+#include "core/text/utf8.h"
 
 namespace kz::broker {
 
@@ -43,12 +43,12 @@ int32_t CoordinatorLog::partition_of(std::string_view key) const {
   return coordinator_partition(key, topic ? topic->partition_count() : partitions_);
 }
 
-KafkaResult<TenurePtr> CoordinatorLog::tenure(int32_t partition) const {
-  return owned_.with([&](const auto& all) -> KafkaResult<TenurePtr> {
+KafkaResult<CoordinatorEpochPtr> CoordinatorLog::coordinator_epoch(int32_t partition) const {
+  return owned_.with([&](const auto& all) -> KafkaResult<CoordinatorEpochPtr> {
     const auto it = all.find(partition);
-    if (it == all.end() || !it->second.tenure) return std::unexpected(ErrorCode::kNotCoordinator);
+    if (it == all.end() || !it->second.coordinator_epoch) return std::unexpected(ErrorCode::kNotCoordinator);
     if (it->second.loading) return std::unexpected(ErrorCode::kCoordinatorLoadInProgress);
-    return it->second.tenure;
+    return it->second.coordinator_epoch;
   });
 }
 
@@ -57,36 +57,37 @@ bool CoordinatorLog::loading() const {
       [](const auto& all) { return std::ranges::any_of(all, [](const auto& p) { return p.second.loading; }); });
 }
 
-std::vector<CoordinatorLog::Gained> CoordinatorLog::gain(const ReplicaManager::LeadershipChange& change) {
-  std::vector<Gained> out;
+std::vector<CoordinatorLog::ElectedPartition> CoordinatorLog::on_election(
+    const ReplicaManager::LeadershipChange& change) {
+  std::vector<ElectedPartition> out;
   owned_.with([&](auto& all) {
     for (auto& [number, owned] : all) {
-      if (owned.put_off) out.push_back({std::exchange(owned.put_off, nullptr), owned.tenure});
+      if (owned.deferred) out.push_back({std::exchange(owned.deferred, nullptr), owned.coordinator_epoch});
     }
   });
   for (const auto& partition : change.leaders) {
     const TopicPartition& tp = partition->topic_partition();
     if (tp.topic != topic_) continue;
     const LeaderEpoch epoch = partition->state().leader_epoch;
-    const TenurePtr tenure = owned_.with([&](auto& all) -> TenurePtr {
+    const CoordinatorEpochPtr coordinator_epoch = owned_.with([&](auto& all) -> CoordinatorEpochPtr {
       Owned& owned = all[tp.partition];
-      if (owned.tenure) return nullptr;  // it goes on leading, in a later epoch
+      if (owned.coordinator_epoch) return nullptr;  // already the coordinator; only the leader epoch changed
       owned = {std::make_shared<CoordinatorEpoch>(tp.partition, epoch), true};
-      return owned.tenure;
+      return owned.coordinator_epoch;
     });
-    if (tenure) out.push_back({partition, tenure});
+    if (coordinator_epoch) out.push_back({partition, coordinator_epoch});
   }
   return out;
 }
 
-void CoordinatorLog::loaded(const CoordinatorEpoch& tenure) {
+void CoordinatorLog::loaded(const CoordinatorEpoch& coordinator_epoch) {
   owned_.with([&](auto& all) {
-    Owned& owned = all[tenure.partition];
-    if (owned.tenure.get() == &tenure) owned = {owned.tenure, false};
+    Owned& owned = all[coordinator_epoch.partition];
+    if (owned.coordinator_epoch.get() == &coordinator_epoch) owned = {owned.coordinator_epoch, false};
   });
 }
 
-void CoordinatorLog::note_deleted(const std::vector<std::string>& topics) {
+void CoordinatorLog::record_deleted_topics(const std::vector<std::string>& topics) {
   owned_.with([&](auto& all) {
     for (auto& [number, owned] : all) {
       if (owned.loading) owned.deleted_topics.insert(owned.deleted_topics.end(), topics.begin(), topics.end());
@@ -94,53 +95,55 @@ void CoordinatorLog::note_deleted(const std::vector<std::string>& topics) {
   });
 }
 
-std::vector<std::string> CoordinatorLog::deleted_while_loading(const CoordinatorEpoch& tenure) const {
-  return owned_.with([&](const auto& all) { return all.at(tenure.partition).deleted_topics; });
+std::vector<std::string> CoordinatorLog::deleted_while_loading(const CoordinatorEpoch& coordinator_epoch) const {
+  return owned_.with([&](const auto& all) { return all.at(coordinator_epoch.partition).deleted_topics; });
 }
 
-std::vector<TenurePtr> CoordinatorLog::lose(const ReplicaManager::LeadershipChange& change) {
-  std::vector<TenurePtr> out;
+std::vector<CoordinatorEpochPtr> CoordinatorLog::on_resignation(const ReplicaManager::LeadershipChange& change) {
+  std::vector<CoordinatorEpochPtr> out;
   for (const TopicPartition& tp : change.resigned) {
     if (tp.topic != topic_) continue;
-    TenurePtr tenure = owned_.with([&](auto& all) { return std::exchange(all[tp.partition], Owned()).tenure; });
-    if (!tenure) continue;
-    tenure->over = true;
-    out.push_back(std::move(tenure));
+    CoordinatorEpochPtr coordinator_epoch =
+        owned_.with([&](auto& all) { return std::exchange(all[tp.partition], Owned()).coordinator_epoch; });
+    if (!coordinator_epoch) continue;
+    coordinator_epoch->resigned = true;
+    out.push_back(std::move(coordinator_epoch));
   }
   return out;
 }
 
-void CoordinatorLog::put_off(const Gained& gained) {
-  owned_.with([&](auto& all) { all[gained.tenure->partition].put_off = gained.partition; });
+void CoordinatorLog::defer_load(const ElectedPartition& elected) {
+  owned_.with([&](auto& all) { all[elected.coordinator_epoch->partition].deferred = elected.partition; });
 }
 
-bool CoordinatorLog::read_back(const Gained& gained, int32_t buffer_bytes, size_t& skipped, const Replay& each) {
-  PartitionLog& log = gained.partition->log();
+bool CoordinatorLog::load_records(const ElectedPartition& elected, int32_t buffer_bytes, size_t& skipped,
+                                  const Replay& each) {
+  PartitionLog& log = elected.partition->log();
   // Records above the high watermark may have been acknowledged by the previous leader, so they must be loaded. They
-  // may also be missing on the next leader, so nothing may be answered or decided from them before they are committed.
+  // may also be missing on the next leader, so the coordinator must not act on them before they are committed.
   const auto uncommitted = [&] { return log.high_watermark() < log.log_end_offset(); };
-  if (gained.partition->state().taking_over || (uncommitted() && !planted_bugs.load_to_high_watermark)) {
-    put_off(gained);
+  if (elected.partition->state().becoming_leader || (uncommitted() && !planted_bugs.load_to_high_watermark)) {
+    defer_load(elected);
     return false;
   }
   const Status read = replay(log, buffer_bytes, skipped, each);
   if (read) return true;
-  const int32_t number = gained.tenure->partition;
-  const std::string why = fmt::format("Error loading {}-{}: {}", topic_, number, error_text(read.error()));
+  const int32_t number = elected.coordinator_epoch->partition;
+  const std::string reason = fmt::format("Error loading {}-{}: {}", topic_, number, error_text(read.error()));
   if (is_corruption(read.error())) {
-    log_.error("{}; what was read is served", why);
+    log_.error("{}; serving the state loaded so far", reason);
     return true;
   }
   const bool start_moved = read.error().code == Errc::kOutOfRange;
-  if (!start_moved && !log.offline()) log.storage_failed(read.error(), "loading a coordinator's states");
+  if (!start_moved && !log.offline()) log.storage_failed(read.error(), "loading coordinator state");
   if (log.offline()) {
-    // No order takes an offline partition away, and clients look for another coordinator only when this is none.
+    // No control request removes an offline partition. Resign here, so that clients look for another coordinator.
     owned_.with([&](auto& all) { all.erase(number); });
     return false;
   }
-  put_off(gained);
+  defer_load(elected);
   const bool first = owned_.with([&](auto& all) { return !std::exchange(all[number].warned, true); });
-  if (first) log_.warn("{}; it will be tried again", why);
+  if (first) log_.warn("{}; retrying", reason);
   return false;
 }
 
@@ -157,7 +160,7 @@ Status CoordinatorLog::replay(PartitionLog& log, int32_t buffer_bytes, size_t& s
     kafka::RecordView record;
     while (records.next(record)) each(view, record);
   };
-  // Brokers with a log.message.format.version below 0.11 have written messages: each counts as a batch of its own.
+  // Brokers with log.message.format.version below 0.11 wrote legacy messages. Each is replayed as a separate batch.
   kafka::Decompressor outer;
   const auto replay_message = [&](const Slice& message) {
     const auto replay_one = [&](const kafka::LegacyRecord& r) {
@@ -183,7 +186,7 @@ Status CoordinatorLog::replay(PartitionLog& log, int32_t buffer_bytes, size_t& s
       const Slice batch = bytes->sub(position, static_cast<size_t>(*size));
       position += static_cast<size_t>(*size);
       if (kafka::magic_at(batch.bytes()) != 2) {
-        at = kafka::detail::load_be<int64_t>(batch.bytes().data()) + 1;  // of a set the last one's
+        at = kafka::detail::load_be<int64_t>(batch.bytes().data()) + 1;  // a wrapper has its last message's offset
         replay_message(batch);
         continue;
       }
@@ -196,8 +199,8 @@ Status CoordinatorLog::replay(PartitionLog& log, int32_t buffer_bytes, size_t& s
   return {};
 }
 
-void CoordinatorLog::append(const TenurePtr& tenure, Slice records, int16_t acks, Duration timeout, Caller from,
-                        Appended done) {
+void CoordinatorLog::append(const CoordinatorEpochPtr& coordinator_epoch, Slice records, int16_t acks, Duration timeout,
+                            Caller caller, Appended done) {
   AppendOptions options;
   options.acks = acks;
   options.timeout = timeout;
@@ -206,16 +209,16 @@ void CoordinatorLog::append(const TenurePtr& tenure, Slice records, int16_t acks
   std::vector<AppendEntry> entries;
   AppendEntry& entry = entries.emplace_back();
   entry.topic = topic_;
-  entry.partition = tenure->partition;
+  entry.partition = coordinator_epoch->partition;
   entry.records = std::move(records);
-  entry.over = &tenure->over;
+  entry.resigned = &coordinator_epoch->resigned;
   const auto begin = [&](auto appended) {
-    replicas_.append(*from.executor, options, std::move(entries), from.now,
+    replicas_.append(*caller.executor, options, std::move(entries), caller.now,
                      [appended = std::move(appended)](std::vector<AppendOutcome> outcomes) mutable {
                        appended(std::move(outcomes.at(0)));
                      });
   };
-  begin_then<AppendOutcome>(from, executor_, alive_, begin, std::move(done));
+  begin_then<AppendOutcome>(caller, executor_, alive_, begin, std::move(done));
 }
 
 }  // namespace kz::broker

@@ -1,6 +1,6 @@
-// What the coordinators of groups and of transactions have in common: their states are records of an internal topic,
-// and who leads a partition of it is responsible for the keys that belong there. This class knows since when, reads the
-// states back, and appends to them. Source: GroupMetadataManager.scala, TransactionStateManager.scala @ 3.4.0.
+// The internal topic in which a group or transaction coordinator stores its state. The leader of a partition is the
+// coordinator for all keys that hash to it. This class tracks election and resignation, replays a partition's records
+// and appends new ones. Source: GroupMetadataManager.scala, TransactionStateManager.scala @ 3.4.0.
 #pragma once
 #include <atomic>
 #include <functional>
@@ -18,70 +18,73 @@
 
 namespace kz::broker {
 
-// java.lang.String.hashCode of the UTF-16 form, made positive as Utils.abs does, modulo partitions.
+// Returns Utils.abs(key.hashCode()) % partitions, with Java's hash of the UTF-16 string.
 int32_t coordinator_partition(std::string_view key, int32_t partitions);
 
-// What coordinators answer when append() to their topic met `code`; other errors stay as they are.
+// Maps an append error to the error that a coordinator returns to clients. Other codes are returned unchanged.
 kafka::ErrorCode coordinator_error(kafka::ErrorCode code);
 
-// The time for which this broker is responsible for a partition, from loading it until another broker leads.
+// One period in which this broker is the coordinator for a partition, from election to resignation.
 struct CoordinatorEpoch {
   CoordinatorEpoch(int32_t number, LeaderEpoch since) : partition(number), epoch(since) {}
   const int32_t partition;
-  const LeaderEpoch epoch;  // with which it began: the coordinator's epoch in the markers of transactions
-  std::atomic<bool> over{false};
+  const LeaderEpoch epoch;  // leader epoch at election; transaction markers carry it as the coordinator epoch
+  std::atomic<bool> resigned{false};
 };
-using TenurePtr = std::shared_ptr<CoordinatorEpoch>;
+using CoordinatorEpochPtr = std::shared_ptr<CoordinatorEpoch>;
 
 // Thread-safe. Leadership changes come from one thread at a time.
 class CoordinatorLog {
  public:
-  // partitions: until the topic exists. Both references outlive the object; what comes later than a call runs on
-  // `executor`.
+  // `partitions` is the partition count to assume until the topic exists. Asynchronous callbacks run on `executor`.
+  // Both references must outlive the object.
   CoordinatorLog(std::string_view topic, int32_t partitions, ReplicaManager& replicas, Executor& executor);
 
   int32_t partition_of(std::string_view key) const;
-  // kCoordinatorLoadInProgress, kNotCoordinator.
-  KafkaResult<TenurePtr> tenure(int32_t partition) const;
-  KafkaResult<TenurePtr> tenure_of(std::string_view key) const { return tenure(partition_of(key)); }
-  bool loading() const;  // some partition
+  // Returns the partition's current coordinator epoch, or kCoordinatorLoadInProgress or kNotCoordinator.
+  KafkaResult<CoordinatorEpochPtr> coordinator_epoch(int32_t partition) const;
+  KafkaResult<CoordinatorEpochPtr> coordinator_epoch_of(std::string_view key) const {
+    return coordinator_epoch(partition_of(key));
+  }
+  bool loading() const;  // whether any partition is being loaded
 
   // ---- leadership ----
-  struct Gained {
+  struct ElectedPartition {
     std::shared_ptr<Partition> partition;
-    TenurePtr tenure;
+    CoordinatorEpochPtr coordinator_epoch;
   };
-  // Partitions whose states are to be loaded. Until loaded(), their keys are answered with kCoordinatorLoadInProgress.
-  // Those that read_back() has put off are among them again, whatever the change.
-  std::vector<Gained> gain(const ReplicaManager::LeadershipChange& change);
-  void loaded(const CoordinatorEpoch& tenure);
-  // Partitions that are loading keep the names, for states that are not there yet to hear of them.
-  void note_deleted(const std::vector<std::string>& topics);
-  std::vector<std::string> deleted_while_loading(const CoordinatorEpoch& tenure) const;
-  // Tenures that ended: they are over, and nothing of theirs is appended any more.
-  std::vector<TenurePtr> lose(const ReplicaManager::LeadershipChange& change);
+  // Returns the partitions to load: the newly led ones and any whose load was deferred. Until loaded() is called,
+  // requests for their keys fail with kCoordinatorLoadInProgress.
+  std::vector<ElectedPartition> on_election(const ReplicaManager::LeadershipChange& change);
+  void loaded(const CoordinatorEpoch& coordinator_epoch);
+  // Records deleted topics for the partitions that are loading, so that the deletion can be applied after the load.
+  void record_deleted_topics(const std::vector<std::string>& topics);
+  std::vector<std::string> deleted_while_loading(const CoordinatorEpoch& coordinator_epoch) const;
+  // Returns the coordinator epochs that `change` ends, and marks them as resigned. Later appends in them fail.
+  std::vector<CoordinatorEpochPtr> on_resignation(const ReplicaManager::LeadershipChange& change);
 
   // ---- records ----
   using Replay = std::function<void(const kafka::BatchView&, const kafka::RecordView&)>;
-  // Every record of the log in order, control records included. skipped counts batches that cannot be decoded.
-  // False: the log has, or may get, more than was read, which must not be served; loading is put off, or the tenure has
-  // ended with the log's directory.
-  bool read_back(const Gained& gained, int32_t buffer_bytes, size_t& skipped, const Replay& each);
-  // Appends a batch for a key's state. done: once, in the caller's thread before the return, or else on the executor,
-  // whose time it brings along; not at all when the topic is gone by then. kNotLeaderOrFollower: the tenure is over.
+  // Replays every record of the log in order, including control records. `skipped` counts undecodable batches. Returns
+  // false if the replayed state may be incomplete and must not be served. The load is then deferred, or abandoned if
+  // the log directory is offline.
+  bool load_records(const ElectedPartition& elected, int32_t buffer_bytes, size_t& skipped, const Replay& each);
+  // Appends a batch. `done` is called once: either inline, or later on the executor with the executor's time. It is not
+  // called if this object has been destroyed. The error is kNotLeaderOrFollower if the coordinator has resigned.
   using Appended = std::move_only_function<void(const AppendOutcome&, Caller)>;
-  void append(const TenurePtr& tenure, Slice records, int16_t acks, Duration timeout, Caller from, Appended done);
+  void append(const CoordinatorEpochPtr& coordinator_epoch, Slice records, int16_t acks, Duration timeout,
+              Caller caller, Appended done);
 
  private:
   struct Owned {
-    TenurePtr tenure;  // null: none
+    CoordinatorEpochPtr coordinator_epoch;  // null if this broker is not the coordinator
     bool loading = false;
-    std::shared_ptr<Partition> put_off{};  // to be read again
+    std::shared_ptr<Partition> deferred{};  // set if the load must be retried
     bool warned = false;
     std::vector<std::string> deleted_topics{};
   };
   Status replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipped, const Replay& each) const;
-  void put_off(const Gained& gained);
+  void defer_load(const ElectedPartition& elected);
 
   const std::string_view topic_;
   const int32_t partitions_;

@@ -1,5 +1,5 @@
-// States<T>: what a coordinator holds in memory, by key, each under a guard of its own. Source of the need: a state
-// must not outlive the tenure that it belongs to, however late it was made. Thread-safe.
+// A coordinator's in-memory state (groups or transactions) by key, with one lock per entry. An entry never outlives its
+// coordinator epoch, even if its creation races with the resignation. Thread-safe.
 #pragma once
 #include <array>
 #include <functional>
@@ -17,12 +17,13 @@ namespace kz::broker {
 template <class T>
 class CoordinatorStateCache {
  public:
-  struct Held : Guarded<T> {
+  struct Entry : Guarded<T> {
     template <class... A>
-    explicit Held(TenurePtr during, A&&... args) : Guarded<T>(std::forward<A>(args)...), tenure(std::move(during)) {}
-    const TenurePtr tenure;
+    explicit Entry(CoordinatorEpochPtr owner, A&&... args)
+        : Guarded<T>(std::forward<A>(args)...), coordinator_epoch(std::move(owner)) {}
+    const CoordinatorEpochPtr coordinator_epoch;
   };
-  using Ptr = std::shared_ptr<Held>;
+  using Ptr = std::shared_ptr<Entry>;
 
   Ptr find(const std::string& key) const {
     return shard(key).with([&](const Map& all) -> Ptr {
@@ -30,39 +31,40 @@ class CoordinatorStateCache {
       return it == all.end() ? nullptr : it->second;
     });
   }
-  // The same for who is asked in a tenure. kNotCoordinator: it has ended, and taken its states away; there may be one.
-  KafkaResult<Ptr> find(const std::string& key, const TenurePtr& tenure) const {
-    Ptr held = find(key);
-    if (!held && tenure->over) return std::unexpected(kafka::ErrorCode::kNotCoordinator);
-    return held;
+  // Like find(key), but a miss is kNotCoordinator if the coordinator has resigned, because the key may have been
+  // unloaded.
+  KafkaResult<Ptr> find(const std::string& key, const CoordinatorEpochPtr& coordinator_epoch) const {
+    Ptr entry = find(key);
+    if (!entry && coordinator_epoch->resigned) return std::unexpected(kafka::ErrorCode::kNotCoordinator);
+    return entry;
   }
-  // The state, made of make() if there is none. Null: the tenure is over.
+  // Returns the entry, creating it with make() if necessary. Returns null if the coordinator has resigned.
   template <class Make>
-  Ptr find_or_create(const std::string& key, const TenurePtr& tenure, Make make) {
+  Ptr find_or_create(const std::string& key, const CoordinatorEpochPtr& coordinator_epoch, Make make) {
     return shard(key).with([&](Map& all) -> Ptr {
-      // Whoever ends the tenure takes its states away afterwards: this one is among them, or is not made.
-      if (tenure->over) return nullptr;
-      Ptr& held = all[key];
-      if (!held) held = std::make_shared<Held>(tenure, make());
-      return held;
+      // Resignation sets the flag before it calls take(), so a new entry is either rejected here or removed there.
+      if (coordinator_epoch->resigned) return nullptr;
+      Ptr& entry = all[key];
+      if (!entry) entry = std::make_shared<Entry>(coordinator_epoch, make());
+      return entry;
     });
   }
-  // Takes the place of whatever has the key; that comes back.
-  Ptr replace(const std::string& key, Ptr held) {
-    return shard(key).with([&](Map& all) { return std::exchange(all[key], std::move(held)); });
+  // Stores `entry` and returns the previous entry for the key, if any.
+  Ptr replace(const std::string& key, Ptr entry) {
+    return shard(key).with([&](Map& all) { return std::exchange(all[key], std::move(entry)); });
   }
-  void erase(const std::string& key, const Ptr& held) {
+  void erase(const std::string& key, const Ptr& entry) {
     shard(key).with([&](Map& all) {
-      if (const auto it = all.find(key); it != all.end() && it->second == held) all.erase(it);
+      if (const auto it = all.find(key); it != all.end() && it->second == entry) all.erase(it);
     });
   }
-  // Takes out all of a tenure that is over.
-  std::vector<Ptr> take(const TenurePtr& tenure) {
+  // Removes and returns all entries of a coordinator epoch that has ended.
+  std::vector<Ptr> take(const CoordinatorEpochPtr& coordinator_epoch) {
     std::vector<Ptr> out;
     for (auto& one : shards_) {
       one.with([&](Map& all) {
         for (auto it = all.begin(); it != all.end();) {
-          if (it->second->tenure != tenure) {
+          if (it->second->coordinator_epoch != coordinator_epoch) {
             ++it;
             continue;
           }
@@ -77,7 +79,7 @@ class CoordinatorStateCache {
     std::vector<Ptr> out;
     for (const auto& one : shards_) {
       one.with([&](const Map& all) {
-        for (const auto& [key, held] : all) out.push_back(held);
+        for (const auto& [key, entry] : all) out.push_back(entry);
       });
     }
     return out;

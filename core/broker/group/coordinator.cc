@@ -12,7 +12,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-// What an append error means for a commit, and for the group's own record.
+// Map an append error to the client's error: commit_error for offsets, store_error for group metadata.
 ErrorCode commit_error(ErrorCode code) {
   switch (code) {
     case ErrorCode::kMessageTooLarge:
@@ -39,7 +39,7 @@ GroupCoordinator::GroupCoordinator(CoordinatorConfig config, ReplicaManager& rep
       executor_(executor),
       rng_(seed),
       log_("kafka.coordinator.group.GroupCoordinator", fmt::format("GroupCoordinator {}", replicas.self())),
-      topic_(kafka::kOffsetsTopic, config_.partitions, replicas, executor) {}
+      coordinator_log_(kafka::kOffsetsTopic, config_.partitions, replicas, executor) {}
 
 GroupCoordinator::~GroupCoordinator() { executor_.cancel(expiry_timer_); }
 
@@ -64,31 +64,31 @@ void GroupCoordinator::schedule_expiry() {
   });
 }
 
-// ---- who is responsible ----
+// ---- group lookup ----
 
-KafkaResult<TenurePtr> GroupCoordinator::responsible(const std::string& group, EmptyId empty) const {
-  if (group.empty() && empty == EmptyId::kRefused) return std::unexpected(ErrorCode::kInvalidGroupId);
+KafkaResult<CoordinatorEpochPtr> GroupCoordinator::check_coordinator(const std::string& group, EmptyId empty) const {
+  if (group.empty() && empty == EmptyId::kRejected) return std::unexpected(ErrorCode::kInvalidGroupId);
   if (!active_) return std::unexpected(ErrorCode::kCoordinatorNotAvailable);
-  return topic_.tenure_of(group);
+  return coordinator_log_.coordinator_epoch_of(group);
 }
 
 KafkaResult<GroupCoordinator::SlotPtr> GroupCoordinator::find(const std::string& group, EmptyId empty) const {
-  const auto tenure = responsible(group, empty);
-  if (!tenure) return std::unexpected(tenure.error());
-  return groups_.find(group, *tenure);
+  const auto coordinator_epoch = check_coordinator(group, empty);
+  if (!coordinator_epoch) return std::unexpected(coordinator_epoch.error());
+  return groups_.find(group, *coordinator_epoch);
 }
 
 GroupCoordinator::SlotPtr GroupCoordinator::find_or_create(const std::string& group, EmptyId empty, Now now,
                                                            ErrorCode& status) {
   for (;;) {
-    const auto tenure = responsible(group, empty);
-    if (!tenure) {
-      status = tenure.error();
+    const auto coordinator_epoch = check_coordinator(group, empty);
+    if (!coordinator_epoch) {
+      status = coordinator_epoch.error();
       return nullptr;
     }
     status = ErrorCode::kNone;
     const auto make = [&] { return Slot(Group(group, config_.group, now)); };
-    if (SlotPtr found = groups_.find_or_create(group, *tenure, make)) return found;
+    if (SlotPtr found = groups_.find_or_create(group, *coordinator_epoch, make)) return found;
   }
 }
 
@@ -101,7 +101,7 @@ void GroupCoordinator::arm(const SlotPtr& slot, TimePoint when) {
       const SlotPtr live = weak.lock();
       if (w.expired() || !live) return;
       const Now now = executor_.now();
-      // An earlier alarm may have been set meanwhile; only the one that stands fires.
+      // An earlier timer may have replaced this one. Only the current timer ticks the group.
       const bool mine = live->with([&](Slot& s) {
         if (s.armed != when) return false;
         s.armed = TimePoint::max();
@@ -114,8 +114,8 @@ void GroupCoordinator::arm(const SlotPtr& slot, TimePoint when) {
   });
 }
 
-void GroupCoordinator::drain(const SlotPtr& slot, Caller from) {
-  // One appender at a time: the group's records stand in the log in the order of its states.
+void GroupCoordinator::drain(const SlotPtr& slot, Caller caller) {
+  // Only one thread drains at a time, so the group's records reach the log in the order of its state changes.
   for (;;) {
     std::string id;
     std::optional<GroupAppend> item = slot->with([&](Slot& s) -> std::optional<GroupAppend> {
@@ -129,7 +129,7 @@ void GroupCoordinator::drain(const SlotPtr& slot, Caller from) {
       return front;
     });
     if (!item) return;
-    append(slot, id, std::move(*item), from);
+    append(slot, id, std::move(*item), caller);
   }
 }
 
@@ -156,7 +156,7 @@ Slice GroupCoordinator::encode(const std::string& group, const GroupAppend& item
     v.metadata = offset.metadata;
     v.commit_timestamp = offset.commit_ms;
     v.expire_timestamp = offset.expire_ms;
-    // An explicit retention is known to version 1 alone.
+    // Only version 1 has an expire timestamp.
     const int16_t version = offset.expire_ms >= 0 ? int16_t{1} : config_.offset_value_version;
     const Slice value = kafka::encode_versioned(v, version);
     builder.append(timestamp, key.bytes(), value.bytes());
@@ -164,53 +164,55 @@ Slice GroupCoordinator::encode(const std::string& group, const GroupAppend& item
   return builder.finish();
 }
 
-void GroupCoordinator::append(const SlotPtr& slot, const std::string& group, GroupAppend item, Caller from) {
-  Slice records = encode(group, item, from.now.wall_ms);
+void GroupCoordinator::append(const SlotPtr& slot, const std::string& group, GroupAppend item, Caller caller) {
+  Slice records = encode(group, item, caller.now.wall_ms);
   const bool own_record = item.group.has_value();
-  // Before the marker can be written that ends the transaction.
+  // Register the group before the transaction's marker can be written.
   if (item.producer) in_txn_.with([&](auto& all) { all[item.producer->id].insert(group); });
   auto finish = [this, slot, own_record, done = std::move(item.done)](const AppendOutcome& outcome, Caller at) mutable {
     const ErrorCode error = own_record ? store_error(outcome.code) : commit_error(outcome.code);
     step(slot, at, [&](Group& g, GroupEffects& out) { done(&g, error, outcome.base_offset, at.now, out); });
   };
-  topic_.append(slot->tenure, std::move(records), config_.commit_required_acks, ms(config_.commit_timeout_ms), from,
-                std::move(finish));
+  coordinator_log_.append(slot->coordinator_epoch, std::move(records), config_.commit_required_acks,
+                          ms(config_.commit_timeout_ms), caller, std::move(finish));
 }
 
-void GroupCoordinator::tombstones(const SlotPtr& slot, const std::vector<TopicPartition>& removed, Caller from) {
+void GroupCoordinator::write_tombstones(const SlotPtr& slot, const std::vector<TopicPartition>& removed,
+                                        Caller caller) {
   std::string id;
   bool dead = false;
   int32_t generation = 0;
   slot->with([&](Slot& s) {
     id = s.group.id();
-    if (s.group.is(GroupState::kEmpty) && !s.group.has_offsets()) s.group.die(from.now);
+    if (s.group.is(GroupState::kEmpty) && !s.group.has_offsets()) s.group.transition_to_dead(caller.now);
     dead = s.group.is(GroupState::kDead);
     generation = s.group.generation();
   });
   kafka::BatchBuilder builder;
   for (const TopicPartition& tp : removed) {
     const Slice key = kafka::encode_versioned(kafka::OffsetCommitKey{id, tp.topic, tp.partition}, 1);
-    builder.append(from.now.wall_ms, key.bytes(), std::nullopt);
+    builder.append(caller.now.wall_ms, key.bytes(), std::nullopt);
   }
   if (dead) {
-    // Groups of generation 0 only stored offsets and have no record of their own.
+    // A group in generation 0 has only stored offsets, so it has no metadata record.
     if (generation > 0) {
       const Slice key = kafka::encode_versioned(kafka::GroupMetadataKey{id}, 2);
-      builder.append(from.now.wall_ms, key.bytes(), std::nullopt);
+      builder.append(caller.now.wall_ms, key.bytes(), std::nullopt);
     }
     log_.info("Group {} transitioned to Dead in generation {}", id, generation);
   }
   if (!builder.empty()) {
-    // acks=0: lost ones are written again by the next sweep.
-    topic_.append(slot->tenure, builder.finish(), 0, {}, from, [](const AppendOutcome&, Caller) {});
+    // Use acks=0. If tombstones are lost, a later expiration pass writes them again.
+    coordinator_log_.append(slot->coordinator_epoch, builder.finish(), 0, {}, caller,
+                            [](const AppendOutcome&, Caller) {});
   }
   if (!dead) return;
-  // Last: a new group of this name must write behind the tombstones, not before them.
+  // Erase last, so that the records of a new group with this id follow the tombstones in the log.
   groups_.erase(id, slot);
 }
 
-void GroupCoordinator::expire_offsets(Caller from) {
-  const int64_t now_ms = ages_.read(from.now).now.wall_ms;
+void GroupCoordinator::expire_offsets(Caller caller) {
+  const int64_t now_ms = ages_.read(caller.now).now.wall_ms;
   size_t count = 0;
   for (const SlotPtr& slot : groups_.all()) {
     bool empty = false;
@@ -220,19 +222,19 @@ void GroupCoordinator::expire_offsets(Caller from) {
       return expired;
     });
     count += removed.size();
-    if (!removed.empty() || empty) tombstones(slot, removed, from);
+    if (!removed.empty() || empty) write_tombstones(slot, removed, caller);
   }
   if (count > 0) log_.info("Removed {} expired offsets", count);
 }
 
 void GroupCoordinator::on_topics_deleted(const std::vector<std::string>& topics) {
-  // First: a load on another thread then finds the note, or has put its groups where they are found here.
-  topic_.note_deleted(topics);
-  for (const SlotPtr& slot : groups_.all()) forget_topics(slot, topics);
+  // Do this first. A concurrent load then either sees the deletion or has already cached its groups for the loop below.
+  coordinator_log_.record_deleted_topics(topics);
+  for (const SlotPtr& slot : groups_.all()) remove_topic_offsets(slot, topics);
 }
 
-void GroupCoordinator::forget_topics(const SlotPtr& slot, const std::vector<std::string>& topics) {
-  bool unused = false;  // goes with any topic, as in GroupMetadataManager.cleanupGroupMetadata
+void GroupCoordinator::remove_topic_offsets(const SlotPtr& slot, const std::vector<std::string>& topics) {
+  bool unused = false;  // any deletion removes unused groups, as in GroupMetadataManager.cleanupGroupMetadata
   const auto removed = slot->with([&](Slot& s) {
     unused = s.group.is(GroupState::kEmpty) && !s.group.has_offsets();
     std::vector<TopicPartition> gone;
@@ -241,7 +243,7 @@ void GroupCoordinator::forget_topics(const SlotPtr& slot, const std::vector<std:
     }
     return s.group.remove_offsets(gone);
   });
-  if (!removed.empty() || unused) tombstones(slot, removed, {executor_.now(), &executor_});
+  if (!removed.empty() || unused) write_tombstones(slot, removed, {executor_.now(), &executor_});
 }
 
 }  // namespace kz::broker

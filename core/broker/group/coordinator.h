@@ -1,6 +1,6 @@
-// The group coordinator of a broker: which groups it is responsible for, their machines, their timers, and their
-// records in __consumer_offsets. Source: GroupCoordinator.scala, GroupMetadataManager.scala @ 3.4.0. Thread-safe:
-// requests come from any reactor; loading and unloading from the thread that changes leaderships.
+// The broker's group coordinator. It owns the Group state machines, runs their timers and stores their records in
+// __consumer_offsets. Source: GroupCoordinator.scala, GroupMetadataManager.scala @ 3.4.0.
+// Thread-safe: requests come from any reactor; loading and unloading run on the thread that applies leadership changes.
 #pragma once
 #include <atomic>
 #include <functional>
@@ -32,46 +32,47 @@ struct CoordinatorConfig {
   int32_t commit_timeout_ms = 5000;
   int16_t commit_required_acks = -1;
   int32_t load_buffer_bytes = 5 * 1024 * 1024;
-  int32_t partitions = 50;           // until the topic exists
-  int16_t offset_value_version = 3;  // by inter.broker.protocol.version
+  int32_t partitions = 50;           // assumed until the topic exists
+  int16_t offset_value_version = 3;  // depends on inter.broker.protocol.version
   int16_t group_value_version = 3;
   kafka::Codec codec = kafka::Codec::kNone;
 };
 
 class GroupCoordinator {
  public:
-  // Timers run on `executor`. All outlive the coordinator.
+  // Timers run on `executor`. Both references must outlive the coordinator.
   GroupCoordinator(CoordinatorConfig config, ReplicaManager& replicas, Executor& executor, uint64_t seed);
   ~GroupCoordinator();
 
   // Executor thread.
   void startup();
   void shutdown();
-  // This broker leads, or no longer leads, partitions; those of other topics are ignored. What is still loading()
-  // afterwards could not be read for now: the next change, which may be empty, tries it again.
+  // Loads and unloads partitions of __consumer_offsets, and ignores other topics. If loading() is still true afterward,
+  // a load was deferred. The next call retries it, even with an empty change.
   void on_leadership_change(const ReplicaManager::LeadershipChange& change);
-  // Topics are gone: so are their committed offsets. Executor thread.
+  // Removes the committed offsets of deleted topics. Executor thread.
   void on_topics_deleted(const std::vector<std::string>& topics);
 
   // ---- requests ----
-  void join(const std::string& group, JoinInput input, Caller from, JoinDone done);
-  void sync(const std::string& group, SyncInput input, Caller from, SyncDone done);
+  void join(const std::string& group, JoinInput input, Caller caller, JoinDone done);
+  void sync(const std::string& group, SyncInput input, Caller caller, SyncDone done);
   kafka::ErrorCode heartbeat(const std::string& group, const std::string& member,
-                             const std::optional<std::string>& instance, int32_t generation, Caller from);
-  kafka::ErrorCode leave(const std::string& group, const std::vector<MemberIdentity>& members, Caller from,
+                             const std::optional<std::string>& instance, int32_t generation, Caller caller);
+  kafka::ErrorCode leave(const std::string& group, const std::vector<MemberIdentity>& members, Caller caller,
                          std::vector<kafka::ErrorCode>& codes);
   void commit(const std::string& group, const std::string& member, const std::optional<std::string>& instance,
-              int32_t generation, OffsetMap offsets, Caller from, Group::CommitDone done);
-  // Within a producer's transaction: they count from its marker on. Old clients name no member (generation -1).
+              int32_t generation, OffsetMap offsets, Caller caller, Group::CommitDone done);
+  // TxnOffsetCommit: the offsets take effect when the transaction commits. Old clients send no member (generation -1).
   void commit_in_txn(const std::string& group, const std::string& member, const std::optional<std::string>& instance,
-                     int32_t generation, TxnProducer producer, OffsetMap offsets, Caller from, Group::CommitDone done);
-  // The end of the producer's transaction is written in this partition of the topic.
+                     int32_t generation, TxnProducer producer, OffsetMap offsets, Caller caller,
+                     Group::CommitDone done);
+  // Call when the producer's transaction marker has been written to this partition of __consumer_offsets.
   void end_txn(int32_t partition, int64_t producer_id, bool committed);
   struct FetchedOffset {
     CommittedOffset value;  // offset -1: none
     kafka::ErrorCode error = kafka::ErrorCode::kNone;
   };
-  // partitions absent: all that the group has.
+  // OffsetFetch. Without `partitions`, returns all offsets of the group.
   kafka::ErrorCode fetch(const std::string& group, const std::optional<std::vector<TopicPartition>>& partitions,
                          bool require_stable, std::map<TopicPartition, FetchedOffset>& out);
   struct Overview {
@@ -82,7 +83,7 @@ class GroupCoordinator {
   kafka::ErrorCode list(const std::vector<std::string>& states, std::vector<Overview>& out);
   struct Description {
     kafka::ErrorCode error = kafka::ErrorCode::kNone;
-    std::string state;  // "" with an error
+    std::string state;  // empty after an error
     std::string protocol_type;
     std::string protocol;
     struct Member {
@@ -96,26 +97,28 @@ class GroupCoordinator {
     std::vector<Member> members;
   };
   Description describe(const std::string& group);
-  kafka::ErrorCode remove(const std::string& group, Caller from);
-  // Codes per partition when the group's own is kNone.
-  kafka::ErrorCode remove_offsets(const std::string& group, const std::vector<TopicPartition>& partitions, Caller from,
-                                  OffsetCodes& codes);
+  kafka::ErrorCode remove(const std::string& group, Caller caller);
+  // OffsetDelete. If it returns kNone, `codes` holds the result for each partition.
+  kafka::ErrorCode remove_offsets(const std::string& group, const std::vector<TopicPartition>& partitions,
+                                  Caller caller, OffsetCodes& codes);
 
-  // Number of groups held; for tests.
+  // Number of cached groups, for tests.
   size_t size() const { return groups_.size(); }
-  // Groups as a page of metrics has them.
-  struct Figures {
+  // Per-group values for the metrics endpoint.
+  struct GroupMetrics {
     std::string id;
     GroupState state = GroupState::kEmpty;
     size_t members = 0;
     std::vector<std::pair<TopicPartition, Offset>> committed;
   };
-  std::vector<Figures> figures() const;
-  bool loading() const { return topic_.loading(); }  // some partition of __consumer_offsets is still being read
-  // The partition of __consumer_offsets that has the group, and its tenure.
-  int32_t partition_of(const std::string& group) const { return topic_.partition_of(group); }
-  KafkaResult<TenurePtr> tenure(int32_t partition) const { return topic_.tenure(partition); }
-  void expire_offsets(Caller from);
+  std::vector<GroupMetrics> metrics() const;
+  bool loading() const { return coordinator_log_.loading(); }  // whether any partition is being loaded
+  // The group's partition of __consumer_offsets, and a partition's current coordinator epoch.
+  int32_t partition_of(const std::string& group) const { return coordinator_log_.partition_of(group); }
+  KafkaResult<CoordinatorEpochPtr> coordinator_epoch(int32_t partition) const {
+    return coordinator_log_.coordinator_epoch(partition);
+  }
+  void expire_offsets(Caller caller);
 
  private:
   struct Slot {
@@ -128,36 +131,37 @@ class GroupCoordinator {
   using SlotPtr = Groups::Ptr;
   struct Loaded;
 
-  enum class EmptyId : uint8_t { kRefused, kAllowed };
-  // The tenure of the group's partition, or why there is none.
-  KafkaResult<TenurePtr> responsible(const std::string& group, EmptyId empty) const;
-  // The group, null if there is none; an error: this broker cannot say.
+  enum class EmptyId : uint8_t { kRejected, kAllowed };
+  // Returns the coordinator epoch of the group's partition, or the error for the client.
+  KafkaResult<CoordinatorEpochPtr> check_coordinator(const std::string& group, EmptyId empty) const;
+  // Returns the group, null if it does not exist, or an error if this broker cannot serve it.
   KafkaResult<SlotPtr> find(const std::string& group, EmptyId empty) const;
-  // For a group that has turned out to be dead or without what was asked for: that may be because it was given up in
-  // the meantime, and lives with another coordinator.
-  static kafka::ErrorCode unless_given_up(const SlotPtr& slot, kafka::ErrorCode code) {
-    return slot->tenure->over ? kafka::ErrorCode::kNotCoordinator : code;
+  // Returns kNotCoordinator instead of `code` if the coordinator has resigned. A group that looks dead or has no
+  // offsets may only have been unloaded.
+  static kafka::ErrorCode unless_resigned(const SlotPtr& slot, kafka::ErrorCode code) {
+    return slot->coordinator_epoch->resigned ? kafka::ErrorCode::kNotCoordinator : code;
   }
-  // The group, made if there is none. Null: this broker does not coordinate it, with the reason in `status`.
+  // Returns the group, creating it if necessary. Returns null and sets `status` if this broker cannot serve it.
   SlotPtr find_or_create(const std::string& group, EmptyId empty, Now now, kafka::ErrorCode& status);
-  // Runs fn(Group&, GroupEffects&) under the guard, then the answers, appends and the timer that follow from it.
+  // Runs fn(Group&, GroupEffects&) under the group's lock. Then sends the responses, starts the appends and sets the
+  // timer.
   template <class F>
-  void step(const SlotPtr& slot, Caller from, F&& fn);
-  void drain(const SlotPtr& slot, Caller from);
-  void append(const SlotPtr& slot, const std::string& group, GroupAppend item, Caller from);
+  void step(const SlotPtr& slot, Caller caller, F&& fn);
+  void drain(const SlotPtr& slot, Caller caller);
+  void append(const SlotPtr& slot, const std::string& group, GroupAppend item, Caller caller);
   void arm(const SlotPtr& slot, TimePoint when);
   Slice encode(const std::string& group, const GroupAppend& item, int64_t timestamp) const;
-  // Commits what the group accepts; producer absent: outside of transactions.
+  // Validates and commits offsets. `producer` is set for a transactional commit.
   void store(const SlotPtr& slot, const std::string& member, const std::optional<std::string>& instance,
-             int32_t generation, std::optional<TxnProducer> producer, OffsetMap offsets, Caller from,
+             int32_t generation, std::optional<TxnProducer> producer, OffsetMap offsets, Caller caller,
              Group::CommitDone done);
-  void load(const CoordinatorLog::Gained& gained);
-  void begin_serving(const TenurePtr& tenure);
-  void forget_topics(const SlotPtr& slot, const std::vector<std::string>& topics);
-  void unload(const TenurePtr& tenure);
-  void give_up(const SlotPtr& slot);
-  // Tombstones for the offsets and, if nothing is left, for the group.
-  void tombstones(const SlotPtr& slot, const std::vector<TopicPartition>& removed, Caller from);
+  void load(const CoordinatorLog::ElectedPartition& elected);
+  void begin_serving(const CoordinatorEpochPtr& coordinator_epoch);
+  void remove_topic_offsets(const SlotPtr& slot, const std::vector<std::string>& topics);
+  void unload(const CoordinatorEpochPtr& coordinator_epoch);
+  void unload_group(const SlotPtr& slot);
+  // Writes tombstones for the removed offsets, and for the group if it is now empty and has no offsets.
+  void write_tombstones(const SlotPtr& slot, const std::vector<TopicPartition>& removed, Caller caller);
   void schedule_expiry();
 
   const CoordinatorConfig config_;
@@ -166,9 +170,9 @@ class GroupCoordinator {
   Guarded<Rng> rng_;
   log::Logger log_;
   std::atomic<bool> active_{false};
-  CoordinatorLog topic_;
+  CoordinatorLog coordinator_log_;
   Groups groups_;
-  // Groups with offsets that wait for the end of a producer's transaction, by producer id.
+  // The groups that have pending transactional offsets, by producer id.
   Guarded<std::map<int64_t, std::set<std::string>>> in_txn_;
   TimerId expiry_timer_ = 0;
   AgeClock ages_;  // executor thread

@@ -1,5 +1,5 @@
-// Taking over and giving up partitions of __consumer_offsets. Source: GroupMetadataManager.doLoadGroupsAndOffsets,
-// removeGroupsAndOffsets @ 3.4.0. Records of versions to come are skipped and logged; the original stops there.
+// Loads and unloads partitions of __consumer_offsets. Records with an unknown version are skipped and logged, whereas
+// Apache Kafka stops loading. Source: GroupMetadataManager.doLoadGroupsAndOffsets, removeGroupsAndOffsets @ 3.4.0.
 #include "core/broker/group/coordinator.h"
 #include "core/bytes/writer.h"
 #include "core/kafka/internal_topics.h"
@@ -18,18 +18,18 @@ struct GroupCoordinator::Loaded {
 };
 
 void GroupCoordinator::on_leadership_change(const ReplicaManager::LeadershipChange& change) {
-  for (const TenurePtr& ended : topic_.lose(change)) unload(ended);
-  for (const auto& gained : topic_.gain(change)) load(gained);
+  for (const CoordinatorEpochPtr& ended : coordinator_log_.on_resignation(change)) unload(ended);
+  for (const auto& elected : coordinator_log_.on_election(change)) load(elected);
 }
 
-void GroupCoordinator::load(const CoordinatorLog::Gained& gained) {
-  const TenurePtr& tenure = gained.tenure;
-  // This thread has no clock; states keep the times of their records, and sessions begin on the executor.
+void GroupCoordinator::load(const CoordinatorLog::ElectedPartition& elected) {
+  const CoordinatorEpochPtr& coordinator_epoch = elected.coordinator_epoch;
+  // This thread has no clock. Groups keep their stored timestamps, and member sessions start later on the executor.
   const Now now{};
-  const int32_t index = tenure->partition;
+  const int32_t index = coordinator_epoch->partition;
   Loaded loaded;
   const auto replay = [&](const kafka::BatchView& batch, const kafka::RecordView& r) { loaded.replay(batch, r); };
-  if (!topic_.read_back(gained, config_.load_buffer_bytes, loaded.skipped, replay)) return;
+  if (!coordinator_log_.load_records(elected, config_.load_buffer_bytes, loaded.skipped, replay)) return;
   if (loaded.skipped > 0) {
     log_.warn("{} records of {}-{} have a version that this broker does not know; they were skipped", loaded.skipped,
               kafka::kOffsetsTopic, index);
@@ -44,7 +44,7 @@ void GroupCoordinator::load(const CoordinatorLog::Gained& gained) {
   }
   std::map<std::string, Group> groups;
   for (auto& [id, value] : loaded.groups) groups.emplace(id, Group::from_record(id, config_.group, value, now));
-  // Groups that only store offsets have no record of their own.
+  // Groups that only store offsets have no metadata record.
   for (auto& [id, offsets] : loaded.offsets) groups.try_emplace(id, id, config_.group, now);
   for (auto& [id, producers] : pending) groups.try_emplace(id, id, config_.group, now);
   in_txn_.with([&](auto& all) {
@@ -54,10 +54,10 @@ void GroupCoordinator::load(const CoordinatorLog::Gained& gained) {
   });
   for (auto& [id, group] : groups) {
     group.initialize_offsets(std::move(loaded.offsets[id]), std::move(pending[id]));
-    auto slot = std::make_shared<Groups::Held>(tenure, std::move(group));
-    // The log is the truth, whatever memory still has under this name.
-    if (const SlotPtr stale = groups_.replace(id, slot)) give_up(stale);
-    // Timers and a rebalance of a group above its limit belong to the executor.
+    auto slot = std::make_shared<Groups::Entry>(coordinator_epoch, std::move(group));
+    // The state from the log replaces any cached group with this id.
+    if (const SlotPtr stale = groups_.replace(id, slot)) unload_group(stale);
+    // Start the session timers, and any rebalance of an oversized group, on the executor.
     executor_.post([this, slot, w = std::weak_ptr<int>(alive_)] {
       if (w.expired()) return;
       const Now at = executor_.now();
@@ -75,19 +75,19 @@ void GroupCoordinator::load(const CoordinatorLog::Gained& gained) {
     log_.info("Finished loading offsets and group metadata from {}-{}: {} groups", kafka::kOffsetsTopic, index,
               groups.size());
   }
-  begin_serving(tenure);
+  begin_serving(coordinator_epoch);
 }
 
-void GroupCoordinator::begin_serving(const TenurePtr& tenure) {
-  std::vector<std::string> deleted = topic_.deleted_while_loading(*tenure);
-  if (deleted.empty()) return topic_.loaded(*tenure);
-  // Tombstones need the executor's clock. Clients wait for them: there may be a new topic of the same name.
-  executor_.post([this, tenure, deleted = std::move(deleted), w = std::weak_ptr<int>(alive_)] {
+void GroupCoordinator::begin_serving(const CoordinatorEpochPtr& coordinator_epoch) {
+  std::vector<std::string> deleted = coordinator_log_.deleted_while_loading(*coordinator_epoch);
+  if (deleted.empty()) return coordinator_log_.loaded(*coordinator_epoch);
+  // Tombstones need the executor's clock. Keep clients waiting until then, as the topic may have been re-created.
+  executor_.post([this, coordinator_epoch, deleted = std::move(deleted), w = std::weak_ptr<int>(alive_)] {
     if (w.expired()) return;
     for (const SlotPtr& slot : groups_.all()) {
-      if (slot->tenure == tenure) forget_topics(slot, deleted);
+      if (slot->coordinator_epoch == coordinator_epoch) remove_topic_offsets(slot, deleted);
     }
-    topic_.loaded(*tenure);
+    coordinator_log_.loaded(*coordinator_epoch);
   });
 }
 
@@ -146,22 +146,22 @@ void GroupCoordinator::Loaded::replay(const kafka::BatchView& batch, const kafka
   stored.batch = batch.base_offset();
 }
 
-void GroupCoordinator::unload(const TenurePtr& tenure) {
-  const std::vector<SlotPtr> gone = groups_.take(tenure);
+void GroupCoordinator::unload(const CoordinatorEpochPtr& coordinator_epoch) {
+  const std::vector<SlotPtr> gone = groups_.take(coordinator_epoch);
   std::set<std::string> names;
   for (const SlotPtr& slot : gone) {
     names.insert(slot->with([](Slot& s) { return s.group.id(); }));
-    give_up(slot);
+    unload_group(slot);
   }
   in_txn_.with([&](auto& all) {
     for (auto& [producer, groups] : all) std::erase_if(groups, [&](const auto& name) { return names.contains(name); });
     std::erase_if(all, [](const auto& producer) { return producer.second.empty(); });
   });
-  log_.info("Finished unloading {}-{}. Removed {} cached groups.", kafka::kOffsetsTopic, tenure->partition,
+  log_.info("Finished unloading {}-{}. Removed {} cached groups.", kafka::kOffsetsTopic, coordinator_epoch->partition,
             gone.size());
 }
 
-void GroupCoordinator::give_up(const SlotPtr& slot) {
+void GroupCoordinator::unload_group(const SlotPtr& slot) {
   GroupEffects out;
   slot->with([&](Slot& s) { s.group.unload(out); });
   for (auto& call : out.calls) call();

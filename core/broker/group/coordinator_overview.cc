@@ -1,4 +1,4 @@
-// All groups of the coordinator at once, for ListGroups and for monitors: there may be thousands.
+// Summaries of all groups, for ListGroups and metrics. A coordinator can have thousands of groups.
 // Source: GroupCoordinator.scala handleListGroups @ 3.4.0.
 #include <algorithm>
 #include <set>
@@ -9,7 +9,7 @@ namespace kz::broker {
 
 kafka::ErrorCode GroupCoordinator::list(const std::vector<std::string>& states, std::vector<Overview>& out) {
   if (!active_) return kafka::ErrorCode::kCoordinatorNotAvailable;
-  const bool loading = topic_.loading();
+  const bool loading = coordinator_log_.loading();
   const std::vector<SlotPtr> all = groups_.all();
   const std::set<std::string_view> wanted(states.begin(), states.end());
   out.reserve(all.size());
@@ -22,17 +22,17 @@ kafka::ErrorCode GroupCoordinator::list(const std::vector<std::string>& states, 
   return loading ? kafka::ErrorCode::kCoordinatorLoadInProgress : kafka::ErrorCode::kNone;
 }
 
-std::vector<GroupCoordinator::Figures> GroupCoordinator::figures() const {
-  std::vector<Figures> out;
+std::vector<GroupCoordinator::GroupMetrics> GroupCoordinator::metrics() const {
+  std::vector<GroupMetrics> out;
   for (const SlotPtr& slot : groups_.all()) {
     out.push_back(slot->with([](const Slot& s) {
-      Figures one{s.group.id(), s.group.state(), s.group.members().size(), {}};
+      GroupMetrics one{s.group.id(), s.group.state(), s.group.members().size(), {}};
       one.committed.reserve(s.group.offsets().size());
       for (const auto& [tp, committed] : s.group.offsets()) one.committed.emplace_back(tp, committed.offset);
       return one;
     }));
   }
-  std::ranges::sort(out, {}, &Figures::id);
+  std::ranges::sort(out, {}, &GroupMetrics::id);
   return out;
 }
 

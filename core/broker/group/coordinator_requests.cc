@@ -1,4 +1,4 @@
-// What the group coordinator answers. Source: GroupCoordinator.scala handle*, GroupMetadataManager.getOffsets @ 3.4.0.
+// The group coordinator's request handlers. Source: GroupCoordinator.handle*, GroupMetadataManager.getOffsets @ 3.4.0.
 #include <algorithm>
 
 #include "core/broker/group/coordinator.h"
@@ -8,97 +8,98 @@ namespace kz::broker {
 
 using kafka::ErrorCode;
 
-void GroupCoordinator::join(const std::string& group, JoinInput input, Caller from, JoinDone done) {
-  JoinResult refused;
-  refused.member_id = input.member_id;
-  if (const auto tenure = responsible(group, EmptyId::kRefused); !tenure) {
-    refused.error = tenure.error();
+void GroupCoordinator::join(const std::string& group, JoinInput input, Caller caller, JoinDone done) {
+  JoinResult rejected;
+  rejected.member_id = input.member_id;
+  if (const auto coordinator_epoch = check_coordinator(group, EmptyId::kRejected); !coordinator_epoch) {
+    rejected.error = coordinator_epoch.error();
   } else if (input.session_timeout_ms < config_.group.min_session_timeout_ms ||
              input.session_timeout_ms > config_.group.max_session_timeout_ms) {
-    refused.error = ErrorCode::kInvalidSessionTimeout;
+    rejected.error = ErrorCode::kInvalidSessionTimeout;
   }
   SlotPtr slot;
-  if (refused.error == ErrorCode::kNone) {
+  if (rejected.error == ErrorCode::kNone) {
     if (input.member_id.empty()) {
-      slot = find_or_create(group, EmptyId::kRefused, from.now, refused.error);
+      slot = find_or_create(group, EmptyId::kRejected, caller.now, rejected.error);
     } else {
-      const auto found = find(group, EmptyId::kRefused);
+      const auto found = find(group, EmptyId::kRejected);
       slot = found.value_or(nullptr);
-      refused.error = found ? ErrorCode::kUnknownMemberId : found.error();  // if there is no group
+      rejected.error = found ? ErrorCode::kUnknownMemberId : found.error();  // used only if there is no group
     }
   }
   if (!slot) {
-    done(std::move(refused));
+    done(std::move(rejected));
     return;
   }
-  step(slot, from, [&](Group& g, GroupEffects& out) {
+  step(slot, caller, [&](Group& g, GroupEffects& out) {
     Rng rng(rng_.with([](Rng& r) { return r(); }));
-    g.join(std::move(input), from.now, rng, std::move(done), out);
+    g.join(std::move(input), caller.now, rng, std::move(done), out);
   });
 }
 
-void GroupCoordinator::sync(const std::string& group, SyncInput input, Caller from, SyncDone done) {
-  const auto found = find(group, EmptyId::kRefused);
+void GroupCoordinator::sync(const std::string& group, SyncInput input, Caller caller, SyncDone done) {
+  const auto found = find(group, EmptyId::kRejected);
   const SlotPtr slot = found.value_or(nullptr);
   if (!slot) {
-    SyncResult refused;
-    refused.error = found ? ErrorCode::kUnknownMemberId : found.error();
-    // Old clients do not expect "loading" here; the state of the rebalance is lost anyway.
-    if (refused.error == ErrorCode::kCoordinatorLoadInProgress) refused.error = ErrorCode::kRebalanceInProgress;
-    done(std::move(refused));
+    SyncResult rejected;
+    rejected.error = found ? ErrorCode::kUnknownMemberId : found.error();
+    // Old clients do not handle COORDINATOR_LOAD_IN_PROGRESS here, and the rebalance must start over anyway.
+    if (rejected.error == ErrorCode::kCoordinatorLoadInProgress) rejected.error = ErrorCode::kRebalanceInProgress;
+    done(std::move(rejected));
     return;
   }
-  step(slot, from, [&](Group& g, GroupEffects& out) { g.sync(std::move(input), from.now, std::move(done), out); });
+  step(slot, caller, [&](Group& g, GroupEffects& out) { g.sync(std::move(input), caller.now, std::move(done), out); });
 }
 
 ErrorCode GroupCoordinator::heartbeat(const std::string& group, const std::string& member,
-                                      const std::optional<std::string>& instance, int32_t generation, Caller from) {
-  const auto slot = find(group, EmptyId::kRefused);
+                                      const std::optional<std::string>& instance, int32_t generation, Caller caller) {
+  const auto slot = find(group, EmptyId::kRejected);
   if (!slot) return slot.error() == ErrorCode::kCoordinatorLoadInProgress ? ErrorCode::kNone : slot.error();
   if (!*slot) return ErrorCode::kUnknownMemberId;
-  return (*slot)->with([&](Slot& s) { return s.group.heartbeat(member, instance, generation, from.now); });
+  return (*slot)->with([&](Slot& s) { return s.group.heartbeat(member, instance, generation, caller.now); });
 }
 
-ErrorCode GroupCoordinator::leave(const std::string& group, const std::vector<MemberIdentity>& members, Caller from,
+ErrorCode GroupCoordinator::leave(const std::string& group, const std::vector<MemberIdentity>& members, Caller caller,
                                   std::vector<ErrorCode>& codes) {
-  const auto slot = find(group, EmptyId::kRefused);
+  const auto slot = find(group, EmptyId::kRejected);
   if (!slot) return slot.error();
   if (!*slot) {
     codes.assign(members.size(), ErrorCode::kUnknownMemberId);
     return ErrorCode::kNone;
   }
   ErrorCode result = ErrorCode::kNone;
-  step(*slot, from, [&](Group& g, GroupEffects& out) { result = g.leave(members, from.now, codes, out); });
+  step(*slot, caller, [&](Group& g, GroupEffects& out) { result = g.leave(members, caller.now, codes, out); });
   return result;
 }
 
 void GroupCoordinator::commit(const std::string& group, const std::string& member,
                               const std::optional<std::string>& instance, int32_t generation, OffsetMap offsets,
-                              Caller from, Group::CommitDone done) {
+                              Caller caller, Group::CommitDone done) {
   OffsetCodes codes;
-  const auto refuse_all = [&](ErrorCode code) {
+  const auto reject_all = [&](ErrorCode code) {
     for (const auto& [tp, value] : offsets) codes[tp] = code;
     done(std::move(codes));
   };
   const auto found = find(group, EmptyId::kAllowed);
-  if (!found) return refuse_all(found.error());
+  if (!found) return reject_all(found.error());
   SlotPtr slot = *found;
   if (!slot) {
-    // Offsets without a group of members are stored for whoever asks; anything else is from a time long gone.
-    if (generation >= 0) return refuse_all(ErrorCode::kIllegalGeneration);
+    // A commit without a generation creates a group that only stores offsets. Any other commit is from an old
+    // generation.
+    if (generation >= 0) return reject_all(ErrorCode::kIllegalGeneration);
     ErrorCode status = ErrorCode::kNone;
-    slot = find_or_create(group, EmptyId::kAllowed, from.now, status);
-    if (!slot) return refuse_all(status);
+    slot = find_or_create(group, EmptyId::kAllowed, caller.now, status);
+    if (!slot) return reject_all(status);
   }
-  store(slot, member, instance, generation, std::nullopt, std::move(offsets), from, std::move(done));
+  store(slot, member, instance, generation, std::nullopt, std::move(offsets), caller, std::move(done));
 }
 
 void GroupCoordinator::store(const SlotPtr& slot, const std::string& member, const std::optional<std::string>& instance,
-                             int32_t generation, std::optional<TxnProducer> producer, OffsetMap offsets, Caller from,
+                             int32_t generation, std::optional<TxnProducer> producer, OffsetMap offsets, Caller caller,
                              Group::CommitDone done) {
-  step(slot, from, [&](Group& g, GroupEffects& out) {
+  step(slot, caller, [&](Group& g, GroupEffects& out) {
     const ErrorCode code = producer ? g.check_commit_in_txn(member, instance, generation)
-                                    : g.check_commit(member, instance, generation, from.now);
+                                    : g.check_commit(member, instance, generation, caller.now);
     OffsetCodes codes;
     OffsetMap accepted;
     for (auto& [tp, value] : offsets) {
@@ -141,7 +142,7 @@ ErrorCode GroupCoordinator::fetch(const std::string& group,
         fetched.value = *stored;
       }
     };
-    if (!partitions) {  // in their order, so that none is searched for
+    if (!partitions) {  // both maps are sorted, so the insertion hint avoids lookups
       for (const auto& [tp, value] : offsets) fill(tp, out.try_emplace(out.end(), tp)->second, &value);
       return;
     }
@@ -150,7 +151,7 @@ ErrorCode GroupCoordinator::fetch(const std::string& group,
       fill(tp, fetched, it == offsets.end() ? nullptr : &it->second);
     }
   });
-  return unless_given_up(*slot, ErrorCode::kNone);
+  return unless_resigned(*slot, ErrorCode::kNone);
 }
 
 GroupCoordinator::Description GroupCoordinator::describe(const std::string& group) {
@@ -181,42 +182,42 @@ GroupCoordinator::Description GroupCoordinator::describe(const std::string& grou
       to.assignment = m.assignment;
     }
   });
-  if (const ErrorCode given_up = unless_given_up(*slot, ErrorCode::kNone); given_up != ErrorCode::kNone) {
+  if (const ErrorCode resigned_error = unless_resigned(*slot, ErrorCode::kNone); resigned_error != ErrorCode::kNone) {
     out = {};
-    out.error = given_up;
+    out.error = resigned_error;
   }
   return out;
 }
 
-ErrorCode GroupCoordinator::remove(const std::string& group, Caller from) {
+ErrorCode GroupCoordinator::remove(const std::string& group, Caller caller) {
   const auto found = find(group, EmptyId::kAllowed);
   if (!found) return found.error();
   const SlotPtr& slot = *found;
   if (!slot) return ErrorCode::kGroupIdNotFound;
   std::vector<TopicPartition> removed;
   const ErrorCode code = slot->with([&](Slot& s) {
-    if (s.group.is(GroupState::kDead)) return unless_given_up(slot, ErrorCode::kGroupIdNotFound);
+    if (s.group.is(GroupState::kDead)) return unless_resigned(slot, ErrorCode::kGroupIdNotFound);
     if (!s.group.is(GroupState::kEmpty)) return ErrorCode::kNonEmptyGroup;
-    s.group.die(from.now);
+    s.group.transition_to_dead(caller.now);
     removed = s.group.remove_all_offsets();
     return ErrorCode::kNone;
   });
   if (code != ErrorCode::kNone) return code;
-  tombstones(slot, removed, from);
+  write_tombstones(slot, removed, caller);
   log_.info("The following groups were deleted: {}. A total of {} offsets were removed.", group, removed.size());
   return ErrorCode::kNone;
 }
 
 ErrorCode GroupCoordinator::remove_offsets(const std::string& group, const std::vector<TopicPartition>& partitions,
-                                           Caller from, OffsetCodes& codes) {
-  const auto found = find(group, EmptyId::kRefused);
+                                           Caller caller, OffsetCodes& codes) {
+  const auto found = find(group, EmptyId::kRejected);
   if (!found) return found.error();
   const SlotPtr& slot = *found;
   if (!slot) return ErrorCode::kGroupIdNotFound;
   std::vector<TopicPartition> removed;
   const ErrorCode code = slot->with([&](Slot& s) {
     Group& g = s.group;
-    if (g.is(GroupState::kDead)) return unless_given_up(slot, ErrorCode::kGroupIdNotFound);
+    if (g.is(GroupState::kDead)) return unless_resigned(slot, ErrorCode::kGroupIdNotFound);
     if (!g.is(GroupState::kEmpty) && !g.consumer_group()) return ErrorCode::kNonEmptyGroup;
     std::vector<TopicPartition> eligible;
     for (const TopicPartition& tp : partitions) {
@@ -228,7 +229,7 @@ ErrorCode GroupCoordinator::remove_offsets(const std::string& group, const std::
     return ErrorCode::kNone;
   });
   if (code != ErrorCode::kNone) return code;
-  tombstones(slot, removed, from);
+  write_tombstones(slot, removed, caller);
   return ErrorCode::kNone;
 }
 

@@ -1,5 +1,5 @@
-// Offsets that producers commit within their transactions. Source: GroupCoordinator.handleTxnCommitOffsets,
-// GroupMetadataManager.handleTxnCompletion @ 3.4.0; KIP-98, KIP-447.
+// Transactional offset commits.
+// Source: GroupCoordinator.handleTxnCommitOffsets, GroupMetadataManager.handleTxnCompletion @ 3.4.0; KIP-98, KIP-447.
 #include "core/broker/group/coordinator.h"
 #include "core/broker/group/coordinator_step.h"
 
@@ -9,15 +9,15 @@ using kafka::ErrorCode;
 
 void GroupCoordinator::commit_in_txn(const std::string& group, const std::string& member,
                                      const std::optional<std::string>& instance, int32_t generation,
-                                     TxnProducer producer, OffsetMap offsets, Caller from, Group::CommitDone done) {
+                                     TxnProducer producer, OffsetMap offsets, Caller caller, Group::CommitDone done) {
   ErrorCode status = ErrorCode::kNone;
-  const SlotPtr slot = find_or_create(group, EmptyId::kRefused, from.now, status);
+  const SlotPtr slot = find_or_create(group, EmptyId::kRejected, caller.now, status);
   if (!slot) {
     OffsetCodes codes;
     for (const auto& [tp, value] : offsets) codes[tp] = status;
     return done(std::move(codes));
   }
-  store(slot, member, instance, generation, producer, std::move(offsets), from, std::move(done));
+  store(slot, member, instance, generation, producer, std::move(offsets), caller, std::move(done));
 }
 
 void GroupCoordinator::end_txn(int32_t partition, int64_t producer_id, bool committed) {

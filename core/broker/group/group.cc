@@ -44,7 +44,7 @@ Group Group::from_record(std::string id, const GroupConfig& config, const kafka:
   group.protocol_type_ = value.protocol_type;
   group.protocol_name_ = value.protocol;
   for (const auto& m : value.members) {
-    // Any client that calls itself __admin_client can write such records.
+    // Skip duplicates. Any client with the id __admin_client can write such a record.
     if (group.members_.contains(m.member_id)) continue;
     if (m.group_instance_id && group.static_members_.contains(*m.group_instance_id)) continue;
     Member member;
@@ -52,7 +52,7 @@ Group Group::from_record(std::string id, const GroupConfig& config, const kafka:
     member.instance_id = m.group_instance_id;
     member.client_id = m.client_id;
     member.client_host = m.client_host;
-    // Records of version 0 know no rebalance timeout.
+    // Version 0 records have no rebalance timeout.
     member.rebalance_timeout_ms = m.rebalance_timeout > 0 ? m.rebalance_timeout : m.session_timeout;
     member.session_timeout_ms = m.session_timeout;
     member.protocols.emplace_back(value.protocol.value_or(""), m.subscription.detach());
@@ -114,7 +114,7 @@ std::string Group::select_protocol() const {
 }
 
 void Group::count_protocols(const Member& member, int delta) {
-  std::set<std::string_view> counted;  // members are counted, and one may name a protocol twice
+  std::set<std::string_view> counted;  // count each member once, even if it lists a protocol twice
   for (const auto& [name, metadata] : member.protocols) {
     if (!counted.insert(name).second) continue;
     size_t& count = protocol_counts_[name];
@@ -141,13 +141,13 @@ void Group::restart_session(Member& member, Now now) const {
   member.expires = now.mono + ms(member.session_timeout_ms);
 }
 
-void Group::answer_join(Member& member, JoinResult result, GroupEffects& out) {
+void Group::respond_to_join(Member& member, JoinResult result, GroupEffects& out) {
   if (!member.join) return;
   out.calls.push_back([d = std::move(member.join), r = std::move(result)]() mutable { d(std::move(r)); });
   member.join = nullptr;
 }
 
-bool Group::answer_sync(Member& member, SyncResult result, GroupEffects& out) {
+bool Group::respond_to_sync(Member& member, SyncResult result, GroupEffects& out) {
   if (!member.sync) return false;
   out.calls.push_back([d = std::move(member.sync), r = std::move(result)]() mutable { d(std::move(r)); });
   member.sync = nullptr;
@@ -163,34 +163,34 @@ void Group::propagate(ErrorCode error, Now now, GroupEffects& out) {
       result.protocol_type = protocol_type_;
       result.protocol_name = protocol_name_;
     }
-    // A session that ran out while its member waited was not counted; it begins anew.
-    if (answer_sync(member, std::move(result), out)) restart_session(member, now);
+    // Restart the session, because its expiration was ignored while the member was waiting.
+    if (respond_to_sync(member, std::move(result), out)) restart_session(member, now);
   }
 }
 
 void Group::sync(SyncInput input, Now now, SyncDone done, GroupEffects& out) {
-  const auto refuse = [&](ErrorCode code) {
+  const auto reject = [&](ErrorCode code) {
     SyncResult result;
     result.error = code;
     out.calls.push_back([d = std::move(done), r = std::move(result)]() mutable { d(std::move(r)); });
   };
-  if (is(GroupState::kDead)) return refuse(ErrorCode::kCoordinatorNotAvailable);
+  if (is(GroupState::kDead)) return reject(ErrorCode::kCoordinatorNotAvailable);
   if (const ErrorCode code = check_member(input.member_id, input.instance_id); code != ErrorCode::kNone) {
-    return refuse(code);
+    return reject(code);
   }
-  if (input.generation != generation_) return refuse(ErrorCode::kIllegalGeneration);
+  if (input.generation != generation_) return reject(ErrorCode::kIllegalGeneration);
   if (input.protocol_type && *input.protocol_type != protocol_type_) {
-    return refuse(ErrorCode::kInconsistentGroupProtocol);
+    return reject(ErrorCode::kInconsistentGroupProtocol);
   }
   if (input.protocol_name && input.protocol_name != protocol_name_) {
-    return refuse(ErrorCode::kInconsistentGroupProtocol);
+    return reject(ErrorCode::kInconsistentGroupProtocol);
   }
   Member& member = members_.at(input.member_id);
   switch (state_) {
     case GroupState::kEmpty:
-      return refuse(ErrorCode::kUnknownMemberId);
+      return reject(ErrorCode::kUnknownMemberId);
     case GroupState::kPreparingRebalance:
-      return refuse(ErrorCode::kRebalanceInProgress);
+      return reject(ErrorCode::kRebalanceInProgress);
     case GroupState::kCompletingRebalance: {
       member.sync = std::move(done);
       pending_sync_.erase(member.id);
@@ -251,12 +251,12 @@ ErrorCode Group::heartbeat(const std::string& member_id, const std::optional<std
 ErrorCode Group::leave(const std::vector<MemberIdentity>& leaving, Now now, std::vector<ErrorCode>& codes,
                        GroupEffects& out) {
   if (is(GroupState::kDead)) return ErrorCode::kCoordinatorNotAvailable;
-  for (const MemberIdentity& who : leaving) {
-    std::string member_id = who.member_id;
+  for (const MemberIdentity& identity : leaving) {
+    std::string member_id = identity.member_id;
     ErrorCode code = ErrorCode::kNone;
     if (member_id.empty()) {
-      // An administrator removes a static member by its instance.
-      const auto it = who.instance_id ? static_members_.find(*who.instance_id) : static_members_.end();
+      // An administrator can remove a static member by its group.instance.id.
+      const auto it = identity.instance_id ? static_members_.find(*identity.instance_id) : static_members_.end();
       if (it == static_members_.end()) {
         codes.push_back(ErrorCode::kUnknownMemberId);
         continue;
@@ -267,10 +267,10 @@ ErrorCode Group::leave(const std::vector<MemberIdentity>& leaving, Now now, std:
       codes.push_back(ErrorCode::kNone);
       continue;
     } else {
-      code = check_member(member_id, who.instance_id);
+      code = check_member(member_id, identity.instance_id);
     }
     if (code == ErrorCode::kNone) {
-      const std::string reason = who.reason.value_or("not provided");
+      const std::string reason = identity.reason.value_or("not provided");
       log_.info("Member {} has left group {} through explicit `LeaveGroup`; client reason: {}", member_id, id_, reason);
       remove_and_update(member_id, now, out,
                         fmt::format("Removing member {} on LeaveGroup; client reason: {}", member_id, reason));
@@ -282,13 +282,13 @@ ErrorCode Group::leave(const std::vector<MemberIdentity>& leaving, Now now, std:
 
 void Group::remove_and_update(const std::string& member_id, Now now, GroupEffects& out, const std::string& reason) {
   Member& member = members_.at(member_id);
-  // Whoever still waits for its JoinGroup may be alive: with this answer it asks again.
+  // A member with a waiting JoinGroup may still be alive. This error makes it rejoin.
   JoinResult unknown;
   unknown.error = ErrorCode::kUnknownMemberId;
-  answer_join(member, std::move(unknown), out);
+  respond_to_join(member, std::move(unknown), out);
   SyncResult gone;
   gone.error = ErrorCode::kUnknownMemberId;
-  answer_sync(member, std::move(gone), out);
+  respond_to_sync(member, std::move(gone), out);
   remove_member(std::string(member_id));
   if (is(GroupState::kStable) || is(GroupState::kCompletingRebalance)) {
     maybe_prepare_rebalance(now, out, reason);
@@ -307,10 +307,10 @@ void Group::unload(GroupEffects& out) {
     JoinResult join;
     join.error = ErrorCode::kNotCoordinator;
     join.member_id = id;
-    answer_join(member, std::move(join), out);
+    respond_to_join(member, std::move(join), out);
     SyncResult sync;
     sync.error = ErrorCode::kNotCoordinator;
-    answer_sync(member, std::move(sync), out);
+    respond_to_sync(member, std::move(sync), out);
     member.expires = TimePoint::max();
   }
   rebalance_.reset();
@@ -341,7 +341,8 @@ void Group::on_tick(Now now, GroupEffects& out) {
   for (auto& [id, member] : members_) {
     if (member.expires > now.mono) continue;
     member.expires = TimePoint::max();
-    // Members that wait for a rebalance keep their session; new ones have the time that a join may take.
+    // A member that is waiting for the rebalance does not expire, unless it is new and kNewMemberJoinTimeoutMs has
+    // passed.
     if (member.is_new || (!member.awaits_join() && !member.awaits_sync())) late.push_back(id);
   }
   for (const std::string& id : late) {
@@ -361,9 +362,10 @@ void Group::on_tick(Now now, GroupEffects& out) {
     sync_deadline_ = TimePoint::max();
     const bool waiting = is(GroupState::kCompletingRebalance) || is(GroupState::kStable);
     if (waiting && !pending_sync_.empty()) {
-      const std::vector<std::string> silent(pending_sync_.begin(), pending_sync_.end());
-      for (const std::string& id : silent) remove_member(id);
-      prepare_rebalance(now, out, fmt::format("Removing {} members on pending sync request expiration", silent.size()));
+      const std::vector<std::string> unsynced(pending_sync_.begin(), pending_sync_.end());
+      for (const std::string& id : unsynced) remove_member(id);
+      prepare_rebalance(now, out,
+                        fmt::format("Removing {} members on pending sync request expiration", unsynced.size()));
     }
   }
   if (rebalance_ && rebalance_->deadline <= now.mono) {

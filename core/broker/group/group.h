@@ -1,8 +1,8 @@
-// One consumer group as a machine: members, generations, the rebalance protocol, committed offsets.
+// The state machine of one consumer group: members, generations, the rebalance protocol and committed offsets.
 // Source: GroupCoordinator.scala, GroupMetadata.scala, MemberMetadata.scala, DelayedJoin.scala @ 3.4.0; KIP-62, KIP-345
 // (static members), KIP-394 (member id first), KIP-559, KIP-814 (skip assignment).
-// Guarded by its owner, the GroupCoordinator; not thread-safe. Inputs are member functions with the time; what is to be
-// done comes out in GroupEffects and in the outbox, and runs when the group is released.
+// Not thread-safe; the GroupCoordinator holds the lock. Inputs are member functions that take the current time. Outputs
+// go to GroupEffects and the outbox, and the coordinator runs them after releasing the lock.
 #pragma once
 #include <deque>
 #include <functional>
@@ -46,7 +46,7 @@ struct JoinInput {
   int32_t session_timeout_ms = 0;
   std::string protocol_type;
   std::vector<std::pair<std::string, Slice>> protocols;  // in order of preference
-  MemoryBudget::Reservation memory;                      // for all of the above; the group keeps it with the member
+  MemoryBudget::Reservation memory;                      // covers all fields above; held while the member exists
 };
 
 struct JoinResult {
@@ -93,8 +93,8 @@ struct CommittedOffset {
   LeaderEpoch leader_epoch = -1;
   std::string metadata;
   int64_t commit_ms = 0;
-  int64_t expire_ms = -1;  // -1: by the broker's retention
-  Offset batch = -1;       // offset of its record batch in the log: newer records win
+  int64_t expire_ms = -1;  // -1: use offsets.retention.minutes
+  Offset batch = -1;       // base offset of its batch in __consumer_offsets; the highest one wins
   bool same_value(const CommittedOffset& o) const {
     return offset == o.offset && leader_epoch == o.leader_epoch && metadata == o.metadata && commit_ms == o.commit_ms &&
            expire_ms == o.expire_ms;
@@ -106,16 +106,16 @@ using OffsetCodes = std::map<TopicPartition, kafka::ErrorCode>;
 class Group;
 
 struct GroupEffects {
-  std::vector<std::move_only_function<void()>> calls;  // answers, in order
+  std::vector<std::move_only_function<void()>> calls;  // response callbacks, in order
 };
 
-// A batch for the group's partition of __consumer_offsets; the group's batches are appended in the order of the outbox.
+// A batch for the group's partition of __consumer_offsets. Batches are appended in outbox order.
 struct GroupAppend {
-  std::optional<kafka::GroupMetadataValue> group;  // the group's own record
+  std::optional<kafka::GroupMetadataValue> group;  // the group metadata record
   OffsetMap offsets;
-  std::optional<TxnProducer> producer{};  // they are part of its transaction
-  // A pointer because the type is not complete here; never null. Under the group's guard, when the append is replicated
-  // or has failed. base: of the batch.
+  std::optional<TxnProducer> producer{};  // set if the offsets are transactional
+  // Called under the group's lock when the append has been replicated or has failed. The Group pointer is never null.
+  // `base` is the batch's base offset.
   std::move_only_function<void(Group*, kafka::ErrorCode, Offset base, Now, GroupEffects&)> done;
 };
 
@@ -141,7 +141,7 @@ class Group {
   };
 
   Group(std::string id, const GroupConfig& config, Now now);
-  // As stored in the log: Stable with members, else Empty.
+  // Restores a group from its metadata record. The group is Stable if it has members, otherwise Empty.
   static Group from_record(std::string id, const GroupConfig& config, const kafka::GroupMetadataValue& value, Now now);
 
   // ---- protocol ----
@@ -149,25 +149,26 @@ class Group {
   void sync(SyncInput input, Now now, SyncDone done, GroupEffects& out);
   kafka::ErrorCode heartbeat(const std::string& member_id, const std::optional<std::string>& instance_id,
                              int32_t generation, Now now);
-  // kCoordinatorNotAvailable for a dead group, else one code per member.
+  // Returns kCoordinatorNotAvailable for a dead group. Otherwise adds one code per member to `codes`.
   kafka::ErrorCode leave(const std::vector<MemberIdentity>& members, Now now, std::vector<kafka::ErrorCode>& codes,
                          GroupEffects& out);
-  // The broker no longer coordinates this group: whoever waits is told NOT_COORDINATOR.
+  // Call on resignation. Fails the waiting JoinGroup and SyncGroup requests with NOT_COORDINATOR.
   void unload(GroupEffects& out);
-  // After from_record: sessions begin; a group above its limit is rebalanced.
+  // Call after from_record(). Starts the session timers, and rebalances a group that exceeds group.max.size.
   void loaded(Now now, GroupEffects& out);
 
-  // When on_tick is due at the latest.
+  // The time by which on_tick() must be called.
   TimePoint deadline() const;
   void on_tick(Now now, GroupEffects& out);
 
   // ---- offsets ----
-  // kNone: the caller may append. member_id etc. as in the request; generation -1: not a member.
+  // Validates an OffsetCommit request; kNone allows commit(). Generation -1 means that the client is not a member.
   kafka::ErrorCode check_commit(const std::string& member_id, const std::optional<std::string>& instance_id,
                                 int32_t generation, Now now);
   using CommitDone = std::move_only_function<void(OffsetCodes)>;
   void commit(OffsetMap offsets, CommitDone done);
-  // The same within a transaction: the offsets count once it has ended well. Who names no member is let through.
+  // The transactional variants. The offsets take effect when the transaction commits. A request without member
+  // information is accepted.
   kafka::ErrorCode check_commit_in_txn(const std::string& member_id, const std::optional<std::string>& instance_id,
                                        int32_t generation) const;
   void commit_in_txn(TxnProducer producer, OffsetMap offsets, CommitDone done);
@@ -183,13 +184,13 @@ class Group {
   std::vector<TopicPartition> remove_all_offsets();
   bool subscribed_to(const std::string& topic) const { return !subscribed_ || subscribed_->contains(topic); }
 
-  // ---- outbox: what is to be appended, in order ----
+  // ---- outbox: batches to append, in order ----
   std::deque<GroupAppend>& outbox() { return outbox_; }
 
   const std::string& id() const { return id_; }
   GroupState state() const { return state_; }
   bool is(GroupState state) const { return state_ == state; }
-  void die(Now now) { transition(GroupState::kDead, now); }
+  void transition_to_dead(Now now) { transition(GroupState::kDead, now); }
   int32_t generation() const { return generation_; }
   const std::string& protocol_type() const { return protocol_type_; }  // empty: none
   const std::optional<std::string>& protocol_name() const { return protocol_name_; }
@@ -201,7 +202,7 @@ class Group {
   static constexpr int64_t kNewMemberJoinTimeoutMs = 5 * 60 * 1000;
   struct Rebalance {
     TimePoint deadline;
-    bool initial = false;  // waits for the whole delay, whoever has joined
+    bool initial = false;  // the initial rebalance waits for the full delay, even if all members have joined
     int64_t delay_ms = 0;
     int64_t remaining_ms = 0;
   };
@@ -212,7 +213,7 @@ class Group {
   bool accepts(const std::string& member_id) const;
   void add_member(JoinInput input, std::string member_id, Now now, JoinDone done, GroupEffects& out);
   void update_member(Member& member, JoinInput& input, JoinDone done);
-  JoinResult current(const std::string& member_id, bool with_members) const;
+  JoinResult join_result(const std::string& member_id, bool with_members) const;
   void prepare_rebalance(Now now, GroupEffects& out, const std::string& reason);
   void maybe_prepare_rebalance(Now now, GroupEffects& out, const std::string& reason);
   void maybe_complete_join(Now now, GroupEffects& out);
@@ -223,17 +224,17 @@ class Group {
                    std::move_only_function<void(Group*, kafka::ErrorCode, Offset, Now, GroupEffects&)> done);
 
   // group_static.cc
-  // What a static member was before it came back under a new id.
+  // The state of a static member before it rejoined with a new member id.
   struct Replaced {
     std::string id;
-    std::string leader;  // of the group
+    std::string leader;  // the group's leader at that time
     std::vector<std::pair<std::string, Slice>> protocols;
     int32_t rebalance_timeout_ms = 0;
     int32_t session_timeout_ms = 0;
   };
   void replace_static(const std::string& old_id, std::string new_id, JoinInput input, Now now, JoinDone done,
                       GroupEffects& out);
-  // skipping: the member understands that it leads without having to assign (KIP-814).
+  // skipping: the member supports being the leader without computing an assignment (KIP-814).
   void on_static_stored(const std::string& new_id, const Replaced& before, bool skipping, kafka::ErrorCode error,
                         Now now, GroupEffects& out);
   Member& rename_static(const std::string& from, const std::string& to);
@@ -247,8 +248,8 @@ class Group {
   void remove_and_update(const std::string& member_id, Now now, GroupEffects& out, const std::string& reason);
   void remove_pending(const std::string& member_id, Now now, GroupEffects& out);
   void restart_session(Member& member, Now now) const;
-  void answer_join(Member& member, JoinResult result, GroupEffects& out);
-  bool answer_sync(Member& member, SyncResult result, GroupEffects& out);
+  void respond_to_join(Member& member, JoinResult result, GroupEffects& out);
+  bool respond_to_sync(Member& member, SyncResult result, GroupEffects& out);
   void propagate(kafka::ErrorCode error, Now now, GroupEffects& out);
   void transition(GroupState state, Now now);
   std::optional<std::set<std::string>> subscribed_topics() const;
@@ -269,7 +270,7 @@ class Group {
     TimePoint expires;
     MemoryBudget::Reservation memory;
   };
-  std::map<std::string, PendingMember> pending_members_;  // ids given, not yet joined
+  std::map<std::string, PendingMember> pending_members_;  // got a member id but have not rejoined with it
   std::set<std::string> pending_sync_;
   std::map<std::string, size_t> protocol_counts_;
   std::optional<Rebalance> rebalance_;
@@ -277,11 +278,11 @@ class Group {
   bool new_member_added_ = false;
   std::optional<std::set<std::string>> subscribed_;
   OffsetMap offsets_;
-  OffsetMap pending_;                         // appended, not yet known to be in the log
-  std::map<int64_t, OffsetMap> pending_txn_;  // in the log; by producer id, until its marker
-  // Appended within transactions, not yet known to be in the log. Apart from the others: one that is refused, of a
-  // fenced producer with the same id, must leave what stands in the log.
-  std::map<std::pair<int64_t, uint64_t>, OffsetMap> staged_txn_;  // by producer id and number
+  OffsetMap pending_;                         // append in flight
+  std::map<int64_t, OffsetMap> pending_txn_;  // written, and waiting for the transaction marker; by producer id
+  // Transactional offsets whose append is in flight. They are kept apart from pending_txn_, so that a rejected append
+  // from a fenced producer with the same id does not affect the offsets already written.
+  std::map<std::pair<int64_t, uint64_t>, OffsetMap> staged_txn_;  // by producer id and staged_count_
   uint64_t staged_count_ = 0;
   std::deque<GroupAppend> outbox_;
   log::Logger log_;

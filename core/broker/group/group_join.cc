@@ -18,15 +18,15 @@ std::string random_uuid(Rng& rng) {
                      low & 0xffffffffffff);
 }
 
-// Answers and records cut a string that is too long, and its end is what tells members apart.
+// Shortens `name` if necessary. The encoder truncates overlong strings, which would remove the unique suffix.
 std::string new_member_id(const std::string& name, Rng& rng) {
   const std::string end = "-" + random_uuid(rng);
   size_t kept = std::min(name.size(), kafka::kStringBytesMax - end.size());
-  while (kept > 0 && (name[kept] & 0xc0) == 0x80) --kept;  // clients would not send half a character back
+  while (kept > 0 && (name[kept] & 0xc0) == 0x80) --kept;  // do not split a UTF-8 character
   return name.substr(0, kept) + end;
 }
 
-void refuse(JoinDone done, GroupEffects& out, std::string member_id, ErrorCode code) {
+void reject(JoinDone done, GroupEffects& out, std::string member_id, ErrorCode code) {
   JoinResult result;
   result.error = code;
   result.member_id = std::move(member_id);
@@ -49,7 +49,7 @@ bool Group::accepts(const std::string& member_id) const {
     case GroupState::kDead:
       return true;
     case GroupState::kPreparingRebalance: {
-      // By those who wait and not by the size: the group may be above a lowered limit, and who is late is let go.
+      // Count the members that have rejoined, because the group may exceed a lowered limit. Late members are removed.
       const auto it = members_.find(member_id);
       if (it != members_.end() && it->second.awaits_join()) return true;
       const auto waiting = std::ranges::count_if(members_, [](const auto& m) { return m.second.awaits_join(); });
@@ -63,11 +63,11 @@ bool Group::accepts(const std::string& member_id) const {
 }
 
 void Group::join(JoinInput input, Now now, Rng& rng, JoinDone done, GroupEffects& out) {
-  // What is kept outlives the request: it must not hold the request's slab.
+  // Copy the metadata. It outlives the request and must not keep the request's buffer alive.
   for (auto& [name, metadata] : input.protocols) metadata = metadata.detach();
   if (!accepts(input.member_id)) {
     remove_member(input.member_id);
-    refuse(std::move(done), out, {}, ErrorCode::kGroupMaxSizeReached);
+    reject(std::move(done), out, {}, ErrorCode::kGroupMaxSizeReached);
   } else if (input.member_id.empty()) {
     join_new(std::move(input), now, rng, std::move(done), out);
   } else {
@@ -77,9 +77,9 @@ void Group::join(JoinInput input, Now now, Rng& rng, JoinDone done, GroupEffects
 }
 
 void Group::join_new(JoinInput input, Now now, Rng& rng, JoinDone done, GroupEffects& out) {
-  if (is(GroupState::kDead)) return refuse(std::move(done), out, {}, ErrorCode::kCoordinatorNotAvailable);
+  if (is(GroupState::kDead)) return reject(std::move(done), out, {}, ErrorCode::kCoordinatorNotAvailable);
   if (!supports(input.protocol_type, input.protocols)) {
-    return refuse(std::move(done), out, {}, ErrorCode::kInconsistentGroupProtocol);
+    return reject(std::move(done), out, {}, ErrorCode::kInconsistentGroupProtocol);
   }
   std::string member_id = new_member_id(input.instance_id.value_or(input.client_id), rng);
   if (input.instance_id) {
@@ -99,13 +99,13 @@ void Group::join_new(JoinInput input, Now now, Rng& rng, JoinDone done, GroupEff
     return replace_static(old_id, std::move(member_id), std::move(input), now, std::move(done), out);
   }
   if (input.require_known_member_id) {
-    // KIP-394: the member asks again with its id, so that a lost answer leaves no ghost in the group.
+    // KIP-394: the member must rejoin with this id, so that a lost response does not leave an orphaned member.
     log_.info(
         "Dynamic member with unknown member id joins group {} in {} state. Created a new member id {} and "
         "request the member to rejoin with this id.",
         id_, group_state_name(state_), member_id);
     pending_members_[member_id] = {now.mono + ms(input.session_timeout_ms), std::move(input.memory)};
-    return refuse(std::move(done), out, std::move(member_id), ErrorCode::kMemberIdRequired);
+    return reject(std::move(done), out, std::move(member_id), ErrorCode::kMemberIdRequired);
   }
   log_.info(
       "Dynamic Member with unknown member id joins group {} in {} state. Created a new member id {} for this "
@@ -116,38 +116,38 @@ void Group::join_new(JoinInput input, Now now, Rng& rng, JoinDone done, GroupEff
 
 void Group::join_known(JoinInput input, Now now, JoinDone done, GroupEffects& out) {
   const std::string member_id = input.member_id;
-  if (is(GroupState::kDead)) return refuse(std::move(done), out, member_id, ErrorCode::kCoordinatorNotAvailable);
+  if (is(GroupState::kDead)) return reject(std::move(done), out, member_id, ErrorCode::kCoordinatorNotAvailable);
   if (!supports(input.protocol_type, input.protocols)) {
-    return refuse(std::move(done), out, member_id, ErrorCode::kInconsistentGroupProtocol);
+    return reject(std::move(done), out, member_id, ErrorCode::kInconsistentGroupProtocol);
   }
   if (pending_members_.contains(member_id)) {
-    // Ids of pending members belong to dynamic members only.
-    if (input.instance_id) return refuse(std::move(done), out, member_id, ErrorCode::kUnknownMemberId);
+    // Only dynamic members can be pending.
+    if (input.instance_id) return reject(std::move(done), out, member_id, ErrorCode::kUnknownMemberId);
     return add_member(std::move(input), member_id, now, std::move(done), out);
   }
   if (const ErrorCode code = check_member(member_id, input.instance_id); code != ErrorCode::kNone) {
-    return refuse(std::move(done), out, member_id, code);
+    return reject(std::move(done), out, member_id, code);
   }
   Member& member = members_.at(member_id);
   const bool same = same_protocols(member.protocols, input.protocols);
   const bool leads = leader_ == member_id;
-  const auto answer_current = [&](bool with_members) {
-    out.calls.push_back([d = std::move(done), r = current(member_id, with_members)]() mutable { d(std::move(r)); });
+  const auto respond_with_current = [&](bool with_members) {
+    out.calls.push_back([d = std::move(done), r = join_result(member_id, with_members)]() mutable { d(std::move(r)); });
   };
   switch (state_) {
     case GroupState::kPreparingRebalance:
       break;
     case GroupState::kCompletingRebalance:
-      // It may not have received the first answer.
-      if (same) return answer_current(leads);
+      // The member may not have received the first response.
+      if (same) return respond_with_current(leads);
       break;
     case GroupState::kStable:
-      // A leader that rejoins wants a rebalance, e.g. because partitions were added.
-      if (same && !leads) return answer_current(false);
+      // A rejoining leader triggers a rebalance, for example because partitions were added.
+      if (same && !leads) return respond_with_current(false);
       break;
     case GroupState::kEmpty:
     case GroupState::kDead:
-      return refuse(std::move(done), out, member_id, ErrorCode::kUnknownMemberId);
+      return reject(std::move(done), out, member_id, ErrorCode::kUnknownMemberId);
   }
   std::string reason =
       fmt::format("{} {} re-joining group during {}", leads ? "Leader" : "Member", member_id, group_state_name(state_));
@@ -155,7 +155,7 @@ void Group::join_known(JoinInput input, Now now, JoinDone done, GroupEffects& ou
   maybe_prepare_rebalance(now, out, reason);
 }
 
-JoinResult Group::current(const std::string& member_id, bool with_members) const {
+JoinResult Group::join_result(const std::string& member_id, bool with_members) const {
   JoinResult result;
   result.generation = generation_;
   result.protocol_type = protocol_type_;
@@ -214,7 +214,7 @@ void Group::maybe_prepare_rebalance(Now now, GroupEffects& out, const std::strin
 
 void Group::prepare_rebalance(Now now, GroupEffects& out, const std::string& reason) {
   if (is(GroupState::kCompletingRebalance)) {
-    // Who waits for an assignment has to join again.
+    // Members that are waiting for an assignment must rejoin.
     for (auto& [id, m] : members_) m.assignment = {};
     propagate(ErrorCode::kRebalanceInProgress, now, out);
   }
@@ -263,9 +263,9 @@ void Group::complete_join(Now now, GroupEffects& out) {
     for (const std::string& id : late) remove_member(id);
   }
   if (!elect_joined_leader() && !members_.empty()) {
-    // Static members only, none of them back: their sessions end it.
+    // Only static members remain, and none has rejoined. Wait until they rejoin or their sessions expire.
     log_.warn("Group {} could not complete rebalance because no members rejoined", id_);
-    // A client may ask for no time at all; then once a second is often enough.
+    // Clients can set a rebalance timeout of zero, so check at most once per second.
     const int32_t timeout_ms = std::max(max_rebalance_timeout_ms(), 1000);
     rebalance_ = Rebalance{now.mono + ms(timeout_ms), false, timeout_ms, 0};
     return;
@@ -275,14 +275,14 @@ void Group::complete_join(Now now, GroupEffects& out) {
     log_.info("Group {} with generation {} is now empty", id_, generation_);
     store_group({}, [](Group* group, ErrorCode error, Offset, Now, GroupEffects&) {
       if (error == ErrorCode::kNone) return;
-      // If this broker dies now the members of the last generation come back; they will expire.
+      // If the coordinator fails now, its successor loads the previous generation, whose members then expire.
       group->log_.warn("Failed to write empty metadata for group {}: {}", group->id_, kafka::error_message(error));
     });
     return;
   }
   log_.info("Stabilized group {} generation {} with {} members", id_, generation_, members_.size());
   for (auto& [id, member] : members_) {
-    answer_join(member, current(id, leader_ == id), out);
+    respond_to_join(member, join_result(id, leader_ == id), out);
     restart_session(member, now);
     member.is_new = false;
     pending_sync_.insert(id);

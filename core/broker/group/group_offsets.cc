@@ -11,7 +11,7 @@ using kafka::ErrorCode;
 ErrorCode Group::check_commit(const std::string& member_id, const std::optional<std::string>& instance_id,
                               int32_t generation, Now now) {
   if (is(GroupState::kDead)) return ErrorCode::kCoordinatorNotAvailable;
-  if (generation < 0 && is(GroupState::kEmpty)) return ErrorCode::kNone;  // no member of anything: administration
+  if (generation < 0 && is(GroupState::kEmpty)) return ErrorCode::kNone;  // admin client or standalone consumer
   if (generation >= 0 || !member_id.empty() || instance_id) {
     if (const ErrorCode code = check_member(member_id, instance_id); code != ErrorCode::kNone) return code;
     if (generation != generation_) return ErrorCode::kIllegalGeneration;
@@ -45,7 +45,7 @@ void Group::commit(OffsetMap offsets, CommitDone done) {
       const auto staged = group->pending_.find(tp);
       const bool ours = staged != group->pending_.end() && staged->second.same_value(value);
       if (error == ErrorCode::kNone && staged != group->pending_.end()) {
-        // Answers may come in another order than the records stand in the log.
+        // Appends can complete out of log order.
         CommittedOffset& stored = group->offsets_[tp];
         if (stored.batch < base) {
           stored = value;
@@ -77,7 +77,7 @@ void Group::commit_in_txn(TxnProducer producer, OffsetMap offsets, CommitDone do
                                                                          Now, GroupEffects& out) mutable {
     OffsetCodes codes;
     for (const auto& [tp, value] : offsets) codes[tp] = error;
-    auto staged = group->staged_txn_.extract(key);  // gone if the transaction has ended meanwhile
+    auto staged = group->staged_txn_.extract(key);  // empty if the transaction has ended in the meantime
     if (error == ErrorCode::kNone && !staged.empty()) {
       for (auto& [tp, value] : staged.mapped()) {
         CommittedOffset& pending = group->pending_txn_[key.first][tp];
@@ -92,7 +92,7 @@ void Group::commit_in_txn(TxnProducer producer, OffsetMap offsets, CommitDone do
 }
 
 void Group::end_txn(int64_t producer_id, bool committed) {
-  // A producer commits after it has heard that its offsets are in the log: the others it has given up.
+  // A producer commits only after its offsets were acknowledged, so it has abandoned any appends still in flight.
   std::erase_if(staged_txn_, [&](const auto& s) { return s.first.first == producer_id; });
   const auto pending = pending_txn_.extract(producer_id);
   if (!committed || pending.empty()) return;
@@ -120,7 +120,7 @@ std::vector<TopicPartition> Group::remove_expired(int64_t now_ms, int64_t retent
   for (const auto& [tp, value] : offsets_) {
     if (pending_.contains(tp)) continue;
     if (consumers && subscribed_->contains(tp.topic)) continue;
-    // A group that has members' protocol counts from the moment when the last one left.
+    // For a group that uses group management, retention starts when the group becomes empty.
     const bool by_state = !simple && is(GroupState::kEmpty) && state_since_ms_ >= 0;
     const int64_t since = by_state ? state_since_ms_ : value.commit_ms;
     const bool expired = value.expire_ms >= 0 ? now_ms >= value.expire_ms : since <= now_ms - retention_ms;

@@ -1,5 +1,5 @@
-// A static member comes back under a new id (KIP-345). Source: GroupCoordinator.updateStaticMemberAndRebalance,
-// GroupMetadata.replaceStaticMember @ 3.4.0.
+// Handles a static member that rejoins with a new member id (KIP-345).
+// Source: GroupCoordinator.updateStaticMemberAndRebalance, GroupMetadata.replaceStaticMember @ 3.4.0.
 #include "core/base/check.h"
 #include "core/broker/group/group.h"
 
@@ -23,14 +23,14 @@ void Group::replace_static(const std::string& old_id, std::string new_id, JoinIn
   const std::string instance = *input.instance_id;
   Replaced before{old_id, leader_.value_or(""), {}, 0, 0};
   Member& member = rename_static(old_id, new_id);
-  // Whoever still waits under the old id is a duplicate of the same instance.
+  // Requests still waiting under the old id come from a duplicate instance, so fence them.
   JoinResult fenced_join;
   fenced_join.error = ErrorCode::kFencedInstanceId;
   fenced_join.member_id = old_id;
-  answer_join(member, std::move(fenced_join), out);
+  respond_to_join(member, std::move(fenced_join), out);
   SyncResult fenced_sync;
   fenced_sync.error = ErrorCode::kFencedInstanceId;
-  answer_sync(member, std::move(fenced_sync), out);
+  respond_to_sync(member, std::move(fenced_sync), out);
   if (pending_sync_.erase(old_id) > 0) pending_sync_.insert(new_id);
   restart_session(member, now);
 
@@ -75,12 +75,12 @@ void Group::on_static_stored(const std::string& new_id, const Replaced& before, 
   if (it == members_.end()) return;
   Member& member = it->second;
   if (error != ErrorCode::kNone) {
-    // The id is not stored: back to the old one.
-    JoinResult result = current({}, false);
+    // The new id was not persisted, so revert to the old one.
+    JoinResult result = join_result({}, false);
     result.error = error;
     result.leader = before.leader;
-    answer_join(member, std::move(result), out);
-    // Others may have joined meanwhile by a protocol that it had not before, and one must be common to all.
+    respond_to_join(member, std::move(result), out);
+    // Restore the old protocols only if one is still common to all members. Others may have joined in the meantime.
     if (supports(protocol_type_, before.protocols)) {
       count_protocols(member, -1);
       member.protocols = before.protocols;
@@ -92,15 +92,15 @@ void Group::on_static_stored(const std::string& new_id, const Replaced& before, 
     return;
   }
   const bool leads = leader_ == new_id;
-  JoinResult result = current(new_id, skipping && leads);
+  JoinResult result = join_result(new_id, skipping && leads);
   if (skipping) {
-    // KIP-814: it may know that it leads, but must not assign anew.
+    // KIP-814: the member learns that it is the leader, but must not compute a new assignment.
     result.skip_assignment = leads;
   } else {
-    // With the old leader's id in the answer the new member will not think itself the leader.
+    // Return the old leader id, so that the new member does not act as the leader.
     result.leader = before.leader;
   }
-  answer_join(member, std::move(result), out);
+  respond_to_join(member, std::move(result), out);
 }
 
 }  // namespace kz::broker

@@ -66,9 +66,9 @@ void ZkOffsetStore::submit(Request request) {
 }
 
 Task<> ZkOffsetStore::process(Request request) {
-  for (std::span<Entry> rest = request.entries; !rest.empty();) {
-    const std::span<Entry> part = rest.first(std::min(rest.size(), kOffsetsInFlightMax));
-    rest = rest.subspan(part.size());
+  for (std::span<Entry> remaining = request.entries; !remaining.empty();) {
+    const std::span<Entry> part = remaining.first(std::min(remaining.size(), kOffsetsInFlightMax));
+    remaining = remaining.subspan(part.size());
     Task<> step = request.commit ? write(request.group, part) : read(request.group, part);
     co_await step;
   }
@@ -81,9 +81,9 @@ Task<> ZkOffsetStore::write(const std::string& group, std::span<Entry> entries) 
   for (const Entry& entry : entries) {
     updates.push_back(ZkRequest::set(zkpath::consumer_offset(group, entry.tp), std::to_string(entry.offset)));
   }
-  std::vector<ZkResult> results = co_await zk_ask(zk_, updates);
+  std::vector<ZkResult> results = co_await zk_send(zk_, updates);
 
-  // First commits. The session keeps the order of requests, so parents are created before their children.
+  // Create the znodes for first commits. The session preserves request order, so parents are created before children.
   std::vector<ZkRequest> creations;
   std::set<std::string> parents;
   std::vector<size_t> missing;
@@ -96,12 +96,12 @@ Task<> ZkOffsetStore::write(const std::string& group, std::span<Entry> entries) 
     }
   }
   for (const size_t i : missing) creations.push_back(ZkRequest::create(updates[i].path, updates[i].data));
-  const std::vector<ZkResult> created = co_await zk_ask(zk_, std::move(creations));
+  const std::vector<ZkResult> created = co_await zk_send(zk_, std::move(creations));
   for (size_t k = 0; k < missing.size(); ++k) {
     const size_t i = missing[k];
     results[i] = created[parents.size() + k];
     // Another writer created the znode in between.
-    if (results[i].code == ZkCode::kNodeExists) results[i] = co_await zk_ask(zk_, updates[i]);
+    if (results[i].code == ZkCode::kNodeExists) results[i] = co_await zk_send(zk_, updates[i]);
   }
 
   for (size_t i = 0; i < entries.size(); ++i) {
@@ -115,7 +115,7 @@ Task<> ZkOffsetStore::write(const std::string& group, std::span<Entry> entries) 
 Task<> ZkOffsetStore::read(const std::string& group, std::span<Entry> entries) {
   std::vector<ZkRequest> reads;
   for (const Entry& entry : entries) reads.push_back(ZkRequest::get(zkpath::consumer_offset(group, entry.tp)));
-  const std::vector<ZkResult> nodes = co_await zk_ask(zk_, std::move(reads));
+  const std::vector<ZkResult> nodes = co_await zk_send(zk_, std::move(reads));
   for (size_t i = 0; i < entries.size(); ++i) {
     const ZkResult& node = nodes[i];
     const char* const end = node.data.data() + node.data.size();

@@ -1,5 +1,5 @@
-// ZkOffsetStore: the consumer offsets of OffsetCommit and OffsetFetch version 0. They live in ZooKeeper, as decimal
-// text in /consumers/GROUP/offsets/TOPIC/PARTITION. Any broker serves them; the group coordinator does not know them.
+// Stores the consumer offsets of OffsetCommit and OffsetFetch version 0 in ZooKeeper, as decimal text in
+// /consumers/GROUP/offsets/TOPIC/PARTITION. Any broker serves them, without involving the group coordinator.
 // Source: KafkaZkClient.setOrCreateConsumerOffset, getConsumerOffset @ 3.4.0.
 // Thread rule: calls from any thread. Callbacks run on the ZooKeeper executor, or before the call returns if the
 // request is rejected.
@@ -30,7 +30,7 @@ class ZkOffsetStore {
   // are waiting for ZooKeeper. UNKNOWN_SERVER_ERROR: ZooKeeper failed, or the group id is not valid in a znode path.
   using Done = std::move_only_function<void(std::vector<Entry>)>;
 
-  // Both outlive the store.
+  // Both references must outlive the store.
   ZkOffsetStore(ZkPort& zk, Executor& executor) : zk_(zk), executor_(executor), queue_(executor) {}
 
   // Stores each entry's offset, and creates missing znodes.

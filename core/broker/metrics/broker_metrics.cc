@@ -31,7 +31,7 @@ void gather_replicas(ReplicaManager& replicas, BrokerMetrics& out) {
           counted.counts[i] = traffic->count(static_cast<TopicMetric>(i));
       }
     }
-    out.replicas.push_back({partition->figures(), partition_labels(label, tp.partition)});
+    out.replicas.push_back({partition->metrics(), partition_labels(label, tp.partition)});
   }
   if (const BrokerTopicStats* traffic = replicas.traffic()) {
     for (size_t i = 0; i < kTopicMetricCount; ++i) out.traffic[i] = traffic->sum(static_cast<TopicMetric>(i));
@@ -88,7 +88,7 @@ BrokerMetrics collect_metrics(Broker& broker, ClusterMember& member, TimePoint n
     out.cluster = gather_cluster(*broker.image(), broker.config().inter_broker_listener);
     out.cluster->unclean_elections = member.controller().unclean_elections();
   }
-  out.groups = member.groups().figures();
+  out.groups = member.groups().metrics();
   for (const auto& group : out.groups) {
     for (const auto& [tp, offset] : group.committed) {
       if (out.ends.contains(tp)) continue;

@@ -69,8 +69,8 @@ struct BrokerMetrics {
   std::array<int64_t, kTopicMetricCount> traffic{};
   std::vector<RequestMetrics> requests;
   std::vector<Directory> directories;
-  std::vector<GroupCoordinator::Figures> groups;  // the groups that this broker coordinates
-  std::map<TopicPartition, Offset> ends;          // high watermarks of their partitions that are led here
+  std::vector<GroupCoordinator::GroupMetrics> groups;  // the groups that this broker coordinates
+  std::map<TopicPartition, Offset> ends;               // high watermarks of their partitions that are led here
   size_t fetch_sessions = 0;
   std::vector<Quota> quotas;
   std::optional<Cluster> cluster;  // set only on the controller

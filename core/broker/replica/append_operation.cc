@@ -9,17 +9,17 @@ using kafka::ErrorCode;
 
 namespace {
 
-// Of one request, which may have a million batches: later ones name their first invalid record alone.
+// Limit per request, which can hold a million batches. Beyond it, a batch reports only its first invalid record.
 constexpr size_t kRequestRecordErrorsMax = 100'000;
 
-// Refusals of which ReplicaManager.appendToLocalLog says that nothing is wrong with the broker.
-bool usual_refusal(ErrorCode code) {
+// Errors that ReplicaManager.appendToLocalLog does not count as failed produce requests.
+bool is_expected_error(ErrorCode code) {
   return code == ErrorCode::kMessageTooLarge || code == ErrorCode::kRecordListTooLarge ||
          code == ErrorCode::kCorruptMessage || code == ErrorCode::kNotLeaderOrFollower ||
          code == ErrorCode::kUnknownTopicOrPartition || code == ErrorCode::kKafkaStorageError;
 }
 
-void count_append(TopicStats& traffic, int64_t bytes, const AppendResult& result) {
+void record_append_metrics(TopicStats& traffic, int64_t bytes, const AppendResult& result) {
   traffic.add(TopicMetric::kProduceRequests, 1);
   if (result) {
     traffic.add(TopicMetric::kBytesIn, bytes);
@@ -27,7 +27,7 @@ void count_append(TopicStats& traffic, int64_t bytes, const AppendResult& result
     return;
   }
   if (result.error().code == ErrorCode::kMessageTooLarge) traffic.add(TopicMetric::kBytesRejected, bytes);
-  if (!usual_refusal(result.error().code)) traffic.add(TopicMetric::kFailedProduceRequests, 1);
+  if (!is_expected_error(result.error().code)) traffic.add(TopicMetric::kFailedProduceRequests, 1);
 }
 
 }  // namespace
@@ -61,7 +61,7 @@ bool AppendOperation::append(size_t index, std::shared_ptr<Partition> partition,
 void AppendOperation::on_appended(size_t index, int64_t bytes, AppendResult result) {
   Slot& slot = slots_[index];
   AppendOutcome& out = slot.outcome;
-  if (const auto& traffic = slot.partition->traffic()) count_append(*traffic, bytes, result);
+  if (const auto& traffic = slot.partition->traffic()) record_append_metrics(*traffic, bytes, result);
   if (!result) {
     AppendFailure& failure = result.error();
     out.code = failure.code;
@@ -70,7 +70,7 @@ void AppendOperation::on_appended(size_t index, int64_t bytes, AppendResult resu
     if (!out.record_errors.empty() && record_errors_.fetch_add(out.record_errors.size()) >= kRequestRecordErrorsMax) {
       out.record_errors = std::vector{out.record_errors.front()};
     }
-    // ReplicaManager.appendToLocalLog tells the log start offset for refused records only.
+    // Like ReplicaManager.appendToLocalLog, report the log start offset only for record validation errors.
     if (out.code == ErrorCode::kInvalidRecord || out.code == ErrorCode::kInvalidTimestamp) {
       out.log_start_offset = slot.partition->log().log_start_offset();
     }
@@ -81,8 +81,8 @@ void AppendOperation::on_appended(size_t index, int64_t bytes, AppendResult resu
   out.log_append_time_ms = result->log_append_time_ms;
   out.log_start_offset = result->log_start_offset;
   slot.end_offset = result->last_offset + 1;
-  const int64_t news = result->duplicate ? 0 : result->ended_txn ? kManyBytes : bytes;
-  const AppendProgress progress = slot.partition->after_append(slot.epoch, slot.end_offset, news);
+  const int64_t visible_bytes = result->duplicate ? 0 : result->ended_txn ? kWakeAllBytes : bytes;
+  const AppendProgress progress = slot.partition->after_append(slot.epoch, slot.end_offset, visible_bytes);
   if (options_.acks != -1) return;
   if (progress.high_watermark < slot.end_offset && progress.code == ErrorCode::kNone) {
     slot.waiting = true;
@@ -102,7 +102,7 @@ void AppendOperation::release(bool inline_call) {
     return;
   }
   const auto wait = [this] {
-    if (finished()) return;  // cancelled
+    if (finished()) return;  // canceled
     if (on_wait_) on_wait_(std::ranges::all_of(slots_, [](const Slot& slot) { return slot.end_offset > 0; }));
     const auto key = reinterpret_cast<uint64_t>(this);
     for (const Slot& slot : slots_) {

@@ -1,5 +1,5 @@
-// One produce request's appends: gathers the outcomes of its partitions and, for acks=all, waits until they are
-// committed. Source: DelayedProduce.scala @ 3.4.0.
+// The appends of one Produce request. Collects the result for each partition and, for acks=all, waits until the records
+// are committed. Source: DelayedProduce.scala @ 3.4.0.
 #pragma once
 #include <atomic>
 #include <memory>
@@ -11,11 +11,12 @@
 
 namespace kz::broker {
 
-// Lives from the request to its answer. Slots are written by the thread that finishes each append; the last one, by an
-// atomic count, goes on.
+// Lives from the request until its response. Each slot is written by the thread that completes its append. An atomic
+// counter determines which thread finishes last; that thread continues the operation.
 class AppendOperation final : public DelayedOperation {
  public:
-  // Called on the executor when the wait for replicas begins. all_written: every entry is in its log.
+  // Called on the executor when the operation starts waiting for followers. all_written: every append succeeded
+  // locally.
   using OnWait = std::move_only_function<void(bool all_written)>;
 
   AppendOperation(Executor& executor, const AppendOptions& options, size_t count, ReplicaManager::AppendDone done,
@@ -23,17 +24,17 @@ class AppendOperation final : public DelayedOperation {
 
   const AppendOptions& options() const { return options_; }
 
-  void refuse(size_t index, kafka::ErrorCode code) { slots_[index].outcome.code = code; }
-  // Starts the append of one entry. All starts come before seal(), from one thread at a time. False: the budget is too
-  // small, and nothing was started.
+  void reject(size_t index, kafka::ErrorCode code) { slots_[index].outcome.code = code; }
+  // Starts the append of one entry. Call it before seal(), from one thread at a time. Returns false, without starting
+  // anything, if `budget` is too small to validate the records.
   bool append(size_t index, std::shared_ptr<Partition> partition, LeaderEpoch epoch, Slice records, Now now,
               CodecBudget& budget);
-  // Executor thread. Everything is started; answers now if all is done.
+  // Marks that all appends have been started, and completes the operation if none is outstanding. Executor thread.
   void seal();
 
  private:
   struct Slot {
-    std::shared_ptr<Partition> partition;  // null: refused
+    std::shared_ptr<Partition> partition;  // null if the entry was rejected
     AppendOutcome outcome;
     Offset end_offset = 0;
     LeaderEpoch epoch = -1;
@@ -50,7 +51,7 @@ class AppendOperation final : public DelayedOperation {
   ReplicaManager::AppendDone done_;
   OnWait on_wait_;
   std::atomic<size_t> record_errors_{0};
-  std::atomic<size_t> outstanding_{1};  // appends in flight, and one for the starter
+  std::atomic<size_t> outstanding_{1};  // appends in flight, plus one until seal()
 };
 
 }  // namespace kz::broker

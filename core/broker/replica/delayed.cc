@@ -42,8 +42,8 @@ void DelayedOperation::check(bool timed_out) {
       unregister();
       return;
     }
-    // An append that came after the look and before set_wanted_bytes measured itself against the old wish, and may have
-    // kept quiet.
+    // An append between the check and set_wanted_bytes() was compared with the old threshold, so it may not have posted
+    // a check.
   } while (arrived_bytes_.load() >= wanted_bytes_.load());
 }
 

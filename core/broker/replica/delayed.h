@@ -1,6 +1,7 @@
-// Operations that wait for partitions to change: long-poll fetches, acks=all produces, DeleteRecords.
-// The rule that loses no wake-up: register with the partitions first, then check again. Completion runs once, on the
-// operation's own executor. Source of the semantics: DelayedOperation.scala @ 3.4.0.
+// Base class of the operations that wait for a partition to change: long-poll fetches, acks=all produce requests and
+// DeleteRecords. There is no central purgatory; each partition keeps its own list of waiting operations.
+// The rule that loses no wake-up: register with the partitions first, then check again. An operation completes once, on
+// its own executor. Source: DelayedOperation.scala @ 3.4.0.
 #pragma once
 #include <atomic>
 #include <cstdint>
@@ -10,8 +11,8 @@
 
 namespace kz::broker {
 
-// Registered with partitions; wake() may come from any thread, many times, also after completion. It only posts, and
-// posts at most one check at a time, so that a busy partition costs a sleeping consumer one check per reactor turn.
+// wake() may be called from any thread, repeatedly, and even after completion. It only posts a check to the executor,
+// and at most one at a time. A busy partition therefore costs a waiting consumer one check per reactor iteration.
 class DelayedOperation : public std::enable_shared_from_this<DelayedOperation> {
  public:
   explicit DelayedOperation(Executor& executor) : executor_(executor) {}
@@ -19,25 +20,26 @@ class DelayedOperation : public std::enable_shared_from_this<DelayedOperation> {
   DelayedOperation(const DelayedOperation&) = delete;
   DelayedOperation& operator=(const DelayedOperation&) = delete;
 
-  // appended_bytes: what the change may have added to a reader's view; 0 means "look, whatever it is" (leadership,
-  // deletion, log start). Any thread, under the partition's guard.
+  // appended_bytes: upper bound on the bytes that became readable. 0 forces a check (for a change of leadership or log
+  // start offset, or a deletion). Called from any thread, under the partition's lock.
   void wake(int64_t appended_bytes);
 
-  // Executor thread. Checks once, then arms the timer. The operation must be registered already.
+  // Tries to complete, then starts the timer. Register the operation with its partitions first. Executor thread.
   void start(Duration timeout);
-  // Executor thread. Drops the operation without completing it (its connection is gone).
+  // Drops the operation without completing it, because its connection was closed. Executor thread.
   void cancel();
-  // Executor thread. Ends a wait that is only for more to tell; one for what was promised goes on.
+  // Completes an operation that only waits for more data. One that waits for replication keeps waiting. Executor
+  // thread.
   virtual void force_complete() {}
   bool finished() const { return finished_; }
   Executor& executor() const { return executor_; }
 
  protected:
-  // Executor thread. True: the operation has answered and ends. timed_out: answer with what there is.
+  // Returns true if the operation has responded. timed_out: respond with the data available now. Executor thread.
   virtual bool try_complete(bool timed_out) = 0;
-  // Executor thread, once, after completion or cancel: leave the partitions.
+  // Removes the operation from its partitions. Called once on the executor, after completion or cancellation.
   virtual void unregister() = 0;
-  // Bytes that must be appended before a wake is worth a check; try_complete updates it.
+  // Sets how many bytes must be appended before wake() posts a check. try_complete() updates it.
   void set_wanted_bytes(int64_t bytes) { wanted_bytes_.store(bytes < 1 ? 1 : bytes); }
   void check(bool timed_out);
 

@@ -28,15 +28,15 @@ Chain first_bytes_of(const Chain& records, size_t bytes) {
 
 }  // namespace
 
-ErrorCode check_old_reader(const Partition& partition, int16_t fetch_version) {
+ErrorCode check_down_conversion(const Partition& partition, int16_t fetch_version) {
   const LogConfig config = partition.log().config();
   if (config.compression_type == "zstd") return ErrorCode::kUnsupportedCompressionType;
   if (fetch_version < kFirstVersionWithBatches && !config.message_downconversion) return ErrorCode::kUnsupportedVersion;
   return ErrorCode::kNone;
 }
 
-std::expected<Slice, ErrorCode> convert_for_old_reader(const Chain& records, const LogStore& store, Offset from,
-                                                       int16_t fetch_version, CodecBudget& budget, size_t enough) {
+std::expected<Slice, ErrorCode> down_convert_records(const Chain& records, const LogStore& store, Offset from,
+                                                     int16_t fetch_version, CodecBudget& budget, size_t enough) {
   const Result<Slice> stored = store.load(first_bytes_of(records, std::min(budget.bytes, budget.rewrite_bytes_max)));
   if (!stored) return std::unexpected(ErrorCode::kKafkaStorageError);
   kafka::Decompressor decompressor;

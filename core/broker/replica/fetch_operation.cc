@@ -13,9 +13,9 @@ using kafka::ErrorCode;
 
 namespace {
 
-// What of one topic leaves with an answer.
-struct FetchedTopic {
-  TopicStats* traffic = nullptr;  // null: nobody counts, or nothing of it is here
+// One topic's share of a response, for the topic metrics.
+struct TopicFetchStats {
+  TopicStats* traffic = nullptr;  // null if metrics are off or no requested partition is hosted here
   int64_t partitions = 0, bytes = 0, failed = 0;
 
   void add(const Partition& partition, ErrorCode code, size_t size) {
@@ -39,8 +39,8 @@ struct FetchedTopic {
 
 }  // namespace
 
-FetchOperation::FetchOperation(Broker& broker, IsrChanges* isr, RequestContext context, kafka::FetchRequest request,
-                               FetchSessions::Context session, Options options)
+FetchOperation::FetchOperation(Broker& broker, AlterPartitionManager* isr, RequestContext context,
+                               kafka::FetchRequest request, FetchSessions::Context session, Options options)
     : DelayedOperation(context.reactor()),
       broker_(broker),
       isr_(isr),
@@ -51,7 +51,7 @@ FetchOperation::FetchOperation(Broker& broker, IsrChanges* isr, RequestContext c
       conn_(context_.connection().id) {}
 
 size_t FetchOperation::memory_bytes(const kafka::FetchRequest& request) {
-  constexpr size_t kWaiterBytes = 64;  // its entry in the partition
+  constexpr size_t kWaiterBytes = 64;  // the entry in the partition's waiter list
   size_t bytes = sizeof(FetchOperation);
   for (const auto& topic : request.topics) {
     bytes += sizeof(topic) + topic.topic.size();
@@ -64,10 +64,10 @@ void FetchOperation::run(std::shared_ptr<FetchOperation> operation) {
   FetchOperation& op = *operation;
   op.resolve();
   op.read_all();
-  if (op.request_.replica_id >= 0) op.note_follower();
+  if (op.request_.replica_id >= 0) op.update_follower_state();
   const bool any = std::ranges::any_of(op.slots_, [](const Slot& s) { return !s.unresolved; });
-  if (op.request_.max_wait_ms <= 0 || !any || op.enough()) {
-    op.answer();
+  if (op.request_.max_wait_ms <= 0 || !any || op.is_satisfied()) {
+    op.complete();
     return;
   }
   op.waiting_ = true;
@@ -91,15 +91,15 @@ void FetchOperation::resolve() {
   size_t count = 0;
   for (const auto& topic : request_.topics) count += topic.partitions.size();
   slots_.reserve(count);
-  // Asked here, not before: what a session follows may be forbidden by now.
+  // Authorize after the session was expanded: the ACLs for its cached partitions may have changed.
   const Access access(broker_, context_);
   const bool follower = request_.replica_id >= 0;
-  const bool may_follow = follower && access.cluster(kafka::AclOperation::kClusterAction);
+  const bool follower_authorized = follower && access.cluster(kafka::AclOperation::kClusterAction);
   for (const auto& topic : request_.topics) {
     const TopicInfo* info = by_id ? image->topic(topic.topic_id) : nullptr;
     const std::string& name = info ? info->name : topic.topic;
     const bool known = info || !by_id;
-    const bool may_read = follower ? may_follow : known && access.topic(kafka::AclOperation::kRead, name);
+    const bool may_read = follower ? follower_authorized : known && access.topic(kafka::AclOperation::kRead, name);
     for (const auto& p : topic.partitions) {
       Slot& slot = slots_.emplace_back();
       slot.read.offset = p.fetch_offset;
@@ -135,32 +135,32 @@ void FetchOperation::resolve() {
   }
 }
 
-void FetchOperation::note_follower() {
-  // No replica of this partition. A request that names the leader's epoch is told that ours is behind.
-  const auto refuse = [&](Slot& slot, ErrorCode with_epoch) {
+void FetchOperation::update_follower_state() {
+  // The sender is not a replica of this partition. If it sent a leader epoch, it gets `with_epoch`.
+  const auto reject = [&](Slot& slot, ErrorCode with_epoch) {
     slot.result = {};
     slot.result.code = slot.read.current_leader_epoch < 0 ? ErrorCode::kNotLeaderOrFollower : with_epoch;
     slot.partition->remove_waiter(conn_, this);
     slot.partition.reset();
-    must_answer_ = true;
+    must_respond_ = true;
   };
   for (Slot& slot : slots_) {
-    if (slot.noted) continue;
+    if (slot.follower_updated) continue;
     if (slot.partition && slot.result.code == ErrorCode::kOffsetOutOfRange &&
         std::ranges::count(slot.partition->state().replicas, request_.replica_id) == 0) {
-      refuse(slot, ErrorCode::kUnknownLeaderEpoch);
+      reject(slot, ErrorCode::kUnknownLeaderEpoch);
     }
     if (!slot.partition || slot.result.code != ErrorCode::kNone || slot.result.diverging_epoch) continue;
-    if (slot.result.read_in < 0) continue;
-    slot.noted = true;
-    auto change = slot.partition->follower_fetched(slot.result.read_in, request_.replica_id, slot.read.offset,
+    if (slot.result.read_epoch < 0) continue;
+    slot.follower_updated = true;
+    auto change = slot.partition->follower_fetched(slot.result.read_epoch, request_.replica_id, slot.read.offset,
                                                    slot.log_start_offset, executor().now().mono);
     if (!change) {
-      refuse(slot, change.error());
+      reject(slot, change.error());
       continue;
     }
     slot.result.high_watermark = slot.partition->log().high_watermark();
-    if (*change && isr_ != nullptr) isr_->want(std::move(**change));
+    if (*change && isr_ != nullptr) isr_->enqueue(std::move(**change));
   }
 }
 
@@ -168,12 +168,12 @@ std::optional<BrokerId> FetchOperation::preferred_read_replica(const Slot& slot)
   if (options_.rack.empty()) return std::nullopt;
   const auto followers = slot.partition->followers(true);
   if (!followers || followers->empty()) return std::nullopt;
-  return nearest_replica(*broker_.image(), broker_.id(), *followers, slot.read.offset, options_.rack,
-                         context_.connection().listener);
+  return select_read_replica(*broker_.image(), broker_.id(), *followers, slot.read.offset, options_.rack,
+                             context_.connection().listener);
 }
 
-// ReplicaManager.shouldLeaderThrottle: those in sync are never slowed down.
-bool FetchOperation::confirm(const Slot& slot) const {
+// In-sync followers are never throttled. Source: ReplicaManager.shouldLeaderThrottle.
+bool FetchOperation::should_throttle(const Slot& slot) const {
   if (request_.replica_id < 0 || !slot.partition->throttled_as_leader()) return false;
   if (!broker_.replicas().leader_quota().exceeded(executor().now().mono)) return false;
   const auto in_sync = slot.partition->followers(true);
@@ -182,36 +182,36 @@ bool FetchOperation::confirm(const Slot& slot) const {
 
 void FetchOperation::read_all() {
   int64_t limit = options_.max_bytes;
-  bool at_least_one = true;  // until a partition gave something: a batch above all limits must still get through
+  bool at_least_one = true;  // the first non-empty partition returns a batch even if it exceeds the limits
   readable_bytes_ = 0;
-  must_answer_ = false;
+  must_respond_ = false;
   for (Slot& slot : slots_) {
     if (!slot.partition) {
-      must_answer_ = must_answer_ || !slot.unresolved;
+      must_respond_ = must_respond_ || !slot.unresolved;
       continue;
     }
     PartitionReadRequest read = slot.read;
-    const auto elsewhere = preferred_read_replica(slot);
-    const bool nothing = elsewhere || confirm(slot);
-    read.max_bytes = nothing ? 0 : std::min(read.max_bytes, limit);
-    read.at_least_one = at_least_one && !nothing;
+    const auto preferred = preferred_read_replica(slot);
+    const bool skip_records = preferred || should_throttle(slot);
+    read.max_bytes = skip_records ? 0 : std::min(read.max_bytes, limit);
+    read.at_least_one = at_least_one && !skip_records;
     slot.result = slot.partition->read(read);
-    if (elsewhere && slot.result.code == ErrorCode::kNone) {
-      slot.result.preferred_replica = *elsewhere;
-      must_answer_ = true;
+    if (preferred && slot.result.code == ErrorCode::kNone) {
+      slot.result.preferred_replica = *preferred;
+      must_respond_ = true;
     }
     const auto bytes = static_cast<int64_t>(slot.result.records.size());
     if (bytes > 0) at_least_one = false;
     limit = std::max<int64_t>(0, limit - bytes);
     readable_bytes_ += bytes;
-    must_answer_ = must_answer_ || slot.result.code != ErrorCode::kNone || slot.result.diverging_epoch.has_value();
+    must_respond_ = must_respond_ || slot.result.code != ErrorCode::kNone || slot.result.diverging_epoch.has_value();
   }
 }
 
-bool FetchOperation::enough() const { return must_answer_ || readable_bytes_ >= options_.min_bytes; }
+bool FetchOperation::is_satisfied() const { return must_respond_ || readable_bytes_ >= options_.min_bytes; }
 
 bool FetchOperation::try_complete(bool timed_out) {
-  // Leadership may have moved and partitions may have gone since the last look.
+  // Partitions may have been removed or replaced since the last check.
   for (Slot& slot : slots_) {
     if (!slot.partition) continue;
     const TopicPartition& tp = slot.partition->topic_partition();
@@ -224,12 +224,12 @@ bool FetchOperation::try_complete(bool timed_out) {
     slot.unresolved = false;
   }
   read_all();
-  if (request_.replica_id >= 0) note_follower();
-  if (!timed_out && !enough()) {
+  if (request_.replica_id >= 0) update_follower_state();
+  if (!timed_out && !is_satisfied()) {
     set_wanted_bytes(options_.min_bytes - readable_bytes_);
     return false;
   }
-  answer();
+  complete();
   return true;
 }
 
@@ -241,10 +241,11 @@ void FetchOperation::unregister() {
   context_.session().drop_pending(this);
 }
 
-void FetchOperation::answer() {
+void FetchOperation::complete() {
   if (context_.version() < kFirstVersionReadAsStored) {
     for (Slot& slot : slots_) {
-      const ErrorCode code = slot.partition ? check_old_reader(*slot.partition, context_.version()) : ErrorCode::kNone;
+      const ErrorCode code =
+          slot.partition ? check_down_conversion(*slot.partition, context_.version()) : ErrorCode::kNone;
       if (code != ErrorCode::kNone) set_converted(slot, std::unexpected(code));
     }
   }
@@ -261,8 +262,8 @@ void FetchOperation::set_converted(Slot& slot, std::expected<Slice, ErrorCode> c
   }
 }
 
-// Converted records are in memory until the client reads them, so a response carries no more than the reactor's budget
-// covers. The client fetches the rest next time.
+// Converted records stay in memory until the client reads them, so a response holds only as much as the reactor's
+// budget covers. The client gets the rest with its next fetch.
 FetchOperation::Slot* FetchOperation::down_convert() {
   CodecBudget budget = broker_.resources().reactor_budget(static_cast<size_t>(readable_bytes_));
   // Old clients list their partitions in a fixed order. A varying start keeps the last ones from starving.
@@ -276,8 +277,8 @@ FetchOperation::Slot* FetchOperation::down_convert() {
       slot.result.records = {};
       continue;
     }
-    auto converted = convert_for_old_reader(slot.result.records, broker_.replicas().store(), slot.read.offset,
-                                            context_.version(), budget);
+    auto converted = down_convert_records(slot.result.records, broker_.replicas().store(), slot.read.offset,
+                                          context_.version(), budget);
     if (converted || converted.error() != ErrorCode::kMessageTooLarge) {
       any = any || (converted && !converted->empty());
       set_converted(slot, std::move(converted));
@@ -300,7 +301,7 @@ void FetchOperation::down_convert_on_worker(Slot& slot) {
     if (context_.session().closed()) return false;
     CodecBudget budget = broker_.resources().worker_budget(0);
     auto converted =
-        convert_for_old_reader(records, broker_.replicas().store(), slot.read.offset, context_.version(), budget, 1);
+        down_convert_records(records, broker_.replicas().store(), slot.read.offset, context_.version(), budget, 1);
     executor().post([this, self, &slot, converted = std::move(converted)]() mutable {
       if (!converted && converted.error() == ErrorCode::kMessageTooLarge) {
         log::Logger("kafka.server.KafkaApis")
@@ -319,7 +320,7 @@ void FetchOperation::down_convert_on_worker(Slot& slot) {
 
 void FetchOperation::respond() {
   kafka::FetchResponse response;
-  // Versions 5 and below may not know KAFKA_STORAGE_ERROR; this one makes them refresh their metadata.
+  // Clients up to version 5 may not know KAFKA_STORAGE_ERROR. NOT_LEADER_OR_FOLLOWER makes them refresh their metadata.
   const bool old = context_.version() <= 5;
   response.responses.reserve(request_.topics.size());
   size_t i = 0;
@@ -328,7 +329,7 @@ void FetchOperation::respond() {
     out.topic = topic.topic;
     out.topic_id = topic.topic_id;
     out.partitions.reserve(topic.partitions.size());
-    FetchedTopic fetched;
+    TopicFetchStats fetched;
     for (const auto& p : topic.partitions) {
       Slot& slot = slots_[i++];
       PartitionRead& result = slot.result;
@@ -357,7 +358,7 @@ void FetchOperation::respond() {
     }
     fetched.count(request_.replica_id >= 0);
   }
-  if (request_.replica_id < 0 && beyond_quota(response)) {
+  if (request_.replica_id < 0 && apply_fetch_quota(response)) {
     response.responses.clear();
     broker_.fetch_sessions().skip(session_, response);
   } else {
@@ -366,11 +367,11 @@ void FetchOperation::respond() {
   context_.respond(response);
 }
 
-// The consumer gets nothing of it now; it will ask for the same again.
-bool FetchOperation::beyond_quota(const kafka::FetchResponse& response) {
+// Applies the consumer's fetch quota. Returns true if the response must be empty; the consumer then fetches again.
+bool FetchOperation::apply_fetch_quota(const kafka::FetchResponse& response) {
   ClientQuotas& quotas = context_.quotas();
   if (!quotas.any(QuotaKind::kFetch)) return false;
-  const auto bytes = static_cast<double>(broker_.fetch_sessions().answer_bytes(session_, response));
+  const auto bytes = static_cast<double>(broker_.fetch_sessions().estimate_response_bytes(session_, response));
   const ClientQuotas::Fetched fetched = quotas.fetch(context_.quota_client(), bytes, executor().now().mono);
   context_.slow_down(QuotaKind::kFetch, fetched.wait_ms);
   return !fetched.deliver;

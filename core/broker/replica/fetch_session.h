@@ -1,5 +1,6 @@
-// Fetch sessions (KIP-227): the broker remembers what a reader asked for and what it told, so that the next request
-// names only what changed and the answer only partitions with news. Source: FetchSession.scala @ 3.4.0.
+// The broker side of incremental fetch sessions (KIP-227). The broker caches each partition's fetch parameters and the
+// offsets that it last returned. Requests and responses then contain only the partitions that changed.
+// Source: FetchSession.scala @ 3.4.0.
 #pragma once
 #include <compare>
 #include <cstdint>
@@ -17,77 +18,80 @@
 
 namespace kz::broker {
 
-// Which partitions a session follows. Guarded by FetchSessions; not thread-safe.
+// The cached partitions of one session. Not thread-safe; FetchSessions provides the lock.
 class FetchSession {
  public:
   FetchSession(int32_t session_id, bool topics_by_id) : id(session_id), by_id(topics_by_id) {}
 
-  // What a request adds, changes and forgets.
+  // Adds, updates and removes cached partitions as `request` specifies.
   void update(const kafka::FetchRequest& request);
-  // The whole request that an incremental one stands for.
+  // Turns an incremental request into the equivalent full request.
   void expand(kafka::FetchRequest& request) const;
-  // Remembers what `response` tells. With prune, partitions without news leave it; those with records go to the end of
-  // the order, so that each gets its turn at the front.
-  void told(kafka::FetchResponse& response, bool prune);
-  // Whether the reader learns anything by it that it has not been told.
-  bool news(const std::string& topic, const kafka::Uuid& topic_id,
-            const kafka::FetchResponse::PartitionData& data) const;
+  // Caches the offsets in `response`. If `prune` is set, also removes unchanged partitions from the response and moves
+  // partitions that returned records to the end of the session's order, so that no partition starves.
+  void update_from_response(kafka::FetchResponse& response, bool prune);
+  // Whether an incremental response must include this partition.
+  bool must_respond(const std::string& topic, const kafka::Uuid& topic_id,
+                    const kafka::FetchResponse::PartitionData& data) const;
   size_t size() const { return partitions_.size(); }
-  size_t bytes() const { return bytes_; }  // of memory, roughly
+  size_t bytes() const { return bytes_; }  // estimated memory use
 
   const int32_t id;
-  const bool by_id;   // topics by id (version 13) or by name
-  int32_t epoch = 1;  // of the next request
+  const bool by_id;   // topics are identified by id (version 13 and later) instead of by name
+  int32_t epoch = 1;  // expected in the next request
 
  private:
   struct Key {
-    int32_t partition = 0;  // first: the cheapest to compare
-    kafka::Uuid topic_id;   // by id, or
+    int32_t partition = 0;  // first, because it is the cheapest to compare
+    kafka::Uuid topic_id;   // set instead of `topic` if by_id
     std::string topic;
     friend auto operator<=>(const Key&, const Key&) = default;
   };
-  struct Followed {
+  struct CachedPartition {
     Key key;
-    kafka::FetchRequest::FetchPartition asked;
-    Offset high_watermark = -1;  // as last told
+    kafka::FetchRequest::FetchPartition fetch_data;
+    Offset high_watermark = -1;  // as last returned
     Offset log_start_offset = -1;
   };
-  static bool news(const Followed& known, const kafka::FetchResponse::PartitionData& data);
+  static bool must_respond(const CachedPartition& cached, const kafka::FetchResponse::PartitionData& data);
 
-  std::list<Followed> partitions_;
-  std::map<Key, std::list<Followed>::iterator> by_key_;  // no hash: readers choose the keys, and could make all collide
+  std::list<CachedPartition> partitions_;
+  // not a hash map: clients choose the keys and could force collisions
+  std::map<Key, std::list<CachedPartition>::iterator> by_key_;
   size_t bytes_ = 0;
 };
 
-// All sessions of a broker, in a limited number of slots and bytes. Thread-safe; a session has a guard of its own.
+// The broker's fetch session cache, limited in slots and bytes. Thread-safe; each session has its own lock.
 class FetchSessions {
  public:
-  // bytes_max: of all sessions. A session follows whatever it is told to, also what does not exist or may not be read.
+  // bytes_max limits the memory of all sessions together. A session caches every requested partition, including unknown
+  // and unauthorized ones.
   FetchSessions(int32_t slots, uint64_t seed, size_t bytes_max)
       : slots_(static_cast<size_t>(slots)), bytes_max_(bytes_max), cache_(Cache{{}, Rng(seed)}) {}
 
-  // What a request is to the sessions, from its arrival to its answer.
+  // The session state of one request, from its arrival until its response.
   struct Context {
-    std::shared_ptr<Guarded<FetchSession>> session;  // of an incremental request
-    int32_t epoch = 0;                               // the session's after this request
+    std::shared_ptr<Guarded<FetchSession>> session;  // set for an incremental request
+    int32_t epoch = 0;                               // the session's epoch after this request
     bool may_create = false;
-    bool follower = false;  // a new session may evict those of consumers
+    bool follower = false;  // a follower's new session may evict consumer sessions
   };
-  // Completes an incremental request in place. An error answers the whole request.
+  // Expands an incremental request in place. An error applies to the whole request.
   std::expected<Context, kafka::ErrorCode> begin(kafka::FetchRequest& request, int16_t version, TimePoint now);
-  // `response` has a partition for each of `request`, in its order. Gives it a session, or takes out what is no news.
+  // Creates a session for a full request, or removes unchanged partitions from an incremental response. `response` must
+  // contain every partition of `request`, in the same order.
   void finish(const Context& context, const kafka::FetchRequest& request, kafka::FetchResponse& response,
               int16_t version, TimePoint now);
-  // How long an answer with this `response` would be, give or take some bytes a partition.
-  int64_t answer_bytes(const Context& context, const kafka::FetchResponse& response) const;
-  // Instead of finish(), for an empty response: the reader has been told nothing.
+  // Estimates the encoded size of `response` after pruning, to within a few bytes per partition.
+  int64_t estimate_response_bytes(const Context& context, const kafka::FetchResponse& response) const;
+  // Replaces finish() for a throttled, empty response. The cached offsets stay unchanged.
   void skip(const Context& context, kafka::FetchResponse& response) const;
   size_t size() const {
     return cache_.with([](const Cache& c) { return c.entries.size(); });
   }
 
  private:
-  // Followers come before consumers, many partitions before few.
+  // The smallest key is evicted first: consumers before followers, then sessions with fewer partitions.
   struct EvictionKey {
     bool follower = false;
     size_t partitions = 0;
@@ -95,7 +99,7 @@ class FetchSessions {
   };
   struct Entry {
     std::shared_ptr<Guarded<FetchSession>> session;
-    EvictionKey worth;
+    EvictionKey eviction_key;
     TimePoint created;
     TimePoint used;
     size_t bytes = 0;
@@ -105,7 +109,7 @@ class FetchSessions {
     Rng rng;
     size_t bytes() const;
   };
-  bool make_room(Cache& cache, EvictionKey worth, TimePoint now) const;
+  bool try_evict(Cache& cache, EvictionKey eviction_key, TimePoint now) const;
   void close(int32_t id);
 
   const size_t slots_;

@@ -8,11 +8,12 @@ using kafka::ErrorCode;
 
 namespace {
 
-void ask_for(kafka::FetchRequest& request, const TopicPartition& tp, const FetchSessionHandler::Want& want) {
+void add_to_request(kafka::FetchRequest& request, const TopicPartition& tp,
+                    const FetchSessionHandler::PartitionFetch& fetch) {
   if (request.topics.empty() || request.topics.back().topic != tp.topic) {
-    request.topics.push_back({tp.topic, want.topic_id, {}});
+    request.topics.push_back({tp.topic, fetch.topic_id, {}});
   }
-  request.topics.back().partitions.push_back(want.ask);
+  request.topics.back().partitions.push_back(fetch.params);
 }
 
 void forget(kafka::FetchRequest& request, const TopicPartition& tp, const kafka::Uuid& topic_id) {
@@ -23,68 +24,68 @@ void forget(kafka::FetchRequest& request, const TopicPartition& tp, const kafka:
 
 }  // namespace
 
-void FetchSessionHandler::want(const TopicPartition& tp, const Want& want) {
-  Entry& e = wanted_[tp];
-  if (std::exchange(e.dropped, false)) --dropped_;
-  // A topic that was made anew has another id, and is another partition to the session.
-  if (e.known && e.want.topic_id != want.topic_id) epoch_ = 0;
-  e.want = want;
-  e.told = false;
-  if (!want.topic_id.is_zero()) names_[want.topic_id] = tp.topic;
-  news_.push_back(tp);
+void FetchSessionHandler::add_partition(const TopicPartition& tp, const PartitionFetch& fetch) {
+  Entry& e = partitions_[tp];
+  if (std::exchange(e.removed, false)) --removed_count_;
+  // A re-created topic has a new id, so the leader's session treats it as a different partition.
+  if (e.in_session && e.fetch.topic_id != fetch.topic_id) epoch_ = 0;
+  e.fetch = fetch;
+  e.sent = false;
+  if (!fetch.topic_id.is_zero()) names_[fetch.topic_id] = tp.topic;
+  changed_.push_back(tp);
 }
 
-void FetchSessionHandler::drop(const TopicPartition& tp) {
-  const auto it = wanted_.find(tp);
-  if (it == wanted_.end() || it->second.dropped) return;
-  if (!it->second.known) {
-    wanted_.erase(it);
+void FetchSessionHandler::remove_partition(const TopicPartition& tp) {
+  const auto it = partitions_.find(tp);
+  if (it == partitions_.end() || it->second.removed) return;
+  if (!it->second.in_session) {
+    partitions_.erase(it);
     return;
   }
-  it->second.dropped = true;
-  ++dropped_;
-  news_.push_back(tp);
+  it->second.removed = true;
+  ++removed_count_;
+  changed_.push_back(tp);
 }
 
-void FetchSessionHandler::fill(kafka::FetchRequest& request, bool by_id) {
+void FetchSessionHandler::build_request(kafka::FetchRequest& request, bool by_id) {
   if (by_id != by_id_) epoch_ = 0;
   by_id_ = by_id;
   request.session_epoch = epoch_;
-  // A whole request closes the session that it names, if there is one.
+  // A full request closes the existing session, if there is one.
   request.session_id = session_id_;
   if (epoch_ == 0) {
-    std::erase_if(wanted_, [](const auto& e) { return e.second.dropped; });
-    dropped_ = 0;
-    for (auto& [tp, entry] : wanted_) {
-      ask_for(request, tp, entry.want);
-      entry.told = entry.known = true;
+    std::erase_if(partitions_, [](const auto& e) { return e.second.removed; });
+    removed_count_ = 0;
+    for (auto& [tp, entry] : partitions_) {
+      add_to_request(request, tp, entry.fetch);
+      entry.sent = entry.in_session = true;
     }
-    news_.clear();
+    changed_.clear();
     return;
   }
-  for (const TopicPartition& tp : std::exchange(news_, {})) {
-    const auto it = wanted_.find(tp);
-    if (it == wanted_.end()) continue;
+  for (const TopicPartition& tp : std::exchange(changed_, {})) {
+    const auto it = partitions_.find(tp);
+    if (it == partitions_.end()) continue;
     Entry& entry = it->second;
-    if (entry.dropped) {
-      forget(request, tp, entry.want.topic_id);
-      wanted_.erase(it);
-      --dropped_;
-    } else if (!std::exchange(entry.told, true)) {
-      ask_for(request, tp, entry.want);
-      entry.known = true;
+    if (entry.removed) {
+      forget(request, tp, entry.fetch.topic_id);
+      partitions_.erase(it);
+      --removed_count_;
+    } else if (!std::exchange(entry.sent, true)) {
+      add_to_request(request, tp, entry.fetch);
+      entry.in_session = true;
     }
   }
 }
 
-bool FetchSessionHandler::answered(const kafka::FetchResponse& response) {
+bool FetchSessionHandler::handle_response(const kafka::FetchResponse& response) {
   if (response.error_code != ErrorCode::kNone) {
     if (response.error_code == ErrorCode::kFetchSessionIdNotFound) session_id_ = 0;
     epoch_ = 0;
     return false;
   }
   if (epoch_ == 0) session_id_ = response.session_id;
-  // Without a session every request is whole.
+  // Without a session, every request is a full fetch.
   if (session_id_ != 0) epoch_ = epoch_ == INT32_MAX ? 1 : epoch_ + 1;
   return true;
 }

@@ -1,6 +1,6 @@
-// The asking side of fetch sessions (KIP-227): a follower names only the partitions of which the leader does not know
-// yet what it wants. Source: FetchSessionHandler.java @ 3.4.0.
-// A value; belongs to one fetcher.
+// The follower side of incremental fetch sessions (KIP-227). A request lists only the partitions whose fetch parameters
+// changed since the previous request. Source: FetchSessionHandler.java @ 3.4.0.
+// Not thread-safe; owned by one ReplicaFetcher.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -15,44 +15,44 @@ namespace kz::broker {
 
 class FetchSessionHandler {
  public:
-  struct Want {
+  struct PartitionFetch {
     kafka::Uuid topic_id;
-    kafka::FetchRequest::FetchPartition ask;
+    kafka::FetchRequest::FetchPartition params;
   };
-  // From now on part of what is asked for; replaces an earlier wish.
-  void want(const TopicPartition& tp, const Want& want);
-  void drop(const TopicPartition& tp);
-  bool wants_any() const { return wanted_.size() > dropped_; }
+  // Includes the partition in future fetches, replacing its previous parameters.
+  void add_partition(const TopicPartition& tp, const PartitionFetch& fetch);
+  void remove_partition(const TopicPartition& tp);
+  bool has_partitions() const { return partitions_.size() > removed_count_; }
 
-  // The partitions and the session's part of the next request. Topics are named by both name and id; version 13 takes
-  // the ids. by_id: the version that will be used; a session does not survive a change of it.
-  void fill(kafka::FetchRequest& request, bool by_id);
-  // What the leader made of it. False: the session is gone, and the next request names everything again.
-  bool answered(const kafka::FetchResponse& response);
-  // No answer came: what the leader knows is open.
-  void lost() { epoch_ = 0; }
+  // Sets the partitions and session fields of the next request. Each topic gets both its name and its id. by_id: the
+  // request will use version 13 or later, which sends the ids. Changing by_id starts a new session.
+  void build_request(kafka::FetchRequest& request, bool by_id);
+  // Advances the session. Returns false after a top-level error; the next request is then a full fetch.
+  bool handle_response(const kafka::FetchResponse& response);
+  // Call when no response arrived. The leader's session state is unknown, so the next request is a full fetch.
+  void handle_error() { epoch_ = 0; }
 
-  // The name behind the id of an answer from version 13; empty when it was not asked for.
+  // Maps a topic id in a response (version 13 and later) to its name. Returns "" for an id that was never requested.
   const std::string& name_of(const kafka::Uuid& id) const;
 
  private:
   struct Entry {
-    Want want;
-    bool told = false;     // the session knows this wish
-    bool known = false;    // the session has the partition
-    bool dropped = false;  // to be forgotten by the session, and then here
+    PartitionFetch fetch;
+    bool sent = false;        // the leader has received the current parameters
+    bool in_session = false;  // the leader's session contains the partition
+    bool removed = false;     // erased once a request has listed it as forgotten
   };
   struct IdHash {
     size_t operator()(const kafka::Uuid& id) const {
       return static_cast<size_t>(id.high) ^ (static_cast<size_t>(id.low) * 31);
     }
   };
-  std::map<TopicPartition, Entry> wanted_;
+  std::map<TopicPartition, Entry> partitions_;
   std::unordered_map<kafka::Uuid, std::string, IdHash> names_;
-  std::vector<TopicPartition> news_;  // entries that the next request must name
-  size_t dropped_ = 0;
+  std::vector<TopicPartition> changed_;  // partitions that the next request must list
+  size_t removed_count_ = 0;
   int32_t session_id_ = 0;
-  int32_t epoch_ = 0;  // 0: a whole request, which may begin a session
+  int32_t epoch_ = 0;  // 0: the next request is a full fetch, which may create a session
   bool by_id_ = false;
 };
 

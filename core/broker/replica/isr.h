@@ -1,8 +1,8 @@
-// Isr: what a leader knows of its followers, how far all of them that count have the log, and which replicas it wants
-// to have recorded as in sync. Until a wish is answered the largest set in question counts, so that neither outcome can
-// lose a record that was acknowledged.
+// The leader's view of its followers: their positions, the ISR committed by the controller, and the pending ISR that
+// the leader has proposed. While an AlterPartition is in flight, the high watermark uses the maximal ISR (the union of
+// both). No acknowledged record can then be lost, whether or not the controller accepts the proposal.
 // Source: Partition.scala, Replica.scala @ 3.4.0; KIP-497 (AlterPartition).
-// A value; its owner guards it and brings the time.
+// Not thread-safe. The owning Partition holds the lock and passes in the time.
 #pragma once
 #include <optional>
 #include <vector>
@@ -14,60 +14,63 @@ namespace kz::broker {
 
 struct FollowerPosition {
   BrokerId id = -1;
-  Offset log_start = -1;  // -1, this and the next: not heard of in this leadership
+  Offset log_start = -1;  // both offsets are -1 until the follower has fetched from this leader
   Offset log_end = -1;
-  std::optional<TimePoint> caught_up;  // when it last had all that there was
+  std::optional<TimePoint> caught_up;  // when the follower last reached the leader's log end offset
 };
 
 class Isr {
  public:
-  // Leadership begins or is confirmed by a newer epoch. A follower in `isr` has a whole lag time from the next look at
-  // the clock to show itself. What is known of followers is kept when this broker led before.
-  void lead(BrokerId self, const std::vector<BrokerId>& replicas, std::vector<BrokerId> isr, bool led_before);
+  // Starts a leader epoch. Followers in `isr` get a full replica.lag.time.max.ms to fetch, counted from the next
+  // shrink(). If led_before is set, the known follower positions are kept.
+  void become_leader(BrokerId self, const std::vector<BrokerId>& replicas, std::vector<BrokerId> isr, bool led_before);
   void resign();
 
-  // As last recorded by the controller.
-  const std::vector<BrokerId>& recorded() const { return recorded_; }
-  // The recorded one, and who is to join or to leave.
-  size_t largest_size() const;
-  bool alone(BrokerId self) const;  // nobody else counts, or may before an answer
+  // The ISR as last committed by the controller.
+  const std::vector<BrokerId>& committed() const { return committed_; }
+  // Size of the maximal ISR.
+  size_t maximal_size() const;
+  bool leader_only(BrokerId self) const;  // whether the maximal ISR contains only the leader
 
-  // A follower asks for `offset`: it has everything before. leader_end: the log end that the answer is read from.
-  // Nothing: it is no replica of this partition.
-  struct Fetched {
-    bool start_moved = false;  // its log start is another than before
+  // Records a follower's fetch at `offset`, which is its log end offset. leader_end is the leader's log end offset.
+  // Returns nullopt if the follower is not a replica of this partition.
+  struct FetchUpdate {
+    bool start_moved = false;  // the follower's log start offset changed
   };
-  std::optional<Fetched> fetched(BrokerId follower, Offset offset, Offset log_start, Offset leader_end, TimePoint now);
-  // Its broker has left the cluster: it is not waited for as one who is about to join, until it fetches again.
-  void forget(BrokerId follower);
-  // How far everybody has the log who is in sync or was a moment ago: the next high watermark, unless it is lower than
-  // the present one. -1: somebody has not been heard of.
-  Offset replicated(Offset leader_end, TimePoint now, Duration lag_max) const;
-  // Where each follower is; of those in sync only, if asked.
+  std::optional<FetchUpdate> on_fetch(BrokerId follower, Offset offset, Offset log_start, Offset leader_end,
+                                      TimePoint now);
+  // Clears the position of a follower whose broker has left the cluster. Unless it is in the maximal ISR, it no longer
+  // holds back the high watermark.
+  void reset_follower(BrokerId follower);
+  // Returns the lowest log end offset among the maximal ISR and the caught-up followers. The high watermark may advance
+  // to this offset. Returns -1 if one of those followers has not fetched yet.
+  Offset replicated_offset(Offset leader_end, TimePoint now, Duration lag_max) const;
+  // Returns the positions of all followers, or only of those in the committed ISR.
   std::vector<FollowerPosition> positions(bool in_sync_only) const;
 
-  // What to ask of the controller, or nothing. The wish then stands until one of the answers below.
-  // `follower` has everything that was committed and what this epoch found.
+  // Each of these returns the ISR to propose to the controller, or nullopt. A proposal stays pending until commit() or
+  // abort_pending(). expand() adds `follower` if it has reached both the high watermark and the start offset of the
+  // leader epoch. shrink() removes the followers that have not caught up within lag_max.
   std::optional<std::vector<BrokerId>> expand(BrokerId follower, Offset high_watermark, Offset epoch_start);
   std::optional<std::vector<BrokerId>> shrink(Offset leader_end, TimePoint now, Duration lag_max);
-  // The wish as it stands, to be sent again.
-  const std::optional<std::vector<BrokerId>>& wanted() const { return wanted_; }
+  // The pending ISR, if any.
+  const std::optional<std::vector<BrokerId>>& pending() const { return pending_; }
 
-  void record(std::vector<BrokerId> isr);  // what the controller has now, whatever was asked
-  void give_up() { wanted_.reset(); }      // it will not be: what is recorded counts again
+  void commit(std::vector<BrokerId> isr);     // applies the controller's ISR, which may differ from the proposal
+  void abort_pending() { pending_.reset(); }  // the controller rejected the proposal
 
  private:
   struct Follower : FollowerPosition {
     Offset leader_end_at_fetch = -1;
     TimePoint last_fetch;
-    bool trusted = false;  // in sync when this leadership began, and the clock was not looked at since
+    bool grace_pending = false;  // in the ISR at the start of this epoch; the next shrink() starts its lag timer
   };
-  bool keeps_up(const Follower& f, Offset leader_end, TimePoint now, Duration lag_max) const;
-  bool counts(BrokerId id) const;
+  bool is_caught_up(const Follower& f, Offset leader_end, TimePoint now, Duration lag_max) const;
+  bool in_maximal_isr(BrokerId id) const;
 
   std::vector<Follower> followers_;
-  std::vector<BrokerId> recorded_;
-  std::optional<std::vector<BrokerId>> wanted_;
+  std::vector<BrokerId> committed_;
+  std::optional<std::vector<BrokerId>> pending_;
 };
 
 }  // namespace kz::broker

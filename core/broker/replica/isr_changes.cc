@@ -17,50 +17,50 @@ std::string list(const std::vector<BrokerId>& ids) {
   for (const BrokerId id : ids) out += (out.empty() ? "" : ",") + std::to_string(id);
   return out;
 }
-constexpr Duration kLookPauseMin = ms(10);
+constexpr Duration kShrinkIntervalMin = ms(10);
 
 }  // namespace
 
-IsrChanges::IsrChanges(ReplicaManager& replicas, Executor& executor, Duration lag_max, Send send)
+AlterPartitionManager::AlterPartitionManager(ReplicaManager& replicas, Executor& executor, Duration lag_max, Send send)
     : replicas_(replicas),
       executor_(executor),
       lag_max_(lag_max),
       send_(std::move(send)),
       log_("kafka.cluster.Partition", "Partition broker=" + std::to_string(replicas.self())),
-      alive_(std::make_shared<IsrChanges*>(this)) {
-  look_ = executor_.after(std::max(lag_max_ / 2, kLookPauseMin), [this] { look_for_laggards(); });
+      alive_(std::make_shared<AlterPartitionManager*>(this)) {
+  shrink_timer_ = executor_.after(std::max(lag_max_ / 2, kShrinkIntervalMin), [this] { shrink_isrs(); });
 }
 
-IsrChanges::~IsrChanges() {
+AlterPartitionManager::~AlterPartitionManager() {
   *alive_ = nullptr;
   executor_.cancel(retry_);
-  executor_.cancel(look_);
+  executor_.cancel(shrink_timer_);
 }
 
-void IsrChanges::want(IsrChange change) {
+void AlterPartitionManager::enqueue(IsrChange change) {
   executor_.post([alive = alive_, change = std::move(change)]() mutable {
     if (*alive == nullptr) return;
     const TopicPartition tp = change.tp;
-    (*alive)->waiting_.insert_or_assign(tp, std::move(change));
+    (*alive)->unsent_.insert_or_assign(tp, std::move(change));
     (*alive)->submit();
   });
 }
 
-void IsrChanges::look_for_laggards() {
-  look_ = executor_.after(std::max(lag_max_ / 2, kLookPauseMin), [this] { look_for_laggards(); });
+void AlterPartitionManager::shrink_isrs() {
+  shrink_timer_ = executor_.after(std::max(lag_max_ / 2, kShrinkIntervalMin), [this] { shrink_isrs(); });
   for (const auto& partition : replicas_.all()) {
-    if (auto change = partition->lagging(executor_.now().mono)) {
-      log_.info("Replicas of {}-{} fell behind: in sync are {}", change->tp.topic, change->tp.partition,
-                list(change->isr));
-      waiting_.insert_or_assign(change->tp, std::move(*change));
+    if (auto change = partition->maybe_shrink_isr(executor_.now().mono)) {
+      log_.info("Shrinking the ISR of {}-{} to {} because followers are lagging", change->tp.topic,
+                change->tp.partition, list(change->isr));
+      unsent_.insert_or_assign(change->tp, std::move(*change));
     }
   }
   submit();
 }
 
-void IsrChanges::submit() {
-  if (under_way_ || retry_ != 0 || waiting_.empty()) return;
-  sent_ = std::exchange(waiting_, {});
+void AlterPartitionManager::submit() {
+  if (in_flight_ || retry_ != 0 || unsent_.empty()) return;
+  sent_ = std::exchange(unsent_, {});
   kafka::AlterPartitionRequest request;
   request.broker_id = replicas_.self();
   for (const auto& [tp, change] : sent_) {
@@ -73,37 +73,37 @@ void IsrChanges::submit() {
     p.new_isr = change.isr;
     p.partition_epoch = change.partition_epoch;
   }
-  under_way_ = true;
+  in_flight_ = true;
   send_(std::move(request), [alive = alive_](const Result<kafka::AlterPartitionResponse>& response, int16_t version) {
-    if (*alive != nullptr) (*alive)->answered(response, version);
+    if (*alive != nullptr) (*alive)->handle_response(response, version);
   });
 }
 
-void IsrChanges::later() {
-  // 50 ms as Kafka's, growing to a second while the controller cannot be had.
+void AlterPartitionManager::schedule_retry() {
+  // Start at Kafka's 50 ms and back off to one second while the controller is unavailable.
   retry_ = executor_.after(ms(std::min<int64_t>(1000, int64_t{50} << std::min(tries_++, 5))), [this] {
     retry_ = 0;
     submit();
   });
 }
 
-void IsrChanges::answered(const Result<kafka::AlterPartitionResponse>& response, int16_t version) {
-  under_way_ = false;
+void AlterPartitionManager::handle_response(const Result<kafka::AlterPartitionResponse>& response, int16_t version) {
+  in_flight_ = false;
   std::map<TopicPartition, IsrChange> sent = std::exchange(sent_, {});
-  bool again = false;
+  bool retry = false;
   if (!response || response->error_code != ErrorCode::kNone) {
-    const std::string why =
+    const std::string reason =
         response ? std::string(kafka::error_name(response->error_code)) : error_text(response.error());
-    if (tries_ == 0) log_.warn("The controller did not record which replicas are in sync: {}; trying again", why);
+    if (tries_ == 0) log_.warn("AlterPartition request to the controller failed: {}; retrying", reason);
   } else {
     for (const auto& topic : response->topics) {
-      for (const auto& answer : topic.partitions) {
+      for (const auto& result : topic.partitions) {
         const auto it = std::ranges::find_if(sent, [&](const auto& entry) {
           const IsrChange& c = entry.second;
-          return c.tp.partition == answer.partition_index &&
+          return c.tp.partition == result.partition_index &&
                  (version >= kFirstAlterWithIds ? c.topic_id == topic.topic_id : c.tp.topic == topic.topic_name);
         });
-        if (it != sent.end() && settled(it->second, answer)) sent.erase(it);
+        if (it != sent.end() && handle_partition_result(it->second, result)) sent.erase(it);
       }
     }
     if (sent.empty()) tries_ = 0;
@@ -111,44 +111,45 @@ void IsrChanges::answered(const Result<kafka::AlterPartitionResponse>& response,
   for (auto& [tp, change] : sent) {
     const auto partition = replicas_.find(tp.topic, tp.partition);
     if (!partition) continue;
-    if (auto wish = partition->still_wanted(change)) {
-      waiting_.try_emplace(tp, std::move(*wish));
-      again = true;
+    if (auto pending = partition->pending_isr_change(change)) {
+      unsent_.try_emplace(tp, std::move(*pending));
+      retry = true;
     }
   }
-  if (again) return later();
+  if (retry) return schedule_retry();
   submit();
 }
 
-bool IsrChanges::settled(const IsrChange& sent, const kafka::AlterPartitionResponse::PartitionData& answer) {
+bool AlterPartitionManager::handle_partition_result(const IsrChange& sent,
+                                                    const kafka::AlterPartitionResponse::PartitionData& result) {
   const auto partition = replicas_.find(sent.tp.topic, sent.tp.partition);
   if (!partition) return true;
-  switch (answer.error_code) {
+  switch (result.error_code) {
     case ErrorCode::kNone:
-      log_.info("In sync for {}-{}: {} (version {})", sent.tp.topic, sent.tp.partition, list(answer.isr),
-                answer.partition_epoch);
-      partition->isr_recorded(answer.leader_epoch, answer.partition_epoch, answer.isr, executor_.now().mono);
+      log_.info("ISR of {}-{} updated to {} (partition epoch {})", sent.tp.topic, sent.tp.partition, list(result.isr),
+                result.partition_epoch);
+      partition->on_isr_committed(result.leader_epoch, result.partition_epoch, result.isr, executor_.now().mono);
       return true;
-    // The controller says that our epochs are right and that it did nothing.
+    // The epochs are current and the controller made no change, so the committed ISR applies again.
     case ErrorCode::kOperationNotAttempted:
     case ErrorCode::kIneligibleReplica:
-      partition->isr_refused(sent.leader_epoch, sent.partition_epoch);
+      partition->on_isr_rejected(sent.leader_epoch, sent.partition_epoch);
       return true;
-    // Our picture is old; the controller's next order brings another. Until then the largest set counts.
+    // Our state is stale. Keep using the maximal ISR until the next LeaderAndIsr request replaces it.
     case ErrorCode::kUnknownTopicOrPartition:
     case ErrorCode::kUnknownTopicId:
     case ErrorCode::kFencedLeaderEpoch:
     case ErrorCode::kInvalidRequest:
     case ErrorCode::kNewLeaderElected:
-      log_.info("The in-sync replicas of {}-{} were not recorded: {}; the controller's next order decides",
-                sent.tp.topic, sent.tp.partition, kafka::error_name(answer.error_code));
+      log_.info("Failed to update the ISR of {}-{}: {}; waiting for the next LeaderAndIsr request", sent.tp.topic,
+                sent.tp.partition, kafka::error_name(result.error_code));
       return true;
-    // Perhaps our own change, of which the controller lost ZooKeeper's answer: asked again, it says what is in force.
+    // The controller may have written this change and lost ZooKeeper's response. A retry returns the current state.
     case ErrorCode::kInvalidUpdateVersion:
       return false;
     default:
-      log_.warn("The in-sync replicas of {}-{} were not recorded: {}; trying again", sent.tp.topic, sent.tp.partition,
-                kafka::error_name(answer.error_code));
+      log_.warn("Failed to update the ISR of {}-{}: {}; retrying", sent.tp.topic, sent.tp.partition,
+                kafka::error_name(result.error_code));
       return false;
   }
 }

@@ -1,6 +1,7 @@
-// IsrChanges: has the controller record which replicas are in sync, all that has gathered in one request, one request
-// at a time; and looks for followers that fell behind. Source: AlterPartitionManager.scala,
-// Partition.handleAlterPartitionError @ 3.4.0; KIP-497. Owner: one executor; want() from any thread.
+// Sends ISR changes to the controller, and periodically shrinks the ISRs that contain lagging followers. Pending
+// changes are batched, and one AlterPartition request is in flight at a time.
+// Source: AlterPartitionManager.scala, Partition.handleAlterPartitionError @ 3.4.0; KIP-497.
+// Thread rule: owned by one executor; enqueue() may be called from any thread.
 #pragma once
 #include <functional>
 #include <map>
@@ -13,40 +14,41 @@
 
 namespace kz::broker {
 
-class IsrChanges {
+class AlterPartitionManager {
  public:
-  // To whoever is the controller, in whatever version it takes (the answer says which). An error: it was not reached.
-  using Answer = std::move_only_function<void(Result<kafka::AlterPartitionResponse>, int16_t version)>;
-  using Send = std::function<void(kafka::AlterPartitionRequest request, Answer answer)>;
+  // Send delivers a request to the current controller. The handler gets the response and the version that was used, or
+  // an error if the controller was not reached.
+  using ResponseHandler = std::move_only_function<void(Result<kafka::AlterPartitionResponse>, int16_t version)>;
+  using Send = std::function<void(kafka::AlterPartitionRequest request, ResponseHandler result)>;
 
   // lag_max: replica.lag.time.max.ms. replicas and executor outlive the object.
-  IsrChanges(ReplicaManager& replicas, Executor& executor, Duration lag_max, Send send);
-  ~IsrChanges();
-  IsrChanges(const IsrChanges&) = delete;
-  IsrChanges& operator=(const IsrChanges&) = delete;
+  AlterPartitionManager(ReplicaManager& replicas, Executor& executor, Duration lag_max, Send send);
+  ~AlterPartitionManager();
+  AlterPartitionManager(const AlterPartitionManager&) = delete;
+  AlterPartitionManager& operator=(const AlterPartitionManager&) = delete;
 
-  void want(IsrChange change);
+  void enqueue(IsrChange change);
 
  private:
   void submit();
-  void answered(const Result<kafka::AlterPartitionResponse>& response, int16_t version);
-  // Whether the change is to be sent again.
-  bool settled(const IsrChange& sent, const kafka::AlterPartitionResponse::PartitionData& answer);
-  void look_for_laggards();
-  void later();
+  void handle_response(const Result<kafka::AlterPartitionResponse>& response, int16_t version);
+  // Applies the response for one partition. Returns false if the change must be sent again.
+  bool handle_partition_result(const IsrChange& sent, const kafka::AlterPartitionResponse::PartitionData& result);
+  void shrink_isrs();
+  void schedule_retry();
 
   ReplicaManager& replicas_;
   Executor& executor_;
   const Duration lag_max_;
   const Send send_;
   log::Logger log_;
-  std::map<TopicPartition, IsrChange> waiting_;
+  std::map<TopicPartition, IsrChange> unsent_;
   std::map<TopicPartition, IsrChange> sent_;
-  bool under_way_ = false;
+  bool in_flight_ = false;
   int tries_ = 0;
   TimerId retry_ = 0;
-  TimerId look_ = 0;
-  std::shared_ptr<IsrChanges*> alive_;
+  TimerId shrink_timer_ = 0;
+  std::shared_ptr<AlterPartitionManager*> alive_;
 };
 
 }  // namespace kz::broker

@@ -1,5 +1,5 @@
-// Who is in sync, written by the leader itself into the partition's state znode: how it was done before AlterPartition,
-// and how brokers go on until inter.broker.protocol.version is 2.7 or later. The controller hears of it by a znode.
+// ISR updates for inter.broker.protocol.version below 2.7, which has no AlterPartition. The leader writes the
+// partition's state znode itself and notifies the controller through /isr_change_notification.
 // Source: ReplicationUtils.updateLeaderAndIsr, KafkaZkClient.propagateIsrChanges @ 2.7.1.
 #pragma once
 #include <functional>
@@ -9,8 +9,9 @@
 
 namespace kz::broker {
 
-// Answers as the controller would, at version 0 or 1. zk outlives the answer. On the thread of the ZooKeeper session.
-void record_isr(ZkPort& zk, kafka::AlterPartitionRequest request,
-                std::move_only_function<void(kafka::AlterPartitionResponse)> done);
+// Applies `request` and passes `done` the response that a controller would send (version 0 or 1). `zk` must outlive the
+// callback. Call it on the thread of the ZooKeeper session.
+void write_isr_to_zookeeper(ZkPort& zk, kafka::AlterPartitionRequest request,
+                            std::move_only_function<void(kafka::AlterPartitionResponse)> done);
 
 }  // namespace kz::broker

@@ -1,5 +1,5 @@
-// The controller's orders to a broker: who leads which partition (LeaderAndIsr) and which replicas to drop
-// (StopReplica). The lone broker's controller calls with these directly; the wire requests are decoded into the same.
+// The contents of the LeaderAndIsr and StopReplica control requests, independent of the wire version. A controller in
+// this process passes these structs directly; requests from a remote controller are decoded into them.
 // Source: LeaderAndIsrRequest.json, StopReplicaRequest.json @ 3.4.0.
 #pragma once
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace kz::broker {
 
-// Whether two ids show that topics of one name are different topics (KIP-516). A zero id is unknown and shows nothing.
+// Whether the ids prove that two topics with the same name are different (KIP-516). A zero id means unknown.
 inline bool is_other_topic(kafka::Uuid one, kafka::Uuid other) {
   return !one.is_zero() && !other.is_zero() && one != other;
 }
@@ -28,9 +28,9 @@ struct LeaderAndIsrPartition {
   int32_t partition_epoch = 0;  // version of the state znode
   std::vector<BrokerId> replicas;
   bool is_new = false;             // the log may be created even while a directory is offline
-  std::vector<BrokerId> adding{};  // of a reassignment in flight (KIP-455)
+  std::vector<BrokerId> adding{};  // replicas that an ongoing reassignment adds or removes (KIP-455)
   std::vector<BrokerId> removing{};
-  bool recovering = false;  // the leader was elected unclean (KIP-704)
+  bool recovering = false;  // the leader was chosen by an unclean election (KIP-704)
 };
 
 struct LiveLeader {
@@ -63,7 +63,7 @@ struct PartitionError {
   kafka::ErrorCode code = kafka::ErrorCode::kNone;
 };
 
-// code other than kNone: nothing was applied and partitions is empty.
+// If `code` is not kNone, nothing was applied and `partitions` is empty.
 struct LeadershipResult {
   kafka::ErrorCode code = kafka::ErrorCode::kNone;
   std::vector<PartitionError> partitions;

@@ -1,5 +1,5 @@
-// One round of copying a replica's log into another directory. Source: ReplicaAlterLogDirsThread.processPartitionData,
-// AbstractFetcherThread.truncateToEpochEndOffsets @ 3.4.0.
+// One round of copying a replica's log to its future log in another log directory.
+// Source: ReplicaAlterLogDirsThread.processPartitionData, AbstractFetcherThread.truncateToEpochEndOffsets @ 3.4.0.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -11,14 +11,14 @@
 namespace kz::broker {
 
 struct CopyRound {
-  enum class Next : uint8_t { kMore, kEnd /* the copy has all, or did a moment ago */, kRest /* it failed */ };
+  enum class Next : uint8_t { kMore, kCaughtUp /* the copy reached the log end offset */, kFailed };
   Next next = Next::kMore;
-  int64_t bytes = 0;     // copied
-  const char* why = "";  // it failed
+  int64_t bytes = 0;        // bytes copied
+  const char* reason = "";  // set for kFailed
 };
 
-// Cuts from the copy what the log has not, or appends up to max_bytes that the copy lacks, one batch at least. Waits
-// for disks. done: once, on any thread.
+// Truncates `copy` if it diverges from the partition's log. Otherwise appends up to max_bytes of missing records, but
+// at least one batch. Blocks on disk I/O. `done` is called once, on any thread.
 void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_ptr<PartitionLog>& copy,
                 const LogStore& store, int64_t max_bytes, Now now, std::move_only_function<void(CopyRound)> done);
 

@@ -10,23 +10,23 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr Duration kPause = ms(100);  // before the quota is asked again, or the end is tried again
+constexpr Duration kPause = ms(100);  // before rechecking the quota or retrying the final step
 
-ErrorCode wish(ReplicaManager& replicas, const std::vector<LogStore::DirInfo>& dirs, const TopicPartition& tp,
-               const std::string& directory) {
+ErrorCode start_move(ReplicaManager& replicas, const std::vector<LogStore::DirInfo>& dirs, const TopicPartition& tp,
+                     const std::string& directory) {
   const auto dir = std::ranges::find(dirs, directory, &LogStore::DirInfo::path);
   if (dir == dirs.end()) return ErrorCode::kLogDirNotFound;
   if (dir->offline) return ErrorCode::kKafkaStorageError;
   const auto replica = replicas.find_or_error(tp.topic, tp.partition);
   if (!replica && replica.error() == ErrorCode::kKafkaStorageError) return replica.error();
-  const Status taken = replicas.store().move_to(tp, directory);
-  if (!taken && taken.error().code == Errc::kOutOfRange) return ErrorCode::kInvalidTopicException;
-  // The code that the request had before NOT_LEADER_OR_FOLLOWER existed.
+  const Status started = replicas.store().move_to(tp, directory);
+  if (!started && started.error().code == Errc::kOutOfRange) return ErrorCode::kInvalidTopicException;
+  // This API keeps the error code that it used before NOT_LEADER_OR_FOLLOWER existed.
   if (!replica) {
     return replica.error() == ErrorCode::kNotLeaderOrFollower ? ErrorCode::kReplicaNotAvailable : replica.error();
   }
-  if (taken) return ErrorCode::kNone;
-  return taken.error().code == Errc::kNotFound ? ErrorCode::kReplicaNotAvailable : ErrorCode::kKafkaStorageError;
+  if (started) return ErrorCode::kNone;
+  return started.error().code == Errc::kNotFound ? ErrorCode::kReplicaNotAvailable : ErrorCode::kKafkaStorageError;
 }
 
 }  // namespace
@@ -43,31 +43,31 @@ LogDirMoves::LogDirMoves(LogDirMovesConfig config, ReplicaManager& replicas, Exe
 LogDirMoves::~LogDirMoves() {
   *alive_ = nullptr;
   executor_.cancel(pause_);
-  for (const auto& [tp, move] : moves_) executor_.cancel(move.rest);
+  for (const auto& [tp, move] : moves_) executor_.cancel(move.delay_timer);
 }
 
-void LogDirMoves::alter(Wishes wishes, Done done) {
-  executor_.post([alive = alive_, wishes = std::move(wishes), done = std::move(done)]() mutable {
+void LogDirMoves::alter(Destinations destinations, Done done) {
+  executor_.post([alive = alive_, destinations = std::move(destinations), done = std::move(done)]() mutable {
     if (*alive == nullptr) return;
     LogDirMoves& self = **alive;
-    self.run_([alive, &replicas = self.replicas_, &executor = self.executor_, wishes = std::move(wishes),
+    self.run_([alive, &replicas = self.replicas_, &executor = self.executor_, destinations = std::move(destinations),
                done = std::move(done)]() mutable {
       const std::vector<LogStore::DirInfo> dirs = replicas.store().directories();
       std::vector<ErrorCode> codes;
       std::vector<TopicPartition> moving;
-      for (const auto& [tp, directory] : wishes) {
-        codes.push_back(wish(replicas, dirs, tp, directory));
+      for (const auto& [tp, directory] : destinations) {
+        codes.push_back(start_move(replicas, dirs, tp, directory));
         if (codes.back() == ErrorCode::kNone) moving.push_back(tp);
       }
       executor.post([alive, moving = std::move(moving)]() mutable {
-        if (*alive != nullptr) (*alive)->look_at(std::move(moving));
+        if (*alive != nullptr) (*alive)->resume_moves(std::move(moving));
       });
       done(std::move(codes));
     });
   });
 }
 
-void LogDirMoves::look_at(std::vector<TopicPartition> partitions) {
+void LogDirMoves::resume_moves(std::vector<TopicPartition> partitions) {
   executor_.post([alive = alive_, partitions = std::move(partitions)] {
     if (*alive == nullptr) return;
     for (const TopicPartition& tp : partitions) {
@@ -80,7 +80,7 @@ void LogDirMoves::look_at(std::vector<TopicPartition> partitions) {
 void LogDirMoves::next() {
   for (auto it = moves_.begin(); it != moves_.end() && busy_ < config_.threads && pause_ == 0;) {
     const auto move = it++;
-    if (move->second.busy || move->second.rest != 0) continue;
+    if (move->second.busy || move->second.delay_timer != 0) continue;
     if (replicas_.alter_log_dirs_quota().exceeded(executor_.now().mono)) {
       pause_ = executor_.after(kPause, [this] {
         pause_ = 0;
@@ -92,33 +92,33 @@ void LogDirMoves::next() {
   }
 }
 
-// False: the replica does not move any more.
+// Returns false if the replica is no longer being moved.
 bool LogDirMoves::begin_round(const TopicPartition& tp, Move& move) {
   const std::shared_ptr<Partition> partition = replicas_.find(tp.topic, tp.partition);
   const std::shared_ptr<PartitionLog> copy = replicas_.store().future_of(tp).log;
   if (!partition || !copy || partition->log().offline()) return false;
   move.busy = true;
   ++busy_;
-  // Not more than a second's worth: the quota looks at what was copied.
+  // Copy at most one second's quota, because the bytes are charged only after the round.
   const int64_t bytes = std::clamp<int64_t>(replicas_.alter_log_dirs_quota().rate(), 1, config_.round_bytes);
   run_([tp, partition, copy, bytes, &store = replicas_.store(), now = executor_.now(), &executor = executor_,
         alive = alive_] {
     copy_round(partition, copy, store, bytes, now, [tp, &executor, alive](const CopyRound& round) {
       executor.post([tp, round, alive] {
-        if (*alive != nullptr) (*alive)->copied(tp, round);
+        if (*alive != nullptr) (*alive)->on_round_done(tp, round);
       });
     });
   });
   return true;
 }
 
-void LogDirMoves::copied(const TopicPartition& tp, const CopyRound& round) {
+void LogDirMoves::on_round_done(const TopicPartition& tp, const CopyRound& round) {
   Move& move = moves_.at(tp);
   move.busy = false;
   --busy_;
   if (round.bytes > 0) replicas_.alter_log_dirs_quota().record(round.bytes, executor_.now().mono);
-  if (round.next == CopyRound::Next::kEnd) return finish(tp, move);
-  if (round.next == CopyRound::Next::kRest) failed(tp, move, round.why);
+  if (round.next == CopyRound::Next::kCaughtUp) return finish(tp, move);
+  if (round.next == CopyRound::Next::kFailed) handle_failure(tp, move, round.reason);
   next();
 }
 
@@ -128,14 +128,14 @@ void LogDirMoves::finish(const TopicPartition& tp, Move& move) {
   run_([tp, bytes = move.last_bytes_max, &store = replicas_.store(), &executor = executor_, alive = alive_] {
     store.complete_move(tp, bytes, [tp, &executor, alive](const Result<bool>& moved) {
       executor.post([tp, moved, alive] {
-        if (*alive != nullptr) (*alive)->finished(tp, moved);
+        if (*alive != nullptr) (*alive)->on_move_finished(tp, moved);
       });
     });
   });
 }
 
-// Whether there is another move already, the next round finds out.
-void LogDirMoves::finished(const TopicPartition& tp, const Result<bool>& moved) {
+// The move stays in moves_. The next round removes it, unless another move of the replica has started.
+void LogDirMoves::on_move_finished(const TopicPartition& tp, const Result<bool>& moved) {
   Move& move = moves_.at(tp);
   move.busy = false;
   --busy_;
@@ -143,23 +143,23 @@ void LogDirMoves::finished(const TopicPartition& tp, const Result<bool>& moved) 
     move.last_bytes_max = kLastBytes;
   } else if (moved) {
     move.last_bytes_max = std::min(2 * move.last_bytes_max, INT64_MAX / 4);
-    rest(tp, move, kPause);
+    delay(tp, move, kPause);
   } else if (moved.error().code != Errc::kNotFound && moved.error().code != Errc::kCancelled) {
-    failed(tp, move, error_text(moved.error()));
+    handle_failure(tp, move, error_text(moved.error()));
   }
   next();
 }
 
-void LogDirMoves::failed(const TopicPartition& tp, Move& move, const std::string& why) {
+void LogDirMoves::handle_failure(const TopicPartition& tp, Move& move, const std::string& reason) {
   const LogStore::FutureLog future = replicas_.store().future_of(tp);
   if (!future.log || future.log->offline()) return;
-  log_.warn("{}-{} cannot move to {} now: {}; it will be tried again", tp.topic, tp.partition, future.directory, why);
-  rest(tp, move, config_.backoff);
+  log_.warn("Failed to move {}-{} to {}: {}; retrying", tp.topic, tp.partition, future.directory, reason);
+  delay(tp, move, config_.backoff);
 }
 
-void LogDirMoves::rest(const TopicPartition& tp, Move& move, Duration time) {
-  move.rest = executor_.after(time, [this, tp] {
-    moves_.at(tp).rest = 0;
+void LogDirMoves::delay(const TopicPartition& tp, Move& move, Duration time) {
+  move.delay_timer = executor_.after(time, [this, tp] {
+    moves_.at(tp).delay_timer = 0;
     next();
   });
 }

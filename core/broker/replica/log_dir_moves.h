@@ -1,8 +1,8 @@
-// LogDirMoves: replicas on their way from one log directory of this broker to another (KIP-113). Each is copied round
-// by round, num.replica.alter.log.dirs.threads of them at a time in the order of their names, as fast as the quota
-// allows; a copy that lacks little takes the place of the log. Source: ReplicaAlterLogDirsThread.scala,
-// LocalLeaderEndPoint.scala, ReplicaManager.alterReplicaLogDirs @ 3.4.0. Owner: one executor. Calls from any thread but
-// for construction and destruction, which are its own.
+// Moves replicas between the log directories of this broker (KIP-113). Each replica is copied in rounds, subject to the
+// quota. Up to num.replica.alter.log.dirs.threads replicas are copied at a time, in name order. When the future log has
+// nearly caught up, it replaces the current log.
+// Source: ReplicaAlterLogDirsThread.scala, LocalLeaderEndPoint.scala, ReplicaManager.alterReplicaLogDirs @ 3.4.0.
+// Thread rule: construct and destroy it on its executor. All other calls may come from any thread.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -27,37 +27,38 @@ struct LogDirMovesConfig {
 
 class LogDirMoves {
  public:
-  // Carries out what waits for disks, on a thread for that. Called on the executor; what it has when the owner ends is
-  // still done, while `replicas` lives.
+  // Runs a job that blocks on disk I/O on a separate thread. Called on the executor. Jobs that are still queued when
+  // this object is destroyed must run while `replicas` is alive.
   using Run = std::function<void(std::move_only_function<void()> job)>;
   LogDirMoves(LogDirMovesConfig config, ReplicaManager& replicas, Executor& executor, Run run);
   ~LogDirMoves();
   LogDirMoves(const LogDirMoves&) = delete;
   LogDirMoves& operator=(const LogDirMoves&) = delete;
 
-  // AlterReplicaLogDirs: where replicas are to live. done: an error for each, in their order, from any thread.
-  using Wishes = std::vector<std::pair<TopicPartition, std::string>>;
+  // AlterReplicaLogDirs: the target directory of each replica. `done` gets one error code per entry, in order, on any
+  // thread.
+  using Destinations = std::vector<std::pair<TopicPartition, std::string>>;
   using Done = std::move_only_function<void(std::vector<kafka::ErrorCode>)>;
-  void alter(Wishes wishes, Done done);
-  // This broker has got these replicas, or they may have begun to move: what moves goes on.
-  void look_at(std::vector<TopicPartition> partitions);
+  void alter(Destinations destinations, Done done);
+  // Continues any unfinished moves of these partitions. Call it when the broker starts hosting them.
+  void resume_moves(std::vector<TopicPartition> partitions);
 
  private:
-  // What may be missing at the end of a move, and have the log's writers wait. It doubles with each try, so that a log
-  // that grows faster than its new disk syncs arrives as well.
+  // How far the future log may lag when the final step starts; appends are blocked during that step. The limit doubles
+  // with each attempt, so the move completes even if the log grows faster than the new disk syncs.
   static constexpr int64_t kLastBytes = 1 << 20;
   struct Move {
-    bool busy = false;  // in a round
-    TimerId rest = 0;   // not before that
+    bool busy = false;        // a round is in progress
+    TimerId delay_timer = 0;  // delays the next round
     int64_t last_bytes_max = kLastBytes;
   };
   void next();
   bool begin_round(const TopicPartition& tp, Move& move);
-  void copied(const TopicPartition& tp, const CopyRound& round);
+  void on_round_done(const TopicPartition& tp, const CopyRound& round);
   void finish(const TopicPartition& tp, Move& move);
-  void finished(const TopicPartition& tp, const Result<bool>& moved);
-  void failed(const TopicPartition& tp, Move& move, const std::string& why);
-  void rest(const TopicPartition& tp, Move& move, Duration time);
+  void on_move_finished(const TopicPartition& tp, const Result<bool>& moved);
+  void handle_failure(const TopicPartition& tp, Move& move, const std::string& reason);
+  void delay(const TopicPartition& tp, Move& move, Duration time);
 
   const LogDirMovesConfig config_;
   ReplicaManager& replicas_;
@@ -66,7 +67,7 @@ class LogDirMoves {
   log::Logger log_;
   std::map<TopicPartition, Move> moves_;
   int32_t busy_ = 0;
-  TimerId pause_ = 0;  // of all, because of the quota
+  TimerId pause_ = 0;  // pauses all moves while the quota is exceeded
   std::shared_ptr<LogDirMoves*> alive_;
 };
 

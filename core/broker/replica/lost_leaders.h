@@ -1,6 +1,6 @@
-// LostLeaders: brokers whose connection to a follower on this broker has just broken. The controller names new leaders
-// some milliseconds later. A client that asks in between and is sent back to the dead broker may take a second before
-// it asks again (librdkafka looks for lost leaders once a second), so Metadata waits for the new ones.
+// Tracks the leaders to which a replica fetcher on this broker has just lost its connection. The controller usually
+// elects new leaders a few milliseconds later, and Metadata requests wait for that. A client that is directed to the
+// dead broker can take a second to refresh its metadata again (librdkafka's interval).
 #pragma once
 #include <map>
 
@@ -11,29 +11,29 @@
 namespace kz::broker {
 
 // Thread-safe.
-class LostLeaders {
+class SuspectedLeaders {
  public:
-  void lost(BrokerId leader, TimePoint now) {
-    until_.with([&](auto& until) { until[leader] = now + kDoubt; });
+  void on_disconnect(BrokerId leader, TimePoint now) {
+    until_.with([&](auto& until) { until[leader] = now + kSuspicionTimeout; });
   }
-  // It answers again.
-  void found(BrokerId leader) {
+  // The leader is reachable again.
+  void on_reconnect(BrokerId leader) {
     until_.with([&](auto& until) { until.erase(leader); });
   }
-  // Whether somebody else is likely to lead soon what this broker led.
-  bool doubted(BrokerId leader, TimePoint now) const {
+  // Whether this leader's partitions are likely to get a new leader soon.
+  bool is_suspected(BrokerId leader, TimePoint now) const {
     return until_.with([&](const auto& until) {
       const auto found = until.find(leader);
       return found != until.end() && now < found->second;
     });
   }
-  bool none() const {
+  bool empty() const {
     return until_.with([](const auto& until) { return until.empty(); });
   }
 
  private:
-  // A controller that has not spoken by then waits for the session to expire: nobody can wait for that.
-  static constexpr Duration kDoubt = ms(500);
+  // If there is no new leader by then, the controller is waiting for the session to expire, which takes too long.
+  static constexpr Duration kSuspicionTimeout = ms(500);
   Guarded<std::map<BrokerId, TimePoint>> until_;
 };
 

@@ -17,7 +17,7 @@ Partition::Partition(BrokerId self, TopicPartition tp, std::shared_ptr<Partition
   configure(log_->config());
 }
 
-PartitionMetrics Partition::figures() const {
+PartitionMetrics Partition::metrics() const {
   PartitionMetrics out = guarded_.with([&](const Inner& s) {
     PartitionMetrics f;
     f.behind = s.behind;
@@ -41,70 +41,71 @@ PartitionMetrics Partition::figures() const {
   return out;
 }
 
-KafkaResult<bool> Partition::make_leader(const LeaderAndIsrPartition& order) {
+KafkaResult<bool> Partition::make_leader(const LeaderAndIsrPartition& requested) {
   const bool newer = guarded_.with([&](Inner& s) {
-    if (order.leader_epoch <= s.leader_epoch) return false;
+    if (requested.leader_epoch <= s.leader_epoch) return false;
     s.leader_epoch_start_offset = INT64_MAX;
-    s.last_begun = order.leader_epoch;
+    s.log_leader_epoch = requested.leader_epoch;
     if (!s.is_leader) {
-      s.taking_over = true;
-      s.first_led = order.leader_epoch;
-      s.hidden = {};
+      s.becoming_leader = true;
+      s.first_leader_epoch = requested.leader_epoch;
+      s.uncommitted = {};
     }
     return true;
   });
   if (!newer) return std::unexpected(ErrorCode::kStaleControllerEpoch);
-  // Before anybody can append under the new epoch. An append that is being written ends below its start.
-  log_->begin_leader_epoch(order.leader_epoch, [weak = weak_from_this(), epoch = order.leader_epoch](Offset start) {
-    if (const auto self = weak.lock()) self->epoch_begun(epoch, start);
-  });
-  const bool newly = guarded_.with([&](Inner& s) {
+  // Start the epoch in the log before any append can use it. An append in progress ends below the epoch's start offset.
+  log_->begin_leader_epoch(requested.leader_epoch,
+                           [weak = weak_from_this(), epoch = requested.leader_epoch](Offset start) {
+                             if (const auto self = weak.lock()) self->on_epoch_started(epoch, start);
+                           });
+  const bool leader_changed = guarded_.with([&](Inner& s) {
     const bool was_leader = s.is_leader;
     s.is_leader = true;
     s.leader = self_;
-    s.leader_epoch = order.leader_epoch;
-    s.partition_epoch = order.partition_epoch;
-    s.isr = order.isr;
-    s.replicas = order.replicas;
-    s.adding = order.adding.size();
-    s.reassigning = !order.adding.empty() || !order.removing.empty();
+    s.leader_epoch = requested.leader_epoch;
+    s.partition_epoch = requested.partition_epoch;
+    s.isr = requested.isr;
+    s.replicas = requested.replicas;
+    s.adding = requested.adding.size();
+    s.reassigning = !requested.adding.empty() || !requested.removing.empty();
     s.behind = 0;
-    s.followers.lead(self_, order.replicas, order.isr, was_leader);
-    advance_if_alone(s);
+    s.followers.become_leader(self_, requested.replicas, requested.isr, was_leader);
+    advance_if_leader_only(s);
     return !was_leader;
   });
   wake_all();
-  return newly;
+  return leader_changed;
 }
 
-void Partition::epoch_begun(LeaderEpoch epoch, Offset start) {
+void Partition::on_epoch_started(LeaderEpoch epoch, Offset start) {
   const bool awaited = guarded_.with([&](Inner& s) {
-    if (s.last_begun != epoch) return false;
+    if (s.log_leader_epoch != epoch) return false;
     s.leader_epoch_start_offset = start;
-    s.taking_over = false;
-    if (s.leader_epoch != epoch) return false;  // make_leader is yet to go on, or the role is over
-    advance_if_alone(s);
+    s.becoming_leader = false;
+    if (s.leader_epoch != epoch) return false;  // make_leader() has not finished yet, or the epoch is over
+    advance_if_leader_only(s);
     return true;
   });
   if (awaited) wake_all();
 }
 
-KafkaResult<bool> Partition::make_follower(const LeaderAndIsrPartition& order) {
-  const auto newly = guarded_.with([&](Inner& s) -> KafkaResult<bool> {
-    if (order.leader_epoch <= s.leader_epoch) return std::unexpected(ErrorCode::kStaleControllerEpoch);
-    const bool changed = s.is_leader || s.leader != order.leader;
+KafkaResult<bool> Partition::make_follower(const LeaderAndIsrPartition& requested) {
+  const auto leader_changed = guarded_.with([&](Inner& s) -> KafkaResult<bool> {
+    if (requested.leader_epoch <= s.leader_epoch) return std::unexpected(ErrorCode::kStaleControllerEpoch);
+    const bool changed = s.is_leader || s.leader != requested.leader;
     s.is_leader = false;
-    s.leader = order.leader;
-    s.leader_epoch = order.leader_epoch;
-    s.partition_epoch = order.partition_epoch;
-    s.isr.clear();  // only the leader keeps it
+    s.leader = requested.leader;
+    s.leader_epoch = requested.leader_epoch;
+    s.partition_epoch = requested.partition_epoch;
+    s.isr.clear();  // only the leader tracks the ISR
     s.followers.resign();
-    s.replicas = order.replicas;
+    s.replicas = requested.replicas;
     return changed;
   });
-  if (newly && !planted_bugs.append_after_resigning) log_->fence(order.leader_epoch, {});
+  if (leader_changed && !planted_bugs.append_after_resigning) log_->fence(requested.leader_epoch, {});
   wake_all();
-  return newly;
+  return leader_changed;
 }
 
 void Partition::stop() {
@@ -137,22 +138,22 @@ AppendProgress Partition::after_append(LeaderEpoch epoch, Offset end_offset, int
     AppendProgress progress;
     progress.high_watermark = log_->high_watermark();
     const bool leads = s.has_led_since(epoch);
-    if (leads && s.followers.alone(self_) && progress.high_watermark < end_offset) {
+    if (leads && s.followers.leader_only(self_) && progress.high_watermark < end_offset) {
       log_->set_high_watermark(end_offset);
       progress.high_watermark = end_offset;
     }
     if (!leads) {
       progress.code = ErrorCode::kNotLeaderOrFollower;
-    } else if (s.followers.largest_size() < static_cast<size_t>(s.min_insync_replicas)) {
+    } else if (s.followers.maximal_size() < static_cast<size_t>(s.min_insync_replicas)) {
       progress.code = ErrorCode::kNotEnoughReplicasAfterAppend;
     }
     if (appended_bytes > 0) {
       for (const auto& [key, waiter] : s.follower_waiters) waiter->wake(appended_bytes);
-      // Followers too may have been quicker than the end of the append.
+      // The followers may have replicated the records before this callback ran.
       if (progress.high_watermark >= end_offset) {
         for (const auto& [key, waiter] : s.waiters) waiter->wake(appended_bytes);
       } else {
-        s.hidden.add(appended_bytes);
+        s.uncommitted.add(appended_bytes);
       }
     }
     return progress;
@@ -163,7 +164,7 @@ KafkaResult<bool> Partition::committed(LeaderEpoch epoch, Offset end_offset) con
   return guarded_.with([&](const Inner& s) -> KafkaResult<bool> {
     if (!s.has_led_since(epoch)) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
     if (log_->high_watermark() < end_offset) return false;
-    if (s.followers.largest_size() < static_cast<size_t>(s.min_insync_replicas)) {
+    if (s.followers.maximal_size() < static_cast<size_t>(s.min_insync_replicas)) {
       return std::unexpected(ErrorCode::kNotEnoughReplicasAfterAppend);
     }
     return true;
@@ -171,7 +172,7 @@ KafkaResult<bool> Partition::committed(LeaderEpoch epoch, Offset end_offset) con
 }
 
 ErrorCode Partition::check_leader(const Inner& s, LeaderEpoch current_leader_epoch, bool any_replica) const {
-  // A request's epoch is judged before leadership: a fenced client must refresh its metadata either way.
+  // Check the epoch before leadership: a fenced client must refresh its metadata either way.
   if (current_leader_epoch >= 0) {
     if (current_leader_epoch < s.leader_epoch) return ErrorCode::kFencedLeaderEpoch;
     if (current_leader_epoch > s.leader_epoch) return ErrorCode::kUnknownLeaderEpoch;
@@ -186,7 +187,7 @@ ErrorCode Partition::check_leader(LeaderEpoch current_leader_epoch) const {
 KafkaResult<Offset> Partition::delete_records_before(Offset offset) {
   if (const ErrorCode code = check_leader(-1); code != ErrorCode::kNone) return std::unexpected(code);
   if (log_->offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
-  // Partition.deleteRecordsOnLeader: compacted topics keep what their keys say.
+  // As in Partition.deleteRecordsOnLeader, cleanup.policy must include "delete".
   if (!log_->config().del) return std::unexpected(ErrorCode::kPolicyViolation);
   const Offset high_watermark = log_->high_watermark();
   const Offset target = offset == -1 ? high_watermark : offset;
@@ -205,40 +206,40 @@ KafkaResult<std::vector<FollowerPosition>> Partition::followers(bool in_sync_onl
   });
 }
 
-std::optional<IsrChange> Partition::change_of(const Inner& s) const {
-  if (!s.followers.wanted()) return std::nullopt;
-  return IsrChange{tp_, log_->topic_id(), s.leader_epoch, s.partition_epoch, *s.followers.wanted()};
+std::optional<IsrChange> Partition::make_isr_change(const Inner& s) const {
+  if (!s.followers.pending()) return std::nullopt;
+  return IsrChange{tp_, log_->topic_id(), s.leader_epoch, s.partition_epoch, *s.followers.pending()};
 }
 
-void Partition::advance(Inner& s, TimePoint now) const {
-  if (s.taking_over) return;
+void Partition::advance_high_watermark(Inner& s, TimePoint now) const {
+  if (s.becoming_leader) return;
   const Offset end = log_->log_end_offset();
-  const bool alone = s.followers.alone(self_) || planted_bugs.commit_before_isr;
-  const Offset replicated = alone ? end : s.followers.replicated(end, now, lag_max_);
-  KZ_ASSERT(s.is_leader && replicated <= end);
-  if (replicated <= log_->high_watermark()) return;
-  log_->set_high_watermark(replicated);
-  // How much of it can be seen now is not known; who finds too little goes on waiting.
-  const int64_t bytes = std::max<int64_t>(1, s.hidden.reveal(replicated, end));
+  const bool leader_only = s.followers.leader_only(self_) || planted_bugs.commit_before_isr;
+  const Offset replicated_offset = leader_only ? end : s.followers.replicated_offset(end, now, lag_max_);
+  KZ_ASSERT(s.is_leader && replicated_offset <= end);
+  if (replicated_offset <= log_->high_watermark()) return;
+  log_->set_high_watermark(replicated_offset);
+  // The byte count is an upper bound. A waiter that finds too little data keeps waiting.
+  const int64_t bytes = std::max<int64_t>(1, s.uncommitted.reveal(replicated_offset, end));
   for (const auto& [key, waiter] : s.waiters) waiter->wake(bytes);
 }
 
-void Partition::advance_if_alone(Inner& s) const {
-  if (s.followers.alone(self_)) advance(s, TimePoint{});
+void Partition::advance_if_leader_only(Inner& s) const {
+  if (s.followers.leader_only(self_)) advance_high_watermark(s, TimePoint{});
 }
 
-KafkaResult<std::optional<IsrChange>> Partition::follower_fetched(LeaderEpoch read_in, BrokerId follower, Offset offset,
-                                                                  Offset log_start, TimePoint now) {
+KafkaResult<std::optional<IsrChange>> Partition::follower_fetched(LeaderEpoch read_epoch, BrokerId follower,
+                                                                  Offset offset, Offset log_start, TimePoint now) {
   return guarded_.with([&](Inner& s) -> KafkaResult<std::optional<IsrChange>> {
-    if (!s.has_led_since(read_in)) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
-    const auto fetched = s.followers.fetched(follower, offset, log_start, log_->log_end_offset(), now);
-    if (!fetched) return std::unexpected(ErrorCode::kUnknownLeaderEpoch);
-    if (fetched->start_moved) {  // DeleteRecords waits for that
+    if (!s.has_led_since(read_epoch)) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
+    const auto update = s.followers.on_fetch(follower, offset, log_start, log_->log_end_offset(), now);
+    if (!update) return std::unexpected(ErrorCode::kUnknownLeaderEpoch);
+    if (update->start_moved) {  // DeleteRecords waits for the followers' log start offsets
       for (const auto& [key, waiter] : s.waiters) waiter->wake(0);
     }
     std::optional<IsrChange> change;
-    if (s.followers.expand(follower, log_->high_watermark(), s.leader_epoch_start_offset)) change = change_of(s);
-    advance(s, now);
+    if (s.followers.expand(follower, log_->high_watermark(), s.leader_epoch_start_offset)) change = make_isr_change(s);
+    advance_high_watermark(s, now);
     return change;
   });
 }
@@ -246,21 +247,21 @@ KafkaResult<std::optional<IsrChange>> Partition::follower_fetched(LeaderEpoch re
 void Partition::broker_left(BrokerId id) {
   guarded_.with([&](Inner& s) {
     if (!s.is_leader) return;
-    s.followers.forget(id);
-    // By this clock, whoever ever had everything counts: the next fetch of a follower looks closer.
-    advance(s, TimePoint{});
+    s.followers.reset_follower(id);
+    // With time zero, every follower that was ever caught up is included. The next follower fetch uses the real time.
+    advance_high_watermark(s, TimePoint{});
   });
 }
 
-std::optional<IsrChange> Partition::lagging(TimePoint now) {
+std::optional<IsrChange> Partition::maybe_shrink_isr(TimePoint now) {
   return guarded_.with([&](Inner& s) -> std::optional<IsrChange> {
     if (!s.is_leader || !s.followers.shrink(log_->log_end_offset(), now, lag_max_)) return std::nullopt;
-    return change_of(s);
+    return make_isr_change(s);
   });
 }
 
-void Partition::isr_recorded(LeaderEpoch leader_epoch, int32_t partition_epoch, std::vector<BrokerId> isr,
-                             TimePoint now) {
+void Partition::on_isr_committed(LeaderEpoch leader_epoch, int32_t partition_epoch, std::vector<BrokerId> isr,
+                                 TimePoint now) {
   guarded_.with([&](Inner& s) {
     if (!s.is_leader || s.leader_epoch != leader_epoch || partition_epoch < s.partition_epoch) return;
     s.partition_epoch = partition_epoch;
@@ -268,32 +269,32 @@ void Partition::isr_recorded(LeaderEpoch leader_epoch, int32_t partition_epoch, 
       traffic_->all().add(isr.size() < s.isr.size() ? TopicMetric::kIsrShrinks : TopicMetric::kIsrExpands, 1);
     }
     s.isr = isr;
-    s.followers.record(std::move(isr));
-    advance(s, now);
+    s.followers.commit(std::move(isr));
+    advance_high_watermark(s, now);
   });
   wake_all();
 }
 
-void Partition::isr_refused(LeaderEpoch leader_epoch, int32_t partition_epoch) {
+void Partition::on_isr_rejected(LeaderEpoch leader_epoch, int32_t partition_epoch) {
   guarded_.with([&](Inner& s) {
     if (s.leader_epoch != leader_epoch || s.partition_epoch != partition_epoch) return;
-    s.followers.give_up();
-    advance_if_alone(s);
+    s.followers.abort_pending();
+    advance_if_leader_only(s);
   });
 }
 
-std::optional<IsrChange> Partition::still_wanted(const IsrChange& sent) const {
+std::optional<IsrChange> Partition::pending_isr_change(const IsrChange& sent) const {
   return guarded_.with([&](const Inner& s) -> std::optional<IsrChange> {
     if (!s.is_leader || s.leader_epoch != sent.leader_epoch || s.partition_epoch != sent.partition_epoch) return {};
-    return change_of(s);
+    return make_isr_change(s);
   });
 }
 
-void Partition::follow_high_watermark(LeaderEpoch epoch, Offset leaders) {
+void Partition::follow_high_watermark(LeaderEpoch epoch, Offset leader_high_watermark) {
   guarded_.with([&](Inner& s) {
     if (s.is_leader || s.leader_epoch != epoch) return;
-    s.behind = std::max<Offset>(0, leaders - log_->log_end_offset());
-    const Offset known = std::min(leaders, log_->log_end_offset());
+    s.behind = std::max<Offset>(0, leader_high_watermark - log_->log_end_offset());
+    const Offset known = std::min(leader_high_watermark, log_->log_end_offset());
     if (known <= log_->high_watermark()) return;
     log_->set_high_watermark(known);
     for (const auto& [key, waiter] : s.waiters) waiter->wake(0);
@@ -318,7 +319,7 @@ void Partition::add_follower_waiter(uint64_t key, std::shared_ptr<DelayedOperati
 }
 
 void Partition::remove_waiter(uint64_t key, const DelayedOperation* waiter) {
-  std::shared_ptr<DelayedOperation> removed;  // released outside the guard
+  std::shared_ptr<DelayedOperation> removed;  // destroyed after the lock is released
   guarded_.with([&](Inner& s) {
     for (Waiters* waiters : {&s.waiters, &s.follower_waiters}) {
       for (auto& slot : *waiters) {
@@ -346,8 +347,8 @@ void Partition::release_waiters() {
 
 void Partition::configure(const LogConfig& config) {
   guarded_.with([&](Inner& s) { s.min_insync_replicas = config.min_insync_replicas; });
-  throttled_as_leader_ = names_replica(config.leader_throttled_replicas, tp_.partition, self_);
-  throttled_as_follower_ = names_replica(config.follower_throttled_replicas, tp_.partition, self_);
+  throttled_as_leader_ = includes_replica(config.leader_throttled_replicas, tp_.partition, self_);
+  throttled_as_follower_ = includes_replica(config.follower_throttled_replicas, tp_.partition, self_);
 }
 
 }  // namespace kz::broker

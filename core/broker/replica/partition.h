@@ -1,5 +1,5 @@
-// One replica of a partition on this broker: leadership, ISR and high watermark over its log, and the operations that
-// wait for it. Source: cluster/Partition.scala @ 3.4.0.
+// The local replica of a partition: its leadership, ISR and high watermark, and the delayed operations that wait on it.
+// Source: cluster/Partition.scala @ 3.4.0.
 #pragma once
 #include <atomic>
 #include <cstdint>
@@ -13,10 +13,10 @@
 #include "core/base/ids.h"
 #include "core/broker/metrics/partition_metrics.h"
 #include "core/broker/metrics/broker_topic_stats.h"
-#include "core/broker/replica/delayed.h"
-#include "core/broker/replica/uncommitted_bytes.h"
+#include "core/broker/replica/delayed_operation.h"
 #include "core/broker/replica/isr.h"
 #include "core/broker/replica/leadership.h"
+#include "core/broker/replica/uncommitted_bytes.h"
 #include "core/kafka/error.h"
 #include "core/ports/log.h"
 
@@ -25,7 +25,7 @@ namespace kz::broker {
 template <class T>
 using KafkaResult = std::expected<T, kafka::ErrorCode>;
 
-// How far a reader may see.
+// Upper bound of a read: the log end offset, the high watermark or the last stable offset.
 enum class FetchIsolation : uint8_t { kLogEnd, kHighWatermark, kCommitted };
 
 struct PartitionRead {
@@ -36,8 +36,8 @@ struct PartitionRead {
   Offset log_start_offset = -1;
   std::vector<AbortedTxn> aborted;          // read_committed only
   std::optional<EpochEnd> diverging_epoch;  // KIP-595: the reader must truncate
-  BrokerId preferred_replica = -1;          // KIP-392: nothing was read, the reader should go there
-  LeaderEpoch read_in = -1;                 // -1 without an error: a follower came while the leader takes over
+  BrokerId preferred_replica = -1;          // KIP-392: nothing was read; fetch from this replica instead
+  LeaderEpoch read_epoch = -1;              // epoch of the read; -1 for a follower's fetch while becoming leader
 };
 
 struct PartitionReadRequest {
@@ -47,34 +47,34 @@ struct PartitionReadRequest {
   LeaderEpoch last_fetched_epoch = -1;
   FetchIsolation isolation = FetchIsolation::kHighWatermark;
   bool at_least_one = false;
-  bool any_replica = false;  // a follower may answer as well (KIP-392)
+  bool any_replica = false;  // a follower may serve the read (KIP-392)
 };
 
-// What a leader wants recorded of its partition, for AlterPartition (KIP-497).
+// An ISR that the leader proposes through AlterPartition (KIP-497).
 struct IsrChange {
   TopicPartition tp;
   kafka::Uuid topic_id;
   LeaderEpoch leader_epoch = -1;
-  int32_t partition_epoch = -1;  // of the state that the change is made from
+  int32_t partition_epoch = -1;  // epoch of the state that the change is based on
   std::vector<BrokerId> isr;
 };
 
-// An append that lets readers see more than its own bytes: above all that anybody waits for.
-inline constexpr int64_t kManyBytes = int64_t{1} << 32;
+// A byte count above any fetch's min_bytes. Used for transaction markers, which expose more than their own bytes.
+inline constexpr int64_t kWakeAllBytes = int64_t{1} << 32;
 
-// What after_append found, for acks=all.
+// Result of after_append(), for acks=all.
 struct AppendProgress {
   Offset high_watermark = 0;
   kafka::ErrorCode code = kafka::ErrorCode::kNone;  // kNotEnoughReplicasAfterAppend
 };
 
-// Thread-safe. The high watermark is moved under the guard, so that it never goes back; no other call of the log is
-// made there.
+// Thread-safe. The high watermark is updated under the lock, so concurrent updates cannot move it backward. Reads,
+// appends and truncations of the log never run under the lock.
 class Partition : public std::enable_shared_from_this<Partition> {
  public:
   struct State {
     bool is_leader = false;
-    bool taking_over = false;  // a cut or an append of its time as a follower may still move the log's end
+    bool becoming_leader = false;  // a truncation or append from the follower role may still move the log end offset
     BrokerId leader = -1;
     LeaderEpoch leader_epoch = -1;
     Offset leader_epoch_start_offset = 0;  // INT64_MAX: not known yet
@@ -83,7 +83,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     std::vector<BrokerId> replicas;
   };
 
-  // lag_max: replica.lag.time.max.ms. traffic: the topic's; null: nobody wants to know.
+  // lag_max: replica.lag.time.max.ms. `traffic` collects the topic's metrics and may be null.
   Partition(BrokerId self, TopicPartition tp, std::shared_ptr<PartitionLog> log, Duration lag_max = ms(30000),
             std::shared_ptr<TopicStats> traffic = nullptr);
 
@@ -91,99 +91,103 @@ class Partition : public std::enable_shared_from_this<Partition> {
   kafka::Uuid topic_id() const { return log_->topic_id(); }
   PartitionLog& log() const { return *log_; }
   const std::shared_ptr<TopicStats>& traffic() const { return traffic_; }
-  PartitionMetrics figures() const;
+  PartitionMetrics metrics() const;
   State state() const {
     return guarded_.with([](const Inner& s) -> State { return s; });
   }
 
-  // Applies a newer leader epoch. kStaleControllerEpoch when not newer. True: leadership as such is new to us. What the
-  // log was asked for under an older epoch is refused from now on, even if it is queued.
-  KafkaResult<bool> make_leader(const LeaderAndIsrPartition& order);
-  KafkaResult<bool> make_follower(const LeaderAndIsrPartition& order);
-  // The replica is leaving this broker: readers and writers get kNotLeaderOrFollower from now on.
+  // Apply a LeaderAndIsr partition state. Both return whether the leader changed, or kStaleControllerEpoch if the
+  // leader epoch is not newer. From then on, the log rejects writes of older epochs, including queued ones.
+  KafkaResult<bool> make_leader(const LeaderAndIsrPartition& requested);
+  KafkaResult<bool> make_follower(const LeaderAndIsrPartition& requested);
+  // Stops the replica. Reads and writes fail with kNotLeaderOrFollower from now on.
   void stop();
 
-  // The leader epoch under which an append may start, or why not. acks: -1 asks for min.insync.replicas.
+  // Returns the leader epoch to append with, or the reason to reject the append. acks=-1 enforces min.insync.replicas.
   KafkaResult<LeaderEpoch> check_append(int16_t acks) const;
-  // After the log took an append of `epoch` that ends before `end_offset`: moves the high watermark where nobody else
-  // is in sync, wakes those for whom there is news. appended_bytes is 0 for a duplicate.
+  // Call after an append in `epoch`; end_offset is the offset after its last record. Advances the high watermark if the
+  // leader is the only in-sync replica, and wakes the waiters that can read more. appended_bytes is 0 for a duplicate.
   AppendProgress after_append(LeaderEpoch epoch, Offset end_offset, int64_t appended_bytes);
-  // For acks=all: true when end_offset is committed; an error ends the wait.
+  // For acks=all: returns true when the high watermark has reached end_offset. An error ends the wait.
   KafkaResult<bool> committed(LeaderEpoch epoch, Offset end_offset) const;
 
   // ---- replication; source: Partition.fetchRecords, AbstractFetcherThread @ 3.4.0
 
-  // A follower asks for `offset`, having everything before: moves the high watermark. The change that this makes the
-  // leader want, if any. kUnknownLeaderEpoch, kNotLeaderOrFollower: it is no replica of ours (KIP-903's older rule).
-  // read_in: of the read that found its log to agree with ours.
-  KafkaResult<std::optional<IsrChange>> follower_fetched(LeaderEpoch read_in, BrokerId follower, Offset offset,
+  // Records a follower's fetch at `offset` and advances the high watermark. Returns the ISR expansion to propose, if
+  // any. read_epoch is the leader epoch of the read that found no divergence in the follower's log.
+  // Errors: kNotLeaderOrFollower if this broker has not been leader since read_epoch; kUnknownLeaderEpoch if the
+  // follower is not an assigned replica.
+  KafkaResult<std::optional<IsrChange>> follower_fetched(LeaderEpoch read_epoch, BrokerId follower, Offset offset,
                                                          Offset log_start, TimePoint now);
-  // The controller says that this broker has left the cluster. If it fetched to the last, as brokers do that shut down,
-  // the high watermark would wait for it as for one about to join.
+  // Call when a broker has left the cluster. A broker in controlled shutdown fetches until the end, so it still looks
+  // caught up and would otherwise hold back the high watermark.
   void broker_left(BrokerId id);
-  // Followers that fell behind are to leave the ISR. Called every half lag time.
-  std::optional<IsrChange> lagging(TimePoint now);
-  // The controller's answer to a change: what it has now.
-  void isr_recorded(LeaderEpoch leader_epoch, int32_t partition_epoch, std::vector<BrokerId> isr, TimePoint now);
-  // It was refused, and surely not made. Errors that leave that open change nothing: the next order decides.
-  void isr_refused(LeaderEpoch leader_epoch, int32_t partition_epoch);
-  // The wish, when it still stands as it was sent.
-  std::optional<IsrChange> still_wanted(const IsrChange& sent) const;
-  // As a follower in `epoch`: up to where the leader says that all have the log.
-  void follow_high_watermark(LeaderEpoch epoch, Offset leaders);
-  // The fetch of a follower sees the log's end, that of a consumer the high watermark: each waits for its own.
+  // Proposes removing lagging followers from the ISR. Called every replica.lag.time.max.ms / 2.
+  std::optional<IsrChange> maybe_shrink_isr(TimePoint now);
+  // Applies the ISR from a successful AlterPartition response.
+  void on_isr_committed(LeaderEpoch leader_epoch, int32_t partition_epoch, std::vector<BrokerId> isr, TimePoint now);
+  // Drops the pending ISR. Call it only if the controller certainly did not apply the change.
+  void on_isr_rejected(LeaderEpoch leader_epoch, int32_t partition_epoch);
+  // Returns the pending change if the leader epoch and partition epoch still match `sent`.
+  std::optional<IsrChange> pending_isr_change(const IsrChange& sent) const;
+  // As a follower in `epoch`: adopts the leader's high watermark, up to the local log end offset.
+  void follow_high_watermark(LeaderEpoch epoch, Offset leader_high_watermark);
+  // Like add_waiter(), but the operation is woken when the log end offset advances instead of the high watermark.
   void add_follower_waiter(uint64_t key, std::shared_ptr<DelayedOperation> waiter);
 
   PartitionRead read(const PartitionReadRequest& request) const;
-  // kFencedLeaderEpoch or kUnknownLeaderEpoch when a request's epoch (-1: none) is not ours; kNotLeaderOrFollower.
+  // Returns kFencedLeaderEpoch or kUnknownLeaderEpoch if the request's epoch (-1: none) is older or newer than ours,
+  // and kNotLeaderOrFollower if this broker is not the leader.
   kafka::ErrorCode check_leader(LeaderEpoch current_leader_epoch) const;
-  // ListOffsets. isolation absent: the reader is a replica or a debugging consumer and sees all.
+  // ListOffsets. Without `isolation`, the caller is a replica or a debugging consumer and sees up to the log end
+  // offset.
   KafkaResult<std::optional<TimestampOffset>> offset_for_timestamp(int64_t timestamp,
                                                                    std::optional<FetchIsolation> isolation,
                                                                    LeaderEpoch current_leader_epoch) const;
   KafkaResult<EpochEnd> end_offset_for_epoch(LeaderEpoch current_leader_epoch, LeaderEpoch epoch) const;
-  // DeleteRecords: raises the log start and says where to. offset -1: up to the high watermark.
+  // DeleteRecords: advances the log start offset to `offset` (-1: the high watermark) and returns the resolved offset.
   KafkaResult<Offset> delete_records_before(Offset offset);
-  // As leader: where its followers are.
+  // Returns the follower positions. Leader only.
   KafkaResult<std::vector<FollowerPosition>> followers(bool in_sync_only) const;
 
-  // One slot per key (a connection id, or an address for others): a second registration replaces the first.
+  // Registers a delayed operation. `key` is a connection id or the operation's address; a new registration replaces the
+  // previous one with that key.
   void add_waiter(uint64_t key, std::shared_ptr<DelayedOperation> waiter);
   void remove_waiter(uint64_t key, const DelayedOperation* waiter);
   void wake_all();
-  // Lets go of all waiters without completing them: a waiter owns its partitions and they own it until it ends, which
-  // those never do whose executor has stopped. For the end of the broker, when no executor runs any more.
+  // Releases all waiters without completing them. Waiters and partitions own each other until the waiter completes,
+  // which never happens after its executor has stopped. Call it at shutdown, after all executors have stopped.
   void release_waiters();
 
-  // The topic's configuration has changed.
+  // Applies a changed topic configuration.
   void configure(const LogConfig& config);
-  // Whether copying it counts against the broker's replication quotas (KIP-73).
+  // Whether the replication quotas apply to this replica (KIP-73).
   bool throttled_as_leader() const { return throttled_as_leader_.load(std::memory_order_relaxed); }
   bool throttled_as_follower() const { return throttled_as_follower_.load(std::memory_order_relaxed); }
 
  private:
   using Waiters = std::vector<std::pair<uint64_t, std::shared_ptr<DelayedOperation>>>;
   struct Inner : State {
-    // Otherwise the offsets of that epoch may be those of other records by now.
-    bool has_led_since(LeaderEpoch epoch) const { return is_leader && first_led <= epoch; }
+    // If not, the log may have been truncated, and offsets from `epoch` may now hold different records.
+    bool has_led_since(LeaderEpoch epoch) const { return is_leader && first_leader_epoch <= epoch; }
 
-    LeaderEpoch first_led = -1;   // without following in between
-    LeaderEpoch last_begun = -1;  // in the log, which hears of it before leader_epoch changes
+    LeaderEpoch first_leader_epoch = -1;  // start of the current uninterrupted leadership
+    LeaderEpoch log_leader_epoch = -1;    // latest epoch passed to the log; set before leader_epoch
     int32_t min_insync_replicas = 1;
     Isr followers;
-    Waiters waiters;           // for the high watermark
-    Waiters follower_waiters;  // for the log's end
-    UncommittedBytes hidden;
-    size_t adding = 0;  // replicas of a reassignment in flight
+    Waiters waiters;           // woken by the high watermark
+    Waiters follower_waiters;  // woken by the log end offset
+    UncommittedBytes uncommitted;
+    size_t adding = 0;  // number of replicas that a reassignment is adding
     bool reassigning = false;
-    Offset behind = 0;  // a follower: records that it lacks
+    Offset behind = 0;  // on a follower: distance to the leader's high watermark
   };
-  void epoch_begun(LeaderEpoch epoch, Offset start);
-  std::optional<IsrChange> change_of(const Inner& s) const;
-  // Where the followers are: moves the high watermark and wakes who waits for it.
-  void advance(Inner& s, TimePoint now) const;
-  // No fetch of a follower will do it then.
-  void advance_if_alone(Inner& s) const;
+  void on_epoch_started(LeaderEpoch epoch, Offset start);
+  std::optional<IsrChange> make_isr_change(const Inner& s) const;
+  // Advances the high watermark from the follower positions and wakes its waiters.
+  void advance_high_watermark(Inner& s, TimePoint now) const;
+  // Without in-sync followers, there is no follower fetch to advance the high watermark.
+  void advance_if_leader_only(Inner& s) const;
   static void add(Waiters& waiters, uint64_t key, std::shared_ptr<DelayedOperation>& waiter);
   kafka::ErrorCode check_leader(const Inner& s, LeaderEpoch current_leader_epoch, bool any_replica = false) const;
 

@@ -1,4 +1,4 @@
-// What a partition answers to those who read it: records, offsets by time, ends of leader epochs.
+// The read paths of Partition: Fetch, ListOffsets and OffsetsForLeaderEpoch.
 #include <algorithm>
 
 #include "core/base/planted_bugs.h"
@@ -28,11 +28,12 @@ ErrorCode read_error(const Error& error) {
 
 PartitionRead Partition::read(const PartitionReadRequest& request) const {
   PartitionRead out;
-  // Such a follower is told nothing that depends on the log's end, and no error, after which Apache's rests a second.
+  // While this broker is becoming leader, its log end offset can still change, so a follower gets an empty result. An
+  // error would make an Apache follower back off for a second.
   bool too_early = false;
   out.code = guarded_.with([&](const Inner& s) {
-    too_early = s.taking_over && request.isolation == FetchIsolation::kLogEnd;
-    if (!too_early) out.read_in = s.leader_epoch;
+    too_early = s.becoming_leader && request.isolation == FetchIsolation::kLogEnd;
+    if (!too_early) out.read_epoch = s.leader_epoch;
     return check_leader(s, request.current_leader_epoch, request.any_replica);
   });
   if (out.code != ErrorCode::kNone) return out;
@@ -43,7 +44,7 @@ PartitionRead Partition::read(const PartitionReadRequest& request) const {
   const Offset high_watermark = log_->high_watermark();
   const Offset last_stable = log_->last_stable_offset();
   const Offset start = log_->log_start_offset();
-  const auto refuse = [&](ErrorCode code) {
+  const auto reject = [&](ErrorCode code) {
     out = PartitionRead{};
     if (!too_early) out.code = code;
   };
@@ -51,7 +52,7 @@ PartitionRead Partition::read(const PartitionReadRequest& request) const {
   if (request.last_fetched_epoch >= 0) {
     const EpochEnd end = log_->end_offset_for_epoch(request.last_fetched_epoch);
     if (end.epoch < 0 || end.end_offset < 0) {
-      refuse(ErrorCode::kOffsetOutOfRange);
+      reject(ErrorCode::kOffsetOutOfRange);
       return out;
     }
     if (end.epoch < request.last_fetched_epoch || end.end_offset < request.offset) out.diverging_epoch = end;
@@ -66,7 +67,7 @@ PartitionRead Partition::read(const PartitionReadRequest& request) const {
   if (request.isolation == FetchIsolation::kHighWatermark || planted_bugs.expose_undecided) upper = high_watermark;
   if (request.isolation == FetchIsolation::kLogEnd) upper = log_->log_end_offset();
   if (request.offset < start || (request.offset > upper && request.offset > log_->log_end_offset())) {
-    refuse(ErrorCode::kOffsetOutOfRange);
+    reject(ErrorCode::kOffsetOutOfRange);
     return out;
   }
   if (too_early || request.offset >= upper || (request.max_bytes <= 0 && !request.at_least_one)) return out;
@@ -76,7 +77,7 @@ PartitionRead Partition::read(const PartitionReadRequest& request) const {
   auto read = committed ? log_->read_committed(request.offset, max_bytes, upper, request.at_least_one)
                         : log_->read(request.offset, max_bytes, upper, request.at_least_one);
   if (!read) {
-    refuse(read_error(read.error()));
+    reject(read_error(read.error()));
     return out;
   }
   out.records = std::move(read->records);
@@ -94,8 +95,8 @@ KafkaResult<std::optional<TimestampOffset>> Partition::offset_for_timestamp(int6
   Offset limit = log_->log_end_offset();
   if (isolation == FetchIsolation::kCommitted) limit = log_->last_stable_offset();
   if (isolation == FetchIsolation::kHighWatermark) limit = log_->high_watermark();
-  // Right after an election the high watermark may lie below offsets that clients saw under the old leader; "latest"
-  // would then go back in time.
+  // Right after an election, the high watermark can be below offsets that clients saw on the previous leader. The
+  // latest offset must not move backward (KIP-207).
   const bool lagging = isolation && s.leader_epoch_start_offset > log_->high_watermark();
   if (timestamp == ListOffsetsRequest::kLatest) {
     if (lagging) return std::unexpected(ErrorCode::kOffsetNotAvailable);
@@ -117,7 +118,7 @@ KafkaResult<std::optional<TimestampOffset>> Partition::offset_for_timestamp(int6
 KafkaResult<EpochEnd> Partition::end_offset_for_epoch(LeaderEpoch current_leader_epoch, LeaderEpoch epoch) const {
   if (const ErrorCode code = check_leader(current_leader_epoch); code != ErrorCode::kNone) return std::unexpected(code);
   if (log_->offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
-  if (state().taking_over) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
+  if (state().becoming_leader) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
   return log_->end_offset_for_epoch(epoch);
 }
 

@@ -1,7 +1,7 @@
-// ReplicaFetcher: copies the partitions that this broker follows from one leader broker. One request is under way at a
-// time, and it says what is on this broker's disk, so the next leaves when the last answer is written.
-// Source: AbstractFetcherThread.scala, ReplicaFetcherThread.scala @ 3.4.0.
-// Owner: one executor; every call on its thread. Logs may finish appends on others.
+// Replicates a set of partitions from one leader broker. One Fetch request is in flight at a time. Its fetch offsets
+// acknowledge the records in the local logs, so the next request is sent only after the previous response has been
+// appended. Source: AbstractFetcherThread.scala, ReplicaFetcherThread.scala @ 3.4.0.
+// Thread rule: all calls on the owning executor. Logs may complete appends on other threads.
 #pragma once
 #include <functional>
 #include <map>
@@ -28,83 +28,85 @@ struct FetcherConfig {
   int32_t response_max_bytes = 10485760;  // replica.fetch.response.max.bytes
   int32_t partition_max_bytes = 1048576;  // replica.fetch.max.bytes
   int32_t request_timeout_ms = 30000;     // replica.socket.timeout.ms
-  Duration backoff = ms(1000);            // replica.fetch.backoff.ms: a partition with an error rests so long
-  int16_t fetch_version_max = INT16_MAX;  // what inter.broker.protocol.version allows
+  Duration backoff = ms(1000);            // replica.fetch.backoff.ms: delay after a partition error
+  int16_t fetch_version_max = INT16_MAX;  // limit set by inter.broker.protocol.version
   int16_t offsets_version_max = INT16_MAX;
-  // Both outlive the fetcher. Null: none.
-  ReplicationQuota* quota = nullptr;    // of throttled followers
-  LostLeaders* lost_leaders = nullptr;  // told when the connection breaks
+  // Both are optional and must outlive the fetcher.
+  ReplicationQuota* quota = nullptr;              // for throttled follower replicas
+  SuspectedLeaders* suspected_leaders = nullptr;  // notified when the connection breaks
 };
 
 class ReplicaFetcher {
  public:
-  // connections knows where `leader` is and outlives the fetcher.
+  // `connections` provides the leader's address and must outlive the fetcher.
   ReplicaFetcher(const FetcherConfig& config, BrokerId leader, client::BrokerConnections& connections,
                  Executor& executor);
   ~ReplicaFetcher();
   ReplicaFetcher(const ReplicaFetcher&) = delete;
   ReplicaFetcher& operator=(const ReplicaFetcher&) = delete;
 
-  // The partition follows this leader in `epoch`, from its log's end on. A later epoch replaces an earlier one.
+  // Starts fetching the partition in leader epoch `epoch`, from its log end offset. A newer epoch replaces an older
+  // one.
   void follow(const std::shared_ptr<Partition>& partition, LeaderEpoch epoch);
   void unfollow(const TopicPartition& tp);
   bool follows(const TopicPartition& tp) const { return followed_.contains(tp); }
   size_t size() const { return followed_.size(); }
-  // The leader's address is another one: what rests because of the old one need not.
+  // Cancels the connection backoff. Call it when the leader's address has changed.
   void retry_now();
 
  private:
-  struct Followed {
+  struct PartitionFetchState {
     std::shared_ptr<Partition> partition;
     LeaderEpoch epoch = -1;
-    uint64_t turn = 0;          // changes with each follow(): answers to an earlier one do not count
-    bool busy = false;          // being fenced or cut, or asking the leader for its offsets: not part of a request
-    bool tail_checked = false;  // what the log had before this role is the leader's too
-    TimerId rest = 0;
-    bool slowed = false;  // rests because of the quota
-    int not_yet = 0;      // answers in a row from a leader that does not know its role, or knows a newer one
+    uint64_t generation = 0;    // changes with each follow(), so that stale callbacks are ignored
+    bool busy = false;          // not fetched during fencing, truncation or a ListOffsets request
+    bool tail_checked = false;  // the records from before this epoch are known to match the leader's
+    TimerId delay_timer = 0;
+    bool throttled = false;    // delayed by the replication quota
+    int transient_errors = 0;  // consecutive errors caused by a leadership change
   };
-  // The appends of one answer. Shared with the logs that are still writing.
+  // The appends of one response. Shared with the callbacks of the appends in progress.
   struct Round;
 
-  void fenced(const TopicPartition& tp, uint64_t turn);
-  void want(const TopicPartition& tp, const Followed& f);
+  void on_fenced(const TopicPartition& tp, uint64_t generation);
+  void add_to_session(const TopicPartition& tp, const PartitionFetchState& f);
   void send();
-  void answered(Result<kafka::FetchResponse> response, int16_t version);
-  void take(const TopicPartition& tp, Followed& f, const kafka::FetchResponse::PartitionData& data,
-            const std::shared_ptr<Round>& round);
+  void handle_response(Result<kafka::FetchResponse> response, int16_t version);
+  void process_partition(const TopicPartition& tp, PartitionFetchState& f,
+                         const kafka::FetchResponse::PartitionData& data, const std::shared_ptr<Round>& round);
   void finish(const std::shared_ptr<Round>& round);
-  void appended(const TopicPartition& tp, uint64_t turn, const AppendResult& result, Offset leaders_watermark,
-                Offset leaders_start);
-  void failed(const TopicPartition& tp, Followed& f, kafka::ErrorCode code);
-  void rest(const TopicPartition& tp, Followed& f) { rest(tp, f, config_.backoff); }
-  void rest(const TopicPartition& tp, Followed& f, Duration pause);
-  void rest_briefly(const TopicPartition& tp, Followed& f);
-  bool confirm(const Followed& f, Offset leaders_watermark) const;
-  void cut(const TopicPartition& tp, Followed& f, Offset offset);
-  void cut_all(const TopicPartition& tp, Followed& f, Offset start);
-  void go_on(const TopicPartition& tp, uint64_t turn, Status cut);
-  // The fetch offset is not in the leader's log: its log ends earlier, or begins later.
-  void out_of_range(const TopicPartition& tp, Followed& f);
-  void ask_offset(const TopicPartition& tp, const Followed& f, int64_t timestamp,
-                  std::function<void(Followed&, Offset)> done);
-  Followed* current(const TopicPartition& tp, uint64_t turn);
+  void on_appended(const TopicPartition& tp, uint64_t generation, const AppendResult& result,
+                   Offset leader_high_watermark, Offset leader_log_start);
+  void handle_failure(const TopicPartition& tp, PartitionFetchState& f, kafka::ErrorCode code);
+  void delay(const TopicPartition& tp, PartitionFetchState& f) { delay(tp, f, config_.backoff); }
+  void delay(const TopicPartition& tp, PartitionFetchState& f, Duration pause);
+  void delay_briefly(const TopicPartition& tp, PartitionFetchState& f);
+  bool should_throttle(const PartitionFetchState& f, Offset leader_high_watermark) const;
+  void truncate(const TopicPartition& tp, PartitionFetchState& f, Offset offset);
+  void truncate_fully(const TopicPartition& tp, PartitionFetchState& f, Offset start);
+  void resume(const TopicPartition& tp, uint64_t generation, Status status);
+  // Handles a fetch offset above the leader's log end offset or below its log start offset.
+  void out_of_range(const TopicPartition& tp, PartitionFetchState& f);
+  void list_offset(const TopicPartition& tp, const PartitionFetchState& f, int64_t timestamp,
+                   std::function<void(PartitionFetchState&, Offset)> done);
+  PartitionFetchState* current(const TopicPartition& tp, uint64_t generation);
 
   const FetcherConfig config_;
   const BrokerId leader_;
   client::BrokerConnections& connections_;
   Executor& executor_;
   log::Logger log_;
-  std::map<TopicPartition, Followed> followed_;
-  FetchSessionHandler asker_;
-  uint64_t turns_ = 0;
-  bool under_way_ = false;  // a request, or the writing of its answer
-  int failures_ = 0;        // of the connection, in a row
+  std::map<TopicPartition, PartitionFetchState> followed_;
+  FetchSessionHandler session_;
+  uint64_t last_generation_ = 0;
+  bool in_flight_ = false;  // a request is in flight, or its response is being appended
+  int failures_ = 0;        // consecutive failed requests
   TimerId retry_ = 0;
-  // Logs that are yet to say where they end. A request without them would keep them waiting for a whole long poll.
+  // Number of logs being fenced. No request is sent until it is 0, or those partitions would wait for a whole long
+  // poll.
   size_t fencing_ = 0;
-  // Which turn of a partition the request under way speaks of.
-  std::map<TopicPartition, uint64_t> asked_;
+  // The generation of each partition when the in-flight request was built.
+  std::map<TopicPartition, uint64_t> requested_generations_;
   std::shared_ptr<ReplicaFetcher*> alive_;
 };
 

@@ -33,11 +33,11 @@ std::shared_ptr<Partition> ReplicaManager::find(std::string_view topic, int32_t 
   return shard(topic).hosted.with([&](const Hosted& hosted) -> std::shared_ptr<Partition> {
     const auto it = hosted.find(topic);
     if (it == hosted.end()) return nullptr;
-    const std::vector<Numbered>& here = it->second;
-    // No search where all are here.
+    const std::vector<HostedPartition>& here = it->second;
+    // Fast path: if all partitions of the topic are hosted here, the number is the index.
     const auto index = static_cast<size_t>(partition);
     if (index < here.size() && here[index].number == partition) return here[index].partition;
-    const auto at = std::ranges::lower_bound(here, partition, {}, &Numbered::number);
+    const auto at = std::ranges::lower_bound(here, partition, {}, &HostedPartition::number);
     return at != here.end() && at->number == partition ? at->partition : nullptr;
   });
 }
@@ -47,7 +47,7 @@ KafkaResult<std::shared_ptr<Partition>> ReplicaManager::find_or_error(std::strin
     if (found->log().offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
     return found;
   }
-  // Known to the cluster but not here: the client's metadata is old.
+  // If the partition exists elsewhere in the cluster, the client's metadata is stale.
   return std::unexpected(image()->partition(topic, partition) ? ErrorCode::kNotLeaderOrFollower
                                                               : ErrorCode::kUnknownTopicOrPartition);
 }
@@ -69,9 +69,9 @@ void ReplicaManager::host(std::shared_ptr<Partition> partition) {
   const TopicPartition& tp = partition->topic_partition();
   shard(tp.topic).hosted.with([&](Hosted& hosted) {
     auto& partitions = hosted[tp.topic];
-    auto at = std::ranges::lower_bound(partitions, tp.partition, {}, &Numbered::number);
+    auto at = std::ranges::lower_bound(partitions, tp.partition, {}, &HostedPartition::number);
     if (at == partitions.end() || at->number != tp.partition)
-      at = partitions.insert(at, Numbered{tp.partition, nullptr});
+      at = partitions.insert(at, HostedPartition{tp.partition, nullptr});
     at->partition = std::move(partition);
   });
 }
@@ -80,16 +80,16 @@ void ReplicaManager::stop_hosting(const std::string& topic, const std::set<int32
   std::vector<std::shared_ptr<Partition>> leaving;
   shard(topic).hosted.with([&](Hosted& hosted) {
     auto& partitions = hosted[topic];
-    for (Numbered& p : partitions) {
+    for (HostedPartition& p : partitions) {
       if (numbers.contains(p.number)) leaving.push_back(std::exchange(p.partition, nullptr));
     }
-    std::erase_if(partitions, [](const Numbered& p) { return !p.partition; });
+    std::erase_if(partitions, [](const HostedPartition& p) { return !p.partition; });
     if (partitions.empty()) hosted.erase(topic);
   });
   for (const auto& partition : leaving) partition->stop();
 }
 
-// All partitions of a topic share it.
+// All partitions of a topic share one set of counters.
 std::shared_ptr<TopicStats> ReplicaManager::traffic_of(const std::string& topic) const {
   if (!traffic_) return nullptr;
   std::shared_ptr<TopicStats> known =
@@ -101,66 +101,68 @@ std::shared_ptr<TopicStats> ReplicaManager::traffic_of(const std::string& topic)
   return known ? known : std::make_shared<TopicStats>(traffic_);
 }
 
-LeadershipResult ReplicaManager::become_leader_or_follower(const LeaderAndIsrUpdate& update, LeadershipChange* told) {
+LeadershipResult ReplicaManager::become_leader_or_follower(const LeaderAndIsrUpdate& update,
+                                                           LeadershipChange* change_out) {
   LeadershipResult result;
   LeadershipChange change;
   std::vector<const LeaderAndIsrPartition*> lost;
   result.partitions.reserve(update.partitions.size());
-  for (const LeaderAndIsrPartition& order : update.partitions) {
-    const ErrorCode code = apply_one(order, change, lost);
-    result.partitions.push_back({order.tp, code});
+  for (const LeaderAndIsrPartition& requested : update.partitions) {
+    const ErrorCode code = apply_one(requested, change, lost);
+    result.partitions.push_back({requested.tp, code});
   }
-  log_refused(update, result);
+  log_rejected(update, result);
   log_lost(lost);
-  if (told != nullptr) *told = std::move(change);
+  if (change_out != nullptr) *change_out = std::move(change);
   return result;
 }
 
-// One line for each reason: after an election of the controller all partitions are told again.
-void ReplicaManager::log_refused(const LeaderAndIsrUpdate& update, const LeadershipResult& result) const {
-  struct Refused {
+// Logs one line per error code, because a new controller resends the state of every partition.
+void ReplicaManager::log_rejected(const LeaderAndIsrUpdate& update, const LeadershipResult& result) const {
+  struct Rejected {
     size_t count = 0;
     const TopicPartition* first = nullptr;
   };
-  std::map<ErrorCode, Refused> reasons;
+  std::map<ErrorCode, Rejected> reasons;
   for (const PartitionError& p : result.partitions) {
     if (p.code == ErrorCode::kNone) continue;
-    Refused& refused = reasons[p.code];
-    if (refused.count++ == 0) refused.first = &p.tp;
+    Rejected& rejected = reasons[p.code];
+    if (rejected.count++ == 0) rejected.first = &p.tp;
   }
-  for (const auto& [code, refused] : reasons) {
-    const auto line = fmt::format("{} of {} leadership orders of controller {} epoch {}, the first for {}-{}",
-                                  refused.count, update.partitions.size(), update.controller_id,
-                                  update.controller_epoch, refused.first->topic, refused.first->partition);
+  for (const auto& [code, rejected] : reasons) {
+    const auto line = fmt::format("{} of {} LeaderAndIsr partition states from controller {} epoch {} (first: {}-{})",
+                                  rejected.count, update.partitions.size(), update.controller_id,
+                                  update.controller_epoch, rejected.first->topic, rejected.first->partition);
     if (code == ErrorCode::kStaleControllerEpoch) {
-      log_.info("Ignored {}: their leader epochs are in force already", line);
+      log_.info("Ignored {}: their leader epochs are not newer than the current ones", line);
     } else {
-      log_.warn("Refused {}: {}", line, kafka::error_name(code));
+      log_.warn("Rejected {}: {}", line, kafka::error_name(code));
     }
   }
 }
 
-// What nobody else leads is lost, unless the operator brings it back; the rest comes again from its leaders. A broker
-// that has just started is told first that nobody leads what only it has.
+// A missing log means data loss unless another broker leads the partition. Partitions without a leader are included:
+// after a restart, that is the first state reported for a partition whose only replica is on this broker.
 void ReplicaManager::log_lost(const std::vector<const LeaderAndIsrPartition*>& lost) const {
   const LeaderAndIsrPartition* first = nullptr;
-  size_t alone = 0;
-  for (const LeaderAndIsrPartition* order : lost) {
-    if (order->leader >= 0 && order->leader != self_) continue;
-    if (alone++ == 0) first = order;
+  size_t unreplicated = 0;
+  for (const LeaderAndIsrPartition* requested : lost) {
+    if (requested->leader >= 0 && requested->leader != self_) continue;
+    if (unreplicated++ == 0) first = requested;
   }
-  if (alone > 0) {
+  if (unreplicated > 0) {
     std::vector<std::string> searched;
     for (const LogStore::DirInfo& d : store_.directories()) searched.push_back(d.path);
     log_.warn(
-        "The logs of {} partitions that no other broker leads, the first of them {}-{}, are in none of this broker's "
-        "log directories ({}) and begin empty. If a directory was taken out of log.dirs, emptied or not mounted, stop "
-        "this broker and put it back before new records are written",
-        alone, first->tp.topic, first->tp.partition, fmt::join(searched, ", "));
+        "The logs of {} partitions that no other broker leads (first: {}-{}) were not found in the log directories "
+        "({}) "
+        "and were created empty. If a directory was removed from log.dirs, emptied or not mounted, stop this broker "
+        "and restore the directory before new records are written",
+        unreplicated, first->tp.topic, first->tp.partition, fmt::join(searched, ", "));
   }
-  if (lost.size() > alone) {
-    log_.info("The logs of {} partitions are in none of the log directories and are copied from their leaders",
-              lost.size() - alone);
+  if (lost.size() > unreplicated) {
+    log_.info("The logs of {} partitions were not found in the log directories; replicating them from their leaders",
+              lost.size() - unreplicated);
   }
 }
 
@@ -178,10 +180,10 @@ bool ReplicaManager::missing_log_has_leader() const {
   });
 }
 
-// For a partition that is not hosted yet.
-KafkaResult<std::shared_ptr<PartitionLog>> ReplicaManager::open_log(const LeaderAndIsrPartition& order) {
-  const TopicPartition& tp = order.tp;
-  const bool safe_to_start_empty = order.is_new || (order.leader >= 0 && order.leader != self_);
+// Opens or creates the log of a partition that is not hosted yet.
+KafkaResult<std::shared_ptr<PartitionLog>> ReplicaManager::open_log(const LeaderAndIsrPartition& requested) {
+  const TopicPartition& tp = requested.tp;
+  const bool safe_to_start_empty = requested.is_new || (requested.leader >= 0 && requested.leader != self_);
   const bool blocked = missing_logs_.with([&](auto& missing) {
     if (safe_to_start_empty) missing.erase(tp);
     return missing.contains(tp);
@@ -189,78 +191,81 @@ KafkaResult<std::shared_ptr<PartitionLog>> ReplicaManager::open_log(const Leader
   if (blocked) return std::unexpected(ErrorCode::kKafkaStorageError);
 
   const std::shared_ptr<PartitionLog> found = store_.find(tp);
-  const bool stale = found && is_other_topic(found->topic_id(), order.topic_id);
-  // Without another leader this may be the only copy, and it may be the id in ZooKeeper that is wrong (KAFKA-14190).
+  const bool stale = found && is_other_topic(found->topic_id(), requested.topic_id);
+  // Without another leader this log may be the only copy, and the id in ZooKeeper may be the wrong one (KAFKA-14190).
   if (stale && !safe_to_start_empty) {
-    if (order.leader == self_) {
+    if (requested.leader == self_) {
       log_.error(
           "Cannot lead {}-{}: its log in {} has topic id {}, but the topic's id is {}. If the topic was deleted and "
           "created again, stop this broker, move the partition's directory away and start the broker again",
-          tp.topic, tp.partition, store_.directory_of(tp), found->topic_id().to_string(), order.topic_id.to_string());
+          tp.topic, tp.partition, store_.directory_of(tp), found->topic_id().to_string(),
+          requested.topic_id.to_string());
     }
     return std::unexpected(ErrorCode::kInconsistentTopicId);
   }
   const LogConfig config = store_.config_of ? store_.config_of(tp.topic) : LogConfig{};
-  auto log =
-      stale ? store_.replace_stale(tp, order.topic_id) : store_.get_or_create(tp, config, order.topic_id, order.is_new);
+  auto log = stale ? store_.replace_stale(tp, requested.topic_id)
+                   : store_.get_or_create(tp, config, requested.topic_id, requested.is_new);
   if (log) return std::move(*log);
   log_.error("Cannot open the log of {}-{}: {} {}", tp.topic, tp.partition, log.error().what, error_text(log.error()));
   return std::unexpected(ErrorCode::kKafkaStorageError);
 }
 
-ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& order, LeadershipChange& change,
+ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, LeadershipChange& change,
                                     std::vector<const LeaderAndIsrPartition*>& lost) {
-  if (std::ranges::find(order.replicas, self_) == order.replicas.end()) return ErrorCode::kUnknownTopicOrPartition;
-  if (order.leader_epoch < 0) return ErrorCode::kStaleControllerEpoch;
-  if (std::ranges::count(order.replicas, self_) > 1 ||
-      (order.leader == self_ && std::ranges::count(order.isr, self_) != 1))
+  if (std::ranges::find(requested.replicas, self_) == requested.replicas.end())
+    return ErrorCode::kUnknownTopicOrPartition;
+  if (requested.leader_epoch < 0) return ErrorCode::kStaleControllerEpoch;
+  if (std::ranges::count(requested.replicas, self_) > 1 ||
+      (requested.leader == self_ && std::ranges::count(requested.isr, self_) != 1))
     return ErrorCode::kInvalidRequest;
-  std::shared_ptr<Partition> partition = find(order.tp.topic, order.tp.partition);
+  std::shared_ptr<Partition> partition = find(requested.tp.topic, requested.tp.partition);
   if (partition) {
     if (partition->log().offline()) return ErrorCode::kKafkaStorageError;
-    if (order.leader_epoch <= partition->state().leader_epoch) return ErrorCode::kStaleControllerEpoch;
+    if (requested.leader_epoch <= partition->state().leader_epoch) return ErrorCode::kStaleControllerEpoch;
   } else {
-    // It becomes a directory's name: "../x" would leave log.dirs, and one that cannot be made takes them offline.
-    if (!valid_topic_name(order.tp.topic)) return ErrorCode::kInvalidTopicException;
-    const bool missing = !order.is_new && store_.find(order.tp) == nullptr;
-    auto log = open_log(order);
+    // The name becomes a directory name: "../x" would escape log.dirs, and a failed mkdir takes the directory offline.
+    if (!valid_topic_name(requested.tp.topic)) return ErrorCode::kInvalidTopicException;
+    const bool missing = !requested.is_new && store_.find(requested.tp) == nullptr;
+    auto log = open_log(requested);
     if (!log) return log.error();
-    if (missing) lost.push_back(&order);
-    partition = std::make_shared<Partition>(self_, order.tp, std::move(*log), lag_max_, traffic_of(order.tp.topic));
+    if (missing) lost.push_back(&requested);
+    partition =
+        std::make_shared<Partition>(self_, requested.tp, std::move(*log), lag_max_, traffic_of(requested.tp.topic));
   }
-  if (is_other_topic(partition->topic_id(), order.topic_id)) return ErrorCode::kInconsistentTopicId;
-  if (order.leader == self_) {
-    const auto newly = partition->make_leader(order);
-    if (!newly) return newly.error();
+  if (is_other_topic(partition->topic_id(), requested.topic_id)) return ErrorCode::kInconsistentTopicId;
+  if (requested.leader == self_) {
+    const auto leader_changed = partition->make_leader(requested);
+    if (!leader_changed) return leader_changed.error();
     change.leaders.push_back(partition);
   } else {
-    const auto newly = partition->make_follower(order);
-    if (!newly) return newly.error();
-    change.resigned.push_back(order.tp);
+    const auto leader_changed = partition->make_follower(requested);
+    if (!leader_changed) return leader_changed.error();
+    change.resigned.push_back(requested.tp);
   }
   host(std::move(partition));
   return ErrorCode::kNone;
 }
 
-LeadershipResult ReplicaManager::stop_replicas(const StopReplicaUpdate& update, LeadershipChange* told) {
+LeadershipResult ReplicaManager::stop_replicas(const StopReplicaUpdate& update, LeadershipChange* change_out) {
   LeadershipResult result;
   LeadershipChange change;
   std::map<std::string, std::set<int32_t>> leaving;
-  for (const StopReplicaPartition& order : update.partitions) {
-    const auto& [topic, number] = order.tp;
+  for (const StopReplicaPartition& requested : update.partitions) {
+    const auto& [topic, number] = requested.tp;
     const std::shared_ptr<Partition> partition = find(topic, number);
     // -2 (deletion) and -1 (an old controller) are always accepted.
-    if (partition && order.leader_epoch >= 0 && order.leader_epoch < partition->state().leader_epoch) {
-      result.partitions.push_back({order.tp, ErrorCode::kFencedLeaderEpoch});
+    if (partition && requested.leader_epoch >= 0 && requested.leader_epoch < partition->state().leader_epoch) {
+      result.partitions.push_back({requested.tp, ErrorCode::kFencedLeaderEpoch});
       continue;
     }
     if (partition && partition->log().offline()) {
-      // Stays known as lost: clients are told KAFKA_STORAGE_ERROR, and the next order finds it so.
-      result.partitions.push_back({order.tp, ErrorCode::kKafkaStorageError});
+      // Keep the offline partition, so that clients and later control requests get KAFKA_STORAGE_ERROR.
+      result.partitions.push_back({requested.tp, ErrorCode::kKafkaStorageError});
       continue;
     }
-    if (partition && leaving[topic].insert(number).second) change.resigned.push_back(order.tp);
-    result.partitions.push_back({order.tp, ErrorCode::kNone});
+    if (partition && leaving[topic].insert(number).second) change.resigned.push_back(requested.tp);
+    result.partitions.push_back({requested.tp, ErrorCode::kNone});
   }
   for (const auto& [topic, numbers] : leaving) stop_hosting(topic, numbers);
   for (size_t i = 0; i < update.partitions.size(); ++i) {
@@ -269,7 +274,7 @@ LeadershipResult ReplicaManager::stop_replicas(const StopReplicaUpdate& update, 
     missing_logs_.with([&tp = tp](auto& missing) { missing.erase(tp); });
     if (store_.find(tp) && !store_.remove(tp)) code = ErrorCode::kKafkaStorageError;
   }
-  if (told != nullptr) *told = std::move(change);
+  if (change_out != nullptr) *change_out = std::move(change);
   return result;
 }
 
@@ -286,13 +291,13 @@ bool ReplicaManager::start_append(AppendOperation& operation, size_t index, cons
                                   CodecBudget& budget) {
   const AppendOptions& options = operation.options();
   const auto reject = [&](ErrorCode code) {
-    operation.refuse(index, code);
+    operation.reject(index, code);
     return true;
   };
   if (!options.internal_topics_allowed && kafka::is_internal_topic(entry.topic)) {
     return reject(ErrorCode::kInvalidTopicException);
   }
-  if (entry.refused != ErrorCode::kNone) return reject(entry.refused);
+  if (entry.error != ErrorCode::kNone) return reject(entry.error);
   auto partition = find_or_error(entry.topic, entry.partition);
   if (!partition) return reject(partition.error());
   const auto epoch = (*partition)->check_append(options.acks);
@@ -302,13 +307,13 @@ bool ReplicaManager::start_append(AppendOperation& operation, size_t index, cons
     }
     return reject(epoch.error());
   }
-  // After the epoch is known: what ends the tenure from now on fences the log for it.
-  if (entry.over != nullptr && *entry.over) return reject(ErrorCode::kNotLeaderOrFollower);
+  // Check this after reading the leader epoch. A later resignation fences that epoch in the log.
+  if (entry.resigned != nullptr && *entry.resigned) return reject(ErrorCode::kNotLeaderOrFollower);
   return operation.append(index, std::move(*partition), *epoch, entry.records, now, budget);
 }
 
 void ReplicaManager::apply_metadata(const MetadataUpdate& update) {
-  // Updates come one at a time: readers wait for the exchange only.
+  // Updates arrive one at a time, so the new image is built without the lock. Readers wait only for the swap.
   const MetadataImagePtr now = image()->apply(update);
   const MetadataImagePtr before = image_.with([&](MetadataImagePtr& image) { return std::exchange(image, now); });
   for (const auto& [id, broker] : before->brokers()) {
@@ -324,7 +329,7 @@ void ReplicaManager::wake_offline() {
 }
 
 void ReplicaManager::set_topic_config(std::string_view topic, const LogConfig& config) {
-  std::vector<Numbered> affected;
+  std::vector<HostedPartition> affected;
   shard(topic).hosted.with([&](const Hosted& hosted) {
     if (const auto it = hosted.find(topic); it != hosted.end()) affected = it->second;
   });

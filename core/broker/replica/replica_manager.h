@@ -1,4 +1,4 @@
-// The replicas of this broker: which partitions it hosts, appends to and reads from them.
+// Manages the partitions hosted on this broker: applies control requests, looks partitions up and appends to them.
 // Source: ReplicaManager.scala @ 3.4.0.
 #pragma once
 #include <array>
@@ -17,7 +17,7 @@
 #include "core/base/log.h"
 #include "core/broker/metadata_image.h"
 #include "core/broker/replica/leadership.h"
-#include "core/broker/replica/lost_leaders.h"
+#include "core/broker/replica/suspected_leaders.h"
 #include "core/broker/replica/partition.h"
 #include "core/broker/replica/replication_quota.h"
 #include "core/ports/log.h"
@@ -27,12 +27,12 @@ namespace kz::broker {
 class AppendOperation;
 
 struct AppendEntry {
-  std::string_view topic;  // needed until the call returns
+  std::string_view topic;  // must stay valid until the call returns
   int32_t partition = 0;
   Slice records;
-  // Of a coordinator: true once another broker has had the partition. Whoever decided before that appends nothing now.
-  const std::atomic<bool>* over = nullptr;
-  kafka::ErrorCode refused = kafka::ErrorCode::kNone;  // whoever asks knows already that it may not be appended
+  // Set by coordinators. The append is rejected if the flag is true, which means that the coordinator has resigned.
+  const std::atomic<bool>* resigned = nullptr;
+  kafka::ErrorCode error = kafka::ErrorCode::kNone;  // if set, the entry is rejected with this error
 };
 
 struct AppendOutcome {
@@ -50,7 +50,7 @@ struct AppendOptions {
   Duration timeout = ms(30000);
   AppendOrigin origin = AppendOrigin::kClient;
   int16_t produce_version = 9;
-  bool internal_topics_allowed = false;  // coordinators, and Java's admin client
+  bool internal_topics_allowed = false;  // for coordinators and Java's admin client
 };
 
 // replication.quota.window.num and .size.seconds.
@@ -59,22 +59,23 @@ struct QuotaWindow {
   Duration length = ms(1000);
 };
 
-// Thread-safe. Leadership changes come from one thread (the controller's) at a time.
+// Thread-safe. Leadership changes must come from one thread at a time.
 class ReplicaManager {
  public:
   using AppendDone = std::move_only_function<void(std::vector<AppendOutcome>)>;
 
   // lag_max: replica.lag.time.max.ms. moves: alter.log.dirs.replication.quota.window.num and .size.seconds.
   ReplicaManager(BrokerId self, LogStore& store, Duration lag_max, QuotaWindow window, QuotaWindow moves = {});
-  ~ReplicaManager();  // no executor of a waiting operation runs any more
+  ~ReplicaManager();  // the executors of all delayed operations must have stopped
 
-  // Partitions that this broker now leads, no longer leads.
+  // The partitions that a control request made this broker lead or stop leading.
   struct LeadershipChange {
     std::vector<std::shared_ptr<Partition>> leaders;
     std::vector<TopicPartition> resigned;
     bool empty() const { return leaders.empty() && resigned.empty(); }
   };
-  // The controller's orders. Logs are opened or created on the calling thread. change (may be null): what became of it.
+  // Apply LeaderAndIsr and StopReplica requests. Logs are opened or created on the calling thread. `change` (may be
+  // null) receives the resulting leadership changes.
   LeadershipResult become_leader_or_follower(const LeaderAndIsrUpdate& update, LeadershipChange* change = nullptr);
   LeadershipResult stop_replicas(const StopReplicaUpdate& update, LeadershipChange* change = nullptr);
 
@@ -82,43 +83,44 @@ class ReplicaManager {
   // them fail with kKafkaStorageError, which makes the controller treat the replica as offline, until another broker
   // leads.
   void set_missing_logs(std::set<TopicPartition> partitions);
-  // Whether the metadata shows another leader for one of them, so that it could be replicated again.
+  // Whether one of those partitions now has another leader in the metadata, so that it can be replicated again.
   bool missing_log_has_leader() const;
 
-  // Before the first partition is hosted: what comes in and goes out is counted from now on.
+  // Enables the byte and request counters. Call it before the first partition is hosted.
   void count_traffic() { traffic_ = std::make_shared<BrokerTopicStats>(); }
-  const BrokerTopicStats* traffic() const { return traffic_.get(); }  // null: nobody counts
+  const BrokerTopicStats* traffic() const { return traffic_.get(); }  // null unless enabled
 
-  // Null: not hosted here.
+  // Returns null if the partition is not hosted here.
   std::shared_ptr<Partition> find(std::string_view topic, int32_t partition) const;
-  // Hosted and not on a failed directory; else kKafkaStorageError, kNotLeaderOrFollower (known to the cluster) or
-  // kUnknownTopicOrPartition.
+  // Errors: kKafkaStorageError if the log directory is offline, kNotLeaderOrFollower if the partition exists only on
+  // other brokers, otherwise kUnknownTopicOrPartition.
   KafkaResult<std::shared_ptr<Partition>> find_or_error(std::string_view topic, int32_t partition) const;
   std::vector<std::shared_ptr<Partition>> all() const;
 
-  // Outcomes in the order of the entries. done: once, before the return or later, from any thread; waits for acks=all
-  // run on `executor`. The operation may be cancelled there when nobody wants to know any more.
+  // Appends to partitions that this broker leads. `done` gets the outcomes in entry order. It is called once, on any
+  // thread, possibly before append() returns. The wait for acks=all runs on `executor`, where the returned operation
+  // can be canceled.
   std::shared_ptr<DelayedOperation> append(Executor& executor, const AppendOptions& options,
                                            std::vector<AppendEntry> entries, Now now, AppendDone done);
-  // One entry of an operation that the caller drives itself: starts its append or records why it is rejected. False:
-  // the budget is too small to validate it, and nothing has happened.
+  // For callers that drive an AppendOperation themselves: starts the append of one entry or records its rejection.
+  // Returns false, with no effect, if `budget` is too small to validate the entry.
   bool start_append(AppendOperation& operation, size_t index, const AppendEntry& entry, Now now, CodecBudget& budget);
 
-  // The cluster as last told by the controller.
+  // The cluster metadata from the latest UpdateMetadata request.
   MetadataImagePtr image() const {
     return image_.with([](const MetadataImagePtr& p) { return p; });
   }
   void apply_metadata(const MetadataUpdate& update);
 
-  // A topic's configuration changed: logs and partitions take it over.
+  // Applies a changed topic configuration to the topic's logs and partitions.
   void set_topic_config(std::string_view topic, const LogConfig& config);
-  // A directory failed: whoever waits for one of its partitions is told. Any thread.
+  // Wakes the delayed operations of partitions in offline log directories. Any thread.
   void wake_offline();
-  // For throttled replicas that are not in sync: what this broker sends them, what it takes for its own.
+  // Quotas for throttled replicas outside the ISR: bytes sent as leader and bytes received as follower.
   ReplicationQuota& leader_quota() { return leader_quota_; }
   ReplicationQuota& follower_quota() { return follower_quota_; }
-  LostLeaders& lost_leaders() { return lost_leaders_; }
-  // For replicas that move between log directories.
+  SuspectedLeaders& suspected_leaders() { return lost_leaders_; }
+  // Quota for moves between log directories.
   ReplicationQuota& alter_log_dirs_quota() { return alter_log_dirs_quota_; }
   LogStore& store() const { return store_; }
   BrokerId self() const { return self_; }
@@ -128,23 +130,23 @@ class ReplicaManager {
     using is_transparent = void;
     size_t operator()(std::string_view s) const { return std::hash<std::string_view>{}(s); }
   };
-  struct Numbered {
+  struct HostedPartition {
     int32_t number = 0;
     std::shared_ptr<Partition> partition;
   };
-  // Of each topic at least one, sorted by number.
-  using Hosted = std::unordered_map<std::string, std::vector<Numbered>, Hash, std::equal_to<>>;
-  // Sharded by topic, so that reactors rarely meet on one guard.
+  // Maps a topic to its hosted partitions, sorted by number. No vector is empty.
+  using Hosted = std::unordered_map<std::string, std::vector<HostedPartition>, Hash, std::equal_to<>>;
+  // Sharded by topic to reduce lock contention between reactors.
   struct alignas(64) Shard {
     Guarded<Hosted> hosted;
   };
   static constexpr size_t kShards = 16;
   Shard& shard(std::string_view topic) const { return shards_[Hash{}(topic) % kShards]; }
-  // lost: gets the partitions that are not new and whose logs were nowhere.
-  kafka::ErrorCode apply_one(const LeaderAndIsrPartition& order, LeadershipChange& change,
+  // Adds the partition to `lost` if it is not new but no log directory has its log.
+  kafka::ErrorCode apply_one(const LeaderAndIsrPartition& requested, LeadershipChange& change,
                              std::vector<const LeaderAndIsrPartition*>& lost);
-  KafkaResult<std::shared_ptr<PartitionLog>> open_log(const LeaderAndIsrPartition& order);
-  void log_refused(const LeaderAndIsrUpdate& update, const LeadershipResult& result) const;
+  KafkaResult<std::shared_ptr<PartitionLog>> open_log(const LeaderAndIsrPartition& requested);
+  void log_rejected(const LeaderAndIsrUpdate& update, const LeadershipResult& result) const;
   void log_lost(const std::vector<const LeaderAndIsrPartition*>& lost) const;
   void host(std::shared_ptr<Partition> partition);
   void stop_hosting(const std::string& topic, const std::set<int32_t>& numbers);
@@ -156,7 +158,7 @@ class ReplicaManager {
   std::shared_ptr<BrokerTopicStats> traffic_;
   ReplicationQuota leader_quota_;
   ReplicationQuota follower_quota_;
-  LostLeaders lost_leaders_;
+  SuspectedLeaders lost_leaders_;
   ReplicationQuota alter_log_dirs_quota_;
   mutable std::array<Shard, kShards> shards_;
   Guarded<MetadataImagePtr> image_;

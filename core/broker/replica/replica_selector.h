@@ -1,5 +1,5 @@
-// Which replica a consumer should read from (KIP-392). Source: ReplicaManager.findPreferredReadReplica,
-// RackAwareReplicaSelector.java @ 3.4.0.
+// Selects the preferred read replica for a consumer (KIP-392).
+// Source: ReplicaManager.findPreferredReadReplica, RackAwareReplicaSelector.java @ 3.4.0.
 #pragma once
 #include <optional>
 #include <string>
@@ -11,10 +11,10 @@
 
 namespace kz::broker {
 
-// A follower in the reader's rack that has `offset` and a listener of that name, the one that is furthest; nothing when
-// the leader should serve. in_sync: the followers in sync.
-std::optional<BrokerId> nearest_replica(const MetadataImage& image, BrokerId leader,
-                                        const std::vector<FollowerPosition>& in_sync, Offset offset,
-                                        const std::string& rack, std::string_view listener);
+// Returns the most caught-up follower of `in_sync` that is in `rack`, has `listener`, and whose log contains `offset`.
+// Returns nullopt if the leader should serve the fetch.
+std::optional<BrokerId> select_read_replica(const MetadataImage& image, BrokerId leader,
+                                            const std::vector<FollowerPosition>& in_sync, Offset offset,
+                                            const std::string& rack, std::string_view listener);
 
 }  // namespace kz::broker

@@ -14,13 +14,13 @@ client::ConnectionsConfig connections_config(const ReplicationConfig& config, Br
 }
 }  // namespace
 
-Replication::Link::Link(const ReplicationConfig& config, BrokerId leader, int32_t index, Connector& connector,
-                        Executor& executor, Rng& rng)
+ReplicaFetcherManager::Link::Link(const ReplicationConfig& config, BrokerId leader, int32_t index, Connector& connector,
+                                  Executor& executor, Rng& rng)
     : connections(connections_config(config, leader, index), connector, executor, rng),
       fetcher(config.fetcher, leader, connections, executor) {}
 
-Replication::Replication(ReplicationConfig config, ReplicaManager& replicas, Connector& connector, Executor& executor,
-                         Rng& rng)
+ReplicaFetcherManager::ReplicaFetcherManager(ReplicationConfig config, ReplicaManager& replicas, Connector& connector,
+                                             Executor& executor, Rng& rng)
     : config_(std::move(config)),
       log_("kafka.server.ReplicaFetcherManager",
            "ReplicaFetcherManager on broker " + std::to_string(config_.fetcher.self)),
@@ -28,22 +28,22 @@ Replication::Replication(ReplicationConfig config, ReplicaManager& replicas, Con
       connector_(connector),
       executor_(executor),
       rng_(rng),
-      alive_(std::make_shared<Replication*>(this)) {}
+      alive_(std::make_shared<ReplicaFetcherManager*>(this)) {}
 
-Replication::~Replication() { *alive_ = nullptr; }
+ReplicaFetcherManager::~ReplicaFetcherManager() { *alive_ = nullptr; }
 
-void Replication::roles_changed(std::vector<TopicPartition> partitions) {
+void ReplicaFetcherManager::roles_changed(std::vector<TopicPartition> partitions) {
   executor_.post([alive = alive_, partitions = std::move(partitions)] {
     if (*alive == nullptr) return;
     for (const TopicPartition& tp : partitions) (*alive)->change_role(tp);
   });
 }
 
-void Replication::set_fetchers(int32_t count) {
+void ReplicaFetcherManager::set_fetchers(int32_t count) {
   executor_.post([alive = alive_, count] {
-    Replication* const self = *alive;
+    ReplicaFetcherManager* const self = *alive;
     if (self == nullptr || std::exchange(self->config_.fetchers, count) == count) return;
-    self->log_.info("Up to {} fetchers copy from each leader now", count);
+    self->log_.info("Resizing the replica fetcher pool to {} per leader", count);
     const auto before = self->followed_;
     for (const auto& [tp, key] : before) {
       if (self->key_of(tp, key.first) != key) self->change_role(tp);
@@ -51,11 +51,11 @@ void Replication::set_fetchers(int32_t count) {
   });
 }
 
-Replication::Key Replication::key_of(const TopicPartition& tp, BrokerId leader) const {
+ReplicaFetcherManager::Key ReplicaFetcherManager::key_of(const TopicPartition& tp, BrokerId leader) const {
   return {leader, static_cast<int32_t>(TopicPartitionHash{}(tp) % static_cast<size_t>(config_.fetchers))};
 }
 
-void Replication::change_role(const TopicPartition& tp) {
+void ReplicaFetcherManager::change_role(const TopicPartition& tp) {
   const auto partition = replicas_.find(tp.topic, tp.partition);
   const Partition::State state = partition ? partition->state() : Partition::State{};
   const bool follows = partition && !state.is_leader && state.leader >= 0 && state.leader != replicas_.self();
@@ -67,7 +67,7 @@ void Replication::change_role(const TopicPartition& tp) {
     if (link->second->fetcher.size() == 0) links_.erase(link);
     followed_.erase(now);
   }
-  if (!follows || (leaving_ && !followed)) return;
+  if (!follows || (shutting_down_ && !followed)) return;
   auto& link = links_[key];
   if (!link) {
     link = std::make_unique<Link>(config_, state.leader, key.second, connector_, executor_, rng_);
@@ -77,14 +77,14 @@ void Replication::change_role(const TopicPartition& tp) {
   link->fetcher.follow(partition, state.leader_epoch);
 }
 
-void Replication::find_address(BrokerId leader, Link& link) {
+void ReplicaFetcherManager::find_address(BrokerId leader, Link& link) {
   const MetadataImagePtr image = replicas_.image();
   const BrokerInfo* broker = image->broker(leader);
-  if (broker == nullptr) return;  // its fetcher tries again and again until the controller tells
+  if (broker == nullptr) return;  // the fetcher retries until the metadata includes the broker
   const Endpoint* endpoint = broker->endpoint(config_.listener);
   if (endpoint == nullptr) {
     if (no_listener_.insert(leader).second) {
-      log_.error("{}", missing_listener(leader, config_.listener, "what it leads is not copied"));
+      log_.error("{}", missing_listener(leader, config_.listener, "the partitions that it leads cannot be replicated"));
     }
     return;
   }
@@ -96,13 +96,13 @@ void Replication::find_address(BrokerId leader, Link& link) {
   link.fetcher.retry_now();
 }
 
-void Replication::leave() {
+void ReplicaFetcherManager::begin_shutdown() {
   executor_.post([alive = alive_] {
-    if (*alive != nullptr) (*alive)->leaving_ = true;
+    if (*alive != nullptr) (*alive)->shutting_down_ = true;
   });
 }
 
-void Replication::metadata_changed() {
+void ReplicaFetcherManager::metadata_changed() {
   executor_.post([alive = alive_] {
     if (*alive == nullptr) return;
     for (auto& [key, link] : (*alive)->links_) (*alive)->find_address(key.first, *link);

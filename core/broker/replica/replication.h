@@ -1,6 +1,6 @@
-// Replication: which partitions this broker copies from whom, spread over num.replica.fetchers connections to each
-// leader broker. Source: AbstractFetcherManager.scala, ReplicaFetcherManager.scala @ 3.4.0.
-// Owner: one executor. Calls from any thread but for construction and destruction, which are its own.
+// Assigns each follower partition to a ReplicaFetcher. There are up to num.replica.fetchers fetchers per leader broker,
+// each with its own connection. Source: AbstractFetcherManager.scala, ReplicaFetcherManager.scala @ 3.4.0.
+// Thread rule: construct and destroy it on its executor. All other calls may come from any thread.
 #pragma once
 #include <functional>
 #include <map>
@@ -24,26 +24,27 @@ struct ReplicationConfig {
   client::ConnectionsConfig connections;  // client_id is set for each fetcher
 };
 
-class Replication {
+class ReplicaFetcherManager {
  public:
-  Replication(ReplicationConfig config, ReplicaManager& replicas, Connector& connector, Executor& executor, Rng& rng);
-  ~Replication();
-  Replication(const Replication&) = delete;
-  Replication& operator=(const Replication&) = delete;
+  ReplicaFetcherManager(ReplicationConfig config, ReplicaManager& replicas, Connector& connector, Executor& executor,
+                        Rng& rng);
+  ~ReplicaFetcherManager();
+  ReplicaFetcherManager(const ReplicaFetcherManager&) = delete;
+  ReplicaFetcherManager& operator=(const ReplicaFetcherManager&) = delete;
 
-  // Roles of these partitions changed, or they left this broker: what they are now is looked up.
+  // Starts, stops or moves the fetching of these partitions to match their current state in the ReplicaManager.
   void roles_changed(std::vector<TopicPartition> partitions);
-  // Brokers may have other addresses.
+  // Refreshes the leaders' addresses from the metadata.
   void metadata_changed();
-  // num.replica.fetchers: the partitions are spread anew.
+  // Applies a new num.replica.fetchers and redistributes the partitions.
   void set_fetchers(int32_t count);
-  // This broker is about to stop: what it copies goes on, as others may wait for it, but nothing begins. A new leader
-  // that heard of it would have it put in sync again: Apache's controllers before 3.3 do so, and then all that is
-  // written waits replica.lag.time.max.ms for a broker that is gone.
-  void leave();
+  // Prepares for shutdown. Current partitions keep replicating, because their leaders may be waiting for this broker,
+  // but no new ones are added. Otherwise a leader could add this broker back to the ISR, which Apache controllers
+  // before 3.3 accept. acks=all writes would then stall for replica.lag.time.max.ms after the broker has exited.
+  void begin_shutdown();
 
  private:
-  struct Link {  // one connection to one broker
+  struct Link {  // one fetcher and its connection
     Link(const ReplicationConfig& config, BrokerId leader, int32_t index, Connector& connector, Executor& executor,
          Rng& rng);
     client::BrokerConnections connections;
@@ -64,9 +65,9 @@ class Replication {
   Rng& rng_;
   std::map<Key, std::unique_ptr<Link>> links_;
   std::map<TopicPartition, Key> followed_;
-  std::set<BrokerId> no_listener_;  // leaders that have been named for that
-  bool leaving_ = false;
-  std::shared_ptr<Replication*> alive_;
+  std::set<BrokerId> no_listener_;  // leaders whose missing listener has been logged
+  bool shutting_down_ = false;
+  std::shared_ptr<ReplicaFetcherManager*> alive_;
 };
 
 }  // namespace kz::broker

@@ -30,12 +30,12 @@ bool ReplicationQuota::exceeded(TimePoint now) const {
       bytes += s.bytes;
       oldest = std::min(oldest, s.begin);
     }
-    const Duration elapsed = std::max(now - oldest, length_);  // what has just begun says little about a second
+    const Duration elapsed = std::max(now - oldest, length_);  // a very short interval would overstate the rate
     return static_cast<double>(bytes) / (static_cast<double>(elapsed.count()) / 1e9) > static_cast<double>(rate);
   });
 }
 
-bool names_replica(const std::vector<std::string>& list, int32_t partition, BrokerId broker) {
+bool includes_replica(const std::vector<std::string>& list, int32_t partition, BrokerId broker) {
   const std::string own = std::to_string(partition) + ":" + std::to_string(broker);
   return std::ranges::any_of(list, [&](const std::string& entry) { return entry == "*" || entry == own; });
 }

@@ -1,6 +1,6 @@
-// ReplicationQuota: how fast throttled replicas are copied, on one side of it. A broker has one for what it sends as a
-// leader, one for what it takes as a follower, and one for what it moves between its log directories. Source:
-// ReplicationQuotaManager.scala, SimpleRate.java @ 3.4.0; KIP-73. Thread-safe.
+// A rate limit for throttled replicas. A broker has three: for bytes sent as leader, bytes received as follower, and
+// moves between log directories. Thread-safe.
+// Source: ReplicationQuotaManager.scala, SimpleRate.java @ 3.4.0; KIP-73.
 #pragma once
 #include <atomic>
 #include <cstdint>
@@ -15,10 +15,10 @@ namespace kz::broker {
 
 class ReplicationQuota {
  public:
-  // The rate is taken over this many samples of this length.
+  // The rate is measured over `samples` windows of `length` each.
   explicit ReplicationQuota(int32_t samples = 11, Duration length = ms(1000));
 
-  // Bytes a second; INT64_MAX: as fast as it goes.
+  // INT64_MAX means unlimited.
   void set_rate(int64_t bytes_per_second) { rate_.store(bytes_per_second, std::memory_order_relaxed); }
   int64_t rate() const { return rate_.load(std::memory_order_relaxed); }
   void record(int64_t bytes, TimePoint now);
@@ -30,7 +30,7 @@ class ReplicationQuota {
     int64_t bytes = 0;
   };
   struct Window {
-    std::vector<Sample> samples;  // a ring
+    std::vector<Sample> samples;  // ring buffer
     size_t last = 0;
   };
   const Duration length_;
@@ -38,7 +38,7 @@ class ReplicationQuota {
   Guarded<Window> window_;
 };
 
-// Whether a topic's list of throttled replicas ("partition:broker", or "*" for all) names this one.
-bool names_replica(const std::vector<std::string>& list, int32_t partition, BrokerId broker);
+// Whether a topic's list of throttled replicas ("partition:broker", or "*" for all) includes this replica.
+bool includes_replica(const std::vector<std::string>& list, int32_t partition, BrokerId broker);
 
 }  // namespace kz::broker

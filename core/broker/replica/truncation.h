@@ -1,18 +1,19 @@
-// Where a follower's log and its leader's part: the follower cuts its log there and goes on fetching.
+// Determines where a follower must truncate its log so that it matches the leader's.
 // Source: AbstractFetcherThread.getOffsetTruncationState @ 3.4.0; KIP-101, KIP-279, KIP-595.
 #pragma once
 #include "core/ports/log.h"
 
 namespace kz::broker {
 
-// leaders: the end, in the leader's log, of the largest epoch that is not above the one that the follower fetched last.
-// When the follower does not have that epoch, this is a step on the way: the next fetch compares again.
-Offset truncation_offset(const PartitionLog& log, EpochEnd leaders);
+// Returns the offset to truncate to. `diverging` is the leader's largest epoch that is not above the follower's last
+// fetched epoch, with its end offset. If the follower does not have that epoch, the next fetch may truncate further.
+Offset truncation_offset(const PartitionLog& log, EpochEnd diverging);
 
-// Whether what lies above the high watermark has to be fetched again, although the leader found no fault with it.
-// A leader that was filled from a compacted log knows of an epoch only from its first batch that was left, and lets
-// records of the epoch before pass that stand in the gap. True only for a replica that lacks committed records: it is
-// not in the ISR, so its cut loses nothing. next: the first records that the leader sends in this role.
-bool tail_may_be_stale(const PartitionLog& log, Bytes next, Offset leaders_high_watermark);
+// Whether the records above the high watermark must be fetched again although the leader reported no divergence. A
+// leader that replicated a compacted log knows each epoch only from its first surviving batch, so it does not detect a
+// follower's stale records in the gap before that batch.
+// Returns true only for a replica that lacks committed records. Such a replica is not in the ISR, so truncating it
+// loses nothing. `next` holds the first records that the leader sent in the current epoch.
+bool tail_may_be_stale(const PartitionLog& log, Bytes next, Offset leader_high_watermark);
 
 }  // namespace kz::broker

@@ -1,6 +1,6 @@
-// UncommittedBytes: what a leader has appended above its high watermark, for readers that wait for an amount. It may say too
-// much, which costs them a look, never too little. Two sums, so that it stays small where followers never reach the
-// end. A value; its owner guards it.
+// Estimates the bytes that a leader has appended above its high watermark, for fetches that wait for min_bytes. An
+// overestimate only causes an extra check, so the estimate is never too low. Two sums keep it small even if the
+// followers never reach the log end offset. Not thread-safe; the owning Partition holds the lock.
 #pragma once
 #include <cstdint>
 #include <utility>
@@ -12,7 +12,7 @@ namespace kz::broker {
 class UncommittedBytes {
  public:
   void add(int64_t bytes) { newer_ += bytes; }
-  // The high watermark has risen: how much that shows at most.
+  // Call when the high watermark has advanced. Returns an upper bound on the bytes that became readable.
   int64_t reveal(Offset high_watermark, Offset log_end) {
     const int64_t bytes = older_ + newer_;
     if (high_watermark >= log_end) {

@@ -77,7 +77,7 @@ void AclStore::start(std::move_only_function<void(ZkCode)> done) {
 // Sets the notification watches before reading the ACLs, so that no change is missed.
 Task<> AclStore::load(std::move_only_function<void(ZkCode)> done) {
   for (const std::string& path : acl_paths()) {  // parents first
-    const ZkResult created = co_await zk_ask(zk_, ZkRequest::create(path));
+    const ZkResult created = co_await zk_send(zk_, ZkRequest::create(path));
     if (created.ok() || created.code == ZkCode::kNodeExists) continue;
     if (done) done(created.code);
     co_return;
@@ -91,9 +91,9 @@ Task<> AclStore::load(std::move_only_function<void(ZkCode)> done) {
     for (int i = static_cast<int>(ResourceType::kTopic); i <= static_cast<int>(ResourceType::kUser); ++i) {
       const auto type = static_cast<ResourceType>(i);
       const std::string path = zkpath::acl_root(pattern) + "/" + std::string(resource_name(type));
-      ZkResult names = co_await zk_ask(zk_, ZkRequest::children(path));
+      ZkResult names = co_await zk_send(zk_, ZkRequest::children(path));
       if (!names.ok()) {  // keep the cached ACLs
-        done ? done(names.code) : literal_notifications_.missed(names);
+        done ? done(names.code) : literal_notifications_.on_read_failure(names);
         co_return;
       }
       for (std::string& name : names.children) all.push_back({type, pattern, std::move(name)});
@@ -111,11 +111,11 @@ Task<> AclStore::load(std::move_only_function<void(ZkCode)> done) {
 Task<> AclStore::reload(std::vector<AclResource> resources) {
   std::vector<ZkRequest> reads;
   for (const AclResource& resource : resources) reads.push_back(ZkRequest::get(zkpath::acl(resource)));
-  const std::vector<ZkResult> lists = co_await zk_ask(zk_, std::move(reads));
+  const std::vector<ZkResult> lists = co_await zk_send(zk_, std::move(reads));
   for (size_t i = 0; i < resources.size(); ++i) {
     if (read_failed(lists[i])) {
       fail_closed(resources[i], zk_code_name(lists[i].code));
-      literal_notifications_.missed(lists[i]);  // reads all ACLs again later
+      literal_notifications_.on_read_failure(lists[i]);  // reads all ACLs again later
     } else if (auto acls = decode_acls(lists[i].data)) {
       authorizer_.set(resources[i], std::move(*acls));
     } else {
@@ -163,7 +163,7 @@ Task<> AclStore::process_notifications(ZkChangeNotifications* notifications) {
 Task<ApiError> AclStore::update(AclResource resource, Change change, bool repair) {
   const std::string path = zkpath::acl(resource);
   for (int tries = 0; tries < kUpdateTriesMax; ++tries) {
-    const ZkResult node = co_await zk_ask(zk_, ZkRequest::get(path));
+    const ZkResult node = co_await zk_send(zk_, ZkRequest::get(path));
     if (read_failed(node)) break;
     const auto stored = decode_acls(node.data);
     if (!stored) fail_closed(resource, "invalid ACL data: " + node.data);

@@ -121,15 +121,15 @@ void TokenStore::schedule_reload() {
 
 Task<> TokenStore::load(std::move_only_function<void(ZkCode)> done) {
   for (const char* path : {"/delegation_token", kTokens, kTokenChanges}) {
-    const ZkResult created = co_await zk_ask(zk_, ZkRequest::create(path));
+    const ZkResult created = co_await zk_send(zk_, ZkRequest::create(path));
     if (created.ok() || created.code == ZkCode::kNodeExists) continue;
     if (done) done(created.code);
     co_return;
   }
   Task<std::vector<std::string>> reading = notifications_.read();
   co_await reading;
-  const ZkResult names = co_await zk_ask(zk_, ZkRequest::children(kTokens));
-  if (read_failed(names) && !done) notifications_.missed(names);
+  const ZkResult names = co_await zk_send(zk_, ZkRequest::children(kTokens));
+  if (read_failed(names) && !done) notifications_.on_read_failure(names);
   for (const auto& known : credentials_.tokens()) {
     const auto& all = names.children;
     if (names.ok() && std::ranges::find(all, known.token.id) == all.end()) credentials_.remove_token(known.token.id);
@@ -149,10 +149,10 @@ Task<> TokenStore::process_notifications() {
 Task<> TokenStore::reload(std::vector<std::string> ids) {
   std::vector<ZkRequest> reads;
   for (const std::string& id : ids) reads.push_back(ZkRequest::get(token_path(id)));
-  const std::vector<ZkResult> nodes = co_await zk_ask(zk_, std::move(reads));
+  const std::vector<ZkResult> nodes = co_await zk_send(zk_, std::move(reads));
   for (size_t i = 0; i < ids.size(); ++i) {
     if (nodes[i].code == ZkCode::kNoNode) credentials_.remove_token(ids[i]);
-    if (read_failed(nodes[i])) notifications_.missed(nodes[i]);
+    if (read_failed(nodes[i])) notifications_.on_read_failure(nodes[i]);
     if (!nodes[i].ok()) continue;
     if (auto token = decode_token(nodes[i].data)) {
       cache_token(std::move(*token));

@@ -13,7 +13,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-// What an append error means to a producer.
+// Maps an append error to the error for the producer.
 ErrorCode txn_append_error(ErrorCode code) {
   switch (code) {
     case ErrorCode::kRequestTimedOut:
@@ -26,7 +26,7 @@ ErrorCode txn_append_error(ErrorCode code) {
   }
 }
 
-constexpr int64_t kAppendAgainMs = 100;
+constexpr int64_t kAppendRetryMs = 100;
 constexpr size_t kTombstoneBatchBytes = 16384;
 
 }  // namespace
@@ -39,14 +39,14 @@ TransactionCoordinator::TransactionCoordinator(TxnConfig config, ReplicaManager&
       executor_(executor),
       log_("kafka.coordinator.transaction.TransactionCoordinator",
            fmt::format("TransactionCoordinator id={}", replicas.self())),
-      topic_(kafka::kTransactionsTopic, config.partitions, replicas, executor) {}
+      coordinator_log_(kafka::kTransactionsTopic, config.partitions, replicas, executor) {}
 
 TransactionCoordinator::~TransactionCoordinator() { shutdown(); }
 
 void TransactionCoordinator::startup() {
   active_ = true;
   ages_.read(executor_.now());
-  repeat(abort_timer_, config_.abort_interval_ms, &TransactionCoordinator::abort_late);
+  repeat(abort_timer_, config_.abort_interval_ms, &TransactionCoordinator::abort_timed_out_transactions);
   repeat(expiry_timer_, config_.expiry_interval_ms, &TransactionCoordinator::expire);
   log_.info("Startup complete.");
 }
@@ -68,94 +68,97 @@ void TransactionCoordinator::repeat(TimerId& timer, int32_t interval_ms, void (T
 // ---- steps and appends ----
 
 template <class F>
-void TransactionCoordinator::step(const IdPtr& id, Caller from, F&& fn) {
+void TransactionCoordinator::step(const IdPtr& id, Caller caller, F&& fn) {
   TxnEffects out;
   id->with([&](Transaction& t) { fn(t, out); });
-  carry_out(id, std::move(out), from);
+  apply_effects(id, std::move(out), caller);
 }
 
-void TransactionCoordinator::carry_out(const IdPtr& id, TxnEffects out, Caller from) {
-  if (out.append) append(id, *out.append, from);
-  if (out.again) append_later(id);
-  // Before the answers: where this broker leads all partitions, the producer finds its transaction ended.
+void TransactionCoordinator::apply_effects(const IdPtr& id, TxnEffects out, Caller caller) {
+  if (out.append) append(id, *out.append, caller);
+  if (out.needs_retry) append_later(id);
+  // Send the markers before the responses. If all partitions are local, the producer's next request then finds the
+  // transaction complete.
   if (out.end) {
-    markers_.send(std::move(*out.end), id->tenure, from,
-                  [this, id, w = std::weak_ptr<int>(alive_)](const std::vector<TopicPartition>& marked, Caller at) {
+    markers_.send(std::move(*out.end), id->coordinator_epoch, caller,
+                  [this, id, w = std::weak_ptr<int>(alive_)](const std::vector<TopicPartition>& written, Caller at) {
                     if (w.expired()) return;
-                    step(id, at, [&](Transaction& t, TxnEffects& more) { t.marked(marked, at.now, more); });
+                    step(id, at,
+                         [&](Transaction& t, TxnEffects& more) { t.on_markers_written(written, at.now, more); });
                   });
   }
   for (auto& call : out.calls) call();
 }
 
-void TransactionCoordinator::append(const IdPtr& id, const kafka::TransactionLogValue& value, Caller from) {
+void TransactionCoordinator::append(const IdPtr& id, const kafka::TransactionLogValue& value, Caller caller) {
   const std::string name = id->with([](const Transaction& t) { return t.id(); });
   kafka::BatchBuilder builder;
   const Slice key = kafka::encode_versioned(kafka::TransactionLogKey{name}, 0);
   const Slice record = kafka::encode_versioned(value, 0);
-  builder.append(from.now.wall_ms, key.bytes(), record.bytes());
-  topic_.append(id->tenure, builder.finish(), -1, ms(value.transaction_timeout_ms), from,
-                [this, id](const AppendOutcome& outcome, Caller at) {
-                  const ErrorCode error = txn_append_error(outcome.code);
-                  step(id, at, [&](Transaction& t, TxnEffects& out) { t.appended(error, at.now, out); });
-                });
+  builder.append(caller.now.wall_ms, key.bytes(), record.bytes());
+  coordinator_log_.append(id->coordinator_epoch, builder.finish(), -1, ms(value.transaction_timeout_ms), caller,
+                          [this, id](const AppendOutcome& outcome, Caller at) {
+                            const ErrorCode error = txn_append_error(outcome.code);
+                            step(id, at, [&](Transaction& t, TxnEffects& out) { t.on_appended(error, at.now, out); });
+                          });
 }
 
 void TransactionCoordinator::append_later(const IdPtr& id) {
   executor_.post([this, id, w = std::weak_ptr<int>(alive_)] {
     if (w.expired()) return;
-    executor_.after(ms(kAppendAgainMs), [this, id, w] {
+    executor_.after(ms(kAppendRetryMs), [this, id, w] {
       if (w.expired()) return;
-      step(id, {executor_.now(), &executor_}, [](Transaction& t, TxnEffects& out) { t.append_again(out); });
+      step(id, {executor_.now(), &executor_}, [](Transaction& t, TxnEffects& out) { t.retry_append(out); });
     });
   });
 }
 
 // ---- requests ----
 
-KafkaResult<TenurePtr> TransactionCoordinator::responsible(const std::string& id) const {
+KafkaResult<CoordinatorEpochPtr> TransactionCoordinator::check_coordinator(const std::string& id) const {
   if (!active_) return std::unexpected(ErrorCode::kCoordinatorNotAvailable);
   if (id.empty()) return std::unexpected(ErrorCode::kInvalidRequest);
-  return topic_.tenure_of(id);
+  return coordinator_log_.coordinator_epoch_of(id);
 }
 
 KafkaResult<TransactionCoordinator::IdPtr> TransactionCoordinator::find(const std::string& id) const {
-  const auto tenure = responsible(id);
-  if (!tenure) return std::unexpected(tenure.error());
-  return ids_.find(id, *tenure);
+  const auto coordinator_epoch = check_coordinator(id);
+  if (!coordinator_epoch) return std::unexpected(coordinator_epoch.error());
+  return ids_.find(id, *coordinator_epoch);
 }
 
-void TransactionCoordinator::init(const std::string& id, TxnInit input, Caller from, Transaction::InitDone done) {
+void TransactionCoordinator::init(const std::string& id, TxnInit input, Caller caller, Transaction::InitDone done) {
   if (id.empty()) return done(ErrorCode::kInvalidRequest, {});
   if (input.timeout_ms <= 0 || input.timeout_ms > config_.timeout_max_ms) {
     return done(ErrorCode::kInvalidTransactionTimeout, {});
   }
-  init_with(id, input, from, std::move(done));
+  init_with(id, input, caller, std::move(done));
 }
 
-void TransactionCoordinator::init_with(const std::string& id, TxnInit input, Caller from, Transaction::InitDone done) {
-  IdPtr held;
-  while (!held) {
-    const auto tenure = responsible(id);
-    if (!tenure) return done(tenure.error(), {});
-    held = ids_.find_or_create(id, *tenure, [&] { return Transaction(id, from.now); });
+void TransactionCoordinator::init_with(const std::string& id, TxnInit input, Caller caller,
+                                       Transaction::InitDone done) {
+  IdPtr entry;
+  while (!entry) {
+    const auto coordinator_epoch = check_coordinator(id);
+    if (!coordinator_epoch) return done(coordinator_epoch.error(), {});
+    entry = ids_.find_or_create(id, *coordinator_epoch, [&] { return Transaction(id, caller.now); });
   }
   bool needs_id = false;
-  step(held, from, [&](Transaction& t, TxnEffects& out) {
+  step(entry, caller, [&](Transaction& t, TxnEffects& out) {
     needs_id = input.new_id < 0 && t.needs_new_id(input);
     if (needs_id) return;
-    auto answer = [this, id, d = std::move(done)](ErrorCode code, TxnProducer producer) mutable {
+    auto respond = [this, id, d = std::move(done)](ErrorCode code, TxnProducer producer) mutable {
       if (code == ErrorCode::kNone) {
         log_.info("Initialized transactionalId {} with producerId {} and producer epoch {}", id, producer.id,
                   producer.epoch);
       }
       d(code, producer);
     };
-    t.init(input, from.now, std::move(answer), out);
+    t.init(input, caller.now, std::move(respond), out);
   });
   if (!needs_id) return;
   begin_then<KafkaResult<int64_t>>(
-      from, executor_, alive_, [this](auto given) { new_id_(std::move(given)); },
+      caller, executor_, alive_, [this](auto given) { new_id_(std::move(given)); },
       [this, id, input, done = std::move(done)](KafkaResult<int64_t> fresh, Caller at) mutable {
         if (!fresh) return done(fresh.error(), {});
         input.new_id = *fresh;
@@ -164,25 +167,26 @@ void TransactionCoordinator::init_with(const std::string& id, TxnInit input, Cal
 }
 
 void TransactionCoordinator::add(const std::string& id, TxnProducer producer, std::vector<TopicPartition> partitions,
-                                 Caller from, Transaction::Done done) {
-  const auto held = find(id);
-  if (!held || !*held) return done(held ? ErrorCode::kInvalidProducerIdMapping : held.error());
-  step(*held, from,
-       [&](Transaction& t, TxnEffects& out) { t.add(producer, partitions, from.now, std::move(done), out); });
+                                 Caller caller, Transaction::Done done) {
+  const auto entry = find(id);
+  if (!entry || !*entry) return done(entry ? ErrorCode::kInvalidProducerIdMapping : entry.error());
+  step(*entry, caller,
+       [&](Transaction& t, TxnEffects& out) { t.add(producer, partitions, caller.now, std::move(done), out); });
 }
 
-void TransactionCoordinator::end(const std::string& id, TxnProducer producer, bool commit, Caller from,
+void TransactionCoordinator::end(const std::string& id, TxnProducer producer, bool commit, Caller caller,
                                  Transaction::Done done) {
-  const auto held = find(id);
-  if (!held || !*held) return done(held ? ErrorCode::kInvalidProducerIdMapping : held.error());
-  step(*held, from, [&](Transaction& t, TxnEffects& out) { t.end(producer, commit, from.now, std::move(done), out); });
+  const auto entry = find(id);
+  if (!entry || !*entry) return done(entry ? ErrorCode::kInvalidProducerIdMapping : entry.error());
+  step(*entry, caller,
+       [&](Transaction& t, TxnEffects& out) { t.end(producer, commit, caller.now, std::move(done), out); });
 }
 
 KafkaResult<TransactionCoordinator::Description> TransactionCoordinator::describe(const std::string& id) const {
-  const auto held = find(id);
-  if (!held) return std::unexpected(held.error());
-  if (!*held) return std::unexpected(ErrorCode::kTransactionalIdNotFound);
-  return (*held)->with([](const Transaction& t) -> KafkaResult<Description> {
+  const auto entry = find(id);
+  if (!entry) return std::unexpected(entry.error());
+  if (!*entry) return std::unexpected(ErrorCode::kTransactionalIdNotFound);
+  return (*entry)->with([](const Transaction& t) -> KafkaResult<Description> {
     if (t.state() == TxnState::kDead) return std::unexpected(ErrorCode::kTransactionalIdNotFound);
     return Description{t.id(), t.state(), t.producer(), t.timeout_ms(), t.started_ms(), t.partitions()};
   });
@@ -190,10 +194,10 @@ KafkaResult<TransactionCoordinator::Description> TransactionCoordinator::describ
 
 KafkaResult<std::vector<TransactionCoordinator::Description>> TransactionCoordinator::list() const {
   if (!active_) return std::unexpected(ErrorCode::kCoordinatorNotAvailable);
-  if (topic_.loading()) return std::unexpected(ErrorCode::kCoordinatorLoadInProgress);
+  if (coordinator_log_.loading()) return std::unexpected(ErrorCode::kCoordinatorLoadInProgress);
   std::vector<Description> out;
-  for (const IdPtr& held : ids_.all()) {
-    held->with([&](const Transaction& t) {
+  for (const IdPtr& entry : ids_.all()) {
+    entry->with([&](const Transaction& t) {
       if (t.state() != TxnState::kDead)
         out.push_back({t.id(), t.state(), t.producer(), t.timeout_ms(), t.started_ms(), {}});
     });
@@ -202,20 +206,19 @@ KafkaResult<std::vector<TransactionCoordinator::Description>> TransactionCoordin
   return out;
 }
 
-// ---- time ----
+// ---- timeouts and expiration ----
 
-void TransactionCoordinator::abort_late(Caller from) {
-  for (const IdPtr& held : ids_.all()) {
-    step(held, from, [&](Transaction& t, TxnEffects& out) {
+void TransactionCoordinator::abort_timed_out_transactions(Caller caller) {
+  for (const IdPtr& entry : ids_.all()) {
+    step(entry, caller, [&](Transaction& t, TxnEffects& out) {
       const std::string name = t.id();
-      t.abort_if_late(
-          from.now,
+      t.abort_if_timed_out(
+          caller.now,
           [this, name](ErrorCode code) {
             if (code == ErrorCode::kNone) {
-              log_.info("The open transaction of {} is aborted: it took longer than its producer's time-out", name);
+              log_.info("Aborted the ongoing transaction of {} because it exceeded its transaction timeout", name);
             } else {
-              log_.warn("The open transaction of {} cannot be aborted after its time-out yet: {}", name,
-                        kafka::error_name(code));
+              log_.warn("Failed to abort the timed-out transaction of {}: {}", name, kafka::error_name(code));
             }
           },
           out);
@@ -223,19 +226,20 @@ void TransactionCoordinator::abort_late(Caller from) {
   }
 }
 
-void TransactionCoordinator::expire(Caller from) {
-  const Now now = ages_.read(from.now).now;
-  std::map<TenurePtr, std::vector<IdPtr>> idle;
-  for (const IdPtr& held : ids_.all()) {
-    if (held->with([&](Transaction& t) { return t.expire(now, config_.expiry_ms); })) {
-      idle[held->tenure].push_back(held);
+void TransactionCoordinator::expire(Caller caller) {
+  const Now now = ages_.read(caller.now).now;
+  std::map<CoordinatorEpochPtr, std::vector<IdPtr>> idle;
+  for (const IdPtr& entry : ids_.all()) {
+    if (entry->with([&](Transaction& t) { return t.expire(now, config_.expiry_ms); })) {
+      idle[entry->coordinator_epoch].push_back(entry);
     }
   }
-  for (auto& [tenure, all] : idle) forget(tenure, std::move(all), from);
+  for (auto& [coordinator_epoch, all] : idle) write_tombstones(coordinator_epoch, std::move(all), caller);
 }
 
-// Tombstones, in batches of the original's size.
-void TransactionCoordinator::forget(const TenurePtr& tenure, std::vector<IdPtr> idle, Caller from) {
+// Writes tombstones for expired transactional ids, in batches of the same size as in Apache Kafka.
+void TransactionCoordinator::write_tombstones(const CoordinatorEpochPtr& coordinator_epoch, std::vector<IdPtr> idle,
+                                              Caller caller) {
   size_t at = 0;
   while (at < idle.size()) {
     kafka::BatchBuilder builder;
@@ -243,39 +247,39 @@ void TransactionCoordinator::forget(const TenurePtr& tenure, std::vector<IdPtr> 
     for (; at < idle.size() && (builder.empty() || builder.uncompressed_size() < kTombstoneBatchBytes); ++at) {
       std::string name = idle[at]->with([](const Transaction& t) { return t.id(); });
       const Slice key = kafka::encode_versioned(kafka::TransactionLogKey{name}, 0);
-      builder.append(from.now.wall_ms, key.bytes(), std::nullopt);
+      builder.append(caller.now.wall_ms, key.bytes(), std::nullopt);
       batch.emplace_back(std::move(name), std::move(idle[at]));
     }
-    topic_.append(tenure, builder.finish(), -1, ms(config_.request_timeout_ms), from,
-                  [this, batch = std::move(batch)](const AppendOutcome& outcome, Caller) {
-                    const bool forgotten = outcome.code == ErrorCode::kNone;
-                    for (const auto& [name, held] : batch) {
-                      held->with([&](Transaction& t) { t.expired(forgotten); });
-                      if (forgotten) ids_.erase(name, held);
-                    }
-                    if (forgotten) log_.info("{} idle transactional ids have expired", batch.size());
-                  });
+    coordinator_log_.append(coordinator_epoch, builder.finish(), -1, ms(config_.request_timeout_ms), caller,
+                            [this, batch = std::move(batch)](const AppendOutcome& outcome, Caller) {
+                              const bool removed = outcome.code == ErrorCode::kNone;
+                              for (const auto& [name, entry] : batch) {
+                                entry->with([&](Transaction& t) { t.expired(removed); });
+                                if (removed) ids_.erase(name, entry);
+                              }
+                              if (removed) log_.info("{} idle transactional ids have expired", batch.size());
+                            });
   }
 }
 
 // ---- leadership ----
 
 void TransactionCoordinator::on_leadership_change(const ReplicaManager::LeadershipChange& change) {
-  for (const TenurePtr& ended : topic_.lose(change)) {
+  for (const CoordinatorEpochPtr& ended : coordinator_log_.on_resignation(change)) {
     const std::vector<IdPtr> gone = ids_.take(ended);
-    for (const IdPtr& held : gone) {
+    for (const IdPtr& entry : gone) {
       TxnEffects out;
-      held->with([&](Transaction& t) { t.unload(out); });
+      entry->with([&](Transaction& t) { t.unload(out); });
       for (auto& call : out.calls) call();
     }
     log_.info("Resigned as the coordinator of {}-{}; {} transactional ids are unloaded", kafka::kTransactionsTopic,
               ended->partition, gone.size());
   }
-  for (const auto& gained : topic_.gain(change)) load(gained);
+  for (const auto& elected : coordinator_log_.on_election(change)) load(elected);
 }
 
-void TransactionCoordinator::load(const CoordinatorLog::Gained& gained) {
-  const TenurePtr& tenure = gained.tenure;
+void TransactionCoordinator::load(const CoordinatorLog::ElectedPartition& elected) {
+  const CoordinatorEpochPtr& coordinator_epoch = elected.coordinator_epoch;
   std::map<std::string, Transaction> found;
   size_t skipped = 0;
   const auto replay = [&](const kafka::BatchView& batch, const kafka::RecordView& record) {
@@ -297,28 +301,28 @@ void TransactionCoordinator::load(const CoordinatorLog::Gained& gained) {
     }
     found.insert_or_assign(key->transactional_id, std::move(*transaction));
   };
-  if (!topic_.read_back(gained, config_.load_buffer_bytes, skipped, replay)) return;
+  if (!coordinator_log_.load_records(elected, config_.load_buffer_bytes, skipped, replay)) return;
   if (skipped > 0) {
     log_.warn("{} records of {}-{} cannot be read by this broker; they were skipped", skipped,
-              kafka::kTransactionsTopic, tenure->partition);
+              kafka::kTransactionsTopic, coordinator_epoch->partition);
   }
-  std::vector<IdPtr> held_now;
+  std::vector<IdPtr> loaded_entries;
   for (auto& [id, transaction] : found) {
-    auto held = std::make_shared<Ids::Held>(tenure, std::move(transaction));
-    ids_.replace(id, held);
-    held_now.push_back(std::move(held));
+    auto entry = std::make_shared<Ids::Entry>(coordinator_epoch, std::move(transaction));
+    ids_.replace(id, entry);
+    loaded_entries.push_back(std::move(entry));
   }
-  topic_.loaded(*tenure);
+  coordinator_log_.loaded(*coordinator_epoch);
   if (!found.empty()) {
     log_.info("Elected as the coordinator of {}-{} at epoch {}: {} transactional ids", kafka::kTransactionsTopic,
-              tenure->partition, tenure->epoch, found.size());
+              coordinator_epoch->partition, coordinator_epoch->epoch, found.size());
   }
-  // This thread has no clock.
-  executor_.post([this, held_now = std::move(held_now), w = std::weak_ptr<int>(alive_)] {
+  // Resume on the executor, because this thread has no clock.
+  executor_.post([this, loaded_entries = std::move(loaded_entries), w = std::weak_ptr<int>(alive_)] {
     if (w.expired()) return;
     const Caller at{executor_.now(), &executor_};
-    for (const IdPtr& held : held_now) {
-      step(held, at, [&](Transaction& t, TxnEffects& out) { t.loaded(at.now, out); });
+    for (const IdPtr& entry : loaded_entries) {
+      step(entry, at, [&](Transaction& t, TxnEffects& out) { t.loaded(at.now, out); });
     }
   });
 }

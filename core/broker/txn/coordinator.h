@@ -1,7 +1,7 @@
-// The transaction coordinator of a broker: which transactional ids it is responsible for, their machines, their records
-// in __transaction_state, and the end of what is open too long. Source: TransactionCoordinator.scala,
-// TransactionStateManager.scala @ 3.4.0. Thread-safe: requests come from any reactor; loading and unloading from the
-// thread that changes leaderships.
+// The broker's transaction coordinator. It owns the Transaction state machines, stores their records in
+// __transaction_state, aborts timed-out transactions and expires idle transactional ids.
+// Source: TransactionCoordinator.scala, TransactionStateManager.scala @ 3.4.0.
+// Thread-safe: requests come from any reactor; loading and unloading run on the thread that applies leadership changes.
 #pragma once
 #include <atomic>
 #include <functional>
@@ -22,17 +22,17 @@ namespace kz::broker {
 
 struct TxnConfig {
   int32_t timeout_max_ms = 900'000;
-  int32_t abort_interval_ms = 10'000;      // how often open transactions are looked at
-  int32_t expiry_interval_ms = 3'600'000;  // how often idle ids are
+  int32_t abort_interval_ms = 10'000;      // interval between checks for timed-out transactions
+  int32_t expiry_interval_ms = 3'600'000;  // interval between checks for expired transactional ids
   int32_t expiry_ms = 604'800'000;
   int32_t load_buffer_bytes = 5 * 1024 * 1024;
-  int32_t partitions = 50;  // until the topic exists
+  int32_t partitions = 50;  // assumed until the topic exists
   int32_t request_timeout_ms = 30'000;
 };
 
 class TransactionCoordinator {
  public:
-  // A producer id that nobody has had.
+  // Allocates an unused producer id.
   using NewId = std::function<void(ProducerIds::Done)>;
   // Timers run on `executor`. All references outlive the coordinator.
   TransactionCoordinator(TxnConfig config, ReplicaManager& replicas, NewId new_id, MarkerSender& markers,
@@ -42,15 +42,15 @@ class TransactionCoordinator {
   // Executor thread.
   void startup();
   void shutdown();
-  // This broker leads, or no longer leads, partitions; those of other topics are ignored. What is still loading()
-  // afterwards could not be read for now: the next change, which may be empty, tries it again.
+  // Loads and unloads partitions of __transaction_state, and ignores other topics. If loading() is still true
+  // afterward, a load was deferred. The next call retries it, even with an empty change.
   void on_leadership_change(const ReplicaManager::LeadershipChange& change);
 
   // ---- requests; see Transaction ----
-  void init(const std::string& id, TxnInit input, Caller from, Transaction::InitDone done);
-  void add(const std::string& id, TxnProducer producer, std::vector<TopicPartition> partitions, Caller from,
+  void init(const std::string& id, TxnInit input, Caller caller, Transaction::InitDone done);
+  void add(const std::string& id, TxnProducer producer, std::vector<TopicPartition> partitions, Caller caller,
            Transaction::Done done);
-  void end(const std::string& id, TxnProducer producer, bool commit, Caller from, Transaction::Done done);
+  void end(const std::string& id, TxnProducer producer, bool commit, Caller caller, Transaction::Done done);
   struct Description {
     std::string id;
     TxnState state = TxnState::kEmpty;
@@ -59,32 +59,32 @@ class TransactionCoordinator {
     int64_t started_ms = -1;
     std::set<TopicPartition> partitions;
   };
-  // kTransactionalIdNotFound.
+  // DescribeTransactions. Returns kTransactionalIdNotFound for an unknown id.
   KafkaResult<Description> describe(const std::string& id) const;
-  // All that this broker coordinates, without their partitions.
+  // ListTransactions: all transactional ids of this coordinator, without their partitions.
   KafkaResult<std::vector<Description>> list() const;
 
-  bool loading() const { return topic_.loading(); }  // some partition of __transaction_state is still being read
+  bool loading() const { return coordinator_log_.loading(); }  // whether any partition is being loaded
 
-  // The timers' work. Executor thread.
-  void abort_late(Caller from);
-  void expire(Caller from);
+  // Periodic tasks. Executor thread.
+  void abort_timed_out_transactions(Caller caller);
+  void expire(Caller caller);
 
  private:
   using Ids = CoordinatorStateCache<Transaction>;
   using IdPtr = Ids::Ptr;
 
-  KafkaResult<TenurePtr> responsible(const std::string& id) const;
+  KafkaResult<CoordinatorEpochPtr> check_coordinator(const std::string& id) const;
   KafkaResult<IdPtr> find(const std::string& id) const;
-  // Runs fn(Transaction&, TxnEffects&) under the guard, then what follows from it.
+  // Runs fn(Transaction&, TxnEffects&) under the transaction's lock, and applies the effects after releasing it.
   template <class F>
-  void step(const IdPtr& id, Caller from, F&& fn);
-  void carry_out(const IdPtr& id, TxnEffects out, Caller from);
-  void append(const IdPtr& id, const kafka::TransactionLogValue& value, Caller from);
+  void step(const IdPtr& id, Caller caller, F&& fn);
+  void apply_effects(const IdPtr& id, TxnEffects out, Caller caller);
+  void append(const IdPtr& id, const kafka::TransactionLogValue& value, Caller caller);
   void append_later(const IdPtr& id);
-  void init_with(const std::string& id, TxnInit input, Caller from, Transaction::InitDone done);
-  void load(const CoordinatorLog::Gained& gained);
-  void forget(const TenurePtr& tenure, std::vector<IdPtr> idle, Caller from);
+  void init_with(const std::string& id, TxnInit input, Caller caller, Transaction::InitDone done);
+  void load(const CoordinatorLog::ElectedPartition& elected);
+  void write_tombstones(const CoordinatorEpochPtr& coordinator_epoch, std::vector<IdPtr> idle, Caller caller);
   void repeat(TimerId& timer, int32_t interval_ms, void (TransactionCoordinator::*work)(Caller));
 
   const TxnConfig config_;
@@ -93,7 +93,7 @@ class TransactionCoordinator {
   Executor& executor_;
   log::Logger log_;
   std::atomic<bool> active_{false};
-  CoordinatorLog topic_;
+  CoordinatorLog coordinator_log_;
   Ids ids_;
   TimerId abort_timer_ = 0;
   TimerId expiry_timer_ = 0;

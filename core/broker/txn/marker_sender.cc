@@ -12,23 +12,23 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr int kOffsetsTopicTriesMax = 40;  // half a minute
+constexpr int kOffsetsTopicTriesMax = 40;  // about 30 seconds
 
-enum class MarkerFate : uint8_t { kMarked, kAgain, kFenced };
+enum class MarkerOutcome : uint8_t { kMarked, kRetry, kFenced };
 
-MarkerFate fate_of(ErrorCode code) {
+MarkerOutcome marker_outcome(ErrorCode code) {
   switch (code) {
     case ErrorCode::kNone:
-    // Another end of this producer's transaction stands there already, with a later epoch.
+    // The partition already has a marker from this producer with a later epoch.
     case ErrorCode::kInvalidProducerEpoch:
-    // The partition cannot hold a transaction's records.
+    // The partition's message format does not support transactions.
     case ErrorCode::kUnsupportedForMessageFormat:
     case ErrorCode::kUnsupportedVersion:
-      return MarkerFate::kMarked;
+      return MarkerOutcome::kMarked;
     case ErrorCode::kTransactionCoordinatorFenced:
-      return MarkerFate::kFenced;
+      return MarkerOutcome::kFenced;
     default:
-      return MarkerFate::kAgain;
+      return MarkerOutcome::kRetry;
   }
 }
 
@@ -41,40 +41,41 @@ MarkerSender::MarkerSender(Host host, ReplicaManager& replicas, Executor& execut
       log_("kafka.coordinator.transaction.TransactionMarkerChannelManager",
            fmt::format("Transaction Marker Channel Manager {}", replicas.self())) {}
 
-void MarkerSender::send(TxnEnd end, TenurePtr tenure, Caller from, Marked marked) {
-  auto job = std::make_shared<const Job>(Job{end.producer, end.committed, std::move(tenure), std::move(marked)});
+void MarkerSender::send(TxnEnd end, CoordinatorEpochPtr coordinator_epoch, Caller caller, Marked marked) {
+  auto job =
+      std::make_shared<const Job>(Job{end.producer, end.committed, std::move(coordinator_epoch), std::move(marked)});
   if (planted_bugs.skip_marker && end.partitions.size() > 1) {
-    job->marked({end.partitions.back()}, from);
+    job->marked({end.partitions.back()}, caller);
     end.partitions.pop_back();
   }
-  route({std::move(job), std::move(end.partitions)}, from);
+  route({std::move(job), std::move(end.partitions)}, caller);
 }
 
-void MarkerSender::route(Part part, Caller from) {
-  if (part.job->tenure->over) return;
+void MarkerSender::route(Part part, Caller caller) {
+  if (part.job->coordinator_epoch->resigned) return;
   const MetadataImagePtr image = replicas_.image();
-  // A broker that has just started may not know the topics yet; once it knows this one it knows all.
+  // A broker that has just started may have no metadata yet. If it knows this topic, it knows all topics.
   const bool complete = image->topic(kafka::kTransactionsTopic) != nullptr;
   std::vector<TopicPartition> gone;
-  std::vector<TopicPartition> nowhere;
+  std::vector<TopicPartition> leaderless;
   std::map<BrokerId, std::vector<TopicPartition>> by_leader;
   for (TopicPartition& tp : part.partitions) {
     const PartitionInfo* info = image->partition(tp.topic, tp.partition);
     if (info == nullptr || info->replicas.empty()) {
-      // The one topic that enters a transaction before this broker has heard of it: it is made on first use.
+      // __consumer_offsets is created on first use, so it can join a transaction before it appears in our metadata.
       const bool awaited = tp.topic == kafka::kOffsetsTopic && part.tries < kOffsetsTopicTriesMax;
-      (complete && !awaited ? gone : nowhere).push_back(std::move(tp));
-    } else if (info->leader != replicas_.self() && (image->broker(info->leader) == nullptr || !host_.ask)) {
-      nowhere.push_back(std::move(tp));
+      (complete && !awaited ? gone : leaderless).push_back(std::move(tp));
+    } else if (info->leader != replicas_.self() && (image->broker(info->leader) == nullptr || !host_.send_remote)) {
+      leaderless.push_back(std::move(tp));
     } else {
       by_leader[info->leader].push_back(std::move(tp));
     }
   }
-  if (!nowhere.empty()) again({part.job, std::move(nowhere), part.tries});
+  if (!leaderless.empty()) retry({part.job, std::move(leaderless), part.tries});
   if (!gone.empty()) {
-    log_.info("{} partitions of an ended transaction of producer {} do not exist any more, such as {}", gone.size(),
+    log_.info("Skipping the transaction markers for {} deleted partitions of producer {} (first: {})", gone.size(),
               part.job->producer.id, gone.front().text());
-    part.job->marked(gone, from);
+    part.job->marked(gone, caller);
   }
   for (auto& [leader, partitions] : by_leader) {
     Part one{part.job, std::move(partitions), part.tries};
@@ -82,38 +83,42 @@ void MarkerSender::route(Part part, Caller from) {
       executor_.post([this, broker = leader, one = std::move(one), w = std::weak_ptr<int>(alive_)]() mutable {
         if (w.expired()) return;
         queues_[broker].waiting.push_back(std::move(one));
-        ask_next(broker);
+        send_next(broker);
       });
       continue;
     }
     std::vector<Part> own;
     own.push_back(std::move(one));
-    const auto begin = [&](auto written) { host_.write(request_of(own), from, std::move(written)); };
+    const auto begin = [&](auto written) { host_.write(request_of(own), caller, std::move(written)); };
     begin_then<kafka::WriteTxnMarkersResponse>(
-        from, executor_, alive_, begin, [this, parts = own](const kafka::WriteTxnMarkersResponse& response, Caller at) {
-          answered(parts, response, at);
+        caller, executor_, alive_, begin,
+        [this, parts = own](const kafka::WriteTxnMarkersResponse& response, Caller at) {
+          handle_response(parts, response, at);
         });
   }
 }
 
-void MarkerSender::ask_next(BrokerId broker) {
+void MarkerSender::send_next(BrokerId broker) {
   Queue& queue = queues_[broker];
-  if (queue.asking || queue.waiting.empty()) return;
-  queue.asking = true;
+  if (queue.in_flight || queue.waiting.empty()) return;
+  queue.in_flight = true;
   std::vector<Part> parts = std::exchange(queue.waiting, {});
   auto request = request_of(parts);
-  host_.ask(broker, std::move(request),
-            [this, broker, parts = std::move(parts),
-             w = std::weak_ptr<int>(alive_)](const Result<kafka::WriteTxnMarkersResponse>& response) {
-              if (w.expired()) return;
-              queues_[broker].asking = false;
-              // No answer is as one that says nothing: all is to be asked again, of whoever leads by then.
-              answered(parts, response ? *response : kafka::WriteTxnMarkersResponse{}, {executor_.now(), &executor_});
-              ask_next(broker);
-            });
+  host_.send_remote(broker, std::move(request),
+                    [this, broker, parts = std::move(parts),
+                     w = std::weak_ptr<int>(alive_)](const Result<kafka::WriteTxnMarkersResponse>& response) {
+                      if (w.expired()) return;
+                      queues_[broker].in_flight = false;
+                      // Treat a failed request as an empty response, so that all markers are retried on the current
+                      // leaders.
+                      handle_response(parts, response ? *response : kafka::WriteTxnMarkersResponse{},
+                                      {executor_.now(), &executor_});
+                      send_next(broker);
+                    });
 }
 
-void MarkerSender::answered(const std::vector<Part>& parts, const kafka::WriteTxnMarkersResponse& response, Caller at) {
+void MarkerSender::handle_response(const std::vector<Part>& parts, const kafka::WriteTxnMarkersResponse& response,
+                                   Caller at) {
   std::map<std::pair<int64_t, TopicPartition>, ErrorCode> codes;
   for (const auto& marker : response.markers) {
     for (const auto& topic : marker.topics) {
@@ -124,25 +129,25 @@ void MarkerSender::answered(const std::vector<Part>& parts, const kafka::WriteTx
   }
   for (const Part& part : parts) {
     std::vector<TopicPartition> marked;
-    std::vector<TopicPartition> rest;
+    std::vector<TopicPartition> remaining;
     bool fenced = false;
     for (const TopicPartition& tp : part.partitions) {
       const auto code = codes.find({part.job->producer.id, tp});
-      const MarkerFate fate = code == codes.end() ? MarkerFate::kAgain : fate_of(code->second);
-      fenced = fenced || fate == MarkerFate::kFenced;
-      (fate == MarkerFate::kMarked ? marked : rest).push_back(tp);
+      const MarkerOutcome outcome = code == codes.end() ? MarkerOutcome::kRetry : marker_outcome(code->second);
+      fenced = fenced || outcome == MarkerOutcome::kFenced;
+      (outcome == MarkerOutcome::kMarked ? marked : remaining).push_back(tp);
     }
     if (fenced) {
-      log_.warn("The end of a transaction of producer {} is refused, because a later coordinator has written to {}",
-                part.job->producer.id, rest.front().text());
+      log_.warn("The transaction marker of producer {} was rejected because a newer coordinator has written to {}",
+                part.job->producer.id, remaining.front().text());
       continue;
     }
-    if (!rest.empty()) again({part.job, std::move(rest), part.tries});
+    if (!remaining.empty()) retry({part.job, std::move(remaining), part.tries});
     if (!marked.empty()) part.job->marked(marked, at);
   }
 }
 
-void MarkerSender::again(Part part) {
+void MarkerSender::retry(Part part) {
   executor_.post([this, part = std::move(part), w = std::weak_ptr<int>(alive_)]() mutable {
     if (w.expired()) return;
     const Duration pause = ms(std::min<int64_t>(1000, int64_t{10} << std::min(part.tries++, 7)));
@@ -160,7 +165,7 @@ kafka::WriteTxnMarkersRequest MarkerSender::request_of(const std::vector<Part>& 
     marker.producer_id = part.job->producer.id;
     marker.producer_epoch = part.job->producer.epoch;
     marker.transaction_result = part.job->committed;
-    marker.coordinator_epoch = part.job->tenure->epoch;
+    marker.coordinator_epoch = part.job->coordinator_epoch->epoch;
     for (const TopicPartition& tp : part.partitions) {  // ordered by topic
       if (marker.topics.empty() || marker.topics.back().name != tp.topic) marker.topics.emplace_back().name = tp.topic;
       marker.topics.back().partition_indexes.push_back(tp.partition);

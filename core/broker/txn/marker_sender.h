@@ -1,5 +1,6 @@
-// Tells the leaders of a transaction's partitions how it ended, until each has written it: into this broker's own
-// partitions at once, to other brokers in one request at a time with all that has gathered meanwhile.
+// Sends a transaction's commit or abort markers to the leaders of its partitions, and retries until all are written.
+// Markers for local partitions are written directly. Those for another broker are batched, with one WriteTxnMarkers
+// request in flight per broker.
 // Source: TransactionMarkerChannelManager.scala, TransactionMarkerRequestCompletionHandler.scala @ 3.4.0.
 #pragma once
 #include <functional>
@@ -15,29 +16,30 @@
 
 namespace kz::broker {
 
-// send() from any thread; what other brokers are asked for, and repetitions, on the executor.
+// send() may be called from any thread. Remote requests and retries run on the executor.
 class MarkerSender {
  public:
   using Written = std::move_only_function<void(kafka::WriteTxnMarkersResponse)>;
-  using Answer = std::move_only_function<void(Result<kafka::WriteTxnMarkersResponse>)>;
+  using ResponseHandler = std::move_only_function<void(Result<kafka::WriteTxnMarkersResponse>)>;
   struct Host {
-    // Into partitions that this broker leads. Answered from any thread.
+    // Writes markers to partitions that this broker leads. The callback may run on any thread.
     std::function<void(kafka::WriteTxnMarkersRequest, Caller, Written)> write;
-    // By another broker. Called and answered on the executor. Empty: there is no other.
-    std::function<void(BrokerId, kafka::WriteTxnMarkersRequest, Answer)> ask;
+    // Sends markers to another broker. The call and the callback run on the executor. Unset if there are no peers.
+    std::function<void(BrokerId, kafka::WriteTxnMarkersRequest, ResponseHandler)> send_remote;
   };
-  // Both references outlive the object.
+  // Both references must outlive the object.
   MarkerSender(Host host, ReplicaManager& replicas, Executor& executor);
 
-  // Partitions that have their marker, or are gone. Any thread; in the end all, unless the tenure is over before that.
+  // Reports partitions whose marker is written or that no longer exist. Called on any thread, possibly several times,
+  // until all partitions are reported or the coordinator resigns.
   using Marked = std::function<void(const std::vector<TopicPartition>&, Caller)>;
-  void send(TxnEnd end, TenurePtr tenure, Caller from, Marked marked);
+  void send(TxnEnd end, CoordinatorEpochPtr coordinator_epoch, Caller caller, Marked marked);
 
  private:
   struct Job {
     TxnProducer producer;
     bool committed;
-    TenurePtr tenure;
+    CoordinatorEpochPtr coordinator_epoch;
     Marked marked;
   };
   struct Part {
@@ -47,12 +49,12 @@ class MarkerSender {
   };
   struct Queue {
     std::vector<Part> waiting;
-    bool asking = false;
+    bool in_flight = false;
   };
-  void route(Part part, Caller from);
-  void ask_next(BrokerId broker);
-  void answered(const std::vector<Part>& parts, const kafka::WriteTxnMarkersResponse& response, Caller at);
-  void again(Part part);
+  void route(Part part, Caller caller);
+  void send_next(BrokerId broker);
+  void handle_response(const std::vector<Part>& parts, const kafka::WriteTxnMarkersResponse& response, Caller at);
+  void retry(Part part);
   static kafka::WriteTxnMarkersRequest request_of(const std::vector<Part>& parts);
 
   const Host host_;

@@ -1,4 +1,4 @@
-// A producer of transactions, as its batches name it.
+// The identity of a transactional producer, as stored in its record batches.
 #pragma once
 #include <cstdint>
 
@@ -6,7 +6,7 @@ namespace kz::broker {
 
 struct TxnProducer {
   int64_t id = -1;
-  int16_t epoch = -1;  // of two with one id the later one has the higher epoch
+  int16_t epoch = -1;  // a higher epoch fences earlier producers with the same id
   friend bool operator==(const TxnProducer&, const TxnProducer&) = default;
 };
 

@@ -1,11 +1,12 @@
-// One transactional id as a machine: which producer it belongs to, the transaction that is open, and how it ends.
-// Source: TransactionMetadata.scala, TransactionCoordinator.scala @ 3.4.0; KIP-98, KIP-360 (a producer goes on after an
-// error), KIP-588 (time-outs fence). A step counts when its record is in __transaction_state; until then the id is
-// busy:
+// The state machine of one transactional id: its current producer and its ongoing transaction.
+// Source: TransactionMetadata.scala, TransactionCoordinator.scala @ 3.4.0; KIP-98, KIP-360 (epoch bump after an error),
+// KIP-588 (fencing on timeout).
+// A transition takes effect when its record is committed to __transaction_state. Until then, other requests fail with
+// CONCURRENT_TRANSACTIONS. The transitions are:
 //   Empty, CompleteCommit, CompleteAbort -- first partition --> Ongoing -- EndTxn --> PrepareCommit, PrepareAbort
 //   -- every partition has its marker --> CompleteCommit, CompleteAbort
-// Guarded by its owner, the TransactionCoordinator; not thread-safe. Inputs are member functions with the time; what is
-// to be done comes out in TxnEffects and is done when the machine is released: append, then markers, then calls.
+// Not thread-safe; the TransactionCoordinator holds the lock. Inputs are member functions that take the current time.
+// Outputs go to TxnEffects and run after the lock is released: first the append, then the markers, then the callbacks.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -23,7 +24,8 @@
 
 namespace kz::broker {
 
-// The numbers are those of the records. PrepareEpochFence, the eighth, is known to Kafka's memory alone.
+// The values are those stored in the log. Kafka's eighth state, PrepareEpochFence, is never stored and is not needed
+// here.
 enum class TxnState : int8_t {
   kEmpty = 0,
   kOngoing = 1,
@@ -37,11 +39,11 @@ std::string_view txn_state_name(TxnState state);  // "PrepareCommit", as on the 
 
 struct TxnInit {
   int32_t timeout_ms = 0;
-  std::optional<TxnProducer> expected{};  // what the producer has had so far
-  int64_t new_id = -1;                    // a producer id that nobody has had: needs_new_id()
+  std::optional<TxnProducer> expected{};  // the producer's current id and epoch (KIP-360)
+  int64_t new_id = -1;                    // an unused producer id; required if needs_new_id()
 };
 
-// What the leaders of the partitions are to write.
+// The markers to write to the transaction's partitions.
 struct TxnEnd {
   TxnProducer producer;
   bool committed = false;
@@ -49,9 +51,9 @@ struct TxnEnd {
 };
 
 struct TxnEffects {
-  std::optional<kafka::TransactionLogValue> append;  // to be answered by appended()
-  std::optional<TxnEnd> end;                         // to be answered by marked()
-  bool again = false;                                // append_again() is due in a while
+  std::optional<kafka::TransactionLogValue> append;  // report the result with on_appended()
+  std::optional<TxnEnd> end;                         // report progress with on_markers_written()
+  bool needs_retry = false;                          // call retry_append() after a delay
   std::vector<std::move_only_function<void()>> calls;
 };
 
@@ -60,70 +62,73 @@ class Transaction {
   using InitDone = std::move_only_function<void(kafka::ErrorCode, TxnProducer)>;
   using Done = std::move_only_function<void(kafka::ErrorCode)>;
 
-  explicit Transaction(std::string id, Now now) : id_(std::move(id)) { facts_.updated_ms = now.wall_ms; }
-  // As stored in the log. kMalformed: a state that no record has.
+  explicit Transaction(std::string id, Now now) : id_(std::move(id)) { metadata_.updated_ms = now.wall_ms; }
+  // Restores the state from its record. Returns kMalformed for an invalid transaction state.
   static Result<Transaction> from_record(std::string id, const kafka::TransactionLogValue& value);
-  // After from_record: a transaction whose end was decided goes on.
+  // Call after from_record(). Resumes sending the markers of a prepared commit or abort.
   void loaded(Now now, TxnEffects& out);
 
-  // Whether init() is going to need a producer id.
+  // Whether init() needs TxnInit::new_id.
   bool needs_new_id(const TxnInit& input) const;
-  // A producer begins to work under this id: all before it are fenced, and their open transaction is aborted, which it
-  // has to wait for (kConcurrentTransactions).
+  // InitProducerId: fences all earlier producers with this transactional id. If a transaction is ongoing, aborts it and
+  // responds with kConcurrentTransactions, so that the producer retries.
   void init(const TxnInit& input, Now now, InitDone done, TxnEffects& out);
   void add(TxnProducer producer, const std::vector<TopicPartition>& partitions, Now now, Done done, TxnEffects& out);
   void end(TxnProducer producer, bool commit, Now now, Done done, TxnEffects& out);
-  // Aborts what is open for longer than its producer asked. False: there is nothing like that.
-  bool abort_if_late(Now now, Done done, TxnEffects& out);
+  // Aborts the ongoing transaction if it has exceeded its timeout. Returns whether it started an abort.
+  bool abort_if_timed_out(Now now, Done done, TxnEffects& out);
 
-  // What became of the record that the last step asked for.
-  void appended(kafka::ErrorCode error, Now now, TxnEffects& out);
-  void append_again(TxnEffects& out);
-  // These partitions have their marker, or are gone.
-  void marked(const std::vector<TopicPartition>& partitions, Now now, TxnEffects& out);
+  // Reports the result of the append in TxnEffects::append.
+  void on_appended(kafka::ErrorCode error, Now now, TxnEffects& out);
+  void retry_append(TxnEffects& out);
+  // Reports partitions whose marker is written or that no longer exist.
+  void on_markers_written(const std::vector<TopicPartition>& partitions, Now now, TxnEffects& out);
 
-  // Idle for so long that the id can be forgotten: true, and it is busy until expired().
+  // Returns true if the id has been idle for after_ms. It then rejects requests until expired() reports the tombstone's
+  // result.
   bool expire(Now now, int64_t after_ms);
-  void expired(bool forgotten);
-  // The broker no longer coordinates this id: whoever waits is told, and so is whoever comes.
+  void expired(bool removed);
+  // Call on resignation. The waiting request and all later ones fail with kNotCoordinator.
   void unload(TxnEffects& out);
 
   const std::string& id() const { return id_; }
-  TxnState state() const { return gone_ ? TxnState::kDead : facts_.state; }
-  TxnProducer producer() const { return facts_.producer; }
-  int32_t timeout_ms() const { return facts_.timeout_ms; }
-  int64_t started_ms() const { return facts_.started_ms; }  // -1: nothing was ever open
-  const std::set<TopicPartition>& partitions() const { return facts_.partitions; }
+  TxnState state() const { return dead_ ? TxnState::kDead : metadata_.state; }
+  TxnProducer producer() const { return metadata_.producer; }
+  int32_t timeout_ms() const { return metadata_.timeout_ms; }
+  int64_t started_ms() const { return metadata_.started_ms; }  // -1 if no transaction has started
+  const std::set<TopicPartition>& partitions() const { return metadata_.partitions; }
 
  private:
-  struct Facts {
+  struct Metadata {
     TxnProducer producer{};
-    TxnProducer last{};  // before the latest step, for a producer that did not hear of it; not in the records
+    TxnProducer last{};  // before the last epoch bump, to recognize a retry; not persisted
     int32_t timeout_ms = 0;
     TxnState state = TxnState::kEmpty;
     std::set<TopicPartition> partitions{};
     int64_t started_ms = -1;
     int64_t updated_ms = -1;
   };
-  bool busy() const { return next_ || expiring_ || ending(); }
-  bool ending() const { return facts_.state == TxnState::kPrepareCommit || facts_.state == TxnState::kPrepareAbort; }
+  bool busy() const { return next_ || expiring_ || is_prepared(); }
+  bool is_prepared() const {
+    return metadata_.state == TxnState::kPrepareCommit || metadata_.state == TxnState::kPrepareAbort;
+  }
   bool fenced(const TxnProducer& expected) const;
-  std::optional<Facts> next_epoch(const TxnInit& input, Now now) const;
+  std::optional<Metadata> next_epoch(const TxnInit& input, Now now) const;
   void fence_and_abort(Now now, Done done, TxnEffects& out);
-  void go(Facts next, Done done, TxnEffects& out);
-  void tell_leaders(Now now, TxnEffects& out);
-  static kafka::TransactionLogValue record(const Facts& facts);
+  void begin_transition(Metadata next, Done done, TxnEffects& out);
+  void send_markers(Now now, TxnEffects& out);
+  static kafka::TransactionLogValue record(const Metadata& metadata);
 
   std::string id_;
-  Facts facts_;                // as the log has them
-  std::optional<Facts> next_;  // being appended
-  Done done_;                  // with next_
-  bool fencing_ = false;       // next_ has an epoch that facts_ took over at once
-  // The epoch was raised for a fence whose record failed: nobody has been given it, so that the next fence needs no
-  // other.
+  Metadata metadata_;             // the committed state
+  std::optional<Metadata> next_;  // the state whose append is in flight
+  Done done_;                     // called when that append completes
+  bool fencing_ = false;          // next_ fences the producer; its epoch is already in metadata_
+  // The epoch was bumped to fence the producer, but the append failed. No producer has that epoch, so the next attempt
+  // reuses it.
   bool fence_failed_ = false;
   bool expiring_ = false;
-  bool gone_ = false;
+  bool dead_ = false;
 };
 
 }  // namespace kz::broker

@@ -18,19 +18,20 @@ struct Marking {
     ErrorCode* code;
     int64_t producer_id;
     bool committed;
-    int32_t offsets_partition;  // of __consumer_offsets; -1: another topic
+    int32_t offsets_partition;  // partition of __consumer_offsets, or -1 for other topics
   };
-  kafka::WriteTxnMarkersResponse response;  // complete but for the codes
+  kafka::WriteTxnMarkersResponse response;  // complete except for the error codes
   std::vector<Written> written;             // in the order of the appends
 };
 
 }  // namespace
 
 void write_txn_markers(ReplicaManager& replicas, GroupCoordinator& groups, kafka::WriteTxnMarkersRequest request,
-                       Duration timeout, Caller from, TxnMarkersWritten done) {
+                       Duration timeout, Caller caller, TxnMarkersWritten done) {
   auto marking = std::make_shared<Marking>();
   std::vector<AppendEntry> entries;
-  std::vector<TenurePtr> tenures;  // held until the appends have begun
+  std::vector<CoordinatorEpochPtr>
+      coordinator_epochs;  // keeps the `resigned` flags alive until the appends have started
   auto& markers = marking->response.markers;
   markers.reserve(request.markers.size());
   for (const auto& marker : request.markers) {
@@ -42,26 +43,26 @@ void write_txn_markers(ReplicaManager& replicas, GroupCoordinator& groups, kafka
     for (const auto& topic : marker.topics) {
       auto& out = result.topics.emplace_back();
       out.name = topic.name;
-      out.partitions.reserve(topic.partition_indexes.size());  // codes are pointed to
+      out.partitions.reserve(topic.partition_indexes.size());  // keeps the pointers to the error codes valid
       const bool offsets = topic.name == kafka::kOffsetsTopic;
       for (const int32_t partition : topic.partition_indexes) {
         auto& one = out.partitions.emplace_back();
         one.partition_index = partition;
         AppendEntry entry;
         if (offsets) {
-          // While groups are being read from it they would miss the marker: the coordinator asks again.
-          const auto tenure = groups.tenure(partition);
-          if (!tenure) {
+          // A group coordinator that is still loading would miss the marker. This error makes the sender retry.
+          const auto coordinator_epoch = groups.coordinator_epoch(partition);
+          if (!coordinator_epoch) {
             one.error_code = ErrorCode::kNotLeaderOrFollower;
             continue;
           }
-          entry.over = &(*tenure)->over;
-          tenures.push_back(*tenure);
+          entry.resigned = &(*coordinator_epoch)->resigned;
+          coordinator_epochs.push_back(*coordinator_epoch);
         }
         entry.topic = topic.name;
         entry.partition = partition;
-        entry.records = kafka::build_end_txn_marker(0, from.now.wall_ms, -1, marker.producer_id, marker.producer_epoch,
-                                                    {type, marker.coordinator_epoch});
+        entry.records = kafka::build_end_txn_marker(0, caller.now.wall_ms, -1, marker.producer_id,
+                                                    marker.producer_epoch, {type, marker.coordinator_epoch});
         entries.push_back(std::move(entry));
         marking->written.push_back(
             {&one.error_code, marker.producer_id, marker.transaction_result, offsets ? partition : -1});
@@ -74,7 +75,7 @@ void write_txn_markers(ReplicaManager& replicas, GroupCoordinator& groups, kafka
   options.timeout = timeout;
   options.origin = AppendOrigin::kCoordinator;
   options.internal_topics_allowed = true;
-  replicas.append(*from.executor, options, std::move(entries), from.now,
+  replicas.append(*caller.executor, options, std::move(entries), caller.now,
                   [marking, &groups, d = std::move(done)](const std::vector<AppendOutcome>& outcomes) mutable {
                     for (size_t i = 0; i < outcomes.size(); ++i) {
                       const Marking::Written& one = marking->written[i];

@@ -1,5 +1,5 @@
-// Writes the ends of transactions into partitions that this broker leads, for its own coordinator and for those of
-// other brokers. Source: KafkaApis.handleWriteTxnMarkersRequest @ 3.4.0.
+// Writes transaction markers to partitions that this broker leads, for the local and for remote coordinators.
+// Source: KafkaApis.handleWriteTxnMarkersRequest @ 3.4.0.
 #pragma once
 #include <functional>
 
@@ -10,9 +10,9 @@ namespace kz::broker {
 
 using TxnMarkersWritten = std::move_only_function<void(kafka::WriteTxnMarkersResponse)>;
 
-// done: once, before the return or later, from any thread; the markers without an error are replicated by then, and the
-// offsets that their transactions committed count. Both references outlive the call and its answer.
+// `done` is called once, on any thread, possibly before the function returns. By then, the successful markers are
+// replicated and the offsets of committed transactions have taken effect. Both references must outlive the callback.
 void write_txn_markers(ReplicaManager& replicas, GroupCoordinator& groups, kafka::WriteTxnMarkersRequest request,
-                       Duration timeout, Caller from, TxnMarkersWritten done);
+                       Duration timeout, Caller caller, TxnMarkersWritten done);
 
 }  // namespace kz::broker

@@ -1,4 +1,4 @@
-// Where a broker's id comes from. Source: KafkaServer.getOrGenerateBrokerId @ 3.4.0.
+// Determines the broker id at startup. Source: KafkaServer.getOrGenerateBrokerId @ 3.4.0.
 #pragma once
 #include <expected>
 #include <optional>
@@ -9,8 +9,8 @@
 
 namespace kz::broker {
 
-// stored: what the log directories say; negative: nothing. Nothing: ZooKeeper has to make one. The error is for the
-// user.
+// `stored` is the id from meta.properties, or negative if there is none. Returns nullopt if the id must be generated in
+// ZooKeeper. The error is a message for the user.
 inline std::expected<std::optional<BrokerId>, std::string> known_broker_id(BrokerId stored, const KafkaConfig& config) {
   if (stored >= 0) return stored;
   if (config.broker_id >= 0) return config.broker_id;

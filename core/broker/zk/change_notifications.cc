@@ -10,10 +10,11 @@
 namespace kz::broker {
 
 namespace {
-constexpr int64_t kNoteAgeMaxMs = 15 * 60 * 1000;
+constexpr int64_t kNotificationAgeMaxMs = 15 * 60 * 1000;
 }
 
-ZkChangeNotifications::ZkChangeNotifications(ZkPort& zk, Executor& executor, std::string prefix, std::function<void()> read_all)
+ZkChangeNotifications::ZkChangeNotifications(ZkPort& zk, Executor& executor, std::string prefix,
+                                             std::function<void()> read_all)
     : zk_(zk),
       executor_(executor),
       prefix_(std::move(prefix)),
@@ -23,39 +24,39 @@ ZkChangeNotifications::ZkChangeNotifications(ZkPort& zk, Executor& executor, std
 ZkChangeNotifications::~ZkChangeNotifications() { executor_.cancel(pause_); }
 
 Task<std::vector<std::string>> ZkChangeNotifications::read() {
-  ZkResult found = co_await zk_ask(zk_, ZkRequest::children(path_, true));
-  if (read_failed(found)) missed(found);
+  ZkResult found = co_await zk_send(zk_, ZkRequest::children(path_, true));
+  if (read_failed(found)) on_read_failure(found);
   std::vector<std::string> names = std::move(found.children);
   std::erase_if(names, [this](const std::string& name) { return zkpath::sequence_of(name).value_or(-1) <= last_; });
   std::ranges::sort(names, {}, [](const std::string& name) { return *zkpath::sequence_of(name); });
   std::vector<ZkRequest> reads;
   for (const std::string& name : names) reads.push_back(ZkRequest::get(path_ + "/" + name));
-  std::vector<ZkResult> notes = co_await zk_ask(zk_, std::move(reads));
+  std::vector<ZkResult> notifications = co_await zk_send(zk_, std::move(reads));
   std::vector<std::string> out;
-  for (ZkResult& note : notes) {
-    if (session_ended(note)) break;
-    last_ = *zkpath::sequence_of(note.path);
-    if (read_failed(note)) missed(note);
-    if (!note.ok()) continue;
-    ctimes_[note.path] = note.stat.ctime;
-    out.push_back(std::move(note.data));
+  for (ZkResult& notification : notifications) {
+    if (session_ended(notification)) break;
+    last_ = *zkpath::sequence_of(notification.path);
+    if (read_failed(notification)) on_read_failure(notification);
+    if (!notification.ok()) continue;
+    ctimes_[notification.path] = notification.stat.ctime;
+    out.push_back(std::move(notification.data));
   }
   purge();
   co_return out;
 }
 
 void ZkChangeNotifications::purge() {
-  std::erase_if(ctimes_, [this, now_ms = executor_.now().wall_ms](const auto& note) {
-    if (now_ms - note.second <= kNoteAgeMaxMs) return false;
-    zk_.remove(note.first, -1, [](const ZkResult&) {});
+  std::erase_if(ctimes_, [this, now_ms = executor_.now().wall_ms](const auto& notification) {
+    if (now_ms - notification.second <= kNotificationAgeMaxMs) return false;
+    zk_.remove(notification.first, -1, [](const ZkResult&) {});
     return true;
   });
 }
 
-void ZkChangeNotifications::missed(const ZkResult& failed) {
+void ZkChangeNotifications::on_read_failure(const ZkResult& failed) {
   if (session_ended(failed) || pause_ != 0) return;
-  log_.error("Changes may reach this broker late. {}", read_failure(failed));
-  pause_ = executor_.after(kReadAgainAfter, [this] {
+  log_.error("This broker may apply changes late. {}", read_failure(failed));
+  pause_ = executor_.after(kReadRetryDelay, [this] {
     pause_ = 0;
     read_all_();
   });
@@ -65,7 +66,7 @@ Future<ZkResult> ZkChangeNotifications::write(std::optional<ZkOp> change, std::s
   std::vector<ZkOp> ops;
   if (change) ops.push_back(std::move(*change));
   ops.push_back(ZkOp::create(prefix_, std::move(text), ZkMode::kPersistentSequential));
-  return zk_ask(zk_, ZkRequest::multi(std::move(ops)));
+  return zk_send(zk_, ZkRequest::multi(std::move(ops)));
 }
 
 }  // namespace kz::broker

@@ -1,6 +1,6 @@
-// ZkChangeNotifications: notes that brokers leave each other below a znode, one numbered child a change, as under
-// /kafka-acl-changes. Every broker reads all of them; those older than 15 minutes are removed, so that whoever gets a
-// new session must read everything that notes could have told of.
+// Change notifications between brokers: one sequential child znode per change, under a parent such as
+// /kafka-acl-changes. Every broker reads all of them. Notifications are purged after 15 minutes, so a broker with a new
+// session must reload the full state.
 // Source: ZkNodeChangeNotificationListener.scala @ 3.4.0. Thread rule: the executor of the ZooKeeper session.
 #pragma once
 #include <cstdint>
@@ -19,21 +19,21 @@ namespace kz::broker {
 
 class ZkChangeNotifications {
  public:
-  // prefix: of the children, with the path: "/kafka-acl-changes/acl_changes_".
-  // read_all: a change may have been missed; the owner calls read(), and then reads everything.
+  // prefix: the path prefix of the children, such as "/kafka-acl-changes/acl_changes_".
+  // read_all: called when a change may have been missed. It must call read() and then reload the full state.
   ZkChangeNotifications(ZkPort& zk, Executor& executor, std::string prefix, std::function<void()> read_all);
   ~ZkChangeNotifications();
   ZkChangeNotifications(const ZkChangeNotifications&) = delete;
   ZkChangeNotifications& operator=(const ZkChangeNotifications&) = delete;
 
   const std::string& path() const { return path_; }
-  // What was noted since the last call, the oldest first. Sets the watch on the children of path().
+  // Returns the notifications since the last call, oldest first, and sets a child watch on path().
   Task<std::vector<std::string>> read();
-  // The sequence number of the newest that read() has passed.
+  // The highest sequence number that read() has processed.
   int64_t last() const { return last_; }
-  // This read may hide a change: read_all follows after a pause, unless a new session will.
-  void missed(const ZkResult& failed);
-  // A change and its note in one transaction: whatever becomes of the answer, there is none without the other.
+  // Reports a failed read that may hide a change. Schedules read_all after a delay, unless the session has ended.
+  void on_read_failure(const ZkResult& failed);
+  // Writes a change and its notification in one multi, so that neither can exist without the other.
   Future<ZkResult> write(std::optional<ZkOp> change, std::string text);
 
  private:
@@ -45,7 +45,7 @@ class ZkChangeNotifications {
   const std::function<void()> read_all_;
   log::Logger log_{"kafka.common.ZkNodeChangeNotificationListener"};
   int64_t last_ = -1;
-  std::map<std::string, int64_t> ctimes_;  // of those that were read, by path
+  std::map<std::string, int64_t> ctimes_;  // creation times of the processed notifications, by path
   TimerId pause_ = 0;
 };
 

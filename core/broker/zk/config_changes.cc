@@ -15,7 +15,7 @@ ConfigMap keeping_all_records() {
   return {{"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
 }
 
-// Who exempts a topic and then shortens the retention of all must not have the second applied first.
+// Apply changes in write order. A topic's retention override must take effect before a later, shorter cluster default.
 void sort_as_written(std::vector<ZkResult>& nodes) {
   std::ranges::stable_sort(nodes, {}, [](const ZkResult& node) { return node.stat.mzxid; });
 }
@@ -29,7 +29,7 @@ ConfigChanges::ConfigChanges(BrokerId broker, ZkPort& zk, Executor& executor, Ap
       zk_(zk),
       executor_(executor),
       apply_(std::move(apply)),
-      notes_(zk, executor, zkpath::kConfigChangePrefix, [this] { while_following(&ConfigChanges::catch_up); }),
+      notifications_(zk, executor, zkpath::kConfigChangePrefix, [this] { while_following(&ConfigChanges::catch_up); }),
       queue_(executor) {
   zk_.add_listener(this);
 }
@@ -49,7 +49,7 @@ Task<> ConfigChanges::load(Loaded done) {
     done(std::unexpected(read_failure(nodes.error())));
     co_return;
   }
-  // Nothing can stand in for a broker's: it may have listeners, keys, and the retention of every topic.
+  // A broker configuration has no safe fallback: it can define listeners, keys and the default retention.
   for (const ZkResult& node : *nodes) {
     if (!entity_in(node).starts_with("brokers/")) continue;
     if (const auto config = stored_config(node); !config) {
@@ -57,7 +57,7 @@ Task<> ConfigChanges::load(Loaded done) {
       co_return;
     }
   }
-  take_changed(*nodes);
+  apply_changed(*nodes);
   done({});
 }
 
@@ -71,43 +71,45 @@ void ConfigChanges::on_session_expired() {
 }
 
 void ConfigChanges::on_watch(ZkWatch what, const std::string& path) {
-  if (what == ZkWatch::kChildrenChanged && path == notes_.path()) while_following(&ConfigChanges::read_noted);
+  if (what == ZkWatch::kChildrenChanged && path == notifications_.path())
+    while_following(&ConfigChanges::read_notifications);
 }
 
 void ConfigChanges::while_following(Task<> (ConfigChanges::*step)()) {
   queue_.add([this, step] { return following_ ? (this->*step)() : no_steps(); });
 }
 
-// Notes are watched before all is read, so that no change falls in between.
+// Set the watch on the notifications before the full read, so that no change is missed in between.
 Task<> ConfigChanges::catch_up() {
-  std::vector<std::string> notes = co_await notes_.read();
+  std::vector<std::string> notifications = co_await notifications_.read();
   const auto nodes = co_await read_all();
   if (nodes) {
-    take_changed(*nodes);
-    notes_applied();
+    apply_changed(*nodes);
+    on_notifications_applied();
   } else {
-    notes_.missed(nodes.error());
-    if (!session_ended(nodes.error())) co_await apply_notes(std::move(notes));  // they are not read twice
+    notifications_.on_read_failure(nodes.error());
+    if (!session_ended(nodes.error()))
+      co_await apply_notifications(std::move(notifications));  // read() will not return them again
   }
 }
 
-Task<> ConfigChanges::read_noted() {
-  std::vector<std::string> notes = co_await notes_.read();
-  co_await apply_notes(std::move(notes));
+Task<> ConfigChanges::read_notifications() {
+  std::vector<std::string> notifications = co_await notifications_.read();
+  co_await apply_notifications(std::move(notifications));
 }
 
-Task<> ConfigChanges::apply_notes(std::vector<std::string> notes) {
+Task<> ConfigChanges::apply_notifications(std::vector<std::string> notifications) {
   Entities entities;
-  for (const std::string& note : notes) {
-    const auto entity = decode_config_change(note);
+  for (const std::string& notification : notifications) {
+    const auto entity = decode_config_change(notification);
     if (!entity || !entity->contains('/')) {
-      log_.error("A note under {} cannot be read: {}", notes_.path(), note);
+      log_.error("Cannot parse a change notification under {}: {}", notifications_.path(), notification);
     } else if (entities.insert(*entity).second) {
       log_.info("Processing override for entityPath: {}", *entity);
     }
   }
-  const bool answered = co_await reload(std::move(entities));
-  if (answered) notes_applied();
+  const bool reloaded = co_await reload(std::move(entities));
+  if (reloaded) on_notifications_applied();
 }
 
 Task<> ConfigChanges::read_unreadable() { co_await reload(unreadable_); }
@@ -115,7 +117,7 @@ Task<> ConfigChanges::read_unreadable() { co_await reload(unreadable_); }
 Future<ConfigChanges::Nodes> ConfigChanges::read(const Entities& entities) {
   std::vector<ZkRequest> reads;
   for (const std::string& entity : entities) reads.push_back(ZkRequest::get("/config/" + entity));
-  return zk_ask(zk_, std::move(reads));
+  return zk_send(zk_, std::move(reads));
 }
 
 Task<std::expected<ConfigChanges::Nodes, ZkResult>> ConfigChanges::read_all() {
@@ -127,7 +129,8 @@ Task<std::expected<ConfigChanges::Nodes, ZkResult>> ConfigChanges::read_all() {
   entities.insert(listed->begin(), listed->end());
   entities.insert(std::string("brokers/") + zkpath::kDefaultEntity);
   entities.insert("brokers/" + std::to_string(broker_));
-  // A user that went while nobody looked is let in no more; logs of a topic that went stay as they are kept.
+  // Include known entities that are no longer listed, so that a deleted user loses access. The logs of a deleted topic
+  // keep their configuration.
   for (const auto& [entity, zxid] : known_) {
     if (!entity.starts_with("topics/")) entities.insert(entity);
   }
@@ -149,24 +152,24 @@ Task<bool> ConfigChanges::reload(Entities entities) {
   Nodes nodes = co_await read(entities);
   if (std::ranges::any_of(nodes, session_ended)) co_return false;
   sort_as_written(nodes);
-  for (const ZkResult& node : nodes) take(node);
+  for (const ZkResult& node : nodes) apply_node(node);
   co_return true;
 }
 
-void ConfigChanges::take_changed(const Nodes& nodes) {
+void ConfigChanges::apply_changed(const Nodes& nodes) {
   for (const ZkResult& node : nodes) {
     const std::string entity = entity_in(node);
     const auto known = known_.find(entity);
     const bool same =
         known == known_.end() ? node.code == ZkCode::kNoNode : node.ok() && node.stat.mzxid == known->second;
-    if (!same || unreadable_.contains(entity)) take(node);
+    if (!same || unreadable_.contains(entity)) apply_node(node);
   }
 }
 
-void ConfigChanges::take(const ZkResult& node) {
+void ConfigChanges::apply_node(const ZkResult& node) {
   const std::string entity = entity_in(node);
   const auto config = stored_config(node);
-  if (!config) return hold(entity, config.error());
+  if (!config) return on_unreadable(entity, config.error());
   if (unreadable_.erase(entity) > 0) log_.info("The configuration of {} can be read again", entity);
   if (node.ok()) {
     known_[entity] = node.stat.mzxid;
@@ -176,16 +179,16 @@ void ConfigChanges::take(const ZkResult& node) {
   apply(entity, *config);
 }
 
-void ConfigChanges::hold(const std::string& entity, const std::string& why) {
+void ConfigChanges::on_unreadable(const std::string& entity, const std::string& reason) {
   const bool known = known_.contains(entity);
   const bool keep = !known && entity.starts_with("topics/");
   if (keep) apply(entity, keeping_all_records());
   if (unreadable_.insert(entity).second) {
-    const char* meanwhile = known ? "what was known holds" : keep ? "all its records are kept" : "it has none";
-    log_.error("The configuration of {} cannot be read, and until it can {}. {}", entity, meanwhile, why);
+    const char* fallback = known ? "keeping the previous one" : keep ? "retaining all records" : "using the defaults";
+    log_.error("The configuration of {} cannot be read; {} until it is readable. {}", entity, fallback, reason);
   }
   if (retry_ != 0) return;
-  retry_ = executor_.after(kReadAgainAfter, [this] {
+  retry_ = executor_.after(kReadRetryDelay, [this] {
     retry_ = 0;
     while_following(&ConfigChanges::read_unreadable);
   });
@@ -204,8 +207,8 @@ void ConfigChanges::when_applied(int64_t sequence, std::move_only_function<void(
   waiting_.emplace(sequence, std::move(done));
 }
 
-void ConfigChanges::notes_applied() {
-  applied_ = notes_.last();
+void ConfigChanges::on_notifications_applied() {
+  applied_ = notifications_.last();
   while (!waiting_.empty() && waiting_.begin()->first <= applied_) {
     auto done = std::move(waiting_.extract(waiting_.begin()).mapped());
     done();

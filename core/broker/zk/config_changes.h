@@ -1,6 +1,7 @@
-// Configuration in ZooKeeper as every broker follows it: all of it at start and with every registration, then
-// /config/changes. What cannot be read is said once and asked for again and again. Meanwhile what was known of it
-// holds; a topic of which nothing is known keeps all its records, for it may be meant to.
+// Applies the dynamic configuration stored in ZooKeeper. The broker loads all of it at startup and after each
+// registration, and then follows /config/changes.
+// An unreadable configuration is logged once and retried periodically; the last known one stays in effect. A topic with
+// no known configuration retains all records, because its real retention may be unlimited.
 // Source: ZkConfigManager.scala, ZkNodeChangeNotificationListener.scala @ 3.4.0.
 // Thread rule: the executor of the ZooKeeper session.
 #pragma once
@@ -23,22 +24,23 @@ namespace kz::broker {
 
 class ConfigChanges final : private ZkPort::Listener {
  public:
-  // entity_type: "topics", "brokers", "clients", "users", "ips". Both outlive the object.
+  // entity_type: "topics", "brokers", "clients", "users" or "ips". `zk` and `executor` must outlive the object.
   using Apply = std::function<void(const std::string& entity_type, const std::string& entity, const ConfigMap&)>;
   ConfigChanges(BrokerId broker, ZkPort& zk, Executor& executor, Apply apply);
   ~ConfigChanges() override;
 
-  // Applies every stored configuration: before logs load. After an error the broker must not start.
+  // Applies every stored configuration. Call it before the logs are loaded. After an error, the broker must not start.
   using Loaded = std::move_only_function<void(std::expected<void, std::string>)>;
   void load_all(Loaded done);
-  // Applies what has changed since, and watches until the session ends. Only once the cluster is known: a new
-  // session may be with a ZooKeeper that is empty or another cluster's.
+  // Applies the changes since the last load and watches for more until the session ends. Verify the cluster id first: a
+  // new session may be connected to an empty ZooKeeper or to that of another cluster.
   void follow();
-  // Runs done when the notification with this sequence number, or a later one, was applied, or none is followed.
+  // Calls `done` when the notification with this sequence number has been applied, or when the session is not being
+  // followed.
   void when_applied(int64_t sequence, std::move_only_function<void()> done);
-  // For logs that are about to be created. False: the session has ended.
+  // Reloads topic configurations before their logs are created. Returns false if the session has ended.
   Task<bool> reload_topics(const std::set<std::string>& topics);
-  // What is known of it says nothing about the next topic of this name.
+  // Forgets the topic's configuration, which must not apply to a new topic with the same name.
   void topic_deleted(const std::string& topic) { known_.erase("topics/" + topic); }
 
  private:
@@ -49,30 +51,30 @@ class ConfigChanges final : private ZkPort::Listener {
   void while_following(Task<> (ConfigChanges::*step)());
   Task<> load(Loaded done);
   Task<> catch_up();
-  Task<> read_noted();
-  Task<> apply_notes(std::vector<std::string> notes);
+  Task<> read_notifications();
+  Task<> apply_notifications(std::vector<std::string> notifications);
   Task<> read_unreadable();
   Future<Nodes> read(const Entities& entities);
-  // Error: the read for whose failure not all is there.
+  // The error is the failed read that left the result incomplete.
   Task<std::expected<Nodes, ZkResult>> read_all();
   Task<bool> reload(Entities entities);
-  void take_changed(const Nodes& nodes);
-  void take(const ZkResult& node);
-  void hold(const std::string& entity, const std::string& why);
+  void apply_changed(const Nodes& nodes);
+  void apply_node(const ZkResult& node);
+  void on_unreadable(const std::string& entity, const std::string& reason);
   void apply(const std::string& entity, const ConfigMap& config);
-  void notes_applied();
+  void on_notifications_applied();
 
   const BrokerId broker_;
   ZkPort& zk_;
   Executor& executor_;
   Apply apply_;
   log::Logger log_{"kafka.common.ZkNodeChangeNotificationListener"};
-  ZkChangeNotifications notes_;
+  ZkChangeNotifications notifications_;
   bool following_ = false;
-  std::map<std::string, Zxid> known_;  // by entity: the change of its znode that is applied
+  std::map<std::string, Zxid> known_;  // mzxid of the applied configuration, by entity
   Entities unreadable_;
   TimerId retry_ = 0;
-  int64_t applied_ = -1;  // sequence number of a notification
+  int64_t applied_ = -1;  // sequence number of the last applied notification
   std::multimap<int64_t, std::move_only_function<void()>> waiting_;
   TaskQueue queue_;
 };

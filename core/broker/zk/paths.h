@@ -1,4 +1,4 @@
-// The znodes of a Kafka cluster by name. Source: kafka/zk/ZkData.scala @ 3.4.0. All relative to the chroot.
+// The znode paths of a Kafka cluster, relative to the chroot. Source: kafka/zk/ZkData.scala @ 3.4.0.
 #pragma once
 #include <optional>
 #include <string>
@@ -28,7 +28,7 @@ inline constexpr const char* kProducerIdBlock = "/latest_producer_id_block";
 inline constexpr const char* kFeature = "/feature";
 inline constexpr const char* kDefaultEntity = "<default>";
 
-// Created by every broker at start, with null data.
+// The persistent znodes that every broker creates at startup, with null data.
 const std::vector<std::string>& persistent();
 
 std::string broker(BrokerId id);
@@ -43,11 +43,11 @@ std::string delete_topic(std::string_view name);
 std::string consumer_offsets(std::string_view group);
 std::string consumer_offset(std::string_view group, const TopicPartition& tp);
 
-// The last component; what follows `prefix` if path starts with it.
+// Returns the last component of the path.
 std::string_view base_name(std::string_view path);
-// The id that a /brokers/ids/<id> path or name ends with; empty when it is no number.
+// Parses the id at the end of a /brokers/ids/<id> path or name. Returns nullopt if it is not a valid id.
 std::optional<BrokerId> broker_id_of(std::string_view path);
-// The sequence number at the end of a PERSISTENT_SEQUENTIAL node's name; empty when there is none.
+// Parses the sequence number at the end of a sequential znode's name. Returns nullopt if there is none.
 std::optional<int64_t> sequence_of(std::string_view name);
 
 }  // namespace kz::broker::zkpath

@@ -4,9 +4,9 @@
 #include <boost/json.hpp>
 #include <charconv>
 
+#include "core/broker/metadata_image.h"
 #include "core/text/json_fields.h"
 #include "core/text/utf8.h"
-#include "core/broker/metadata_image.h"
 
 namespace kz::broker {
 namespace {
@@ -195,7 +195,7 @@ Result<PartitionStateNode> decode_partition_state(std::string_view data, int32_t
   const auto controller = json_number(object, "controller_epoch");
   const json::value* isr = json_member(object, "isr");
   if (!leader || !epoch || !controller || !isr) return fail(Errc::kMalformed, "partition state");
-  // No cluster gets there by elections, and no controller from there to where epochs would wrap.
+  // Real elections never reach this limit, and it leaves enough room that incrementing the epoch cannot overflow.
   if (*epoch < INT32_MIN || *epoch > 2'000'000'000)
     return fail(Errc::kMalformed, "leader_epoch outside 0..2000000000", *epoch);
   auto brokers = broker_list(*isr);
@@ -216,7 +216,8 @@ std::string encode_config(const ConfigMap& config) {
   json::object out;
   out["version"] = 1;
   out["config"] = std::move(values);
-  // As Java reads a request's strings. One byte that is no text would make all keys unreadable.
+  // Replace invalid UTF-8, as Java does when it decodes a request. One invalid byte would make the whole znode
+  // unreadable.
   const std::string text = dump(out);
   std::string repaired;
   return repair_utf8(text, repaired) ? repaired : text;
@@ -328,7 +329,7 @@ Result<ProducerIdBlock> next_producer_id_block(std::string_view node, BrokerId b
   int64_t first = 0;
   if (!node.empty()) {
     KZ_TRY(const ProducerIdBlock last, decode_producer_id_block(node));
-    // Ids are non-negative; 2^63 of them are not used up in earnest, but a broken node may say so.
+    // The 2^63 ids cannot run out in practice, but a corrupt znode can contain any value.
     if (last.end < 0 || last.end > INT64_MAX - kProducerIdBlockSize) {
       return fail(Errc::kOutOfRange, "producer ids are used up");
     }

@@ -1,5 +1,5 @@
-// The JSON of Kafka's znodes, both ways. Source: kafka/zk/ZkData.scala @ 3.4.0; keys are read in any order, unknown
-// ones are ignored, and the version number decides only where the original lets it. Pure functions.
+// Pure functions that encode and decode the JSON in Kafka's znodes. Decoders accept keys in any order, ignore unknown
+// keys, and check the version only where Apache Kafka does. Source: kafka/zk/ZkData.scala @ 3.4.0.
 #pragma once
 #include <map>
 #include <optional>
@@ -31,10 +31,10 @@ std::string encode_broker(const BrokerNode& node);
 // Versions 1 to 5.
 Result<BrokerNode> decode_broker(BrokerId id, std::string_view json);
 
-// Those of `all` that `others` does not have, in their order.
+// Returns the elements of `all` that are not in `others`, in their original order.
 std::vector<BrokerId> without(std::vector<BrokerId> all, const std::vector<BrokerId>& others);
 
-// A partition's replicas; adding and removing are the parts in flight of a reassignment (KIP-455).
+// A partition's replicas. `adding` and `removing` are the subsets that an ongoing reassignment changes (KIP-455).
 struct ReplicaAssignment {
   std::vector<BrokerId> replicas;
   std::vector<BrokerId> adding;
@@ -47,7 +47,7 @@ struct ReplicaAssignment {
 
 // /brokers/topics/<topic>, version 3.
 struct TopicNode {
-  kafka::Uuid topic_id;  // zero = none stored
+  kafka::Uuid topic_id;  // zero if the znode has no id
   std::map<int32_t, ReplicaAssignment> partitions;
   friend bool operator==(const TopicNode&, const TopicNode&) = default;
 };
@@ -67,7 +67,7 @@ struct PartitionStateNode {
 std::string encode_partition_state(const PartitionStateNode& node);
 Result<PartitionStateNode> decode_partition_state(std::string_view json, int32_t zk_version);
 
-// /config/<type>/<entity>. Values are text.
+// /config/<type>/<entity>. All values are strings.
 std::string encode_config(const ConfigMap& config);
 // Empty data is an empty configuration.
 Result<ConfigMap> decode_config(std::string_view json);
@@ -76,7 +76,7 @@ Result<ConfigMap> decode_config(std::string_view json);
 std::string encode_config_change(std::string_view entity_path);
 Result<std::string> decode_config_change(std::string_view json);
 
-// /controller. kraft_controller_epoch: 3.4 and later write it (version 2); none = version 1.
+// /controller. Kafka 3.4 and later write version 2, with kraft_controller_epoch. Without it, version 1 is written.
 struct ControllerNode {
   BrokerId broker = -1;
   int64_t timestamp_ms = 0;
@@ -92,7 +92,7 @@ Result<int32_t> decode_controller_epoch(std::string_view text);
 std::string encode_cluster_id(std::string_view id);
 Result<std::string> decode_cluster_id(std::string_view json);
 
-// /latest_producer_id_block; end inclusive.
+// /latest_producer_id_block. `end` is inclusive.
 struct ProducerIdBlock {
   BrokerId broker = -1;
   int64_t start = 0;
@@ -102,7 +102,7 @@ struct ProducerIdBlock {
 constexpr int64_t kProducerIdBlockSize = 1000;
 std::string encode_producer_id_block(const ProducerIdBlock& block);
 Result<ProducerIdBlock> decode_producer_id_block(std::string_view json);
-// The block that follows the one in the node, for `broker`; the first one for an empty node.
+// Returns the block after the one stored in `node`, assigned to `broker`. An empty znode yields the first block.
 Result<ProducerIdBlock> next_producer_id_block(std::string_view node, BrokerId broker);
 
 // /admin/reassign_partitions.
@@ -117,9 +117,9 @@ Result<std::vector<TopicPartition>> decode_partition_list(std::string_view json)
 std::string encode_log_dir_event(BrokerId broker);
 Result<BrokerId> decode_log_dir_event(std::string_view json);
 
-// /feature, version 2 with no features (status 1 = enabled): all that a ZooKeeper-mode cluster up to 3.4 holds.
+// /feature (status 1 means enabled). The feature list is always empty in a ZooKeeper-mode cluster up to 3.4.
 std::string encode_feature(bool enabled, bool min_levels);
-// False also for what cannot be read.
+// Also returns false for malformed data.
 bool decode_feature_enabled(std::string_view json);
 
 }  // namespace kz::broker

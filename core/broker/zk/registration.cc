@@ -12,16 +12,16 @@ namespace kz::broker {
 namespace {
 
 std::unexpected<std::string> zk_error(const char* doing, ZkCode code) {
-  return std::unexpected(fmt::format("ZooKeeper answered {} while {}", zk_code_name(code), doing));
+  return std::unexpected(fmt::format("ZooKeeper returned {} while {}", zk_code_name(code), doing));
 }
 
-// Whose the id is, and what to do about it.
-std::string taken(const BrokerNode& own, const BrokerNode* there, SessionId owner) {
+// Returns the error message for a broker id that is already registered.
+std::string id_taken_message(const BrokerNode& own, const BrokerNode* existing, SessionId owner) {
   std::string addresses;
-  if (there) {
-    for (const Endpoint& e : there->endpoints) addresses += (addresses.empty() ? "" : ",") + endpoint_url(e);
+  if (existing) {
+    for (const Endpoint& e : existing->endpoints) addresses += (addresses.empty() ? "" : ",") + endpoint_url(e);
   }
-  if (there && there->endpoints == own.endpoints) {
+  if (existing && existing->endpoints == own.endpoints) {
     return fmt::format(
         "Broker id {} is still held by ZooKeeper session 0x{:x} of another process at this broker's own address {}: "
         "stop that process, or give this one another broker.id and port",
@@ -30,14 +30,14 @@ std::string taken(const BrokerNode& own, const BrokerNode* there, SessionId owne
   return fmt::format(
       "Broker id {} is taken by the broker at {}: give this one another broker.id in its server.properties (and its "
       "own log.dirs), or stop the other",
-      own.id, addresses.empty() ? "an address that its registration does not tell" : addresses);
+      own.id, addresses.empty() ? "an unknown address" : addresses);
 }
 
-// Where clients would look for both of them; empty: nowhere.
+// Returns the addresses that both brokers advertise, separated by commas.
 std::string common_addresses(const BrokerNode& own, const BrokerNode& other) {
   std::string out;
   for (const Endpoint& e : own.endpoints) {
-    const auto same = [&](const Endpoint& there) { return there.host == e.host && there.port == e.port; };
+    const auto same = [&](const Endpoint& existing) { return existing.host == e.host && existing.port == e.port; };
     if (std::ranges::any_of(other.endpoints, same))
       out += fmt::format("{}{}:{}", out.empty() ? "" : ",", e.host, e.port);
   }
@@ -50,23 +50,23 @@ std::string endpoint_conflict(const BrokerNode& own, const BrokerNode& other) {
   const std::string common = common_addresses(own, other);
   if (common.empty()) return {};
   return fmt::format(
-      "Configured end points {0} in advertised listeners are already registered by broker {1}: give each broker an "
-      "address of its own in advertised.listeners, one that other machines reach. If broker {1} has been removed, "
-      "start this one again when its session has expired",
+      "Configured end points {0} in advertised listeners are already registered by broker {1}: give each broker a "
+      "unique, reachable address in advertised.listeners. If broker {1} has been removed, start this broker again "
+      "after that broker's session has expired",
       common, other.id);
 }
 
 std::string other_cluster_in_zookeeper(std::string_view theirs, std::string_view own) {
   return fmt::format(
-      "ZooKeeper holds Kafka cluster {} now, and this broker belongs to {}: it has lost its data, or another server "
-      "answers at its address. Put ZooKeeper's old dataDir back and restart it: the brokers join again by themselves. "
-      "Until then they serve what they have, and no topic can be created or changed",
+      "ZooKeeper now contains Kafka cluster {}, but this broker belongs to {}: ZooKeeper lost its data, or a "
+      "different server is running at its address. Restore ZooKeeper's old dataDir and restart it; the brokers will "
+      "rejoin automatically. Until then they keep serving their partitions, but topics cannot be created or changed",
       theirs, own);
 }
 
 void Registration::ensure_paths(std::move_only_function<void(Outcome<void>)> done) {
-  // Looking first costs one round trip; creating what exists would cost a synced transaction each.
-  std::vector<ZkRequest> looks;
+  // Check first. That costs one round trip, whereas each create of an existing znode costs a synced transaction.
+  std::vector<ZkRequest> checks;
   std::vector<std::string> paths;
   std::set<std::string> seen;
   for (const std::string& path : zkpath::persistent()) {
@@ -75,14 +75,14 @@ void Registration::ensure_paths(std::move_only_function<void(Outcome<void>)> don
     }
     paths.push_back(path);
   }
-  for (const std::string& path : paths) looks.push_back(ZkRequest::exists(path));
-  zk_all(zk_, std::move(looks), alive([this, paths, d = std::move(done)](std::vector<ZkResult> found) mutable {
+  for (const std::string& path : paths) checks.push_back(ZkRequest::exists(path));
+  zk_all(zk_, std::move(checks), alive([this, paths, d = std::move(done)](std::vector<ZkResult> found) mutable {
            std::vector<ZkRequest> creates;
            for (size_t i = 0; i < paths.size(); ++i) {
              if (found[i].code == ZkCode::kNoNode) creates.push_back(ZkRequest::create(paths[i]));
            }
-           zk_all(zk_, std::move(creates), alive([e = std::move(d)](std::vector<ZkResult> made) mutable {
-                    for (const ZkResult& r : made) {
+           zk_all(zk_, std::move(creates), alive([e = std::move(d)](std::vector<ZkResult> created) mutable {
+                    for (const ZkResult& r : created) {
                       if (!r.ok() && r.code != ZkCode::kNodeExists) {
                         e(zk_error("creating Kafka's top level znodes", r.code));
                         return;
@@ -110,20 +110,20 @@ void Registration::cluster_id(std::move_only_function<void(Outcome<std::string>)
     std::vector<ZkRequest> creates;
     creates.push_back(ZkRequest::create("/cluster"));
     creates.push_back(ZkRequest::create(zkpath::kClusterId, encode_cluster_id(id)));
-    zk_all(
-        zk_, std::move(creates), alive([this, id, e = std::move(d)](std::vector<ZkResult> made) mutable {
-          if (made[1].ok()) {
-            log_.info(
-                "ZooKeeper held no Kafka cluster: {} begins. If this broker was to join others, its zookeeper.connect "
-                "is not theirs",
-                id);
-            e(id);
-          } else if (made[1].code == ZkCode::kNodeExists) {
-            cluster_id(std::move(e));
-          } else {
-            e(zk_error("creating /cluster/id", made[1].code));
-          }
-        }));
+    zk_all(zk_, std::move(creates), alive([this, id, e = std::move(d)](std::vector<ZkResult> created) mutable {
+             if (created[1].ok()) {
+               log_.info(
+                   "ZooKeeper contained no Kafka cluster; created cluster {}. If this broker should have joined an "
+                   "existing "
+                   "cluster, check zookeeper.connect",
+                   id);
+               e(id);
+             } else if (created[1].code == ZkCode::kNodeExists) {
+               cluster_id(std::move(e));
+             } else {
+               e(zk_error("creating /cluster/id", created[1].code));
+             }
+           }));
   });
 }
 
@@ -140,16 +140,16 @@ void Registration::generate_broker_id(int32_t reserved_max, std::move_only_funct
 void Registration::register_broker(BrokerNode node, int64_t wait_ms, Registered done, Prepare prepare) {
   auto attempt = std::make_shared<Attempt>();
   attempt->node = std::move(node);
-  attempt->give_up = executor_.now().mono + ms(wait_ms);
+  attempt->deadline = executor_.now().mono + ms(wait_ms);
   attempt->next_line = executor_.now().mono;
   attempt->done = std::move(done);
   attempt->prepare = std::move(prepare);
-  // A session that was lost is replaced under the addresses that were found free before.
+  // After a session expiration, skip the address check: it passed at the first registration.
   if (last_session_ != 0) return try_register(std::move(attempt));
-  look_at_others(std::move(attempt));
+  check_address_conflicts(std::move(attempt));
 }
 
-void Registration::look_at_others(std::shared_ptr<Attempt> attempt) {
+void Registration::check_address_conflicts(std::shared_ptr<Attempt> attempt) {
   zk_.children(zkpath::kBrokerIds, false, alive([this, attempt](const ZkResult& ids) {
                  if (read_failed(ids)) return attempt->done(std::unexpected(read_failure(ids)));
                  std::vector<ZkRequest> reads;
@@ -219,14 +219,14 @@ void Registration::inspect(std::shared_ptr<Attempt> attempt) {
               return;
             }
             const SessionId owner = r.stat.ephemeral_owner;
-            if (owner == zk_.session_id()) {  // the answer to our own multi was lost
+            if (owner == zk_.session_id()) {  // our own multi succeeded, but its response was lost
               last_session_ = owner;
               attempt->done(r.stat.czxid);
               return;
             }
             if (last_session_ != 0 && owner == last_session_) {
-              // ZOOKEEPER-2985: the server may keep the ephemeral of an expired session.
-              log_.info("{} still belongs to this broker's expired session; it is made anew", path);
+              // ZOOKEEPER-2985: the server may keep the ephemeral znode of an expired session.
+              log_.info("{} still belongs to this broker's expired session; re-creating it", path);
               zk_.remove(path, -1, alive([this, attempt, owner](const ZkResult& removed) mutable {
                            const bool gone = removed.ok() || removed.code == ZkCode::kNoNode;
                            if (gone) {
@@ -237,13 +237,13 @@ void Registration::inspect(std::shared_ptr<Attempt> attempt) {
                          }));
               return;
             }
-            const auto there = decode_broker(attempt->node.id, r.data);
-            const bool predecessor = there && there->endpoints == attempt->node.endpoints;
-            if (predecessor && executor_.now().mono < attempt->give_up) {
+            const auto existing = decode_broker(attempt->node.id, r.data);
+            const bool predecessor = existing && existing->endpoints == attempt->node.endpoints;
+            if (predecessor && executor_.now().mono < attempt->deadline) {
               wait(std::move(attempt), owner);
               return;
             }
-            const std::string line = taken(attempt->node, there ? &*there : nullptr, owner);
+            const std::string line = id_taken_message(attempt->node, existing ? &*existing : nullptr, owner);
             log_.error("{}", line);
             attempt->done(std::unexpected(line));
           }));
@@ -252,7 +252,7 @@ void Registration::inspect(std::shared_ptr<Attempt> attempt) {
 void Registration::wait(std::shared_ptr<Attempt> attempt, SessionId owner) {
   const TimePoint now = executor_.now().mono;
   if (now >= attempt->next_line) {
-    const int64_t left = std::chrono::duration_cast<std::chrono::seconds>(attempt->give_up - now).count();
+    const int64_t left = std::chrono::duration_cast<std::chrono::seconds>(attempt->deadline - now).count();
     log_.warn(
         "Broker {} is still registered by session 0x{:x} of a process that ended without closing it; waiting for "
         "its expiry, at most {} s",

@@ -1,4 +1,4 @@
-// How a broker enters the cluster: top-level znodes, cluster id, generated broker id, its own registration.
+// The ZooKeeper steps of joining a cluster: top-level znodes, cluster id, broker id generation and broker registration.
 // Source: KafkaZkClient.createTopLevelPaths, createOrGetClusterId, generateBrokerSequenceId, registerBroker,
 // CheckedEphemeral @ 3.4.0. Thread rule: the executor of the ZooKeeper session.
 #pragma once
@@ -18,39 +18,40 @@
 namespace kz::broker {
 
 template <class T>
-using Outcome = std::expected<T, std::string>;  // the error is one line for the user, Kafka's text where it has one
+// the error is a one-line message for the user, in Kafka's wording if it has one
+using Outcome = std::expected<T, std::string>;
 
-// Why a broker cannot register with a ZooKeeper that has lost Kafka's nodes under it.
+// The registration error when ZooKeeper has lost Kafka's znodes while the broker was running.
 inline constexpr std::string_view kEmptyZooKeeper =
-    "ZooKeeper holds nothing of this Kafka cluster any more: it has come back with an empty dataDir, or another server "
-    "answers at its address. Put ZooKeeper's old dataDir back and restart it: the brokers join again by themselves. "
-    "Until then they serve what they have, and no topic can be created or changed";
+    "ZooKeeper no longer has any data for this Kafka cluster: it restarted with an empty dataDir, or a different "
+    "server is running at its address. Restore ZooKeeper's old dataDir and restart it; the brokers will rejoin "
+    "automatically. Until then they keep serving their partitions, but topics cannot be created or changed";
 
-// The same when others have begun a new cluster there meanwhile.
+// The registration error when ZooKeeper now contains a different cluster.
 std::string other_cluster_in_zookeeper(std::string_view theirs, std::string_view own);
 
-// Why `own` cannot register while `other` advertises the same address. Empty if they share none. Pure.
+// Returns an error message if `own` and `other` advertise the same address, otherwise an empty string.
 std::string endpoint_conflict(const BrokerNode& own, const BrokerNode& other);
 
 class Registration {
  public:
-  // All outlive the object; callbacks after its end are dropped.
+  // All references must outlive the object. Callbacks are dropped after its destruction.
   Registration(ZkPort& zk, Executor& executor, Rng& rng)
       : zk_(zk), executor_(executor), rng_(rng), log_("kafka.zk.KafkaZkClient") {}
 
-  // Creates what is missing of the persistent nodes.
+  // Creates the missing persistent znodes.
   void ensure_paths(std::move_only_function<void(Outcome<void>)> done);
-  // What /cluster/id says; empty: there is none, as in a new ZooKeeper.
+  // Reads /cluster/id. The result is empty if the znode does not exist.
   void find_cluster_id(std::move_only_function<void(Outcome<std::string>)> done);
-  // The same, but the first broker ever creates it.
+  // Reads /cluster/id, and creates it if this is the cluster's first broker.
   void cluster_id(std::move_only_function<void(Outcome<std::string>)> done);
-  // broker.id=-1: the next number above reserved.broker.max.id.
+  // Generates the next id above reserved.broker.max.id, for broker.id=-1.
   void generate_broker_id(int32_t reserved_max, std::move_only_function<void(Outcome<BrokerId>)> done);
-  // Creates /brokers/ids/<id>; the value is the broker epoch. A node left by a crashed process of the same address is
-  // waited for, at most wait_ms, with a countdown in the log; any other owner is refused at once. So is, when a process
-  // registers first, an address that a broker of another id has told clients (KafkaServer.createBrokerInfo).
-  // prepare (may be empty) runs once the id is known to be free, before the node is created; its error ends the
-  // attempt.
+  // Creates /brokers/ids/<id> and passes the broker epoch to `done`.
+  // If the znode belongs to a crashed process with the same address, waits up to wait_ms for it to expire and logs a
+  // countdown. Any other owner is an immediate error. The first registration of a process also fails if another broker
+  // advertises the same address (KafkaServer.createBrokerInfo).
+  // `prepare` (optional) runs when the id is known to be free, before the znode is created. Its error ends the attempt.
   using Prepare = std::function<void(std::move_only_function<void(Outcome<void>)> done)>;
   void register_broker(BrokerNode node, int64_t wait_ms, std::move_only_function<void(Outcome<int64_t>)> done,
                        Prepare prepare = {});
@@ -59,12 +60,12 @@ class Registration {
   using Registered = std::move_only_function<void(Outcome<int64_t>)>;
   struct Attempt {
     BrokerNode node;
-    TimePoint give_up;
+    TimePoint deadline;
     TimePoint next_line;
     Registered done;
     Prepare prepare;
   };
-  void look_at_others(std::shared_ptr<Attempt> attempt);
+  void check_address_conflicts(std::shared_ptr<Attempt> attempt);
   void try_register(std::shared_ptr<Attempt> attempt);
   void create_node(std::shared_ptr<Attempt> attempt);
   void inspect(std::shared_ptr<Attempt> attempt);
@@ -80,7 +81,7 @@ class Registration {
   Executor& executor_;
   Rng& rng_;
   log::Logger log_;
-  SessionId last_session_ = 0;  // under which this process registered before
+  SessionId last_session_ = 0;  // session of this process's previous registration
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };
 

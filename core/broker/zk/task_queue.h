@@ -1,5 +1,5 @@
-// TaskQueue: tasks of one executor, one after the other. Those that wait, and the one under way, end with the queue.
-// Thread rule: the executor's.
+// Runs tasks sequentially on one executor. Destroying the queue cancels the running task and all queued ones.
+// Thread rule: all calls on that executor.
 #pragma once
 #include <deque>
 #include <functional>
@@ -35,7 +35,7 @@ class TaskQueue {
   Task<> run(Job job) {
     Task<> steps = job();
     co_await steps;
-    // A task cannot be replaced by a step of its own.
+    // Post the next step, because next() destroys this task.
     executor_.post([this, alive = std::weak_ptr<int>(alive_)] {
       if (!alive.expired()) next();
     });

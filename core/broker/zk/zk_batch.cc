@@ -131,13 +131,13 @@ void zk_all(ZkPort& zk, std::vector<ZkRequest> requests, ZkAllDone done) {
   }
 }
 
-Future<std::vector<ZkResult>> zk_ask(ZkPort& zk, std::vector<ZkRequest> requests) {
+Future<std::vector<ZkResult>> zk_send(ZkPort& zk, std::vector<ZkRequest> requests) {
   Future<std::vector<ZkResult>> answer;
   zk_all(zk, std::move(requests), answer.callback());
   return answer;
 }
 
-Future<ZkResult> zk_ask(ZkPort& zk, ZkRequest request) {
+Future<ZkResult> zk_send(ZkPort& zk, ZkRequest request) {
   Future<ZkResult> answer;
   std::vector<ZkRequest> one;
   one.push_back(std::move(request));

@@ -1,5 +1,5 @@
-// Several ZooKeeper operations issued at once (the session keeps their order) with one continuation for all answers.
-// Thread rule: as ZkPort.
+// Pipelines several ZooKeeper requests and delivers all results to one callback. The session preserves request order.
+// Thread rule: the same as for ZkPort.
 #pragma once
 #include <functional>
 #include <string>
@@ -31,14 +31,14 @@ struct ZkRequest {
 };
 
 using ZkAllDone = std::move_only_function<void(std::vector<ZkResult>)>;
-// done gets one result per request, in order. Without requests it runs before the return.
+// `done` gets one result per request, in order. If there are no requests, it runs before the function returns.
 void zk_all(ZkPort& zk, std::vector<ZkRequest> requests, ZkAllDone done);
 
-// The same for a task.
-Future<std::vector<ZkResult>> zk_ask(ZkPort& zk, std::vector<ZkRequest> requests);
-Future<ZkResult> zk_ask(ZkPort& zk, ZkRequest request);
+// Awaitable variants, for coroutines.
+Future<std::vector<ZkResult>> zk_send(ZkPort& zk, std::vector<ZkRequest> requests);
+Future<ZkResult> zk_send(ZkPort& zk, ZkRequest request);
 
-// Every node below and including `path`, parents first; a missing path gives an empty list.
+// Lists `path` and all its descendants, parents first. A missing path yields an empty list.
 void zk_list_recursive(ZkPort& zk, std::string path,
                        std::move_only_function<void(ZkCode, std::vector<std::string>)> done);
 

@@ -31,8 +31,8 @@ ZkClientPort::ZkClientPort(Config config, Connector& connector, Executor& execut
       log_("kafka.zookeeper.ZooKeeperClient", "ZooKeeperClient Kafka server"),
       client_(client_config(config_, true), connector, executor, rng) {
   client_.set_listener([this](client::ZkEvent event) { on_event(event); });
-  client_.set_bad_peer([this](const std::string& peer, Error why, const std::string& first_bytes) {
-    const std::string line = client::zookeeper_peer_hint(peer, why, first_bytes);
+  client_.set_bad_peer([this](const std::string& peer, Error reason, const std::string& first_bytes) {
+    const std::string line = client::zookeeper_peer_hint(peer, reason, first_bytes);
     if (!line.empty() && hints_.insert(line).second) log_.warn("{}", line);
   });
 }
@@ -63,7 +63,7 @@ void ZkClientPort::take_over(const SavedSession& old, std::function<void()> done
   log_.info("Closing session 0x{:x} of the process that ran here before", static_cast<uint64_t>(old.id));
   predecessor_ = std::make_unique<ZkClient>(client_config(config_, false), connector_, executor_, rng_);
   predecessor_->end_session(old.id, old.password, [this, done = std::move(done)] {
-    // Not from inside its own callback.
+    // The client must not be destroyed inside its own callback.
     executor_.post([this, w = std::weak_ptr<int>(alive_), done] {
       if (w.expired() || !predecessor_) return;
       predecessor_.reset();
@@ -93,7 +93,7 @@ void ZkClientPort::on_event(client::ZkEvent event) {
       }
       break;
     case client::ZkEvent::kAttemptFailed:
-      if (!first_ && !closing_) suspect_empty_server();
+      if (!first_ && !closing_) maybe_start_probe();
       break;
     case client::ZkEvent::kDisconnected:
       break;
@@ -119,39 +119,39 @@ void ZkClientPort::on_event(client::ZkEvent event) {
   }
 }
 
-void ZkClientPort::suspect_empty_server() {
-  // Every tenth failure is enough: ZooKeeper may just be down.
-  if (++failed_attempts_ % 10 != 3 || scout_) return;
+void ZkClientPort::maybe_start_probe() {
+  // Probe only on every tenth failure, because ZooKeeper may simply be down.
+  if (++failed_attempts_ % 10 != 3 || probe_) return;
   executor_.post([this, w = std::weak_ptr<int>(alive_)] {
-    if (!w.expired() && !closing_ && !client_.connected()) look_for_cluster();
+    if (!w.expired() && !closing_ && !client_.connected()) start_probe();
   });
 }
 
-void ZkClientPort::look_for_cluster() {
-  scout_ = std::make_unique<ZkClient>(client_config(config_, false), connector_, executor_, rng_);
+void ZkClientPort::start_probe() {
+  probe_ = std::make_unique<ZkClient>(client_config(config_, false), connector_, executor_, rng_);
   const auto dismiss = [this](bool empty) {
-    // Not from inside its own callback.
+    // The probe must not be destroyed inside its own callback.
     executor_.post([this, empty, w = std::weak_ptr<int>(alive_)] {
-      if (w.expired() || !scout_) return;
-      scout_.reset();
+      if (w.expired() || !probe_) return;
+      probe_.reset();
       if (!empty || closing_ || client_.connected()) return;
-      log_.error("ZooKeeper refuses session 0x{:x}, and its data is gone: the session is given up",
+      log_.error("Abandoning session 0x{:x}: ZooKeeper has lost its data and rejects the session",
                  static_cast<uint64_t>(known_session_));
       client_.expire_session_locally();
     });
   };
-  // Once the probe has a session it is dismissed only after closing it, also if the main session is back meanwhile.
+  // A probe that has a session is destroyed only after closing it, even if the main session has reconnected.
   auto empty = std::make_shared<bool>(false);
-  scout_->set_listener([this, dismiss, empty, connected = false](client::ZkEvent event) mutable {
+  probe_->set_listener([this, dismiss, empty, connected = false](client::ZkEvent event) mutable {
     switch (event) {
       case client::ZkEvent::kConnected:
         if (std::exchange(connected, true)) return;
-        return scout_->exists("/brokers/ids", {}, [this, empty](zk::KeeperCode code, const zk::Stat&) {
+        return probe_->exists("/brokers/ids", {}, [this, empty](zk::KeeperCode code, const zk::Stat&) {
           *empty = code == zk::KeeperCode::kNoNode;
-          scout_->close();
+          probe_->close();
         });
       case client::ZkEvent::kDisconnected:
-        return scout_->close();
+        return probe_->close();
       case client::ZkEvent::kAttemptFailed:
         if (!connected) dismiss(false);
         return;
@@ -161,7 +161,7 @@ void ZkClientPort::look_for_cluster() {
         return dismiss(*empty);
     }
   });
-  scout_->start();
+  probe_->start();
 }
 
 void ZkClientPort::create_chroot(size_t from) {
@@ -172,7 +172,7 @@ void ZkClientPort::create_chroot(size_t from) {
   }
   const size_t slash = where->chroot.find('/', from);
   const std::string prefix = where->chroot.substr(0, slash);
-  // The client's paths are below the chroot; its parents are reached only by a raw request.
+  // The client prepends the chroot to every path, so creating the chroot itself needs a raw request.
   const zk::CreateRequest body{prefix, std::nullopt, zk::open_acl(), 0};
   client_.raw(zk::OpCode::kCreate, zk::jute::encode(body), [this, slash](zk::KeeperCode code, const Slice&) {
     if (code != zk::KeeperCode::kOk && code != zk::KeeperCode::kNodeExists) {
@@ -192,16 +192,16 @@ void ZkClientPort::ready() {
   if (started_) std::exchange(started_, nullptr)({});
 }
 
-void ZkClientPort::fail_start(std::string why) {
+void ZkClientPort::fail_start(std::string reason) {
   executor_.cancel(start_timer_);
   start_timer_ = 0;
-  if (started_) std::exchange(started_, nullptr)(std::unexpected(std::move(why)));
+  if (started_) std::exchange(started_, nullptr)(std::unexpected(std::move(reason)));
 }
 
 void ZkClientPort::close(std::move_only_function<void()> done) {
   closing_ = true;
   closed_ = std::move(done);
-  // Without a session there is nothing to tell the server.
+  // Without a session, there is no need to wait for the server.
   if (known_session_ == 0) {
     client_.close(Duration{});
   } else {
@@ -242,7 +242,7 @@ void ZkClientPort::fire(const client::ZkWatchEvent& event) {
 
 void ZkClientPort::create(std::string path, std::string data, ZkMode mode, Done done) {
   if (data.empty() && mode == ZkMode::kPersistent) {
-    // Kafka's nodes without content hold null, and some of its readers parse whatever is not null.
+    // Kafka stores null in znodes without data, and some of its readers parse any non-null value.
     const auto where = client::parse_zk_connect(config_.connect);
     const std::string chroot = where ? where->chroot : std::string();
     const zk::CreateRequest body{chroot + path, std::nullopt, znode_acl(path, config_.set_acl), 0};

@@ -1,7 +1,7 @@
-// ZkPort over client::ZkClient: one session that is made anew after its expiry, each watch set once, the chroot
-// created. It can also close the session of a crashed predecessor, so that its ephemerals go at once. Source:
-// kafka/zookeeper/ZooKeeperClient.scala @ 3.4.0; docs of the take-over in core/client/zk/zk_client.h. Thread rule: one
-// executor.
+// Implements ZkPort with client::ZkClient. It creates the chroot, opens a new session after an expiration, and sets
+// each watch only once. It can also close the session of a crashed predecessor, which removes that process's ephemeral
+// znodes immediately (see core/client/zk/zk_client.h).
+// Source: kafka/zookeeper/ZooKeeperClient.scala @ 3.4.0. Thread rule: owned by one executor.
 #pragma once
 #include <expected>
 #include <memory>
@@ -22,30 +22,30 @@ namespace kz::broker {
 class ZkClientPort final : public ZkPort {
  public:
   struct Config {
-    std::string connect;  // zookeeper.connect, chroot included; must parse
+    std::string connect;  // zookeeper.connect, including the chroot; must be valid
     int32_t session_timeout_ms = 18000;
     int32_t connection_timeout_ms = 18000;
     bool set_acl = false;  // zookeeper.set.acl
-    size_t frame_max = kZkAnswerBytesMax;
+    size_t frame_max = kZkResponseBytesMax;
     std::optional<zk::SaslLogin> sasl;
   };
   struct SavedSession {
     SessionId id = 0;
     std::string password;
   };
-  // retry: requests whose connection was lost are sent again.
+  // retry: resend requests after a connection loss.
   static client::ZkClientConfig client_config(const Config& config, bool retry);
-  // A session was established: to be kept on disk, for the next process's take-over.
+  // Called for each new session. The caller saves it to disk, so that the next process can close it after a crash.
   using NewSession = std::function<void(const SavedSession&)>;
-  // All outlive the port.
+  // All references must outlive the port.
   ZkClientPort(Config config, Connector& connector, Executor& executor, Rng& rng, NewSession on_new_session);
   ~ZkClientPort() override;
 
-  // Connects. Fails after connection_timeout_ms with Kafka's text.
+  // Connects. Fails with Kafka's error message after connection_timeout_ms.
   void start(std::move_only_function<void(std::expected<void, std::string>)> done);
-  // Closes the session of a process that is known to be dead. done: it is closed, or ZooKeeper did not know it.
+  // Closes the session of a process that is known to be dead. `done` runs when it is closed or turns out to be unknown.
   void take_over(const SavedSession& old, std::function<void()> done);
-  // Ends the session; done when the server knows or the deadline has passed.
+  // Closes the session. `done` runs when the server has confirmed it or the deadline has passed.
   void close(std::move_only_function<void()> done);
   const client::ZkClient& client() const { return client_; }
 
@@ -61,14 +61,14 @@ class ZkClientPort final : public ZkPort {
   void remove_listener(Listener* listener) override { std::erase(listeners_, listener); }
 
  private:
-  // A server that has lost its data refuses those who have seen more, without a word and for ever. Whoever has seen
-  // nothing is let in, and can look.
-  void suspect_empty_server();
-  void look_for_cluster();
+  // A server that has lost its data silently rejects every client that has seen a higher zxid. A new client is
+  // accepted, so a separate probe session checks whether the cluster's znodes still exist.
+  void maybe_start_probe();
+  void start_probe();
   void on_event(client::ZkEvent event);
   void create_chroot(size_t from);
   void ready();
-  void fail_start(std::string why);
+  void fail_start(std::string reason);
   client::ZkClient::Watcher watcher(std::set<std::string>& armed, const std::string& path, bool watch);
   void fire(const client::ZkWatchEvent& event);
   template <class F>
@@ -87,9 +87,9 @@ class ZkClientPort final : public ZkPort {
   log::Logger log_;
   client::ZkClient client_;
   std::unique_ptr<client::ZkClient> predecessor_;
-  std::unique_ptr<client::ZkClient> scout_;
+  std::unique_ptr<client::ZkClient> probe_;
   int failed_attempts_ = 0;      // since the last connection
-  std::set<std::string> hints_;  // given since then
+  std::set<std::string> hints_;  // hints logged since the last connection
   std::vector<Listener*> listeners_;
   std::set<std::string> data_armed_;
   std::set<std::string> child_armed_;

@@ -1,6 +1,6 @@
-// What the broker asks of ZooKeeper: a narrow port over a session, implemented by the adapter on client::ZkClient, by
-// the in-process tree in tests. Source of the semantics: kafka/zookeeper/ZooKeeperClient.scala @ 3.4.0.
-// Thread rule: all calls and all callbacks on the executor of the session's owner; no callback before the call returns.
+// The broker's interface to a ZooKeeper session. ZkClientPort implements it in production, and an in-process tree
+// implements it in tests. Source: kafka/zookeeper/ZooKeeperClient.scala @ 3.4.0.
+// Thread rule: all calls and callbacks run on the session's executor. A callback never runs before its call returns.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -13,11 +13,11 @@
 
 namespace kz::broker {
 
-// ZooKeeper's answer codes that someone here reacts to (KeeperException.Code).
+// The ZooKeeper result codes that the broker handles (KeeperException.Code).
 enum class ZkCode : int32_t {
   kOk = 0,
   kRuntimeInconsistency = -2,  // the other ops of a failed multi
-  kConnectionLoss = -4,        // the adapter retries; seen only while closing
+  kConnectionLoss = -4,        // retried by the implementation, so seen only while closing
   kMarshalling = -5,
   kNoNode = -101,
   kNoAuth = -102,
@@ -68,14 +68,14 @@ struct ZkOp {
 
 struct ZkOpResult {
   ZkCode code = ZkCode::kOk;
-  std::string path;  // of a create
-  ZkStat stat;       // of a set
+  std::string path;  // set by create
+  ZkStat stat;       // set by setData
 };
 
-// The answer to any single operation; fields that the operation does not have stay empty.
+// The result of one request. Fields that do not apply to the request stay empty.
 struct ZkResult {
   ZkCode code = ZkCode::kOk;
-  std::string path;                   // create: the name given; others: the path asked
+  std::string path;                   // create: the created path; otherwise the requested path
   std::string data;                   // get
   std::vector<std::string> children;  // children
   ZkStat stat;                        // get, set, exists, children
@@ -89,8 +89,9 @@ class ZkPort {
  public:
   using Done = std::move_only_function<void(ZkResult)>;
   virtual ~ZkPort() = default;
-  // Paths are relative to the chroot. version -1: any. A lost connection is retried until the session is back or
-  // expired (kSessionExpired), so a write may have happened although its answer says kNodeExists or kBadVersion.
+  // Paths are relative to the chroot, and version -1 matches any version. After a connection loss, requests are retried
+  // until the session reconnects or expires (kSessionExpired). A write may therefore have succeeded even if its result
+  // is kNodeExists or kBadVersion.
   virtual void create(std::string path, std::string data, ZkMode mode, Done done) = 0;
   virtual void remove(std::string path, int32_t version, Done done) = 0;
   virtual void get(std::string path, bool watch, Done done) = 0;
@@ -99,9 +100,8 @@ class ZkPort {
   virtual void children(std::string path, bool watch, Done done) = 0;
   virtual void multi(std::vector<ZkOp> ops, Done done) = 0;
   virtual SessionId session_id() const = 0;
-  // One listener per concern; called for every watch that fires and for every end of the session. After
-  // on_session_expired a new session is being made; on_session_ready says that it is there. Owned by the caller, must
-  // outlive the port or be removed.
+  // Every listener receives all watch and session events. After on_session_expired(), the port opens a new session and
+  // then calls on_session_ready(). The caller owns the listener, which must outlive the port or be removed.
   class Listener {
    public:
     virtual ~Listener() = default;

@@ -12,14 +12,14 @@ void list_entities_below(ZkPort& zk, std::vector<std::string> folders, std::vect
   if (folders.empty()) return done(std::move(found));
   std::vector<ZkRequest> reads;
   for (const std::string& folder : folders) reads.push_back(ZkRequest::children("/config/" + folder));
-  auto listed = [&zk, asked = std::move(folders), all = std::move(found),
+  auto listed = [&zk, requested = std::move(folders), all = std::move(found),
                  d = std::move(done)](const std::vector<ZkResult>& lists) mutable {
     std::vector<std::string> deeper;
-    for (size_t i = 0; i < asked.size(); ++i) {
+    for (size_t i = 0; i < requested.size(); ++i) {
       if (read_failed(lists[i])) return d(std::unexpected(lists[i]));
       for (const std::string& name : lists[i].children) {
-        all.push_back(asked[i] + "/" + name);
-        if (asked[i] == "users") deeper.push_back(all.back() + "/clients");
+        all.push_back(requested[i] + "/" + name);
+        if (requested[i] == "users") deeper.push_back(all.back() + "/clients");
       }
     }
     list_entities_below(zk, std::move(deeper), std::move(all), std::move(d));
@@ -30,26 +30,27 @@ void list_entities_below(ZkPort& zk, std::vector<std::string> folders, std::vect
 }  // namespace
 
 std::string read_failure(const ZkResult& r) {
-  const char* remedy = r.code == ZkCode::kNoAuth        ? "let the broker's login read it (kz zk-cli setAcl)"
-                       : r.code == ZkCode::kMarshalling ? "allow longer answers (-Djute.maxbuffer=BYTES in KAFKA_OPTS)"
-                                                        : "try again";
-  return fmt::format("ZooKeeper answered {} to a read of {}: {}", zk_code_name(r.code), r.path, remedy);
+  const char* remedy = r.code == ZkCode::kNoAuth ? "grant the broker's principal read permission (kz zk-cli setAcl)"
+                       : r.code == ZkCode::kMarshalling
+                           ? "raise the response size limit (-Djute.maxbuffer=BYTES in KAFKA_OPTS)"
+                           : "try again";
+  return fmt::format("ZooKeeper returned {} for a read of {}: {}", zk_code_name(r.code), r.path, remedy);
 }
 
-std::string no_config_in(const std::string& path) {
-  return fmt::format(R"(The znode {0} holds no valid configuration: write it anew, every value in quotes )"
+std::string invalid_config_message(const std::string& path) {
+  return fmt::format(R"(The znode {0} holds no valid configuration: rewrite it with every value in quotes )"
                      R"((kz zk-cli set '{0}' '{{"version":1,"config":{{"KEY":"VALUE"}}}}'))",
                      path);
 }
 
-std::string no_assignment_in(const std::string& path) {
+std::string invalid_assignment_message(const std::string& path) {
   return fmt::format("The znode {0} holds no valid replica assignment: correct it (kz zk-cli set {0} JSON)", path);
 }
 
 std::expected<ConfigMap, std::string> stored_config(const ZkResult& r) {
   if (read_failed(r)) return std::unexpected(read_failure(r));
   auto config = decode_config(r.data);
-  if (!config) return std::unexpected(no_config_in(r.path));
+  if (!config) return std::unexpected(invalid_config_message(r.path));
   return std::move(*config);
 }
 

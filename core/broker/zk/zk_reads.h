@@ -1,5 +1,5 @@
-// What the answer to a read means. One that failed has no data and no children, as that of an empty znode: only "there
-// is no such node" may be taken for nothing. Thread rule: as ZkPort.
+// Helpers that interpret the results of ZooKeeper reads. A failed read has no data and no children, just like an empty
+// znode, so only kNoNode may be treated as "absent". Thread rule: the same as for ZkPort.
 #pragma once
 #include <expected>
 #include <functional>
@@ -12,24 +12,24 @@
 
 namespace kz::broker {
 
-// Without jute.maxbuffer. Clients choose the names in lists that every start reads, so it is large; but below what the
-// first bytes of TLS are as a length, by which a wrong port is known.
-inline constexpr size_t kZkAnswerBytesMax = size_t{256} * 1024 * 1024;
-// A read that failed leaves no watch, and a change of rights would fire none.
-inline constexpr Duration kReadAgainAfter = ms(10'000);
+// The response size limit if jute.maxbuffer is not set. It is large because clients choose the names in the listings
+// read at startup. It is smaller than a TLS record header read as a length, so that a TLS port is still detected.
+inline constexpr size_t kZkResponseBytesMax = size_t{256} * 1024 * 1024;
+// Failed reads are polled: they set no watch, and an ACL change would not trigger one.
+inline constexpr Duration kReadRetryDelay = ms(10'000);
 
 inline bool read_failed(const ZkResult& r) { return !r.ok() && r.code != ZkCode::kNoNode; }
-// Says nothing about the znode: the next session asks again.
+// Such a result gives no information about the znode. The read is repeated in the next session.
 inline bool session_ended(const ZkResult& r) {
   return r.code == ZkCode::kSessionExpired || r.code == ZkCode::kConnectionLoss || r.code == ZkCode::kAuthFailed;
 }
-// One line with path, cause and remedy.
+// Returns a one-line error message with the path, the cause and the remedy.
 std::string read_failure(const ZkResult& r);
-// The same for a znode that holds something else than a configuration. Not what: it may be passwords.
-std::string no_config_in(const std::string& path);
-// For the znode of a topic that was read but cannot be decoded.
-std::string no_assignment_in(const std::string& path);
-// Of a get below /config; empty where there is no node.
+// The message for a znode with an invalid configuration. It omits the data, which may contain passwords.
+std::string invalid_config_message(const std::string& path);
+// The message for a topic znode that cannot be decoded.
+std::string invalid_assignment_message(const std::string& path);
+// Decodes the result of reading a znode below /config. A missing znode yields an empty configuration.
 std::expected<ConfigMap, std::string> stored_config(const ZkResult& r);
 
 // Paths below /config ("topics/t", "users/alice/clients/app"), or the listing that failed.

@@ -1,4 +1,5 @@
-// Who may do what with Kafka's znodes when zookeeper.set.acl is on: their creator everything, others read most of them.
+// The ACLs of Kafka's znodes. With zookeeper.set.acl, the creator has all permissions, and everyone can read the znodes
+// that contain no secrets.
 // Source: ZkData.defaultAcls @ 3.4.0.
 #pragma once
 #include <string_view>
@@ -8,7 +9,7 @@
 
 namespace kz::broker {
 
-// secure: the session that sets it has logged in.
+// secure: zookeeper.set.acl is enabled. The session must then be authenticated.
 std::vector<zk::Acl> znode_acl(std::string_view path, bool secure);
 
 }  // namespace kz::broker

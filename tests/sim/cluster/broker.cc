@@ -96,7 +96,7 @@ void SimBroker::check(broker::Partition& partition) {
     note(fmt::format("LEADS {}-{} epoch {} from {}", tp.topic, tp.partition, state.leader_epoch, end));
     committed_.leads(id_, tp, state.leader_epoch, end);
   }
-  const auto wish = partition.still_wanted({tp, {}, state.leader_epoch, state.partition_epoch, {}});
+  const auto wish = partition.pending_isr_change({tp, {}, state.leader_epoch, state.partition_epoch, {}});
   if (std::exchange(seen.wishes, wish.has_value()) != wish.has_value() && wish && on_isr_wish)
     on_isr_wish(*this, *wish);
   // Aborted records go, also where no key is old; of committed offsets the last one is left.

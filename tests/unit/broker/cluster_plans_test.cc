@@ -61,11 +61,11 @@ TEST_CASE("elections by request") {
   const std::vector<TopicPartition> named = {{"away", 0}, {"home", 0}, {"headless", 0}, {"none", 0}};
   const RequestedElections preferred = plan_requested_elections(c, named, false, false);
   CHECK(preferred.partitions == std::vector<TopicPartition>{{"away", 0}, {"headless", 0}});
-  CHECK(preferred.refused == PartitionErrors{{{"home", 0}, ErrorCode::kElectionNotNeeded},
-                                             {{"none", 0}, ErrorCode::kUnknownTopicOrPartition}});
+  CHECK(preferred.rejected == PartitionErrors{{{"home", 0}, ErrorCode::kElectionNotNeeded},
+                                              {{"none", 0}, ErrorCode::kUnknownTopicOrPartition}});
   const RequestedElections unclean = plan_requested_elections(c, {}, true, true);
   CHECK(unclean.partitions == std::vector<TopicPartition>{{"headless", 0}});
-  CHECK(unclean.refused.empty());
+  CHECK(unclean.rejected.empty());
 }
 
 TEST_CASE("leaders are handed back when a broker leads too few of its own") {

@@ -156,7 +156,7 @@ TEST_CASE("a leader of the time before AlterPartition records its ISR itself, an
     p.partition_epoch = partition_epoch;
     p.new_isr = std::move(isr);
     kafka::AlterPartitionResponse::PartitionData out;
-    record_isr(two.session, std::move(request), [&](const kafka::AlterPartitionResponse& r) {
+    write_isr_to_zookeeper(two.session, std::move(request), [&](const kafka::AlterPartitionResponse& r) {
       REQUIRE(r.topics.size() == 1);
       CHECK(r.topics[0].topic_name == "t");
       out = r.topics[0].partitions.at(0);

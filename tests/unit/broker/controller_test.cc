@@ -203,7 +203,7 @@ TEST_CASE("registration: an address that another broker has told clients is refu
   REQUIRE(!result->has_value());
   CHECK(
       result->error().starts_with("Configured end points localhost:9093 in advertised listeners are already "
-                                  "registered by broker 1: give each broker an address of its own"));
+                                  "registered by broker 1: give each broker a unique, reachable address"));
   session.failing["/brokers/ids"] = ZkCode::kNoAuth;  // which does not mean that there are no brokers
   join();
   CHECK(!result->has_value());

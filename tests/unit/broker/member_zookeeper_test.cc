@@ -12,7 +12,7 @@ TEST_CASE("a ZooKeeper that lost its data is told to who wants to create a topic
   n.data.reactor.run();
   const auto refused = n.create("t");
   CHECK(refused.error_code == ErrorCode::kUnknownServerError);
-  const std::string lost = "ZooKeeper holds nothing of this Kafka cluster any more";
+  const std::string lost = "ZooKeeper no longer has any data for this Kafka cluster";
   CHECK(text(refused.error_message).starts_with(lost));
   // `topics --describe` asks for moves; NOT_CONTROLLER would have it ask for a minute.
   const auto moves = n.ask<kafka::ListPartitionReassignmentsResponse>(kafka::ListPartitionReassignmentsRequest{});
@@ -74,7 +74,7 @@ TEST_CASE("a topic whose znodes were removed by hand is named as that when it is
   static std::string said;
   said.clear();
   log::set_sink([](const log::Line& line) {
-    if (line.message.starts_with("Somebody took topics out of ZooKeeper")) said = line.message;
+    if (line.message.contains("were removed from ZooKeeper without a topic deletion")) said = line.message;
   });
   for (const char* path : {"/partitions/0/state", "/partitions/0", "/partitions", ""}) {
     n.session->remove(zkpath::topic("t") + path, -1, [](const ZkResult& r) { REQUIRE(r.ok()); });
@@ -91,7 +91,8 @@ TEST_CASE("a topic whose znodes were removed by hand is named as that when it is
   n.data.reactor.advance(ms(15'000));
   const auto refused = DataFixture::decode<kafka::CreateTopicsResponse>(*answer, 7).topics.at(0);
   CHECK(refused.error_code == ErrorCode::kTopicAlreadyExists);
-  CHECK(text(refused.error_message).starts_with("Topic 't' was taken out of ZooKeeper without being deleted. To end"));
+  CHECK(text(refused.error_message)
+            .starts_with("Topic 't' was taken out of ZooKeeper without being deleted. To clean up"));
 }
 
 TEST_CASE("clients of a broker without a cluster are told by itself, not sent to a controller that may be gone") {
@@ -124,6 +125,6 @@ TEST_CASE("a broker does not join another cluster that has begun in its ZooKeepe
   n.data.reactor.run();
   CHECK(n.zk.children(zkpath::kBrokerIds).empty());
   const std::string why = text(n.create("u").error_message);
-  CHECK(why.starts_with("ZooKeeper holds Kafka cluster " + theirs + " now, and this broker belongs to cluster-id-"));
-  CHECK(why.find("Put ZooKeeper's old dataDir back") != std::string::npos);
+  CHECK(why.starts_with("ZooKeeper now contains Kafka cluster " + theirs + ", but this broker belongs to cluster-id-"));
+  CHECK(why.find("Restore ZooKeeper's old dataDir") != std::string::npos);
 }

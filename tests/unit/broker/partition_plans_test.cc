@@ -53,7 +53,7 @@ TEST_CASE("the first leader is the first live replica, and all live ones are in 
     ControllerContext c = known();
     add(c, kPlanned, row.replicas);
     const StatePlan plan = plan_new_partitions(c, {kPlanned});
-    CHECK(plan.refused.size() == (row.isr.empty() ? 1 : 0));
+    CHECK(plan.rejected.size() == (row.isr.empty() ? 1 : 0));
     REQUIRE(plan.changes.size() == (row.isr.empty() ? 0 : 1));
     if (row.isr.empty()) continue;
     const StateChange& change = plan.changes[0];
@@ -71,7 +71,7 @@ TEST_CASE("znodes of new partitions: parents first, the states last") {
   add(c, {"a", 1}, {1});
   add(c, {"b", 0}, {1});
   std::vector<std::string> paths;
-  for (const ZkOp& op : creations(plan_new_partitions(c, {{"a", 0}, {"a", 1}, {"b", 0}}))) paths.push_back(op.path);
+  for (const ZkOp& op : create_ops(plan_new_partitions(c, {{"a", 0}, {"a", 1}, {"b", 0}}))) paths.push_back(op.path);
   CHECK(paths == std::vector<std::string>{"/brokers/topics/a/partitions", "/brokers/topics/b/partitions",
                                           "/brokers/topics/a/partitions/0", "/brokers/topics/a/partitions/1",
                                           "/brokers/topics/b/partitions/0", "/brokers/topics/a/partitions/0/state",
@@ -112,8 +112,8 @@ TEST_CASE("elections") {
     const StatePlan plan = plan_elections(c, {kPlanned}, rules);
     if (row.leader == -1) {
       CHECK(plan.changes.empty());
-      CHECK(plan.refused.at(kPlanned) == (row.kind == kPreferred ? ErrorCode::kPreferredLeaderNotAvailable
-                                                                 : ErrorCode::kEligibleLeadersNotAvailable));
+      CHECK(plan.rejected.at(kPlanned) == (row.kind == kPreferred ? ErrorCode::kPreferredLeaderNotAvailable
+                                                                  : ErrorCode::kEligibleLeadersNotAvailable));
       continue;
     }
     REQUIRE(plan.changes.size() == 1);
@@ -132,7 +132,7 @@ TEST_CASE("a state that a later controller wrote is not touched") {
   PartitionStateNode later = state(9, {9, 1});
   later.controller_epoch = 6;
   add(c, kPlanned, {9, 1}, later);
-  CHECK(plan_elections(c, {kPlanned}, {}).refused.at(kPlanned) == ErrorCode::kUnknownTopicOrPartition);
+  CHECK(plan_elections(c, {kPlanned}, {}).rejected.at(kPlanned) == ErrorCode::kUnknownTopicOrPartition);
   CHECK(plan_isr_removal(c, {{kPlanned, 9}}).changes.empty());
 }
 
@@ -187,9 +187,9 @@ TEST_CASE("AlterPartition: what a leader may ask for") {
     ControllerContext c = known();
     add(c, kPlanned, {1, 2, 3}, state(1, {1, 2}));
     const IsrPlan plan = plan_alter_partitions(c, {row.wanted});
-    CHECK(plan.as_they_are.empty());
+    CHECK(plan.unchanged.empty());
     if (row.code != ErrorCode::kNone) {
-      CHECK(plan.refused.at(row.wanted.tp) == row.code);
+      CHECK(plan.rejected.at(row.wanted.tp) == row.code);
       CHECK(plan.changes.empty());
       continue;
     }
@@ -201,15 +201,15 @@ TEST_CASE("AlterPartition: what a leader may ask for") {
   // The answer was lost and the leader asks again with the old version.
   ControllerContext c = known();
   add(c, kPlanned, {1, 2, 3}, state(1, {1, 2}));
-  CHECK(plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2}, false, 2}}).as_they_are ==
+  CHECK(plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2}, false, 2}}).unchanged ==
         std::vector<TopicPartition>{kPlanned});
   // A leader of Kafka 2.7 wants a dead broker back.
   const IsrPlan of_old = plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2, 9}, false, 3, false}});
   REQUIRE(of_old.changes.size() == 1);
   CHECK(of_old.changes[0].state.isr == std::vector<BrokerId>{1, 2});
   // That answer was lost as well; but a wish from an old state that lacks a member stays refused.
-  CHECK(plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2, 9}, false, 2, false}}).as_they_are.size() == 1);
-  CHECK(plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 3}, false, 2, false}}).refused.size() == 1);
+  CHECK(plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2, 9}, false, 2, false}}).unchanged.size() == 1);
+  CHECK(plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 3}, false, 2, false}}).rejected.size() == 1);
 }
 
 TEST_CASE("AlterPartition: a replica does not join the ISR for what it fetched before it restarted (KAFKA-14139)") {
@@ -224,7 +224,7 @@ TEST_CASE("AlterPartition: a replica does not join the ISR for what it fetched b
   // The new version is written. A retry of the old proposal gets the same response; a new proposal succeeds.
   c.partition(kPlanned)->leadership->partition_epoch = 4;
   c.partition(kPlanned)->leadership_zxid = 31;
-  CHECK(plan_alter_partitions(c, {proposal}).as_they_are == std::vector<TopicPartition>{kPlanned});
+  CHECK(plan_alter_partitions(c, {proposal}).unchanged == std::vector<TopicPartition>{kPlanned});
   const IsrPlan next = plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2, 3}, false, 4}});
   REQUIRE(next.changes.size() == 1);
   CHECK(next.changes[0].state.isr == Ids{1, 2, 3});

@@ -80,7 +80,7 @@ TEST_CASE("impossible moves get Kafka's errors") {
        }) {
     const ReassignmentPlan plan = plan_reassignments(c, {{row.tp, row.wanted}}, true);
     CHECK(plan.next.size() == (row.code == ErrorCode::kNone ? 1 : 0));
-    if (row.code != ErrorCode::kNone) CHECK(plan.refused.at(row.tp) == ApiError{row.code, row.text});
+    if (row.code != ErrorCode::kNone) CHECK(plan.rejected.at(row.tp) == ApiError{row.code, row.text});
   }
   // By znode, a broker may still have to come; a list that is none is refused all the same.
   CHECK(plan_reassignments(c, {{kMoved, Brokers{1, 8}}}, false).next.at(kMoved).adding == Brokers{8});
@@ -89,13 +89,13 @@ TEST_CASE("impossible moves get Kafka's errors") {
 
 TEST_CASE("a move is not cancelled when only a new replica is in sync") {
   const ReplicaAssignment moving{{4, 5, 1, 2}, {4, 5}, {1, 2}};
-  const WantedReplicas cancel{{kMoved, std::nullopt}};
+  const ReassignmentTargets cancel{{kMoved, std::nullopt}};
   CHECK(plan_reassignments(context_with(moving, {4, 1}), cancel, true).next.at(kMoved).replicas == Brokers{1, 2});
   const ReassignmentPlan plan = plan_reassignments(context_with(moving, {4}), cancel, true);
   CHECK(plan.next.empty());
-  CHECK(plan.refused.at(kMoved).code == ErrorCode::kInvalidReplicaAssignment);
+  CHECK(plan.rejected.at(kMoved).code == ErrorCode::kInvalidReplicaAssignment);
   // What keeps that replica can be done.
-  CHECK(plan_reassignments(context_with(moving, {4}), {{kMoved, Brokers{4, 3}}}, true).refused.empty());
+  CHECK(plan_reassignments(context_with(moving, {4}), {{kMoved, Brokers{4, 3}}}, true).rejected.empty());
 }
 
 TEST_CASE("replicas of a replaced move go at once") {

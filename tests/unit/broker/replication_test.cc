@@ -22,7 +22,7 @@ struct ReplicationFixture {
   FakeStore store;
   ReplicaManager replicas{0, store, ms(30000), {}};
   std::set<std::string> asked;  // hosts of leaders
-  std::unique_ptr<Replication> replication;
+  std::unique_ptr<ReplicaFetcherManager> replication;
 
   ReplicationFixture() {
     connector.refuse = [this](const std::string& host, uint16_t) {
@@ -36,8 +36,8 @@ struct ReplicationFixture {
     replicas.apply_metadata(update);
     ReplicationConfig config;
     config.fetcher.quota = &replicas.follower_quota();
-    config.fetcher.lost_leaders = &replicas.lost_leaders();
-    replication = std::make_unique<Replication>(config, replicas, connector, executor, rng);
+    config.fetcher.suspected_leaders = &replicas.suspected_leaders();
+    replication = std::make_unique<ReplicaFetcherManager>(config, replicas, connector, executor, rng);
   }
   // The hosts that are asked for the first time after the order.
   std::set<std::string> order(int32_t partition, BrokerId leader, LeaderEpoch epoch) {
@@ -58,7 +58,7 @@ TEST_CASE("a broker that is about to stop goes on copying, and begins with nothi
   ReplicationFixture f;
   CHECK(f.order(0, 1, 0) == std::set<std::string>{"b1"});
   CHECK(f.order(1, 0, 0).empty());
-  f.replication->leave();
+  f.replication->begin_shutdown();
   CHECK(f.order(1, 3, 1).empty());  // led here until now
   CHECK(f.order(0, 2, 1) == std::set<std::string>{"b2"});
 }
@@ -70,12 +70,14 @@ TEST_CASE("a leader whose connection breaks while it is asked is doubted") {
   f.order(0, 1, 0);
   const ConnId connection = f.connector.last();
   f.order(1, 2, 0);
-  const auto doubted = [&](BrokerId id) { return f.replicas.lost_leaders().doubted(id, f.executor.now().mono); };
-  CHECK(!doubted(1));
+  const auto is_suspected = [&](BrokerId id) {
+    return f.replicas.suspected_leaders().is_suspected(id, f.executor.now().mono);
+  };
+  CHECK(!is_suspected(1));
   f.connector.drop(connection);
   f.executor.advance(ms(1));
-  CHECK(doubted(1));
-  CHECK(!doubted(2));
+  CHECK(is_suspected(1));
+  CHECK(!is_suspected(2));
 }
 
 TEST_CASE("a leader that has not yet heard of its role is asked again within milliseconds") {
@@ -117,7 +119,8 @@ TEST_CASE("a leader without this broker's inter.broker.listener.name is named on
   REQUIRE(lines.size() == 1);
   CHECK(lines[0] ==
         "Broker 1 has no listener PLAINTEXT, by which this one speaks to other brokers (inter.broker.listener.name, "
-        "control.plane.listener.name): what it leads is not copied. Give all brokers a listener of that name, or this "
+        "control.plane.listener.name): the partitions that it leads cannot be replicated. Give all brokers a listener "
+        "of that name, or this "
         "one the name that they have");
 }
 

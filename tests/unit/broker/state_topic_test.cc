@@ -34,11 +34,11 @@ TEST_CASE("states of before record batches are read back with the others, in ord
   ReplicaManager replicas(1, store, ms(1000), QuotaWindow{});
   kz::test::ManualExecutor executor;
   CoordinatorLog topic("__consumer_offsets", 1, replicas, executor);
-  const auto gained = topic.gain({{std::make_shared<Partition>(1, log->topic_partition(), log)}, {}});
+  const auto elected = topic.on_election({{std::make_shared<Partition>(1, log->topic_partition(), log)}, {}});
   std::string seen;
   size_t skipped = 0;
   // One batch at a time.
-  CHECK(topic.read_back(gained.at(0), 1, skipped, [&](const kafka::BatchView& of, const kafka::RecordView& record) {
+  CHECK(topic.load_records(elected.at(0), 1, skipped, [&](const kafka::BatchView& of, const kafka::RecordView& record) {
     CHECK(!of.control());
     CHECK(of.base_offset() == record.offset);
     seen += std::to_string(record.offset) + std::string(as_text(record.key)) + (record.has_value ? "=" : "-");

@@ -27,7 +27,7 @@ struct HinderedNode : Node {
   }
   void end_failures() {
     session->failing.clear();
-    data.reactor.advance(kReadAgainAfter);
+    data.reactor.advance(kReadRetryDelay);
   }
   void add_user(const std::string& name) {
     const auto credential = sasl::make_scram_credential(sasl::ScramMechanism::kSha512, "salted", "salt", 4096);
@@ -208,7 +208,7 @@ TEST_CASE("unreadable: admin requests name the znode, and do not call the topic 
   n.session->failing[path] = n.session->failing_exists[path] = ZkCode::kNoAuth;
   const auto check = [&](const auto& result) {
     CHECK(result.error_code == ErrorCode::kUnknownServerError);
-    CHECK(text(result.error_message).contains("NOAUTH to a read of " + path));
+    CHECK(text(result.error_message).contains("NOAUTH for a read of " + path));
   };
   kafka::DeleteTopicsRequest deletion;
   deletion.topics.push_back({"t", {}});
@@ -265,7 +265,7 @@ TEST_CASE("unreadable: the request to delete a topic is kept until the topic can
   n.session->failing[zkpath::topic("t")] = ZkCode::kNoAuth;
   n.new_session();
   n.write(zkpath::delete_topic("t"), "");
-  n.data.reactor.advance(3 * kReadAgainAfter);
+  n.data.reactor.advance(3 * kReadRetryDelay);
   CHECK(n.zk.has(zkpath::delete_topic("t")));
   n.end_failures();
   CHECK_FALSE(n.zk.has(zkpath::topic("t")));

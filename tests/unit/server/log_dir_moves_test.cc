@@ -30,9 +30,9 @@ struct Moves : WatchedManagerFixture {
     for (int i = 0; i < batches; ++i) REQUIRE(append(log, batch_of(1, kTime, {}, 1000), epoch));
     log.set_high_watermark(log.log_end_offset());
   }
-  std::vector<ErrorCode> alter(broker::LogDirMoves::Wishes wishes) {
+  std::vector<ErrorCode> alter(broker::LogDirMoves::Destinations destinations) {
     std::optional<std::vector<ErrorCode>> out;
-    moves->alter(std::move(wishes), [&](std::vector<ErrorCode> codes) { out = std::move(codes); });
+    moves->alter(std::move(destinations), [&](std::vector<ErrorCode> codes) { out = std::move(codes); });
     executor.run();
     disk();
     REQUIRE(out.has_value());
@@ -150,21 +150,21 @@ TEST_CASE("what the log loses, its copy loses: truncation, deleted records, a lo
 
 TEST_CASE("as many replicas at a time as there are threads, in the order of their names") {
   Moves f({.threads = 2, .round_bytes = 1});
-  broker::LogDirMoves::Wishes wishes;
+  broker::LogDirMoves::Destinations destinations;
   std::map<int, std::shared_ptr<Log>> logs;
   for (int p = 0; p < 3; ++p) {
     logs[p] = f.host({"t", p});
     f.write(*logs[p], 5);
-    wishes.push_back({{"t", p}, f.m->directory_of({"t", p}) == "/a" ? "/b" : "/a"});
+    destinations.push_back({{"t", p}, f.m->directory_of({"t", p}) == "/a" ? "/b" : "/a"});
   }
-  f.alter(wishes);
+  f.alter(destinations);
   f.disk();
   f.disk();
   CHECK(f.m->future_of({"t", 0}).log->log_end_offset() == 2);
   CHECK(f.m->future_of({"t", 1}).log->log_end_offset() == 2);
   CHECK(f.m->future_of({"t", 2}).log->log_end_offset() == 0);
   f.run();
-  for (const auto& [tp, directory] : wishes) CHECK(f.m->directory_of(tp) == directory);
+  for (const auto& [tp, directory] : destinations) CHECK(f.m->directory_of(tp) == directory);
 }
 
 TEST_CASE("moves keep to their quota") {
@@ -202,7 +202,7 @@ TEST_CASE("a move goes on when its broker has been started again") {
   broker::LeaderAndIsrUpdate orders;
   orders.partitions.push_back({kTp, kId, 0, 0, 1, {0}, 0, {0}, false});
   replicas.become_leader_or_follower(orders);
-  f.moves->look_at({kTp});
+  f.moves->resume_moves({kTp});
   f.executor.run();
   f.run();
   CHECK(f.m->directory_of(kTp) == "/b");

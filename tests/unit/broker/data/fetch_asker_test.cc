@@ -13,11 +13,11 @@ using namespace kz::broker;
 
 namespace {
 
-FetchSessionHandler::Want at(int32_t partition, Offset offset, kafka::Uuid id = {1, 1}) {
-  FetchSessionHandler::Want want{id, {}};
-  want.ask.partition = partition;
-  want.ask.fetch_offset = offset;
-  return want;
+FetchSessionHandler::PartitionFetch at(int32_t partition, Offset offset, kafka::Uuid id = {1, 1}) {
+  FetchSessionHandler::PartitionFetch fetch{id, {}};
+  fetch.params.partition = partition;
+  fetch.params.fetch_offset = offset;
+  return fetch;
 }
 
 // A leader that remembers, and what it understood of each request.
@@ -25,10 +25,10 @@ struct Leader {
   FetchSessions sessions{10, 1, RequestLimits{}.fetch_sessions};
   std::map<int32_t, Offset> understood;
 
-  kafka::FetchResponse answer(FetchSessionHandler& asker, int16_t version = 13) {
+  kafka::FetchResponse answer(FetchSessionHandler& session_handler, int16_t version = 13) {
     kafka::FetchRequest request;
     request.replica_id = 1;
-    asker.fill(request, version >= 13);
+    session_handler.build_request(request, version >= 13);
     named = request.topics.empty() ? 0 : request.topics[0].partitions.size();
     kafka::FetchResponse response;
     auto session = sessions.begin(request, version, TimePoint{1});
@@ -55,48 +55,48 @@ struct Leader {
 }  // namespace
 
 TEST_CASE("fetch asker: after the first request only what changed is named, and the leader knows the whole") {
-  FetchSessionHandler asker;
+  FetchSessionHandler session_handler;
   Leader leader;
-  for (int32_t p = 0; p < 4; ++p) asker.want({"t", p}, at(p, 10 * p));
-  CHECK(asker.answered(leader.answer(asker)));
+  for (int32_t p = 0; p < 4; ++p) session_handler.add_partition({"t", p}, at(p, 10 * p));
+  CHECK(session_handler.handle_response(leader.answer(session_handler)));
   CHECK(leader.named == 4);
   CHECK(leader.understood == std::map<int32_t, Offset>{{0, 0}, {1, 10}, {2, 20}, {3, 30}});
 
-  asker.want({"t", 2}, at(2, 25));
-  CHECK(asker.answered(leader.answer(asker)));
+  session_handler.add_partition({"t", 2}, at(2, 25));
+  CHECK(session_handler.handle_response(leader.answer(session_handler)));
   CHECK(leader.named == 1);
   CHECK(leader.understood == std::map<int32_t, Offset>{{0, 0}, {1, 10}, {2, 25}, {3, 30}});
 
-  asker.drop({"t", 0});
-  CHECK(asker.answered(leader.answer(asker)));
+  session_handler.remove_partition({"t", 0});
+  CHECK(session_handler.handle_response(leader.answer(session_handler)));
   CHECK(leader.understood == std::map<int32_t, Offset>{{1, 10}, {2, 25}, {3, 30}});
-  asker.want({"t", 0}, at(0, 7));
-  CHECK(asker.answered(leader.answer(asker)));
+  session_handler.add_partition({"t", 0}, at(0, 7));
+  CHECK(session_handler.handle_response(leader.answer(session_handler)));
   CHECK(leader.understood.at(0) == 7);
 }
 
 TEST_CASE("fetch asker: a lost answer or a forgotten session makes the next request whole") {
-  FetchSessionHandler asker;
+  FetchSessionHandler session_handler;
   Leader leader;
-  asker.want({"t", 0}, at(0, 1));
-  asker.want({"t", 1}, at(1, 1));
-  CHECK(asker.answered(leader.answer(asker)));
+  session_handler.add_partition({"t", 0}, at(0, 1));
+  session_handler.add_partition({"t", 1}, at(1, 1));
+  CHECK(session_handler.handle_response(leader.answer(session_handler)));
   SUBCASE("no answer came") {
-    asker.want({"t", 0}, at(0, 2));
-    leader.answer(asker);
-    asker.lost();
+    session_handler.add_partition({"t", 0}, at(0, 2));
+    leader.answer(session_handler);
+    session_handler.handle_error();
   }
   SUBCASE("the leader was started anew") {
     Leader again;
-    CHECK_FALSE(asker.answered(again.answer(asker)));
+    CHECK_FALSE(session_handler.handle_response(again.answer(session_handler)));
   }
-  SUBCASE("the topic was made anew") { asker.want({"t", 0}, at(0, 0, {2, 2})); }
+  SUBCASE("the topic was made anew") { session_handler.add_partition({"t", 0}, at(0, 0, {2, 2})); }
   SUBCASE("another version names topics by name") {
-    CHECK(asker.answered(leader.answer(asker, 12)));
+    CHECK(session_handler.handle_response(leader.answer(session_handler, 12)));
     CHECK(leader.named == 2);
     return;
   }
-  CHECK(asker.answered(leader.answer(asker)));
+  CHECK(session_handler.handle_response(leader.answer(session_handler)));
   CHECK(leader.named == 2);
 }
 

@@ -103,7 +103,7 @@ TEST_CASE("while a leader is lost, who asks for its partitions waits for the nex
   update.topics.push_back({"t", {1, 1}, {{0, PartitionInfo{8, 1, 1, 0, {7, 8}, {7, 8}, {}}}}});
   f.broker->apply_metadata(update);
   const auto leader = [](const MetadataResponse& r) { return r.topics.at(0).partitions.at(0).leader_id; };
-  f.broker->replicas().lost_leaders().lost(8, f.reactor.now().mono);
+  f.broker->replicas().suspected_leaders().on_disconnect(8, f.reactor.now().mono);
   CHECK(leader(f.call<MetadataResponse>(ask({"other"}), 12)) == 7);
 
   SUBCASE("it is named") {
@@ -121,7 +121,7 @@ TEST_CASE("while a leader is lost, who asks for its partitions waits for the nex
     CHECK(leader(f.decode<MetadataResponse>(*answer, 12)) == 8);
   }
   SUBCASE("it answers again") {
-    f.broker->replicas().lost_leaders().found(8);
+    f.broker->replicas().suspected_leaders().on_reconnect(8);
     CHECK(leader(f.call<MetadataResponse>(ask({"t"}), 12)) == 8);
   }
 }

@@ -27,10 +27,10 @@ TEST_CASE("the rate is that of the last samples, and of a whole one at least") {
 }
 
 TEST_CASE("lists of throttled replicas") {
-  CHECK(names_replica({"*"}, 3, 1));
-  CHECK(names_replica({"0:1", "3:1"}, 3, 1));
-  CHECK_FALSE(names_replica({"0:1", "3:11", "13:1"}, 3, 1));
-  CHECK_FALSE(names_replica({}, 3, 1));
+  CHECK(includes_replica({"*"}, 3, 1));
+  CHECK(includes_replica({"0:1", "3:1"}, 3, 1));
+  CHECK_FALSE(includes_replica({"0:1", "3:11", "13:1"}, 3, 1));
+  CHECK_FALSE(includes_replica({}, 3, 1));
 }
 
 TEST_CASE("a leader holds throttled followers back, but not those in sync") {

@@ -128,7 +128,7 @@ TEST_CASE("a reader of committed records is woken by a marker that was replicate
   f.fetch(kPeer, 1);
   REQUIRE(answer->pending());
   f.log().set_last_stable(1);
-  f.partition().after_append(0, 1, kManyBytes);
+  f.partition().after_append(0, 1, kWakeAllBytes);
   f.reactor.run();
   CHECK(!answer->pending());
 }
@@ -139,7 +139,7 @@ TEST_CASE("a leader whose only follower may not join acknowledges what waited fo
   f.fetch(kPeer, 0);
   f.produce();
   REQUIRE(!f.produced);
-  f.partition().isr_refused(1, 0);
+  f.partition().on_isr_rejected(1, 0);
   f.reactor.run();
   CHECK(f.produced == ErrorCode::kNone);
 }

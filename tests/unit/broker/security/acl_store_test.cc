@@ -183,7 +183,7 @@ TEST_CASE("notes that cannot be read or listed only delay a list") {
     s.sessions[1].failing[path] = ZkCode::kNoAuth;
     s.create(0, {binding("t", "a")});
     s.sessions[1].failing.clear();
-    s.executor.advance(kReadAgainAfter);
+    s.executor.advance(kReadRetryDelay);
     CHECK(s.known(1) == 1);
     s.create(0, {binding("u", "a")});
     CHECK(s.known(1) == 2);
@@ -200,7 +200,7 @@ TEST_CASE("a revocation takes effect once its list can be read again") {
   s.executor.run();
   REQUIRE(s.may_read(1, "a", "t"));
   s.sessions[1].failing.clear();
-  s.executor.advance(kReadAgainAfter);
+  s.executor.advance(kReadRetryDelay);
   CHECK_FALSE(s.may_read(1, "a", "t"));
 }
 

@@ -33,9 +33,9 @@ TEST_CASE("a transaction is open from its first partition until every one has th
   CHECK(*s.add(p) == ErrorCode::kConcurrentTransactions);
   CHECK(*s.end(p, true) == ErrorCode::kConcurrentTransactions);
   CHECK((*s.init())->code == ErrorCode::kConcurrentTransactions);
-  s.marked({{"t", 0}, {"u", 0}});
+  s.on_markers_written({{"t", 0}, {"u", 0}});
   CHECK(s.t.state() == TxnState::kPrepareCommit);
-  s.marked({{"t", 1}});
+  s.on_markers_written({{"t", 1}});
   CHECK(s.t.state() == TxnState::kCompleteCommit);
   CHECK(s.records.back().transaction_partitions->empty());
   CHECK(s.records.back().transaction_start_timestamp_ms == started);
@@ -78,7 +78,7 @@ TEST_CASE("an old producer is fenced before the record of the fence is written, 
   const auto asked = s.init();
   CHECK(!asked->has_value());
   CHECK(*s.end(old, true) == ErrorCode::kProducerFenced);
-  s.appended(ErrorCode::kCoordinatorNotAvailable);
+  s.on_appended(ErrorCode::kCoordinatorNotAvailable);
   CHECK((*asked)->code == ErrorCode::kCoordinatorNotAvailable);
   CHECK(s.t.state() == TxnState::kOngoing);
   CHECK(*s.end(old, true) == ErrorCode::kProducerFenced);
@@ -153,12 +153,12 @@ TEST_CASE("when the epochs of an id run out, the producer gets another id") {
 TEST_CASE("a transaction that takes longer than its time-out is aborted, and its producer fenced") {
   TxnTrace s;
   const TxnProducer p = s.producer();
-  CHECK(!s.abort_if_late()->has_value());
+  CHECK(!s.abort_if_timed_out()->has_value());
   s.add(p);
   s.advance(60'000);
-  CHECK(!s.abort_if_late()->has_value());
+  CHECK(!s.abort_if_timed_out()->has_value());
   s.advance(1);
-  CHECK(*s.abort_if_late() == ErrorCode::kNone);
+  CHECK(*s.abort_if_timed_out() == ErrorCode::kNone);
   CHECK(s.t.state() == TxnState::kCompleteAbort);
   CHECK(*s.end(p, true) == ErrorCode::kProducerFenced);
   CHECK((*s.init(p))->code == ErrorCode::kProducerFenced);
@@ -185,16 +185,16 @@ TEST_CASE("once the markers are written the last record is repeated until it sta
   s.hold_markers = true;
   s.end(p, true);
   s.hold_records = true;
-  s.marked({{"t", 0}});
+  s.on_markers_written({{"t", 0}});
   TxnEffects out;
-  s.t.appended(ErrorCode::kCoordinatorNotAvailable, s.now, out);
-  CHECK(out.again);
+  s.t.on_appended(ErrorCode::kCoordinatorNotAvailable, s.now, out);
+  CHECK(out.needs_retry);
   CHECK(*s.add(p) == ErrorCode::kConcurrentTransactions);
   TxnEffects again;
-  s.t.append_again(again);
+  s.t.retry_append(again);
   REQUIRE(again.append);
   CHECK(again.append->transaction_status == static_cast<int8_t>(TxnState::kCompleteCommit));
-  s.appended();
+  s.on_appended();
   CHECK(s.t.state() == TxnState::kCompleteCommit);
 }
 
@@ -220,13 +220,13 @@ TEST_CASE("another coordinator goes on wherever the last one stopped") {
     s.add(p, {{"t", 0}, {"t", 1}});
     s.hold_markers = true;
     s.end(p, true);
-    s.marked({{"t", 0}});
+    s.on_markers_written({{"t", 0}});
     s.fail_over();
     CHECK(s.ends.size() == 2);
     CHECK(s.ends.back().partitions.size() == 2);  // who has the marker is not in the log
     CHECK(s.ends.back().committed);
     CHECK((*s.init())->code == ErrorCode::kConcurrentTransactions);
-    s.marked(s.ends.back().partitions);
+    s.on_markers_written(s.ends.back().partitions);
     CHECK(s.t.state() == TxnState::kCompleteCommit);
     CHECK(*s.end(p, true) == ErrorCode::kNone);
   }
@@ -236,8 +236,8 @@ TEST_CASE("another coordinator goes on wherever the last one stopped") {
     TxnEffects out;
     old.unload(out);
     old.end(p, true, s.now, [](ErrorCode code) { CHECK(code == ErrorCode::kNotCoordinator); }, out);
-    old.appended(ErrorCode::kNone, s.now, out);
-    old.marked({{"t", 0}}, s.now, out);
+    old.on_appended(ErrorCode::kNone, s.now, out);
+    old.on_markers_written({{"t", 0}}, s.now, out);
     CHECK(!out.append);
     CHECK(!out.end);
     CHECK(out.calls.size() == 1);

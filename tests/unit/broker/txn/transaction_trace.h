@@ -27,25 +27,25 @@ struct TxnTrace {
       for (auto& call : std::exchange(out.calls, {})) call();
       if (const auto end = std::exchange(out.end, {})) {
         ends.push_back(*end);
-        if (!hold_markers) t.marked(end->partitions, now, out);
+        if (!hold_markers) t.on_markers_written(end->partitions, now, out);
       } else if (const auto record = std::exchange(out.append, {})) {
         records.push_back(*record);
         if (hold_records) return;
-        t.appended(record_error, now, out);
+        t.on_appended(record_error, now, out);
       } else {
         return;
       }
     }
   }
   // The answer to the record that was held.
-  void appended(kafka::ErrorCode code = kafka::ErrorCode::kNone) {
+  void on_appended(kafka::ErrorCode code = kafka::ErrorCode::kNone) {
     TxnEffects out;
-    t.appended(code, now, out);
+    t.on_appended(code, now, out);
     settle(std::move(out));
   }
-  void marked(std::vector<TopicPartition> partitions) {
+  void on_markers_written(std::vector<TopicPartition> partitions) {
     TxnEffects out;
-    t.marked(partitions, now, out);
+    t.on_markers_written(partitions, now, out);
     settle(std::move(out));
   }
 
@@ -86,10 +86,10 @@ struct TxnTrace {
     settle(std::move(out));
     return code;
   }
-  Code abort_if_late() {
+  Code abort_if_timed_out() {
     auto code = std::make_shared<std::optional<kafka::ErrorCode>>();
     TxnEffects out;
-    t.abort_if_late(now, [code](kafka::ErrorCode c) { *code = c; }, out);
+    t.abort_if_timed_out(now, [code](kafka::ErrorCode c) { *code = c; }, out);
     settle(std::move(out));
     return code;
   }
