@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/broker/rejected_batches.h"
-#include "core/broker/replica/delayed.h"
+#include "core/broker/replica/delayed_operation.h"
 #include "core/ports/net.h"
 
 namespace kz::broker {
@@ -95,7 +95,7 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
   TrafficClass traffic_class_ = TrafficClass::kClient;
   std::atomic<bool> closed_{false};
   bool by_token_ = false;
-  bool rejected_ = false;                          // no rule knows its certificate
+  bool rejected_ = false;                         // no rule knows its certificate
   std::unique_ptr<Authenticator> authenticator_;  // null: nobody has to log in
   std::vector<std::weak_ptr<DelayedOperation>> pending_;
   std::optional<TimePoint> asked_metadata_;

@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "core/broker/replica/delayed.h"
+#include "core/broker/replica/delayed_operation.h"
 #include "core/broker/replica/partition.h"
 #include "core/broker/replica/replica_manager.h"
 

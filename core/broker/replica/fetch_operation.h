@@ -4,9 +4,9 @@
 #include <memory>
 #include <vector>
 
-#include "core/broker/replica/delayed.h"
+#include "core/broker/replica/alter_partition_manager.h"
+#include "core/broker/replica/delayed_operation.h"
 #include "core/broker/replica/fetch_session.h"
-#include "core/broker/replica/isr_changes.h"
 #include "core/broker/replica/partition.h"
 #include "core/broker/request_context.h"
 #include "core/broker/service.h"

@@ -17,9 +17,9 @@
 #include "core/base/log.h"
 #include "core/broker/metadata_image.h"
 #include "core/broker/replica/leadership.h"
-#include "core/broker/replica/suspected_leaders.h"
 #include "core/broker/replica/partition.h"
 #include "core/broker/replica/replication_quota.h"
+#include "core/broker/replica/suspected_leaders.h"
 #include "core/ports/log.h"
 
 namespace kz::broker {

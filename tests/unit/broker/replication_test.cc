@@ -1,5 +1,5 @@
 // Whom a broker copies from as its roles change. Source: ReplicaFetcherManager.scala @ 3.4.0.
-#include "core/broker/replica/replication.h"
+#include "core/broker/replica/replica_fetcher_manager.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/broker/replica/delayed.h"
+#include "core/broker/replica/delayed_operation.h"
 
 #include <utility>
 

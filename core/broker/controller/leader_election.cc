@@ -1,4 +1,4 @@
-#include "core/broker/controller/elections.h"
+#include "core/broker/controller/leader_election.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "core/broker/replica/isr_changes.h"
+#include "core/broker/replica/alter_partition_manager.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "core/broker/replica/replication.h"
+#include "core/broker/replica/replica_fetcher_manager.h"
 
 #include <utility>
 
