@@ -18,7 +18,8 @@ Controller::Controller(ControllerConfig config, ZkPort& zk, Executor& executor, 
       log_("kafka.controller.KafkaController", fmt::format("Controller id={}", config_.broker_id)),
       state_log_("state.change.logger", fmt::format("Controller id={}", config_.broker_id)),
       batch_(context_, config_.broker_id, config_.inter_broker_listener,
-             [this](BrokerId broker, ControlRequest request) { send(broker, std::move(request)); }) {
+             [this](BrokerId broker, ControlRequest request) { send(broker, std::move(request)); }),
+      events_(executor, [this] { return active(); }, [this] { batch_.clear(); }) {
   zk_.add_listener(this);
 }
 
@@ -32,9 +33,7 @@ void Controller::startup() {
 }
 
 void Controller::shutdown() {
-  stopped_ = true;
-  queue_.clear();
-  abort_event();
+  events_.stop();
   if (active()) resign("shutting down");
 }
 
@@ -42,39 +41,6 @@ void Controller::post(std::move_only_function<void()> work) {
   executor_.post([alive = std::weak_ptr<int>(alive_), w = std::move(work)]() mutable {
     if (!alive.expired()) w();
   });
-}
-
-void Controller::enqueue(Event event) {
-  if (stopped_) return;
-  const bool known =
-      !event.key.empty() && std::ranges::any_of(queue_, [&](const Event& e) { return e.key == event.key; });
-  if (known) return;
-  queue_.push_back(std::move(event));
-  post([this] { run_queue(); });
-}
-
-void Controller::run_queue() {
-  if (event_ || queue_.empty()) return;
-  Event next = std::move(queue_.front());
-  queue_.pop_front();
-  event_ = process(std::move(next));
-  event_.start();
-}
-
-Task<> Controller::process(Event event) {
-  if (!event.needs_active || active()) co_await event.run();
-  // Its last step is this one: whoever runs next may end it.
-  post([this, id = event_id_] {
-    if (id != event_id_) return;
-    abort_event();
-    run_queue();
-  });
-}
-
-void Controller::abort_event() {
-  ++event_id_;
-  event_.reset();
-  batch_.clear();
 }
 
 void Controller::on_watch(ZkWatch what, const std::string& path) {
@@ -114,8 +80,7 @@ void Controller::on_watch(ZkWatch what, const std::string& path) {
 
 void Controller::on_session_expired() {
   // The current and the queued events belong to the expired session.
-  queue_.clear();
-  abort_event();
+  events_.clear();
   active_controller_ = -1;
   if (active()) resign("the ZooKeeper session expired");
 }
@@ -128,16 +93,17 @@ bool Controller::lost_session(const Results& results) {
   const auto lost = std::ranges::find_if(results, session_ended);
   if (lost == results.end()) return false;
   log_.warn("Aborting controller event: ZooKeeper returned {}", zk_code_name(lost->code));
-  abort_event();
-  post([this] { run_queue(); });
+  events_.end_current();
+  events_.schedule_next();
   return true;
 }
 
 Future<Controller::Results> Controller::zk_batch(std::vector<ZkRequest> requests) {
   Future<Results> answer;
   zk_all(zk_, std::move(requests),
-         [this, alive = std::weak_ptr<int>(alive_), id = event_id_, done = answer.callback()](Results r) mutable {
-           if (alive.expired() || id != event_id_ || lost_session(r)) return;
+         [this, alive = std::weak_ptr<int>(alive_), id = events_.current_id(),
+          done = answer.callback()](Results r) mutable {
+           if (alive.expired() || id != events_.current_id() || lost_session(r)) return;
            done(std::move(r));
          });
   return answer;
@@ -148,8 +114,9 @@ Future<ZkResult> Controller::zk_call(ZkRequest request) {
   std::vector<ZkRequest> one;
   one.push_back(std::move(request));
   zk_all(zk_, std::move(one),
-         [this, alive = std::weak_ptr<int>(alive_), id = event_id_, done = answer.callback()](Results r) mutable {
-           if (alive.expired() || id != event_id_ || lost_session(r)) return;
+         [this, alive = std::weak_ptr<int>(alive_), id = events_.current_id(),
+          done = answer.callback()](Results r) mutable {
+           if (alive.expired() || id != events_.current_id() || lost_session(r)) return;
            done(std::move(r[0]));
          });
   return answer;
@@ -166,8 +133,9 @@ Future<Controller::OpResults> Controller::write(std::vector<ZkOp> ops) {
   }
   Future<OpResults> answer;
   zk_all(zk_, std::move(requests),
-         [this, alive = std::weak_ptr<int>(alive_), id = event_id_, done = answer.callback()](Results results) mutable {
-           if (alive.expired() || id != event_id_ || lost_session(results)) return;
+         [this, alive = std::weak_ptr<int>(alive_), id = events_.current_id(),
+          done = answer.callback()](Results results) mutable {
+           if (alive.expired() || id != events_.current_id() || lost_session(results)) return;
            OpResults out;
            out.reserve(results.size());
            for (ZkResult& r : results) {
@@ -177,7 +145,7 @@ Future<Controller::OpResults> Controller::write(std::vector<ZkOp> ops) {
              }
              if (r.results[0].code != ZkCode::kOk && r.results[0].code != ZkCode::kRuntimeInconsistency) {
                // Another controller has incremented the epoch, so this one must stop writing.
-               abort_event();
+               events_.end_current();
                resign("the controller moved to another broker");
                enqueue({"controller-change", [this] { return controller_changed(false); }});
                return;

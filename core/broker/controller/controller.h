@@ -8,7 +8,6 @@
 // one at a time. An event is aborted at its current suspension point when the session or the controller epoch ends.
 #pragma once
 #include <atomic>
-#include <deque>
 #include <expected>
 #include <functional>
 #include <map>
@@ -23,6 +22,7 @@
 #include "core/broker/controller/cluster_plans.h"
 #include "core/broker/controller/context.h"
 #include "core/broker/controller/control_requests.h"
+#include "core/broker/controller/event_manager.h"
 #include "core/broker/controller/partition_plans.h"
 #include "core/broker/controller/reassignment_plans.h"
 #include "core/broker/controller/request_batch.h"
@@ -110,17 +110,10 @@ class Controller final : private ZkPort::Listener {
   using Results = std::vector<ZkResult>;
   using OpResults = std::vector<ZkOpResult>;
 
-  // -- event loop (controller.cc)
-  struct Event {
-    std::string key;  // a queued event with the same non-empty key makes a second one needless
-    std::move_only_function<Task<>()> run;
-    bool needs_active = false;
-  };
-  void enqueue(Event event);
-  void run_queue();
-  Task<> process(Event event);
-  // Aborts the current event at its suspension point. Must not be called from inside that event.
-  void abort_event();
+  using Event = ControllerEventManager::Event;
+
+  // -- event dispatch (controller.cc)
+  void enqueue(Event event) { events_.enqueue(std::move(event)); }
   void post(std::move_only_function<void()> work);
   void on_watch(ZkWatch what, const std::string& path) override;
   void on_session_expired() override;
@@ -247,10 +240,7 @@ class Controller final : private ZkPort::Listener {
   ControllerContext context_;
   RequestBatch batch_;
   std::map<BrokerId, std::unique_ptr<BrokerChannel>> channels_;
-  std::deque<Event> queue_;
-  Task<> event_;  // the current event
-  uint64_t event_id_ = 0;
-  bool stopped_ = false;
+  ControllerEventManager events_;
   TimerId rebalance_timer_ = 0;
   std::set<std::string> pending_rereads_;  // keys of the events that check_read has scheduled
   std::atomic<bool> active_{false};
