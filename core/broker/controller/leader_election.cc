@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
+
 namespace kz::broker {
 
 ElectionResult elect_leader(ElectionKind kind, const ElectionInput& input, bool recovery_supported,
@@ -48,6 +50,8 @@ ElectionResult elect_leader(ElectionKind kind, const ElectionInput& input, bool 
       break;
   }
   if (!leader) return out;
+  KZ_ASSERT_MSG(std::ranges::find(new_isr, *leader) != new_isr.end(), "the leader is in the ISR");
+  KZ_ASSERT_MSG(in_isr(*leader) || input.unclean_allowed, "only an unclean election chooses a leader outside the ISR");
   out.state = input.current;
   out.state->leader = *leader;
   out.state->leader_epoch = input.current.leader_epoch + 1;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/base/planted_bugs.h"
 #include "core/broker/zk/paths.h"
 
@@ -131,6 +132,7 @@ StatePlan plan_elections(const ControllerContext& context, const std::vector<Top
                                                                  : ErrorCode::kEligibleLeadersNotAvailable;
       continue;
     }
+    KZ_ASSERT_MSG(context.replica_online(result.state->leader, tp), "the elected leader is online");
     result.state->controller_epoch = context.epoch;
     plan.changes.push_back({tp, std::move(*result.state), std::move(result.recipients)});
   }
@@ -203,6 +205,7 @@ IsrPlan plan_alter_partitions(const ControllerContext& context, const std::vecto
     std::erase_if(change.state.isr, [&](BrokerId id) {
       return id != proposal.leader && (!eligible(context, id) || may_have_restarted_since(context, proposal.tp, id));
     });
+    KZ_ASSERT_MSG(contains(change.state.isr, change.state.leader), "the leader is in the ISR");
     change.state.recovering = proposal.recovering;
     change.state.controller_epoch = context.epoch;
     plan.changes.push_back(std::move(change));

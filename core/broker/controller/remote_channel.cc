@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/error_text.h"
 
 namespace kz::broker {
@@ -89,6 +90,7 @@ void RemoteChannel::handle_response(Result<LeadershipResult> result) {
     return;
   }
   failures_ = 0;
+  KZ_ASSERT(!queue_.empty());
   Done done = std::move(queue_.front().done);
   queue_.pop_front();
   done(std::move(*result));

@@ -2,6 +2,7 @@
 // Source: ZkPartitionStateMachine, ZkReplicaStateMachine @ 3.4.0.
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/broker/controller/controller.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_reads.h"
@@ -32,6 +33,7 @@ Task<> Controller::initialize_partitions(std::vector<TopicPartition> partitions)
   std::vector<ZkOp> ops = create_ops(plan);
   const size_t states = ops.size() - plan.changes.size();
   const OpResults results = co_await write(std::move(ops));
+  KZ_ASSERT(results.size() == states + plan.changes.size());
   Zxid newest_registration = 0;  // create returns no zxid, but this lower bound is sufficient
   for (const auto& [id, node] : context_.live) newest_registration = std::max(newest_registration, node.epoch);
   std::vector<TopicPartition> existing;
@@ -95,7 +97,11 @@ Task<> Controller::reload_states(std::vector<TopicPartition> partitions) {
 }
 
 Task<std::vector<TopicPartition>> Controller::write_states(std::vector<StateChange> changes, PartitionErrors& results) {
+  for (const StateChange& change : changes) {
+    KZ_ASSERT_MSG(change.state.controller_epoch == context_.epoch, "a state is written with its writer's epoch");
+  }
   const OpResults written = co_await write(update_ops(changes));
+  KZ_ASSERT(written.size() == changes.size());
   std::vector<TopicPartition> stale;
   for (size_t i = 0; i < changes.size(); ++i) {
     auto& [tp, state, recipients] = changes[i];

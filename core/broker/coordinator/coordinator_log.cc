@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/corruption.h"
 #include "core/base/error_text.h"
 #include "core/base/planted_bugs.h"
@@ -48,6 +49,7 @@ KafkaResult<CoordinatorEpochPtr> CoordinatorLog::coordinator_epoch(int32_t parti
     const auto it = all.find(partition);
     if (it == all.end() || !it->second.coordinator_epoch) return std::unexpected(ErrorCode::kNotCoordinator);
     if (it->second.loading) return std::unexpected(ErrorCode::kCoordinatorLoadInProgress);
+    KZ_ASSERT(it->second.coordinator_epoch->partition == partition && !it->second.coordinator_epoch->resigned);
     return it->second.coordinator_epoch;
   });
 }
@@ -106,6 +108,7 @@ std::vector<CoordinatorEpochPtr> CoordinatorLog::on_resignation(const ReplicaMan
     CoordinatorEpochPtr coordinator_epoch =
         owned_.with([&](auto& all) { return std::exchange(all[tp.partition], Owned()).coordinator_epoch; });
     if (!coordinator_epoch) continue;
+    KZ_ASSERT_MSG(!coordinator_epoch->resigned, "a coordinator epoch ends once");
     coordinator_epoch->resigned = true;
     out.push_back(std::move(coordinator_epoch));
   }

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/check.h"
 #include "core/base/guarded.h"
 #include "core/broker/coordinator/coordinator_log.h"
 
@@ -60,6 +61,7 @@ class CoordinatorStateCache {
   }
   // Removes and returns all entries of a coordinator epoch that has ended.
   std::vector<Ptr> take(const CoordinatorEpochPtr& coordinator_epoch) {
+    KZ_ASSERT_MSG(coordinator_epoch->resigned, "find_or_create() could still add entries");
     std::vector<Ptr> out;
     for (auto& one : shards_) {
       one.with([&](Map& all) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/broker/group/coordinator_step.h"
 #include "core/kafka/internal_topics.h"
 #include "core/kafka/record/builder.h"
@@ -119,6 +120,7 @@ void GroupCoordinator::drain(const SlotPtr& slot, Caller caller) {
   for (;;) {
     std::string id;
     std::optional<GroupAppend> item = slot->with([&](Slot& s) -> std::optional<GroupAppend> {
+      KZ_ASSERT(s.draining);
       if (s.group.outbox().empty()) {
         s.draining = false;
         return std::nullopt;
@@ -134,6 +136,7 @@ void GroupCoordinator::drain(const SlotPtr& slot, Caller caller) {
 }
 
 Slice GroupCoordinator::encode(const std::string& group, const GroupAppend& item, int64_t timestamp) const {
+  KZ_ASSERT_MSG(item.group.has_value() == item.offsets.empty(), "a batch holds either group metadata or offsets");
   kafka::BatchOptions options;
   options.codec = config_.codec;
   if (item.producer) {

@@ -65,6 +65,7 @@ Group Group::from_record(std::string id, const GroupConfig& config, const kafka:
     const bool known = value.leader && group.members_.contains(*value.leader);
     group.leader_ = known ? *value.leader : group.members_.begin()->first;
   }
+  KZ_ASSERT(group.members_.empty() == group.is(GroupState::kEmpty));
   group.subscribed_ = group.subscribed_topics();
   return group;
 }
@@ -118,6 +119,7 @@ void Group::count_protocols(const Member& member, int delta) {
   for (const auto& [name, metadata] : member.protocols) {
     if (!counted.insert(name).second) continue;
     size_t& count = protocol_counts_[name];
+    KZ_ASSERT(delta > 0 || count > 0);
     count = delta > 0 ? count + 1 : count - 1;
     if (count == 0) protocol_counts_.erase(name);
   }
@@ -155,6 +157,7 @@ bool Group::respond_to_sync(Member& member, SyncResult result, GroupEffects& out
 }
 
 void Group::propagate(ErrorCode error, Now now, GroupEffects& out) {
+  KZ_ASSERT(is(GroupState::kCompletingRebalance));
   for (auto& [id, member] : members_) {
     SyncResult result;
     result.error = error;

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/check.h"
 #include "core/base/log.h"
 #include "core/base/rng.h"
 #include "core/base/time.h"
@@ -190,7 +191,10 @@ class Group {
   const std::string& id() const { return id_; }
   GroupState state() const { return state_; }
   bool is(GroupState state) const { return state_ == state; }
-  void transition_to_dead(Now now) { transition(GroupState::kDead, now); }
+  void transition_to_dead(Now now) {
+    KZ_ASSERT(is(GroupState::kEmpty) && members_.empty());
+    transition(GroupState::kDead, now);
+  }
   int32_t generation() const { return generation_; }
   const std::string& protocol_type() const { return protocol_type_; }  // empty: none
   const std::optional<std::string>& protocol_name() const { return protocol_name_; }

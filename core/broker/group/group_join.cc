@@ -2,6 +2,7 @@
 // prepareRebalance, onCompleteJoin @ 3.4.0.
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/broker/group/group.h"
 
 namespace kz::broker {
@@ -213,6 +214,7 @@ void Group::maybe_prepare_rebalance(Now now, GroupEffects& out, const std::strin
 }
 
 void Group::prepare_rebalance(Now now, GroupEffects& out, const std::string& reason) {
+  KZ_ASSERT_MSG(!rebalance_, "only one rebalance is in progress");
   if (is(GroupState::kCompletingRebalance)) {
     // Members that are waiting for an assignment must rejoin.
     for (auto& [id, m] : members_) m.assignment = {};
@@ -253,6 +255,7 @@ bool Group::elect_joined_leader() {
 }
 
 void Group::complete_join(Now now, GroupEffects& out) {
+  KZ_ASSERT(rebalance_ && is(GroupState::kPreparingRebalance));
   rebalance_.reset();
   std::vector<std::string> late;
   for (const auto& [id, member] : members_) {
@@ -299,6 +302,7 @@ void Group::next_generation(Now now) {
     leader_.reset();
     transition(GroupState::kEmpty, now);
   } else {
+    KZ_ASSERT_MSG(leader_ && members_.contains(*leader_), "a generation is led by one of its members");
     protocol_name_ = select_protocol();
     transition(GroupState::kCompletingRebalance, now);
   }
@@ -307,6 +311,8 @@ void Group::next_generation(Now now) {
 
 void Group::store_group(const std::map<std::string, Slice>& assignment,
                         std::move_only_function<void(Group*, ErrorCode, Offset, Now, GroupEffects&)> done) {
+  KZ_ASSERT(!is(GroupState::kPreparingRebalance) && !is(GroupState::kDead));
+  KZ_ASSERT_MSG(members_.empty() == is(GroupState::kEmpty), "from_record() derives the state from the members");
   kafka::GroupMetadataValue value;
   value.protocol_type = protocol_type_;
   value.generation = generation_;

@@ -14,6 +14,7 @@ Group::Member& Group::rename_static(const std::string& from, const std::string& 
   node.mapped().id = to;
   Member& member = members_.insert(std::move(node)).position->second;
   if (leader_ == from) leader_ = to;
+  KZ_ASSERT(member.instance_id);
   static_members_[*member.instance_id] = to;
   return member;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/error_text.h"
 
 namespace kz::broker {
@@ -60,6 +61,7 @@ void AlterPartitionManager::shrink_isrs() {
 
 void AlterPartitionManager::submit() {
   if (in_flight_ || retry_ != 0 || unsent_.empty()) return;
+  KZ_ASSERT_MSG(sent_.empty(), "only one AlterPartition request is in flight");
   sent_ = std::exchange(unsent_, {});
   kafka::AlterPartitionRequest request;
   request.broker_id = replicas_.self();

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
+
 namespace kz::broker {
 
 using kafka::ErrorCode;
@@ -121,6 +123,7 @@ bool AppendOperation::try_complete(bool timed_out) {
   bool all = true;
   for (Slot& slot : slots_) {
     if (!slot.waiting) continue;
+    KZ_ASSERT(options_.acks == -1 && slot.partition);
     const auto committed = slot.partition->committed(slot.epoch, slot.end_offset);
     if (committed && !*committed && !timed_out) {
       all = false;
@@ -144,7 +147,10 @@ void AppendOperation::unregister() {
 void AppendOperation::finish() {
   std::vector<AppendOutcome> outcomes;
   outcomes.reserve(slots_.size());
-  for (Slot& slot : slots_) outcomes.push_back(std::move(slot.outcome));
+  for (Slot& slot : slots_) {
+    KZ_ASSERT_MSG(!slot.waiting, "no response is sent while a partition waits for replication");
+    outcomes.push_back(std::move(slot.outcome));
+  }
   done_(std::move(outcomes));
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/broker/replica/down_conversion.h"
 #include "core/broker/replica/replica_selector.h"
 #include "core/broker/security/access.h"
@@ -136,6 +137,7 @@ void FetchOperation::resolve() {
 }
 
 void FetchOperation::update_follower_state() {
+  KZ_ASSERT(request_.replica_id >= 0);
   // The sender is not a replica of this partition. If it sent a leader epoch, it gets `with_epoch`.
   const auto reject = [&](Slot& slot, ErrorCode with_epoch) {
     slot.result = {};
@@ -358,6 +360,7 @@ void FetchOperation::respond() {
     }
     fetched.count(request_.replica_id >= 0);
   }
+  KZ_ASSERT_MSG(i == slots_.size(), "the response has one entry per requested partition");
   if (request_.replica_id < 0 && apply_fetch_quota(response)) {
     response.responses.clear();
     broker_.fetch_sessions().skip(session_, response);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
+
 namespace kz::broker {
 
 using kafka::ErrorCode;
@@ -40,6 +42,7 @@ void FetchSession::update(const FetchRequest& request) {
     for (const int32_t partition : topic.partitions) {
       const auto cached = by_key_.find({partition, topic.topic_id, topic.topic});
       if (cached == by_key_.end()) continue;
+      KZ_ASSERT(bytes_ >= cached_partition_bytes(topic.topic));
       bytes_ -= cached_partition_bytes(topic.topic);
       partitions_.erase(cached->second);
       by_key_.erase(cached);
@@ -48,6 +51,7 @@ void FetchSession::update(const FetchRequest& request) {
 }
 
 void FetchSession::expand(FetchRequest& request) const {
+  KZ_ASSERT(partitions_.size() == by_key_.size());
   request.topics.clear();
   for (const CachedPartition& p : partitions_) {
     if (request.topics.empty() || request.topics.back().topic != p.key.topic ||

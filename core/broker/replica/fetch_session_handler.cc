@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/base/check.h"
+
 namespace kz::broker {
 
 using kafka::ErrorCode;
@@ -63,6 +65,7 @@ void FetchSessionHandler::build_request(kafka::FetchRequest& request, bool by_id
     changed_.clear();
     return;
   }
+  KZ_ASSERT_MSG(session_id_ != 0, "an incremental fetch needs a session");
   for (const TopicPartition& tp : std::exchange(changed_, {})) {
     const auto it = partitions_.find(tp);
     if (it == partitions_.end()) continue;
@@ -70,6 +73,7 @@ void FetchSessionHandler::build_request(kafka::FetchRequest& request, bool by_id
     if (entry.removed) {
       forget(request, tp, entry.fetch.topic_id);
       partitions_.erase(it);
+      KZ_ASSERT(removed_count_ > 0);
       --removed_count_;
     } else if (!std::exchange(entry.sent, true)) {
       add_to_request(request, tp, entry.fetch);

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/planted_bugs.h"
 
 namespace kz::broker {
 
 void Isr::become_leader(BrokerId self, const std::vector<BrokerId>& replicas, std::vector<BrokerId> isr,
                         bool led_before) {
+  KZ_ASSERT_MSG(std::ranges::find(isr, self) != isr.end(), "the leader is in the ISR");
   std::vector<Follower> before = std::exchange(followers_, {});
   committed_ = std::move(isr);
   pending_.reset();
@@ -42,6 +44,7 @@ bool Isr::in_maximal_isr(BrokerId id) const {
 
 size_t Isr::maximal_size() const {
   // A proposal either adds or removes replicas, so the larger set contains the smaller one.
+  KZ_ASSERT(!pending_ || pending_->size() != committed_.size());
   return pending_ ? std::max(pending_->size(), committed_.size()) : committed_.size();
 }
 

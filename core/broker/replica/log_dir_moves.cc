@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/base/error_text.h"
 
 namespace kz::broker {
@@ -114,6 +115,7 @@ bool LogDirMoves::begin_round(const TopicPartition& tp, Move& move) {
 
 void LogDirMoves::on_round_done(const TopicPartition& tp, const CopyRound& round) {
   Move& move = moves_.at(tp);
+  KZ_ASSERT(move.busy && busy_ > 0);
   move.busy = false;
   --busy_;
   if (round.bytes > 0) replicas_.alter_log_dirs_quota().record(round.bytes, executor_.now().mono);
@@ -137,6 +139,7 @@ void LogDirMoves::finish(const TopicPartition& tp, Move& move) {
 // The move stays in moves_. The next round removes it, unless another move of the replica has started.
 void LogDirMoves::on_move_finished(const TopicPartition& tp, const Result<bool>& moved) {
   Move& move = moves_.at(tp);
+  KZ_ASSERT(move.busy && busy_ > 0);
   move.busy = false;
   --busy_;
   if (moved && *moved) {

@@ -42,6 +42,8 @@ PartitionMetrics Partition::metrics() const {
 }
 
 KafkaResult<bool> Partition::make_leader(const LeaderAndIsrPartition& requested) {
+  // ReplicaManager has rejected requests that violate this.
+  KZ_ASSERT(requested.leader == self_ && std::ranges::count(requested.isr, self_) == 1);
   const bool newer = guarded_.with([&](Inner& s) {
     if (requested.leader_epoch <= s.leader_epoch) return false;
     s.leader_epoch_start_offset = INT64_MAX;
@@ -91,6 +93,7 @@ void Partition::on_epoch_started(LeaderEpoch epoch, Offset start) {
 }
 
 KafkaResult<bool> Partition::make_follower(const LeaderAndIsrPartition& requested) {
+  KZ_ASSERT(requested.leader != self_);
   const auto leader_changed = guarded_.with([&](Inner& s) -> KafkaResult<bool> {
     if (requested.leader_epoch <= s.leader_epoch) return std::unexpected(ErrorCode::kStaleControllerEpoch);
     const bool changed = s.is_leader || s.leader != requested.leader;
@@ -126,6 +129,8 @@ KafkaResult<LeaderEpoch> Partition::check_append(int16_t acks) const {
       if (planted_bugs.append_after_resigning) return s.leader_epoch;
       return std::unexpected(ErrorCode::kNotLeaderOrFollower);
     }
+    KZ_ASSERT(s.leader == self_ && s.first_leader_epoch <= s.leader_epoch);
+    KZ_ASSERT_MSG(s.isr.size() <= s.followers.maximal_size(), "the maximal ISR contains the committed ISR");
     if (acks == -1 && s.isr.size() < static_cast<size_t>(s.min_insync_replicas)) {
       return std::unexpected(ErrorCode::kNotEnoughReplicas);
     }
@@ -137,6 +142,7 @@ AppendProgress Partition::after_append(LeaderEpoch epoch, Offset end_offset, int
   return guarded_.with([&](Inner& s) {
     AppendProgress progress;
     progress.high_watermark = log_->high_watermark();
+    KZ_ASSERT_MSG(epoch <= s.leader_epoch, "leader epochs never decrease");
     const bool leads = s.has_led_since(epoch);
     if (leads && s.followers.leader_only(self_) && progress.high_watermark < end_offset) {
       log_->set_high_watermark(end_offset);
@@ -162,6 +168,7 @@ AppendProgress Partition::after_append(LeaderEpoch epoch, Offset end_offset, int
 
 KafkaResult<bool> Partition::committed(LeaderEpoch epoch, Offset end_offset) const {
   return guarded_.with([&](const Inner& s) -> KafkaResult<bool> {
+    KZ_ASSERT_MSG(epoch <= s.leader_epoch, "leader epochs never decrease");
     if (!s.has_led_since(epoch)) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
     if (log_->high_watermark() < end_offset) return false;
     if (s.followers.maximal_size() < static_cast<size_t>(s.min_insync_replicas)) {
@@ -208,6 +215,7 @@ KafkaResult<std::vector<FollowerPosition>> Partition::followers(bool in_sync_onl
 
 std::optional<IsrChange> Partition::make_isr_change(const Inner& s) const {
   if (!s.followers.pending()) return std::nullopt;
+  KZ_ASSERT_MSG(s.is_leader && s.isr == s.followers.committed(), "a proposal is based on the committed ISR");
   return IsrChange{tp_, log_->topic_id(), s.leader_epoch, s.partition_epoch, *s.followers.pending()};
 }
 
@@ -231,6 +239,7 @@ void Partition::advance_if_leader_only(Inner& s) const {
 KafkaResult<std::optional<IsrChange>> Partition::follower_fetched(LeaderEpoch read_epoch, BrokerId follower,
                                                                   Offset offset, Offset log_start, TimePoint now) {
   return guarded_.with([&](Inner& s) -> KafkaResult<std::optional<IsrChange>> {
+    KZ_ASSERT_MSG(read_epoch <= s.leader_epoch, "leader epochs never decrease");
     if (!s.has_led_since(read_epoch)) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
     const auto update = s.followers.on_fetch(follower, offset, log_start, log_->log_end_offset(), now);
     if (!update) return std::unexpected(ErrorCode::kUnknownLeaderEpoch);
@@ -293,6 +302,7 @@ std::optional<IsrChange> Partition::pending_isr_change(const IsrChange& sent) co
 void Partition::follow_high_watermark(LeaderEpoch epoch, Offset leader_high_watermark) {
   guarded_.with([&](Inner& s) {
     if (s.is_leader || s.leader_epoch != epoch) return;
+    KZ_ASSERT_MSG(s.isr.empty() && !s.followers.pending(), "a follower has no ISR state");
     s.behind = std::max<Offset>(0, leader_high_watermark - log_->log_end_offset());
     const Offset known = std::min(leader_high_watermark, log_->log_end_offset());
     if (known <= log_->high_watermark()) return;

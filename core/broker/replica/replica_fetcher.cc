@@ -4,6 +4,7 @@
 #include <atomic>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/error_text.h"
 #include "core/base/planted_bugs.h"
 #include "core/broker/replica/truncation.h"
@@ -70,6 +71,7 @@ void ReplicaFetcher::follow(const std::shared_ptr<Partition>& partition, LeaderE
 }
 
 void ReplicaFetcher::on_fenced(const TopicPartition& tp, uint64_t generation) {
+  KZ_ASSERT(fencing_ > 0);
   resume(tp, generation, {});
   --fencing_;
   send();
@@ -228,6 +230,7 @@ void ReplicaFetcher::process_partition(const TopicPartition& tp, PartitionFetchS
 }
 
 void ReplicaFetcher::finish(const std::shared_ptr<Round>& round) {
+  KZ_ASSERT_MSG(in_flight_ && round->outstanding == 0, "the next fetch waits for all appends");
   for (const auto& a : round->appends)
     on_appended(a->tp, a->generation, a->result, a->leader_high_watermark, a->leader_log_start);
   in_flight_ = false;
@@ -383,7 +386,7 @@ void ReplicaFetcher::list_offset(const TopicPartition& tp, const PartitionFetchS
         const bool has_result = response && !response->topics.empty() && !response->topics[0].partitions.empty();
         if (!has_result || response->topics[0].partitions[0].error_code != ErrorCode::kNone) {
           now->busy = false;
-          return self.delay_timer_briefly(tp, *now);
+          return self.delay_briefly(tp, *now);
         }
         done(*now, response->topics[0].partitions[0].offset);
       });

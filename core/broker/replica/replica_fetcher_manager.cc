@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/base/check.h"
+
 namespace kz::broker {
 
 namespace {
@@ -63,6 +65,7 @@ void ReplicaFetcherManager::change_role(const TopicPartition& tp) {
   const bool followed = followed_.contains(tp);
   if (const auto now = followed_.find(tp); now != followed_.end() && (!follows || now->second != key)) {
     const auto link = links_.find(now->second);
+    KZ_ASSERT(link != links_.end() && link->second->fetcher.follows(tp));
     link->second->fetcher.unfollow(tp);
     if (link->second->fetcher.size() == 0) links_.erase(link);
     followed_.erase(now);

@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/error_text.h"
 #include "core/broker/admin/topic_name.h"
 #include "core/broker/replica/append_operation.h"
@@ -268,6 +269,7 @@ LeadershipResult ReplicaManager::stop_replicas(const StopReplicaUpdate& update, 
     result.partitions.push_back({requested.tp, ErrorCode::kNone});
   }
   for (const auto& [topic, numbers] : leaving) stop_hosting(topic, numbers);
+  KZ_ASSERT(result.partitions.size() == update.partitions.size());
   for (size_t i = 0; i < update.partitions.size(); ++i) {
     auto& [tp, code] = result.partitions[i];
     if (code != ErrorCode::kNone || !update.partitions[i].delete_partition) continue;

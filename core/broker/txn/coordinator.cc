@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/kafka/internal_topics.h"
 #include "core/kafka/record/builder.h"
 
@@ -75,6 +76,7 @@ void TransactionCoordinator::step(const IdPtr& id, Caller caller, F&& fn) {
 }
 
 void TransactionCoordinator::apply_effects(const IdPtr& id, TxnEffects out, Caller caller) {
+  KZ_ASSERT_MSG(!out.end || (!out.append && !out.end->partitions.empty()), "the Complete record waits for all markers");
   if (out.append) append(id, *out.append, caller);
   if (out.needs_retry) append_later(id);
   // Send the markers before the responses. If all partitions are local, the producer's next request then finds the

@@ -15,6 +15,27 @@ namespace {
 // The highest epoch is never given to a producer, so that the coordinator can always fence it.
 bool exhausted(int16_t epoch) { return epoch >= INT16_MAX - 1; }
 
+// Source: TransactionState.validPreviousStates @ 3.4.0.
+bool valid_transition(TxnState from, TxnState to) {
+  const bool idle = from == TxnState::kEmpty || from == TxnState::kCompleteCommit || from == TxnState::kCompleteAbort;
+  switch (to) {
+    case TxnState::kEmpty:
+      return idle;
+    case TxnState::kOngoing:
+      return idle || from == TxnState::kOngoing;
+    case TxnState::kPrepareCommit:
+    case TxnState::kPrepareAbort:
+      return from == TxnState::kOngoing;
+    case TxnState::kCompleteCommit:
+      return from == TxnState::kPrepareCommit;
+    case TxnState::kCompleteAbort:
+      return from == TxnState::kPrepareAbort;
+    case TxnState::kDead:
+      break;
+  }
+  return false;
+}
+
 bool ongoing_or_prepared(TxnState state) {
   return state == TxnState::kOngoing || state == TxnState::kPrepareCommit || state == TxnState::kPrepareAbort;
 }
@@ -45,6 +66,7 @@ Result<Transaction> Transaction::from_record(std::string id, const kafka::Transa
 }
 
 kafka::TransactionLogValue Transaction::record(const Metadata& metadata) {
+  KZ_ASSERT_MSG(metadata.state != TxnState::kDead, "from_record() rejects this state");
   kafka::TransactionLogValue out;
   out.producer_id = metadata.producer.id;
   out.producer_epoch = metadata.producer.epoch;
@@ -66,6 +88,11 @@ kafka::TransactionLogValue Transaction::record(const Metadata& metadata) {
 
 void Transaction::begin_transition(Metadata next, Done done, TxnEffects& out) {
   KZ_ASSERT(!next_ && !dead_);
+  KZ_ASSERT_MSG(!expiring_, "no record may follow the tombstone");
+  KZ_ASSERT(valid_transition(metadata_.state, next.state));
+  KZ_ASSERT_MSG(next.state == TxnState::kEmpty || next.producer == metadata_.producer,
+                "only init() assigns a producer");
+  KZ_ASSERT_MSG(next.state != TxnState::kOngoing || next.producer.epoch < INT16_MAX, "the producer can be fenced");
   out.append = record(next);
   next_ = std::move(next);
   done_ = std::move(done);
@@ -208,6 +235,7 @@ void Transaction::on_appended(ErrorCode error, Now now, TxnEffects& out) {
   const bool fence = std::exchange(fencing_, false);
   if (error != ErrorCode::kNone) {
     if (is_prepared()) {  // the markers are written, so retry until the append succeeds or we resign
+      KZ_ASSERT(next_->partitions.empty());
       out.needs_retry = true;
       return;
     }
@@ -229,6 +257,7 @@ void Transaction::retry_append(TxnEffects& out) {
 }
 
 void Transaction::send_markers(Now now, TxnEffects& out) {
+  KZ_ASSERT_MSG(is_prepared(), "markers are sent only after the decision is in the log");
   if (metadata_.partitions.empty()) return on_markers_written({}, now, out);
   out.end = TxnEnd{metadata_.producer,
                    metadata_.state == TxnState::kPrepareCommit,
@@ -254,6 +283,7 @@ bool Transaction::expire(Now now, int64_t after_ms) {
 }
 
 void Transaction::expired(bool removed) {
+  KZ_ASSERT(expiring_ && !next_);
   expiring_ = false;
   dead_ = dead_ || removed;
 }

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/check.h"
 #include "core/kafka/internal_topics.h"
 #include "core/kafka/record/control.h"
 
@@ -77,6 +78,7 @@ void write_txn_markers(ReplicaManager& replicas, GroupCoordinator& groups, kafka
   options.internal_topics_allowed = true;
   replicas.append(*caller.executor, options, std::move(entries), caller.now,
                   [marking, &groups, d = std::move(done)](const std::vector<AppendOutcome>& outcomes) mutable {
+                    KZ_ASSERT(outcomes.size() == marking->written.size());
                     for (size_t i = 0; i < outcomes.size(); ++i) {
                       const Marking::Written& one = marking->written[i];
                       *one.code = outcomes[i].code;
