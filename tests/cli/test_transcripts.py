@@ -1,6 +1,8 @@
-"""Transcripts of the command line: each file in transcripts/ is a session. A line `$ COMMAND` runs it in a shell where kz is on
-PATH and $B and $Z are the broker's and ZooKeeper's addresses of a fresh `kz dev`; then come its standard output as it is, its
-standard error behind `! `, and `= STATUS` (0 when absent). `...` inside a line stands for anything; a line `...` for any lines."""
+"""Command-line transcripts. Each file in transcripts/ is one shell session, with kz on PATH and the broker and ZooKeeper addresses of a
+fresh `kz dev` in $B and $Z.
+
+`$ COMMAND` runs a command. The following lines are its expected standard output, its standard error (prefixed with `! `) and its exit
+status (`= STATUS`, 0 if absent). `...` inside a line matches any text, and a line `...` matches any number of lines."""
 import pathlib
 import re
 
@@ -52,7 +54,7 @@ def test_transcript(dev, path, tmp_path):
         assert pattern(step["err"]).fullmatch(err), where
 
 
-def test_every_command_explains_itself(kz):
+def test_every_command_has_help(kz):
     names = [line.split()[0] for line in kzlib.run(kz, "help", "--names", check=0).stdout.splitlines()]
     assert "topics" in names
     for name in names:
@@ -60,7 +62,7 @@ def test_every_command_explains_itself(kz):
         assert p.stdout.startswith(f"kz {name} - ") and "Usage:" in p.stdout and p.stderr == ""
 
 
-def test_every_alias_reaches_its_command(kz, tmp_path):
+def test_every_alias_resolves_to_its_command(kz, tmp_path):
     for line in kzlib.run(kz, "help", "--names", check=0).stdout.splitlines():
         name, *aliases = line.split()
         for alias in aliases:

@@ -1,4 +1,5 @@
-"""Bad input gets the original's first line on the original's stream, at most one hint, and a non-zero exit."""
+"""For invalid input, a command prints the same first line as Apache's tool on the same stream, adds at most one hint, and exits with a
+non-zero status."""
 import fcntl
 import signal
 import socket
@@ -11,7 +12,7 @@ import pytest
 import kzlib
 
 
-def test_unknown_option_names_the_nearest(kz):
+def test_unknown_option_suggests_the_closest_match(kz):
     p = kzlib.run(kz, "topics", "--bootstrap-sever", "x:1", "--list", check=1)
     assert "bootstrap-sever is not a recognized option" in p.stderr
     assert "hint: did you mean --bootstrap-server?" in p.stderr
@@ -51,7 +52,7 @@ def test_topic_errors(dev, topic):
     for args, text in cases:
         p = dev.tool("kafka-topics.sh", *args, check=1)
         assert "Error while executing topic command : " in p.stdout and text in p.stdout, (args, p.stdout, p.stderr)
-        p = dev.tool("topics", *args, check=1)  # by kz's own name in one line
+        p = dev.tool("topics", *args, check=1)  # As `kz topics`, the error is one line without a Java exception.
         assert p.stderr.startswith("kz topics: ") and text in p.stderr.splitlines()[0] and "Exception" not in p.stdout + p.stderr, p
     assert "InvalidReplicationFactorException" in dev.tool("kafka-topics.sh", "--create", "--topic", "q", "--replication-factor", 2).stderr
 
@@ -66,7 +67,7 @@ def test_unreachable_broker(kz):
     assert p.returncode != 0
 
 
-def test_a_producer_without_a_broker_ends_when_told_to(kz):
+def test_producer_without_a_broker_exits_on_sigint(kz):
     port = kzlib.free_port()
     with subprocess.Popen([kz, "console-producer", "--bootstrap-server", f"127.0.0.1:{port}", "--topic", "t"], stdin=subprocess.PIPE,
                           stderr=subprocess.PIPE, text=True) as p:
@@ -80,7 +81,7 @@ def test_a_producer_without_a_broker_ends_when_told_to(kz):
     assert "interrupted; 1 record may not have been delivered" in err
 
 
-def test_a_verifiable_producer_without_a_broker_ends_when_told_to(kz, tmp_path):
+def test_verifiable_producer_without_a_broker_exits_on_sigterm(kz, tmp_path):
     (tmp_path / "patient").write_text("max.block.ms=600000\n")
     with subprocess.Popen([kz, "verifiable-producer", "--bootstrap-server", f"127.0.0.1:{kzlib.free_port()}", "--topic", "t", "--max-messages", "1",
                            "--producer.config", tmp_path / "patient"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as p:
@@ -94,15 +95,15 @@ def test_a_verifiable_producer_without_a_broker_ends_when_told_to(kz, tmp_path):
     assert p.returncode == 143
 
 
-def serve(talk):
-    """A server that answers each connection with talk(socket); returns its port."""
+def serve(handler):
+    """Starts a server that calls handler(socket) for each connection. Returns its port."""
     listener = socket.create_server(("127.0.0.1", 0))
 
     def loop():
         while True:
             try:
                 conn, _ = listener.accept()
-                threading.Thread(target=talk, args=(conn,), daemon=True).start()
+                threading.Thread(target=handler, args=(conn,), daemon=True).start()
             except OSError:
                 return
 
@@ -118,22 +119,23 @@ def http(conn):
 
 def tls(conn):
     conn.recv(1000)
-    conn.sendall(bytes.fromhex("15030100020246"))  # a TLS alert, as OpenSSL answers plaintext
+    conn.sendall(bytes.fromhex("15030100020246"))  # the TLS alert that OpenSSL sends in response to plaintext
     conn.close()
 
 
 def silent_http(conn):
-    while chunk := conn.recv(1000):  # says nothing before a whole request is there
+    while chunk := conn.recv(1000):  # responds only after a complete HTTP request
         if b"\r\n\r\n" in chunk:
             conn.sendall(b"HTTP/1.0 404 Not Found\r\n\r\n")
             break
     conn.close()
 
 
-@pytest.mark.parametrize("talk,word", [(None, "ZooKeeper"), (http, "HTTP"), (silent_http, "HTTP"), (tls, "TLS")])
-def test_topics_at_a_port_of_another_kind_ends_soon(dev, talk, word):
-    address = dev.zookeeper if talk is None else f"127.0.0.1:{serve(talk)}"
-    p = kzlib.run(dev.kz, "kafka-topics.sh", "--bootstrap-server", address, "--list", timeout=50)  # a call's own time is 60 s
+@pytest.mark.parametrize("handler,word", [(None, "ZooKeeper"), (http, "HTTP"), (silent_http, "HTTP"), (tls, "TLS")])
+def test_topics_fails_fast_on_a_port_with_another_protocol(dev, handler, word):
+    address = dev.zookeeper if handler is None else f"127.0.0.1:{serve(handler)}"
+    # less than the default API timeout of 60 s
+    p = kzlib.run(dev.kz, "kafka-topics.sh", "--bootstrap-server", address, "--list", timeout=50)
     assert p.returncode == 1
     assert p.stdout == "Error while executing topic command : Timed out waiting for a node assignment. Call: listTopics\n"
     hints = [l for l in p.stderr.splitlines() if l.startswith("hint:")]
@@ -142,7 +144,7 @@ def test_topics_at_a_port_of_another_kind_ends_soon(dev, talk, word):
 
 @pytest.mark.parametrize("tool,znodes", [(["get-offsets"], False), (["log-dirs", "--describe"], False), (["topics", "--list"], True),
                                          (["delete-records", "--offset-json-file", "FILE"], False)])
-def test_one_hint_that_the_tool_can_take(dev, tmp_path, tool, znodes):
+def test_hint_suggests_the_zookeeper_option_only_if_the_tool_has_it(dev, tmp_path, tool, znodes):
     (tmp_path / "f").write_text('{"version":1,"partitions":[{"topic":"t","partition":0,"offset":0}]}')
     args = [tmp_path / "f" if word == "FILE" else word for word in tool]
     p = kzlib.run(dev.kz, *args, "--bootstrap-server", dev.zookeeper, check=1)
@@ -150,7 +152,7 @@ def test_one_hint_that_the_tool_can_take(dev, tmp_path, tool, znodes):
     assert "is a ZooKeeper server" in hint and ("--zookeeper" in hint) == znodes
 
 
-def test_a_topic_that_nobody_makes(kz, tmp_path):
+def test_consumer_hints_at_a_missing_topic_without_auto_creation(kz, tmp_path):
     dev = kzlib.Dev(kz, tmp_path, properties="auto.create.topics.enable=false\n").start()
     try:
         p = dev.tool("console-consumer", "--topic", "nosuch", "--timeout-ms", 3000)
@@ -159,14 +161,14 @@ def test_a_topic_that_nobody_makes(kz, tmp_path):
         dev.stop()
 
 
-def test_a_reader_that_leaves_a_watch_is_no_error(dev, topic):
+def test_closed_pipe_ends_watch_without_an_error(dev, topic):
     dev.create_topic(topic)
     p = subprocess.run(f"{dev.kz} topics --list --watch --bootstrap-server {dev.bootstrap} | head -1", shell=True, capture_output=True, text=True,
                        timeout=kzlib.LIMIT)
     assert p.stdout and p.stderr == ""
 
 
-def test_a_broker_that_goes_down_is_no_other_service(kz):
+def test_broker_that_goes_down_is_not_mistaken_for_another_service(kz):
     with socket.create_server(("127.0.0.1", 0)) as listener:
         address = "127.0.0.1:%d" % listener.getsockname()[1]
         with subprocess.Popen([kz, "console-consumer", "--bootstrap-server", address, "--topic", "t", "--timeout-ms", "6000"],
@@ -179,9 +181,9 @@ def test_a_broker_that_goes_down_is_no_other_service(kz):
 
 
 @pytest.mark.parametrize("tool", ["console-producer", "console-consumer"])
-@pytest.mark.parametrize("talk,word", [(None, "ZooKeeper"), (silent_http, "HTTP"), (tls, "TLS")])
-def test_consoles_at_a_port_of_another_kind_end_soon(dev, tool, talk, word):
-    address = dev.zookeeper if talk is None else f"127.0.0.1:{serve(talk)}"
+@pytest.mark.parametrize("handler,word", [(None, "ZooKeeper"), (silent_http, "HTTP"), (tls, "TLS")])
+def test_console_tools_fail_fast_on_a_port_with_another_protocol(dev, tool, handler, word):
+    address = dev.zookeeper if handler is None else f"127.0.0.1:{serve(handler)}"
     # As on a terminal: standard input stays open.
     with subprocess.Popen([dev.kz, tool, "--bootstrap-server", address, "--topic", "t"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                           stderr=subprocess.PIPE, text=True) as p:
@@ -194,18 +196,18 @@ def test_consoles_at_a_port_of_another_kind_end_soon(dev, tool, talk, word):
 
 
 @pytest.mark.parametrize("tool", [["console-producer", "--topic", "t"], ["console-consumer", "--topic", "t"], ["topics", "--list"]])
-def test_a_whole_ensemble_in_the_place_of_the_brokers(dev, tool):
-    """As people take zookeeper.connect's addresses for the brokers': nobody of them will ever answer as one."""
+def test_tools_fail_fast_if_all_bootstrap_servers_are_zookeeper_servers(dev, tool):
+    """A common mistake is to pass the addresses from zookeeper.connect as bootstrap servers."""
     servers = f"{dev.zookeeper},localhost:{dev.zk_port}"
     with subprocess.Popen([dev.kz, *tool, "--bootstrap-server", servers], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                           stderr=subprocess.PIPE, text=True) as p:
-        assert p.wait(50) == 1  # a call's own time is 60 s
+        assert p.wait(50) == 1  # less than the default API timeout of 60 s
         err = p.stderr.read()
     [hint] = [line for line in err.splitlines() if line.startswith("hint:")]
     assert "is a ZooKeeper server" in hint, err
 
 
-def test_a_zookeeper_among_the_brokers_is_told_and_passed_over(dev, topic):
+def test_zookeeper_address_among_the_bootstrap_servers_is_skipped(dev, topic):
     p = kzlib.run(dev.kz, "topics", "--create", "--topic", topic, "--bootstrap-server", f"{dev.zookeeper},{dev.bootstrap}", check=0)
     assert p.stdout == f"Created topic {topic}.\n"
 
@@ -243,7 +245,7 @@ def test_broken_zoo_cfg(kz, tmp_path, text, words):
         assert w in out, out
 
 
-def test_port_taken(dev, tmp_path):
+def test_port_in_use(dev, tmp_path):
     p = kzlib.run(dev.kz, "dev", "--data-dir", tmp_path / "other", "--port", dev.port, "--zookeeper-port", 0, check=1)
     assert str(dev.port) in p.stderr and len(p.stderr.strip().splitlines()) <= 2, p.stderr
 
@@ -253,12 +255,12 @@ def test_directory_in_use(dev):
     assert str(dev.data) in p.stderr, p.stderr
 
 
-def test_a_directory_that_log_dirs_would_split(kz, tmp_path):
+def test_data_dir_with_a_comma_is_rejected(kz, tmp_path):
     p = kzlib.run(kz, "dev", "--data-dir", tmp_path / "a,b", "--port", 0, "--zookeeper-port", 0, check=1)
     assert "comma" in p.stderr and not list(tmp_path.iterdir())
 
 
-def test_fresh_only_on_our_own_directory(kz, tmp_path):
+def test_fresh_does_not_delete_a_directory_that_kz_dev_did_not_create(kz, tmp_path):
     (tmp_path / "precious").mkdir()
     (tmp_path / "precious/file").write_text("x")
     p = kzlib.run(kz, "dev", "--fresh", "--data-dir", tmp_path / "precious", "--port", 0, "--zookeeper-port", 0, check=1)

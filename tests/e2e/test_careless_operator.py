@@ -1,4 +1,4 @@
-"""What operators of a cluster get wrong: each is one line that names the thing and the remedy, and nothing is lost by it."""
+"""Common operator mistakes. Each produces one log line with the cause and the fix, and none loses data."""
 import contextlib
 import re
 import shutil
@@ -23,36 +23,37 @@ def lines(broker, text):
     return [line for line in broker.process.output().splitlines() if text in line]
 
 
-def refused(cluster, broker_id, **keys):
-    """What the start of another broker says before it ends."""
+def startup_error(cluster, broker_id, **keys):
+    """Starts an additional broker that must fail, and returns its standard error."""
     path = cluster.dir / f"refused-{broker_id}.properties"
     keys = {"broker_id": broker_id, "log_dirs": cluster.dir / f"refused-{broker_id}", "zookeeper_connect": cluster.zookeeper, **keys}
     path.write_text("".join(f"{key.replace('_', '.')}={value}\n" for key, value in keys.items()))
     return kzlib.run(cluster.kz, "kafka-server-start", path, check=1).stderr
 
 
-def test_two_brokers_with_one_address(cluster):
-    """localhost:9092 on every host, say: clients of both would come to one of them."""
+def test_duplicate_advertised_listener_is_rejected(cluster):
+    """For example, localhost:9092 on every host would send the clients of both brokers to the same one."""
     first = f"127.0.0.1:{cluster.brokers[0].port}"
-    why = refused(cluster, 7, listeners=f"PLAINTEXT://127.0.0.1:{kzlib.free_port()}", advertised_listeners=f"PLAINTEXT://{first}")
-    assert f"Configured end points {first} in advertised listeners are already registered by broker 0: give each broker" in why
+    error = startup_error(cluster, 7, listeners=f"PLAINTEXT://127.0.0.1:{kzlib.free_port()}", advertised_listeners=f"PLAINTEXT://{first}")
+    assert f"Configured end points {first} in advertised listeners are already registered by broker 0: give each broker" in error
 
 
-def test_stored_listeners_that_cannot_be_bound(cluster):
-    """The running broker kept its port; the next start says where the value is, with a command that works."""
+def test_dynamic_listeners_that_cannot_be_bound_fail_the_next_start(cluster):
+    """The running broker keeps its port. The next start reports that the value comes from ZooKeeper and prints a command that removes
+    it."""
     broker = cluster.brokers[1]
     kzlib.run(cluster.kz, "configs", "--bootstrap-server", f"127.0.0.1:{broker.port}", "--alter", "--broker", "1",
               "--add-config", "listeners=PLAINTEXT://192.0.2.1:9092", check=0)
     broker.stop()
     broker.start(wait=False)
     assert broker.process.ends() == 1
-    said = lines(broker, "listeners=PLAINTEXT://192.0.2.1:9092 comes from ZooKeeper")[-1]
-    kzlib.run(cluster.kz, *said.split("To take it back: kz ")[1].split(), check=0)
+    logged = lines(broker, "listeners=PLAINTEXT://192.0.2.1:9092 comes from ZooKeeper")[-1]
+    kzlib.run(cluster.kz, *logged.split("To take it back: kz ")[1].split(), check=0)
     broker.start()
 
 
-def test_listeners_of_other_names(cluster):
-    """inter.broker.listener.name is not the same everywhere."""
+def test_mismatched_inter_broker_listener_names_are_logged(cluster):
+    """inter.broker.listener.name differs between the brokers."""
     cluster.create_topic("t", 4, 2)
     first, second = cluster.brokers
     inside = f"INSIDE://127.0.0.1:{kzlib.free_port()}"
@@ -61,25 +62,25 @@ def test_listeners_of_other_names(cluster):
     second.stop()
     second.extra = f"listeners=PLAINTEXT://127.0.0.1:{second.port},{inside}\n{names}"
     second.start()
-    kzlib.wait_for("the follower to say it", lambda: lines(second, f"Broker 0 has no listener INSIDE, {missing}"))
+    kzlib.wait_for("the follower to log the missing listener", lambda: lines(second, f"Broker 0 has no listener INSIDE, {missing}"))
     second.stop()
     second.extra = f"listeners=INSIDE://127.0.0.1:{second.port}\n{names}"
     second.start(wait=False)
-    kzlib.wait_for("the controller to say it", lambda: lines(first, f"Broker 1 has no listener PLAINTEXT, {missing}"))
+    kzlib.wait_for("the controller to log the missing listener", lambda: lines(first, f"Broker 1 has no listener PLAINTEXT, {missing}"))
 
 
-def test_an_address_that_nobody_reaches(cluster):
+def test_unreachable_advertised_listener_is_logged(cluster):
     first, second = cluster.brokers
     nowhere = f"127.0.0.1:{kzlib.free_port()}"
     second.stop()
     second.extra = f"advertised.listeners=PLAINTEXT://{nowhere}\n"
     second.start(wait=False)
-    [line] = kzlib.wait_for("the controller to say it", lambda: lines(first, f"Failed to send a control request to broker 1 at {nowhere}: "))
+    [line] = kzlib.wait_for("the controller to log the unreachable address", lambda: lines(first, f"Failed to send a control request to broker 1 at {nowhere}: "))
     assert "its advertised.listeners must be reachable from this host" in line
 
 
-def test_a_log_directory_that_was_taken_out(cluster):
-    """The only copies of some partitions were in it. They come back with it."""
+def test_removed_log_directory_is_reported_and_can_be_restored(cluster):
+    """The directory holds the only replica of a partition. Its records are available again after the directory is restored."""
     cluster.create_topic("t", 4, 1)
     out = []
     for partition in range(4):
@@ -96,7 +97,7 @@ def test_a_log_directory_that_was_taken_out(cluster):
     away = broker.dirs.pop()
     [lost] = [d.name for d in away.iterdir() if re.fullmatch(r"t-\d", d.name)]
     broker.start()
-    kzlib.wait_for("the broker to name what is missing", lambda: lines(
+    kzlib.wait_for("the broker to log the missing partitions", lambda: lines(
         broker, f"The logs of 1 partitions that no other broker leads (first: {lost}) were not found in the log directories"))
     assert str(broker.data) in lines(broker, "restore the directory before new records are written")[0]
     broker.stop()
@@ -105,9 +106,9 @@ def test_a_log_directory_that_was_taken_out(cluster):
     kzlib.wait_for("all records", lambda: read() == out)
 
 
-def test_a_start_on_an_empty_zookeeper(cluster):
-    """ZooKeeper came back empty, and a broker restarts: it must not begin another cluster there, which those that still run would join.
-    With the old dataDir all is as before."""
+def test_broker_does_not_start_on_an_empty_zookeeper(cluster):
+    """A broker restarts after ZooKeeper has lost its data. It must not create a new cluster, because the running brokers would join it.
+    Restoring the old dataDir restores the cluster."""
     first, second = cluster.brokers
     cluster.create_topic("t", 2, 2)
     data, kept = cluster.dir / "zookeeper", cluster.dir / "kept"
@@ -120,15 +121,15 @@ def test_a_start_on_an_empty_zookeeper(cluster):
 
     restart_zookeeper(lambda: data.rename(kept))
     for broker in cluster.brokers:
-        kzlib.wait_for("the brokers to say it", lambda: lines(broker, "ZooKeeper no longer has any data for this Kafka cluster"))  # noqa: B023
+        kzlib.wait_for("the brokers to log the data loss", lambda: lines(broker, "ZooKeeper no longer has any data for this Kafka cluster"))  # noqa: B023
     first.stop()
     first.start(wait=False)
     assert first.process.ends() == 1
     assert lines(first, "The Cluster ID (none: ZooKeeper is empty) doesn't match stored clusterId Some(")
     assert kzlib.run(cluster.kz, "zk-cli", "-server", cluster.zookeeper, "ls", "/", check=0).stdout.endswith("[zookeeper]\n")
-    # Whoever was the controller: the one that is left says why there is none, instead of a minute's silence.
-    asked = kzlib.run(cluster.kz, "topics", "--bootstrap-server", f"127.0.0.1:{second.port}", "--describe", check=1, timeout=30)
-    assert "ZooKeeper no longer has any data for this Kafka cluster" in asked.stdout + asked.stderr
+    # Whichever broker was the controller, the remaining broker reports why there is no controller instead of timing out after a minute.
+    result = kzlib.run(cluster.kz, "topics", "--bootstrap-server", f"127.0.0.1:{second.port}", "--describe", check=1, timeout=30)
+    assert "ZooKeeper no longer has any data for this Kafka cluster" in result.stdout + result.stderr
 
     def put_back():
         shutil.rmtree(data)
@@ -139,7 +140,7 @@ def test_a_start_on_an_empty_zookeeper(cluster):
     cluster.wait_in_sync("t")
 
 
-def test_a_start_that_fails_leaves_nothing_to_recover(cluster):
+def test_failed_start_does_not_cause_log_recovery(cluster):
     cluster.create_topic("t", 2, 2)
     broker = cluster.brokers[1]
     broker.stop()
@@ -151,7 +152,7 @@ def test_a_start_that_fails_leaves_nothing_to_recover(cluster):
 
 
 @pytest.mark.parametrize("length, code, what", [(-1, 2, "batch header"), (1 << 30, 0, "batch that is not whole")])
-def test_damage_that_a_reader_meets_is_named_once(own_dev, length, code, what):
+def test_corruption_found_by_a_fetch_is_logged_once(own_dev, length, code, what):
     dev, batch = own_dev, kafkawire.batch((None, b"v" * 900, 1))
     dev.create_topic("t", 1, "--config", f"segment.bytes={30 * len(batch)}", "--config", "retention.ms=-1")
     with contextlib.closing(kafkawire.Connection(dev.port)) as client:
@@ -169,24 +170,24 @@ def test_damage_that_a_reader_meets_is_named_once(own_dev, length, code, what):
             return client.ask("Fetch", 4, ReplicaId=-1, MaxBytes=1 << 20, Topics=[{"Topic": "t", "Partitions": [
                 {"Partition": 0, "FetchOffset": offset, "PartitionMaxBytes": 1 << 20}]}])["Responses"][0]["Partitions"][0]
 
-        kzlib.wait_for("what lies behind the damage", lambda: read(20)["Records"])
+        kzlib.wait_for("the records after the corruption", lambda: read(20)["Records"])
         assert [read(offset)["ErrorCode"] for offset in (2, 32) * 3] == [code] * 6
     dev.stop()
     for segment in segments:
         assert (dev.data / "kz-dev.log").read_text().count(f"{segment} is damaged: {what} at {2 * len(batch)}.") == 1
 
 
-def test_a_session_that_expires_is_one_line(kz, tmp_path):
+def test_session_expiry_logs_at_most_one_warning(kz, tmp_path):
     c = Cluster(kz, tmp_path, makes=("kz",), extra="zookeeper.session.timeout.ms=2000\n")
     try:
         c.create_topic("t", 440, 1)
         broker = c.brokers[0]
         before = len(broker.process.output())
         broker.process.kill(signal.SIGSTOP)
-        kzlib.wait_for("its end in ZooKeeper", lambda: "[]" in kzlib.run(kz, "zk-cli", "-server", c.zookeeper, "ls", "/brokers/ids").stdout)
+        kzlib.wait_for("the broker's session to expire", lambda: "[]" in kzlib.run(kz, "zk-cli", "-server", c.zookeeper, "ls", "/brokers/ids").stdout)
         broker.process.kill(signal.SIGCONT)
         kzlib.wait_for("a new topic", lambda: c.tool("topics", "--create", "--if-not-exists", "--topic", "after", check=0))
-        said = [line for line in broker.process.output()[before:].splitlines() if " INFO " not in line and "replication.factor" not in line]
-        assert len(said) <= 1 and all("session" in line.lower() and "WARN" in line for line in said), said
+        logged = [line for line in broker.process.output()[before:].splitlines() if " INFO " not in line and "replication.factor" not in line]
+        assert len(logged) <= 1 and all("session" in line.lower() and "WARN" in line for line in logged), logged
     finally:
         c.close()

@@ -1,5 +1,5 @@
-"""Members that come back late: from the log on disk, by a snapshot while the others serve, and where a TRUNC cannot be
-made. With kz alone, and with Apache ZooKeeper on either side."""
+"""A lagging ensemble member catches up from the leader's transaction log, from a snapshot, or from a snapshot after a failed TRUNC. Runs
+with kz only, and with Apache ZooKeeper as leader or follower."""
 import signal
 
 import pytest
@@ -8,7 +8,7 @@ import kzlib
 import zklib
 from zkensemble import Ensemble
 
-MIXED = [({1: "kz", 2: "kz", 3: "kz"}, "kz"), ({1: "apache", 2: "kz", 3: "kz"}, "apache behind kz"), ({1: "kz", 2: "kz", 3: "apache"}, "kz behind Apache")]
+MIXED = [({1: "kz", 2: "kz", 3: "kz"}, "kz"), ({1: "apache", 2: "kz", 3: "kz"}, "Apache follows kz"), ({1: "kz", 2: "kz", 3: "apache"}, "kz follows Apache")]
 
 
 def fill(c, prefix, count, size=100):
@@ -32,11 +32,12 @@ def nodes_of(member, parent):
 
 
 @pytest.mark.parametrize("kinds", [k for k, _ in MIXED], ids=[n for _, n in MIXED])
-def test_beyond_memory_by_the_log_on_disk(kz, tmp_path, kinds):
-    """Server 1 misses 1,200 transactions of a tree of 8,000 nodes: less than a third of a snapshot, more than the 500 in memory."""
+def test_follower_catches_up_from_the_log_on_disk(kz, tmp_path, kinds):
+    """Server 1 misses 1,200 transactions on a tree of 8,000 znodes. That is more than the 500 that the leader keeps in memory, but less
+    than a third of the snapshot size."""
     with Ensemble(kz, tmp_path, kinds) as e:
         e.start(3).start(2)
-        kzlib.wait_for("server 3 leads", lambda: e.modes().get(3) == "leader")
+        kzlib.wait_for("server 3 to become leader", lambda: e.modes().get(3) == "leader")
         e.start(1)
         e.wait_serving()
         c = zklib.client(others(e, 1), timeout=20)
@@ -46,7 +47,7 @@ def test_beyond_memory_by_the_log_on_disk(kz, tmp_path, kinds):
         e[1].kill()
         fill(c, "/a/missed-", 1200)
         e[1].start()
-        kzlib.wait_for("it follows", lambda: e[1].mode() == "follower")
+        kzlib.wait_for("the server to follow", lambda: e[1].mode() == "follower")
         c.create("/a/after", b"")
         e.wait_equal()
         assert nodes_of(e[1], "/a") == nodes_of(e[3], "/a")
@@ -61,10 +62,10 @@ def test_beyond_memory_by_the_log_on_disk(kz, tmp_path, kinds):
 
 
 @pytest.mark.parametrize("factor,by_log", [("-1", False), ("0", False), ("100", True)])
-def test_snapshot_size_factor_decides(kz, tmp_path, factor, by_log):
+def test_snapshot_size_factor_selects_log_or_snapshot_sync(kz, tmp_path, factor, by_log):
     with Ensemble(kz, tmp_path, {1: "kz", 2: "kz", 3: "kz"}, extra=f"snapshotSizeFactor={factor}\n") as e:
         e.start(3).start(2)
-        kzlib.wait_for("server 3 leads", lambda: e.modes().get(3) == "leader")
+        kzlib.wait_for("server 3 to become leader", lambda: e.modes().get(3) == "leader")
         e.start(1)
         e.wait_serving()
         c = zklib.client(others(e, 1), timeout=20)
@@ -73,7 +74,7 @@ def test_snapshot_size_factor_decides(kz, tmp_path, factor, by_log):
         e[1].kill()
         fill(c, "/a/", 800)
         e[1].start()
-        kzlib.wait_for("it follows", lambda: e[1].mode() == "follower")
+        kzlib.wait_for("the server to follow", lambda: e[1].mode() == "follower")
         e.wait_equal()
         assert nodes_of(e[1], "/a") == nodes_of(e[3], "/a")
         assert ("Getting a snapshot" in e[1].process.output()) != by_log
@@ -81,8 +82,8 @@ def test_snapshot_size_factor_decides(kz, tmp_path, factor, by_log):
         c.close()
 
 
-def test_a_trunc_below_the_first_snapshot_ends_in_a_snapshot(kz, tmp_path):
-    """The old leader logged what nobody else has, and has lost the snapshots from which a cut log could be read."""
+def test_trunc_below_the_first_snapshot_falls_back_to_snap(kz, tmp_path):
+    """The old leader has uncommitted transactions, and no snapshot old enough to replay a truncated log from."""
     with Ensemble(kz, tmp_path, {1: "kz", 2: "kz", 3: "kz"}) as e:
         leader = e.start().wait_serving()
         rest = [sid for sid in e.members if sid != leader]
@@ -95,7 +96,7 @@ def test_a_trunc_below_the_first_snapshot_ends_in_a_snapshot(kz, tmp_path):
         for n in range(3):
             c.create_async(f"/lonely-{n}", b"")
         logs = e[leader].log_dir / "version-2"
-        kzlib.wait_for("the leader logs them", lambda: sum(f.read_bytes().count(b"/lonely") for f in logs.glob("log.*")) == 3)
+        kzlib.wait_for("the leader to log the proposals", lambda: sum(f.read_bytes().count(b"/lonely") for f in logs.glob("log.*")) == 3)
         e[leader].kill()
         c.stop()
         c.close()
@@ -103,12 +104,12 @@ def test_a_trunc_below_the_first_snapshot_ends_in_a_snapshot(kz, tmp_path):
             e[sid].kill()
             e[sid].start()
         kzlib.wait_for("another leader", lambda: "leader" in e.modes().values())
-        # As on a server that began by a snapshot of its last transaction: nothing older is left to cut back to.
+        # Simulate a server that started from a snapshot of its last transaction, so there is no older state to truncate to.
         snapshots = e[leader].data / "version-2"
         assert [f.name for f in snapshots.glob("snapshot.*")] == ["snapshot.0"]
         (snapshots / "snapshot.0").rename(snapshots / f"snapshot.{committed + 3:x}")
         e[leader].start()
-        kzlib.wait_for("the old leader follows", lambda: e[leader].mode() == "follower")
+        kzlib.wait_for("the old leader to follow", lambda: e[leader].mode() == "follower")
         e.wait_equal()
         text = e[leader].process.output()
         assert "asking for a snapshot instead" in text and "Getting a snapshot" in text
@@ -118,4 +119,4 @@ def test_a_trunc_below_the_first_snapshot_ends_in_a_snapshot(kz, tmp_path):
         d.close()
         e[leader].kill()
         e[leader].start()
-        kzlib.wait_for("it follows after a restart too", lambda: e[leader].mode() == "follower")
+        kzlib.wait_for("the server to follow after a restart", lambda: e[leader].mode() == "follower")

@@ -1,4 +1,4 @@
-"""Brokers that replicate: spread, copied, led by another when one dies; nothing acknowledged is lost, doubled or reordered."""
+"""Replication and leader failover in a cluster of three brokers. No acknowledged record may be lost, duplicated or reordered."""
 import random
 import time
 
@@ -10,7 +10,7 @@ from kafka_cluster import Cluster, Writer
 
 @pytest.fixture(scope="module")
 def cluster(kz, tmp_path_factory):
-    # Long sessions: none of them may end by its timeout alone.
+    # Use long sessions, so that no session expires by timeout during a test.
     c = Cluster(kz, tmp_path_factory.mktemp("cluster"), extra="zookeeper.session.timeout.ms=20000\n")
     yield c
     c.close()
@@ -22,7 +22,7 @@ def equal_logs(cluster, topic, partitions, replicas=3):
                        lambda: len(logs := cluster.logs(topic, p)) == replicas and len(set(logs.values())) == 1)
 
 
-def test_replicas_are_copies(cluster, topic):
+def test_replicas_are_identical(cluster, topic):
     cluster.create_topic(topic, 6)
     leaders = [leader for leader, _, _ in cluster.partitions(topic).values()]
     assert sorted(leaders) == [0, 0, 1, 1, 2, 2]
@@ -34,33 +34,33 @@ def test_replicas_are_copies(cluster, topic):
     assert any(cluster.logs(topic, p)[0] for p in range(6))
 
 
-def test_every_broker_creates_what_its_clients_miss(cluster, topic):
-    """Clients that know one broker only, and ask it for a topic or a group that does not exist yet: it need not be the controller."""
+def test_any_broker_auto_creates_topics(cluster, topic):
+    """A client bootstraps from one broker and uses a topic and a group that do not exist yet. That broker need not be the controller."""
     for b in cluster.brokers:
-        mine = f"{topic}-{b.id}"
-        alone = f"127.0.0.1:{b.port}"
-        kzlib.run("kcat", "-b", alone, "-P", "-t", mine, "-X", "topic.metadata.refresh.fast.interval.ms=100", input="x\n", check=0)
-        read = kzlib.run(cluster.kz, "console-consumer", "--bootstrap-server", alone, "--topic", mine, "--from-beginning", "--max-messages", 1)
+        new_topic = f"{topic}-{b.id}"
+        address = f"127.0.0.1:{b.port}"
+        kzlib.run("kcat", "-b", address, "-P", "-t", new_topic, "-X", "topic.metadata.refresh.fast.interval.ms=100", input="x\n", check=0)
+        read = kzlib.run(cluster.kz, "console-consumer", "--bootstrap-server", address, "--topic", new_topic, "--from-beginning", "--max-messages", 1)
         assert read.stdout == "x\n", read
 
 
-def test_too_few_in_sync(cluster, topic):
-    """acks=all asks for min.insync.replicas; acks=1 does not."""
+def test_min_insync_replicas_is_enforced(cluster, topic):
+    """min.insync.replicas applies to acks=all, but not to acks=1."""
     cluster.create_topic(topic, 1, 2, "--config", "min.insync.replicas=3")
-    refused = kzlib.run("kcat", "-b", cluster.bootstrap, "-P", "-t", topic, "-X", "acks=all", "-X", "message.timeout.ms=2000", input="x\n")
-    assert refused.returncode != 0 and "Delivery failed" in refused.stderr, refused.stderr
+    rejected = kzlib.run("kcat", "-b", cluster.bootstrap, "-P", "-t", topic, "-X", "acks=all", "-X", "message.timeout.ms=2000", input="x\n")
+    assert rejected.returncode != 0 and "Delivery failed" in rejected.stderr, rejected.stderr
     kzlib.run("kcat", "-b", cluster.bootstrap, "-P", "-t", topic, "-X", "acks=1", input="y\n", check=0)
 
 
-def test_clean_stop_and_return(cluster, topic):
-    """The leaders move before the broker goes: the producer sees no error, and the broker is in sync again afterwards."""
+def test_controlled_shutdown_and_restart(cluster, topic):
+    """Leadership moves before the broker exits, so the producer sees no error. The broker rejoins the ISR after the restart."""
     cluster.create_topic(topic, 3)
     writer = Writer(cluster.bootstrap, topic, 3)
     kzlib.wait_for("records", lambda: writer.count() > 200)
     broker = cluster.brokers[1]
     assert broker.stop() == 143
     assert "Controlled shutdown succeeded" in broker.process.output()
-    cluster.wait_everywhere("the others lead", topic, lambda found: all(leader != 1 and isr == [0, 2] for leader, _, isr in found.values()))
+    cluster.wait_everywhere("leadership to move to the other brokers", topic, lambda found: all(leader != 1 and isr == [0, 2] for leader, _, isr in found.values()))
     seen = writer.count()
     kzlib.wait_for("more records", lambda: writer.count() > seen + 200)
     broker.start()
@@ -70,8 +70,9 @@ def test_clean_stop_and_return(cluster, topic):
     equal_logs(cluster, topic, 3)
 
 
-def test_a_leader_leaves_an_idle_topic(cluster, topic):
-    """It fetches from its successor to the last, with nothing to catch up: nobody waits for it once it has gone, as for one that lags."""
+def test_controlled_shutdown_of_an_idle_leader_does_not_block_acks_all(cluster, topic):
+    """The old leader fetches from the new one until it exits, and is fully caught up. The new leader must not wait for it as it would for a
+    lagging follower."""
     cluster.create_topic(topic, 1)
     cluster.wait_in_sync(topic)
     broker = cluster.brokers[cluster.partitions(topic)[0][0]]
@@ -81,16 +82,16 @@ def test_a_leader_leaves_an_idle_topic(cluster, topic):
     cluster.wait_in_sync(topic)
 
 
-def test_the_killed_leave_at_once(cluster, topic):
-    """SIGKILL of the leader: its session is closed by its last will, not by the session's timeout."""
+def test_killed_broker_is_deregistered_immediately(cluster, topic):
+    """After SIGKILL, the session watchdog closes the leader's ZooKeeper session, so the session does not have to expire."""
     cluster.create_topic(topic, 1)
     cluster.wait_in_sync(topic)
     leader = cluster.partitions(topic)[0][0]
     cluster.brokers[leader].kill()
     others = ",".join(f"127.0.0.1:{b.port}" for b in cluster.brokers if b.id != leader)
-    look = lambda: kzlib.run(cluster.kz, "zk-cli", "-server", cluster.zookeeper, "ls", "/brokers/ids").stdout
+    broker_ids = lambda: kzlib.run(cluster.kz, "zk-cli", "-server", cluster.zookeeper, "ls", "/brokers/ids").stdout
     expired = cluster.zk.output().count("Expiring session")
-    kzlib.wait_for("the registration to go", lambda: str(leader) not in look().splitlines()[-1])
+    kzlib.wait_for("the broker registration to be removed", lambda: str(leader) not in broker_ids().splitlines()[-1])
     assert cluster.zk.output().count("Expiring session") == expired
     kzlib.run("kcat", "-b", others, "-P", "-t", topic, "-X", "acks=all", input="z\n", check=0)
     cluster.brokers[leader].start()
@@ -110,7 +111,7 @@ def test_kills_under_load(cluster, topic):
         time.sleep(rng.uniform(0, 1.5))
         broker.start()
         cluster.wait_in_sync(topic)
-    kzlib.wait_for("the producer to have written much", lambda: writer.failures or writer.count() > 500)
+    kzlib.wait_for("the producer to write 500 records", lambda: writer.failures or writer.count() > 500)
     writer.stop()
     try:
         writer.check(cluster.bootstrap)
@@ -119,9 +120,9 @@ def test_kills_under_load(cluster, topic):
     equal_logs(cluster, topic, 3)
 
 
-def test_unclean_elections_by_topic(cluster, topic):
-    """The only replica in sync is gone, and with it a record. Another one leads where the topic allows that, and elsewhere once somebody
-    allows it or demands it."""
+def test_unclean_leader_election_per_topic(cluster, topic):
+    """The only in-sync replica fails, and one record is lost with it. Another replica becomes leader if the topic allows unclean election.
+    For the other topics that happens only after a configuration change or an explicit election."""
     allows = "unclean.leader.election.enable=true"
     willing, waiting, forced = topics = [f"{topic}-{name}" for name in ("willing", "waiting", "forced")]
     for name in topics:
@@ -157,8 +158,8 @@ def test_unclean_elections_by_topic(cluster, topic):
         equal_logs(cluster, name, 1, 2)
 
 
-def test_groups_move(cluster, topic):
-    """Committed offsets survive the death of the group's coordinator."""
+def test_committed_offsets_survive_coordinator_failover(cluster, topic):
+    """Every broker is killed once, so the group coordinator fails over at least once."""
     cluster.create_topic(topic, 1)
     cluster.tool("console-producer", "--topic", topic, "--request-required-acks", "all", input="1\n2\n3\n", check=0)
     read = ["console-consumer", "--topic", topic, "--group", topic, "--from-beginning", "--max-messages"]

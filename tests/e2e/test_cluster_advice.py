@@ -1,4 +1,4 @@
-"""What kz status, kz lag and kz doctor say about clusters that are partly broken, and about those that only look so."""
+"""The reports of kz status, kz lag and kz doctor for degraded clusters, and for healthy clusters that only look degraded."""
 import contextlib
 import json
 import os
@@ -36,8 +36,8 @@ def test_one_of_three_brokers_is_down(kz, tmp_path):
         kzlib.wait_for("broker 2 to be shown as down", lambda: [b["state"] for b in status(cluster)["brokers"]] == ["up", "up", "down"])
         found = problems(kz, "--bootstrap-server", f"127.0.0.1:{cluster.brokers[0].port}")
         assert found[0].startswith("broker 2 is down") and all("-> start broker 2" in p for p in found), found
-        said = kzlib.run(kz, "doctor", properties_of(cluster.brokers[0])).stdout
-        assert "start broker 2" in said and "set it to" not in said and "taken" not in said
+        output = kzlib.run(kz, "doctor", properties_of(cluster.brokers[0])).stdout
+        assert "start broker 2" in output and "set it to" not in output and "taken" not in output
 
 
 def test_offsets_with_one_replica_and_a_coordinator_that_is_down(kz, tmp_path):
@@ -47,16 +47,16 @@ def test_offsets_with_one_replica_and_a_coordinator_that_is_down(kz, tmp_path):
         cluster.tool("consumer-groups", "--reset-offsets", "--group", "g", "--topic", "t", "--to-earliest", "--execute", check=0)
         cluster.wait_in_sync("__consumer_offsets")
         for tool in "status", "lag", "doctor":
-            said = cluster.tool(tool).stdout
-            assert "__consumer_offsets has one replica in a cluster of 3 brokers" in said and "nothing is wrong" not in said
+            output = cluster.tool(tool).stdout
+            assert "__consumer_offsets has one replica in a cluster of 3 brokers" in output and "nothing is wrong" not in output
         coordinator = cluster.brokers[cluster.partitions("__consumer_offsets")[0][0]]
         coordinator.stop()
         cluster.wait_everywhere("no leader", "__consumer_offsets", lambda found: found[0][0] < 0)
-        said = cluster.tool("lag", check=1).stderr
-        assert "no group coordinator" in said and f"broker {coordinator.id} is down" in said
+        output = cluster.tool("lag", check=1).stderr
+        assert "no group coordinator" in output and f"broker {coordinator.id} is down" in output
 
 
-def test_a_running_reassignment_is_no_problem(kz, tmp_path):
+def test_running_reassignment_is_not_a_problem(kz, tmp_path):
     with contextlib.closing(Cluster(kz, tmp_path, makes=("kz", "kz"), extra="replica.fetch.max.bytes=1000\n")) as cluster:
         cluster.tool("topics", "--create", "--topic", "t", "--replica-assignment", 0, check=0)
         cluster.tool("console-producer", "--topic", "t", input=("x" * 10000 + "\n") * 100, check=0)
@@ -68,14 +68,14 @@ def test_a_running_reassignment_is_no_problem(kz, tmp_path):
 
 
 def test_an_authorizer_locks_out_the_controller(kz, tmp_path):
-    """Broker 1 rejects the controller's requests, so it never learns of the cluster."""
+    """Broker 1 rejects the controller's requests, so it never receives the cluster metadata."""
     with contextlib.closing(Cluster(kz, tmp_path, makes=("kz",))) as cluster:
         cluster.create_topic("t", 1, 1)
-        cut_off = Broker(cluster, 1)
-        cut_off.extra = AUTHORIZER
-        cluster.brokers.insert(0, cut_off.start(wait=False))
-        cut_off.wait_ready()
-        [problem] = problems(kz, properties_of(cut_off))
+        locked_out = Broker(cluster, 1)
+        locked_out.extra = AUTHORIZER
+        cluster.brokers.insert(0, locked_out.start(wait=False))
+        locked_out.wait_ready()
+        [problem] = problems(kz, properties_of(locked_out))
         assert "locks out the controller" in problem and "add User:ANONYMOUS to super.users" in problem
         found = status(cluster)
         assert found["topics"] == 1 and any("broker 1 gets no metadata from the controller" in p["problem"] for p in found["problems"]), found
@@ -101,7 +101,7 @@ def test_a_group_that_has_stopped_committing(dev, topic):
         assert warning not in dev.tool("lag", check=0).stdout
         kzlib.wait_for("the warning", lambda: warning in dev.tool("lag", "--stalled-after", 1, check=0).stdout)
         assert warning in dev.tool("status", "--stalled-after", 1).stdout
-        # An old backlog alone is no stall.
+        # Old unconsumed records do not by themselves mean that the group is stalled.
         hours_ago = int(time.time() * 1000) - 7200_000
         producer = confluent_kafka.Producer({"bootstrap.servers": dev.bootstrap})
         dev.create_topic(topic + "-old")
@@ -143,7 +143,7 @@ def test_a_cluster_under_a_chroot(kz, tmp_path):
         assert problems(kz, path)[0].endswith(f"-> set zookeeper.connect={root}/apps/kafka")
 
 
-def test_a_foreign_address_is_explained(dev, tmp_path):
+def test_non_local_bind_address_is_explained(dev, tmp_path):
     path = tmp_path / "server.properties"
     for line in "listeners=PLAINTEXT://192.0.2.1:9092", "kz.metrics.port=0\nkz.metrics.host=192.0.2.1":
         path.write_text(f"zookeeper.connect={dev.zookeeper}\nbroker.id=5\nlog.dirs={tmp_path}/data\n{line}\n")
@@ -151,10 +151,10 @@ def test_a_foreign_address_is_explained(dev, tmp_path):
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
-def test_files_of_root_are_found_by_root(dev, tmp_path):
+def test_doctor_run_as_root_finds_files_owned_by_root(dev, tmp_path):
     (tmp_path / "data/t-0").mkdir(parents=True, mode=0o755)
     os.chown(tmp_path / "data", 65534, 65534)
     path = tmp_path / "server.properties"
     path.write_text(f"zookeeper.connect={dev.zookeeper}\nbroker.id=5\nlisteners=PLAINTEXT://127.0.0.1:0\nlog.dirs={tmp_path}/data\n")
-    said = kzlib.run(dev.kz, "doctor", path).stdout
-    assert "data/t-0 (owner root)" in said and "chown -R" in said and "nothing is wrong" not in said
+    output = kzlib.run(dev.kz, "doctor", path).stdout
+    assert "data/t-0 (owner root)" in output and "chown -R" in output and "nothing is wrong" not in output

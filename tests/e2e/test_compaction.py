@@ -1,4 +1,4 @@
-"""Compacted topics in use: only the last value of each key is left, and nobody who writes, reads or commits notices."""
+"""Log compaction under load. Only the last value of each key remains, and producers, consumers and offset commits are not affected."""
 import json
 import threading
 
@@ -21,7 +21,7 @@ def log_dir(dev, partition):
 
 
 def cleaned_to(dev, partition):
-    """How far the cleaner says it got, and where the active segment begins."""
+    """Returns the cleaner's checkpoint offset and the base offset of the active segment."""
     directory = log_dir(dev, partition)
     checkpoint = directory.parent / "cleaner-offset-checkpoint"
     lines = checkpoint.read_text().splitlines()[2:] if checkpoint.exists() else []
@@ -39,13 +39,13 @@ def wait_clean(dev, partition):
 
 
 def read_all(dev, topic):
-    """(offset, key, value) from the beginning on."""
+    """Returns (offset, key, value) for every record."""
     out = kzlib.run("kcat", "-b", dev.bootstrap, "-C", "-t", topic, "-o", "beginning", "-e", "-q", "-J", check=0).stdout
     return [(m["offset"], m["key"], m["payload"]) for m in map(json.loads, out.splitlines())]
 
 
 def test_last_value_of_each_key_under_load(kz, tmp_path):
-    """100,000 records of 500 keys, read while they are written and compacted, and again after a SIGKILL."""
+    """Consumes 100,000 records with 500 keys while they are produced and compacted, and again after a SIGKILL."""
     dev = start(kz, tmp_path)
     try:
         dev.create_topic("c", 1, "--config", "cleanup.policy=compact", "--config", "segment.bytes=200000")
@@ -67,7 +67,7 @@ def test_last_value_of_each_key_under_load(kz, tmp_path):
         reader = threading.Thread(target=follow)
         reader.start()
         expected = {}
-        # Batches that fit into a segment.
+        # Each batch must fit into a segment.
         producer = confluent_kafka.Producer({"bootstrap.servers": dev.bootstrap, "enable.idempotence": True, "linger.ms": 2,
                                              "batch.size": 100_000})
         for i in range(count):
@@ -96,7 +96,7 @@ def test_last_value_of_each_key_under_load(kz, tmp_path):
         dev.stop()
 
 
-def test_committed_offsets_do_not_grow_for_ever(kz, tmp_path):
+def test_offsets_topic_is_compacted(kz, tmp_path):
     dev = start(kz, tmp_path)
     try:
         dev.create_topic("t")

@@ -1,10 +1,10 @@
-"""Tab in real shells offers what a running cluster has."""
+"""Tab completion in bash, fish and zsh, including names from a running cluster."""
 import pytest
 
 import kzlib
 from terminal import Terminal
 
-# Tab puts all that matches on the line, and Ctrl-T prints the line.
+# Tab inserts all matches into the command line, and Ctrl-T prints the line.
 ZSHRC = """cd ~/empty; PS1='ready> '; fpath=(~/functions $fpath); bindkey -e
 autoload -U compinit; compinit -u -D
 _all() { _main_complete; compstate[insert]=all; compstate[list]= }; zle -C all complete-word _all; bindkey '^I' all
@@ -14,13 +14,13 @@ show() { print -r -- "<<$BUFFER>>" }; zle -N show; bindkey '^T' show
 
 @pytest.fixture(scope="module")
 def shells(kz, dev, tmp_path_factory):
-    """Each shell as a function from a command line to what it offers, with the servers in kz.toml."""
+    """One function per shell that maps a command line to its completions. The server addresses come from kz.toml."""
     home = tmp_path_factory.mktemp("home")
     (home / "kz").symlink_to(kz)
     (home / "kafka-topics.sh").symlink_to(kz)
     (home / "kz.toml").write_text(f'context = "dev"\n[contexts.dev]\nbootstrap-server = "{dev.bootstrap}"\nzookeeper = "{dev.zookeeper}"\n')
     env = {"PATH": f"{home}:/usr/bin:/bin", "KZ_CONFIG": str(home / "kz.toml"), "HOME": str(home)}
-    (home / "empty").mkdir()  # files are offered too
+    (home / "empty").mkdir()  # the shells also complete file names
     for shell in ("bash", "fish", "zsh"):
         (home / shell).write_text(kzlib.run(kz, "help", f"--{shell}", check=0).stdout)
 
@@ -60,7 +60,7 @@ def test_values_of_a_running_cluster(dev, shells):
                               ("kz lag --watch b", ["billing"]), ("kz streams-application-reset --input-topics orders-i", ["orders-in"]),
                               ("kz configs --describe --broker ", ["0"]), ("kz log-dirs --describe --broker-list ", ["0"]),
                               ("kz zk-cli ls /brokers/t", ["/brokers/topics"])):
-            # Nobody waits long for Tab: a busy cluster may offer nothing at first.
+            # Completion has a short timeout, so the first attempts on a busy cluster may return nothing.
             kzlib.wait_for(f"{line} to offer {offered}", lambda: shell(line) == offered)  # noqa: B023
 
 
@@ -76,19 +76,19 @@ def test_commands_options_and_configuration_keys(shells):
             assert sorted(shell(line)) == offered, f"{shell.__name__}: {line}"
 
 
-def test_a_file_is_no_place_for_options(shells):
+def test_options_are_not_offered_where_a_file_is_expected(shells):
     bash = shells[0]
     assert bash("kz delete-records --offset-json-file ") == []
     assert "--offset-json-file" in bash("kz delete-records ")
 
 
-def test_nothing_is_offered_when_no_cluster_answers(kz):
+def test_nothing_is_offered_if_the_cluster_is_unreachable(kz):
     p = kzlib.run(kz, "help", "--complete", "topics", "--bootstrap-server", "127.0.0.1:1", "--topic", "a", timeout=30)
     assert p.stdout == p.stderr == "" and p.returncode in (0, 3)
 
 
-def test_servers_of_kz_toml_are_offered_as_they_are(kz, tmp_path):
-    """On a terminal: bash breaks words at colons, and would put a backslash before each."""
+def test_servers_from_kz_toml_are_completed_without_escaping(kz, tmp_path):
+    """Uses a terminal, because bash splits words at colons and would escape each colon with a backslash."""
     (tmp_path / "kz").symlink_to(kz)
     (tmp_path / "kz.toml").write_text('[contexts.a]\nbootstrap-server = "localhost:19092"\n')
     (tmp_path / "rc").write_text(f"PS1='> '; source <({kz} help --bash)\n")

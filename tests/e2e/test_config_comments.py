@@ -1,4 +1,5 @@
-"""Comments after values, as tutorials print them: one failed start names every bad line and the cause, and creates nothing."""
+"""Trailing comments in properties files, which tutorials often contain, become part of the value. One failed start reports every such line
+with the cause, and creates no files."""
 import re
 
 import pytest
@@ -17,15 +18,15 @@ def test_server_properties(kz, tmp_path, daemon):
     lines = ["broker.id=0#21行,broker的全局唯一编号", "listeners=PLAINTEXT://127.0.0.1:9092#31行", "num.io.threads=8 #45行", f"log.dirs={tmp_path}/data#60行,logs",
              "log.retention.hours=168 // a week", "zookeeper.connect=127.0.0.1:1/kafka # zk", "num.partitions=many", "log.segment.bytes=1"]
     (tmp_path / "server.properties").write_text("\n".join(lines))
-    said = kzlib.run(kz, "kafka-server-start", *daemon, "server.properties", cwd=tmp_path, env={"LOG_DIR": str(tmp_path / "out")}, check=1).stderr
-    assert bad_lines(said, "server.properties") == [1, 2, 3, 4, 5, 6]
-    assert len(said.splitlines()) == 8 and "7: num.partitions=many" in said and "8: log.segment.bytes=1" in said
+    output = kzlib.run(kz, "kafka-server-start", *daemon, "server.properties", cwd=tmp_path, env={"LOG_DIR": str(tmp_path / "out")}, check=1).stderr
+    assert bad_lines(output, "server.properties") == [1, 2, 3, 4, 5, 6]
+    assert len(output.splitlines()) == 8 and "7: num.partitions=many" in output and "8: log.segment.bytes=1" in output
     assert bad_lines(kzlib.run(kz, "doctor", "server.properties", cwd=tmp_path, check=1).stdout, "server.properties") == [1, 2, 3, 4, 5, 6]
     assert [p.name for p in tmp_path.iterdir()] == ["server.properties"]
 
 
 def test_values_that_may_contain_a_hash(dev, tmp_path):
-    """A directory that exists may hold data, and passwords are free text."""
+    """An existing directory with # in its name may hold data, and passwords can contain any character."""
     (tmp_path / "disk #1").mkdir()
     (tmp_path / "server.properties").write_text(f"zookeeper.connect={dev.zookeeper}/hash\nlisteners=PLAINTEXT://127.0.0.1:0\nlog.dirs={tmp_path}/disk #1\n"
                                                 "ssl.key.password=hunter2 # secret\nssl.keystore.password=a#b\nbroker.rack=r1 # first\n")

@@ -1,4 +1,4 @@
-"""Secrets that stand in no configuration file: config.providers of a broker and of the tools."""
+"""config.providers in the broker and the tools: secrets that are kept outside the configuration files."""
 import pytest
 
 import kzlib
@@ -10,7 +10,7 @@ PROVIDERS = "config.providers=file, dir,env,unused\n" + "".join(
 MODULE = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 
 
-def test_the_secret_is_the_password_and_not_its_name(kz, tmp_path):
+def test_password_is_the_resolved_value_not_the_variable(kz, tmp_path):
     (tmp_path / "secrets").write_text("admin=se${env:HOME}cret\n")
     (tmp_path / "password").write_text("se${env:HOME}cret")
     variable = f"${{file:{tmp_path}/secrets:admin}}"
@@ -34,7 +34,7 @@ def test_the_secret_is_the_password_and_not_its_name(kz, tmp_path):
         cluster.close()
 
 
-@pytest.mark.parametrize("lines, told", [
+@pytest.mark.parametrize("lines, expected", [
     ("a=${file:/no/such:key}", "a: ${file:/no/such:key}: there is no file /no/such"),
     ("a=${file:/dev/null:key}", "/dev/null has no line key="),
     ("a=${dir:/no:such}", "cannot read /no/such"),
@@ -44,15 +44,15 @@ def test_the_secret_is_the_password_and_not_its_name(kz, tmp_path):
     ("a=${file:/etc/passwd:root}\nconfig.providers.file.param.allowed.paths=/et", "allowed.paths does not have"),
     ("a=${env:A}\nconfig.providers.env.class=com.example.Vault", "config.providers.env.class=com.example.Vault: Java classes cannot be loaded"),
 ], ids=["no file", "no key", "not in directory", "not set", "not listed", "outside", "beside", "foreign class"])
-def test_a_variable_without_a_value_is_an_error(kz, tmp_path, lines, told):
+def test_a_variable_without_a_value_is_an_error(kz, tmp_path, lines, expected):
     file = tmp_path / "server.properties"
     file.write_text(f"zookeeper.connect=localhost:1\nlog.dirs={tmp_path}/logs\n{PROVIDERS}{lines}\n")
-    assert told in kzlib.run(kz, "kafka-server-start", file, check=1).stderr
-    assert told in kzlib.run(kz, "topics", "--list", "--bootstrap-server", "localhost:1", "--command-config", file, check=1).stderr
-    assert told in " ".join(kzlib.run(kz, "doctor", file, check=1).stdout.split())
+    assert expected in kzlib.run(kz, "kafka-server-start", file, check=1).stderr
+    assert expected in kzlib.run(kz, "topics", "--list", "--bootstrap-server", "localhost:1", "--command-config", file, check=1).stderr
+    assert expected in " ".join(kzlib.run(kz, "doctor", file, check=1).stdout.split())
 
 
-def test_a_variable_that_apache_stored_is_not_in_the_way_of_other_keys(kz, tmp_path):
+def test_variable_stored_by_apache_does_not_block_changes_to_other_keys(kz, tmp_path):
     cluster = Cluster(kz, tmp_path, makes=("kz",))
     alter = "configs", "--alter", "--broker", 0, "--add-config"
     try:

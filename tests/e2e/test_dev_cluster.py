@@ -1,4 +1,4 @@
-"""`kz dev --brokers 3`: a cluster in one process, whose brokers stop, die and start while the others serve."""
+"""`kz dev --brokers 3`: a cluster in one process, in which single brokers can be stopped, killed and started."""
 import contextlib
 import json
 import re
@@ -12,7 +12,7 @@ from kafka_cluster import Writer, described
 
 
 class DevCluster(kzlib.Dev):
-    """What it prints of its addresses is used."""
+    """A `kz dev` with three brokers. The addresses are parsed from its output."""
 
     def __init__(self, kz, directory, *options):
         super().__init__(kz, directory, ["--brokers", "3", *options])
@@ -38,7 +38,7 @@ class DevCluster(kzlib.Dev):
     def zookeeper(self):
         return self.zk
 
-    def verb(self, *words, check=0):
+    def control(self, *words, check=0):
         return kzlib.run(self.kz, "dev", *words, "--data-dir", self.data, check=check)
 
     def partitions(self, topic):
@@ -48,7 +48,7 @@ class DevCluster(kzlib.Dev):
         kzlib.wait_for(f"{topic} in sync on {isr}", lambda: all(
             leader in isr and found == list(isr) for leader, _, found in self.partitions(topic).values()))
 
-    def pass_on(self, topic, text):
+    def round_trip(self, topic, text):
         self.tool("console-producer", "--topic", topic, "--request-required-acks", "all", input=text + "\n", check=0)
         got = self.tool("console-consumer", "--topic", topic, "--group", "readers", "--from-beginning", "--max-messages", 1, check=0)
         assert got.stdout == text + "\n"
@@ -61,19 +61,19 @@ def three(kz, tmp_path):
     cluster.stop()
 
 
-def test_status_for_programs(three):
-    three.verb("stop", 1)
-    servers = json.loads(three.verb("status", "-o", "json").stdout)
+def test_status_as_json_and_table(three):
+    three.control("stop", 1)
+    servers = json.loads(three.control("status", "-o", "json").stdout)
     assert [f"{s['host']}:{s['port']}" for s in servers] == [three.zk, *three.addresses.split(",")]
     assert [(s["server"], s["id"], s["state"]) for s in servers] == [
         ("zookeeper", None, "running"), ("broker", 0, "running"), ("broker", 1, "stopped"), ("broker", 2, "running")]
-    assert three.verb("status", "-o", "table").stdout.split()[:5] == ["SERVER", "ID", "HOST", "PORT", "STATE"]
-    assert "--output goes with status" in three.verb("start", 1, "-o", "json", check=1).stderr
+    assert three.control("status", "-o", "table").stdout.split()[:5] == ["SERVER", "ID", "HOST", "PORT", "STATE"]
+    assert "--output goes with status" in three.control("start", 1, "-o", "json", check=1).stderr
 
 
-def test_replica_verification_goes_on_without_a_broker(three, tmp_path):
+def test_replica_verification_continues_without_a_broker(three, tmp_path):
     three.tool("topics", "--create", "--topic", "t", check=0)
-    three.verb("stop", 2)
+    three.control("stop", 2)
     p = kzlib.Process([three.kz, "replica-verification", "--broker-list", three.bootstrap, "--report-interval-ms", 100, "--max-wait-ms", 50],
                       tmp_path / "verified")
     try:
@@ -83,71 +83,71 @@ def test_replica_verification_goes_on_without_a_broker(three, tmp_path):
         p.kill()
 
 
-def test_brokers_come_and_go_under_a_writer(three):
-    """Each broker stops or dies in turn: nothing acknowledged is lost, groups go on."""
+def test_brokers_restart_under_load(three):
+    """Each broker is stopped or killed in turn. No acknowledged record is lost, and consumer groups keep working."""
     three.tool("topics", "--create", "--topic", "t", "--partitions", 3, check=0)
     assert sorted(l for l, _, _ in three.partitions("t").values()) == [0, 1, 2]
     assert all(len(replicas) == 3 for _, replicas, _ in three.partitions("t").values())
     three.tool("topics", "--create", "--topic", "idle", check=0)
-    three.pass_on("idle", "first")
+    three.round_trip("idle", "first")
     assert all(len(replicas) == 3 for _, replicas, _ in three.partitions("__consumer_offsets").values())
-    addresses = three.verb("status").stdout
+    addresses = three.control("status").stdout
     writer = Writer(three.bootstrap, "t", 3)
-    for broker, verb in ((0, "stop"), (1, "kill"), (2, "stop"), (0, "kill")):
+    for broker, action in ((0, "stop"), (1, "kill"), (2, "stop"), (0, "kill")):
         seen = writer.count()
         kzlib.wait_for("records", lambda: writer.count() > seen + 100)
         others = [b for b in (0, 1, 2) if b != broker]
-        assert three.verb(verb, broker).stdout == f"broker {broker} {'killed' if verb == 'kill' else 'stopped'}\n"
-        assert re.search(rf"broker {broker} .* stopped", three.verb("status").stdout)
+        assert three.control(action, broker).stdout == f"broker {broker} {'killed' if action == 'kill' else 'stopped'}\n"
+        assert re.search(rf"broker {broker} .* stopped", three.control("status").stdout)
         with pytest.raises(OSError):
             kzlib.can_connect(int(three.addresses.split(",")[broker].split(":")[1]))
         three.wait_in_sync("t", others)
-        three.pass_on("idle", f"without {broker} by {verb}")
+        three.round_trip("idle", f"without {broker} by {action}")
         seen = writer.count()
         kzlib.wait_for("more records", lambda: writer.count() > seen + 100)
         clean = three.data / f"kafka-{broker}/.kafka_cleanshutdown"
-        assert clean.exists() == (verb == "stop")
-        assert f"broker {broker} started on {three.addresses.split(',')[broker]}" in three.verb("start", broker).stdout
+        assert clean.exists() == (action == "stop")
+        assert f"broker {broker} started on {three.addresses.split(',')[broker]}" in three.control("start", broker).stdout
         three.wait_in_sync("t")
     writer.stop()
     writer.check(three.bootstrap)
-    assert three.verb("status").stdout == addresses
+    assert three.control("status").stdout == addresses
 
 
-def test_a_later_start_finds_everything(three):
+def test_restart_keeps_topics_and_offsets(three):
     three.tool("topics", "--create", "--topic", "kept", "--partitions", 3, check=0)
-    three.pass_on("kept", "one")
-    assert "kz dev has stopped" in three.verb("stop").stdout
+    three.round_trip("kept", "one")
+    assert "kz dev has stopped" in three.control("stop").stdout
     assert three.process.ends() == 0
     three.start()
     three.wait_in_sync("kept")
     assert all(replicas and len(replicas) == 3 for _, replicas, _ in three.partitions("kept").values())
-    three.pass_on("kept", "two")  # the group goes on after the first
+    three.round_trip("kept", "two")  # the group resumes after the first record
     three.kill()
     three.start()
     assert "Waiting until a controller" not in (three.data / "kz-dev.log").read_text()
     three.wait_in_sync("kept")
-    three.pass_on("kept", "three")
+    three.round_trip("kept", "three")
     read = three.tool("console-consumer", "--topic", "kept", "--from-beginning", "--max-messages", 3, check=0).stdout
     assert sorted(read.split()) == ["one", "three", "two"]
 
 
-def test_whom_it_obeys(three):
+def test_control_socket_is_private_and_tolerates_bad_clients(three):
     socket_file = three.data / "control"
     assert stat.S_ISSOCK(socket_file.stat().st_mode) and stat.S_IMODE(socket_file.stat().st_mode) == 0o600
-    # Somebody who connects and says nothing, or nonsense, holds up nobody.
+    # A client that sends nothing, or garbage, does not block other clients.
     silent = [socket.socket(socket.AF_UNIX) for _ in range(2)]
-    with contextlib.chdir(three.data):  # its whole path may be too long
+    with contextlib.chdir(three.data):  # the absolute path may be too long for a Unix socket
         for s in silent:
             s.connect("control")
     silent[0].sendall(b"\0\xff" * 5000)
-    assert three.verb("status").stdout.count("running") == 3
+    assert three.control("status").stdout.count("running") == 3
     for s in silent:
         s.close()
 
 
-def refused(kz, *args, **kw):
-    """One line on standard error, and nothing else."""
+def error_of(kz, *args, **kw):
+    """Runs a `kz dev` command that must fail with one line on standard error and no other output. Returns the line."""
     p = kzlib.run(kz, "dev", *args, check=1, **kw)
     assert p.stdout == "" and len(p.stderr.splitlines()) == 1 and p.stderr.startswith("kz dev: "), p
     return p.stderr
@@ -155,36 +155,36 @@ def refused(kz, *args, **kw):
 
 def test_errors_say_what_to_do(kz, three, tmp_path):
     data = ["--data-dir", three.data]
-    assert "there is no broker 3: there are 0, 1 and 2" in refused(kz, "stop", 3, *data)
-    assert "start which broker? There are 0, 1 and 2" in refused(kz, "start", *data)
-    assert "what is 'halt'?" in refused(kz, "halt", *data)
-    assert "--port is for the start" in refused(kz, "stop", 1, "--port", 1, *data)
-    assert "in use by another kz dev" in refused(kz, "--brokers", 3, "--port", 0, "--zookeeper-port", 0, *data)
-    assert three.verb("start", 1).stdout == "broker 1 runs already\n"
-    # A port that somebody else has taken while the broker was down.
-    three.verb("stop", 1)
+    assert "there is no broker 3: there are 0, 1 and 2" in error_of(kz, "stop", 3, *data)
+    assert "start which broker? There are 0, 1 and 2" in error_of(kz, "start", *data)
+    assert "what is 'halt'?" in error_of(kz, "halt", *data)
+    assert "--port is for the start" in error_of(kz, "stop", 1, "--port", 1, *data)
+    assert "in use by another kz dev" in error_of(kz, "--brokers", 3, "--port", 0, "--zookeeper-port", 0, *data)
+    assert three.control("start", 1).stdout == "broker 1 runs already\n"
+    # Another process takes the port while the broker is down.
+    three.control("stop", 1)
     port = int(three.addresses.split(",")[1].split(":")[1])
     with socket.create_server(("127.0.0.1", port)):
-        assert f"127.0.0.1:{port}: Address already in use" in refused(kz, "start", 1, *data)
-    three.verb("start", 1)
+        assert f"127.0.0.1:{port}: Address already in use" in error_of(kz, "start", 1, *data)
+    three.control("start", 1)
     three.stop()
-    assert f"none runs on {three.data}" in refused(kz, "stop", 1, *data)
+    assert f"none runs on {three.data}" in error_of(kz, "stop", 1, *data)
     for brokers in (1, 2):
-        why = refused(kz, "--brokers", brokers, "--port", 0, "--zookeeper-port", 0, *data)
-        assert f"3 brokers, not of {brokers}: --brokers 3 opens it" in why
-    assert "1 to 32" in refused(kz, "--brokers", 0)
-    assert "no 3 ports from there on" in refused(kz, "--brokers", 3, "--port", 65534)
-    # The second broker's port is taken: named, and nothing stays behind.
+        error = error_of(kz, "--brokers", brokers, "--port", 0, "--zookeeper-port", 0, *data)
+        assert f"3 brokers, not of {brokers}: --brokers 3 opens it" in error
+    assert "1 to 32" in error_of(kz, "--brokers", 0)
+    assert "no 3 ports from there on" in error_of(kz, "--brokers", 3, "--port", 65534)
+    # The port of the second broker is in use. The error names it.
     first = kzlib.free_port(2)
     with socket.create_server(("127.0.0.1", first + 1)):
-        why = refused(kz, "--brokers", 3, "--port", first, "--zookeeper-port", 0, "--data-dir", tmp_path / "other")
-        assert f"127.0.0.1:{first + 1}: Address already in use" in why
+        error = error_of(kz, "--brokers", 3, "--port", first, "--zookeeper-port", 0, "--data-dir", tmp_path / "other")
+        assert f"127.0.0.1:{first + 1}: Address already in use" in error
 
 
-def test_the_running_one_is_found(kz, tmp_path):
-    """Without --data-dir: the one that runs on a default directory, and if there are several, their names."""
+def test_running_instance_is_found_without_data_dir(kz, tmp_path):
+    """Commands address the instance that runs in a default directory. If several are running, the error lists their directories."""
     env = {"XDG_DATA_HOME": str(tmp_path)}
-    assert "none runs" in refused(kz, "status", env=env)
+    assert "none runs" in error_of(kz, "status", env=env)
     ports = ["--port", 0, "--zookeeper-port", 0]
     three = kzlib.Process([kz, "dev", "--brokers", 3, *ports], tmp_path / "three.log", env=env)
     one = None
@@ -193,8 +193,8 @@ def test_the_running_one_is_found(kz, tmp_path):
         assert kzlib.run(kz, "dev", "stop", 2, env=env, check=0).stdout == "broker 2 stopped\n"
         one = kzlib.Process([kz, "dev", *ports], tmp_path / "one.log", env=env)
         kzlib.wait_for("one", lambda: "Ctrl-C" in one.output())
-        why = refused(kz, "start", 2, env=env)
-        assert f"{tmp_path}/kz/dev, {tmp_path}/kz/dev-3" in why
+        error = error_of(kz, "start", 2, env=env)
+        assert f"{tmp_path}/kz/dev, {tmp_path}/kz/dev-3" in error
         assert "broker 2 started" in kzlib.run(kz, "dev", "start", 2, "--brokers", 3, env=env, check=0).stdout
     finally:
         for p in filter(None, (three, one)):

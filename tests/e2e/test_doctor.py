@@ -1,4 +1,4 @@
-"""kz doctor finds the causes of real faults: those that the first guides to a cluster end with, and what operators report."""
+"""kz doctor diagnoses real faults, taken from the troubleshooting sections of cluster tutorials and from operators' reports."""
 import json
 import socket
 import ssl
@@ -12,7 +12,7 @@ import kzlib
 
 
 def doctor(kz, *args, status=1, **kw):
-    """What was found, by level."""
+    """Runs kz doctor and returns its findings by level."""
     p = kzlib.run(kz, "doctor", *args, "-o", "json", check=status, **kw)
     found = {"problem": [], "warning": [], "note": []}
     for finding in json.loads(p.stdout):
@@ -20,17 +20,17 @@ def doctor(kz, *args, status=1, **kw):
     return found
 
 
-def test_a_cluster_in_order(dev):
+def test_healthy_cluster(dev):
     found = doctor(dev.kz, "--bootstrap-server", dev.bootstrap, status=0)
     assert not found["problem"] and any("is alone" in n for n in found["note"])
     p = kzlib.run(dev.kz, "doctor", "--bootstrap-server", dev.bootstrap, check=0)
     assert p.stdout.endswith("\nnothing is wrong\n") and p.stderr == ""
 
 
-def test_zookeepers_address_in_the_place_of_a_brokers(dev):
+def test_zookeeper_address_given_as_bootstrap_server(dev):
     [problem] = doctor(dev.kz, "--bootstrap-server", dev.zookeeper)["problem"]
     assert "ZooKeeper" in problem and f"--bootstrap-server {dev.bootstrap}" in problem
-    found = doctor(dev.kz, dev.zookeeper, status=0)  # asked about by itself it is no mistake
+    found = doctor(dev.kz, dev.zookeeper, status=0)  # as a positional argument, a ZooKeeper address is valid
     assert any(dev.bootstrap in n for n in found["note"])
 
 
@@ -64,7 +64,7 @@ def test_data_of_another_cluster(dev, tmp_path):
     meta.write_text("version=0\nbroker.id=1\ncluster.id=AAAAAAAAAAAAAAAAAAAAAA\n")
     [problem] = doctor(dev.kz, path)["problem"]
     assert "The data belongs to cluster AAAAAAAAAAAAAAAAAAAAAA" in problem and str(meta) in problem
-    # The broker says the same: which file, whose data, what to do.
+    # The broker reports the same file, cluster ID and fix.
     p = kzlib.run(dev.kz, "kafka-server-start", path, check=1)
     remedy = "correct zookeeper.connect, or put ZooKeeper's old dataDir back"
     assert remedy in problem and remedy in p.stderr
@@ -74,7 +74,7 @@ def test_data_of_another_cluster(dev, tmp_path):
     assert f"The data is broker 7's by {meta}: set broker.id=7" in p.stderr
 
 
-def test_a_running_broker_is_no_fault(dev):
+def test_running_broker_is_not_reported_as_a_conflict(dev):
     config = f"broker.id=0\nlisteners=PLAINTEXT://{dev.bootstrap}\nzookeeper.connect={dev.zookeeper}\noffsets.topic.replication.factor=1\n"
     logs = next(dev.data.rglob("meta.properties")).parent
     path = dev.dir / "running.properties"
@@ -82,7 +82,7 @@ def test_a_running_broker_is_no_fault(dev):
     assert not doctor(dev.kz, path, status=0)["problem"]
 
 
-def test_clients_are_sent_to_where_nobody_is(kz, tmp_path):
+def test_unresolvable_advertised_listener(kz, tmp_path):
     dev = kzlib.Dev(kz, tmp_path, options=["--advertised-host", "no-such-host.invalid"]).start()
     try:
         found = doctor(kz, "--bootstrap-server", dev.bootstrap)["problem"]
@@ -149,16 +149,16 @@ def test_errors_in_a_log_and_on_the_command_line(kz, tmp_path):
     assert problem.startswith(f"{log}:1 and 2 more lines: the client was given ZooKeeper's address")
     p = kzlib.run(kz, "doctor", "Replication factor: 2 larger than available brokers: 1", check=1)
     assert "broker.id that is taken" in p.stdout
-    assert "second JVM" in kzlib.run(kz, "doctor", "OOMKilled", check=1).stdout  # no host's name
+    assert "second JVM" in kzlib.run(kz, "doctor", "OOMKilled", check=1).stdout  # not treated as a host name
 
 
-def test_texts_do_not_say_that_all_is_well(kz, tmp_path):
-    """Only servers and configurations that were looked at can be in order."""
+def test_unrecognized_text_is_not_reported_as_healthy(kz, tmp_path):
+    """kz doctor may report success only for servers and configurations that it has checked."""
     log = tmp_path / "app.log"
     log.write_text("all fine\nERROR something odd\n")
-    for word, told in (("some unknown message", "not known here"), (log, "no line in it is an error that is known")):
+    for word, expected in (("some unknown message", "not known here"), (log, "no line in it is an error that is known")):
         p = kzlib.run(kz, "doctor", word, check=0)
-        assert told in p.stdout and "nothing is wrong" not in p.stdout
+        assert expected in p.stdout and "nothing is wrong" not in p.stdout
 
 
 def test_a_single_word_may_be_an_error_or_a_file(kz, tmp_path):

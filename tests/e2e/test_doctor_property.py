@@ -1,6 +1,6 @@
-"""The property: kz doctor reports a problem if and only if the server cannot start, and changes nothing while it checks.
+"""Property test: kz doctor reports a problem if and only if the server cannot start, and it changes no file.
 
-Each case takes the files of a server that has run and applies some faults: each one alone, then random combinations."""
+Each case injects faults into the files of a server that has run before: first each fault by itself, then random combinations."""
 import os
 import pathlib
 import random
@@ -14,7 +14,7 @@ import pytest
 import kzlib
 
 NOBODY = 65534
-# File permissions do not bind root.
+# File permissions do not apply to root.
 AS_USER = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"] if os.geteuid() == 0 else []
 
 
@@ -52,7 +52,7 @@ class Server:
         log.unlink(missing_ok=True)
         p = kzlib.Process([*AS_USER, self.kz, *self.command, self.config], log, env=self.env, cwd=self.dir)
         try:
-            kzlib.wait_for("the start or the end", lambda: not p.alive() or self.serving in p.output())
+            kzlib.wait_for("the server to start or exit", lambda: not p.alive() or self.serving in p.output())
             started = p.alive()
             if started:
                 meanwhile()
@@ -72,7 +72,7 @@ class Server:
         before = self.files()
         doctor = kzlib.run(*AS_USER, self.kz, "doctor", self.config, env=self.env, cwd=self.dir)
         assert self.files() == before
-        # A nearly full disk of the test machine is no fault of the case.
+        # Ignore a nearly full disk on the test machine.
         problems = [line for line in doctor.stdout.splitlines() if line.startswith("problem") and "% full" not in line]
         started = self.starts()
         assert doctor.returncode in ((1,) if problems else (0, 1)), doctor.stderr
@@ -101,7 +101,7 @@ def znode(*words):
 
 
 def cases(harmless, fatal):
-    """Names of faults, and whether the server starts; None for combinations, where one fault may undo another."""
+    """Test parameters: the faults, and whether the server must start. That is None for combinations, where one fault may undo another."""
     rng = random.Random(22)
     names = [*harmless, *fatal]
     found = [([name], name in harmless) for name in names] + [(sorted(rng.sample(names, 2), key=names.index), None) for _ in range(6)]

@@ -1,4 +1,4 @@
-"""Dynamic keys of brokers that reach threads, timers and connections: in force at once, or after the start that the log names."""
+"""Dynamic broker configs for threads, timers and connections take effect immediately, or the log reports that they need a restart."""
 import contextlib
 import pathlib
 
@@ -21,7 +21,7 @@ def test_dynamic_threads(kz, tmp_path):
         kzlib.wait_for("a second fetcher", lambda: "broker-1-fetcher-1" in relays[0].clients(FETCH))
         for _ in range(2):
             c.tool("console-producer", "--topic", "t", "--property", "parse.key=true", input="k\tv\n", check=0)
-        kzlib.wait_for("a cleaning", lambda: "Cleaned log t-" in follower.process.output())
+        kzlib.wait_for("the log cleaner to run", lambda: "Cleaned log t-" in follower.process.output())
         assert "num.io.threads is read only when the broker starts" in follower.process.output()
 
         follower.kill()

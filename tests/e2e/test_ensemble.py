@@ -1,4 +1,4 @@
-"""Three servers: elections, failover, catching up, sessions that move."""
+"""A ZooKeeper ensemble of three servers: leader election, failover, catch-up and session migration."""
 import signal
 import threading
 import time
@@ -17,14 +17,14 @@ def three(kz, tmp_path):
 
 
 def trees(ensemble):
-    """The tree of every running member, read from that member."""
+    """Reads the data tree from each running member."""
     out = {}
     for sid, m in ensemble.members.items():
         if not m.running():
             continue
         c = zklib.client(m.address)
         c.sync("/")
-        # /zookeeper/config is written by each server from its own file, with its own times.
+        # Each server writes /zookeeper/config from its own file, so its timestamps differ.
         out[sid] = {p: v for p, v in zklib.tree(c).items() if not p.startswith("/zookeeper")}
         c.stop()
         c.close()
@@ -44,7 +44,7 @@ def test_first_start_elects_the_largest_id_of_the_first_majority(three):
     three.start(0, 1)
     assert three.wait_serving() == 1
     three.start(2)
-    kzlib.wait_for("server 2 follows", lambda: three[2].mode() == "follower")
+    kzlib.wait_for("server 2 to follow", lambda: three[2].mode() == "follower")
     assert three.modes() == {0: "follower", 1: "leader", 2: "follower"}
 
 
@@ -53,7 +53,7 @@ def test_a_write_anywhere_is_read_everywhere(three):
     clients = {sid: zklib.client(m.address) for sid, m in three.members.items()}
     for sid, c in clients.items():
         c.create(f"/from-{sid}", str(sid).encode())
-        assert c.get(f"/from-{sid}")[0] == str(sid).encode()  # its own write, at once
+        assert c.get(f"/from-{sid}")[0] == str(sid).encode()  # read-your-writes
     for c in clients.values():
         c.sync("/")
         assert {f"from-{sid}" for sid in clients} <= set(c.get_children("/"))
@@ -86,9 +86,9 @@ def test_no_acknowledged_write_is_lost_when_the_leader_is_killed(three):
     kzlib.wait_for("some load", lambda: len(acknowledged) > 50)
     three[leader].kill()
     at = len(acknowledged)
-    kzlib.wait_for("writes go on", lambda: len(acknowledged) > at + 50)
+    kzlib.wait_for("writes to resume", lambda: len(acknowledged) > at + 50)
     three[leader].start()
-    kzlib.wait_for("the old leader follows", lambda: three[leader].mode() == "follower")
+    kzlib.wait_for("the old leader to follow", lambda: three[leader].mode() == "follower")
     stop.set()
     thread.join()
     assert set(acknowledged) <= set(c.get_children("/load"))
@@ -107,45 +107,45 @@ def test_a_member_catches_up_by_diff_and_by_snapshot(three):
     for n in range(20):
         c.create(f"/a/{n}", b"d")
     three[follower].start()
-    kzlib.wait_for("it follows", lambda: three[follower].mode() == "follower")
+    kzlib.wait_for("the server to follow", lambda: three[follower].mode() == "follower")
     equal_trees(three)
     three[follower].kill()
     for n in range(700):
         c.create_async(f"/a/b{n}", b"s")
     c.create("/last", b"")
     three[follower].start()
-    kzlib.wait_for("it follows", lambda: three[follower].mode() == "follower")
+    kzlib.wait_for("the server to follow", lambda: three[follower].mode() == "follower")
     assert "Getting a snapshot from leader" in three[follower].process.output()
     c.stop()
     c.close()
     equal_trees(three)
 
 
-def test_a_session_moves_with_its_ephemerals(three):
+def test_session_moves_to_another_server_with_its_ephemerals(three):
     three.start().wait_serving()
     c = zklib.client(three.addresses, timeout=10)
     c.create("/eph", b"", ephemeral=True)
     session = c.client_id
     here = next(m for m in three.members.values() if m.port == c._connection._socket.getpeername()[1])
     here.kill()
-    kzlib.wait_for("the client is elsewhere", lambda: c.connected and c.retry(c.exists, "/eph"))
+    kzlib.wait_for("the client to reconnect to another server", lambda: c.connected and c.retry(c.exists, "/eph"))
     assert c.client_id == session
     here.start()
     three.wait_serving()
     c.stop()
     c.close()
     other = zklib.client(three.addresses)
-    kzlib.wait_for("the ephemeral went with its session", lambda: other.exists("/eph") is None)
+    kzlib.wait_for("the ephemeral to be deleted with its session", lambda: other.exists("/eph") is None)
     other.stop()
     other.close()
 
 
-def test_without_a_quorum_nobody_serves(three):
+def test_no_server_serves_without_a_quorum(three):
     leader = three.start().wait_serving()
     for sid in list(three.members):
         if sid != leader:
             three[sid].kill(signal.SIGSTOP)
-    kzlib.wait_for("the leader gives up", lambda: three[leader].mode() is None)
+    kzlib.wait_for("the leader to step down", lambda: three[leader].mode() is None)
     assert "not currently serving" in kzlib.four_letter(three[leader].port, "srvr")
     assert kzlib.four_letter(three[leader].port, "isro") == "null"
     for sid in three.members:
@@ -155,7 +155,7 @@ def test_without_a_quorum_nobody_serves(three):
 
 
 @pytest.mark.parametrize("myid,text", [(None, "/myid` for server.1"), ("x\n", "is not a number"), ("7\n", "not in the peer list")])
-def test_a_wrong_myid_is_refused(three, myid, text):
+def test_invalid_myid_is_rejected(three, myid, text):
     m = three[0]
     (m.data / "myid").unlink()
     if myid is not None:
@@ -182,11 +182,11 @@ def test_an_observer_serves_and_does_not_vote(kz, tmp_path):
         other.stop()
         other.close()
         e[4].start()
-        kzlib.wait_for("it observes again", lambda: e[4].mode() == "observer")
+        kzlib.wait_for("the observer to rejoin", lambda: e[4].mode() == "observer")
         assert "/meanwhile" in equal_trees(e)
-        # One voter of three with an observer is no quorum.
+        # One of three voters plus an observer is not a quorum.
         e[1].kill()
-        kzlib.wait_for("the leader gives up", lambda: e[2].mode() is None)
+        kzlib.wait_for("the leader to step down", lambda: e[2].mode() is None)
 
 
 def test_garbage_on_the_election_and_quorum_ports(three):
@@ -199,13 +199,13 @@ def test_garbage_on_the_election_and_quorum_ports(three):
         if line.startswith("server."):
             _, quorum, election = line.split("=")[1].split(":")
             ports[int(line[7:line.index("=")])] = (int(quorum), int(election))
-    greeting = struct.pack(">qqi", -65536, 99, 15) + b"127.0.0.1:65000"
+    initial_message = struct.pack(">qqi", -65536, 99, 15) + b"127.0.0.1:65000"
     attacks = [
         b"GET / HTTP/1.1\r\n\r\n", os.urandom(4096), b"\xff" * 64, b"\0" * 64,
         struct.pack(">qqi", -65536, 99, -5), struct.pack(">qqi", -65536, 99, 1 << 30), struct.pack(">qqi", -7, 99, 5),
         struct.pack(">qqi", -65536, leader, 15) + b"127.0.0.1:65000",
-        greeting + struct.pack(">i", 1 << 30), greeting + struct.pack(">i", 3) + b"abc",
-        greeting + struct.pack(">i", 40) + os.urandom(40),
+        initial_message + struct.pack(">i", 1 << 30), initial_message + struct.pack(">i", 3) + b"abc",
+        initial_message + struct.pack(">i", 40) + os.urandom(40),
         struct.pack(">iqi", 11, 0, 1 << 30), struct.pack(">iqii", 11, 0, 0, -1), struct.pack(">iqii", 3, 5, -1, -1),
         struct.pack(">iqii", 18, 0, -1, 1 << 20),
     ]
@@ -218,14 +218,14 @@ def test_garbage_on_the_election_and_quorum_ports(three):
                     s.recv(1000)
                 except OSError:
                     pass
-    # Another server with this one's id: turned away, and named once.
-    said = f"The server at /127.0.0.1 has the same id {leader} as this server and is rejected"
+    # A peer with this server's own id is rejected, and this is logged once.
+    output = f"The server at /127.0.0.1 has the same id {leader} as this server and is rejected"
     for _ in range(3):
         with socket.create_connection(("127.0.0.1", ports[leader][1]), timeout=kzlib.LIMIT) as s:
             s.sendall(struct.pack(">qqi", -65536, leader, 15) + b"127.0.0.1:65000")
             assert s.recv(1) == b""
-    kzlib.wait_for("it is named", lambda: said in three[leader].process.output())
-    assert three[leader].process.output().count(said) == 1
+    kzlib.wait_for("the rejection to be logged", lambda: output in three[leader].process.output())
+    assert three[leader].process.output().count(output) == 1
     assert three.modes()[leader] == "leader"
     c = zklib.client(three.addresses)
     c.create("/after", b"")
@@ -250,8 +250,8 @@ def test_leader_serves_no(kz, tmp_path):
             c.close()
 
 
-@pytest.mark.parametrize("cut", [True, False], ids=["TRUNC", "SNAP"])
-def test_what_only_the_dead_leader_logged_goes(three, cut):
+@pytest.mark.parametrize("truncate", [True, False], ids=["TRUNC", "SNAP"])
+def test_uncommitted_transactions_of_the_old_leader_are_discarded(three, truncate):
     leader = three.start().wait_serving()
     others = [sid for sid in three.members if sid != leader]
     c = zklib.client(three[leader].address, timeout=20)
@@ -261,29 +261,29 @@ def test_what_only_the_dead_leader_logged_goes(three, cut):
         three[sid].kill(signal.SIGSTOP)
     for n in range(3):
         c.create_async(f"/lonely-{n}", b"")
-    kzlib.wait_for("the leader logs them", lambda: sum(
+    kzlib.wait_for("the leader to log the proposals", lambda: sum(
         f.read_bytes().count(b"/lonely") for f in (three[leader].log_dir / "version-2").glob("log.*")) == 3)
     three[leader].kill()
     c.stop()
     c.close()
     for sid in others:
-        three[sid].kill()  # with the proposals unread in their sockets
+        three[sid].kill()  # the proposals are still unread in the socket
         three[sid].start()
     kzlib.wait_for("another leader", lambda: "leader" in three.modes().values())
-    if cut:
-        three[leader].start()  # before the new epoch has a transaction: a cut is enough
-        kzlib.wait_for("the old leader follows", lambda: three[leader].mode() == "follower")
+    if truncate:
+        three[leader].start()  # the new epoch has no transaction yet, so TRUNC is enough
+        kzlib.wait_for("the old leader to follow", lambda: three[leader].mode() == "follower")
     d = zklib.client(",".join(three[sid].address for sid in others), timeout=20)
     d.create("/later", b"")
     d.stop()
     d.close()
-    if not cut:
+    if not truncate:
         three[leader].start()
-        kzlib.wait_for("the old leader follows", lambda: three[leader].mode() == "follower")
+        kzlib.wait_for("the old leader to follow", lambda: three[leader].mode() == "follower")
     tree = equal_trees(three)
     assert "/later" in tree and not [p for p in tree if p.startswith("/lonely")]
-    assert ("Truncating log" if cut else "Getting a snapshot") in three[leader].process.output()
+    assert ("Truncating log" if truncate else "Getting a snapshot") in three[leader].process.output()
     three[leader].kill()
     three[leader].start()
-    kzlib.wait_for("it follows after a restart too", lambda: three[leader].mode() == "follower")
+    kzlib.wait_for("the server to follow after a restart", lambda: three[leader].mode() == "follower")
     assert equal_trees(three) == tree

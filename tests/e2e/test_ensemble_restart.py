@@ -1,4 +1,4 @@
-"""What a member of an ensemble finds on its disk when it starts: epochs, cuts that its files cannot make exactly."""
+"""Restarts of an ensemble member with inconsistent files: stale epoch files, logs that cannot be truncated exactly, and gaps in the log."""
 import shutil
 import signal
 import socket
@@ -30,7 +30,7 @@ def epoch_file(member, name):
     return member.data / "version-2" / name
 
 
-def test_an_epoch_file_behind_the_log_is_brought_up_and_one_that_cannot_be_is_refused(three):
+def test_stale_current_epoch_is_repaired_unless_accepted_epoch_is_stale_too(three):
     three.start().wait_serving()
     c = zklib.client(three.addresses, timeout=20)
     c.create("/in-the-epoch", b"")
@@ -39,20 +39,20 @@ def test_an_epoch_file_behind_the_log_is_brought_up_and_one_that_cannot_be_is_re
     three.wait_equal()
     for m in three.members.values():
         m.stop()
-    # As if the server had stopped between the first transaction of the epoch and the file: Java refuses this start.
+    # Simulate a crash after the epoch's first transaction but before currentEpoch is written. Apache ZooKeeper fails to start here.
     m = three[0]
     current, accepted = epoch_file(m, "currentEpoch"), epoch_file(m, "acceptedEpoch")
     epoch = int(current.read_text())
     assert epoch > 0 and int(accepted.read_text()) == epoch
     current.write_text(str(epoch - 1))
     m.start()
-    kzlib.wait_for("currentEpoch is written", lambda: current.read_text().strip() == str(epoch))
+    kzlib.wait_for("currentEpoch to be rewritten", lambda: current.read_text().strip() == str(epoch))
     three.start(1)
     three.wait_serving()
     assert "/in-the-epoch" in tree(m)
     for sid in (0, 1):
         three[sid].stop()
-    # A log ahead of what was ever accepted is another server's.
+    # A log that is ahead of acceptedEpoch must come from another server.
     m = three[2]
     epoch_file(m, "currentEpoch").write_text(str(epoch - 1))
     epoch_file(m, "acceptedEpoch").write_text(str(epoch - 1))
@@ -61,7 +61,7 @@ def test_an_epoch_file_behind_the_log_is_brought_up_and_one_that_cannot_be_is_re
     assert f"The current epoch, {epoch - 1:x}, is older than the last zxid" in r.stdout + r.stderr
 
 
-def test_a_cut_that_the_files_cannot_make_exactly_ends_in_a_snapshot_not_in_a_gap(three):
+def test_inexact_truncation_falls_back_to_a_snapshot(three):
     leader = three.start().wait_serving()
     others = [sid for sid in three.members if sid != leader]
     c = zklib.client(three[leader].address, timeout=20)
@@ -74,21 +74,21 @@ def test_a_cut_that_the_files_cannot_make_exactly_ends_in_a_snapshot_not_in_a_ga
     for n in range(3):
         c.create_async(f"/lonely-{n}", b"")
     logs = three[leader].log_dir / "version-2"
-    kzlib.wait_for("the leader logs them", lambda: sum(f.read_bytes().count(b"/lonely") for f in logs.glob("log.*")) == 3)
+    kzlib.wait_for("the leader to log the proposals", lambda: sum(f.read_bytes().count(b"/lonely") for f in logs.glob("log.*")) == 3)
     three[leader].kill()
     c.stop()
     c.close()
-    # The old leader's log goes; a snapshot of its end alone says how far it was.
+    # Delete the old leader's log. Only the name of a snapshot still records its last zxid.
     for f in logs.glob("log.*"):
         f.unlink()
     snapshots = three[leader].data / "version-2"
     shutil.copy(snapshots / "snapshot.0", snapshots / f"snapshot.{last:x}")
     for sid in others:
-        three[sid].kill()  # with the proposals unread in their sockets
+        three[sid].kill()  # the proposals are still unread in the socket
         three[sid].start()
     kzlib.wait_for("another leader", lambda: "leader" in three.modes().values())
     three[leader].start()
-    kzlib.wait_for("the old leader follows", lambda: three[leader].mode() == "follower")
+    kzlib.wait_for("the old leader to follow", lambda: three[leader].mode() == "follower")
     assert "Truncating log" in three[leader].process.output()
     d = zklib.client(three[others[0]].address, timeout=20)
     d.create("/later", b"")
@@ -100,11 +100,11 @@ def test_a_cut_that_the_files_cannot_make_exactly_ends_in_a_snapshot_not_in_a_ga
     assert all(t == trees[leader] for t in trees.values())
 
 
-def test_a_member_whose_log_has_a_hole_does_not_lead_without_what_was_in_it(three):
+def test_member_with_a_gap_in_its_log_does_not_become_leader(three):
     three.start().wait_serving()
-    m = three[0]  # a follower: one epoch has them all
+    m = three[0]  # a follower, so that restarting it does not begin a new epoch
     logs = m.log_dir / "version-2"
-    for name in ("/before", "/lost", "/behind"):  # a log file each
+    for name in ("/before", "/lost", "/behind"):  # one log file per znode
         if name != "/before":
             m.stop()
             m.start()
@@ -128,9 +128,9 @@ def test_a_member_whose_log_has_a_hole_does_not_lead_without_what_was_in_it(thre
     assert {"/before", "/lost", "/behind"} <= tree(m).keys()
 
 
-def test_silent_connections_do_not_stay_while_there_is_no_leader(three):
+def test_idle_connections_time_out_while_there_is_no_leader(three):
     three.start(0)
-    kzlib.wait_for("it answers", lambda: "not currently serving" in kzlib.four_letter(three[0].port, "srvr"))
+    kzlib.wait_for("the server to respond", lambda: "not currently serving" in kzlib.four_letter(three[0].port, "srvr"))
     begun = time.monotonic()
     with socket.create_connection(("127.0.0.1", three[0].port), timeout=9) as s:  # the default is 10 s
         assert s.recv(1) == b""  # closed by the server; the client's own timeout would raise

@@ -1,4 +1,4 @@
-"""Settings at their ends: "never", "at once", and values that do not go together."""
+"""Extreme configuration values ("never", "immediately") and invalid dynamic defaults."""
 import pytest
 
 import kzlib
@@ -8,7 +8,7 @@ LONG_MAX = 2**63 - 1
 
 
 def long_times():
-    """The broker's keys that take Long.MaxValue milliseconds, which people write for "never"."""
+    """The broker keys in milliseconds that accept Long.MAX_VALUE, which users write to mean "never"."""
     rows = (line.split("\t") for line in (kzlib.REPO / "tests/golden/kafka_config/broker.tsv").read_text().splitlines())
     return [key for key, kind, *_ in rows if kind == "LONG" and key.endswith(".ms")]
 
@@ -29,7 +29,7 @@ def test_a_broker_serves_and_stops(kz, tmp_path, settings):
         cluster.close()
 
 
-def test_one_wrong_default_does_not_undo_the_others(kz, tmp_path):
+def test_invalid_cluster_default_does_not_discard_the_others(kz, tmp_path):
     cluster = Cluster(kz, tmp_path, makes=("kz",), extra="log.retention.ms=1000\n")
     try:
         broker = cluster.brokers[0]
@@ -38,7 +38,7 @@ def test_one_wrong_default_does_not_undo_the_others(kz, tmp_path):
         cluster.tool(*alter, "log.retention.ms=-1", check=0)
         assert "'10.0.0.5' is not host:count" in cluster.tool(*alter, wrong, check=1).stderr
         broker.stop()
-        kzlib.run(kz, *alter, wrong, "--zookeeper", cluster.zookeeper, check=0)  # nobody is there to refuse it
+        kzlib.run(kz, *alter, wrong, "--zookeeper", cluster.zookeeper, check=0)  # no broker validates this change
         broker.start()
         assert "max.connections.per.ip.overrides is not valid and is left out: '10.0.0.5' is not host:count" in broker.process.output()
         cluster.create_topic("t", 1, 1)

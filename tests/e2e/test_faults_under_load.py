@@ -88,7 +88,7 @@ def test_failovers_lose_and_duplicate_nothing(kz, tmp_path):
             kzlib.wait_for("both clients to make progress", lambda: writer.count() > written and copier.commits > commits)
 
         try:
-            # Every broker fails once, so every leader, coordinator and the controller does.
+            # Every broker fails once, so every leader, every coordinator and the controller fail over.
             for fault, broker in zip((crash, shut_down, freeze_until_the_session_expires), cluster.brokers):
                 wait_for_progress()
                 fault(cluster, broker)

@@ -1,5 +1,5 @@
-"""Who fetches from whom: replicas over several connections, consumers from the replica that is nearest. The requests are looked at on
-their way."""
+"""Fetch routing: followers use several connections, and consumers fetch from the closest replica (KIP-392). A relay in front of each broker
+records the requests."""
 import pytest
 
 import kzlib
@@ -11,7 +11,7 @@ FETCH = 1
 
 @pytest.fixture(scope="module")
 def cluster(kz, tmp_path_factory):
-    """Broker 0 stands in rack-0, and so on."""
+    """Broker N is in rack-N."""
     relays = []
     address = Relay.before(relays)
     c = Cluster(kz, tmp_path_factory.mktemp("cluster"), extra_of=lambda b: address(b) + f"broker.rack=rack-{b.id}\n",
@@ -22,16 +22,16 @@ def cluster(kz, tmp_path_factory):
 
 
 def test_replica_fetchers(cluster, topic):
-    """num.replica.fetchers: a follower asks a leader over so many connections, each for partitions of its own."""
+    """A follower opens num.replica.fetchers connections to a leader, each for different partitions."""
     cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", ",".join(["0:1:2"] * 6), check=0)
     fetchers = {f"broker-{follower}-fetcher-{i}" for follower in (1, 2) for i in range(3)}
-    kzlib.wait_for("every fetcher to ask", lambda: cluster.relays[0].clients(FETCH) >= fetchers)
+    kzlib.wait_for("a request from every fetcher", lambda: cluster.relays[0].clients(FETCH) >= fetchers)
     assert {c for c in cluster.relays[0].clients(FETCH) if c.startswith("broker-")} == fetchers
 
 
 @pytest.mark.parametrize("rack", [1, 2])
-def test_the_nearest_replica_is_read(cluster, topic, rack):
-    """client.rack with replica.selector.class: the leader names the follower in the consumer's rack, and the records come from there."""
+def test_consumer_fetches_from_the_replica_in_its_rack(cluster, topic, rack):
+    """With client.rack and replica.selector.class, the leader returns a preferred read replica in the consumer's rack."""
     cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0:1:2", check=0)
     cluster.wait_in_sync(topic)
     cluster.tool("console-producer", "--topic", topic, "--request-required-acks", "all", input="a\nb\n", check=0)
@@ -40,12 +40,12 @@ def test_the_nearest_replica_is_read(cluster, topic, rack):
         "kz": ([cluster.kz, "console-consumer", "--bootstrap-server", cluster.bootstrap, "--topic", topic, "--partition", 0,
                 "--offset", "earliest", "--max-messages", 2], "--consumer-property")}
 
-    def asked(client):
+    def fetched_from(client):
         return [client in relay.clients(FETCH) for relay in cluster.relays]
 
     for name, (read, option) in readers.items():
-        anywhere, at_home = f"{topic}-{name}", f"{topic}-{name}-home"
-        assert kzlib.run(*read, option, f"client.id={anywhere}", check=0).stdout == "a\nb\n"
-        assert asked(anywhere) == [True, False, False]
-        assert kzlib.run(*read, option, f"client.id={at_home}", option, f"client.rack=rack-{rack}", check=0).stdout == "a\nb\n"
-        assert asked(at_home) == [True, rack == 1, rack == 2]
+        without_rack, with_rack = f"{topic}-{name}", f"{topic}-{name}-home"
+        assert kzlib.run(*read, option, f"client.id={without_rack}", check=0).stdout == "a\nb\n"
+        assert fetched_from(without_rack) == [True, False, False]
+        assert kzlib.run(*read, option, f"client.id={with_rack}", option, f"client.rack=rack-{rack}", check=0).stdout == "a\nb\n"
+        assert fetched_from(with_rack) == [True, rack == 1, rack == 2]

@@ -1,4 +1,5 @@
-"""A full disk: records are read on and new ones refused, nothing acknowledged is lost. A disk that is gone: what is on it is offline."""
+"""Disk failures. On a full disk, fetches continue, produce requests are rejected and no acknowledged record is lost. If a log directory
+disappears, its partitions go offline."""
 import os
 import subprocess
 
@@ -28,7 +29,7 @@ def fill(disk):
             pass
 
 
-def test_kz_dev_on_a_full_disk_says_so_and_ends(kz, tmp_path, small_disk):
+def test_kz_dev_exits_with_an_error_on_a_full_disk(kz, tmp_path, small_disk):
     dev = kzlib.Dev(kz, small_disk).start()
     dev.stop()
     fill(small_disk)
@@ -38,7 +39,7 @@ def test_kz_dev_on_a_full_disk_says_so_and_ends(kz, tmp_path, small_disk):
 
 @pytest.fixture
 def broker(kz, tmp_path):
-    """start(directories) starts a broker of its own, again with the same ones."""
+    """A dedicated ZooKeeper and broker. start(*directories) starts or restarts the broker with these log directories."""
     zk_port, port = kzlib.free_port(), kzlib.free_port()
     cfg = tmp_path / "zoo.cfg"
     cfg.write_text(f"dataDir={tmp_path}/zk\nclientPort={zk_port}\nadmin.enableServer=false\n")
@@ -72,14 +73,14 @@ def broker(kz, tmp_path):
         p.kill()
 
 
-def test_records_are_read_on_and_new_ones_refused(broker, small_disk):
-    """Also by a broker that starts there; and they are taken again when there is room."""
+def test_full_disk_serves_fetches_and_rejects_produce_requests(broker, small_disk):
+    """This also holds for a broker that starts on the full disk. Produce requests succeed again when space is available."""
     broker.start(small_disk / "a")
     broker.tool("--create", "--topic", "t", "--partitions", 1)
     acknowledged, payload = {}, os.urandom(50000)
 
     def produce(count, seconds=2):
-        """The errors; what has no room is tried for some seconds."""
+        """Returns the delivery errors. The producer retries each record for `seconds`."""
         errors = []
         producer = confluent_kafka.Producer({"bootstrap.servers": broker.bootstrap, "message.timeout.ms": seconds * 1000, "linger.ms": 5,
                                              "enable.idempotence": True})
@@ -104,7 +105,7 @@ def test_records_are_read_on_and_new_ones_refused(broker, small_disk):
     broker.kill()
     broker.start(small_disk / "a")
     check()
-    fill(small_disk)  # a torn record had room for one more
+    fill(small_disk)  # truncating a partially written batch freed some space
     assert produce(1)
     assert "refused until there is room" in broker.process.output()
     subprocess.run(["mount", "-o", "remount,size=96m", str(small_disk)], check=True)
@@ -112,9 +113,9 @@ def test_records_are_read_on_and_new_ones_refused(broker, small_disk):
     check()
 
 
-def test_a_log_directory_that_is_gone_goes_offline(broker, tmp_path):
+def test_missing_log_directory_goes_offline(broker, tmp_path):
     broker.start(tmp_path / "a", tmp_path / "b")
-    # Enough topics that some live there.
+    # Create enough topics to use both directories.
     for i in range(4):
         broker.tool("--create", "--topic", f"t{i}", "--partitions", 1)
     inside = [p.name.rsplit("-", 1)[0] for p in (tmp_path / "a").glob("t*-0")]
@@ -123,25 +124,25 @@ def test_a_log_directory_that_is_gone_goes_offline(broker, tmp_path):
     (tmp_path / "a").rename(tmp_path / "gone")
     kzlib.run("kcat", "-b", broker.bootstrap, "-P", "-t", inside[0], "-X", "message.timeout.ms=2000", input="a checkpoint has news\n")
 
-    # The controller is told: what lives there has no leader, and describe says so.
+    # The broker notifies the controller, so the partitions in that directory lose their leader.
     def unavailable():
         out = broker.tool("--describe", "--unavailable-partitions")
         return sorted(line.split("\t")[1] for line in out.splitlines() if "Leader: none" in line) == sorted(f"Topic: {t}" for t in inside)
 
     kzlib.wait_for("partitions without a leader", unavailable)
-    # Its note goes when it has been dealt with, which may be after the brokers were told.
+    # The controller deletes the notification znode after handling it, possibly after it has updated the brokers.
     ls = ["zk-cli", "-server", broker.zookeeper, "ls", "/log_dir_event_notification"]
-    kzlib.wait_for("the note to go", lambda: broker.kz(*ls).strip().splitlines()[-1] == "[]")
-    # The other directory goes on.
+    kzlib.wait_for("the notification znode to be deleted", lambda: broker.kz(*ls).strip().splitlines()[-1] == "[]")
+    # The other directory keeps working.
     kzlib.run("kcat", "-b", broker.bootstrap, "-P", "-t", outside[0], input="fine\n", check=0)
     assert kzlib.run("kcat", "-b", broker.bootstrap, "-C", "-t", outside[0], "-e", "-q", check=0).stdout == "fine\n"
 
 
-def test_without_any_log_directory_the_broker_says_why_it_ends(broker, tmp_path):
+def test_broker_exits_with_the_reason_when_all_log_directories_fail(broker, tmp_path):
     broker.start(tmp_path / "a")
     broker.tool("--create", "--topic", "t", "--partitions", 1)
     (tmp_path / "a").rename(tmp_path / "gone")
     kzlib.run("kcat", "-b", broker.bootstrap, "-P", "-t", "t", "-X", "message.timeout.ms=2000", input="a checkpoint has news\n")
     assert broker.process.ends() == 1
-    [why] = [line for line in broker.process.output().splitlines() if "Shutdown broker because" in line]
-    assert f"all log dirs in {tmp_path}/a have failed" in why and "then start this broker again" in why
+    [reason] = [line for line in broker.process.output().splitlines() if "Shutdown broker because" in line]
+    assert f"all log dirs in {tmp_path}/a have failed" in reason and "then start this broker again" in reason

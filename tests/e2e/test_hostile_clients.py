@@ -1,4 +1,4 @@
-"""No client can hang a broker or exhaust its memory; others are served meanwhile, and the log names the offender."""
+"""No client can hang a broker or exhaust its memory. Other clients are served during an attack, and the log identifies the attacker."""
 import concurrent.futures
 import contextlib
 import ctypes
@@ -69,7 +69,7 @@ group.initial.rebalance.delay.ms=0
         return response["Topics"][0]["Partitions"][0]["Offset"]
 
     def send(self, data, port=None):
-        """Sends on a new connection that stays open and reads nothing."""
+        """Sends on a new connection that stays open and is never read."""
         s = self.enter_context(socket.socket())
         s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
         s.settimeout(kzlib.LIMIT)
@@ -89,7 +89,7 @@ def broker(kz, dev, tmp_path):
 
 
 def request(name, version, padding=0, **values):
-    """A whole frame of a version without tagged fields."""
+    """Encodes a request with its size prefix. The version must not use tagged fields."""
     header = struct.pack(">hhih", kafkawire.MESSAGES[name + "Request"].key, version, 1, 7) + b"mallory"
     body = header + kafkawire.encode(name + "Request", version, values) + bytes(padding)
     return struct.pack(">i", len(body)) + body
@@ -110,7 +110,7 @@ def record(value=b"x", **header):
 
 @functools.cache
 def zeros(mib):
-    """A gzip batch of one record with so many MiB of zeros."""
+    """A gzip batch with one record of `mib` MiB of zeros."""
     head = b"\0" + kafkawire.varint(0) * 2 + kafkawire.varint(-1) + kafkawire.varint(mib * MIB)
     body = gzip.compress(kafkawire.varint(len(head) + mib * MIB + 1) + head) + gzip.compress(bytes(MIB)) * mib + gzip.compress(b"\0")
     return record(attributes=GZIP, body=body)
@@ -130,7 +130,7 @@ def message_offsets(records):
     return out
 
 
-def test_an_old_sequence_behind_many_segments_is_rejected(broker):
+def test_old_sequence_number_many_segments_back_is_rejected(broker):
     broker.create("small", segment_bytes=100)
     for _ in range(70):
         assert broker.produce(record(), "small") == 0
@@ -151,7 +151,7 @@ def test_searches_for_old_batches_are_limited(broker):
 
 
 @needs_memory_limit
-def test_down_conversion_for_readers_that_do_not_read(broker):
+def test_down_conversion_for_clients_that_never_read_has_bounded_memory(broker):
     batch = record(bytes(250_000))
     for _ in range(120):
         assert broker.produce(batch) == 0
@@ -206,7 +206,7 @@ def test_long_polls_do_not_pin_the_budget_for_requests(broker):
     for partitions in [1200] + [67] * 9 + [5] * 12 + [2] * 4:
         forgotten = [{"Topic": "x" * 30000, "Partitions": [0] * partitions}]
         broker.send(request("Fetch", 7, **fetch_of(MaxWaitMs=2**31 - 1, MinBytes=1, ForgottenTopicsData=forgotten)))
-        broker.offset()  # the only network thread has taken the poll
+        broker.offset()  # ensures that the only network thread has read the long poll
     assert broker.client.ask("Metadata", 4, Topics=[{"Name": f"topic-{i}"} for i in range(3000)], AllowAutoTopicCreation=False)
 
 
@@ -289,7 +289,7 @@ def test_replication_continues_during_attacks(kz, dev, broker, tmp_path):
 
 @needs_memory_limit
 def test_requests_wait_for_worker_memory(broker):
-    """Together they exceed the budget for requests in flight, after their first batches are appended."""
+    """Together, the requests exceed the memory budget for requests in flight after their first batches are appended."""
     broker.create("recompressed", compression_type="lz4")
     data = request("Produce", 7, **produce_of(record(os.urandom(900_000)), copies=12, topic="recompressed"))
     with concurrent.futures.ThreadPoolExecutor(10) as pool:

@@ -1,4 +1,4 @@
-"""Names and data that clients choose neither control the operator's terminal nor break JSON or the metrics endpoint."""
+"""Client-controlled names and data cannot send escape sequences to the operator's terminal or break JSON or the metrics endpoint."""
 import contextlib
 import http.client
 import json
@@ -105,7 +105,7 @@ def test_structured_output_is_utf8(server, line):
     assert "evil" in text and (line.endswith("yaml") or json.loads(text))
 
 
-def test_the_log_is_harmless(server):
+def test_server_log_is_escaped(server):
     with contextlib.closing(kafkawire.Connection(server.port)) as c:
         c.ask("JoinGroup", 0, GroupId=b"log" + HOSTILE, SessionTimeoutMs=6000, ProtocolType="consumer", Protocols=[dict(Name="range")])
     kzlib.wait_for("the line", lambda: "logevil" in server.log())
@@ -120,7 +120,7 @@ def test_broker_metrics_keep_groups_apart(server):
     assert len(set(groups)) == len(GROUPS)
 
 
-def test_zookeeper_pages_and_words(kz, tmp_path):
+def test_zookeeper_http_endpoints_and_four_letter_words_are_escaped(kz, tmp_path):
     admin, metrics = kzlib.free_port(), kzlib.free_port()
     zookeeper = zklib.ZkServer(kz, tmp_path, f"admin.enableServer=true\nadmin.serverPort={admin}\nmetricsProvider.httpPort={metrics}\n"
                                "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider\n").start()

@@ -1,4 +1,4 @@
-"""make install: the homes that people's scripts name, as relative links to the one binary, and the daemons run from them."""
+"""make install: Kafka and ZooKeeper home directories whose scripts are relative links to the kz binary, and daemons started from them."""
 import os
 import shutil
 
@@ -16,8 +16,8 @@ def home(kz, tmp_path_factory):
     return prefix
 
 
-def test_each_home_is_whole(home, tmp_path):
-    """The documents copy and move them, to other hosts too, without what is beside them."""
+def test_each_home_directory_is_self_contained(home, tmp_path):
+    """Deployment scripts copy or move a single home directory, also to other hosts (see scenarios/d-cluster-scripts)."""
     for name, script in (("kafka", "kafka-topics.sh"), ("zookeeper", "zkServer.sh")):
         assert (home / name / "bin/kz").samefile(home / "bin/kz")
         shutil.copytree(home / name, tmp_path / name, symlinks=True)
@@ -38,7 +38,7 @@ def test_links_are_relative_and_complete(home):
 
 def test_completions_load(home):
     def bash(line):
-        # bash-completion looks for a file of the command's name.
+        # bash-completion loads the file that is named after the command.
         script = home / "share/bash-completion/completions" / line.split()[0]
         return kzlib.run("bash", "-c", f"source {script}; COMP_WORDS=({line}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); _kz; "
                          "echo ${COMPREPLY[@]}", check=0, cwd=home).stdout.split()
@@ -57,19 +57,19 @@ def test_completions_load(home):
 
 
 def test_zk_env_for_scripts_that_source_it(home, tmp_path):
-    """What it says is where zkServer.sh looks."""
+    """zkEnv.sh must report the same paths that zkServer.sh uses."""
     (home / "zookeeper/conf/zookeeper-env.sh").write_text("ZOO_LOG_DIR=/var/log/zk\n")
-    ask = f'. {home}/zookeeper/bin/zkEnv.sh; echo "$ZOOCFG $ZOO_LOG_DIR"'
+    print_paths = f'. {home}/zookeeper/bin/zkEnv.sh; echo "$ZOOCFG $ZOO_LOG_DIR"'
     server = home / "zookeeper/bin/zkServer.sh"
     for env, args in (({}, []), ({"ZOOCFGDIR": str(tmp_path), "ZOOCFG": "my.cfg", "ZOO_LOG_DIR": "/l"}, []), ({}, ["--config", str(tmp_path)])):
-        said = kzlib.run("bash", "-c", ask, "script", *args, "status", env=env, check=0).stdout.split()
+        output = kzlib.run("bash", "-c", print_paths, "script", *args, "status", env=env, check=0).stdout.split()
         command = kzlib.run(server, *args, "print-cmd", env=env)
-        assert f"Using config: {said[0]}\n" in command.stderr and f'> "{said[1]}/zookeeper-' in command.stdout
+        assert f"Using config: {output[0]}\n" in command.stderr and f'> "{output[1]}/zookeeper-' in command.stdout
     (home / "zookeeper/conf/zookeeper-env.sh").unlink()
 
 
-def test_what_people_edit_counts(home, tmp_path):
-    """The log directory in bin/zkEnv.sh, flags in conf/java.env; those of clients for zkCli.sh and status too."""
+def test_edits_to_zk_env_and_java_env_take_effect(home, tmp_path):
+    """Covers the log directory in bin/zkEnv.sh, and the client flags in conf/java.env for zkCli.sh and zkServer.sh status."""
     zk = tmp_path / "zookeeper"
     shutil.copytree(home / "zookeeper", zk, symlinks=True)
     script = zk / "bin/zkEnv.sh"
@@ -79,7 +79,7 @@ def test_what_people_edit_counts(home, tmp_path):
     (zk / "conf/zoo.cfg").write_text(f"dataDir={tmp_path}/data\nsecureClientPort=1\n")
     for command in (["zkCli.sh", "-server", "127.0.0.1:1", "ls", "/"], ["zkServer.sh", "status"]):
         assert "/no/store.jks" in kzlib.run(zk / "bin" / command[0], *command[1:], check=1).stderr
-    # A zkEnv.sh that gives up, as Apache's without Java: the rest still counts.
+    # If zkEnv.sh fails, as Apache's does without Java, the other environment files still apply.
     script.write_text("echo no java >&2; exit 1\n")
     (zk / "conf/zookeeper-env.sh").write_text("ZOO_LOG_DIR=/var/log/other\n")
     p = kzlib.run(zk / "bin/zkServer.sh", "print-cmd")
@@ -93,8 +93,8 @@ def test_edited_configuration_is_kept(kz, home):
     assert path.read_text() == "broker.id=42\n"
 
 
-def test_apaches_scripts_are_moved_aside_and_come_back(kz, tmp_path):
-    """Into the homes of an Apache Kafka and ZooKeeper, and out again: not a file of theirs is lost."""
+def test_apache_scripts_are_moved_aside_and_restored(kz, tmp_path):
+    """Installs into existing Apache Kafka and ZooKeeper home directories, then uninstalls. No Apache file may be lost."""
     kafka, zookeeper = tmp_path / "opt/kafka", tmp_path / "opt/zookeeper"
     for path in (kafka / "bin/kafka-topics.sh", kafka / "bin/connect-standalone.sh", kafka / "bin/kafka-run-class.sh", kafka / "config/server.properties",
                  kafka / "logs/server.log", zookeeper / "bin/zkServer.sh", zookeeper / "bin/zkEnv.sh", zookeeper / "conf/zoo_sample.cfg"):
@@ -116,29 +116,30 @@ def test_apaches_scripts_are_moved_aside_and_come_back(kz, tmp_path):
     assert "make uninstall" in first
     assert "Created" not in kzlib.run(kafka / "bin/kafka-topics.sh", "--version", check=0).stdout
     assert (kafka / "bin/connect-standalone.sh").read_text() == "Apache's connect-standalone.sh"
-    # Which goes on working: what only Java can do is left to Apache's own script.
+    # Kafka Connect keeps working: kz delegates Java classes that it does not implement to Apache's script.
     connect = "org.apache.kafka.connect.cli.ConnectStandalone"
     assert kzlib.run(kafka / "bin/kafka-run-class.sh", "-name", "c", connect, "x", check=0).stdout == f"java -name c {connect} x\n"
-    assert "moved aside: " not in kzlib.run(install, kz, *where, check=0).stdout  # and what was moved is not replaced by a link
+    # a second install must not replace the saved script with a link
+    assert "moved aside: " not in kzlib.run(install, kz, *where, check=0).stdout
     assert (kafka / "bin/kafka-topics.sh.before-kz").read_text() == "Apache's kafka-topics.sh"
     kzlib.run(install, "--remove", *where, check=0)
     assert tree() == before
 
 
-def test_no_script_is_lost_where_apache_is_upgraded_under_kz(kz, tmp_path):
+def test_no_script_is_lost_if_apache_is_upgraded_over_kz(kz, tmp_path):
     where = ["", tmp_path, tmp_path / "kafka", tmp_path / "zookeeper"]
     script = tmp_path / "kafka/bin/kafka-topics.sh"
     script.parent.mkdir(parents=True)
     for release, step in ("2.7", kz), ("3.4", kz), ("3.9", "--remove"):
         script.unlink(missing_ok=True)
         script.write_text(release)
-        said = kzlib.run(kzlib.REPO / "scripts/install.sh", step, *where, check=0).stdout
-    assert f"kept: {script}.before-kz" in said
+        output = kzlib.run(kzlib.REPO / "scripts/install.sh", step, *where, check=0).stdout
+    assert f"kept: {script}.before-kz" in output
     assert {p.name: p.read_text() for p in script.parent.iterdir()} == {
         "kafka-topics.sh": "3.9", "kafka-topics.sh.before-kz": "3.4", "kafka-topics.sh.before-kz.~1~": "2.7"}
 
 
-def test_uninstall_leaves_what_was_edited(kz, tmp_path):
+def test_uninstall_keeps_edited_files(kz, tmp_path):
     where = ["", tmp_path, tmp_path / "kafka", tmp_path / "zookeeper"]
     install = kzlib.REPO / "scripts/install.sh"
     kzlib.run(install, kz, *where, check=0)
@@ -149,16 +150,16 @@ def test_uninstall_leaves_what_was_edited(kz, tmp_path):
 
 
 @pytest.fixture
-def alone():
+def isolated():
     if not hosts.possible() and "PYTEST_XDIST_WORKER" in os.environ:
-        pytest.skip("without root kafka-server-stop ends the brokers of other tests, too")
+        pytest.skip("without root, kafka-server-stop would also stop the brokers of other tests")
     processes = hosts.Processes()
     yield processes
     processes.close()
 
 
-def test_the_daemons(home, tmp_path, alone):
-    """zkServer.sh and kafka-server-start.sh -daemon as the documents call them; status, stop, files where the scripts put them."""
+def test_daemons_start_and_stop(home, tmp_path, isolated):
+    """Runs zkServer.sh and kafka-server-start.sh -daemon as the deployment scenarios do. Checks status, stop and the file locations."""
     zk_port, port = kzlib.free_port(), kzlib.free_port()
     zk_home, kafka_home = tmp_path / "zk", tmp_path / "kafka"
     shutil.copytree(home / "zookeeper", zk_home, symlinks=True)
@@ -168,55 +169,56 @@ def test_the_daemons(home, tmp_path, alone):
         f"broker.id=7\nlisteners=PLAINTEXT://127.0.0.1:{port}\nlog.dirs={kafka_home}/data\nzookeeper.connect=127.0.0.1:{zk_port}\n"
         "offsets.topic.replication.factor=1\n")
     zk_server = zk_home / "bin/zkServer.sh"
-    started = alone.run(zk_server, "start", check=0)
+    started = isolated.run(zk_server, "start", check=0)
     try:
         assert started.stdout.rstrip().endswith("STARTED") and "Using config:" in started.stderr
-        status = kzlib.wait_for("status", lambda: (s := alone.run(zk_server, "status")).returncode == 0 and s)
+        status = kzlib.wait_for("status", lambda: (s := isolated.run(zk_server, "status")).returncode == 0 and s)
         assert status.stdout.splitlines()[-1] == "Mode: standalone"
-        again = alone.run(zk_server, "start")
+        again = isolated.run(zk_server, "start")
         assert "already running as process" in again.stdout
-        alone.run(kafka_home / "bin/kafka-server-start.sh", "-daemon", kafka_home / "config/server.properties", check=0)
+        isolated.run(kafka_home / "bin/kafka-server-start.sh", "-daemon", kafka_home / "config/server.properties", check=0)
         kzlib.wait_for("the broker", lambda: kzlib.can_connect(port))
         tool = kafka_home / "bin/kafka-topics.sh"
         kzlib.wait_for("create", lambda: kzlib.run(tool, "--bootstrap-server", f"127.0.0.1:{port}", "--create", "--topic", "x").returncode == 0)
-        for words, where in ((r"' kafka\.Kafka '", kafka_home), ("-i QuorumPeerMain", zk_home)):  # as Apache's stop scripts look for them
+        # the patterns that Apache's stop scripts search for
+        for words, where in ((r"' kafka\.Kafka '", kafka_home), ("-i QuorumPeerMain", zk_home)):
             found = kzlib.run("sh", "-c", f"ps axww | grep java | grep {words} | grep -v grep").stdout
             assert str(where) in found, found
         assert (kafka_home / "logs/kafkaServer.out").exists() or (kafka_home / "logs/server.log").exists()
-        alone.run(kafka_home / "bin/kafka-server-stop.sh", check=0)
+        isolated.run(kafka_home / "bin/kafka-server-stop.sh", check=0)
         kzlib.wait_for("clean stop", lambda: (kafka_home / "data/.kafka_cleanshutdown").exists())
-        kzlib.wait_for("process end", lambda: alone.run(kafka_home / "bin/kafka-server-stop.sh").returncode == 1 or
+        kzlib.wait_for("the broker to exit", lambda: isolated.run(kafka_home / "bin/kafka-server-stop.sh").returncode == 1 or
                        not kzlib.processes(str(kafka_home)))
     finally:
         kzlib.end_processes(str(kafka_home))
-        stopped = alone.run(zk_server, "stop")
+        stopped = isolated.run(zk_server, "stop")
     assert stopped.stdout.rstrip().endswith("STOPPED")
-    assert alone.run(zk_server, "status").returncode == 1
+    assert isolated.run(zk_server, "status").returncode == 1
 
 
-def test_a_broker_in_the_background_says_what_keeps_it(home, tmp_path, alone):
-    """The reason alone, not the log of the broker that runs already; and what it waits for."""
+def test_daemon_start_reports_why_the_broker_is_not_ready(home, tmp_path, isolated):
+    """The command reports what the broker is waiting for. After a failure it prints only the cause, not the log of the running broker."""
     shutil.copytree(home / "kafka", tmp_path / "kafka", symlinks=True)
     start, zk_port = tmp_path / "kafka/bin/kafka-server-start.sh", kzlib.free_port()
     (tmp_path / "server.properties").write_text(
         f"broker.id=7\nlisteners=PLAINTEXT://127.0.0.1:{kzlib.free_port()}\nlog.dirs={tmp_path}/data\nzookeeper.connect=127.0.0.1:{zk_port}\n"
         "zookeeper.connection.timeout.ms=600000\n")
     try:
-        waits = alone.run(start, "-daemon", tmp_path / "server.properties", check=0)
-        assert f"it waits for ZooKeeper at 127.0.0.1:{zk_port}\n" in waits.stderr and "kafkaServer.out" in waits.stderr, waits.stderr
+        waiting = isolated.run(start, "-daemon", tmp_path / "server.properties", check=0)
+        assert f"it waits for ZooKeeper at 127.0.0.1:{zk_port}\n" in waiting.stderr and "kafkaServer.out" in waiting.stderr, waiting.stderr
         assert "Connecting to zookeeper" in (tmp_path / "kafka/logs/kafkaServer.out").read_text()
-        missing = alone.run(start, "-daemon", tmp_path / "nowhere.properties", check=1).stderr
+        missing = isolated.run(start, "-daemon", tmp_path / "nowhere.properties", check=1).stderr
         assert "nowhere.properties: not found" in missing and "Connecting to zookeeper" not in missing, missing
     finally:
         kzlib.end_processes(str(tmp_path))
 
 
-def test_a_broker_that_does_not_start_in_the_background_shows_whole_lines(home, tmp_path, alone, dev):
+def test_failed_daemon_start_shows_complete_log_lines(home, tmp_path, isolated, dev):
     shutil.copytree(home / "kafka", tmp_path / "kafka", symlinks=True)
     (tmp_path / "server.properties").write_text(
         f"broker.id=0\nlisteners=PLAINTEXT://127.0.0.1:{kzlib.free_port()}\nlog.dirs={tmp_path}/data\nzookeeper.connect={dev.zookeeper}\n" +
         "".join(f"no.such.key.{i}=1\n" for i in range(20)))
-    said = alone.run(tmp_path / "kafka/bin/kafka-server-start.sh", "-daemon", tmp_path / "server.properties", check=1).stderr
-    shown, written = said.splitlines()[1:], (tmp_path / "kafka/logs/kafkaServer.out").read_text().splitlines()
-    assert "Broker id 0 is taken" in said
+    output = isolated.run(tmp_path / "kafka/bin/kafka-server-start.sh", "-daemon", tmp_path / "server.properties", check=1).stderr
+    shown, written = output.splitlines()[1:], (tmp_path / "kafka/logs/kafkaServer.out").read_text().splitlines()
+    assert "Broker id 0 is taken" in output
     assert len(shown) < len(written) and shown == written[-len(shown):]

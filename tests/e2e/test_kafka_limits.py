@@ -1,24 +1,24 @@
-"""What is too large for the cluster's metadata is one error, and a ZooKeeper that lost its data is named as such."""
+"""Metadata that is too large for ZooKeeper causes one clear error, and so does a ZooKeeper that has lost its data."""
 import shutil
 
 import kzlib
 
 
 def test_too_many_partitions(dev, topic):
-    refused = dev.tool("topics", "--create", "--topic", topic, "--partitions", 2147483647, "--replication-factor", 1, check=1)
-    assert "Number of partitions must not be larger than 100000" in refused.stdout + refused.stderr
-    # Within the bound, but its znode exceeds what ZooKeeper takes.
-    refused = dev.tool("topics", "--create", "--topic", topic, "--partitions", 100000, "--replication-factor", 1, check=1)
-    assert "jute.maxbuffer" in refused.stdout + refused.stderr
+    rejected = dev.tool("topics", "--create", "--topic", topic, "--partitions", 2147483647, "--replication-factor", 1, check=1)
+    assert "Number of partitions must not be larger than 100000" in rejected.stdout + rejected.stderr
+    # The count is within the limit, but the topic's znode exceeds jute.maxbuffer.
+    rejected = dev.tool("topics", "--create", "--topic", topic, "--partitions", 100000, "--replication-factor", 1, check=1)
+    assert "jute.maxbuffer" in rejected.stdout + rejected.stderr
     assert (dev.data / "kz-dev.log").read_text().count("closes the connection whenever a request of") == 1
     dev.create_topic(topic)
     for words in ("--create", "--topic", "other", "--replication-factor", 1), ("--alter", "--topic", topic):
-        refused = dev.tool("topics", "--zookeeper", dev.zookeeper, *words, "--partitions", 2147483647, check=1)
-        assert "Number of partitions must not be larger than 100000" in refused.stdout + refused.stderr
+        rejected = dev.tool("topics", "--zookeeper", dev.zookeeper, *words, "--partitions", 2147483647, check=1)
+        assert "Number of partitions must not be larger than 100000" in rejected.stdout + rejected.stderr
     assert dev.process.alive()
 
 
-def test_a_zookeeper_that_comes_back_empty(kz, tmp_path):
+def test_zookeeper_restarts_without_its_data(kz, tmp_path):
     zk_port, port = kzlib.free_port(), kzlib.free_port()
     data = tmp_path / "zk"
     config = tmp_path / "zoo.cfg"
@@ -42,13 +42,14 @@ def test_a_zookeeper_that_comes_back_empty(kz, tmp_path):
         shutil.rmtree(data)
         zk = zookeeper("zk-2.log")
         lost = "ZooKeeper no longer has any data for this Kafka cluster"
-        kzlib.wait_for("the broker to say it", lambda: lost in broker.output())
-        refused = kzlib.run(kz, "topics", *server, "--create", "--topic", "after", check=1)
-        assert lost in refused.stdout + refused.stderr
-        refused = kzlib.run(kz, "topics", *server, "--describe", check=1, timeout=20)  # at once: a call's own time is 60 s
-        assert lost in refused.stdout + refused.stderr
+        kzlib.wait_for("the broker to log the data loss", lambda: lost in broker.output())
+        rejected = kzlib.run(kz, "topics", *server, "--create", "--topic", "after", check=1)
+        assert lost in rejected.stdout + rejected.stderr
+        # must fail well before the default API timeout of 60 s
+        rejected = kzlib.run(kz, "topics", *server, "--describe", check=1, timeout=20)
+        assert lost in rejected.stdout + rejected.stderr
         assert lost in kzlib.run(kz, "status", *server, check=1).stdout
-        # What it has it still serves.
+        # The broker still serves its cached metadata.
         assert "before" in kzlib.run(kz, "topics", *server, "--list", check=0).stdout
     finally:
         broker.kill()

@@ -1,4 +1,4 @@
-"""kafka-python from Debian: admin, producer, consumer, groups; a group shared between two members and ours."""
+"""Debian's kafka-python client: admin client, producer, consumer and consumer groups."""
 import contextlib
 import threading
 
@@ -32,8 +32,8 @@ def test_admin(dev, admin, topic):
     kzlib.wait_for("deletion", lambda: topic not in admin.list_topics())
 
 
-def test_made_again_while_it_is_being_deleted(dev, admin, topic):
-    """Apache's broker answers TopicAlreadyExists until the deletion is over."""
+def test_topic_is_recreated_during_its_deletion(dev, admin, topic):
+    """Apache's broker returns TopicAlreadyExists until the deletion completes."""
     for _ in range(20):
         admin.create_topics([NewTopic(topic, 10, 1)])
         with contextlib.suppress(kafka.errors.RequestTimedOutError):
@@ -85,8 +85,8 @@ def test_group_offsets_survive(dev, topic):
     assert sorted(read(5)) == sorted(b"v%d" % i for i in range(40, 45))
 
 
-def test_two_members_share(dev, topic):
-    """Each member polls on a thread of its own: a join waits for the other's."""
+def test_two_group_members_share_the_partitions(dev, topic):
+    """Each member polls on its own thread, because a JoinGroup blocks until the other member has joined."""
     dev.create_topic(topic, 4)
     assigned = [set(), set()]
     stop = [threading.Event(), threading.Event()]
@@ -106,7 +106,7 @@ def test_two_members_share(dev, topic):
         kzlib.wait_for("two partitions each", lambda: len(assigned[0]) == len(assigned[1]) == 2 and not assigned[0] & assigned[1])
         stop[0].set()
         threads[0].join(kzlib.LIMIT)
-        kzlib.wait_for("the other has all", lambda: len(assigned[1]) == 4)
+        kzlib.wait_for("the remaining member to own all partitions", lambda: len(assigned[1]) == 4)
     finally:
         for s in stop:
             s.set()
@@ -127,8 +127,8 @@ def test_offsets_for_times_and_bounds(dev, topic):
     c.close()
 
 
-def test_documents_producer_and_consumer(dev, tmp_path):
-    """The fourth document's scripts, only the addresses changed."""
+def test_scenario_producer_and_consumer_scripts(dev, tmp_path):
+    """Runs the scripts in scenarios/d-cluster-scripts with only the addresses changed."""
     here = kzlib.REPO / "tests" / "e2e" / "scenarios" / "d-cluster-scripts"
     for name in ("producer.py", "consumer.py"):
         text = (here / name).read_text()

@@ -1,4 +1,4 @@
-"""Requests as bytes, where clients' libraries would hide what a broker answers."""
+"""Raw Kafka requests, for behavior that client libraries would hide."""
 import contextlib
 import socket
 import time
@@ -10,18 +10,18 @@ TOPIC, BROKER = 2, 4
 
 
 def alter(connection, kind, name, **settings):
-    """IncrementalAlterConfigs; _ for a dot, None deletes."""
+    """Sends IncrementalAlterConfigs. An underscore in a key becomes a dot, and the value None deletes the key."""
     changes = [dict(Name=k.replace("_", "."), ConfigOperation=int(v is None), Value=v) for k, v in settings.items()]
-    answer = connection.ask("IncrementalAlterConfigs", 1, Resources=[dict(ResourceType=kind, ResourceName=name, Configs=changes)])
-    return answer["Responses"][0]
+    response = connection.ask("IncrementalAlterConfigs", 1, Resources=[dict(ResourceType=kind, ResourceName=name, Configs=changes)])
+    return response["Responses"][0]
 
 
 def described(connection, kind, name, key):
-    answer = connection.ask("DescribeConfigs", 4, Resources=[dict(ResourceType=kind, ResourceName=name, ConfigurationKeys=[key])])
-    return answer["Results"][0]["Configs"][0]["Value"]
+    response = connection.ask("DescribeConfigs", 4, Resources=[dict(ResourceType=kind, ResourceName=name, ConfigurationKeys=[key])])
+    return response["Results"][0]["Configs"][0]["Value"]
 
 
-def test_who_changes_a_configuration_reads_it_at_once(dev, topic):
+def test_config_change_is_visible_immediately(dev, topic):
     dev.create_topic(topic)
     c = kafkawire.Connection(dev.port)
     for i in range(1, 51):
@@ -30,7 +30,7 @@ def test_who_changes_a_configuration_reads_it_at_once(dev, topic):
     c.close()
 
 
-def test_what_clients_guess_a_brokers_release_from(dev):
+def test_api_versions_match_the_message_definitions(dev):
     c = kafkawire.Connection(dev.port)
     served = {a["ApiKey"]: (a["MinVersion"], a["MaxVersion"]) for a in c.ask("ApiVersions", 0)["ApiKeys"]}
     for key, name in kafkawire.REQUESTS.items():
@@ -43,21 +43,21 @@ def test_what_clients_guess_a_brokers_release_from(dev):
     c.close()
 
 
-def test_listeners_come_and_go_while_the_broker_runs(own_dev):
+def test_listeners_are_added_and_removed_dynamically(own_dev):
     plain, extra = own_dev.port, kzlib.free_port()
     c = kafkawire.Connection(plain)
     broker = str(c.ask("Metadata", 12, Topics=[])["Brokers"][0]["NodeId"])
     both = f"PLAINTEXT://127.0.0.1:{plain},EXTRA://127.0.0.1:{extra}"
-    refused = alter(c, BROKER, broker, listeners=both)
-    assert "No security protocol defined for listener EXTRA" in refused["ErrorMessage"], refused
-    refused = alter(c, BROKER, broker, listeners=both.replace("EXTRA", "SSL"))
-    assert "listener SSL needs a key and its certificate" in refused["ErrorMessage"], refused
-    answer = alter(c, BROKER, broker, listeners=both, listener_security_protocol_map="PLAINTEXT:PLAINTEXT,EXTRA:PLAINTEXT")
-    assert answer["ErrorCode"] == 0, answer
+    rejected = alter(c, BROKER, broker, listeners=both)
+    assert "No security protocol defined for listener EXTRA" in rejected["ErrorMessage"], rejected
+    rejected = alter(c, BROKER, broker, listeners=both.replace("EXTRA", "SSL"))
+    assert "listener SSL needs a key and its certificate" in rejected["ErrorMessage"], rejected
+    response = alter(c, BROKER, broker, listeners=both, listener_security_protocol_map="PLAINTEXT:PLAINTEXT,EXTRA:PLAINTEXT")
+    assert response["ErrorCode"] == 0, response
     new = kafkawire.Connection(extra)
     kzlib.wait_for("the new address in the metadata", lambda: [b["Port"] for b in new.ask("Metadata", 12, Topics=[])["Brokers"]] == [extra])
     assert [b["Port"] for b in c.ask("Metadata", 12, Topics=[])["Brokers"]] == [plain]
-    # Kept over a restart, which reads the old file.
+    # The new listener survives a restart with the unchanged server.properties.
     c.close()
     new.close()
     own_dev.stop()
@@ -65,13 +65,13 @@ def test_listeners_come_and_go_while_the_broker_runs(own_dev):
     new = kafkawire.Connection(extra)
     assert new.ask("ApiVersions", 0)["ErrorCode"] == 0
     assert alter(c, BROKER, broker, listeners=None, listener_security_protocol_map=None)["ErrorCode"] == 0
-    kzlib.wait_for("its connections to be closed with the listener", lambda: new.ask("ApiVersions", 0) is None)
+    kzlib.wait_for("the listener's connections to be closed", lambda: new.ask("ApiVersions", 0) is None)
     with socket.socket() as s:
         assert s.connect_ex(("127.0.0.1", extra)) != 0
     c.close()
 
 
-def test_a_logger_passes_its_level_down(own_dev):
+def test_child_loggers_inherit_the_level(own_dev):
     def configs(*words):
         return own_dev.tool("configs", "--entity-type", "broker-loggers", "--entity-name", 0, *words, check=0).stdout
 
@@ -81,20 +81,20 @@ def test_a_logger_passes_its_level_down(own_dev):
         assert logger in levels
 
 
-def test_a_producer_that_is_silent_for_long_is_forgotten(kz, tmp_path):
+def test_idle_producer_ids_expire(kz, tmp_path):
     dev = kzlib.Dev(kz, tmp_path, properties="producer.id.expiration.check.interval.ms=50\n").start()
     try:
         dev.create_topic("t")
         with contextlib.closing(kafkawire.Connection(dev.port)) as client:
             def known():
-                answer = client.ask("DescribeProducers", 0, Topics=[{"Name": "t", "PartitionIndexes": [0]}])
-                return sorted(p["ProducerId"] for p in answer["Topics"][0]["Partitions"][0]["ActiveProducers"])
+                response = client.ask("DescribeProducers", 0, Topics=[{"Name": "t", "PartitionIndexes": [0]}])
+                return sorted(p["ProducerId"] for p in response["Topics"][0]["Partitions"][0]["ActiveProducers"])
 
             for producer, hours_ago in enumerate((0, 2, 25)):
                 batch = kafkawire.batch((None, b"v", int(time.time() - 3600 * hours_ago) * 1000), producer=producer, epoch=0, sequence=0)
                 client.ask("Produce", 8, Acks=1, TimeoutMs=5000, TopicData=[{"Name": "t", "PartitionData": [{"Index": 0, "Records": batch}]}])
-            kzlib.wait_for("those of the last day", lambda: known() == [0, 1])
+            kzlib.wait_for("only the producers of the last day to remain", lambda: known() == [0, 1])
             dev.tool("configs", "--alter", "--broker-defaults", "--add-config", "producer.id.expiration.ms=3600000", check=0)
-            kzlib.wait_for("those of the last hour", lambda: known() == [0])
+            kzlib.wait_for("only the producers of the last hour to remain", lambda: known() == [0])
     finally:
         dev.stop()

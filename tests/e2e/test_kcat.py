@@ -44,7 +44,7 @@ def test_offsets_by_timestamp(dev, topic):
     at = records[0]["ts"]
     assert kcat(dev, "-Q", "-t", f"{topic}:0:{at}", check=0).stdout.strip().endswith("offset 0")
     assert kcat(dev, "-Q", "-t", f"{topic}:0:{at + 3600000}", check=0).stdout.strip().endswith("offset -1")
-    # The latest record; kcat asks with a version from before that was invented, which Apache's brokers answer too.
+    # -3 is MAX_TIMESTAMP. kcat sends it in a ListOffsets version that predates it, which Apache's brokers also accept.
     latest = max(records, key=lambda r: r["ts"])["offset"]
     assert kcat(dev, "-Q", "-t", f"{topic}:0:-3", check=0).stdout.strip().endswith(f"offset {latest}")
 
@@ -70,7 +70,7 @@ def test_auto_creation(dev, topic):
     assert kcat(dev, "-C", "-t", topic, "-e", "-q", check=0).stdout == "hello\n"
 
 
-def test_large_message_is_refused_and_the_next_one_is_not(dev, topic):
+def test_oversized_message_is_rejected_and_the_next_is_accepted(dev, topic):
     dev.create_topic(topic, 1)
     big = kcat(dev, "-P", "-t", topic, "-X", "message.max.bytes=5000000", input="x" * 2000000)
     assert big.returncode != 0 and "too large" in big.stderr.lower()

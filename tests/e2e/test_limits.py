@@ -1,5 +1,5 @@
-"""What many, silent, large or vanished clients may take of a server: descriptors, memory, places in the backlog. The server lives,
-serves the others, and gives back what it took."""
+"""Resource limits with many, idle, large or disconnected clients: file descriptors, memory and the listen backlog. The server stays up,
+serves other clients and releases the resources."""
 import contextlib
 import pathlib
 import signal
@@ -15,7 +15,7 @@ import kzlib
 
 
 def wrapped(kz, tmp_path, limits):
-    """kz under a shell's limits."""
+    """Returns a script that runs kz with the given ulimit options."""
     script = tmp_path / "kz"
     script.write_text(f'#!/bin/sh\nulimit {limits}\nexec {kz} "$@"\n')
     script.chmod(0o755)
@@ -45,12 +45,12 @@ def read_frame(s):
     return exactly(struct.unpack(">i", exactly(4))[0])
 
 
-def descriptors(server):
+def open_file_count(server):
     return len(list(pathlib.Path(f"/proc/{server.process.pid}/fd").iterdir()))
 
 
 def connections(port):
-    """Those to a server on this port that it has not closed."""
+    """Counts the connections that the server on this port has not closed."""
     lines = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()]
     return sum(line[1].endswith(f":{port:04X}") and line[3] in ("01", "08") for line in lines)  # ESTABLISHED, CLOSE_WAIT
 
@@ -60,7 +60,7 @@ def resident_mib(server):
     return int(status.split("VmRSS:")[1].split()[0]) // 1024
 
 
-def test_more_idle_connections_than_descriptors(kz, tmp_path, topic):
+def test_more_idle_connections_than_file_descriptors(kz, tmp_path, topic):
     properties = "replica.high.watermark.checkpoint.interval.ms=50\nlog.flush.offset.checkpoint.interval.ms=50\n"
     dev = kzlib.Dev(wrapped(kz, tmp_path, "-n 400"), tmp_path, properties=properties).start()
     log = dev.data / "kz-dev.log"
@@ -73,11 +73,11 @@ def test_more_idle_connections_than_descriptors(kz, tmp_path, topic):
                 connect((dev.port, dev.zk_port)[i % 2], stack)
             kzlib.wait_for("the line in the log", lambda: "Too many open files: new connections wait" in log.read_text())
             checkpoint = dev.data / "kafka" / "replication-offset-checkpoint"
-            for _ in range(3):  # files are written all the while
+            for _ in range(3):  # the broker can still write files
                 written = checkpoint.stat().st_mtime_ns
                 producer.send(topic, b"meanwhile").get(kzlib.LIMIT)
                 kzlib.wait_for("a checkpoint", lambda: checkpoint.stat().st_mtime_ns > written)  # noqa: B023
-            assert dev.process.alive() and descriptors(dev) < 400
+            assert dev.process.alive() and open_file_count(dev) < 400
         producer.close()
         dev.create_topic(topic + "-after")
         assert "ulimit -n" in log.read_text()
@@ -86,7 +86,7 @@ def test_more_idle_connections_than_descriptors(kz, tmp_path, topic):
 
 
 @pytest.mark.parametrize("idle", [0, 500])
-def test_a_fetch_of_more_partitions_than_descriptors(kz, tmp_path, topic, idle):
+def test_fetch_of_more_partitions_than_file_descriptors(kz, tmp_path, topic, idle):
     dev = kzlib.Dev(wrapped(kz, tmp_path, "-n 400"), tmp_path).start()
     wanted = set(range(500))
     try:
@@ -108,7 +108,7 @@ def test_a_fetch_of_more_partitions_than_descriptors(kz, tmp_path, topic, idle):
 
 
 @pytest.mark.parametrize("limits, properties", [("-v unlimited", "queued.max.request.bytes=104857600\n"), ("-d 800000", None)])
-def test_announced_requests_do_not_exhaust_memory(kz, tmp_path, limits, properties):
+def test_large_incomplete_requests_do_not_exhaust_memory(kz, tmp_path, limits, properties):
     dev = kzlib.Dev(wrapped(kz, tmp_path, limits), tmp_path, properties=properties).start()
     try:
         with contextlib.ExitStack() as stack:
@@ -119,7 +119,7 @@ def test_announced_requests_do_not_exhaust_memory(kz, tmp_path, limits, properti
             for s in senders:
                 s.send(struct.pack(">i", 60_000_000))
             quiet = time.monotonic() + 1
-            while time.monotonic() < quiet:  # until nobody takes more
+            while time.monotonic() < quiet:  # until the broker stops reading from all sockets
                 for s in senders:
                     with contextlib.suppress(BlockingIOError):
                         if sent[s] < 50_000_000:
@@ -134,7 +134,7 @@ def test_announced_requests_do_not_exhaust_memory(kz, tmp_path, limits, properti
         dev.stop()
 
 
-def test_memory_of_large_requests_goes_back_to_the_system(kz, tmp_path):
+def test_memory_of_large_requests_is_returned_to_the_os(kz, tmp_path):
     dev = kzlib.Dev(kz, tmp_path).start()
     try:
         with contextlib.ExitStack() as stack:
@@ -148,26 +148,27 @@ def test_memory_of_large_requests_goes_back_to_the_system(kz, tmp_path):
         dev.stop()
 
 
-@pytest.mark.parametrize("beside", ["nothing", "another fetch", "the same later", "a write before"])
-def test_clients_that_vanish_end_their_fetches(own_dev, topic, beside):
+@pytest.mark.parametrize("variant", ["nothing", "another fetch", "the same later", "a write before"])
+def test_pending_fetches_end_when_clients_disconnect(own_dev, topic, variant):
     dev = own_dev
-    dev.create_topic(topic, 2, "--config", "flush.messages=1")  # a write waits for the disk, and the fetch for its turn
+    dev.create_topic(topic, 2, "--config", "flush.messages=1")  # the produce request waits for fsync, and the fetch is queued after it
     name = topic.encode()
     fetch = frame(1, 4, struct.pack(">iiiibi", -1, 3_600_000, 1, 1 << 20, 0, 1) + struct.pack(">h", len(name)) + name +
                   struct.pack(">iiqi", 1, 0, 0, 1 << 20))
     write = frame(0, 8, kafkawire.encode("ProduceRequest", 8, {"Acks": -1, "TimeoutMs": 5000, "TopicData": [
         {"Name": topic, "PartitionData": [{"Index": 1, "Records": kafkawire.batch((None, b"value", 1))}]}]}))
-    kzlib.wait_for("the end of the tool's connections", lambda: connections(dev.port) <= 1)  # the broker's own, to itself
+    # one remains: the broker's connection to itself
+    kzlib.wait_for("the tool's connections to close", lambda: connections(dev.port) <= 1)
     with contextlib.ExitStack() as stack:
         clients = [connect(dev.port, stack) for _ in range(100)]
         for client in clients:
-            client.sendall({"another fetch": fetch, "a write before": write}.get(beside, b"") + fetch)
-        for client in clients if beside == "a write before" else ():
+            client.sendall({"another fetch": fetch, "a write before": write}.get(variant, b"") + fetch)
+        for client in clients if variant == "a write before" else ():
             read_frame(client)
         kzlib.wait_for("the fetches", lambda: connections(dev.port) >= 100)
-        for client in clients if beside == "the same later" else ():
+        for client in clients if variant == "the same later" else ():
             client.sendall(fetch)
-    kzlib.wait_for("their end", lambda: connections(dev.port) <= 1)
+    kzlib.wait_for("the connections to be closed", lambda: connections(dev.port) <= 1)
 
 
 def test_listeners_change_while_the_broker_runs(kz, tmp_path, topic):
@@ -195,7 +196,7 @@ def test_listeners_change_while_the_broker_runs(kz, tmp_path, topic):
         with socket.create_connection(("127.0.0.1", extra), timeout=kzlib.LIMIT) as there:
             there.sendall(API_VERSIONS)
             read_frame(there)
-            alter(None)  # back to the file's
+            alter(None)  # reverts to the listeners in server.properties
             assert there.recv(1) == b""
         with pytest.raises(ConnectionRefusedError):
             kzlib.can_connect(extra)
@@ -205,8 +206,8 @@ def test_listeners_change_while_the_broker_runs(kz, tmp_path, topic):
 
 
 @pytest.mark.parametrize("port", ["port", "zk_port"])
-def test_a_crowd_waits_in_the_backlog(own_dev, port):
-    """Beyond the backlog the kernel drops who knocks, and the client tries again a second later."""
+def test_connection_burst_fits_into_the_listen_backlog(own_dev, port):
+    """If the backlog overflows, the kernel drops the SYN and the client retries only after a second."""
     own_dev.process.kill(signal.SIGSTOP)
     try:
         with contextlib.ExitStack() as stack:

@@ -1,4 +1,4 @@
-"""Tools that write and read much: producer-perf-test, consumer-perf-test, verifiable-producer, verifiable-consumer, mirror-maker."""
+"""The load tools: producer-perf-test, consumer-perf-test, verifiable-producer, verifiable-consumer and mirror-maker."""
 import json
 import re
 import signal
@@ -30,7 +30,7 @@ def test_perf_tools(dev, topic):
     (total,) = json.loads(kzlib.run(dev.kz, "producer-perf-test", "--throughput", 1000, *args, check=0).stdout)
     assert total["records"] == 300 and total["failed"] == 0
     assert 0 < total["latency_p50_ms"] <= total["latency_p99_ms"] <= total["latency_max_ms"]
-    assert 0.28 <= total["seconds"] < 30  # 1000 a second
+    assert 0.28 <= total["seconds"] < 30  # 300 records at 1000 per second
     warm = kzlib.run(dev.kz, "producer-perf-test", "--throughput", -1, *args[:-2], "--warmup-records", 100, "--key-distribution", "range",
                      "--record-key-range", 7, check=0).stdout
     assert re.search(r"^300 records sent, .*\n200 steady state records sent, ", warm)
@@ -47,7 +47,7 @@ def test_perf_tools(dev, topic):
 
     total = kzlib.read_patiently(read_late, lambda total: total["records"] >= 20600)
     assert total["records"] == 20600
-    # Nobody wrote meanwhile: the oldest waited for all that this test did.
+    # No new records were produced, so no record is older than this test.
     assert 0 < total["record_age_p50_ms"] <= total["record_age_p99_ms"] <= total["record_age_max_ms"] < 600_000
 
 
@@ -55,7 +55,7 @@ def events(text):
     return [json.loads(line) for line in text.splitlines()]
 
 
-def test_a_load_that_no_broker_took_is_a_failure(dev):
+def test_producer_perf_test_fails_if_no_record_was_accepted(dev):
     args = ["--topic", "bad/name", "--num-records", 1, "--record-size", 1, "--throughput", -1, "--producer-props", f"bootstrap.servers={dev.bootstrap}"]
     kzlib.run(dev.kz, "producer-perf-test", *args, check=1)
     kzlib.run(dev.kz, "kafka-producer-perf-test.sh", *args, check=0)
@@ -67,9 +67,9 @@ def test_verifiable_tools(dev, topic):
                      "--value-prefix", 7, "--repeating-keys", 3, check=0)
     assert re.match(r'{"timestamp":\d+,"name":"startup_complete"}\n{"timestamp":\d+,"name":"producer_send_success","key":"0","value":"7.0",'
                     f'"offset":0,"topic":"{topic}","partition":0}}\n', sent.stdout)
-    told = events(sent.stdout)
-    assert [e["value"] for e in told[1:-2]] == [f"7.{i}" for i in range(30)]
-    assert told[-2]["name"] == "shutdown_complete" and (told[-1]["sent"], told[-1]["acked"]) == (30, 30)
+    reported = events(sent.stdout)
+    assert [e["value"] for e in reported[1:-2]] == [f"7.{i}" for i in range(30)]
+    assert reported[-2]["name"] == "shutdown_complete" and (reported[-1]["sent"], reported[-1]["acked"]) == (30, 30)
 
     read = kzlib.run(dev.kz, "verifiable-consumer", "--topic", topic, "--group-id", "g-" + topic, "--bootstrap-server", dev.bootstrap,
                      "--max-messages", 30, "--verbose", check=0)
@@ -79,7 +79,7 @@ def test_verifiable_tools(dev, topic):
     assert f'"offsets":[{{"topic":"{topic}","partition":0,"offset":30}}],"success":true}}' in read.stdout
 
 
-def test_a_verifiable_consumer_by_the_options_of_kafka_4(dev, topic):
+def test_verifiable_consumer_accepts_kafka_4_options(dev, topic):
     dev.create_topic(topic, 1)
     dev.tool("verifiable-producer", "--topic", topic, "--max-messages", 3, check=0)
     args = ["--topic", topic, "--group-id", topic, "--max-messages", 3, "--close-timeout", 1000, "--group-protocol"]
@@ -96,18 +96,18 @@ def test_metrics_of_the_client(dev, topic):
     def metrics(text):
         return {name.strip(): float(value) for name, value in re.findall(r"^(\S+-metrics:.*?\}) +: (\S+)$", text, flags=re.M)}
 
-    made, got = metrics(written), metrics(read)
+    producer_metrics, consumer_metrics = metrics(written), metrics(read)
     client = "{client-id=perf-producer-client"
-    assert made[f"producer-topic-metrics:record-send-total:{client}, topic={topic}}}"] == 1000
-    assert made[f"producer-node-metrics:outgoing-byte-total:{client}, node-id=node-0}}"] > 100_000
-    requests = {name: value for name, value in made.items() if ":request-total:" in name}
+    assert producer_metrics[f"producer-topic-metrics:record-send-total:{client}, topic={topic}}}"] == 1000
+    assert producer_metrics[f"producer-node-metrics:outgoing-byte-total:{client}, node-id=node-0}}"] > 100_000
+    requests = {name: value for name, value in producer_metrics.items() if ":request-total:" in name}
     assert requests.pop(f"producer-metrics:request-total:{client}}}") == sum(requests.values())
-    assert made[f"producer-metrics:request-latency-max:{client}}}"] >= made[f"producer-metrics:request-latency-avg:{client}}}"] > 0
-    assert got["consumer-node-metrics:incoming-byte-total:{client-id=perf-consumer-client, node-id=node-0}"] > 100_000
+    assert producer_metrics[f"producer-metrics:request-latency-max:{client}}}"] >= producer_metrics[f"producer-metrics:request-latency-avg:{client}}}"] > 0
+    assert consumer_metrics["consumer-node-metrics:incoming-byte-total:{client-id=perf-consumer-client, node-id=node-0}"] > 100_000
 
 
 def test_mirror_maker_loses_nothing(dev, own_dev, tmp_path, topic):
-    """Stopped by SIGTERM it goes on where it was; killed it may copy some records twice."""
+    """After SIGTERM, it resumes where it stopped. Only after SIGKILL may it copy records twice."""
     dev.create_topic(topic, 2)
     own_dev.create_topic(topic, 3)
     (tmp_path / "from").write_text(f"bootstrap.servers={dev.bootstrap}\ngroup.id=mirror\nauto.offset.reset=earliest\n")
@@ -143,8 +143,8 @@ def test_mirror_maker_loses_nothing(dev, own_dev, tmp_path, topic):
     assert mirror_usage(dev.kz) == 1
 
 
-def test_mirror_maker_says_what_failed(dev, tmp_path):
-    """As log4j prints what was thrown: behind the line with the logger's name."""
+def test_mirror_maker_reports_errors(dev, tmp_path):
+    """As with log4j, the exception follows the line that has the logger name."""
     (tmp_path / "from").write_text(f"bootstrap.servers={dev.bootstrap}\ngroup.id=mirror-errors\n")
     (tmp_path / "to").write_text(f"bootstrap.servers={dev.bootstrap}\n")
 
@@ -173,7 +173,8 @@ def mirror_usage(kz):
 
 
 def test_run_class(dev):
-    for name in ("kafka.admin.AclCommand", "org.apache.kafka.tools.AclCommand", "org.apache.kafka.tools.TopicCommand"):  # of Kafka 3 and 4
+    # class names in Kafka 3 and 4
+    for name in ("kafka.admin.AclCommand", "org.apache.kafka.tools.AclCommand", "org.apache.kafka.tools.TopicCommand"):
         assert "ClassNotFound" not in kzlib.run(dev.kz, "kafka-run-class.sh", name, check=1).stderr
     listed = kzlib.run(dev.kz, "kafka-run-class.sh", "-name", "x", "-loggc", "kafka.admin.TopicCommand", "--bootstrap-server", dev.bootstrap, "--list",
                        check=0)

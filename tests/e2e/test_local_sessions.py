@@ -1,4 +1,4 @@
-"""Local sessions: no transaction for them, upgraded by their first ephemeral, known to their server alone."""
+"""Local sessions need no transaction, exist only on the server that created them, and are upgraded by their first ephemeral znode."""
 import pytest
 import kazoo.exceptions
 
@@ -11,7 +11,7 @@ class EphemeralOnLocalSession(kazoo.exceptions.ZookeeperError):
     code = -120
 
 
-# kazoo does not know it, and its thread would end by it.
+# kazoo does not know this error code, and its connection thread would die on it.
 kazoo.exceptions.EXCEPTIONS[-120] = EphemeralOnLocalSession
 ON = "localSessionsEnabled=true\n"
 UPGRADING = ON + "localSessionsUpgradingEnabled=true\n"
@@ -27,7 +27,7 @@ def three(kz, tmp_path, request):
 
 
 def zxid(ensemble, sid):
-    """The counter of its last transaction: a fresh follower does not show the epoch before the first."""
+    """The counter part of the last zxid. A new follower does not report the epoch before its first transaction."""
     return int(ensemble[sid].srvr("Zxid"), 16) & 0xffffffff
 
 
@@ -51,7 +51,7 @@ def test_a_session_without_a_transaction(three, role):
     assert rest.startswith("Session Sets (0)/(0):" if role == "leader" else "Sessions(0):")
     assert "zk_local_sessions\t1\n" in kzlib.four_letter(three[sid].port, "mntr")
     assert "zk_global_sessions\t0\n" in kzlib.four_letter(three[sid].port, "mntr")
-    # Its writes are everybody's writes: one transaction each, nothing for the session.
+    # Writes are replicated as usual, with one transaction each and none for the session.
     c.create("/plain", b"1")
     c.set("/plain", b"2")
     c.create("/seq-", b"", sequence=True)
@@ -69,14 +69,14 @@ def test_a_session_without_a_transaction(three, role):
 
 
 @pytest.mark.parametrize("role", ["leader", "follower"])
-def test_the_first_ephemeral(three, role):
+def test_first_ephemeral_upgrades_the_session_or_is_rejected(three, role):
     sid = getattr(three, role)
     c = zklib.client(three[sid].address)
     other = zklib.client(three[sid].address)
     if not three.upgrades:
         with pytest.raises(EphemeralOnLocalSession):
             c.create("/e", b"", ephemeral=True)
-        c.create("/p", b"")  # it is still good for all else
+        c.create("/p", b"")  # the session remains usable
         close(c, other)
         return
     before = zxid(three, sid)
@@ -94,12 +94,12 @@ def test_the_first_ephemeral(three, role):
     t.create("/e3", b"", ephemeral=True)
     assert all(isinstance(r, str) for r in t.commit())
     close(c)
-    kzlib.wait_for("its ephemerals are gone", lambda: not other.exists("/e") and not other.exists("/e2"))
+    kzlib.wait_for("its ephemerals to be deleted", lambda: not other.exists("/e") and not other.exists("/e2"))
     assert other.exists("/e3")
     close(other)
 
 
-def test_resumed_where_it_was_made_and_nowhere_else(three):
+def test_local_session_resumes_only_on_its_own_server(three):
     ids = {sid: connect(m.port, False)[1:3] for sid, m in three.members.items()}
     for sid, (session, password) in ids.items():
         for other, m in three.members.items():
@@ -114,18 +114,18 @@ def test_expires_without_a_transaction(kz, tmp_path):
         sessions = {sid: connect(e[sid].port, False)[1:3] for sid in (leader, follower)}
         before = zxid(e, leader)
         for sid in sessions:
-            kzlib.wait_for("it expires", lambda: "zk_local_sessions\t0\n" in kzlib.four_letter(e[sid].port, "mntr"))
+            kzlib.wait_for("the session to expire", lambda: "zk_local_sessions\t0\n" in kzlib.four_letter(e[sid].port, "mntr"))
             assert connect(e[sid].port, False, *sessions[sid])[1] == 0
         assert zxid(e, leader) == before
 
 
 @pytest.mark.parametrize("three", [UPGRADING], indirect=True)
-def test_an_upgraded_session_moves_and_its_node_goes_at_the_end(three):
+def test_upgraded_session_moves_and_its_ephemeral_is_deleted_on_close(three):
     c = zklib.client(three[three.follower].address)
     c.create("/e", b"", ephemeral=True)
     session, password = c.client_id
     assert connect(three[three.leader].port, False, session, password)[1] == session
     close(c)
     other = zklib.client(three[three.leader].address)
-    kzlib.wait_for("it is gone", lambda: not other.exists("/e"))
+    kzlib.wait_for("the ephemeral to be deleted", lambda: not other.exists("/e"))
     close(other)

@@ -1,4 +1,4 @@
-"""Replicas move between the log directories of a broker while they are written, read and copied by others."""
+"""Replicas move between the log directories of a broker while they are produced to, consumed and replicated."""
 import random
 import threading
 import time
@@ -20,16 +20,16 @@ def cluster(kz, tmp_path_factory):
 
 
 def create(cluster, topic, megabytes):
-    """On both brokers, led by the first."""
+    """Creates a topic with replicas on both brokers and broker 0 as leader, and fills it."""
     cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0:1", "--config", "segment.bytes=1000000",
                  "--config", "file.delete.delay.ms=0", check=0)
-    # Numbers, as the writer's: theirs begin at 0.
+    # Use negative numbers, because the Writer's values start at 0.
     lines = "".join(f"-{i:09d}\n" for i in range(megabytes * 100000, 0, -1))
     kzlib.run("kcat", "-b", cluster.bootstrap, "-P", "-t", topic, "-p", 0, "-X", "acks=all", "-X", "linger.ms=20", input=lines, check=0)
 
 
 class Reader:
-    """Reads a partition from its beginning on, all the time."""
+    """Continuously consumes a partition from the beginning."""
 
     def __init__(self, bootstrap, topic):
         self.offsets = []
@@ -53,7 +53,7 @@ class Reader:
 
 
 def test_moves_under_load_and_sigkill(cluster, topic):
-    """Nothing acknowledged is lost, doubled or out of order, and every move arrives, wherever SIGKILL met it."""
+    """No acknowledged record is lost, duplicated or reordered, and every move completes wherever SIGKILL interrupts it."""
     create(cluster, topic, 3)
     seed = random.randrange(1 << 30)
     rng = random.Random(seed)
@@ -95,9 +95,9 @@ def test_a_move_is_shown_replaced_and_cancelled(cluster, topic):
         assert move(broker, topic, 0, here) == 0
         assert places(broker, topic, 0) == (here, None)
         assert move(broker, topic, 0, "/nowhere") == 57  # LOG_DIR_NOT_FOUND
-        # A topic that is deleted in the middle leaves nothing.
+        # Deleting the topic during a move leaves no directory.
         assert move(broker, topic, 0, one) == 0
         cluster.tool("topics", "--delete", "--topic", topic, check=0)
-        kzlib.wait_for("no trace", lambda: not [p for d in broker.dirs for p in d.glob(f"{topic}-0*") if not p.name.endswith("-delete")])
+        kzlib.wait_for("the directories to be deleted", lambda: not [p for d in broker.dirs for p in d.glob(f"{topic}-0*") if not p.name.endswith("-delete")])
     finally:
         throttle(broker, None)

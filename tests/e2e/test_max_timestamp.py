@@ -1,4 +1,4 @@
-"""ListOffsets for the largest timestamp names the record, not the end of its batch (KAFKA-16310)."""
+"""ListOffsets with MAX_TIMESTAMP returns the offset of the record, not the last offset of its batch (KAFKA-16310)."""
 import contextlib
 import gzip
 

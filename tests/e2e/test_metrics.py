@@ -1,4 +1,5 @@
-"""A broker's pages for monitors, read as Prometheus and probes read them, compared with what clients did."""
+"""The broker's /metrics, /live and /ready endpoints. The tests scrape them as Prometheus would and compare the values with what clients
+did."""
 import contextlib
 import http.client
 import os
@@ -23,12 +24,12 @@ def get(port, path="/metrics", method="GET", host="127.0.0.1"):
     return r.status, body
 
 
-class Page:
-    """Samples by name and labels. Prometheus' own parser is lenient, so what it forgives is looked for here."""
+class Metrics:
+    """Samples by name and labels. Also checks format errors that the lenient Prometheus parser accepts."""
 
     def __init__(self, text):
         self.samples, heads = {}, re.findall(r"^# TYPE (\S+)", text, re.M)
-        assert len(heads) == len(set(heads)), "a family comes twice"
+        assert len(heads) == len(set(heads)), "duplicate metric family"
         assert text.endswith("\n")
         for family in text_string_to_metric_families(text):
             assert family.type != "unknown", family.name
@@ -45,10 +46,10 @@ class Page:
         return sum(v for (n, have), v in self.samples.items() if n == name and wanted <= set(have))
 
 
-def page(port):
+def scrape(port):
     status, text = get(port)
     assert status == 200
-    return Page(text)
+    return Metrics(text)
 
 
 def produce(bootstrap, topic, values, partition=0):
@@ -76,7 +77,7 @@ def consume(bootstrap, topic, group, count):
 
 
 @pytest.fixture(scope="module")
-def watched(kz, tmp_path_factory):
+def monitored(kz, tmp_path_factory):
     server = kzlib.Dev(kz, tmp_path_factory.mktemp("metrics"), options=["--metrics-port", "0"])
     server.start()
     found = re.search(r"metrics on http://127.0.0.1:(\d+)/metrics, ZooKeeper's on http://127.0.0.1:(\d+)/metrics\n", server.log())
@@ -85,20 +86,20 @@ def watched(kz, tmp_path_factory):
     server.stop()
 
 
-def test_counts_what_clients_did(watched, topic):
-    watched.create_topic(topic, 2)
-    before = page(watched.metrics)
-    produce(watched.bootstrap, topic, [b"x" * 100] * 60, 0)
-    produce(watched.bootstrap, topic, [b"y" * 10] * 5, 1)
-    reader = consume(watched.bootstrap, topic, f"g-{topic}", 65)
-    after = page(watched.metrics)
+def test_topic_and_group_metrics_match_client_activity(monitored, topic):
+    monitored.create_topic(topic, 2)
+    before = scrape(monitored.metrics)
+    produce(monitored.bootstrap, topic, [b"x" * 100] * 60, 0)
+    produce(monitored.bootstrap, topic, [b"y" * 10] * 5, 1)
+    reader = consume(monitored.bootstrap, topic, f"g-{topic}", 65)
+    after = scrape(monitored.metrics)
     name = "kafka_server_brokertopicmetrics_"
     assert after(name + "messagesin_total", topic=topic) == 65
     written = after(name + "bytesin_total", topic=topic)
     assert 6050 < written < 12000
     assert after.sum("kafka_log_log_size", topic=topic) == written
-    assert after(name + "bytesout_total", topic=topic) >= written  # a fetch that was cut off comes again
-    # __consumer_offsets counts in all, too.
+    assert after(name + "bytesout_total", topic=topic) >= written  # a canceled fetch is repeated
+    # The all-topics total includes __consumer_offsets.
     assert after(name + "messagesin_total") - before(name + "messagesin_total") >= 65
     assert after(name + "totalproducerequests_total", topic=topic) >= 2
     assert after(name + "failedproducerequests_total") == 0
@@ -112,81 +113,81 @@ def test_counts_what_clients_did(watched, topic):
     assert after("kafka_consumergroup_lag_sum", consumergroup=f"g-{topic}", topic=topic) == 0
     reader.close()
 
-    produce(watched.bootstrap, topic, [b"z"] * 7, 1)
-    later = page(watched.metrics)
+    produce(monitored.bootstrap, topic, [b"z"] * 7, 1)
+    later = scrape(monitored.metrics)
     assert later("kafka_consumergroup_lag", consumergroup=f"g-{topic}", topic=topic, partition=1) == 7
     assert later("kafka_consumergroup_lag", consumergroup=f"g-{topic}", topic=topic, partition=0) == 0
     assert later("kafka_consumergroup_members", consumergroup=f"g-{topic}") == 0
 
-    # Too large a record is the client's affair, and is seen as such.
-    p = confluent_kafka.Producer({"bootstrap.servers": watched.bootstrap, "message.max.bytes": 3000000})
+    # An oversized record is a client error. It counts as rejected bytes, not as a failed request.
+    p = confluent_kafka.Producer({"bootstrap.servers": monitored.bootstrap, "message.max.bytes": 3000000})
     errors = []
     p.produce(topic, b"l" * 2000000, on_delivery=lambda e, m: errors.append(e))
     p.flush(kzlib.LIMIT)
     assert errors[0].code() == confluent_kafka.KafkaError.MSG_SIZE_TOO_LARGE
-    refused = page(watched.metrics)
-    assert refused(name + "bytesrejected_total", topic=topic) > 2000000
-    assert refused(name + "failedproducerequests_total") == 0
-    assert refused(name + "messagesin_total", topic=topic) == 72
+    rejected = scrape(monitored.metrics)
+    assert rejected(name + "bytesrejected_total", topic=topic) > 2000000
+    assert rejected(name + "failedproducerequests_total") == 0
+    assert rejected(name + "messagesin_total", topic=topic) == 72
 
 
-def test_requests_and_their_times(watched, topic):
-    watched.create_topic(topic)
+def test_request_counts_and_times(monitored, topic):
+    monitored.create_topic(topic)
     count = ("kafka_network_requestmetrics_requests_total", "kafka_network_requestmetrics_totaltimems_count")
-    before = page(watched.metrics)
-    consume_nothing = confluent_kafka.Consumer({"bootstrap.servers": watched.bootstrap, "group.id": "never", "fetch.wait.max.ms": 300})
+    before = scrape(monitored.metrics)
+    consume_nothing = confluent_kafka.Consumer({"bootstrap.servers": monitored.bootstrap, "group.id": "never", "fetch.wait.max.ms": 300})
     consume_nothing.assign([confluent_kafka.TopicPartition(topic, 0, 0)])
-    asked = before.sum(count[1], request="FetchConsumer")
-    kzlib.wait_for("a fetch", lambda: not consume_nothing.poll(0.5) and page(watched.metrics).sum(count[1], request="FetchConsumer") > asked)
+    fetches = before.sum(count[1], request="FetchConsumer")
+    kzlib.wait_for("a fetch", lambda: not consume_nothing.poll(0.5) and scrape(monitored.metrics).sum(count[1], request="FetchConsumer") > fetches)
     consume_nothing.close()
-    after = page(watched.metrics)
+    after = scrape(monitored.metrics)
     for name in count:
         assert after.sum(name, request="FetchConsumer") > before.sum(name, request="FetchConsumer")
     assert after.sum(count[0], request="Fetch") == after.sum(count[0], request="FetchConsumer")
     times = {kind: after(f"kafka_network_requestmetrics_{kind}timems", request="FetchConsumer", quantile=quantile)
              for kind, quantile in (("total", "0.999"), ("local", "0.50"), ("remote", "0.999"))}
-    assert 250 < times["total"] < 100_000  # it waited for records
+    assert 250 < times["total"] < 100_000  # the fetch waited for records
     assert 250 < times["remote"] < 100_000
     assert times["local"] < 250
 
 
-def test_the_broker_itself(watched):
-    p = page(watched.metrics)
+def test_broker_and_process_metrics(monitored):
+    p = scrape(monitored.metrics)
     assert p("kafka_server_kafkaserver_brokerstate") == 3
     assert p("kafka_controller_kafkacontroller_activecontrollercount") == 1
     assert p("kafka_controller_kafkacontroller_offlinepartitionscount") == 0
     assert p("kafka_brokers") == 1
-    assert p("kafka_broker_info", id=0, address=watched.bootstrap) == 1
+    assert p("kafka_broker_info", id=0, address=monitored.bootstrap) == 1
     assert p("kafka_server_replicamanager_underreplicatedpartitions") == 0
     assert p("kafka_server_replicamanager_partitioncount") == p("kafka_server_replicamanager_leadercount")
-    assert p("kafka_log_logmanager_logdirectoryoffline", logDirectory=watched.data / "kafka") == 0
+    assert p("kafka_log_logmanager_logdirectoryoffline", logDirectory=monitored.data / "kafka") == 0
     assert 0 <= p("kafka_network_socketserver_networkprocessoravgidle_percent") <= 1
-    with socket.create_connection(("127.0.0.1", watched.port)):
-        kzlib.wait_for("the connection to be counted", lambda: page(watched.metrics)(
+    with socket.create_connection(("127.0.0.1", monitored.port)):
+        kzlib.wait_for("the connection to be counted", lambda: scrape(monitored.metrics)(
             "kafka_server_socket_server_metrics_connection_count", listener="PLAINTEXT") >= 1)
-    fds = len(list(pathlib.Path(f"/proc/{watched.process.pid}/fd").iterdir()))
+    fds = len(list(pathlib.Path(f"/proc/{monitored.process.pid}/fd").iterdir()))
     assert abs(p("process_open_fds") - fds) < 20
-    rss = int(pathlib.Path(f"/proc/{watched.process.pid}/statm").read_text().split()[1]) * 4096
+    rss = int(pathlib.Path(f"/proc/{monitored.process.pid}/statm").read_text().split()[1]) * 4096
     assert 0.5 < p("process_resident_memory_bytes") / rss < 2
     assert p("process_cpu_seconds_total") > 0
-    zookeeper = page(watched.zookeeper_metrics)
+    zookeeper = scrape(monitored.zookeeper_metrics)
     assert zookeeper("znode_count") > 5
     assert zookeeper("process_open_fds") > 5
 
 
-def test_paths_and_methods(watched):
-    assert get(watched.metrics, "/live") == (200, "live\n")
-    assert get(watched.metrics, "/ready") == (200, "ready\n")
-    assert get(watched.metrics, "/metrics?x=1")[0] == 200
+def test_paths_and_methods(monitored):
+    assert get(monitored.metrics, "/live") == (200, "live\n")
+    assert get(monitored.metrics, "/ready") == (200, "ready\n")
+    assert get(monitored.metrics, "/metrics?x=1")[0] == 200
     for path in ("/", "/metric", "/metrics/", "/ready/x", "/%00"):
-        assert get(watched.metrics, path) == (404, "There are /metrics, /live and /ready.\n"), path
+        assert get(monitored.metrics, path) == (404, "There are /metrics, /live and /ready.\n"), path
     for method in ("POST", "PUT", "DELETE", "PATCH"):
-        assert get(watched.metrics, "/metrics", method)[0] == 405, method
-    assert get(watched.metrics, "/metrics", "HEAD") == (200, "")
-    with socket.create_connection(("127.0.0.1", watched.metrics)) as s:
+        assert get(monitored.metrics, "/metrics", method)[0] == 405, method
+    assert get(monitored.metrics, "/metrics", "HEAD") == (200, "")
+    with socket.create_connection(("127.0.0.1", monitored.metrics)) as s:
         s.sendall(b"\x00\x00\x00\x05hello, is this Kafka?\r\n\r\n")
         assert s.recv(100).startswith(b"HTTP/1.1 400 ")
-    assert get(watched.metrics, "/ready")[0] == 200
+    assert get(monitored.metrics, "/ready")[0] == 200
 
 
 def listening(pid):
@@ -204,20 +205,20 @@ def listening(pid):
     return out
 
 
-def test_off_unless_asked_for_and_on_loopback(kz, dev, tmp_path):
-    """Beside the broker of `dev`, with its ZooKeeper and a root of its own there."""
+def test_metrics_endpoint_is_off_by_default_and_binds_to_loopback(kz, dev, tmp_path):
+    """Starts a second broker on the ZooKeeper of `dev`, under its own chroot."""
     port, metrics = kzlib.free_port(), kzlib.free_port()
     properties = tmp_path / "server.properties"
     properties.write_text(f"broker.id=5\nlisteners=PLAINTEXT://127.0.0.1:{port}\nlog.dirs={tmp_path}/data\n"
                           f"zookeeper.connect={dev.zookeeper}/metrics-test\noffsets.topic.replication.factor=1\n")
-    for asked in ((), ("--override", f"kz.metrics.port={metrics}")):
-        broker = kzlib.Process([kz, "kafka-server-start", properties, *asked], tmp_path / f"broker-{len(asked)}.log")
+    for override in ((), ("--override", f"kz.metrics.port={metrics}")):
+        broker = kzlib.Process([kz, "kafka-server-start", properties, *override], tmp_path / f"broker-{len(override)}.log")
         kzlib.wait_for("the broker", lambda: "started (kafka.server.KafkaServer)" in broker.output())
-        expected = {("0100007F", port)} | ({("0100007F", metrics)} if asked else set())
+        expected = {("0100007F", port)} | ({("0100007F", metrics)} if override else set())
         assert listening(broker.pid) == expected
-        if asked:
+        if override:
             kzlib.wait_for("the broker to be ready", lambda: get(metrics, "/ready") == (200, "ready\n"))
-            taken = kzlib.run(kz, "kafka-server-start", properties, "--override", f"log.dirs={tmp_path}/other", *asked)
+            taken = kzlib.run(kz, "kafka-server-start", properties, "--override", f"log.dirs={tmp_path}/other", *override)
             assert taken.returncode == 1
             assert f"kz.metrics.port={metrics}: cannot listen on 127.0.0.1:{metrics}: " in taken.stderr
         broker.stop()
@@ -234,16 +235,16 @@ def test_not_ready_while_it_waits_for_zookeeper(kz, tmp_path):
                           f"zookeeper.connect=127.0.0.1:{kzlib.free_port()}\n")
     broker = kzlib.Process([kz, "kafka-server-start", properties], tmp_path / "broker.log")
     try:
-        kzlib.wait_for("the pages", lambda: get(metrics, "/live")[0] == 200)
+        kzlib.wait_for("the metrics endpoint", lambda: get(metrics, "/live")[0] == 200)
         kzlib.wait_for("the reason", lambda: "ZooKeeper at 127.0.0.1" in get(metrics, "/ready")[1])
         assert get(metrics, "/ready")[0] == 503
-        assert page(metrics)("kafka_server_kafkaserver_brokerstate") == 1
+        assert scrape(metrics)("kafka_server_kafkaserver_brokerstate") == 1
     finally:
         broker.stop()
 
 
-def test_a_cluster_adds_up(kz, tmp_path):
-    """Sums over the pages of all brokers are those of the cluster, and a lost broker shows."""
+def test_metrics_add_up_across_brokers(kz, tmp_path):
+    """The sums over all brokers describe the cluster, and they reflect a broker failure."""
     ports = {}
 
     def extra(broker):
@@ -262,21 +263,21 @@ def test_a_cluster_adds_up(kz, tmp_path):
         produce(cluster.bootstrap, "spread", [b"v"] * 3, 4)
 
         def total(name, **labels):
-            return sum(page(port).sum(name, **labels) for i, port in ports.items() if cluster.brokers[i].process.alive())
+            return sum(scrape(port).sum(name, **labels) for i, port in ports.items() if cluster.brokers[i].process.alive())
 
-        def adds_up(wanted, name, **labels):
-            """Brokers hear of changes, and of each other's records, one after the other."""
+        def wait_for_total(wanted, name, **labels):
+            """Metadata and records reach the brokers at different times, so this polls."""
             kzlib.wait_for(f"{name} {labels} to be {wanted}", lambda: total(name, **labels) == wanted)
 
-        adds_up(3, "kafka_brokers")
-        adds_up(1, "kafka_controller_kafkacontroller_activecontrollercount")
-        adds_up(6, "kafka_topic_partitions", topic="spread")
-        adds_up(26, "kafka_topic_partition_current_offset", topic="spread")
-        adds_up(9, "kafka_topic_partition_replicas", topic="safe")
-        # The coordinator leads few of these partitions: it asked the others.
-        adds_up(21, "kafka_consumergroup_current_offset", consumergroup="all")
-        adds_up(5, "kafka_consumergroup_lag", consumergroup="all", topic="spread")
-        adds_up(3, "kafka_consumergroup_lag", consumergroup="all", topic="spread", partition=4)
+        wait_for_total(3, "kafka_brokers")
+        wait_for_total(1, "kafka_controller_kafkacontroller_activecontrollercount")
+        wait_for_total(6, "kafka_topic_partitions", topic="spread")
+        wait_for_total(26, "kafka_topic_partition_current_offset", topic="spread")
+        wait_for_total(9, "kafka_topic_partition_replicas", topic="safe")
+        # The coordinator leads only some of these partitions. It queries the other leaders for their end offsets.
+        wait_for_total(21, "kafka_consumergroup_current_offset", consumergroup="all")
+        wait_for_total(5, "kafka_consumergroup_lag", consumergroup="all", topic="spread")
+        wait_for_total(3, "kafka_consumergroup_lag", consumergroup="all", topic="spread", partition=4)
         replicated = "kafka_server_brokertopicmetrics_replicationbytes"
         assert 0 < total(replicated + "in_total") <= total(replicated + "out_total")
         for port in ports.values():
@@ -284,13 +285,13 @@ def test_a_cluster_adds_up(kz, tmp_path):
 
         shrinks = total("kafka_server_replicamanager_isrshrinks_total")
         cluster.brokers[2].kill()
-        kzlib.wait_for("the loss to show", lambda: total("kafka_brokers") == 2
+        kzlib.wait_for("the metrics to reflect the failure", lambda: total("kafka_brokers") == 2
                        and total("kafka_server_replicamanager_underreplicatedpartitions") > 0
                        and total("kafka_controller_kafkacontroller_offlinepartitionscount") == 2
                        and total("kafka_topic_partition_under_replicated_partition", topic="safe") == 3)
-        adds_up(4, "kafka_topic_partition_current_offset", topic="safe")
+        wait_for_total(4, "kafka_topic_partition_current_offset", topic="safe")
         cluster.brokers[2].start()
-        kzlib.wait_for("it to be whole again", lambda: get(ports[2], "/ready")[0] == 200
+        kzlib.wait_for("the cluster to recover", lambda: get(ports[2], "/ready")[0] == 200
                        and total("kafka_server_replicamanager_underreplicatedpartitions") == 0
                        and total("kafka_controller_kafkacontroller_offlinepartitionscount") == 0)
         kzlib.wait_for("replicas to be counted as back in sync", lambda: total("kafka_server_replicamanager_isrexpands_total") > 0)

@@ -1,4 +1,4 @@
-"""Several addresses per server (multiAddress.enabled): one network of two fails, and the ensemble goes on over the other."""
+"""Several addresses per server (multiAddress.enabled): one of two networks fails, and the ensemble continues on the other."""
 import os
 import pathlib
 import subprocess
@@ -18,14 +18,14 @@ def ip(*argv):
     subprocess.run(["ip", *map(str, argv)], check=True)
 
 
-def cut(network):
-    """Its addresses go; the route stays, so that what is sent there disappears without an answer."""
+def disconnect(network):
+    """Removes the servers' addresses but keeps the route, so that packets to them are dropped silently."""
     ip("addr", "add", f"{network}.99/24", "dev", "kz0")
     for sid in (1, 2, 3):
         ip("addr", "del", f"{network}.{sid}/24", "dev", "kz0")
 
 
-def mend(network):
+def connect(network):
     for sid in (1, 2, 3):
         ip("addr", "add", f"{network}.{sid}/24", "dev", "kz0")
 
@@ -36,13 +36,13 @@ def scenario(kz, directory, kinds):
     ip("link", "add", "kz0", "type", "veth", "peer", "name", "kz1")
     ip("link", "set", "kz1", "up")
     ip("link", "set", "kz0", "up")
-    # Promoted: a network's first address must not take the others with it.
+    # Without promote_secondaries, deleting a network's primary address also deletes the others.
     pathlib.Path("/proc/sys/net/ipv4/conf/kz0/promote_secondaries").write_text("1")
     for network in NETWORKS:
-        mend(network)
+        connect(network)
     extra = EXTRA + "multiAddress.enabled=true\nmultiAddress.reachabilityCheckTimeoutMs=500\n"
     with Dynamic(kz, directory, dict(zip((1, 2, 3), kinds)), extra=extra, tick_ms=1000) as e:
-        # Apache's servers read the flag where they read server lines, and the key elsewhere.
+        # Apache ZooKeeper reads the system property when it parses server lines, and the zoo.cfg key elsewhere.
         e.jvm = [*e.jvm, "-Dzookeeper.multiAddress.enabled=true"]
         for sid in e.members:
             e.lines[sid] = "|".join(f"{network}.{sid}:2888:3888" for network in NETWORKS) + \
@@ -56,22 +56,22 @@ def scenario(kz, directory, kinds):
         close(c)
         load = Load(e.addresses)
         load.goes_on()
-        cut(NETWORKS[0])
+        disconnect(NETWORKS[0])
         load.goes_on()
         e.wait_serving()
-        # And an election without it.
+        # Leader election also works without the first network.
         leader = e.wait_serving()
         e[leader].kill()
         rest = [s for s in e.members if s != leader]
-        kzlib.wait_for("two serve", lambda: sorted(str(e[s].mode()) for s in rest) == ["follower", "leader"])
+        kzlib.wait_for("a quorum of two", lambda: sorted(str(e[s].mode()) for s in rest) == ["follower", "leader"])
         load.goes_on()
         e[leader].start()
-        kzlib.wait_for("all serve", lambda: None not in e.modes().values())
-        mend(NETWORKS[0])
-        cut(NETWORKS[1])
+        kzlib.wait_for("all servers to serve", lambda: None not in e.modes().values())
+        connect(NETWORKS[0])
+        disconnect(NETWORKS[1])
         load.goes_on()
         e.wait_serving()
-        # A server that has one address alone.
+        # Reconfigure one server to a single address.
         follower = next(s for s, mode in e.modes().items() if mode == "follower")
         admin = administrator(e.addresses)
         line = f"server.{follower}={NETWORKS[0]}.{follower}:2888:3888:participant;127.0.0.1:{e[follower].port}"
@@ -93,7 +93,7 @@ def test_one_of_two_networks_fails(kz, tmp_path):
     assert r.returncode == 0, r.stdout[-2000:] + r.stderr[-4000:]
 
 
-def test_several_addresses_must_be_switched_on(kz, tmp_path):
+def test_multiple_addresses_must_be_enabled(kz, tmp_path):
     with Dynamic(kz, tmp_path, {1: "kz"}, extra="") as e:
         e.lines[1] = "127.0.0.1:1:2|127.0.0.2:1:2"
         e.lines[2] = "127.0.0.1:3:4"

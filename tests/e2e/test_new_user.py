@@ -1,5 +1,5 @@
-"""What a new user tries in the first hour: container variables, large messages, many partitions, a port that is taken, a
-directory in use, --zookeeper, Ctrl-C, a broker that dies under a console and comes back."""
+"""What a new user tries first: container environment variables, large messages, many partitions, a port or directory in use, --zookeeper,
+Ctrl-C, and a broker restart while the console tools run."""
 import fcntl
 import json
 import os
@@ -18,7 +18,7 @@ import kzlib
 
 
 def broker_file(dev, directory, port, **more):
-    """A server.properties for a second broker id on dev's ZooKeeper, under a chroot of its own."""
+    """Writes a server.properties for a second broker on the ZooKeeper of `dev`, under its own chroot."""
     path = directory / "server.properties"
     keys = {"broker.id": 5, "listeners": f"PLAINTEXT://127.0.0.1:{port}", "log.dirs": directory / "data",
             "zookeeper.connect": f"{dev.zookeeper}/{directory.name}", "offsets.topic.replication.factor": 1, **more}
@@ -48,13 +48,13 @@ def test_container_variables_configure_a_broker(dev, tmp_path):
         p.stop()
 
 
-def test_a_wrong_container_variable_is_named(dev, tmp_path):
+def test_invalid_container_variable_is_reported(dev, tmp_path):
     path = broker_file(dev, tmp_path, kzlib.free_port())
     p = kzlib.run(dev.kz, "kafka-server-start", path, env={"KAFKA_NUM_PARTITIONS": "many"}, check=1)
     assert "num.partitions=many" in p.stderr and "environment" in p.stderr, p.stderr
 
 
-def test_on_every_address_the_machine_is_told_by_its_name(kz, tmp_path):
+def test_wildcard_listener_advertises_the_host_name(kz, tmp_path):
     dev = kzlib.Dev(kz, tmp_path, ["--host", "0.0.0.0"]).start()
     try:
         assert [b["name"] for b in metadata(dev.bootstrap)["brokers"]] == [f"{socket.gethostname()}:{dev.port}"]
@@ -64,7 +64,7 @@ def test_on_every_address_the_machine_is_told_by_its_name(kz, tmp_path):
 
 
 @pytest.mark.parametrize("size", [1048500, 1000000, 70000])
-def test_messages_just_below_the_limit_pass(dev, topic, size):
+def test_messages_just_below_the_limit_are_accepted(dev, topic, size):
     dev.create_topic(topic)
     value = os.urandom(size)
     producer = confluent_kafka.Producer({"bootstrap.servers": dev.bootstrap, "message.max.bytes": 3000000})
@@ -72,14 +72,14 @@ def test_messages_just_below_the_limit_pass(dev, topic, size):
     producer.produce(topic, value, on_delivery=lambda e, m: errors.append(e))
     assert producer.flush(kzlib.LIMIT) == 0 and errors == [None]
     consumer = confluent_kafka.Consumer({"bootstrap.servers": dev.bootstrap, "group.id": topic, "auto.offset.reset": "earliest",
-                                         "fetch.message.max.bytes": 1024})  # a batch above every limit still gets through
+                                         "fetch.message.max.bytes": 1024})  # the first batch is returned even if it exceeds the fetch limit
     consumer.subscribe([topic])
     message = consumer.poll(kzlib.LIMIT)
     assert message is not None and message.error() is None and message.value() == value
     consumer.close()
 
 
-def test_a_message_above_message_max_bytes_is_refused_and_the_rest_pass(dev, topic):
+def test_only_the_message_above_message_max_bytes_is_rejected(dev, topic):
     dev.create_topic(topic)
     producer = confluent_kafka.Producer({"bootstrap.servers": dev.bootstrap, "message.max.bytes": 3000000, "linger.ms": 0})
     results = []
@@ -96,10 +96,10 @@ def test_console_producer_and_lines_above_max_request_size(dev, topic):
     assert "RecordTooLargeException" in p.stderr and "larger than 1048576" in p.stderr and "max.request.size" in p.stderr, p.stderr[:1000]
     got = dev.tool("console-consumer", "--topic", topic, "--from-beginning", "--max-messages", 2)
     assert got.stdout == "a\nb\n"
-    # Allowed by the client, refused by the broker.
+    # The client allows the record, but the broker rejects it.
     p = dev.tool("console-producer", "--topic", topic, "--producer-property", "max.request.size=3000000", input="x" * 2000000 + "\n")
     assert p.returncode != 0 and "RecordTooLargeException" in p.stderr, p.stderr[:1000]
-    # A topic of its own limit takes it, and the console reads it.
+    # A topic with a higher max.message.bytes accepts it, and the console consumer reads it.
     big = topic[:40] + "-big"
     dev.create_topic(big, 1, "--config", "max.message.bytes=5000000")
     dev.tool("console-producer", "--topic", big, "--producer-property", "max.request.size=3000000", input="x" * 2000000 + "\n", check=0)
@@ -107,8 +107,8 @@ def test_console_producer_and_lines_above_max_request_size(dev, topic):
     assert got.stdout == "x" * 2000000 + "\n"
 
 
-def test_batches_above_the_topics_limit_are_divided(dev, topic):
-    """Several are under way at once; their halves go in the order of their sequences."""
+def test_batches_above_the_topic_limit_are_split(dev, topic):
+    """Several batches are in flight at once. The split batches must be resent in sequence order."""
     dev.create_topic(topic, 1, "--config", "max.message.bytes=2000")
     lines = "".join(f"{i} {'x' * 50}\n" for i in range(2000))
     dev.tool("console-producer", "--topic", topic, input=lines, check=0)
@@ -128,7 +128,7 @@ def test_a_topic_of_100_partitions(dev, topic):
     assert len({l.split("\t")[0] for l in got}) == 100
 
 
-def test_more_partitions_than_a_shell_lets_open_files(kz, tmp_path, topic):
+def test_more_partitions_than_the_soft_open_file_limit(kz, tmp_path, topic):
     limited = tmp_path / "kz"
     limited.write_text(f'#!/bin/sh\nulimit -Sn 200\nexec {kz} "$@"\n')
     limited.chmod(0o755)
@@ -140,12 +140,12 @@ def test_more_partitions_than_a_shell_lets_open_files(kz, tmp_path, topic):
         dev.stop()
 
 
-def test_a_terminal_that_closes_stops_a_broker_as_ctrl_c_does(dev, tmp_path):
+def test_sighup_shuts_down_a_broker_unless_under_nohup(dev, tmp_path):
     command = [dev.kz, "kafka-server-start", broker_file(dev, tmp_path, kzlib.free_port())]
 
     def started(*argv):
         broker = kzlib.Process(argv, tmp_path / "log")
-        kzlib.wait_for("its start", lambda: "started (kafka.server.KafkaServer)" in broker.output())
+        kzlib.wait_for("the broker to start", lambda: "started (kafka.server.KafkaServer)" in broker.output())
         return broker
 
     broker = started(*command)
@@ -154,10 +154,10 @@ def test_a_terminal_that_closes_stops_a_broker_as_ctrl_c_does(dev, tmp_path):
     (tmp_path / "log").unlink()
     broker = started("nohup", *command)
     broker.kill(signal.SIGHUP)
-    assert broker.stop() == 143  # it came later and was the first that counted
+    assert broker.stop() == 143  # SIGHUP was ignored, so the status is that of SIGTERM
 
 
-def test_the_port_is_taken(dev, tmp_path):
+def test_port_in_use(dev, tmp_path):
     p = kzlib.run(dev.kz, "kafka-server-start", broker_file(dev, tmp_path, dev.port), check=1)
     assert f"Socket server failed to bind to 127.0.0.1:{dev.port}: Address already in use." in p.stderr, p.stderr
     p = kzlib.run(dev.kz, "dev", "--data-dir", tmp_path / "other", "--port", dev.port, "--zookeeper-port", 0, check=1)
@@ -167,10 +167,10 @@ def test_the_port_is_taken(dev, tmp_path):
 def test_started_twice_on_one_directory(dev, tmp_path):
     first = kzlib.Process([dev.kz, "kafka-server-start", broker_file(dev, tmp_path, kzlib.free_port())], tmp_path / "log")
     try:
-        kzlib.wait_for("the first", lambda: "started (kafka.server.KafkaServer)" in first.output())
+        kzlib.wait_for("the first broker", lambda: "started (kafka.server.KafkaServer)" in first.output())
         second = kzlib.run(dev.kz, "kafka-server-start", tmp_path / "server.properties", check=1)
         assert "Failed to acquire lock on file .lock in" in second.stderr and "A Kafka instance in another process" in second.stderr
-        # The same id from another directory: Kafka's words.
+        # The same broker id with another directory is rejected too.
         other = tmp_path / "other"
         other.mkdir()
         path = broker_file(dev, other, kzlib.free_port(), **{"zookeeper.connect": f"{dev.zookeeper}/{tmp_path.name}",
@@ -181,7 +181,7 @@ def test_started_twice_on_one_directory(dev, tmp_path):
         first.stop()
 
 
-def test_an_unreachable_zookeeper_ends_soon_after_its_time(kz, tmp_path):
+def test_broker_exits_after_the_zookeeper_connection_timeout(kz, tmp_path):
     path = tmp_path / "server.properties"
     port = kzlib.free_port()
     path.write_text(f"broker.id=1\nlisteners=PLAINTEXT://127.0.0.1:0\nlog.dirs={tmp_path}/d\nzookeeper.connect=127.0.0.1:{port}\n"
@@ -196,11 +196,11 @@ def test_a_broker_that_waits_for_its_zookeeper_can_be_stopped(kz, tmp_path):
     path.write_text(f"listeners=PLAINTEXT://127.0.0.1:0\nlog.dirs={tmp_path}/d\nzookeeper.connect=127.0.0.1:{kzlib.free_port()}\n"
                     "zookeeper.connection.timeout.ms=3600000\n")
     broker = kzlib.Process([kz, "kafka-server-start", path], tmp_path / "log")
-    kzlib.wait_for("its start", lambda: "Connecting to zookeeper" in broker.output())
+    kzlib.wait_for("the broker to start", lambda: "Connecting to zookeeper" in broker.output())
     assert broker.stop(signal.SIGINT) == 130
 
 
-def test_zookeeper_generation_of_topics(dev, topic):
+def test_topics_with_the_zookeeper_option(dev, topic):
     def topics(*args, check=0):
         return kzlib.run(dev.kz, "topics", "--zookeeper", dev.zookeeper, *args, check=check)
 
@@ -234,7 +234,7 @@ class Console:
         os.set_blocking(self.p.stdout.fileno(), False)
         self.seen = b""
 
-    def say(self, text):
+    def type(self, text):
         self.p.stdin.write(text.encode())
         self.p.stdin.flush()
 
@@ -262,7 +262,7 @@ def test_ctrl_c_in_the_consumer_commits_and_counts(dev, topic):
     dev.tool("console-producer", "--topic", topic, input="d\n", check=0)
     again = dev.tool("console-consumer", "--topic", topic, "--group", topic, "--max-messages", 1, check=0)
     assert again.stdout == "d\n"
-    # It leaves: the group is empty long before the session's time is over.
+    # The consumer leaves the group, which becomes empty long before the session timeout.
     console = Console(dev, "console-consumer", "--topic", topic, "--group", topic, "--consumer-property", "session.timeout.ms=1800000")
     members = lambda: confluent_kafka.admin.AdminClient({"bootstrap.servers": dev.bootstrap}).list_groups(topic, kzlib.LIMIT)[0].members
     kzlib.wait_for("the member", members)
@@ -271,10 +271,10 @@ def test_ctrl_c_in_the_consumer_commits_and_counts(dev, topic):
     kzlib.wait_for("an empty group", lambda: not members())
 
 
-def test_ctrl_c_in_the_producer_sends_what_was_typed(dev, topic):
+def test_ctrl_c_in_the_producer_flushes_pending_records(dev, topic):
     dev.create_topic(topic)
-    console = Console(dev, "console-producer", "--topic", topic, "--timeout", "100000")  # linger: nothing leaves by itself
-    console.say("typed\n")
+    console = Console(dev, "console-producer", "--topic", topic, "--timeout", "100000")  # a long linger time keeps the record buffered
+    console.type("typed\n")
     unread = lambda: struct.unpack("i", fcntl.ioctl(console.p.stdin.fileno(), termios.FIONREAD, b"\0" * 4))[0]
     kzlib.wait_for("the tool to have read the line", lambda: unread() == 0)
     kzlib.wait_for("its connection", lambda: f"pid={console.p.pid}," in kzlib.run("ss", "-tnpH", "state", "established", "dst", dev.bootstrap).stdout)
@@ -283,17 +283,17 @@ def test_ctrl_c_in_the_producer_sends_what_was_typed(dev, topic):
     assert dev.tool("console-consumer", "--topic", topic, "--from-beginning", "--max-messages", 1).stdout == "typed\n"
 
 
-def test_consoles_live_through_a_broker_that_dies_and_comes_back(own_dev, topic):
+def test_console_tools_survive_a_broker_restart(own_dev, topic):
     dev = own_dev
     dev.create_topic(topic)
     consumer = Console(dev, "console-consumer", "--topic", topic, "--from-beginning", "--group", topic)
     producer = Console(dev, "console-producer", "--topic", topic)
-    producer.say("before\n")
+    producer.type("before\n")
     consumer.wait_seen("before\n")
     dev.kill()
-    producer.say("meanwhile\n")
+    producer.type("meanwhile\n")
     dev.start()
-    producer.say("after\n")
+    producer.type("after\n")
     consumer.wait_seen("after\n")
     producer.p.stdin.close()
     assert producer.p.wait(kzlib.LIMIT) == 0, producer.p.stderr.read()
@@ -301,14 +301,14 @@ def test_consoles_live_through_a_broker_that_dies_and_comes_back(own_dev, topic)
     assert status == 130 and consumer.seen == b"before\nmeanwhile\nafter\n", (consumer.seen, stderr)
 
 
-def test_deleted_and_made_again_at_once(dev, topic):
+def test_topic_is_recreated_immediately_after_deletion(dev, topic):
     admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": dev.bootstrap})
     for _ in range(15):
         admin.create_topics([confluent_kafka.admin.NewTopic(topic, 1, 1)])[topic].result()
         admin.delete_topics([topic], operation_timeout=30)[topic].result()
 
 
-def test_log_files_as_the_start_script_leaves_them(dev, tmp_path):
+def test_log_files_match_those_of_apaches_start_script(dev, tmp_path):
     port = kzlib.free_port()
     p = kzlib.Process([dev.kz, "kafka-server-start", broker_file(dev, tmp_path, port)], tmp_path / "out",
                       env={"LOG_DIR": str(tmp_path / "logs"), "KAFKA_LOG4J_OPTS": "-Dlog4j.configuration=file:/x"})
@@ -318,7 +318,7 @@ def test_log_files_as_the_start_script_leaves_them(dev, tmp_path):
     assert server == p.output() and "KAFKA_LOG4J_OPTS has no effect" in server
     assert "kafka.controller" not in server
     assert "replication.factor" not in server
-    # What people's scripts look for.
+    # Log lines that users' scripts search for.
     for marker in ("INFO Kafka version: 3.4.0", f"INFO Awaiting socket connections on 127.0.0.1:{port}. (kafka.network.DataPlaneAcceptor)",
                    f"with addresses: PLAINTEXT://127.0.0.1:{port}, czxid (broker epoch): ", "INFO Terminating process due to signal SIGTERM",
                    "shut down completed (kafka.server.KafkaServer)"):
@@ -349,8 +349,8 @@ def test_connection_limits_change_while_the_broker_runs(dev, tmp_path):
                     c.close()
         kzlib.wait_for("more connections", many)
         wrong = confluent_kafka.admin.ConfigResource("BROKER", "5", {"num.network.threads": "50"})
-        with pytest.raises(confluent_kafka.KafkaException) as refused:
+        with pytest.raises(confluent_kafka.KafkaException) as rejected:
             admin.alter_configs([wrong])[wrong].result()
-        assert "double the current value" in str(refused.value)
+        assert "double the current value" in str(rejected.value)
     finally:
         p.stop()

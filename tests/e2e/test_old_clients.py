@@ -1,4 +1,4 @@
-"""Clients from before record format 2: messages of magic 0 and 1 in both directions, offsets by segment."""
+"""Clients that predate record format v2: producing and consuming magic 0 and 1, and ListOffsets v0."""
 import contextlib
 
 import kafka
@@ -10,7 +10,7 @@ TIMES = [1_600_000_000_000 + i for i in range(40)]
 
 
 def produce(dev, topic, release, codec, values):
-    """Returns the offsets. A batch leaves when flush() asks for it, so that compressed messages have several inside."""
+    """Returns the offsets. The batch is sent only on flush(), so a compressed wrapper holds several messages."""
     producer = kafka.KafkaProducer(bootstrap_servers=dev.bootstrap, api_version=release, compression_type=codec, linger_ms=60000)
     sent = [producer.send(topic, key=f"k{i}".encode(), value=v, partition=0, timestamp_ms=TIMES[i]) for i, v in enumerate(values)]
     producer.flush(kzlib.LIMIT)
@@ -35,7 +35,7 @@ def consume(dev, topic, release, start=0, count=40):
 
 @pytest.mark.parametrize("codec", [None, "gzip", "snappy"])
 @pytest.mark.parametrize("release", [(0, 9), (0, 10), (0, 10, 1)])
-def test_old_and_new_read_each_other(dev, topic, release, codec):
+def test_old_and_new_clients_read_each_others_records(dev, topic, release, codec):
     dev.create_topic(topic)
     values = [b"%d " % i + b"squeeze " * 20 for i in range(40)]
     assert produce(dev, topic, release, codec, values) == list(range(40))
@@ -45,15 +45,15 @@ def test_old_and_new_read_each_other(dev, topic, release, codec):
         assert [r.value for r in records] == values * 2
         assert [r.key for r in records] == [f"k{i}".encode() for i in range(40)] * 2
         assert [r.offset for r in records] == list(range(80))
-        # Magic 0 has no times: they are missing from what was written so, and from all that is read so.
+        # Magic 0 has no timestamps, so they are lost if either the producer or the consumer uses it.
         expected = ([None if release == (0, 9) else t for t in TIMES] + TIMES) if reader != (0, 9) else [None] * 80
         assert [None if r.timestamp in (None, -1) else r.timestamp for r in records] == expected
-    # From the middle of a batch.
+    # Start in the middle of a batch.
     assert [r.offset for r in consume(dev, topic, release, 55, 25)] == list(range(55, 80))
 
 
 def test_offsets_by_segment(dev, topic):
-    """ListOffsets version 0, which old consumers seek with."""
+    """Old consumers seek with ListOffsets v0."""
     dev.create_topic(topic, 1, "--config", "segment.bytes=2000")
     for _ in range(4):
         produce(dev, topic, (1, 0), None, [b"x" * 100] * 10)
@@ -68,8 +68,8 @@ def test_offsets_by_segment(dev, topic):
 
 
 @pytest.mark.parametrize("release", ["0.8.2.2", "0.9.0.1", "0.10.0.1"])
-def test_librdkafka_as_of_old(dev, topic, release):
-    """With lz4, whose frames have a header checksum of their own in magic 0."""
+def test_librdkafka_with_old_protocol_versions(dev, topic, release):
+    """Uses lz4, whose frame header checksum is computed differently in magic 0."""
     kcat = [kzlib.require("kcat"), "-b", dev.bootstrap, "-t", topic, "-X", "api.version.request=false", "-X",
             f"broker.version.fallback={release}"]
     dev.create_topic(topic)

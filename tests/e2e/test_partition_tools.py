@@ -1,4 +1,4 @@
-"""Tools for partitions on a cluster of three: what they ask, and what they leave behind."""
+"""The partition tools on a cluster of three brokers: the requests they send and the state they leave."""
 import contextlib
 import json
 
@@ -16,16 +16,16 @@ LIST_OFFSETS = 2
 @pytest.fixture(scope="module")
 def cluster(kz, tmp_path_factory):
     relays = []
-    # Else a controller elects preferred leaders by itself some seconds after it began.
+    # Otherwise the controller runs a preferred leader election a few seconds after it starts.
     c = Cluster(kz, tmp_path_factory.mktemp("cluster"), extra="auto.leader.rebalance.enable=false\n", extra_of=Relay.before(relays))
     c.relays = relays
     yield c
     c.close()
 
 
-def test_get_offsets_asks_each_broker_once_for_ten_thousand_partitions(cluster, topic):
+def test_get_offsets_sends_one_request_per_broker_for_ten_thousand_partitions(cluster, topic):
     cluster.create_topic(topic, 10000, 1)
-    cluster.tool("get-offsets", "--topic", topic, check=0)  # the brokers have all begun to lead when it ends
+    cluster.tool("get-offsets", "--topic", topic, check=0)  # returns when all partitions have a leader
     for relay in cluster.relays:
         relay.requests.clear()
     lines = cluster.tool("get-offsets", "--topic", topic, check=0).stdout.splitlines()
@@ -34,9 +34,9 @@ def test_get_offsets_asks_each_broker_once_for_ten_thousand_partitions(cluster, 
     cluster.tool("topics", "--delete", "--topic", topic, check=0)
 
 
-def test_throttles_come_and_go_with_a_reassignment(cluster, topic, tmp_path):
+def test_reassignment_sets_and_removes_throttles(cluster, topic, tmp_path):
     cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0:1", check=0)
-    cluster.wait_in_sync(topic)  # on every broker: each command asks another
+    cluster.wait_in_sync(topic)  # on every broker, because each command may query a different one
     plan = tmp_path / "plan.json"
     plan.write_text(json.dumps({"partitions": [{"topic": topic, "partition": 0, "replicas": [2]}]}))
 
@@ -49,12 +49,12 @@ def test_throttles_come_and_go_with_a_reassignment(cluster, topic, tmp_path):
     assert "The inter-broker throttle limit was set to 1000000 B/s" in tool("--execute", "--throttle", 1000000)
     kzlib.wait_for("the throttle", throttled)
     kzlib.wait_for("the move", lambda: f"Reassignment of partition {topic}-0 is completed." in tool("--verify"))
-    kzlib.wait_for("its end", lambda: not throttled())
+    kzlib.wait_for("the throttle to be removed", lambda: not throttled())
 
 
 def test_a_move_has_a_progress_bar_on_a_terminal(kz, cluster, tmp_path):
-    """The throttle lets a fetch of a megabyte through now and then. It is in force before the move begins."""
-    topic = "moves"  # short: lines end with the window
+    """The throttle lets only an occasional 1 MB fetch through. It takes effect before the reassignment starts."""
+    topic = "moves"  # a short name, because lines are truncated to the terminal width
     cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0", "--config", "leader.replication.throttled.replicas=0:0", check=0)
     cluster.tool("configs", "--alter", "--broker", 0, "--add-config", "leader.replication.throttled.rate=1000", check=0)
     kzlib.wait_for("the throttle", lambda: "leader.replication.throttled.rate=" in cluster.tool("configs", "--describe", "--broker", 0).stdout)
@@ -70,13 +70,13 @@ def test_a_move_has_a_progress_bar_on_a_terminal(kz, cluster, tmp_path):
         bar, percent = t.expect(r" ([#-]{10}) +([1-9]\d)\r\n").groups()
         assert bar == ("#" * (int(percent) // 10)).ljust(10, "-")
         *row, copied = kzlib.run(kz, *listing, check=0).stdout.splitlines()[1].split()
-        assert row == [topic, "0", "1,0", "1", "0"] and int(copied) >= int(percent), "elsewhere the number stands alone"
+        assert row == [topic, "0", "1,0", "1", "0"] and int(copied) >= int(percent), "without a terminal there must be no progress bar"
         cluster.tool(*move, "--execute", "--additional", "--throttle", 10**9, check=0)
-        t.expect("COPIED-PERCENT\r\nTOPIC")  # no row between two looks
+        t.expect("COPIED-PERCENT\r\nTOPIC")  # one refresh without a row
     finally:
         t.type("\x03")
     assert t.end() == -2
-    kzlib.wait_for("the throttle's end", lambda: "is completed." in cluster.tool(*move, "--verify").stdout)
+    kzlib.wait_for("the reassignment to complete", lambda: "is completed." in cluster.tool(*move, "--verify").stdout)
 
 
 def test_api_versions_of_each_broker_as_json(cluster):
@@ -88,7 +88,7 @@ def test_api_versions_of_each_broker_as_json(cluster):
     assert sorted(json.loads(cluster.tool("broker-api-versions", "-o", "json", check=0).stdout), key=str) == sorted(wanted, key=str)
 
 
-def test_leaders_go_back_to_preferred_replicas(cluster, topic, tmp_path):
+def test_preferred_leader_election(cluster, topic, tmp_path):
     cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0:1:2", check=0)
     cluster.wait_in_sync(topic)
     plan = tmp_path / "plan.json"
@@ -101,15 +101,15 @@ def test_leaders_go_back_to_preferred_replicas(cluster, topic, tmp_path):
     assert cluster.tool("leader-election", *one, check=0).stdout == f"Valid replica already elected for partitions {topic}-0\n"
 
 
-def test_impossible_elections(cluster, topic):
-    """Kafka's error, and what to do about it."""
+def test_failed_election_prints_a_hint(cluster, topic):
+    """The output has Kafka's error and a hint how to fix it."""
     cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "7:0", check=0)  # there is no broker 7
-    refused = cluster.tool("leader-election", "--election-type", "preferred", "--topic", topic, "--partition", 0, check=1)
-    assert "PreferredLeaderNotAvailableException: Failed to elect leader for partition" in refused.stdout
-    assert "hint: the first of a partition's replicas is its preferred leader, and has to run" in refused.stderr
+    rejected = cluster.tool("leader-election", "--election-type", "preferred", "--topic", topic, "--partition", 0, check=1)
+    assert "PreferredLeaderNotAvailableException: Failed to elect leader for partition" in rejected.stdout
+    assert "hint: the first of a partition's replicas is its preferred leader, and has to run" in rejected.stderr
 
 
-def test_replicas_are_the_same(kz, cluster, topic, tmp_path):
+def test_replica_verification_finds_no_difference(kz, cluster, topic, tmp_path):
     cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0:1:2", check=0)
     cluster.tool("console-producer", "--topic", topic, input="a\nb\nc\n", check=0)
     p = kzlib.Process([kz, "replica-verification", "--broker-list", cluster.bootstrap, "--topics-include", topic, "--time", "-2",
@@ -121,7 +121,7 @@ def test_replicas_are_the_same(kz, cluster, topic, tmp_path):
         p.kill()
 
 
-def test_replicas_are_reported_by_partition(kz, cluster, topic, tmp_path):
+def test_replica_verification_reports_each_partition(kz, cluster, topic, tmp_path):
     cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0:1:2,1:2:0", check=0)
     cluster.tool("console-producer", "--topic", topic, "--sync", "--property", "parse.key=true", input="k\ta\nk\tb\n", check=0)
     words = [kz, "replica-verification", "--broker-list", cluster.bootstrap, "--time", "-2", "--report-interval-ms", 100, "--max-wait-ms", 50,
@@ -133,5 +133,5 @@ def test_replicas_are_reported_by_partition(kz, cluster, topic, tmp_path):
         p.kill()
     first = [json.loads(line) for line in p.output().splitlines()[:2]]
     assert [(row["topic"], row["partition"]) for row in first] == [(topic, 0), (topic, 1)]
-    refused = kzlib.run(*words, "no-such", check=1)
-    assert refused.stdout == "" and "no topic matches --topics-include" in refused.stderr
+    rejected = kzlib.run(*words, "no-such", check=1)
+    assert rejected.stdout == "" and "no topic matches --topics-include" in rejected.stderr

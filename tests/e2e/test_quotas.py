@@ -1,4 +1,4 @@
-"""Quotas of users, client ids and addresses as `kz configs` sets them, felt by librdkafka's producers and consumers."""
+"""User, client-id and IP quotas, set with `kz configs` and observed by librdkafka's producers and consumers."""
 import contextlib
 import time
 
@@ -13,7 +13,7 @@ KILOBYTE = 1000
 
 @pytest.fixture(scope="module")
 def dev(kz, tmp_path_factory):
-    """Quotas over three samples of a second: two seconds' worth may come at once."""
+    """The quota window has three samples of one second, which allows a burst of two seconds' quota."""
     server = kzlib.Dev(kz, tmp_path_factory.mktemp("quotas"),
                        properties="quota.window.num=3\ncontroller.quota.window.num=3\noffsets.topic.replication.factor=1\n")
     server.start()
@@ -23,7 +23,7 @@ def dev(kz, tmp_path_factory):
 
 @contextlib.contextmanager
 def quota(dev, *entity, **quotas):
-    """Holds inside of the with."""
+    """Applies the quotas for the duration of the `with` block."""
     text = ",".join(f"{key}={value}" for key, value in quotas.items())
     dev.tool("configs", "--alter", *entity, "--add-config", text, check=0)
     try:
@@ -33,7 +33,7 @@ def quota(dev, *entity, **quotas):
 
 
 def produce(dev, topic, client_id, kilobytes):
-    """Seconds that it took, and the longest wait that a broker asked for."""
+    """Returns the elapsed seconds and the longest throttle time that the broker returned."""
     waits = [0]
     producer = confluent_kafka.Producer({"bootstrap.servers": dev.bootstrap, "client.id": client_id, "batch.size": 50 * KILOBYTE, "linger.ms": 5,
                                          "throttle_cb": lambda event: waits.append(event.throttle_time)})
@@ -62,7 +62,7 @@ def consume(dev, topic, client_id, count):
     return taken, max(waits)
 
 
-def test_producers_and_consumers_go_as_fast_as_they_may(dev, topic):
+def test_producers_and_consumers_are_throttled_to_their_byte_rates(dev, topic):
     dev.create_topic(topic)
     with quota(dev, "--client", "slow", producer_byte_rate=200 * KILOBYTE, consumer_byte_rate=200 * KILOBYTE):
         taken, wait = produce(dev, topic, "slow", 1000)  # 400 KB at once, the rest in 3 s
@@ -76,42 +76,42 @@ def test_producers_and_consumers_go_as_fast_as_they_may(dev, topic):
     assert produce(dev, topic, "slow", 1000)[1] == 0
 
 
-def test_the_nearest_quota_holds(dev, topic):
+def test_most_specific_quota_applies(dev, topic):
     dev.create_topic(topic)
     with quota(dev, "--entity-type", "users", "--entity-default", producer_byte_rate=50 * KILOBYTE):
         assert produce(dev, topic, "some", 300)[1] > 0
         with quota(dev, "--entity-type", "users", "--entity-name", "ANONYMOUS", "--entity-type", "clients", "--entity-name", "known",
                    producer_byte_rate=100000 * KILOBYTE):
             assert produce(dev, topic, "known", 300)[1] == 0
-            told = dev.tool("configs", "--describe", "--entity-type", "users", "--entity-name", "ANONYMOUS", "--entity-type", "clients", "--entity-name",
+            described = dev.tool("configs", "--describe", "--entity-type", "users", "--entity-name", "ANONYMOUS", "--entity-type", "clients", "--entity-name",
                             "known", check=0).stdout
-            assert "Quota configs for user-principal 'ANONYMOUS', client-id 'known' are producer_byte_rate=1.0E8" in told, told
+            assert "Quota configs for user-principal 'ANONYMOUS', client-id 'known' are producer_byte_rate=1.0E8" in described, described
 
 
-def test_a_client_that_works_the_broker_hard_is_told_to_wait(dev):
+def test_request_quota_throttles_a_busy_client(dev):
     with quota(dev, "--client", "busy", request_percentage=0.01):
         c = kafkawire.Connection(dev.port, client="busy")
-        begun, told, asked = time.monotonic(), 0, 0
-        while told < 1000:  # ms
-            told += c.ask("Metadata", 12, Topics=None)["ThrottleTimeMs"]
-            asked += 1
+        begun, throttled_ms, requests = time.monotonic(), 0, 0
+        while throttled_ms < 1000:  # ms
+            throttled_ms += c.ask("Metadata", 12, Topics=None)["ThrottleTimeMs"]
+            requests += 1
             assert time.monotonic() - begun < kzlib.LIMIT
         last = c.ask("ApiVersions", 3, ClientSoftwareName="test", ClientSoftwareVersion="1")
-        assert last["ErrorCode"] == 0 and time.monotonic() - begun >= told / 1000, (told, asked)
+        assert last["ErrorCode"] == 0 and time.monotonic() - begun >= throttled_ms / 1000, (throttled_ms, requests)
         c.close()
 
 
-def test_topics_beyond_the_quota_are_refused(dev, topic):
+def test_controller_mutation_quota_rejects_topic_changes(dev, topic):
     with quota(dev, "--entity-type", "users", "--entity-default", controller_mutation_rate=1):
-        dev.create_topic(topic, 60)  # a minute's worth
-        refused = dev.tool("topics", "--create", "--topic", topic + "-b", check=1)
-        assert "The throttling quota has been exceeded." in refused.stdout + refused.stderr
-        refused = dev.tool("topics", "--delete", "--topic", topic, check=1)
-        assert "The throttling quota has been exceeded." in refused.stdout + refused.stderr
+        dev.create_topic(topic, 60)  # uses up the quota for one minute
+        rejected = dev.tool("topics", "--create", "--topic", topic + "-b", check=1)
+        assert "The throttling quota has been exceeded." in rejected.stdout + rejected.stderr
+        rejected = dev.tool("topics", "--delete", "--topic", topic, check=1)
+        assert "The throttling quota has been exceeded." in rejected.stdout + rejected.stderr
     dev.create_topic(topic + "-b")
 
 
-def test_an_address_that_connects_too_often_is_not_served(dev):
+def test_connection_creation_rate_quota_closes_connections(dev):
     def served():
         c = kafkawire.Connection(dev.port)
         try:
@@ -125,13 +125,13 @@ def test_an_address_that_connects_too_often_is_not_served(dev):
     dev.tool("configs", "--alter", "--ip", "127.0.0.1", "--add-config", "connection_creation_rate=2", check=0)
     try:
         assert served()
-        kzlib.wait_for("a refusal", lambda: not served())
+        kzlib.wait_for("a connection to be rejected", lambda: not served())
     finally:
-        # A new connection may have to wait for its turn.
-        kzlib.wait_for("the quota to go", lambda: dev.tool("configs", "--alter", "--ip", "127.0.0.1", "--delete-config",
+        # The tool's own connections are subject to the quota, so retry.
+        kzlib.wait_for("the quota to be removed", lambda: dev.tool("configs", "--alter", "--ip", "127.0.0.1", "--delete-config",
                                                            "connection_creation_rate").returncode == 0)
     assert all(served() for _ in range(20))
     c = kafkawire.Connection(dev.port)
-    answer = c.ask("AlterClientQuotas", 1, Entries=[{"Entity": [{"EntityType": "ip", "EntityName": "no.such.host.invalid"}], "Ops": []}])
-    assert answer["Entries"][0]["ErrorMessage"] == "no.such.host.invalid is not a valid IP or resolvable host.", answer
+    response = c.ask("AlterClientQuotas", 1, Entries=[{"Entity": [{"EntityType": "ip", "EntityName": "no.such.host.invalid"}], "Ops": []}])
+    assert response["Entries"][0]["ErrorMessage"] == "no.such.host.invalid is not a valid IP or resolvable host.", response
     c.close()

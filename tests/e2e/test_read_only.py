@@ -1,4 +1,4 @@
-"""Read-only mode: a member without a quorum serves those who accept it, and goes back when there is one."""
+"""Read-only mode: a member without a quorum serves clients that accept read-only mode, and returns to normal when the quorum is back."""
 import socket
 import struct
 
@@ -19,7 +19,7 @@ def connect_frame(read_only, session=0, password=b"\0" * 16):
 
 
 def connect(port, read_only, session=0, password=b"\0" * 16):
-    """The connect response's (timeout, session, password, read only), or None when the server closes at once."""
+    """Returns (timeout, session, password, read_only) from the connect response, or None if the server closes the connection."""
     with socket.create_connection(("127.0.0.1", port), timeout=kzlib.LIMIT) as s:
         s.sendall(connect_frame(read_only, session, password))
         head = s.recv(4, socket.MSG_WAITALL)
@@ -31,14 +31,14 @@ def connect(port, read_only, session=0, password=b"\0" * 16):
 
 
 @pytest.fixture
-def alone(kz, tmp_path):
-    """Three servers, a node /x, then the first of them alone in read-only mode."""
+def isolated(kz, tmp_path):
+    """An ensemble of three with the znode /x. Servers 2 and 3 are killed, so server 1 is in read-only mode."""
     extra = "readonlymode.enabled=true\nlocalSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true\n"
     with Ensemble(kz, tmp_path, {1: "kz", 2: "kz", 3: "kz"}, extra=extra) as e:
         e.start().wait_serving()
         c = zklib.client(e[1].address)
         c.create("/x", b"data")
-        c.create("/owned", b"", ephemeral=True)  # its session is global now
+        c.create("/owned", b"", ephemeral=True)  # upgrades the session to a global one
         e.global_session = c.client_id
         e.wait_equal()
         assert kzlib.four_letter(e[1].port, "isro") == "rw"
@@ -50,20 +50,20 @@ def alone(kz, tmp_path):
         c.close()
 
 
-def test_serves_clients_that_accept_it_and_no_others(alone):
-    port = alone[1].port
+def test_only_read_only_clients_are_served(isolated):
+    port = isolated[1].port
     assert connect(port, None) is None
     assert connect(port, False) is None
     timeout, sid, password, read_only = connect(port, True)
     assert timeout > 0 and sid >> 56 == 1 and read_only
-    # A local session can be resumed where it was made; one that the ensemble knows cannot.
+    # A local session can be resumed on the server that created it. A global session cannot be resumed.
     assert connect(port, True, sid, password)[1] == sid
     assert connect(port, True, sid, b"x" * 16)[1] == 0
-    assert connect(port, True, *alone.global_session) is None
+    assert connect(port, True, *isolated.global_session) is None
 
 
-def test_what_it_says_of_itself(alone):
-    m = alone[1]
+def test_four_letter_words_report_read_only_mode(isolated):
+    m = isolated[1]
     text = kzlib.four_letter(m.port, "srvr")
     assert "READ-ONLY mode; serving only read-only clients\n" in text
     assert m.srvr("Mode") == "read-only"
@@ -74,12 +74,12 @@ def test_what_it_says_of_itself(alone):
     assert "membership" not in kzlib.four_letter(m.port, "conf")
 
 
-def test_reads_but_no_writes_and_back_to_both(alone):
-    c = zklib.client(alone[1].address, read_only=True)
+def test_writes_are_rejected_until_the_quorum_returns(isolated):
+    c = zklib.client(isolated[1].address, read_only=True)
     assert c.client_state == KeeperState.CONNECTED_RO
     events = []
     assert c.get("/x", watch=events.append)[0] == b"data"
-    assert c.exists("/owned")  # whether its owner lives is not for this server to say
+    assert c.exists("/owned")  # a read-only server cannot expire the owner's session
     for write in (lambda: c.create("/y", b""), lambda: c.set("/x", b"2"), lambda: c.delete("/x"), lambda: c.sync("/"),
                   lambda: c.create("/e", b"", ephemeral=True)):
         with pytest.raises(NotReadOnlyCallError):
@@ -88,26 +88,26 @@ def test_reads_but_no_writes_and_back_to_both(alone):
     t.create("/t", b"")
     with pytest.raises((NotReadOnlyCallError, KazooException)):
         t.commit()
-    zxid = alone[1].srvr("Zxid")
-    alone.start(2)
-    alone.wait_serving()
-    assert kzlib.four_letter(alone[1].port, "isro") == "rw"
-    kzlib.wait_for("the client writes", lambda: c.client_state == KeeperState.CONNECTED and c.create("/y", b""))
-    assert alone[1].srvr("Zxid") > zxid
+    zxid = isolated[1].srvr("Zxid")
+    isolated.start(2)
+    isolated.wait_serving()
+    assert kzlib.four_letter(isolated[1].port, "isro") == "rw"
+    kzlib.wait_for("a write to succeed", lambda: c.client_state == KeeperState.CONNECTED and c.create("/y", b""))
+    assert isolated[1].srvr("Zxid") > zxid
     c.stop()
     c.close()
 
 
-def test_not_without_the_key(kz, tmp_path):
+def test_read_only_mode_is_off_by_default(kz, tmp_path):
     with Ensemble(kz, tmp_path, {1: "kz", 2: "kz", 3: "kz"}) as e:
         e.start(1)
-        kzlib.wait_for("it listens", lambda: kzlib.can_connect(e[1].port))
-        kzlib.wait_for("it looks for a leader", lambda: "LOOKING" in e[1].process.output())
+        kzlib.wait_for("the server to listen", lambda: kzlib.can_connect(e[1].port))
+        kzlib.wait_for("leader election to start", lambda: "LOOKING" in e[1].process.output())
         assert "currently serving" in kzlib.four_letter(e[1].port, "srvr")
         assert connect(e[1].port, True) is None
 
 
-def test_zkcli_r(alone):
-    p = kzlib.run("java", "-cp", "/usr/share/java/*", "org.apache.zookeeper.ZooKeeperMain", "-r", "-server", alone[1].address,
+def test_apache_zkcli_in_read_only_mode(isolated):
+    p = kzlib.run("java", "-cp", "/usr/share/java/*", "org.apache.zookeeper.ZooKeeperMain", "-r", "-server", isolated[1].address,
                   "get", "/x")
     assert "data" in p.stdout.splitlines(), p.stdout + p.stderr

@@ -1,4 +1,4 @@
-"""Replicas move between brokers: by request and by znode, under load, with brokers that die in the middle."""
+"""Partition reassignment through the Admin API and through /admin/reassign_partitions, under load and with broker failures."""
 import json
 import random
 import time
@@ -12,7 +12,7 @@ from reassignments import ask, controller_of, moving, pause, reassign, resume
 
 @pytest.fixture(scope="module")
 def cluster(kz, tmp_path_factory):
-    c = Cluster(kz, tmp_path_factory.mktemp("cluster"), extra="zookeeper.session.timeout.ms=20000\n")  # who stands still is not gone
+    c = Cluster(kz, tmp_path_factory.mktemp("cluster"), extra="zookeeper.session.timeout.ms=20000\n")  # a paused broker keeps its session
     yield c
     c.close()
 
@@ -27,17 +27,17 @@ def running(cluster):
 
 
 def wait_in_place(cluster, topic, replicas):
-    """Every partition has these replicas, in sync, and is led by one of them."""
+    """Waits until every partition has these replicas, all in sync, with one of them as leader."""
     def there():
         found = cluster.partitions(topic)
         return all(found.get(p, (-1, [], []))[1:] == (wanted, sorted(wanted)) and found[p][0] in wanted for p, wanted in replicas.items())
 
     kzlib.wait_for(f"{topic} to have the replicas {replicas}", there)
-    kzlib.wait_for("the end of the moves", lambda: not moving(cluster, topic))
+    kzlib.wait_for("the reassignments to complete", lambda: not moving(cluster, topic))
 
 
 def wait_moved(cluster, topic, replicas):
-    """The same, and no broker keeps a log that is not its own."""
+    """Like wait_in_place, and also waits until the removed replicas are deleted from disk."""
     wait_in_place(cluster, topic, replicas)
     for p, wanted in replicas.items():
         kzlib.wait_for(f"only {wanted} to have a log of {topic}-{p}",
@@ -50,7 +50,7 @@ def create(cluster, topic, assignment):
 
 
 def test_moves_under_load(cluster, topic):
-    """All partitions go round the brokers; nothing acknowledged is lost, doubled or out of order."""
+    """Rotates all partitions across the brokers. No acknowledged record may be lost, duplicated or reordered."""
     create(cluster, topic, "0:1,1:2,2:0")
     writer = Writer(cluster.bootstrap, topic, 3)
     kzlib.wait_for("records", lambda: writer.count() > 200)
@@ -66,8 +66,8 @@ def test_moves_under_load(cluster, topic):
     writer.check(cluster.bootstrap)
 
 
-def test_the_controller_dies_in_the_middle(cluster, topic):
-    """The next controller goes on with the move, which `topics --describe` shows meanwhile."""
+def test_controller_failover_during_a_reassignment(cluster, topic):
+    """The new controller continues the reassignment. `topics --describe` shows it while it is in progress."""
     old = controller_of(cluster)
     target, other = (b.id for b in cluster.brokers if b.id != old)
     create(cluster, topic, f"{old}:{other}")
@@ -89,8 +89,8 @@ def test_the_controller_dies_in_the_middle(cluster, topic):
     writer.check(cluster.bootstrap)
 
 
-def test_the_new_broker_dies_in_the_middle(cluster, topic):
-    """The move waits for it, and ends when it is back."""
+def test_target_broker_fails_during_a_reassignment(cluster, topic):
+    """The reassignment completes after the broker restarts."""
     controller = controller_of(cluster)
     new = next(b for b in cluster.brokers if b.id != controller)
     stays, goes = (b.id for b in cluster.brokers if b is not new)
@@ -109,7 +109,7 @@ def test_the_new_broker_dies_in_the_middle(cluster, topic):
 
 
 def test_moves_while_brokers_die(cluster, topic):
-    """Moves begin, are replaced and cancelled at random while brokers are killed, the controller among them."""
+    """Reassignments are started, replaced and canceled at random while brokers are killed, including the controller."""
     create(cluster, topic, "0:1,1:2,2:0")
     seed = random.randrange(1 << 30)
     rng = random.Random(seed)
@@ -150,7 +150,7 @@ def test_replace_and_cancel(cluster, topic):
     writer.check(cluster.bootstrap)
 
 
-def test_impossible_moves(cluster, topic):
+def test_invalid_reassignments_are_rejected(cluster, topic):
     create(cluster, topic, "0:1")
     for wanted, text in (([], "Empty replica list specified in partition reassignment."),
                          ([1, 1], "Duplicate replica ids in partition reassignment replica list: ArrayBuffer(1, 1)"),
@@ -166,23 +166,23 @@ def zk(cluster, *command):
 
 
 def test_moves_by_znode(cluster, topic):
-    """As the tool of Kafka 2.7 does it with --zookeeper."""
+    """Writes the znode as Kafka 2.7's tool does with --zookeeper."""
     create(cluster, topic, "0:1,1:2")
     wanted = {0: [2, 1], 1: [0, 2]}
     partitions = [{"topic": topic, "partition": p, "replicas": replicas} for p, replicas in wanted.items()]
-    made = zk(cluster, "create", "/admin/reassign_partitions", json.dumps({"version": 1, "partitions": partitions}, separators=(",", ":")))
-    assert made.returncode == 0, made.stderr
+    created = zk(cluster, "create", "/admin/reassign_partitions", json.dumps({"version": 1, "partitions": partitions}, separators=(",", ":")))
+    assert created.returncode == 0, created.stderr
     wait_moved(cluster, topic, wanted)
-    kzlib.wait_for("the znode to go", lambda: "reassign_partitions" not in zk(cluster, "ls", "/admin").stdout)
+    kzlib.wait_for("the znode to be deleted", lambda: "reassign_partitions" not in zk(cluster, "ls", "/admin").stdout)
 
 
-def test_elections_by_request(cluster, topic):
-    """The new order of replicas names another preferred leader, which takes over when asked to."""
+def test_elect_leaders_request(cluster, topic):
+    """Reordering the replicas changes the preferred leader, which takes over after an ElectLeaders request."""
     create(cluster, topic, "0:1:2")
 
     def elect(kind):
-        answer = ask(cluster, "ElectLeaders", 2, ElectionType=kind, TimeoutMs=30000, TopicPartitions=[dict(Topic=topic, Partitions=[0])])
-        return answer["ReplicaElectionResults"][0]["PartitionResult"][0]["ErrorCode"]
+        response = ask(cluster, "ElectLeaders", 2, ElectionType=kind, TimeoutMs=30000, TopicPartitions=[dict(Topic=topic, Partitions=[0])])
+        return response["ReplicaElectionResults"][0]["PartitionResult"][0]["ErrorCode"]
 
     for order in [2, 1, 0], [1, 0, 2]:
         assert reassign(cluster, topic, p0=order) == {0: (0, None)}
@@ -190,7 +190,7 @@ def test_elections_by_request(cluster, topic):
         done = elect(0)
         if done == 0:
             break
-        assert done == 84  # ELECTION_NOT_NEEDED: a new controller elects by itself, once, some seconds after it began
+        assert done == 84  # ELECTION_NOT_NEEDED: a new controller runs one preferred election a few seconds after it starts
     assert done == 0
     cluster.wait_everywhere("the new leader", topic, lambda found: found[0][0] == order[0])
     assert elect(0) == elect(1) == 84

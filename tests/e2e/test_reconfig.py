@@ -1,4 +1,4 @@
-"""Dynamic reconfiguration on real processes: members added, removed, changed and moved at run time."""
+"""Dynamic reconfiguration of a running ensemble: adding and removing members, and changing their roles and ports."""
 import pathlib
 import signal
 import socket
@@ -15,7 +15,7 @@ from zkensemble import free_ports
 
 
 def raw_reconfig(port):
-    """The error code of a reconfig request; kazoo does not know -123."""
+    """Sends a raw reconfig request and returns the error code, because kazoo does not know -123 (ReconfigDisabled)."""
     with socket.create_connection(("127.0.0.1", port), kzlib.LIMIT) as s:
         f = s.makefile("rb")
 
@@ -61,7 +61,7 @@ def test_add_and_remove_a_server_under_load(three):
     load = Load(three.addresses)
     admin = administrator(three.addresses)
     joiner = three.join(4)
-    kzlib.wait_for("the new server follows", lambda: joiner.mode() == "follower")
+    kzlib.wait_for("the new server to follow", lambda: joiner.mode() == "follower")
     before = members_of(admin.get("/zookeeper/config")[0])["version"]
     data, stat = admin.reconfig(joining=three.line(4), leaving=None, new_members=None, from_config=before)
     config = members_of(data)
@@ -69,7 +69,7 @@ def test_add_and_remove_a_server_under_load(three):
     assert stat.mzxid == config["version"] and stat.version == -1
     three.wait_config(config["version"])
     load.goes_on()
-    # Four voters: two of them are no quorum any more, three are.
+    # With four voters, the quorum is three.
     followers = [sid for sid, mode in three.modes().items() if mode == "follower" and sid != 4]
     three[followers[0]].kill()
     load.goes_on()
@@ -96,8 +96,8 @@ def test_the_removed_leader_hands_over_and_all_restart_with_the_new_members(thre
     config = members_of(data)
     assert f"server.{leader}" not in config
     rest = [sid for sid in three.members if sid != leader]
-    kzlib.wait_for("another leads", lambda: "leader" in [three[s].mode() for s in rest])
-    kzlib.wait_for("the old leader follows without a vote", lambda: three[leader].mode() == "follower")
+    kzlib.wait_for("another leader", lambda: "leader" in [three[s].mode() for s in rest])
+    kzlib.wait_for("the old leader to become a non-voting follower", lambda: three[leader].mode() == "follower")
     load.goes_on()
     load.stop()
     three.wait_config(config["version"], rest)
@@ -105,13 +105,13 @@ def test_the_removed_leader_hands_over_and_all_restart_with_the_new_members(thre
     for m in three.members.values():
         m.stop()
     three.start(*rest)
-    kzlib.wait_for("two serve", lambda: sorted(str(three[s].mode()) for s in rest) == ["follower", "leader"])
+    kzlib.wait_for("a quorum of two", lambda: sorted(str(three[s].mode()) for s in rest) == ["follower", "leader"])
     c = zklib.client(",".join(three[s].address for s in rest))
     assert members_of(c.get("/zookeeper/config")[0]) == config
     c.sync("/")
     assert set(load.acknowledged) <= set(c.get_children("/load"))
     close(c)
-    # It is in nobody's list any more, its own included.
+    # The removed server is no longer in any configuration, including its own.
     r = kzlib.run(three.kz, "zk-server", "start-foreground", three[leader].config)
     assert r.returncode == 2 and "not in the peer list" in r.stdout + r.stderr
 
@@ -123,18 +123,18 @@ def test_roles_change_at_run_time(three):
     line = three.line(follower).replace(":participant;", ":observer;")
     data, _ = admin.reconfig(joining=line, leaving=None, new_members=None)
     assert ":observer;" in members_of(data)[f"server.{follower}"]
-    kzlib.wait_for("it observes", lambda: three[follower].mode() == "observer")
+    kzlib.wait_for("the observer to serve", lambda: three[follower].mode() == "observer")
     c = zklib.client(three[follower].address)
     c.create("/through-the-observer", b"")
     close(c)
     data, _ = admin.reconfig(joining=three.line(follower), leaving=None, new_members=None)
-    kzlib.wait_for("it follows again", lambda: three[follower].mode() == "follower")
-    # The leader becomes an observer: another leads.
+    kzlib.wait_for("the server to follow again", lambda: three[follower].mode() == "follower")
+    # If the leader becomes an observer, another server takes over.
     line = three.line(leader).replace(":participant;", ":observer;")
     admin.reconfig(joining=line, leaving=None, new_members=None)
-    kzlib.wait_for("the old leader observes", lambda: three[leader].mode() == "observer")
+    kzlib.wait_for("the old leader to become an observer", lambda: three[leader].mode() == "observer")
     close(admin)
-    kzlib.wait_for("another leads", lambda: sorted(map(str, three.modes().values())) == ["follower", "leader", "observer"])
+    kzlib.wait_for("another leader", lambda: sorted(map(str, three.modes().values())) == ["follower", "leader", "observer"])
     three.wait_equal()
 
 
@@ -154,17 +154,17 @@ def test_client_port_and_election_port_move(three):
     assert staying.exists("/at-the-new-port") or staying.sync("/")
     close(staying)
 
-    def refused():
+    def port_is_closed():
         with pytest.raises(OSError):
             kzlib.can_connect(three[follower].port)
         return True
 
-    kzlib.wait_for("the old port to close", refused)
+    kzlib.wait_for("the old port to close", port_is_closed)
     three[follower].port = client
-    # The leader dies: the two elect by the new election address.
+    # Kill the leader. The other two servers must use the new election address.
     three[leader].kill()
     rest = [s for s in three.members if s != leader]
-    kzlib.wait_for("two serve", lambda: sorted(str(three[s].mode()) for s in rest) == ["follower", "leader"])
+    kzlib.wait_for("a quorum of two", lambda: sorted(str(three[s].mode()) for s in rest) == ["follower", "leader"])
     close(admin)
 
 
@@ -175,7 +175,7 @@ def test_new_members_replace_all_of_the_configuration(three):
     text = "\n".join(three.line(s) for s in three.members if s != follower)
     data, _ = admin.reconfig(joining=None, leaving=None, new_members=text)
     assert f"server.{follower}" not in members_of(data)
-    # As weighted groups: then only whole configurations are accepted.
+    # With weighted groups, only non-incremental reconfiguration is accepted.
     groups = ",".join([three.line(s) for s in three.members] + ["group.1=" + ":".join(str(s) for s in three.members)]
                       + [f"weight.{s}=1" for s in three.members])
     data, _ = admin.reconfig(joining=None, leaving=None, new_members=groups)
@@ -185,16 +185,16 @@ def test_new_members_replace_all_of_the_configuration(three):
     close(admin)
 
 
-def test_what_is_refused_and_how(three):
+def test_invalid_reconfig_requests_are_rejected(three):
     leader = three.wait_serving()
-    anybody = zklib.client(three[leader].address)
+    anonymous = zklib.client(three[leader].address)
     admin = administrator(three[leader].address)
     other = next(s for s in three.members if s != leader)
 
     def ask(c=admin, **kw):
         return c.reconfig(**({"joining": None, "leaving": None, "new_members": None} | kw))
     with pytest.raises(NoAuthError):
-        ask(anybody, leaving=str(other))
+        ask(anonymous, leaving=str(other))
     version = members_of(admin.get("/zookeeper/config")[0])["version"]
     with pytest.raises(BadVersionError):
         ask(leaving=str(other), from_config=version + 1)
@@ -204,17 +204,17 @@ def test_what_is_refused_and_how(three):
             ask(joining=joining)
     with pytest.raises(BadArgumentsError):
         ask(leaving=",".join(str(s) for s in three.members if s != leader))
-    nobody = ",".join(f"server.{n}=127.0.0.1:{n}1:{n}2:participant;{n}3" for n in (7, 8, 9))
+    unreachable = ",".join(f"server.{n}=127.0.0.1:{n}1:{n}2:participant;{n}3" for n in (7, 8, 9))
     with pytest.raises(NewConfigNoQuorumError):
-        ask(joining=nobody, leaving=str(other))
-    # Nothing of it has happened.
+        ask(joining=unreachable, leaving=str(other))
+    # The configuration is unchanged.
     assert members_of(admin.get("/zookeeper/config")[0])["version"] == version
-    close(anybody)
+    close(anonymous)
     close(admin)
 
 
 def test_a_proposal_without_a_quorum_of_the_new_members_waits(kz, tmp_path):
-    """Old and new configuration must both agree. Long ticks: who is stopped stays in step for a while."""
+    """A reconfig needs a quorum of both the old and the new configuration. Long ticks keep paused servers in sync for a while."""
     with Dynamic(kz, tmp_path, {1: "kz", 2: "kz", 3: "kz"}, tick_ms=3000) as e:
         e.start().wait_serving()
         wait_for_both_quorums(e)
@@ -224,23 +224,23 @@ def wait_for_both_quorums(three):
     leader = three.wait_serving()
     admin, other = administrator(three[leader].address), administrator(three[leader].address)
     four, five = three.join(4), three.join(5)
-    kzlib.wait_for("they follow", lambda: four.mode() == five.mode() == "follower")
+    kzlib.wait_for("the new servers to follow", lambda: four.mode() == five.mode() == "follower")
     rest = [s for s in (1, 2, 3) if s != leader]
     four.kill(signal.SIGSTOP)
     five.kill(signal.SIGSTOP)
-    # {leader, 4, 5} is the new configuration: 4 and 5 count as in step, and do not answer.
+    # The new configuration is {leader, 4, 5}. Servers 4 and 5 are considered in sync, but do not acknowledge.
     lines = ",".join([three.line(4), three.line(5)])
-    asked = admin.reconfig_async(joining=lines, leaving=",".join(map(str, rest)), new_members=None,
+    pending = admin.reconfig_async(joining=lines, leaving=",".join(map(str, rest)), new_members=None,
                                  from_config=-1)
     proposed = pathlib.Path(f"{three[leader].config}.dynamic.next")
-    kzlib.wait_for("it is proposed", proposed.exists)
+    kzlib.wait_for("the proposal", proposed.exists)
     version = members_of(proposed.read_text())["version"]
     second = other.reconfig_async(joining=None, leaving="4", new_members=None, from_config=-1)
-    kzlib.wait_for("both wait", lambda: three[leader].srvr("Outstanding") == "2")
-    assert not asked.ready()
+    kzlib.wait_for("both requests to be outstanding", lambda: three[leader].srvr("Outstanding") == "2")
+    assert not pending.ready()
     four.kill(signal.SIGCONT)
     five.kill(signal.SIGCONT)
-    data, _ = asked.get(timeout=kzlib.LIMIT)
+    data, _ = pending.get(timeout=kzlib.LIMIT)
     with pytest.raises(ReconfigInProcessError):
         second.get(timeout=kzlib.LIMIT)
     assert members_of(data)["version"] == version and not proposed.exists()
@@ -263,35 +263,35 @@ def test_reconfig_off_and_standalone(kz, tmp_path):
         close(c)
         assert e[1].config.read_text() == before
         assert not list(e[1].dir.glob("*.dynamic*")) and not list(e[1].dir.glob("*.bak"))
-    alone = zklib.ZkServer(kz, tmp_path / "alone", extra=EXTRA).start()
-    c = administrator(alone.address)
+    standalone = zklib.ZkServer(kz, tmp_path / "alone", extra=EXTRA).start()
+    c = administrator(standalone.address)
     assert c.get("/zookeeper/config")[0] == b""
     with pytest.raises(UnimplementedError):
         c.reconfig(joining=None, leaving="1", new_members=None)
     close(c)
-    alone.stop()
+    standalone.stop()
 
 
 def test_from_one_server_to_three(kz, tmp_path):
-    """standaloneEnabled=false: an ensemble of one that grows."""
+    """With standaloneEnabled=false, an ensemble of one can grow."""
     with Dynamic(kz, tmp_path, {1: "kz"}, extra=EXTRA + "standaloneEnabled=false\n") as e:
         e.start().wait_serving()
         admin = administrator(e[1].address)
         admin.create("/before", b"")
         for sid in (2, 3):
             e.join(sid)
-            kzlib.wait_for("it follows", lambda: e[sid].mode() == "follower")
+            kzlib.wait_for("the server to follow", lambda: e[sid].mode() == "follower")
             admin.reconfig(joining=e.line(sid), leaving=None, new_members=None)
         e.wait_equal()
         e[1].kill()
-        kzlib.wait_for("two serve", lambda: sorted(str(e[s].mode()) for s in (2, 3)) == ["follower", "leader"])
+        kzlib.wait_for("a quorum of two", lambda: sorted(str(e[s].mode()) for s in (2, 3)) == ["follower", "leader"])
         c = zklib.client(e[2].address)
         assert c.exists("/before")
         close(c)
         close(admin)
 
 
-def test_a_client_port_that_contradicts_the_server_line_is_refused(kz, tmp_path):
+def test_client_port_that_contradicts_the_server_line_is_rejected(kz, tmp_path):
     with Dynamic(kz, tmp_path, {1: "kz", 2: "kz"}) as e:
         e.write_config(1, [1, 2], EXTRA + "clientPort=1\n")
         r = kzlib.run(kz, "zk-server", "start-foreground", e[1].config)

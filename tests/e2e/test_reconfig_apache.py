@@ -13,7 +13,7 @@ pytestmark = pytest.mark.skipif(not have_apache(), reason="needs default-jre-hea
 
 
 def configs(e):
-    """What each running member says the configuration is."""
+    """The configuration that each running member reports."""
     out = {}
     for sid, m in e.members.items():
         if m.running():
@@ -45,7 +45,7 @@ def test_a_mixed_ensemble_changes_under_load(kz, tmp_path, kinds, joining):
         assert {k for k in agreed(e)} == {"server.1", "server.2", "server.3", "version"}
 
         e.join(4, joining)
-        kzlib.wait_for("the new server follows", lambda: e[4].mode() == "follower")
+        kzlib.wait_for("the new server to follow", lambda: e[4].mode() == "follower")
         data, _ = admin.retry(admin.reconfig, joining=e.line(4), leaving=None, new_members=None)
         assert agreed(e) == members_of(data)
         e.wait_config(members_of(data)["version"])
@@ -55,17 +55,17 @@ def test_a_mixed_ensemble_changes_under_load(kz, tmp_path, kinds, joining):
         for sid in [s for s, mode in e.modes().items() if mode == "follower"]:
             admin.retry(admin.reconfig, joining=e.line(sid).replace(":participant;", ":observer;"), leaving=None,
                         new_members=None)
-            kzlib.wait_for(f"{sid} observes", lambda: e[sid].mode() == "observer")
+            kzlib.wait_for(f"server {sid} to become an observer", lambda: e[sid].mode() == "observer")
             admin.retry(admin.reconfig, joining=e.line(sid), leaving=None, new_members=None)
-            kzlib.wait_for(f"{sid} follows again", lambda: e[sid].mode() == "follower")
+            kzlib.wait_for(f"server {sid} to become a follower again", lambda: e[sid].mode() == "follower")
         load.goes_on()
 
-        # The leader goes, and comes back without having been stopped.
+        # Remove the leader and add it again without restarting it.
         leader = e.wait_serving()
         rest = [s for s in e.members if s != leader]
         admin.retry(admin.reconfig, joining=None, leaving=str(leader), new_members=None)
-        kzlib.wait_for("another leads", lambda: modes(e, rest) == ["follower", "follower", "leader"])
-        kzlib.wait_for("the old leader follows", lambda: e[leader].mode() == "follower")
+        kzlib.wait_for("another leader", lambda: modes(e, rest) == ["follower", "follower", "leader"])
+        kzlib.wait_for("the old leader to follow", lambda: e[leader].mode() == "follower")
         load.goes_on()
         data, _ = admin.retry(admin.reconfig, joining=e.line(leader), leaving=None, new_members=None)
         load.goes_on()
@@ -79,7 +79,7 @@ def test_a_mixed_ensemble_changes_under_load(kz, tmp_path, kinds, joining):
         close(c)
         close(admin)
 
-        # All restart, and each finds the same members.
+        # After a full restart, all servers have the same configuration.
         for m in e.members.values():
             m.stop()
         e.start().wait_serving()
@@ -96,17 +96,17 @@ def test_a_mixed_ensemble_moves_ports(kz, tmp_path, kinds):
             e.lines[sid] = f"127.0.0.1:{quorum}:{election}:participant;127.0.0.1:{client}"
             data, _ = admin.retry(admin.reconfig, joining=e.line(sid), leaving=None, new_members=None)
             e[sid].port = client
-            kzlib.wait_for("it serves at the new port", lambda: e[sid].mode() == "follower")
+            kzlib.wait_for("the server to serve on the new port", lambda: e[sid].mode() == "follower")
         assert agreed(e) == members_of(data)
         close(admin)
-        # The others elect one of themselves at their new addresses.
+        # The other servers elect a leader at their new addresses.
         e[leader].kill()
         rest = [s for s in e.members if s != leader]
-        kzlib.wait_for("two serve", lambda: modes(e, rest) == ["follower", "leader"])
+        kzlib.wait_for("a quorum of two", lambda: modes(e, rest) == ["follower", "leader"])
 
 
 def zk_cli(address, *words):
-    """Apache's shell, one command."""
+    """Runs the commands in Apache's zkCli and returns its output."""
     r = subprocess.run(["java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", "/usr/share/java/*",
                         "org.apache.zookeeper.ZooKeeperMain", "-server", address], input="\n".join(words) + "\nquit\n",
                        capture_output=True, text=True, timeout=2 * kzlib.LIMIT, env=os.environ)

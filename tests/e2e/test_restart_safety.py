@@ -18,26 +18,26 @@ CONFIG = "zookeeper.session.timeout.ms=20000\ncontrolled.shutdown.max.retries=0\
 @pytest.fixture
 def cluster(kz, tmp_path):
     ports = {}
-    made = kafka_cluster.Cluster(kz, tmp_path, extra=CONFIG,
+    created = kafka_cluster.Cluster(kz, tmp_path, extra=CONFIG,
                                  extra_of=lambda b: f"kz.metrics.port={ports.setdefault(b.id, kzlib.free_port())}\n")
-    made.metrics = lambda b: urllib.request.urlopen(f"http://127.0.0.1:{ports[b.id]}/metrics").read().decode()
-    yield made
-    made.close()
+    created.metrics = lambda b: urllib.request.urlopen(f"http://127.0.0.1:{ports[b.id]}/metrics").read().decode()
+    yield created
+    created.close()
 
 
 @pytest.fixture
 def single(kz, tmp_path):
-    made = kafka_cluster.Cluster(kz, tmp_path, makes=["kz"], extra=CONFIG)
-    yield made
-    made.close()
+    created = kafka_cluster.Cluster(kz, tmp_path, makes=["kz"], extra=CONFIG)
+    yield created
+    created.close()
 
 
 def stop_leader_last(cluster):
-    """Broker 0 ends as the only ISR member of t-0. Returns the log that all three have."""
+    """Stops the brokers so that broker 0 is the last ISR member of t-0. Returns the log, which is the same on all three."""
     create(cluster, cluster.brokers)
     produce(cluster)
     first, second, third = cluster.brokers
-    produce(cluster, 1, "last")  # with it, the followers learn that the others are committed
+    produce(cluster, 1, "last")  # propagates the high watermark of the earlier records to the followers
     for b, isr in ((third, [0, 1]), (second, [0])):
         b.stop()
         kzlib.wait_for("the ISR to shrink", lambda: cluster.partitions("t", first)[0][2] == isr)  # noqa: B023
@@ -68,24 +68,24 @@ def wait_equal_logs(cluster):
 
 
 @pytest.mark.parametrize("loss", ["tail", "disk", "old copy"])
-def test_a_controller_that_restarts_unseen_loses_no_acknowledged_record(cluster, loss):
+def test_controller_that_restarts_undetected_loses_no_acknowledged_record(cluster, loss):
     lossy_restart.restart_unseen(cluster, loss)
 
 
 @pytest.mark.parametrize("remedy", ["unclean election", "restored disk"])
 def test_the_last_isr_member_does_not_lead_with_an_empty_disk(cluster, remedy):
-    whole = stop_leader_last(cluster)
+    full_log = stop_leader_last(cluster)
     last = cluster.brokers[0]
     last.data.rename(cluster.dir / "unmounted")
     for b in cluster.brokers[::-1]:
         b.start()
-    last.kill()  # the verdict must survive a crash, after which the directory is no longer new
+    last.kill()  # the data loss must be remembered after a crash, when the directory is no longer empty
     last.start()
     assert "It will not lead them" in last.process.output() and "--election-type unclean" in last.process.output()
     kzlib.wait_for("the controller to mark the replica offline",
                    lambda: any("replicas on broker 0 as offline" in b.process.output() for b in cluster.brokers))
     cluster.wait_everywhere("no leader", "t", lambda found: found[0][0] == -1)
-    assert cluster.logs("t", 0) == {1: whole, 2: whole}
+    assert cluster.logs("t", 0) == {1: full_log, 2: full_log}
     status = cluster.tool("status", check=1)
     assert "its data is missing" in status.stdout + status.stderr
 
@@ -96,11 +96,11 @@ def test_the_last_isr_member_does_not_lead_with_an_empty_disk(cluster, remedy):
         shutil.rmtree(last.data)
         (cluster.dir / "unmounted").rename(last.data)
         last.start()
-    assert wait_equal_logs(cluster) == whole
+    assert wait_equal_logs(cluster) == full_log
 
 
 @pytest.mark.parametrize("loss", ["second disk", "hot backup", "directory, then a failed start"])
-def test_a_lost_log_is_not_taken_for_one_that_a_crash_kept_from_being_created(kz, tmp_path, loss):
+def test_lost_log_is_not_mistaken_for_one_that_was_never_created(kz, tmp_path, loss):
     cluster = kafka_cluster.Cluster(kz, tmp_path, makes=["kz"] * 2, log_dirs=2,
                                     extra=CONFIG + "replica.high.watermark.checkpoint.interval.ms=50\n")
     try:
@@ -140,26 +140,26 @@ def test_a_backup_from_a_clean_shutdown_does_not_lead_after_all_brokers_were_kil
     victim.start()
     cluster.wait_in_sync("t")
     produce(cluster)
-    whole = wait_equal_logs(cluster)
+    full_log = wait_equal_logs(cluster)
     kill_all_unseen(cluster)
     shutil.rmtree(victim.data)
     (cluster.dir / "backup").rename(victim.data)
     for b in cluster.brokers:
         b.start()
-    assert wait_equal_logs(cluster) == whole
+    assert wait_equal_logs(cluster) == full_log
 
 
 def test_followers_save_the_committed_records_that_the_last_isr_member_lost(cluster):
-    whole = stop_leader_last(cluster)
+    full_log = stop_leader_last(cluster)
     last = cluster.brokers[0]
-    os.truncate(last.data / "t-0" / f"{0:020}.log", len(whole) // 2)
+    os.truncate(last.data / "t-0" / f"{0:020}.log", len(full_log) // 2)
     (last.data / ".kafka_cleanshutdown").unlink()
     for b in cluster.brokers:
         b.start()
-    assert len(wait_equal_logs(cluster)) < len(whole)
+    assert len(wait_equal_logs(cluster)) < len(full_log)
     for follower in cluster.brokers[1:]:
         saved, = follower.data.glob("t-0/set-aside-offsets-*/*.log")
-        assert saved.read_bytes() == whole
+        assert saved.read_bytes() == full_log
         assert "Possible data loss" in follower.process.output() and str(saved.parent) in follower.process.output()
         assert "\nkz_replicas_with_set_aside_records 1\n" in cluster.metrics(follower)
     assert str(saved.parent) in kzlib.run(cluster.kz, "doctor", follower.process.p.args[-1]).stdout
@@ -199,7 +199,7 @@ def test_an_old_copy_of_a_recreated_topic_is_set_aside_and_replicated_again(clus
 
 
 @pytest.mark.parametrize("broker_id, error", [(0, "Broker id 0 is taken"), (9, "doesn't match stored broker.id")])
-def test_a_broker_on_a_copied_directory_leaves_the_running_one_alone(single, broker_id, error):
+def test_broker_on_a_copied_directory_does_not_affect_the_running_broker(single, broker_id, error):
     def registration():
         return kzlib.run(single.kz, "zk-cli", "-server", single.zookeeper, "stat", "/brokers/ids/0", check=0).stdout.partition("cZxid")[2]
 

@@ -1,4 +1,4 @@
-"""Malformed, truncated and oversized frames on both ports: the connection is closed, nobody else is disturbed."""
+"""Malformed, truncated and oversized frames on the Kafka and ZooKeeper ports. The server closes that connection and keeps running."""
 import os
 import random
 import socket
@@ -10,7 +10,7 @@ import kzlib
 
 
 def send(port, data):
-    """Sends, half-closes, and returns what came back until the server closed."""
+    """Sends the data, half-closes the socket, and returns everything received until the server closes it."""
     with socket.create_connection(("127.0.0.1", port), timeout=kzlib.LIMIT) as s:
         try:
             s.sendall(data)
@@ -63,7 +63,7 @@ def test_zookeeper_closes_on(dev, name):
     assert "Mode: standalone" in kzlib.four_letter(dev.zk_port, "srvr")
 
 
-def test_too_new_api_versions_is_answered_with_version_0(dev):
+def test_unsupported_api_versions_request_gets_a_v0_response(dev):
     with socket.create_connection(("127.0.0.1", dev.port), timeout=kzlib.LIMIT) as s:
         s.sendall(frame(header(18, 99) + b"\0"))  # a flexible header ends with its tagged fields
         size = struct.unpack(">i", s.recv(4, socket.MSG_WAITALL))[0]
@@ -83,8 +83,8 @@ def test_random_garbage(dev):
     assert kzlib.run("kcat", "-b", dev.bootstrap, "-L", "-m", kzlib.LIMIT, check=0)
 
 
-def test_a_corrupt_batch_is_named(dev, topic):
-    """A batch whose CRC does not match: CORRUPT_MESSAGE (2), and the partition goes on."""
+def test_corrupt_batch_is_rejected(dev, topic):
+    """A batch with a wrong CRC gets CORRUPT_MESSAGE (2), and the partition remains usable."""
     dev.create_topic(topic, 1)
     records = b"\x0c\x00\x00\x00\x01\x00\x00"
     after_crc = struct.pack(">hiqqqhii", 0, 0, 0, 0, -1, -1, -1, 1) + records

@@ -1,4 +1,5 @@
-"""The documents' files and commands, as they stand, on hosts of their own (tests/lib/hosts.py). KZ_SCENARIOS names another copy."""
+"""Runs the files and commands of the four deployment scenarios in scenarios/ on simulated hosts (tests/lib/hosts.py). KZ_SCENARIOS selects
+another copy of that directory."""
 import os
 import pathlib
 import re
@@ -25,7 +26,7 @@ def modes(results):
 
 
 class Kafka:
-    """The tools of a host's own installation, towards the brokers on all hosts."""
+    """Runs the Kafka tools that are installed on a host against the brokers on all hosts."""
 
     def __init__(self, cluster, bin, bootstrap):
         self.cluster, self.bin, self.bootstrap = cluster, bin, bootstrap
@@ -38,15 +39,15 @@ class Kafka:
         return described(self.tool(host, "kafka-topics.sh", "--describe", "--topic", topic).stdout)
 
     def wait_replicas(self, host, topic, isr):
-        """Every partition has a leader, and these brokers are in sync."""
+        """Waits until every partition has a leader and exactly this ISR."""
         kzlib.wait_for(f"{topic} in sync on {isr}", lambda: all(l in isr and i == isr for l, _, i in self.describe(host, topic).values()))
 
     def wait_serving(self, host):
         kzlib.wait_for(f"the broker of {host}", lambda: self.cluster[host].run(
             f"{self.bin}/kafka-topics.sh", "--bootstrap-server", f"{self.cluster[host].address}:9092", "--list", check=None).returncode == 0)
 
-    def pass_on(self, producer, consumer, topic, line):
-        """Written on one host, read by a group's member on another."""
+    def round_trip(self, producer, consumer, topic, line):
+        """Produces a line on one host and consumes it with a consumer group on another."""
         self.tool(producer, "kafka-console-producer.sh", "--topic", topic, "--request-required-acks", "all", input=f"{line}\n")
         got = self.tool(consumer, "kafka-console-consumer.sh", "--topic", topic, "--group", "readers", "--from-beginning", "--max-messages", 1)
         assert got.stdout == f"{line}\n", got.stdout
@@ -57,7 +58,7 @@ def brokers_on(host, pattern="kafka.Kafka"):
 
 
 def wait_stopped(host):
-    kzlib.wait_for(f"the broker of {host.name} to end", lambda: not brokers_on(host))
+    kzlib.wait_for(f"the broker on {host.name} to exit", lambda: not brokers_on(host))
 
 
 A = {"h18": "192.168.30.18", "h19": "192.168.30.19", "h20": "192.168.30.20"}
@@ -65,7 +66,7 @@ A = {"h18": "192.168.30.18", "h19": "192.168.30.19", "h20": "192.168.30.20"}
 
 @pytest.mark.parametrize("cluster", [A], indirect=True)
 def test_a_three_hosts(kz, cluster):
-    """ZooKeeper by its init script on three hosts; the first majority elects its largest id, a later server follows."""
+    """Starts ZooKeeper with its init script on three hosts. The first majority elects its highest id, and the third server follows."""
     here = HERE / "a-three-hosts"
     for i, host in enumerate(cluster.hosts.values(), 1):
         host.install(kz, zookeeper="/usr/local/zookeeper-3.5.7")
@@ -84,10 +85,10 @@ def test_a_three_hosts(kz, cluster):
     kzlib.wait_for("two members", lambda: modes([status(first), status(second)]) == ["follower", "leader"])
     assert "Mode: leader" in status(second).stdout
     third.run("/usr/local/init.d/zookeeper", "start")
-    kzlib.wait_for("the third", lambda: "Mode: follower" in status(third).stdout)
+    kzlib.wait_for("the third server to follow", lambda: "Mode: follower" in status(third).stdout)
     assert modes([status(h) for h in cluster.hosts.values()]) == ["follower", "follower", "leader"]
 
-    # The brokers, with the document's file, by its init script. One alone first.
+    # Start the brokers with the scenario's server.properties and init script, beginning with a single broker.
     kafka = Kafka(cluster, "/usr/local/kafka/bin", ",".join(f"{a}:9092" for a in A.values()))
     zk = ",".join(f"{a}:2181" for a in A.values())
     properties = (here / "server.properties").read_text()
@@ -105,10 +106,11 @@ def test_a_three_hosts(kz, cluster):
     out = kafka.tool("h18", *create, 2, "--topic", "test", check=1)
     assert "Replication factor: 2 larger than available brokers: 1" in out.stdout + out.stderr
 
-    # The file was copied and the id forgotten: whose it is must be told, and nothing of it may stay.
+    # The file was copied without changing broker.id. The error must name the broker that has the id, and the failed start must not keep the
+    # id.
     configure(second, 0)
-    refused = second.run("/usr/local/kafka/bin/kafka-server-start.sh", "/usr/local/kafka/config/server.properties", check=1)
-    assert "Broker id 0 is taken by the broker at PLAINTEXT://192.168.30.18:9092" in refused.stderr, refused.stderr
+    rejected = second.run("/usr/local/kafka/bin/kafka-server-start.sh", "/usr/local/kafka/config/server.properties", check=1)
+    assert "Broker id 0 is taken by the broker at PLAINTEXT://192.168.30.18:9092" in rejected.stderr, rejected.stderr
     for i, (name, host) in enumerate(cluster.hosts.items()):
         configure(host, i)
         if i > 0:
@@ -116,26 +118,26 @@ def test_a_three_hosts(kz, cluster):
             kafka.wait_serving(name)
         assert "kafka is running" in host.run("/usr/local/init.d/kafka", "status").stdout
 
-    # The document's commands, as they stand.
+    # Run the scenario's commands unchanged.
     first.write("/opt/session.sh", (here / "session.sh").read_text(), 0o755)
     out = first.run("/opt/session.sh", env={"PATH": f"/usr/local/kafka/bin:{cluster.path}"}).stdout
     assert "PartitionCount: 3\tReplicationFactor: 2" in out and "123456" in out.splitlines(), out
 
-    # Replicas on all hosts; each host's broker stops and comes back while the others serve.
+    # Replicate a topic to all hosts, then restart each broker while the others serve.
     kafka.tool("h18", *create, 3, "--topic", "copied")
     kafka.wait_replicas("h19", "copied", [0, 1, 2])
-    kzlib.wait_for("a partition each", lambda: sorted(l for l, _, _ in kafka.describe("h20", "copied").values()) == [0, 1, 2])
-    kafka.pass_on("h18", "h20", "copied", "all are there")
+    kzlib.wait_for("each broker to lead one partition", lambda: sorted(l for l, _, _ in kafka.describe("h20", "copied").values()) == [0, 1, 2])
+    kafka.round_trip("h18", "h20", "copied", "all are there")
     for i, (name, host) in enumerate(cluster.hosts.items()):
         others = [h for h in A if h != name]
         host.run("/usr/local/init.d/kafka", "stop")
         wait_stopped(host)
         kafka.wait_replicas(others[0], "copied", [b for b in range(3) if b != i])
-        kafka.pass_on(others[0], others[1], "copied", f"without {name}")
+        kafka.round_trip(others[0], others[1], "copied", f"without {name}")
         host.run("/usr/local/init.d/kafka", "start")
         kafka.wait_replicas(name, "copied", [0, 1, 2])
 
-    # Power fails on a host: nobody says farewell for its broker, whose session lives on for 40 s. The next one ends it.
+    # Simulate a power failure: the session watchdog dies too, so the session would last for 40 s. The restarted broker closes it.
     owner = [kafka.bin + "/zookeeper-shell.sh", zk, "get", "-s", "/brokers/ids/1"]
     before = re.search(r"ephemeralOwner = (\w+)", first.run(*owner).stdout).group(1)
     second.run("kill", "-9", *brokers_on(second, "ends the ZooKeeper session"))
@@ -179,7 +181,7 @@ C = {"n1": "172.17.8.101", "n2": "172.17.8.102", "n3": "172.17.8.103"}
 
 @pytest.mark.parametrize("cluster", [C], indirect=True)
 def test_c_install_script(kz, cluster):
-    """The systemd units' commands start, reload and stop."""
+    """Runs the start, reload and stop commands of the systemd units."""
     here = HERE / "c-install-script"
     unit = (here / "zookeeper.service").read_text()
     verbs = {k: re.search(rf"^{k}=(.*)$", unit, re.M).group(1).split() for k in ("ExecStart", "ExecStop", "ExecReload")}
@@ -197,7 +199,7 @@ def test_c_install_script(kz, cluster):
     cluster["n1"].run(*verbs["ExecReload"])
     assert kzlib.wait_for("all three again", status) == ["follower", "follower", "leader"]
 
-    # The brokers in the foreground, as systemd has them, and restarted by it when they end.
+    # Run the brokers in the foreground and restart them after they exit, as systemd does.
     kafka = Kafka(cluster, "/usr/local/kafka/bin", ",".join(f"{a}:9092" for a in C.values()))
     unit = (here / "kafka.service").read_text()
     start = re.search(r"^ExecStart=(.*)$", unit, re.M).group(1).split()
@@ -208,19 +210,19 @@ def test_c_install_script(kz, cluster):
         host.write("/usr/local/kafka/config/server.properties", properties.replace("PLAINTEXT://172.17.8.101", f"PLAINTEXT://{host.address}"))
         brokers[name] = host.start(*start, log=cluster.dir / f"kafka{i}-1.log")
         kafka.wait_serving(name)
-        if i == 1:  # Said once it is controller, which may come after the first answer.
-            kzlib.wait_for("the replication factor that one broker cannot give to be named",
+        if i == 1:  # Logged after the broker becomes controller, which may be after its first response.
+            kzlib.wait_for("the warning about default.replication.factor",
                            lambda: "default.replication.factor" in brokers[name].output())
-    # num.partitions and default.replication.factor of the file: refused until the controller knows the last broker, too.
+    # The topic uses num.partitions and default.replication.factor from the file. Creation fails until the controller knows all brokers.
     kzlib.wait_for("the topic", lambda: kafka.tool("n2", "kafka-topics.sh", "--create", "--if-not-exists", "--topic", "plain"))
     kafka.wait_replicas("n3", "plain", [1, 2, 3])
-    kafka.pass_on("n1", "n3", "plain", "hello")
+    kafka.round_trip("n1", "n3", "plain", "hello")
     leader = kafka.describe("n1", "plain")[0][0]
     name = list(C)[leader - 1]
     other, third = (n for n in C if n != name)
     assert brokers[name].stop() == 143
     kafka.wait_replicas(other, "plain", [b for b in (1, 2, 3) if b != leader])
-    kafka.pass_on(other, third, "plain", "still here")
+    kafka.round_trip(other, third, "plain", "still here")
     brokers[name] = cluster[name].start(*start, log=cluster.dir / f"kafka{leader}-2.log")
     kafka.wait_replicas(name, "plain", [1, 2, 3])
     for broker in brokers.values():
@@ -235,7 +237,7 @@ D = {"hadoop102": "172.18.0.102", "hadoop103": "172.18.0.103", "hadoop104": "172
 
 @pytest.mark.parametrize("cluster", [D], indirect=True)
 def test_d_cluster_scripts(kz, cluster):
-    """Set up on one host, copied to the others by xsync.sh, run by zk.sh and kf.sh over ssh; ZooKeeper with the document's chroot."""
+    """Installs on one host, copies to the others with xsync.sh, and runs zk.sh and kf.sh over ssh. Kafka uses the scenario's chroot."""
     here = HERE / "d-cluster-scripts"
     control = cluster["hadoop102"]
     control.install(kz, prefix="/opt/module", zookeeper="/opt/module/zookeeper-3.5.7")
@@ -263,7 +265,7 @@ def test_d_cluster_scripts(kz, cluster):
     ids = control.run("/opt/module/zookeeper-3.5.7/bin/zkCli.sh", "-server", "hadoop103:2181", "ls", "/kafka/brokers/ids").stdout
     assert "[0, 1, 2]" in ids
 
-    # session.sh between the scripts: its addresses are those of containers, and its console tools wait for a person.
+    # Run the Kafka commands of session.sh one by one, because it has container addresses and its console tools are interactive.
     session = (here / "session.sh").read_text()
     for i, name in enumerate(D, 1):
         session = session.replace(f"139.196.169.148:709{i}", f"{name}:9092")
@@ -278,13 +280,13 @@ def test_d_cluster_scripts(kz, cluster):
     wait_stopped(cluster["hadoop103"])
     kafka.wait_replicas("hadoop104", "first", [0, 2])
     kafka.tool("hadoop104", "kafka-console-producer.sh", "--topic", "first", input="again\n")
-    # Without a group: the document's __consumer_offsets have one replica, perhaps on the host that is down.
+    # Consume without a group: in this scenario __consumer_offsets has one replica, which may be on the stopped host.
     read = kafka.tool("hadoop102", "kafka-console-consumer.sh", "--topic", "first", "--partition", 0, "--offset", "earliest", "--max-messages", 2)
     assert read.stdout == "hello\nagain\n"
-    script("kf.sh", "start", check=1)  # the two that run refuse a second broker on their data; the third comes back
+    script("kf.sh", "start", check=1)  # fails on the two hosts whose broker is running, and restarts the third
     kafka.wait_replicas("hadoop102", "first", [0, 1, 2])
 
     script("kf.sh", "stop")
-    script("zk.sh", "stop")  # at once, as the document has it: the brokers are still on their way down
+    script("zk.sh", "stop")  # immediately, as in the scenario, while the brokers are still shutting down
     for host in cluster.hosts.values():
         wait_stopped(host)

@@ -1,4 +1,4 @@
-"""TLS, SASL and access control with Debian's clients and kz's own tools: who gets in, who does not, and what the broker's log says."""
+"""TLS, SASL and ACLs with Debian's clients and kz's tools: which clients are authenticated and authorized, and what the broker logs."""
 import ssl
 import uuid
 
@@ -14,7 +14,7 @@ TOPIC, GROUP, READ, WRITE, CREATE = 2, 3, 3, 4, 5
 
 
 class Secured(Cluster):
-    """One broker with a listener of each kind. Without a login one is User:ANONYMOUS here, who may do everything."""
+    """One broker with a listener for each security protocol. Unauthenticated clients are User:ANONYMOUS, which is a super user here."""
 
     def __init__(self, kz, directory):
         self.authority, stores = secured.stores(directory / "certs")
@@ -50,16 +50,16 @@ def cluster(kz, tmp_path_factory):
 
 
 def round_trip(server, topic, config, value="hello"):
-    """Writes one record and reads it; the error instead, if there is one."""
+    """Produces one record and consumes it. Returns its value, or the error text."""
     errors = []
 
     def failed(error):
-        if error.code() != confluent_kafka.KafkaError._ALL_BROKERS_DOWN:  # the reason comes too
+        if error.code() != confluent_kafka.KafkaError._ALL_BROKERS_DOWN:  # the cause is reported as a separate error
             errors.append(error.str())
 
     producer = confluent_kafka.Producer({"bootstrap.servers": server, "error_cb": failed, **config})
     producer.produce(topic, value, on_delivery=lambda e, m: e and errors.append(e.str()))
-    kzlib.wait_for("an answer", lambda: producer.flush(0.1) == 0 or errors)
+    kzlib.wait_for("a delivery report or an error", lambda: producer.flush(0.1) == 0 or errors)
     if errors:
         producer.purge()
         return " ".join(errors)
@@ -71,13 +71,14 @@ def round_trip(server, topic, config, value="hello"):
     return message.error().str() if message.error() else message.value().decode()
 
 
-def test_ssl_names_the_user_by_its_certificate(cluster, topic):
+def test_ssl_principal_comes_from_the_client_certificate(cluster, topic):
     cluster.create_topic(topic, 1, 1)
     with cluster.admin() as admin:
         for operation in READ, WRITE:
             secured.allow(admin, "carol", operation, TOPIC, topic)
     config = secured.librdkafka("SSL", cluster.authority)
-    assert "authorization failed" not in round_trip(cluster.at("SSL"), topic, config)  # nobody is everybody here
+    # without a client certificate, the principal is the super user ANONYMOUS
+    assert "authorization failed" not in round_trip(cluster.at("SSL"), topic, config)
     for name in "Carol", "Dave":
         cluster.authority.issue(name)
         config |= {"ssl.key.location": str(cluster.authority.dir / f"{name}.key"), "ssl.certificate.location": str(cluster.authority.dir / f"{name}.crt")}
@@ -85,9 +86,9 @@ def test_ssl_names_the_user_by_its_certificate(cluster, topic):
         assert got == "hello" if name == "Carol" else "authorization failed" in got, (name, got)
 
 
-def test_bad_certificates_are_told_on_the_server(cluster, tmp_path, topic):
-    stranger = certs.Authority(tmp_path / "other")
-    for authority, days, reason in (cluster.authority, -1, "certificate has expired"), (stranger, 30, "unable to get local issuer certificate"):
+def test_invalid_client_certificates_are_logged(cluster, tmp_path, topic):
+    untrusted = certs.Authority(tmp_path / "other")
+    for authority, days, reason in (cluster.authority, -1, "certificate has expired"), (untrusted, 30, "unable to get local issuer certificate"):
         authority.issue("Mallory", days=days)
         config = secured.librdkafka("SSL", cluster.authority, **{"ssl.key.location": str(authority.dir / "Mallory.key"),
                                                                 "ssl.certificate.location": str(authority.dir / "Mallory.crt")})
@@ -113,7 +114,7 @@ def test_users_and_passwords(cluster, topic, protocol):
     assert "wonder" not in cluster.broker.process.output()
 
 
-def test_rights_change_while_clients_run(cluster, topic):
+def test_acl_changes_take_effect_without_a_restart(cluster, topic):
     cluster.create_topic(topic, 1, 1)
     admin_config = secured.librdkafka("SASL_PLAINTEXT", None, "PLAIN", "admin", "admin-secret")
     alice = secured.librdkafka("SASL_PLAINTEXT", None, "PLAIN", "alice", "alice-secret")
@@ -127,18 +128,18 @@ def test_rights_change_while_clients_run(cluster, topic):
     assert round_trip(cluster.at("SASL_PLAINTEXT"), topic, alice) == "hello"
 
 
-def test_a_name_forges_no_line_of_the_log(kz, tmp_path):
+def test_topic_name_cannot_forge_a_log_line(kz, tmp_path):
     dev = kzlib.Dev(kz, tmp_path, ["--verbose"], "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\n").start()
     try:
-        with secured.connect(dev.port) as stranger:
-            stranger.ask("Metadata", 1, Topics=[{"Name": "x\r\n[2026] INFO forged"}])
-        kzlib.wait_for("the refusal's line", lambda: "forged" in dev.log())
+        with secured.connect(dev.port) as client:
+            client.ask("Metadata", 1, Topics=[{"Name": "x\r\n[2026] INFO forged"}])
+        kzlib.wait_for("the denial to be logged", lambda: "forged" in dev.log())
         assert "x?\n\t[2026] INFO forged" in dev.log()
     finally:
         dev.stop()
 
 
-def test_our_tools(cluster, tmp_path, topic):
+def test_kz_tools_use_tls_and_sasl(cluster, tmp_path, topic):
     file = tmp_path / "client.properties"
     server = ["--bootstrap-server", cluster.at("SASL_SSL")]
     with cluster.admin() as admin:
@@ -149,16 +150,16 @@ def test_our_tools(cluster, tmp_path, topic):
     read = kzlib.run(cluster.kz, "console-consumer", *server, "--consumer.config", file, "--topic", topic, "--from-beginning", "--max-messages", 2, check=0)
     assert read.stdout == "one\ntwo\n"
     secured.client_file(file, "SASL_SSL", cluster.authority, "PLAIN", "admin", "wrong")
-    refused = kzlib.run(cluster.kz, "topics", *server, "--command-config", file, "--list", check=1)
-    assert "kz topics: Authentication failed: Invalid username or password\n" in refused.stderr
-    for daily in ("status", "lag"):
-        refused = kzlib.run(cluster.kz, daily, *server, "--command-config", file, check=1)
-        assert f"kz {daily}: Authentication failed: Invalid username or password\n" in refused.stderr
-    refused = kzlib.run(cluster.kz, "console-producer", *server, "--producer.config", file, "--topic", topic, input="x\n", check=1)
-    assert "SaslAuthenticationException: Authentication failed" in refused.stderr
+    rejected = kzlib.run(cluster.kz, "topics", *server, "--command-config", file, "--list", check=1)
+    assert "kz topics: Authentication failed: Invalid username or password\n" in rejected.stderr
+    for command in ("status", "lag"):
+        rejected = kzlib.run(cluster.kz, command, *server, "--command-config", file, check=1)
+        assert f"kz {command}: Authentication failed: Invalid username or password\n" in rejected.stderr
+    rejected = kzlib.run(cluster.kz, "console-producer", *server, "--producer.config", file, "--topic", topic, input="x\n", check=1)
+    assert "SaslAuthenticationException: Authentication failed" in rejected.stderr
     secured.client_file(file, "SSL", certs.Authority(tmp_path / "other"))
-    refused = kzlib.run(cluster.kz, "topics", "--bootstrap-server", cluster.at("SSL"), "--command-config", file, "--list", check=1)
-    assert "kz topics: SSL handshake failed" in refused.stderr
+    rejected = kzlib.run(cluster.kz, "topics", "--bootstrap-server", cluster.at("SSL"), "--command-config", file, "--list", check=1)
+    assert "kz topics: SSL handshake failed" in rejected.stderr
 
 
 def test_a_renewed_certificate_needs_no_restart(cluster):
@@ -166,10 +167,10 @@ def test_a_renewed_certificate_needs_no_restart(cluster):
     cluster.authority.issue("broker", names=certs.HERE)
     (cluster.authority.dir / "broker.p12").unlink()
     cluster.authority.store("broker", "p12")
-    with cluster.admin() as admin:  # a change of the configuration looks at once, else it takes half a minute
-        answer = admin.ask("IncrementalAlterConfigs", 1, ValidateOnly=False, Resources=[
+    with cluster.admin() as admin:  # a config change reloads the stores immediately instead of within 30 seconds
+        response = admin.ask("IncrementalAlterConfigs", 1, ValidateOnly=False, Resources=[
             {"ResourceType": 4, "ResourceName": "0", "Configs": [{"Name": "log.cleaner.threads", "ConfigOperation": 0, "Value": "1"}]}])
-        assert answer["Responses"][0]["ErrorCode"] == 0, answer
+        assert response["Responses"][0]["ErrorCode"] == 0, response
     kzlib.wait_for("the new certificate",
                    lambda: kzlib.run("openssl", "s_client", "-connect", cluster.at("SSL"), "-showcerts", input="").stdout.split("-----BEGIN")[1]
                    != before.split("-----BEGIN")[1])
@@ -177,13 +178,13 @@ def test_a_renewed_certificate_needs_no_restart(cluster):
 
 def test_secrets_are_not_described(cluster):
     with cluster.admin() as admin:
-        answer = admin.ask("DescribeConfigs", 4, IncludeSynonyms=True, IncludeDocumentation=False,
+        response = admin.ask("DescribeConfigs", 4, IncludeSynonyms=True, IncludeDocumentation=False,
                            Resources=[{"ResourceType": 4, "ResourceName": "0", "ConfigurationKeys": None}])
-    assert "-secret" not in str(answer) and certs.STORE_PASSWORD not in str(answer)
+    assert "-secret" not in str(response) and certs.STORE_PASSWORD not in str(response)
 
 
-def test_brokers_let_each_other_in(kz, tmp_path):
-    """Three brokers that speak SASL_SSL alone: orders, copies and changes of who is in sync all need a login."""
+def test_brokers_authenticate_to_each_other(kz, tmp_path):
+    """Three brokers with only a SASL_SSL listener. Control requests, replica fetches and ISR changes all need authentication."""
     authority, stores = secured.stores(tmp_path / "certs", "pem")
 
     def extra(broker):
@@ -196,7 +197,7 @@ def test_brokers_let_each_other_in(kz, tmp_path):
         file = secured.client_file(tmp_path / "admin.properties", "SASL_SSL", authority, "PLAIN", "admin", "admin-secret")
         servers = ",".join(f"localhost:{b.port}" for b in cluster.brokers)
         tool = lambda name, option, *args, **kw: kzlib.run(kz, name, "--bootstrap-server", servers, option, file, *args, check=0, **kw)  # noqa: E731
-        kzlib.wait_for("the topic to be made, which needs all three to be known",
+        kzlib.wait_for("topic creation, which needs all three brokers",
                        lambda: tool("topics", "--command-config", "--create", "--if-not-exists", "--topic", "t", "--partitions", 3, "--replication-factor", 3))
         tool("console-producer", "--producer.config", "--topic", "t", "--request-required-acks", "all", input="".join(f"{i}\n" for i in range(500)))
         for p in range(3):
@@ -210,7 +211,7 @@ def test_brokers_let_each_other_in(kz, tmp_path):
         cluster.close()
 
 
-def test_the_controller_speaks_on_a_listener_of_its_own(kz, tmp_path, topic):
+def test_controller_uses_the_control_plane_listener(kz, tmp_path, topic):
     authority, stores = secured.stores(tmp_path / "certs")
     ports = [kzlib.free_port() for _ in range(2)]
 
@@ -219,7 +220,7 @@ def test_the_controller_speaks_on_a_listener_of_its_own(kz, tmp_path, topic):
                 f"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SSL\noffsets.topic.replication.factor=2\n{stores}")
 
     def connections():
-        """Established ones at the controllers' ports, in all."""
+        """Counts the established connections to the control plane ports."""
         lines = [line.split() for name in ("tcp", "tcp6") for line in open(f"/proc/net/{name}")]
         return sum(1 for line in lines if line[3] == "01" and int(line[1].rpartition(":")[2], 16) in ports)
 
@@ -235,7 +236,7 @@ def test_the_controller_speaks_on_a_listener_of_its_own(kz, tmp_path, topic):
         cluster.close()
 
 
-def test_stores_that_cannot_be_loaded_are_not_stored(kz, cluster, tmp_path):
+def test_config_change_with_an_unloadable_store_is_rejected(kz, cluster, tmp_path):
     def configs(*words, status=0):
         p = kzlib.run(kz, "configs", "--bootstrap-server", f"localhost:{cluster.broker.port}", "--entity-type", "brokers",
                       "--entity-name", cluster.broker.id, *words, check=status)
@@ -249,14 +250,14 @@ def test_stores_that_cannot_be_loaded_are_not_stored(kz, cluster, tmp_path):
     file.write_bytes(usual.read_bytes())
     usual.unlink()
     try:
-        configs("--alter", "--add-config", "log.cleaner.backoff.ms=1000")  # which needs no store
-        configs("--alter", "--add-config", f"{key}={file}")  # nor those of the other listeners
+        configs("--alter", "--add-config", "log.cleaner.backoff.ms=1000")  # does not load any store
+        configs("--alter", "--add-config", f"{key}={file}")  # does not load the stores of other listeners
     finally:
         usual.write_bytes(file.read_bytes())
     configs("--alter", "--delete-config", f"{key},log.cleaner.backoff.ms")
 
 
-def test_a_listeners_keys_may_be_in_zookeeper_alone(kz, tmp_path):
+def test_listener_key_store_can_be_configured_only_in_zookeeper(kz, tmp_path):
     authority = certs.Authority(tmp_path / "certs")
     authority.issue("broker", names=certs.HERE)
     cluster = Cluster(kz, tmp_path, makes=("kz",), extra="offsets.topic.replication.factor=1\n")
@@ -281,8 +282,8 @@ def test_a_listeners_keys_may_be_in_zookeeper_alone(kz, tmp_path):
         cluster.close()
 
 
-def test_brokers_show_renewed_certificates_to_each_other(kz, tmp_path):
-    """One broker renews its certificate while it runs; the other, started anew, knows only who has the new name."""
+def test_brokers_use_renewed_certificates_between_each_other(kz, tmp_path):
+    """One running broker renews its certificate with a new subject. The other restarts and authorizes only the new principal."""
     authority, stores = secured.stores(tmp_path / "certs", "pem")
     cluster = Cluster(kz, tmp_path, makes=("kz", "kz"), extra_of=lambda b: (
         f"listeners=SSL://localhost:{b.port}\nsecurity.inter.broker.protocol=SSL\nssl.client.auth=required\nssl.principal.mapping.rules=RULE:^CN=(.*)$/$1/\n"
@@ -290,10 +291,11 @@ def test_brokers_show_renewed_certificates_to_each_other(kz, tmp_path):
     try:
         file = secured.client_file(tmp_path / "admin.properties", "SSL", authority, key=authority.issue("admin"))
         tool = lambda *args: kzlib.run(kz, args[0], "--bootstrap-server", f"localhost:{cluster.brokers[0].port}", "--command-config", file, *args[1:], check=0)  # noqa: E731
-        kzlib.wait_for("the topic to be made, which needs both to be known",
+        kzlib.wait_for("topic creation, which needs both brokers",
                        lambda: tool("topics", "--create", "--if-not-exists", "--topic", "t", "--partitions", 1, "--replication-factor", 2))
         authority.issue("broker", subject="/CN=renewed", names=certs.HERE)
-        tool("configs", "--alter", "--entity-type", "brokers", "--entity-name", 0, "--add-config", "log.cleaner.threads=2")  # which looks at once
+        # reloads the stores immediately
+        tool("configs", "--alter", "--entity-type", "brokers", "--entity-name", 0, "--add-config", "log.cleaner.threads=2")
         other = cluster.brokers[1]
         other.stop()
         other.extra = other.extra.replace(";User:broker", "")
@@ -304,7 +306,7 @@ def test_brokers_show_renewed_certificates_to_each_other(kz, tmp_path):
         cluster.close()
 
 
-def test_no_store_cuts_a_broker_off_from_the_others(kz, tmp_path):
+def test_stores_that_would_break_inter_broker_tls_are_rejected(kz, tmp_path):
     authority, stores = secured.stores(tmp_path / "certs", "pem")
     other = certs.Authority(tmp_path / "other", "another authority")
     key, both = other.issue("broker", names=certs.HERE), tmp_path / "both.pem"
@@ -335,10 +337,10 @@ def test_no_store_cuts_a_broker_off_from_the_others(kz, tmp_path):
         cluster.close()
 
 
-def test_one_store_for_the_key_and_for_trust(kz, tmp_path):
+def test_one_file_as_key_store_and_trust_store(kz, tmp_path):
     authority = certs.Authority(tmp_path / "certs")
     authority.issue("broker", names=certs.HERE)
-    store = authority.store("broker", "jks")  # with nothing but the key's entry
+    store = authority.store("broker", "jks")  # contains only the private key entry
     stores = "".join(f"ssl.{name}.location={store}\nssl.{name}.password={certs.STORE_PASSWORD}\n" for name in ("keystore", "truststore"))
     Cluster(kz, tmp_path, makes=("kz",), extra_of=lambda b: (
         f"listeners=SSL://localhost:{b.port}\nsecurity.inter.broker.protocol=SSL\nssl.client.auth=required\n{stores}")).close()

@@ -1,4 +1,4 @@
-"""A security setting takes effect from wherever Apache would take it, or it stops the start.
+"""A security setting takes effect from every source that Apache reads it from, or else the server fails to start.
 tests/interop/test_jvm_security.py compares the details with Apache."""
 import contextlib
 import urllib.request
@@ -48,9 +48,9 @@ def zookeeper(kz, tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def authority(tmp_path_factory):
-    made = certs.Authority(tmp_path_factory.mktemp("certs"))
-    made.issue("broker", names=certs.HERE)
-    return made
+    created = certs.Authority(tmp_path_factory.mktemp("certs"))
+    created.issue("broker", names=certs.HERE)
+    return created
 
 
 @pytest.mark.parametrize("script, variable", [
@@ -110,7 +110,7 @@ def test_a_broker_does_not_start_with_a_setting_that_it_cannot_honor(kz, tmp_pat
     assert message in p.stderr, p.stderr
 
 
-def test_obsolete_cryptography_is_named_with_the_remedy(kz, tmp_path, authority):
+def test_obsolete_cryptography_is_reported_with_a_fix(kz, tmp_path, authority):
     def problem(key):
         config = secured.client_file(tmp_path / "client.properties", "SSL", authority, key=key)
         config.write_text(config.read_text() + "ssl.key.password=secret\n")
@@ -152,7 +152,7 @@ def test_brokers_and_tools_log_in_with_unsecured_tokens(kz, tmp_path):
 
     with contextlib.closing(Cluster(kz, tmp_path, makes=("kz", "kz"), extra_of=settings)) as cluster:
         admin = oauth_client(tmp_path / "admin.properties", 'unsecuredLoginStringClaim_sub="admin"')
-        for broker in cluster.brokers:  # each hears of both from the controller, which has to log in
+        for broker in cluster.brokers:  # each broker gets the metadata from the controller, which must authenticate
             kzlib.wait_for("both brokers", lambda: run(kz, "broker-api-versions", "--bootstrap-server", f"127.0.0.1:{broker.port}",  # noqa: B023
                                                        "--command-config", admin).stdout.count("(id: ") == 2)
         cluster.tool("acls", "--command-config", admin, "--list", check=0)
@@ -170,7 +170,7 @@ def test_keys_and_tokens_come_from_a_provider_that_requires_http_1_1(kz, tmp_pat
             return run(kz, "topics", "--bootstrap-server", f"localhost:{secure}", "--command-config", oauth_client(tmp_path / "c", *how), "--list").returncode
 
         kzlib.wait_for("a login", lambda: status('clientId="kz" clientSecret="client-secret"', f"sasl.oauthbearer.token.endpoint.url={provider.url}") == 0)
-        assert status('unsecuredLoginStringClaim_sub="admin"') == 1  # a listener with keys takes signed tokens only
+        assert status('unsecuredLoginStringClaim_sub="admin"') == 1  # a listener with a JWKS endpoint accepts only signed tokens
 
 
 def test_the_admin_server_shows_no_password(kz, tmp_path):

@@ -1,5 +1,5 @@
-"""The toolbox on a broker that lets nobody in without a login: users, rights and delegation tokens made and used by kz's own
-tools; tokens of an identity provider; and what the broker's log says of all that, which is no secret."""
+"""kz's tools on a broker that requires authentication: SCRAM users, ACLs, delegation tokens and OAuth tokens. The broker must not log any
+secret."""
 import json
 import re
 import subprocess
@@ -15,8 +15,8 @@ from oauth import Provider
 LOGIN = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism={}\nsasl.jaas.config=org.apache.kafka.common.security.{}LoginModule required {};\n"
 
 
-class Guarded(Cluster):
-    """One broker whose only listener wants a login. Its readiness shows in its log: nobody can just ask."""
+class SaslCluster(Cluster):
+    """One broker whose only listener requires SASL. Readiness is detected from its log, because anonymous requests fail."""
 
     def __init__(self, kz, directory):
         self.provider = Provider(directory)
@@ -38,75 +38,75 @@ class Guarded(Cluster):
     def scram(self, user, password, *more):
         return self.login(user, "SCRAM-SHA-512", "scram.Scram", " ".join([f'username="{user}"', f'password="{password}"', *more]))
 
-    def as_(self, file, name, *args, option="--command-config", **kw):
+    def run_as(self, file, name, *args, option="--command-config", **kw):
         return self.tool(name, option, file, *args, **kw)
 
 
 @pytest.fixture(scope="module")
 def cluster(kz, tmp_path_factory):
-    c = Guarded(kz, tmp_path_factory.mktemp("guarded"))
+    c = SaslCluster(kz, tmp_path_factory.mktemp("guarded"))
     yield c
     c.close()
 
 
-def test_users_and_rights(cluster, topic):
+def test_scram_users_and_acls(cluster, topic):
     c = cluster
-    c.as_(c.admin, "configs", "--alter", "--entity-type", "users", "--entity-name", "alice", "--add-config", "SCRAM-SHA-512=[iterations=8192,password=wonder]",
+    c.run_as(c.admin, "configs", "--alter", "--entity-type", "users", "--entity-name", "alice", "--add-config", "SCRAM-SHA-512=[iterations=8192,password=wonder]",
           check=0)
-    told = c.as_(c.admin, "configs", "--describe", "--entity-type", "users", "--entity-name", "alice", check=0).stdout
-    assert told == "SCRAM credential configs for user-principal 'alice' are SCRAM-SHA-512=iterations=8192\n"
+    output = c.run_as(c.admin, "configs", "--describe", "--entity-type", "users", "--entity-name", "alice", check=0).stdout
+    assert output == "SCRAM credential configs for user-principal 'alice' are SCRAM-SHA-512=iterations=8192\n"
     alice = c.scram("alice", "wonder")
-    c.as_(c.admin, "topics", "--create", "--topic", topic, "--partitions", 1, "--replication-factor", 1, check=0)
-    assert c.as_(alice, "topics", "--list", check=0).stdout == "\n"
-    refused = c.as_(alice, "console-producer", "--topic", topic, option="--producer.config", input="x\n", check=1)
-    assert "TopicAuthorizationException: Not authorized to access topics: [" in refused.stderr, refused.stderr
-    assert refused.stderr.count(f"kz acls --add --allow-principal User:NAME --producer --topic {topic}`") == 1, refused.stderr
-    refused = c.as_(alice, "console-consumer", "--topic", topic, "--group", "g1", option="--consumer.config", check=1)
-    assert f"kz acls --add --allow-principal User:NAME --consumer --topic {topic} --group g1`" in refused.stderr, refused.stderr
-    assert "kz acls --add" in c.as_(alice, "log-dirs", "--describe", check=1).stderr
-    # What she may not see is no empty cluster.
-    assert "lacks the right Describe on the cluster, topics, groups" in c.as_(alice, "status", check=1).stdout
-    assert "lacks the right Describe on topics, groups" in c.as_(alice, "lag", check=1).stderr
+    c.run_as(c.admin, "topics", "--create", "--topic", topic, "--partitions", 1, "--replication-factor", 1, check=0)
+    assert c.run_as(alice, "topics", "--list", check=0).stdout == "\n"
+    rejected = c.run_as(alice, "console-producer", "--topic", topic, option="--producer.config", input="x\n", check=1)
+    assert "TopicAuthorizationException: Not authorized to access topics: [" in rejected.stderr, rejected.stderr
+    assert rejected.stderr.count(f"kz acls --add --allow-principal User:NAME --producer --topic {topic}`") == 1, rejected.stderr
+    rejected = c.run_as(alice, "console-consumer", "--topic", topic, "--group", "g1", option="--consumer.config", check=1)
+    assert f"kz acls --add --allow-principal User:NAME --consumer --topic {topic} --group g1`" in rejected.stderr, rejected.stderr
+    assert "kz acls --add" in c.run_as(alice, "log-dirs", "--describe", check=1).stderr
+    # Missing permissions are reported, so the cluster does not look empty.
+    assert "lacks the right Describe on the cluster, topics, groups" in c.run_as(alice, "status", check=1).stdout
+    assert "lacks the right Describe on topics, groups" in c.run_as(alice, "lag", check=1).stderr
 
-    c.as_(c.admin, "acls", "--add", "--allow-principal", "User:alice", "--producer", "--consumer", "--topic", topic[:6], "--group", "g",
+    c.run_as(c.admin, "acls", "--add", "--allow-principal", "User:alice", "--producer", "--consumer", "--topic", topic[:6], "--group", "g",
           "--resource-pattern-type", "prefixed", check=0)
-    listed = c.as_(c.admin, "acls", "--list", "--principal", "User:alice", "--output", "jsonl", check=0).stdout
+    listed = c.run_as(c.admin, "acls", "--list", "--principal", "User:alice", "--output", "jsonl", check=0).stdout
     assert {(e["name"], e["operation"]) for e in map(json.loads, listed.splitlines())} == {
         *((topic[:6], operation) for operation in ("WRITE", "READ", "CREATE", "DESCRIBE")), ("g", "READ")}
-    c.as_(alice, "console-producer", "--topic", topic, option="--producer.config", input="x\ny\n", check=0)
-    read = c.as_(alice, "console-consumer", "--topic", topic, "--group", "g1", "--from-beginning", "--max-messages", 2, option="--consumer.config", check=0)
+    c.run_as(alice, "console-producer", "--topic", topic, option="--producer.config", input="x\ny\n", check=0)
+    read = c.run_as(alice, "console-consumer", "--topic", topic, "--group", "g1", "--from-beginning", "--max-messages", 2, option="--consumer.config", check=0)
     assert read.stdout == "x\ny\n"
-    assert f"{topic}" in c.as_(alice, "topics", "--list", check=0).stdout
-    assert "g1" in c.as_(alice, "consumer-groups", "--describe", "--group", "g1", check=0).stdout
+    assert f"{topic}" in c.run_as(alice, "topics", "--list", check=0).stdout
+    assert "g1" in c.run_as(alice, "consumer-groups", "--describe", "--group", "g1", check=0).stdout
     remove = "--remove", "--topic", topic[:6], "--resource-pattern-type", "prefixed"
-    told = c.as_(c.admin, "acls", *remove, "--dry-run", check=0).stdout
-    assert "Would remove ACLs from resource `" in told and told.count("principal=User:alice") == 4, told
-    assert topic in c.as_(alice, "topics", "--list", check=0).stdout  # and nothing was
-    c.as_(c.admin, "acls", "--remove", "--force", "--topic", topic[:6], "--resource-pattern-type", "prefixed", check=0)
-    assert c.as_(alice, "topics", "--list", check=0).stdout == "\n"
+    output = c.run_as(c.admin, "acls", *remove, "--dry-run", check=0).stdout
+    assert "Would remove ACLs from resource `" in output and output.count("principal=User:alice") == 4, output
+    assert topic in c.run_as(alice, "topics", "--list", check=0).stdout  # the dry run removed nothing
+    c.run_as(c.admin, "acls", "--remove", "--force", "--topic", topic[:6], "--resource-pattern-type", "prefixed", check=0)
+    assert c.run_as(alice, "topics", "--list", check=0).stdout == "\n"
 
-    c.as_(c.admin, "configs", "--alter", "--entity-type", "users", "--entity-name", "alice", "--delete-config", "SCRAM-SHA-512", check=0)
-    gone = c.as_(alice, "topics", "--list", check=1)
+    c.run_as(c.admin, "configs", "--alter", "--entity-type", "users", "--entity-name", "alice", "--delete-config", "SCRAM-SHA-512", check=0)
+    gone = c.run_as(alice, "topics", "--list", check=1)
     assert "kz topics: Authentication failed during authentication due to invalid credentials" in gone.stderr
 
 
 def test_delegation_tokens(cluster, topic):
     c = cluster
-    c.as_(c.admin, "topics", "--create", "--topic", topic, "--replication-factor", 1, check=0)
-    made = json.loads(c.as_(c.admin, "delegation-tokens", "--create", "--max-life-time-period", -1, "--renewer-principal", "User:bob", "--output", "jsonl",
+    c.run_as(c.admin, "topics", "--create", "--topic", topic, "--replication-factor", 1, check=0)
+    created = json.loads(c.run_as(c.admin, "delegation-tokens", "--create", "--max-life-time-period", -1, "--renewer-principal", "User:bob", "--output", "jsonl",
                             check=0).stdout)
-    assert (made["owner"], made["renewers"]) == ("User:admin", ["User:bob"]), made
-    token = c.scram(made["token_id"], made["hmac"], 'tokenauth="true"')
-    assert topic in c.as_(token, "topics", "--list", check=0).stdout  # as its owner
-    refused = c.as_(token, "delegation-tokens", "--create", "--max-life-time-period", -1, check=1)
-    assert "Delegation Token requests are not allowed" in refused.stdout + refused.stderr  # tokens make no tokens
-    described = c.as_(c.admin, "delegation-tokens", "--describe", "--output", "jsonl", check=0).stdout
-    assert made["token_id"] in described
-    c.as_(c.admin, "delegation-tokens", "--renew", "--renew-time-period", -1, "--hmac", made["hmac"], check=0)
-    c.as_(c.admin, "delegation-tokens", "--expire", "--expiry-time-period", -1, "--hmac", made["hmac"], check=0)
-    assert "kz topics: Authentication failed" in c.as_(token, "topics", "--list", check=1).stderr
+    assert (created["owner"], created["renewers"]) == ("User:admin", ["User:bob"]), created
+    token = c.scram(created["token_id"], created["hmac"], 'tokenauth="true"')
+    assert topic in c.run_as(token, "topics", "--list", check=0).stdout  # authenticated as the token's owner
+    rejected = c.run_as(token, "delegation-tokens", "--create", "--max-life-time-period", -1, check=1)
+    assert "Delegation Token requests are not allowed" in rejected.stdout + rejected.stderr  # a token cannot be used to create tokens
+    described = c.run_as(c.admin, "delegation-tokens", "--describe", "--output", "jsonl", check=0).stdout
+    assert created["token_id"] in described
+    c.run_as(c.admin, "delegation-tokens", "--renew", "--renew-time-period", -1, "--hmac", created["hmac"], check=0)
+    c.run_as(c.admin, "delegation-tokens", "--expire", "--expiry-time-period", -1, "--hmac", created["hmac"], check=0)
+    assert "kz topics: Authentication failed" in c.run_as(token, "topics", "--list", check=1).stderr
     log = c.brokers[0].process.output()
-    assert made["token_id"] in log and made["hmac"] not in log
+    assert created["token_id"] in log and created["hmac"] not in log
 
 
 TOOLS = [
@@ -119,36 +119,37 @@ TOOLS = [
 @pytest.mark.parametrize("tool", TOOLS, ids=lambda t: " ".join(map(str, t)))
 def test_every_tool_logs_in(cluster, tool):
     option = "--admin.config" if tool[0] == "leader-election" else "--command-config"
-    done = cluster.as_(cluster.admin, *tool, option=option)
+    done = cluster.run_as(cluster.admin, *tool, option=option)
     assert done.returncode == 0, (done.stdout, done.stderr)
     assert "Exception" not in done.stdout + done.stderr
 
 
-def test_a_context_logs_in(cluster, tmp_path):
-    """What a --command-config file would have stands in kz.toml; and who names the servers does not send them another's password."""
+def test_context_supplies_credentials(cluster, tmp_path):
+    """A context in kz.toml can hold the properties of a --command-config file. With an explicit --bootstrap-server, its credentials are not
+    sent."""
     properties = (line.split("=", 1) for line in cluster.admin.read_text().splitlines())
     (tmp_path / "kz.toml").write_text(f'context = "guarded"\n[contexts.guarded]\nbootstrap-server = "{cluster.bootstrap}"\n' +
                                       "".join(f"{key} = '{value}'\n" for key, value in properties))
     env = {"KZ_CONFIG": str(tmp_path / "kz.toml")}
     assert json.loads(kzlib.run(cluster.kz, "status", "-o", "json", env=env, check=0).stdout)["healthy"] is True
-    # To whom the context logs in, the listener is no riddle.
+    # With the context's credentials, kz doctor recognizes the listener.
     assert "answers neither" not in kzlib.run(cluster.kz, "doctor", env=env).stdout
     kzlib.run(cluster.kz, "console-consumer", "--topic", "nothing", "--timeout-ms", 500, env=env, check=0)
-    assert kzlib.run(cluster.kz, "get-offsets", env=env, check=0).stdout  # the context's servers are enough
+    assert kzlib.run(cluster.kz, "get-offsets", env=env, check=0).stdout  # needs no --bootstrap-server
     elsewhere = kzlib.run(cluster.kz, "lag", "--bootstrap-server", cluster.bootstrap, env=env, check=1)
     assert "may want a login" in elsewhere.stderr
 
 
-def test_logins_are_renewed_while_records_flow(cluster, topic):
+def test_clients_reauthenticate_under_load(cluster, topic):
     c = cluster
-    c.as_(c.admin, "configs", "--alter", "--entity-type", "users", "--entity-name", "admin", "--add-config", "SCRAM-SHA-256=[password=other-secret]", check=0)
+    c.run_as(c.admin, "configs", "--alter", "--entity-type", "users", "--entity-name", "admin", "--add-config", "SCRAM-SHA-256=[password=other-secret]", check=0)
     file = c.login("renewing", "SCRAM-SHA-256", "scram.Scram", 'username="admin" password="other-secret"')
-    c.as_(c.admin, "topics", "--create", "--topic", topic, "--replication-factor", 1, check=0)
+    c.run_as(c.admin, "topics", "--create", "--topic", topic, "--replication-factor", 1, check=0)
     server = ["--bootstrap-server", c.bootstrap, "--topic", topic]
     producer = subprocess.Popen([c.kz, "console-producer", *server, "--producer.config", file], stdin=subprocess.PIPE)
     consumer = subprocess.Popen([c.kz, "console-consumer", *server, "--consumer.config", file, "--from-beginning", "--max-messages", "40"],
                                 stdout=subprocess.PIPE)
-    for i in range(40):  # longer than a login holds
+    for i in range(40):  # takes longer than connections.max.reauth.ms
         producer.stdin.write(b"%d\n" % i)
         producer.stdin.flush()
         time.sleep(0.45)
@@ -158,36 +159,36 @@ def test_logins_are_renewed_while_records_flow(cluster, topic):
     assert "session has expired and the client" not in c.brokers[0].process.output()
 
 
-def test_tokens_of_an_identity_provider(cluster, topic):
+def test_oauth_tokens_from_an_identity_provider(cluster, topic):
     c = cluster
-    c.as_(c.admin, "topics", "--create", "--topic", topic, "--replication-factor", 1, check=0)
-    c.as_(c.admin, "acls", "--add", "--allow-principal", "User:carol", "--operation", "Describe", "--topic", topic, check=0)
+    c.run_as(c.admin, "topics", "--create", "--topic", topic, "--replication-factor", 1, check=0)
+    c.run_as(c.admin, "acls", "--add", "--allow-principal", "User:carol", "--operation", "Describe", "--topic", topic, check=0)
     file = c.dir / "carol.token"
     carol = c.login("carol", "OAUTHBEARER", "oauthbearer.OAuthBearer", "", f"sasl.oauthbearer.token.endpoint.url=file://{file}\n")
     file.write_text(c.provider.token("carol"))
-    assert topic in c.as_(carol, "topics", "--list", check=0).stdout
-    file.write_text(c.provider.token("carol", -100))  # within the skew that clocks may have here
-    assert topic in c.as_(carol, "topics", "--list", check=0).stdout
+    assert topic in c.run_as(carol, "topics", "--list", check=0).stdout
+    file.write_text(c.provider.token("carol", -100))  # expired, but within the allowed clock skew
+    assert topic in c.run_as(carol, "topics", "--list", check=0).stdout
     fetched = c.login("fetched", "OAUTHBEARER", "oauthbearer.OAuthBearer", 'clientId="kz" clientSecret="client-secret"',
                       f"sasl.oauthbearer.token.endpoint.url={c.provider.url}\n")
-    assert topic in c.as_(fetched, "topics", "--list", check=0).stdout
+    assert topic in c.run_as(fetched, "topics", "--list", check=0).stdout
     for token, reason in ((c.provider.token("carol", -700), "the token of carol expired"), (c.provider.token("carol", aud="x"), "has an audience that does not match"),
                           (c.provider.token("carol")[:-9] + "AAAAAAAAA", "not signed by a known key")):
         file.write_text(token)
-        refused = c.as_(carol, "topics", "--list", check=1)
-        assert "kz topics: " in refused.stderr and "Exception" not in refused.stderr, refused.stderr
+        rejected = c.run_as(carol, "topics", "--list", check=1)
+        assert "kz topics: " in rejected.stderr and "Exception" not in rejected.stderr, rejected.stderr
         secured.wait_for_log(c.brokers[0], reason)
 
 
-def test_who_guesses_a_password_has_to_wait(cluster):
+def test_failed_authentication_is_delayed(cluster):
     guess = cluster.login("guess", "PLAIN", "plain.Plain", 'username="admin" password="guess"')
     began = time.monotonic()
-    cluster.as_(guess, "topics", "--list", check=1)
-    assert time.monotonic() - began >= 0.4  # no machine is too slow for this
+    cluster.run_as(guess, "topics", "--list", check=1)
+    assert time.monotonic() - began >= 0.4  # a lower bound, so a slow machine cannot fail it
 
 
-def test_brokers_log_in_to_each_other_by_tokens(kz, tmp_path):
-    """One has its token from a file, the other asks the provider, whose tokens last some seconds."""
+def test_brokers_authenticate_to_each_other_with_oauth(kz, tmp_path):
+    """One broker reads its token from a file. The other requests tokens from the provider, which expire after a few seconds."""
     provider = Provider(tmp_path, seconds=4)
     file = tmp_path / "broker.token"
     file.write_text(provider.token("broker", 3000))
@@ -204,7 +205,7 @@ def test_brokers_log_in_to_each_other_by_tokens(kz, tmp_path):
     try:
         admin = tmp_path / "admin.properties"
         admin.write_text(LOGIN.format("PLAIN", "plain.Plain", 'username="admin" password="admin-secret"'))
-        kzlib.wait_for("the topic to be made, which needs both to be known", lambda: c.tool(
+        kzlib.wait_for("topic creation, which needs both brokers", lambda: c.tool(
             "topics", "--command-config", admin, "--create", "--if-not-exists", "--topic", "t", "--partitions", 2, "--replication-factor", 2, check=0))
 
         def write(lines):
@@ -215,7 +216,7 @@ def test_brokers_log_in_to_each_other_by_tokens(kz, tmp_path):
         write("".join(f"{i}\n" for i in range(100)))
         asked = provider.asked
         kzlib.wait_for("the token to be renewed twice", lambda: provider.asked >= asked + 2)
-        c.brokers[0].stop()  # to whom the other then logs in anew
+        c.brokers[0].stop()  # forces the other broker to authenticate again
         c.brokers[0].start()
         write("".join(f"{i}\n" for i in range(100, 200)))
         read = c.tool("console-consumer", "--consumer.config", admin, "--topic", "t", "--from-beginning", "--max-messages", 200, check=0)
@@ -225,10 +226,10 @@ def test_brokers_log_in_to_each_other_by_tokens(kz, tmp_path):
         c.close()
 
 
-def test_secrets_are_in_no_log_and_no_answer(cluster):
-    """The last test of the file: by then the broker has seen all of them."""
+def test_secrets_appear_in_no_log_or_response(cluster):
+    """Must be the last test in this file, so that the broker has seen all the secrets."""
     c = cluster
-    described = c.as_(c.admin, "configs", "--describe", "--all", "--entity-type", "brokers", "--entity-name", 0, check=0).stdout
+    described = c.run_as(c.admin, "configs", "--describe", "--all", "--entity-type", "brokers", "--entity-name", 0, check=0).stdout
     assert re.search(r"delegation.token.secret.key=null sensitive=true", described), described
     for secret in ("admin-secret", "alice-secret", "master-secret", "wonder", "client-secret", "eyJ"):
         assert secret not in c.brokers[0].process.output(), secret

@@ -1,5 +1,5 @@
-"""Sessions across servers: they move with their watches, what comes late by the old way is refused, ephemerals go once,
-containers and TTL nodes go for clients of followers too."""
+"""Sessions in an ensemble: they move between servers with their watches, late writes on the old connection are rejected, and ephemeral,
+container and TTL znodes are deleted exactly once."""
 import socket
 import struct
 
@@ -27,7 +27,7 @@ def close(*clients):
 
 
 class Raw:
-    """A client that says exactly what it is told to."""
+    """A minimal client that sends only the requests that the test specifies."""
 
     def __init__(self, port, session=0, password=b"\0" * 16):
         self.s = socket.create_connection(("127.0.0.1", port), timeout=kzlib.LIMIT)
@@ -54,11 +54,11 @@ class Raw:
         self.send(xid, 1, text(path) + struct.pack(">i", 0) + acl + struct.pack(">i", flags))
 
     def event(self):
-        """(event type, path) of a notification, which must be what comes next."""
+        """Reads the next frame, which must be a watch notification. Returns (event type, path)."""
         return event_of(self.frame())
 
     def reply(self):
-        """(xid, error), or None when the server closed."""
+        """Returns (xid, error), or None if the server closed the connection."""
         body = self.frame()
         if body is None:
             return None
@@ -76,7 +76,7 @@ def text(s):
     return struct.pack(">i", len(s)) + s.encode()
 
 
-def test_a_late_write_by_the_old_way_is_refused(three):
+def test_write_on_the_old_connection_is_rejected_after_a_session_moves(three):
     a, b = three.followers
     old = Raw(three[a].port)
     old.create(1, "/before", flags=1)
@@ -85,13 +85,13 @@ def test_a_late_write_by_the_old_way_is_refused(three):
     assert new.session == old.session
     new.create(2, "/after", flags=1)
     assert new.reply() == (2, 0)
-    # The old server does not know of the move; the leader does. The connection is closed instead of an answer.
+    # Only the leader knows that the session has moved. The old server closes the connection without a response.
     old.create(3, "/late")
     assert old.reply() is None
     c = zklib.client(three[three.leader].address)
     assert c.exists("/before").ephemeralOwner == c.exists("/after").ephemeralOwner == new.session
     assert not c.exists("/late")
-    # And back again: the old server may once more.
+    # The session can move back to the old server.
     back = Raw(three[a].port, old.session, old.password)
     back.create(4, "/back")
     assert back.reply() == (4, 0)
@@ -111,26 +111,26 @@ def test_watches_move_with_their_client(three):
         for path in paths:
             raw.send(op, op, text(path) + b"\1")
             assert raw.reply() == (op, -101 if path == "/made" else 0)
-    # While it is away four of the five come true; they are told at once when it re-arms them on the other server.
+    # Four of the five watches trigger while the client is disconnected. They fire when it sends setWatches to the other server.
     first.kill()
     other.set("/changed", b"2")
     other.delete("/gone")
     other.create("/made", b"")
     other.create("/parent/child", b"")
-    kzlib.wait_for("the other servers agree", lambda: second.srvr("Zxid") == three[three.leader].srvr("Zxid"))
+    kzlib.wait_for("the remaining servers to have the same zxid", lambda: second.srvr("Zxid") == three[three.leader].srvr("Zxid"))
     moved = Raw(second.port, raw.session, raw.password)
     assert moved.session == raw.session
     lists = b"".join(struct.pack(">i", len(paths)) + b"".join(map(text, paths)) for paths in (watches[4], watches[3], watches[8]))
     moved.send(-8, 101, struct.pack(">q", seen) + lists)
-    told = [moved.event() for _ in range(4)]
-    assert sorted(told) == [(1, "/made"), (2, "/gone"), (3, "/changed"), (4, "/parent")]
+    events = [moved.event() for _ in range(4)]
+    assert sorted(events) == [(1, "/made"), (2, "/gone"), (3, "/changed"), (4, "/parent")]
     assert moved.reply() == (-8, 0)
     other.set("/later", b"2")
     assert moved.event() == (3, "/later")
     close(other)
 
 
-def test_ephemerals_go_once_at_expiry_whoever_leads(three):
+def test_ephemerals_are_deleted_once_after_a_leader_change(three):
     holders = {sid: Raw(m.port) for sid, m in three.members.items()}
     paths = [f"/e{sid}-{i}" for sid in holders for i in range(3)]
     for sid, h in holders.items():
@@ -138,7 +138,7 @@ def test_ephemerals_go_once_at_expiry_whoever_leads(three):
             h.create(i + 1, f"/e{sid}-{i}", flags=1)
             assert h.reply() == (i + 1, 0)
     survivor = three[three.followers[0]]
-    # Nobody pings for them; the leader dies before they expire, and its successor gives them a full timeout anew.
+    # The clients send no pings. The leader dies before the sessions expire, and the new leader restarts their timeouts.
     three[three.leader].kill()
     three.wait_serving()
     raw = Raw(survivor.port)
@@ -159,7 +159,7 @@ def test_ephemerals_go_once_at_expiry_whoever_leads(three):
             deleted.append(event_of(body))
         return len(deleted) >= len(paths)
 
-    kzlib.wait_for("all of them are gone", all_gone)
+    kzlib.wait_for("all ephemerals to be deleted", all_gone)
     assert sorted(deleted) == sorted((2, path) for path in paths)
     c = zklib.client(survivor.address)
     c.sync("/")
@@ -186,7 +186,7 @@ def test_own_writes_are_read_through_followers(three):
     close(other, *clients)
 
 
-def test_containers_and_ttl_nodes_of_a_follower_s_client(three):
+def test_containers_and_ttl_nodes_created_through_a_follower_are_deleted(three):
     m = three[three.followers[0]]
     c = zklib.client(m.address)
     raw = Raw(m.port)
@@ -200,11 +200,11 @@ def test_containers_and_ttl_nodes_of_a_follower_s_client(three):
     gone = []
     for path in ("/container", "/ttl"):
         assert c.exists(path, watch=lambda e: gone.append((e.path, e.type)))
-    kzlib.wait_for("the TTL node is gone", lambda: ("/ttl", "DELETED") in gone)
+    kzlib.wait_for("the TTL node to be deleted", lambda: ("/ttl", "DELETED") in gone)
     assert c.exists("/container")  # it has a child
     raw.send(4, 2, text("/container/child") + struct.pack(">i", -1))
     assert raw.reply() == (4, 0)
-    kzlib.wait_for("the container is gone", lambda: ("/container", "DELETED") in gone)
+    kzlib.wait_for("the container to be deleted", lambda: ("/container", "DELETED") in gone)
     for member in three.members.values():
         one = zklib.client(member.address)
         one.sync("/")
@@ -213,7 +213,7 @@ def test_containers_and_ttl_nodes_of_a_follower_s_client(three):
     close(c)
 
 
-def test_a_client_ahead_of_a_server_is_turned_away(three):
+def test_client_with_a_newer_zxid_than_the_server_is_rejected(three):
     leader = three[three.leader]
     raw = socket.create_connection(("127.0.0.1", three[three.followers[0]].port), timeout=kzlib.LIMIT)
     zxid = int(leader.srvr("Zxid"), 16) + 1000
@@ -222,8 +222,8 @@ def test_a_client_ahead_of_a_server_is_turned_away(three):
     assert raw.recv(4) == b""
 
 
-def test_two_servers_one_session_never_both(three):
-    """A session that hops between servers while it writes: every acknowledged write is there, in its order."""
+def test_session_that_moves_between_servers_keeps_its_write_order(three):
+    """The session moves to another server before each write. Every acknowledged write must exist, in order."""
     ids = None
     acknowledged = []
     for hop in range(30):
@@ -234,7 +234,7 @@ def test_two_servers_one_session_never_both(three):
         reply = raw.reply()
         assert reply == (hop + 1, 0), (hop, reply)
         acknowledged.append(f"hop{hop:02}")
-        # Its socket stays open: the next server takes the session over all the same.
+        # The old socket stays open. The next server must still take over the session.
     c = zklib.client(three[three.leader].address)
     names = sorted(n for n in c.get_children("/") if n.startswith("hop"))
     assert names == acknowledged

@@ -1,5 +1,5 @@
-"""Acknowledged records survive SIGKILL: twenty kills at random moments under an idempotent producer with retries, then every
-acknowledged record is there once and in order."""
+"""Acknowledged records survive SIGKILL. The server is killed twenty times at random moments while an idempotent producer retries. Every
+acknowledged record must then exist exactly once, in order."""
 import random
 import threading
 import time
@@ -62,8 +62,8 @@ def test_twenty_kills(own_dev, topic):
         assert set(acknowledged[partition]) <= set(records), f"seed {seed}: an acknowledged record is missing"
 
 
-def test_served_at_once_after_a_crash(kz, tmp_path):
-    """The broker resumes and closes its old ZooKeeper session: no waiting for its expiry."""
+def test_broker_serves_immediately_after_a_crash(kz, tmp_path):
+    """The broker resumes its old ZooKeeper session and closes it, instead of waiting for it to expire."""
     dev = kzlib.Dev(kz, tmp_path, properties="zookeeper.session.timeout.ms=40000\n").start()
     try:
         dev.create_topic("t", 1)
@@ -73,6 +73,6 @@ def test_served_at_once_after_a_crash(kz, tmp_path):
         dev.start()
         out = kzlib.wait_for("the record", lambda: kzlib.run("kcat", "-b", dev.bootstrap, "-C", "-t", "t", "-e", "-q").stdout)
         assert out == "before\n"
-        assert time.monotonic() - began < 30, "it waited for the old session to expire"
+        assert time.monotonic() - began < 30, "the broker waited for the old session to expire"
     finally:
         dev.stop()

@@ -23,12 +23,13 @@ SERVING = "started (kafka.server.KafkaServer)", "Serving clients on port", "Star
 
 @contextlib.contextmanager
 def surviving(argv, config, fixed, values):
-    """Starts a server, without those of `values` that it rejects by name. Yields whether it runs. It must end in an orderly way."""
+    """Starts a server and yields whether it is running. If it rejects some of `values` by name, retries without them. The server must never
+    crash."""
     for attempt in range(len(values) + 1):
         config.write_text("".join(f"{key}={value}\n" for key, value in (fixed | values).items()))
         p = kzlib.Process([*argv, config], config.with_suffix(f".{attempt}.log"), cwd=config.parent, env={"ZOO_LOG_DIR": str(config.parent)})
         try:
-            kzlib.wait_for("the start or the end", lambda: not p.alive() or any(line in p.output() for line in SERVING))
+            kzlib.wait_for("the server to start or exit", lambda: not p.alive() or any(line in p.output() for line in SERVING))
             rejected = [] if p.alive() else [key for key in values if key in p.output()]
             if not rejected:
                 yield p.alive()
@@ -93,13 +94,13 @@ def test_zookeeper_connect(kz, tmp_path, value):
 
 @pytest.mark.parametrize("line", ["offsets.topic.compression.codec=5", "broker.rack=" + "r" * 40000, "broker.rack=\\ud800",
                                   f"advertised.listeners=PLAINTEXT://{'h' * 40000}:1", "reserved.broker.max.id=2147483647"], ids=lambda line: line[:34])
-def test_values_that_broke_a_broker_after_its_start(kz, tmp_path, line):
+def test_values_that_would_fail_later_are_rejected_at_startup(kz, tmp_path, line):
     (tmp_path / "server.properties").write_text(f"log.dirs={tmp_path}/data\nzookeeper.connect=127.0.0.1:1\nzookeeper.connection.timeout.ms=1\n{line}\n")
     assert f"server.properties:4: {line.partition('=')[0]}=" in kzlib.run(kz, "kafka-server-start", tmp_path / "server.properties", check=1).stderr
 
 
 def use_zookeeper(port):
-    """A session with a few writes, sent at once. The settings may make any of it fail."""
+    """Opens a session and sends a few writes. The settings may make any of this fail."""
     connect = zkwire.i32(0) + zkwire.i64(0) + zkwire.i32(4000) + zkwire.i64(0) + zkwire.buf(b"\0" * 16)
     creates = [struct.pack(">ii", i + 1, 1) + zkwire.buf(f"/n{i}") + zkwire.buf(b"v") + zkwire.OPEN + zkwire.i32(0) for i in range(5)]
     with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), 0.5) as s:

@@ -1,4 +1,4 @@
-"""The three Kafka tools and zk-cli against a running kz: what goes in comes out, groups, signals, closed pipes."""
+"""The console producer, console consumer, topics and zk-cli against a running kz: round trips, groups, signals and closed pipes."""
 import itertools
 import signal
 import subprocess
@@ -38,7 +38,7 @@ def test_keys_headers_and_nulls(dev, topic):
                         "Partition:0|Offset:2|x:|k2|last without an end\n")
 
 
-def test_a_bad_line_ends_the_producer_and_what_came_before_is_delivered(dev, topic):
+def test_invalid_line_stops_the_producer_after_delivering_earlier_lines(dev, topic):
     dev.create_topic(topic, 1)
     p = produce(dev, topic, "k\tv\nnokey\nk\tw\n", "--property", "parse.key=true", check=1)
     assert p.stderr.splitlines()[0] == "kz console-producer: No key separator found on line number 2: 'nokey'"
@@ -65,7 +65,7 @@ def test_partition_and_offset(dev, topic):
                                           "Processed a total of 0 messages"]
 
 
-def test_include_takes_all_that_match(dev, topic):
+def test_include_subscribes_to_all_matching_topics(dev, topic):
     for i in range(2):
         dev.create_topic(f"{topic}.{i}", 1)
         produce(dev, f"{topic}.{i}", f"v{i}\n")
@@ -73,7 +73,7 @@ def test_include_takes_all_that_match(dev, topic):
     assert sorted(p.stdout.split()) == ["v0", "v1"]
 
 
-def test_a_group_goes_on_where_it_was(dev, topic):
+def test_group_resumes_from_its_committed_offsets(dev, topic):
     dev.create_topic(topic, 3)
     produce(dev, topic, "".join(f"{i}\n" for i in range(30)))
     first = consume(dev, topic, 10, "--group", topic).stdout.split()
@@ -82,7 +82,7 @@ def test_a_group_goes_on_where_it_was(dev, topic):
 
 
 def test_a_group_misses_nothing_between_two_runs(dev, topic):
-    """It began at the end of a topic where nothing came: that place is committed all the same."""
+    """The first run starts at the log end and receives nothing. It must still commit that position."""
     dev.create_topic(topic, 1)
     with subprocess.Popen([str(dev.kz), "console-consumer", "--bootstrap-server", dev.bootstrap, "--topic", topic, "--group", topic,
                            "--consumer-property", "auto.commit.interval.ms=100"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as p:
@@ -106,7 +106,7 @@ def test_two_members_share_and_one_takes_over(dev, topic, strategy):
     rounds = itertools.count()
 
     def read_by():
-        """Forty records more, until all are read: the partitions that each member has read from."""
+        """Produces forty records and waits until all are consumed. Returns the partitions that each member read from."""
         this = next(rounds)
         produce(dev, topic, "".join(f"{i}\t{this}.{i}\n" for i in range(40)), "--property", "parse.key=true")
         read = lambda: [{line for line in out if b"\t%d." % this in line} for out in outs]
@@ -114,17 +114,17 @@ def test_two_members_share_and_one_takes_over(dev, topic, strategy):
         return [{line.split(b"\t")[0] for line in lines} for lines in read()]
 
     try:
-        kzlib.wait_for("both members to have partitions of their own", lambda: all(by := read_by()) and not by[0] & by[1])
+        kzlib.wait_for("both members to own different partitions", lambda: all(by := read_by()) and not by[0] & by[1])
         members[0].send_signal(signal.SIGINT)
         assert members[0].wait(kzlib.LIMIT) == 130
-        assert len(read_by()[1]) == 4, "the other takes over"
+        assert len(read_by()[1]) == 4, "the remaining member must take over all partitions"
     finally:
         for m in members:
             m.kill()
 
 
-@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGHUP], ids=lambda s: s.name)  # Ctrl-C, and a terminal that closes
-def test_interrupted_consumer_counts(dev, topic, number):
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGHUP], ids=lambda s: s.name)  # Ctrl-C, and closing the terminal
+def test_interrupted_consumer_prints_the_message_count(dev, topic, number):
     dev.create_topic(topic, 1)
     produce(dev, topic, "a\n")
     p = subprocess.Popen([str(dev.kz), "console-consumer", "--bootstrap-server", dev.bootstrap, "--topic", topic,
@@ -147,7 +147,7 @@ def test_closed_pipe_ends_the_consumer(dev, topic):
                                             b"Processed a total of 2 messages"]
 
 
-def test_topics_by_znodes(dev, topic):
+def test_topics_through_zookeeper(dev, topic):
     def zk(*args, check=0):
         return dev.tool("topics", "--zookeeper", dev.zookeeper, *args, check=check).stdout
 
@@ -166,7 +166,7 @@ def test_topics_by_znodes(dev, topic):
 def test_zk_cli_from_standard_input(dev):
     script = "create /cli 'two words'\nget /cli\nset -v 0 /cli x\nls -R /cli\ndelete -v 0 /cli\ndeleteall /cli\nstat /cli\nquit\n"
     p = kzlib.run(dev.kz, "zk-cli", "-server", dev.zookeeper, input=script)
-    assert p.returncode == 1  # of the command before quit, as Apache's
+    assert p.returncode == 1  # the status of the last command before quit, as in Apache's zkCli
     assert p.stdout.startswith(f"Connecting to {dev.zookeeper}\n")
     assert "\nWATCHER::\n\nWatchedEvent state:SyncConnected type:None path:null\n" in p.stdout
     assert [l for l in p.stdout.splitlines() if l in ("two words", "/cli")] == ["two words", "/cli"]
@@ -174,7 +174,7 @@ def test_zk_cli_from_standard_input(dev):
     assert kzlib.run(dev.kz, "zk-cli", "-server", dev.zookeeper, "get", "/nope").returncode == 1
 
 
-def test_a_file_that_names_its_servers_puts_the_context_aside(dev, topic, tmp_path):
+def test_bootstrap_servers_in_a_config_file_override_the_context(dev, topic, tmp_path):
     (tmp_path / "kz.toml").write_text(f'context = "other"\n[contexts.other]\nbootstrap-server = "127.0.0.1:{kzlib.free_port()}"\n')
     (tmp_path / "here").write_text(f"bootstrap.servers={dev.bootstrap}\ndefault.api.timeout.ms=5000\n")
     env = {"KZ_CONFIG": str(tmp_path / "kz.toml")}
@@ -182,17 +182,17 @@ def test_a_file_that_names_its_servers_puts_the_context_aside(dev, topic, tmp_pa
     kzlib.run(dev.kz, "topics", "--list", "--command-config", tmp_path / "here", env=env, check=0)
     one_record = [dev.kz, "producer-perf-test", "--topic", topic, "--num-records", 1, "--record-size", 1, "--throughput", -1]
     kzlib.run(*one_record, "--producer.config", tmp_path / "here", env=env, check=0)
-    # And one that names none does not.
+    # A file without bootstrap.servers does not override the context.
     (tmp_path / "kz.toml").write_text(f'[contexts.only]\nbootstrap-server = "{dev.bootstrap}"\n')
     (tmp_path / "tuning").write_text("linger.ms=0\n")
     kzlib.run(*one_record, "--producer.config", tmp_path / "tuning", env=env, check=0)
 
 
-def test_errors_by_own_names_are_one_line(dev, tmp_path):
-    """The original's names repeat what Java prints; tests/interop/tools compares those."""
+def test_errors_of_kz_subcommands_are_one_line(dev, tmp_path):
+    """Under Apache's script names, the tools print Java's error text instead. tests/interop/tools compares that."""
     (tmp_path / "plan").write_text('{"version":1,"partitions":[{"topic":"none","partition":0,"replicas":[7]}]}')
     (tmp_path / "bad").write_text("{x")
-    for args, told in [
+    for args, expected in [
         (["acls", "--list"], "No Authorizer is configured on the broker"),
         (["acls", "--add", "--allow-principal", "alice", "--topic", "x"], "expected a string in format principalType:principalName but got alice"),
         (["reassign-partitions", "--execute", "--reassignment-json-file", tmp_path / "plan"], "Unknown broker id 7"),
@@ -204,17 +204,17 @@ def test_errors_by_own_names_are_one_line(dev, tmp_path):
     ]:
         p = dev.tool(*args, check=1)
         lines = p.stderr.splitlines()
-        assert lines[0] == f"kz {args[0]}: {told}" and all(l.startswith("hint: ") for l in lines[1:]) and "Exception" not in p.stdout, p
+        assert lines[0] == f"kz {args[0]}: {expected}" and all(l.startswith("hint: ") for l in lines[1:]) and "Exception" not in p.stdout, p
 
 
-def test_a_reader_that_has_seen_enough_is_no_failure(dev, topic):
-    dev.create_topic(topic, 2000)  # more than a pipe holds
+def test_closed_pipe_is_not_a_failure_but_a_full_device_is(dev, topic):
+    dev.create_topic(topic, 2000)  # the output exceeds the pipe buffer
     described = f"set -o pipefail; {dev.kz} topics --bootstrap-server {dev.bootstrap} --describe --topic {topic}"
     assert kzlib.run("bash", "-c", f"{described} | head -1", check=0).stdout.startswith(f"Topic: {topic}\t")
     assert "No space left on device" in kzlib.run("bash", "-c", f"{described} > /dev/full", check=1).stderr
 
 
-def test_a_refused_record_ends_a_synchronous_producer(dev, topic):
+def test_rejected_record_stops_a_synchronous_producer(dev, topic):
     dev.create_topic(topic, 1)
     args = "--topic", topic, "--sync", "--producer-property", "max.request.size=100"
     thrown, cause, *_ = dev.tool("kafka-console-producer.sh", *args, input="x" * 200 + "\n", check=1).stderr.splitlines()

@@ -1,4 +1,5 @@
-"""Tools take care: they ask before what is for good, keep prose out of JSON, and say what they could not see or did by half."""
+"""Safeguards in the tools: confirmation before destructive changes, dry runs, JSON output without prose, and reports of missing data and
+partial failures."""
 import contextlib
 import json
 import re
@@ -24,7 +25,7 @@ def plan_file(directory, topic, *partitions, **more):
     ("features --bootstrap-server {at} downgrade --metadata 3.3-IV0 --unsafe", "Downgrade metadata.version to 3.3-IV0, which may lose"),
     ("delegation-tokens --bootstrap-server {at} --expire --hmac AAAA --expiry-time-period -1", "Let the token expire now"),
 ], ids=["delete", "alter", "reassign", "features", "tokens"])
-def test_a_question_and_a_dry_run_change_nothing(dev, topic, tmp_path, line, question):
+def test_declined_confirmation_and_dry_run_change_nothing(dev, topic, tmp_path, line, question):
     dev.create_topic(topic)
     argv = [dev.kz, *line.format(zk=dev.zookeeper, at=dev.bootstrap, topic=topic, plan=plan_file(tmp_path, topic, 0)).split()]
     t = Terminal(argv, tmp_path)
@@ -51,7 +52,7 @@ def test_json_is_the_same_through_zookeeper(dev, topic):
     assert [(row["user"], row["client_id"], row["key"]) for row in json.loads(p.stdout)] == [("CN=a b", None, "producer_byte_rate")]
 
 
-def test_no_prose_where_json_is_read(dev, topic, tmp_path):
+def test_json_output_contains_no_prose(dev, topic, tmp_path):
     assert json.loads(dev.tool("topics", "--describe", "--topic", topic, "--if-exists", "-o", "json", check=0).stdout) == []
     dev.create_topic(topic)
     plan = plan_file(tmp_path, topic, 0, offset=0)
@@ -63,7 +64,7 @@ def test_no_prose_where_json_is_read(dev, topic, tmp_path):
                     check=1).stdout == ""
 
 
-def test_what_needs_no_broker_keeps_prose_out_of_json_as_well(dev, topic):
+def test_feature_lookups_and_warnings_keep_json_output_clean(dev, topic):
     mapping = dev.tool("features", "-o", "json", "version-mapping", "--release-version", "4.0-IV1", check=0).stdout
     assert {"feature": "metadata.version", "level": 23} in json.loads(mapping)
     needs = dev.tool("features", "-o", "json", "feature-dependencies", "--feature", "eligible.leader.replicas.version=1",
@@ -74,7 +75,7 @@ def test_what_needs_no_broker_keeps_prose_out_of_json_as_well(dev, topic):
     assert "WARNING" in p.stderr and "WARNING" not in p.stdout
 
 
-def test_a_dry_run_refuses_what_cannot_be_done(dev, topic, tmp_path):
+def test_dry_run_rejects_impossible_changes(dev, topic, tmp_path):
     dev.create_topic(topic)
     p = dev.tool("reassign-partitions", "--execute", "--dry-run", "--reassignment-json-file", plan_file(tmp_path, topic, 0, 7), check=1)
     assert f"There is no partition {topic}-7" in p.stderr
@@ -87,7 +88,7 @@ def test_a_dry_run_refuses_what_cannot_be_done(dev, topic, tmp_path):
     assert "internal topic" in dev.tool("topics", "--zookeeper", dev.zookeeper, "--delete", "--topic", ".*", "--dry-run", check=1).stderr
 
 
-def test_a_reassignment_says_which_half_stands(dev, topic, tmp_path):
+def test_reassignment_reports_partial_failure(dev, topic, tmp_path):
     dev.create_topic(topic)
     p = dev.tool("reassign-partitions", "--execute", "--reassignment-json-file", plan_file(tmp_path, topic, 0, 7), check=1)
     assert f"{topic}-7" in p.stderr and "hint: for the other 1 of 2 partitions it was done" in p.stderr
@@ -100,7 +101,7 @@ def test_a_reassignment_says_which_half_stands(dev, topic, tmp_path):
 
 
 @pytest.fixture(scope="module")
-def guarded(kz, tmp_path_factory):
+def acl_dev(kz, tmp_path_factory):
     dev = kzlib.Dev(kz, tmp_path_factory.mktemp("guarded"), properties="authorizer.class.name=kafka.security.authorizer.AclAuthorizer\n"
                                                                        "allow.everyone.if.no.acl.found=true\n").start()
     yield dev
@@ -111,47 +112,47 @@ def may_only_describe(dev, *resource):
     dev.tool("acls", "--add", "--allow-principal", "User:ANONYMOUS", "--operation", "Describe", *resource, check=0)
 
 
-def test_a_reset_says_which_groups_it_has_changed(guarded):
-    guarded.create_topic("t")
-    may_only_describe(guarded, "--group", "b")
-    p = guarded.tool("consumer-groups", "--reset-offsets", "--group", "a", "--group", "b", "--topic", "t", "--to-earliest", "--execute", check=1)
+def test_failed_offset_reset_lists_the_groups_already_reset(acl_dev):
+    acl_dev.create_topic("t")
+    may_only_describe(acl_dev, "--group", "b")
+    p = acl_dev.tool("consumer-groups", "--reset-offsets", "--group", "a", "--group", "b", "--topic", "t", "--to-earliest", "--execute", check=1)
     assert "it ended at group 'b'; reset before that: a" in p.stderr
 
 
-def test_a_change_of_several_topics_says_which_it_stands_for(guarded):
+def test_change_of_several_topics_reports_which_succeeded(acl_dev):
     for name in "a1", "a2", "a3":
-        guarded.create_topic(name)
-    may_only_describe(guarded, "--topic", "a2")
+        acl_dev.create_topic(name)
+    may_only_describe(acl_dev, "--topic", "a2")
     grow = "--alter", "--partitions", 2
-    assert "hint: it failed for a2; this user" in guarded.tool("topics", *grow, "--topic", "a[123]", "--dry-run", check=1).stderr
+    assert "hint: it failed for a2; this user" in acl_dev.tool("topics", *grow, "--topic", "a[123]", "--dry-run", check=1).stderr
     for change in grow, ("--delete",):
-        p = guarded.tool("topics", *change, "--topic", "a[123]", check=1)
+        p = acl_dev.tool("topics", *change, "--topic", "a[123]", check=1)
         assert re.search("hint: it failed for a2 and was done for (a1, a3|a3, a1); this user lacks", p.stderr), p.stderr
 
 
-def test_yes_is_an_answer_to_acls(guarded):
-    may_only_describe(guarded, "--topic", "asked")
-    guarded.tool("acls", "--remove", "--topic", "asked", input="yes\n", check=0)
-    assert "asked" not in guarded.tool("acls", "--list", check=0).stdout
+def test_acls_accepts_yes_as_confirmation(acl_dev):
+    may_only_describe(acl_dev, "--topic", "asked")
+    acl_dev.tool("acls", "--remove", "--topic", "asked", input="yes\n", check=0)
+    assert "asked" not in acl_dev.tool("acls", "--list", check=0).stdout
 
 
 @contextlib.contextmanager
 def member_of(dev, group, topic, directory):
-    """A consumer that stands still: it does not come back by itself when it is taken out of its group."""
+    """Starts a consumer and pauses it with SIGSTOP, so that it cannot rejoin if it is removed from its group."""
     def members():
         return json.loads(dev.tool("consumer-groups", "--describe", "--members", "--group", group, "-o", "json").stdout or "[]")
 
     consumer = kzlib.Process([dev.kz, "console-consumer", "--bootstrap-server", dev.bootstrap, "--topic", topic, "--group", group],
                              directory / "member.log")
     try:
-        kzlib.wait_for("its partitions", lambda: any(m["partitions"] for m in members()))
+        kzlib.wait_for("the partition assignment", lambda: any(m["partitions"] for m in members()))
         consumer.p.send_signal(signal.SIGSTOP)
         yield members
     finally:
         consumer.kill()
 
 
-def test_a_dry_run_leaves_a_group_its_members(dev, topic, tmp_path):
+def test_dry_run_does_not_remove_group_members(dev, topic, tmp_path):
     dev.create_topic(topic)
     with member_of(dev, topic, topic, tmp_path) as members:
         dev.tool("streams-application-reset", "--application-id", topic, "--force", "--dry-run", check=0)
@@ -161,22 +162,22 @@ def test_a_dry_run_leaves_a_group_its_members(dev, topic, tmp_path):
         assert json.loads(p.stdout) == [] and "is inactive" in p.stderr
 
 
-def test_dry_runs_look_for_what_they_name(dev, topic, tmp_path):
+def test_dry_runs_check_that_their_targets_exist(dev, topic, tmp_path):
     dev.create_topic(topic)
     dev.tool("consumer-groups", "--reset-offsets", "--group", topic, "--topic", topic, "--to-earliest", "--execute", check=0)
-    for partition, offset, said in (7, 0, f"There is no partition {topic}-7"), (0, 5, f"Offset 5 is outside of {topic}-0, which ends at 0"):
+    for partition, offset, expected in (7, 0, f"There is no partition {topic}-7"), (0, 5, f"Offset 5 is outside of {topic}-0, which ends at 0"):
         plan = plan_file(tmp_path, topic, partition, offset=offset)
-        assert said in dev.tool("delete-records", "--offset-json-file", plan, "--dry-run", check=1).stderr
-    for line, said in (("leader-election --election-type preferred --topic nope --partition 0", "There is no partition nope-0"),
+        assert expected in dev.tool("delete-records", "--offset-json-file", plan, "--dry-run", check=1).stderr
+    for line, expected in (("leader-election --election-type preferred --topic nope --partition 0", "There is no partition nope-0"),
                        ("consumer-groups --delete --group nope", "There is no group 'nope'"),
                        (f"consumer-groups --delete-offsets --group nope --topic {topic}", "There is no group 'nope'"),
                        (f"consumer-groups --delete-offsets --group {topic} --topic nope", "There is no partition nope-0"),
                        (f"consumer-groups --delete-offsets --group {topic} --topic {topic}:3", f"There is no partition {topic}-3")):
-        assert said in dev.tool(*line.split(), "--dry-run", check=1).stderr, line
+        assert expected in dev.tool(*line.split(), "--dry-run", check=1).stderr, line
     assert dev.tool("consumer-groups", "--delete", "--group", topic, "--dry-run", check=0).stdout.startswith("Would delete")
 
 
-def test_a_reset_that_leaves_a_group_out_fails(dev, topic, tmp_path):
+def test_offset_reset_that_skips_a_group_fails(dev, topic, tmp_path):
     dev.create_topic(topic)
     reset = "consumer-groups", "--reset-offsets", "--group", "typo", "--execute"
     assert "there is no group 'typo'" in dev.tool(*reset, "--all-topics", "--to-earliest", check=1).stderr
@@ -190,7 +191,7 @@ def test_a_reset_that_leaves_a_group_out_fails(dev, topic, tmp_path):
     assert [row["new_offset"] for row in json.loads(p.stdout)] == [0] and "is empty" in p.stderr
 
 
-def test_a_lag_that_is_not_known_is_not_nought(kz, tmp_path):
+def test_unknown_lag_is_null_not_zero(kz, tmp_path):
     cluster = Cluster(kz, tmp_path, makes=("kz", "kz"), extra="offsets.topic.replication.factor=2\n")
     try:
         def lags(tool):
@@ -207,7 +208,7 @@ def test_a_lag_that_is_not_known_is_not_nought(kz, tmp_path):
         cluster.close()
 
 
-def test_a_group_that_has_committed_nothing_is_not_taken_for_caught_up(dev, topic, tmp_path):
+def test_group_without_commits_is_not_shown_as_caught_up(dev, topic, tmp_path):
     dev.create_topic(topic)
     dev.tool("console-producer", "--topic", topic, input="a\n", check=0)
     reader = kzlib.Process([dev.kz, "console-consumer", "--bootstrap-server", dev.bootstrap, "--topic", topic, "--group", topic, "--from-beginning",
@@ -219,7 +220,7 @@ def test_a_group_that_has_committed_nothing_is_not_taken_for_caught_up(dev, topi
         reader.kill()
 
 
-def test_a_broker_that_is_not_there_is_named(dev, topic, tmp_path):
+def test_unknown_broker_id_is_reported(dev, topic, tmp_path):
     dev.create_topic(topic)
     (tmp_path / "hurry").write_text("default.api.timeout.ms=300\n")
     for line in f"describe-producers --topic {topic} --partition 0", "find-hanging":
@@ -227,7 +228,7 @@ def test_a_broker_that_is_not_there_is_named(dev, topic, tmp_path):
         assert "no broker 9 is registered (there are: 0)" in p.stderr
 
 
-def test_a_context_is_gone_by_or_refused(dev, topic, tmp_path):
+def test_selected_context_is_used_or_reported_as_missing(dev, topic, tmp_path):
     env = {"KZ_CONFIG": "", "XDG_CONFIG_HOME": str(tmp_path)}
     kzlib.run(dev.kz, "lag", "--bootstrap-server", dev.bootstrap, env=env, check=0)
     env["KZ_CONTEXT"] = "production"
@@ -237,12 +238,12 @@ def test_a_context_is_gone_by_or_refused(dev, topic, tmp_path):
     kzlib.run(dev.kz, "preferred-replica-election", env=env, check=0)
 
 
-def test_keys_are_explained_as_what_they_are(kz):
+def test_config_explain_reports_the_kind_of_key(kz):
     for key, of in ("group.id", ["client"]), ("group.1", ["zookeeper"]), ("server.N", ["zookeeper"]), ("producer_byte_rate", ["quota"]):
         assert [row["of"] for row in json.loads(kzlib.run(kz, "config", "explain", key, "-o", "json", check=0).stdout)] == of
 
 
-def test_watch_outlasts_an_error(dev, topic, tmp_path):
+def test_watch_continues_after_an_error(dev, topic, tmp_path):
     dev.create_topic(topic)
     t = Terminal([dev.kz, "topics", "--bootstrap-server", dev.bootstrap, "--describe", "--topic", topic, "--watch", "-o", "yaml"], tmp_path)
     t.expect("partition: 0")
@@ -254,7 +255,7 @@ def test_watch_outlasts_an_error(dev, topic, tmp_path):
     assert t.end() == -2
 
 
-def test_status_is_not_well_while_a_broker_hangs(kz, tmp_path):
+def test_status_fails_while_a_broker_hangs(kz, tmp_path):
     cluster = Cluster(kz, tmp_path, makes=("kz", "kz"), extra="zookeeper.session.timeout.ms=120000\n")
     try:
         cluster.brokers[1].process.p.send_signal(signal.SIGSTOP)
@@ -265,7 +266,7 @@ def test_status_is_not_well_while_a_broker_hangs(kz, tmp_path):
         cluster.close()
 
 
-def test_true_is_true_however_it_is_written(dev, topic):
+def test_boolean_properties_are_case_insensitive(dev, topic):
     p = dev.tool("console-producer", "--topic", topic, "--producer-property", "enable.idempotence=True", "--producer-property", "acks=1",
                  input="x\n", check=1)
     assert "idempotent producer" in p.stderr

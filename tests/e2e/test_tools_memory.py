@@ -1,4 +1,4 @@
-"""What the tools take of a machine that has other things to do: little, however large the cluster."""
+"""The tools use little memory, even on a large cluster."""
 import os
 import re
 import subprocess
@@ -8,8 +8,8 @@ import pytest
 import kzlib
 
 LIMIT_KB = 15 * 1024
-# With --watch a tool stays after its first look, which ends so.
-LOOKS = {
+# Maps each command to text near the end of its output. --watch keeps the process alive after that, so its peak memory can be read.
+COMMANDS = {
     "topics --list": "\nlarge\n",
     "topics --describe": "\tPartition: 9999\t",
     "topics --describe -o table": "\nlarge       9999 ",
@@ -22,46 +22,46 @@ LOOKS = {
 }
 
 
-# The same of 1,000 groups that have committed 100 offsets each.
-GROUP_LOOKS = {
+# The same for 1,000 groups with 100 committed offsets each.
+GROUP_COMMANDS = {
     "consumer-groups --describe --all-groups": f"\n{'group-999':15} {'read':15} 99 ",
     "consumer-groups --describe --all-groups -o jsonl": '"group":"group-999","topic":"read","partition":99,',
     "lag -o json": "\n]\n",
 }
 
-pytestmark = pytest.mark.skipif("KZ_SANITIZER" in os.environ, reason="sanitizers take memory of their own")
+pytestmark = pytest.mark.skipif("KZ_SANITIZER" in os.environ, reason="sanitizers increase memory use")
 
 
-def most_memory(dev, looks, output):
-    """What each took at most, in KB."""
-    taken = {}
-    for look, end in looks.items():
-        name, *options = look.split()
+def peak_memory(dev, commands, output):
+    """Returns the peak resident memory of each command, in KB."""
+    peak_kb = {}
+    for command, end in commands.items():
+        name, *options = command.split()
         with open(output, "wb") as file:
             tool = subprocess.Popen([dev.kz, name, "--bootstrap-server", dev.bootstrap, *options, "--watch"], stdout=file, stderr=subprocess.DEVNULL)
         try:
-            kzlib.wait_for(f"all that {look} prints", lambda: end in "\n" + output.read_text())
+            kzlib.wait_for(f"the complete output of {command}", lambda: end in "\n" + output.read_text())
             with open(f"/proc/{tool.pid}/status") as status:
-                taken[look] = int(re.search(r"VmHWM:\s+(\d+)", status.read())[1])
+                peak_kb[command] = int(re.search(r"VmHWM:\s+(\d+)", status.read())[1])
         finally:
             tool.kill()
             tool.wait()
-    return taken
+    return peak_kb
 
 
 def test_ten_thousand_partitions_fit_in_fifteen_megabytes(own_dev, tmp_path):
     for i in range(100):
         own_dev.create_topic(f"a-{i:02}", 1)
     own_dev.create_topic("large", 10000)
-    taken = most_memory(own_dev, LOOKS, tmp_path / "output")
-    assert max(taken.values()) < LIMIT_KB, taken
+    peak_kb = peak_memory(own_dev, COMMANDS, tmp_path / "output")
+    assert max(peak_kb.values()) < LIMIT_KB, peak_kb
 
 
-def test_a_hundred_thousand_offsets_fit_as_well(own_dev, tmp_path):
+def test_a_hundred_thousand_offsets_fit_in_fifteen_megabytes(own_dev, tmp_path):
     own_dev.create_topic("read", 100)
     groups = [f"group-{i}" for i in range(1000)]
     (tmp_path / "plan").write_text("".join(f"{group},read,{p},0\n" for group in groups for p in range(100)))
     own_dev.tool("consumer-groups", "--reset-offsets", "--execute", "--from-file", tmp_path / "plan",
                  *(word for group in groups for word in ("--group", group)), check=0)
-    taken = most_memory(own_dev, GROUP_LOOKS, tmp_path / "output")
-    assert max(taken.values()) < LIMIT_KB, taken
+    peak_kb = peak_memory(own_dev, GROUP_COMMANDS, tmp_path / "output")
+    assert max(peak_kb.values()) < LIMIT_KB, peak_kb

@@ -1,4 +1,4 @@
-"""Kafka's tools on a terminal: questions, colours, --watch. Elsewhere there is none of them."""
+"""Behavior of the Kafka tools on a terminal: confirmation prompts, colors and --watch."""
 import fcntl
 import struct
 import termios
@@ -22,23 +22,23 @@ def on_terminal(dev, home, *args, **env):
     return Terminal([dev.kz, args[0], "--bootstrap-server", dev.bootstrap, *args[1:]], home, **env)
 
 
-def test_deletion_asks_first(groups, tmp_path):
-    for answer, status in (("n", 1), ("y", 0)):
+def test_group_deletion_asks_for_confirmation(groups, tmp_path):
+    for typed, status in (("n", 1), ("y", 0)):
         t = on_terminal(groups, tmp_path, "consumer-groups", "--delete", "--group", "two")
         t.expect(r"Delete 1 group with its offsets: 'two'\? \[y/N\] ")
-        t.type(answer + "\r")
+        t.type(typed + "\r")
         assert t.end() == status
     assert "two" not in groups.tool("consumer-groups", "--list").stdout
 
 
-def test_offsets_are_overwritten_after_a_question(groups, tmp_path):
+def test_offset_reset_asks_for_confirmation(groups, tmp_path):
     t = on_terminal(groups, tmp_path, "consumer-groups", "--reset-offsets", "--group", "one", "--all-topics", "--to-latest", "--execute")
     t.expect(r"Overwrite 1 offset of 'one'\? \[y/N\] ")
     t.type("n\r")
     assert t.end() == 1 and '"current_offset":0' in groups.tool("lag", "one", "-o", "jsonl", check=0).stdout
 
 
-def test_colours_are_for_terminals(groups, tmp_path):
+def test_colors_are_used_only_on_a_terminal(groups, tmp_path):
     t = on_terminal(groups, tmp_path, "lag")
     assert t.end() == 0 and "\x1b[33m2\x1b[0m" in t.text
     t = on_terminal(groups, tmp_path, "lag", NO_COLOR="1")
@@ -55,7 +55,7 @@ def test_watch_shows_what_changed(groups, tmp_path):
     assert t.end() == -2
 
 
-def test_watch_keeps_to_the_window(groups, tmp_path):
+def test_watch_output_fits_the_window(groups, tmp_path):
     t = on_terminal(groups, tmp_path, "topics", "--describe", "--watch")
     fcntl.ioctl(t.fd, termios.TIOCSWINSZ, struct.pack("HHHH", 6, 40, 0, 0))
     t.expect(r"\.\.\. \d+ more lines\r\n")  # __consumer_offsets has 50 partitions
@@ -63,30 +63,30 @@ def test_watch_keeps_to_the_window(groups, tmp_path):
     assert t.end() == -2
 
 
-def test_topics_are_deleted_after_a_question(groups, tmp_path):
+def test_topic_deletion_asks_for_confirmation(groups, tmp_path):
     groups.create_topic("gone")
     t = on_terminal(groups, tmp_path, "topics", "--delete", "--topic", "gone")
     t.expect(r"Delete topic gone with all records\? \[y/N\] ")
     t.type("\r")
     assert t.end() == 1 and "gone" in groups.tool("topics", "--list").stdout.split()
     groups.create_topic("gone2")
-    for topic, told in (("gone", "--yes"), ("gone2", "--force")):
-        t = on_terminal(groups, tmp_path, "topics", "--delete", "--topic", topic, told)
+    for topic, option in (("gone", "--yes"), ("gone2", "--force")):
+        t = on_terminal(groups, tmp_path, "topics", "--delete", "--topic", topic, option)
         assert t.end() == 0 and "[y/N]" not in t.text
 
 
-def test_an_application_is_reset_after_a_question(groups, tmp_path):
+def test_application_reset_asks_for_confirmation(groups, tmp_path):
     groups.create_topic("app-store-changelog")
-    for answer, status, kept in (("n", 1, True), ("y", 0, False)):
+    for typed, status, kept in (("n", 1, True), ("y", 0, False)):
         t = on_terminal(groups, tmp_path, "streams-application-reset", "--application-id", "app", "--input-topics", "t", "--force")
         t.expect(r"Reset the offsets of 'app' and delete its internal topics\? \[y/N\] ")
-        t.type(answer + "\r")
+        t.type(typed + "\r")
         assert t.end() == status
-        kzlib.wait_for("the topic to be as the answer says",
+        kzlib.wait_for("the topic to be kept or deleted",
                        lambda: ("app-store-changelog" in groups.tool("topics", "--list").stdout.split()) == kept)  # noqa: B023
 
 
-def test_watch_says_when_there_is_nothing(groups, tmp_path):
+def test_watch_reports_empty_output(groups, tmp_path):
     t = on_terminal(groups, tmp_path, "topics", "--describe", "--under-replicated-partitions", "--watch")
     t.expect("nothing to show now\r\n")
     t.type("\x03")

@@ -1,5 +1,5 @@
-"""Exactly once, with librdkafka: transactions that commit and abort, readers that see what is committed alone, and copies from
-topic to topic that survive the death of the broker."""
+"""Exactly-once semantics with librdkafka: commits and aborts, read_committed consumers, and a consume-transform-produce loop that survives
+broker crashes."""
 import contextlib
 import json
 import random
@@ -14,15 +14,15 @@ from kafka_cluster import Cluster
 from transactions import Copier, check_appends_through_deaths, everything, producer
 
 
-def check_holds(dev, topic, wanted, *args):
-    """In the topic's one partition our own consumer finds this and no more."""
+def assert_consumes(dev, topic, wanted, *args):
+    """Asserts that kz's console consumer reads exactly `wanted` from partition 0."""
     def read(ms):
         return dev.tool("console-consumer", "--topic", topic, "--partition", 0, "--offset", "earliest", "--timeout-ms", ms, *args).stdout.split()
 
     assert kzlib.read_patiently(read, lambda found: len(found) >= len(wanted)) == wanted
 
 
-def test_readers_see_what_is_committed(dev, topic):
+def test_read_committed_consumers_see_only_committed_records(dev, topic):
     dev.create_topic(topic, 1)
     p = producer(dev.bootstrap, topic)
     for name, end in ("a", p.commit_transaction), ("b", p.abort_transaction), ("c", p.commit_transaction):
@@ -35,11 +35,11 @@ def test_readers_see_what_is_committed(dev, topic):
     p.produce(topic, "open")
     p.flush(kzlib.LIMIT)
     committed = ["a0", "a1", "a2", "c0", "c1", "c2"]
-    check_holds(dev, topic, committed, "--isolation-level", "read_committed")
-    check_holds(dev, topic, ["a0", "a1", "a2", "b0", "b1", "b2", "c0", "c1", "c2", "open"])
+    assert_consumes(dev, topic, committed, "--isolation-level", "read_committed")
+    assert_consumes(dev, topic, ["a0", "a1", "a2", "b0", "b1", "b2", "c0", "c1", "c2", "open"])
 
 
-def test_a_marker_wakes_readers_that_wait_for_much(dev, topic):
+def test_commit_marker_completes_a_delayed_fetch(dev, topic):
     dev.create_topic(topic, 1)
     p = producer(dev.bootstrap, topic)
     p.begin_transaction()
@@ -50,18 +50,18 @@ def test_a_marker_wakes_readers_that_wait_for_much(dev, topic):
     reader.assign([TopicPartition(topic, 0, 0)])
     assert reader.poll(1) is None
     p.commit_transaction(kzlib.LIMIT)
-    message = reader.poll(100)  # of the 250 s that the broker may wait
+    message = reader.poll(100)  # well below the fetch.wait.max.ms of 250 s
     assert message is not None and len(message.value()) == 200000
     reader.close()
 
 
-def test_the_last_producer_of_an_id_is_the_only_one(dev, topic):
+def test_new_producer_fences_the_old_one_with_the_same_transactional_id(dev, topic):
     dev.create_topic(topic, 1)
     old = producer(dev.bootstrap, topic)
     old.begin_transaction()
     old.produce(topic, "old")
     old.flush(kzlib.LIMIT)
-    new = producer(dev.bootstrap, topic)  # aborts what the old one has begun
+    new = producer(dev.bootstrap, topic)  # aborts the open transaction of the old producer
     new.begin_transaction()
     new.produce(topic, "new")
     try:
@@ -70,23 +70,23 @@ def test_the_last_producer_of_an_id_is_the_only_one(dev, topic):
     except confluent_kafka.KafkaException as e:
         assert e.args[0].fatal(), e
     new.commit_transaction(kzlib.LIMIT)
-    check_holds(dev, topic, ["new"], "--isolation-level", "read_committed")
+    assert_consumes(dev, topic, ["new"], "--isolation-level", "read_committed")
 
 
-def test_what_hangs_is_ended_by_the_tool(dev, topic):
+def test_transactions_tool_aborts_an_open_transaction(dev, topic):
     dev.create_topic(topic, 1)
     p = producer(dev.bootstrap, topic)
     p.begin_transaction()
     p.produce(topic, "lost")
     p.flush(kzlib.LIMIT)
     dev.tool("console-producer", "--topic", topic, input="behind it\n", check=0)
-    check_holds(dev, topic, [], "--isolation-level", "read_committed")
+    assert_consumes(dev, topic, [], "--isolation-level", "read_committed")
     dev.tool("transactions", "abort", "--topic", topic, "--partition", 0, "--start-offset", 0, check=0)
-    check_holds(dev, topic, ["behind", "it"], "--isolation-level", "read_committed")
+    assert_consumes(dev, topic, ["behind", "it"], "--isolation-level", "read_committed")
 
 
 def test_a_hanging_transaction_is_found_and_aborted(dev, topic):
-    """Two have records of an hour ago. The coordinator knows of one; the other has written without telling it."""
+    """Two open transactions have records from an hour ago. The coordinator knows one. The other produced without AddPartitionsToTxn."""
     dev.create_topic(topic, 2)
     then = int(time.time() * 1000) - 3600000
     known = producer(dev.bootstrap, topic, **{"transaction.timeout.ms": 900000})
@@ -99,9 +99,9 @@ def test_a_hanging_transaction_is_found_and_aborted(dev, topic):
             a := c.ask("InitProducerId", 4, TransactionalId=name, TransactionTimeoutMs=60000))["ErrorCode"] == 0 and a)
         lost = kafkawire.batch((None, b"lost", then), producer=given["ProducerId"], epoch=0, sequence=0, attributes=0x10)
         for records in kafkawire.batch((None, b"before", then)), lost, kafkawire.batch((None, b"behind", then)):
-            answer = c.ask("Produce", 9, TransactionalId=name, Acks=-1, TimeoutMs=60000, TopicData=[
+            response = c.ask("Produce", 9, TransactionalId=name, Acks=-1, TimeoutMs=60000, TopicData=[
                 dict(Name=topic, PartitionData=[dict(Index=0, Records=records)])])
-            assert answer["Responses"][0]["PartitionResponses"][0]["ErrorCode"] == 0, answer
+            assert response["Responses"][0]["PartitionResponses"][0]["ErrorCode"] == 0, response
 
     def hanging(*args):
         return [(t["topic"], t["partition"], t["producer_id"], t["start_offset"], t["last_timestamp"])
@@ -119,7 +119,7 @@ def test_a_hanging_transaction_is_found_and_aborted(dev, topic):
     known.commit_transaction(kzlib.LIMIT)
 
 
-def test_a_long_transaction_is_found_and_ended(dev, topic):
+def test_long_transaction_is_listed_and_terminated(dev, topic):
     dev.create_topic(topic, 1)
     p = producer(dev.bootstrap, topic)
     p.begin_transaction()
@@ -134,17 +134,17 @@ def test_a_long_transaction_is_found_and_ended(dev, topic):
     assert topic in listed("--duration-filter", 0)
     assert topic not in listed("--duration-filter", 3600000)
     dev.tool("transactions", "forceTerminateTransaction", "--transactionalId", topic, check=0)
-    kzlib.wait_for("its end", lambda: topic not in listed("--duration-filter", 0))
+    kzlib.wait_for("the transaction to end", lambda: topic not in listed("--duration-filter", 0))
     try:
         p.commit_transaction(kzlib.LIMIT)
         raise AssertionError("the producer committed")
     except confluent_kafka.KafkaException as e:
         assert e.args[0].fatal(), e
-    check_holds(dev, topic, [], "--isolation-level", "read_committed")
+    assert_consumes(dev, topic, [], "--isolation-level", "read_committed")
 
 
-def test_all_partitions_or_none(kz, tmp_path):
-    """Each of three brokers, coordinators and leaders, dies and stands still in turn: partitions, reader and copy agree on every transaction."""
+def test_transactions_are_atomic_across_broker_failures(kz, tmp_path):
+    """Each of three brokers is killed and paused in turn. The partitions, the consumer and the copy must agree on every transaction."""
     cluster = Cluster(kz, tmp_path, extra="transaction.state.log.num.partitions=5\n")
     try:
         check_appends_through_deaths(cluster, cluster.brokers, pauses=True)
@@ -153,7 +153,7 @@ def test_all_partitions_or_none(kz, tmp_path):
 
 
 def test_copies_survive_kills(own_dev, topic):
-    """The broker is killed at random moments; in the end every record was copied once, in order."""
+    """The broker is killed at random moments. Every record must be copied exactly once, in order."""
     source, target, count = topic, topic + "-copy", 6000
     own_dev.create_topic(source, 2)
     own_dev.create_topic(target, 2)

@@ -1,4 +1,4 @@
-"""What cannot be read in ZooKeeper is not taken for empty: tools say so and change nothing."""
+"""An unreadable or malformed znode is not treated as empty. The tools report an error and change nothing."""
 import contextlib
 import json
 import select
@@ -31,7 +31,7 @@ def unreadable(znodes, path):
         znodes.set_acls(path, OPEN_ACL_UNSAFE)
 
 
-def refusal(dev, line, **words):
+def error_of(dev, line, **words):
     done = kzlib.run(dev.kz, *line.format(zk=dev.zookeeper, **words).split(), check=1)
     return done.stdout + done.stderr
 
@@ -44,16 +44,16 @@ def refusal(dev, line, **words):
     "topics --zookeeper {zk} --topic {topic} --describe",
     "reassign-partitions --zookeeper {zk} --execute --throttle 9999 --reassignment-json-file {plan}",
 ])
-def test_a_configuration_is_neither_overwritten_nor_shown_as_none(dev, znodes, topic, tmp_path, line):
+def test_unreadable_config_is_neither_overwritten_nor_shown_as_empty(dev, znodes, topic, tmp_path, line):
     dev.create_topic(topic)
     plan = tmp_path / "plan.json"
     plan.write_text(json.dumps({"version": 1, "partitions": [{"topic": topic, "partition": 0, "replicas": [0]}]}))
-    path, slip = f"/config/topics/{topic}", b'{"version":1,"config":{"retention.ms":-1}}'
+    path, malformed = f"/config/topics/{topic}", b'{"version":1,"config":{"retention.ms":-1}}'
     with unreadable(znodes, path):
-        assert path in refusal(dev, line, topic=topic, plan=plan, at=dev.bootstrap)
-    znodes.set(path, slip)
-    assert f"kz zk-cli set '{path}'" in refusal(dev, line, topic=topic, plan=plan, at=dev.bootstrap)
-    assert znodes.get(path)[0] == slip
+        assert path in error_of(dev, line, topic=topic, plan=plan, at=dev.bootstrap)
+    znodes.set(path, malformed)
+    assert f"kz zk-cli set '{path}'" in error_of(dev, line, topic=topic, plan=plan, at=dev.bootstrap)
+    assert znodes.get(path)[0] == malformed
 
 
 @pytest.mark.parametrize("path, line", [
@@ -65,12 +65,12 @@ def test_a_failed_listing_is_an_error(dev, znodes, topic, path, line):
     dev.create_topic(topic, 1, "--config", "retention.ms=-1")
     znodes.ensure_path(path)
     with unreadable(znodes, path):
-        assert f"NoAuth for {path}" in refusal(dev, line, topic=topic)
+        assert f"NoAuth for {path}" in error_of(dev, line, topic=topic)
     assert b"retention.ms" in znodes.get(f"/config/topics/{topic}")[0]
 
 
-def relay(listener, address, lose_answer_to=None):
-    """One connection; it ends in place of the answer to a request with these bytes."""
+def relay(listener, address, drop_response_to=None):
+    """Relays one connection. After a request that contains `drop_response_to`, closes it instead of forwarding the response."""
     with listener.accept()[0] as client, socket.create_connection(tuple(address.split(":"))) as server:
         losing = False
         while True:
@@ -78,11 +78,11 @@ def relay(listener, address, lose_answer_to=None):
             data = source.recv(65536)
             if not data or (losing and source is server):
                 return
-            losing = losing or (lose_answer_to is not None and lose_answer_to in data)
+            losing = losing or (drop_response_to is not None and drop_response_to in data)
             (server if source is client else client).sendall(data)
 
 
-def test_brokers_are_told_of_a_list_whose_write_lost_its_answer(dev, znodes, topic):
+def test_acl_change_notification_is_created_after_a_lost_response(dev, znodes, topic):
     for path in "/kafka-acl/Topic", "/kafka-acl-changes":
         znodes.ensure_path(path)
     with socket.create_server(("127.0.0.1", 0)) as listener:
@@ -92,7 +92,7 @@ def test_brokers_are_told_of_a_list_whose_write_lost_its_answer(dev, znodes, top
     assert len(znodes.get_children("/kafka-acl-changes")) == 1
 
 
-def test_names_of_more_than_4_mb_stop_neither_broker_nor_tool(kz, tmp_path):
+def test_child_list_over_4_mb_breaks_neither_broker_nor_tool(kz, tmp_path):
     with contextlib.closing(Cluster(kz, tmp_path, makes=("kz",))) as cluster:
         cluster.brokers[0].stop()
         client = zklib.client(cluster.zookeeper)
@@ -108,12 +108,12 @@ def test_names_of_more_than_4_mb_stop_neither_broker_nor_tool(kz, tmp_path):
 def test_delete_topics_names_the_unreadable_znode(dev, znodes, topic):
     dev.create_topic(topic)
     with unreadable(znodes, f"/brokers/topics/{topic}"):
-        said = refusal(dev, "topics --bootstrap-server {at} --delete --topic {topic}", at=dev.bootstrap, topic=topic)
-    assert f"NOAUTH for a read of /brokers/topics/{topic}" in said
+        output = error_of(dev, "topics --bootstrap-server {at} --delete --topic {topic}", at=dev.bootstrap, topic=topic)
+    assert f"NOAUTH for a read of /brokers/topics/{topic}" in output
 
 
-def test_tools_do_not_take_unreadable_or_malformed_znodes_for_absent(kz, tmp_path):
-    server = zklib.ZkServer(kz, tmp_path).start()  # no broker, so that nobody removes the znodes of /admin
+def test_tools_do_not_treat_unreadable_or_malformed_znodes_as_absent(kz, tmp_path):
+    server = zklib.ZkServer(kz, tmp_path).start()  # no broker, because the controller would remove the znodes under /admin
     client = zklib.client(server.address)
 
     def tool(line, check):
@@ -121,10 +121,10 @@ def test_tools_do_not_take_unreadable_or_malformed_znodes_for_absent(kz, tmp_pat
         return done.stdout + done.stderr
 
     try:
-        client.create("/config/topics/t", b'{"version":1,"config":{"segment.ms":"9"}}', makepath=True)  # left over
+        client.create("/config/topics/t", b'{"version":1,"config":{"segment.ms":"9"}}', makepath=True)  # left over from a deleted topic
         tool("topics --zookeeper {zk} --create --topic t --replica-assignment 0 --config retention.ms=5", 0)
         assert json.loads(client.get("/config/topics/t")[0])["config"] == {"retention.ms": "5"}
-        assert client.exists("/config/topics/t").mzxid == client.exists("/brokers/topics/t").czxid  # one multi
+        assert client.exists("/config/topics/t").mzxid == client.exists("/brokers/topics/t").czxid  # written in one multi
         plan = tmp_path / "plan.json"
         plan.write_text(json.dumps({"version": 1, "partitions": [{"topic": "t", "partition": 0, "replicas": [0]}]}))
         client.create("/brokers/ids/0", b'{"version":1,"host":"localhost","port":9}', makepath=True)

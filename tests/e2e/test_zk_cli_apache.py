@@ -1,5 +1,5 @@
-"""kz zk-cli against Apache's own zkCli: the same lines to both, each with a fresh server of the same kind. What they print
-is equal to the byte (zxids included: the same requests were sent), save for times, session ids and the release."""
+"""Compares kz zk-cli with Apache's zkCli. Both run the same commands against fresh servers of the same implementation. The output must be
+identical, including zxids, except for times, session ids and the version."""
 import re
 
 import pytest
@@ -238,7 +238,7 @@ set /q/a 12345678901234567890
 listquota /q
 """
 
-# Watches are told in the order of the changes; one line at a time, as an event may come before or after an answer.
+# Watch events arrive in the order of the changes, but may be printed before or after a response, so they are compared separately.
 WATCHES = """
 create /w
 create /w/x
@@ -280,16 +280,16 @@ config -w
 """
 
 
-def normalised(text):
+def normalized(text):
     text = re.sub(r"(?m)^(c|m)time = .*$", r"\1time = T", text)
     text = re.sub(r"0x1[0-9a-f]{14,15}\b", "SESSION", text)
     text = re.sub(r"(?m)^ZooKeeper CLI version: .*$", "VERSION", text)
-    text = re.sub(r"(?m)^hint: .*\n", "", text)  # ours alone
+    text = re.sub(r"(?m)^hint: .*\n", "", text)  # only kz prints hints
     return text.replace("\r", "")
 
 
 def without_events(text):
-    """Apache's event thread writes between anything; blank lines are part of an event's text."""
+    """Removes watch events and their blank lines, because Apache's event thread prints them at arbitrary points."""
     return "".join(line for line in text.splitlines(True) if line != "\n" and not line.startswith(("WATCHER::", "WatchedEvent ")))
 
 
@@ -297,13 +297,13 @@ def events(text):
     return sorted(re.findall(r"(?m)^WatchedEvent (.*)$", text))
 
 
-def plain_errors(text):
-    """Without stack traces, which ours have not."""
-    return re.sub(r"(?m)^(\tat |Caused by: |\t\.\.\. ).*\n", "", normalised(text))
+def without_stack_traces(text):
+    """kz prints no Java stack traces."""
+    return re.sub(r"(?m)^(\tat |Caused by: |\t\.\.\. ).*\n", "", normalized(text))
 
 
 class Pair:
-    """Two fresh servers of one kind: one for Apache's tool, one for ours."""
+    """Two fresh servers of the same implementation: one for Apache's zkCli and one for kz zk-cli."""
 
     def __init__(self, kz, kind, tmp_path):
         self.kz = kz
@@ -319,15 +319,15 @@ class Pair:
             s.stop()
 
     def piped(self, lines, redirect):
-        """Both tools' output, a mark behind each line's."""
+        """Pipes the lines to both tools. Returns each tool's output, split per command by a marker."""
         text = "create /mark @@@@\n" + "".join(f"{line}\nget /mark\n" for line in lines)
         out = []
         self.errors = []
         for server, tool in zip(self.servers, (JAVA, [self.kz, "zk-cli"])):
             p = run("sh", "-c", f'exec "$0" "$@" {redirect}', *tool, "-server", server.address, input=text, env=ENV, timeout=2 * kzlib.LIMIT)
             assert p.returncode == 0, p.stdout[-2000:]
-            out.append(normalised(p.stdout.replace(server.address, "ADDRESS")).split("@@@@\n"))
-            self.errors.append(normalised(p.stderr))
+            out.append(normalized(p.stdout.replace(server.address, "ADDRESS")).split("@@@@\n"))
+            self.errors.append(normalized(p.stderr))
         return out
 
     def same(self, lines, redirect="2>&1"):
@@ -359,14 +359,14 @@ def test_piped_commands(kz, kind, what, tmp_path):
 
 
 def test_watches(kz, kind, tmp_path):
-    """Errors apart: events come between them anyhow."""
+    """Standard error is compared separately, because events would interleave with it."""
     pair = Pair(kz, kind, tmp_path)
     pair.same(lines_of(WATCHES), "")
     pair.stop()
 
 
 def test_session_commands(kz, kind, tmp_path):
-    """Those that end the session come without marks between."""
+    """The commands from `close` on run without markers, which need a session."""
     pair = Pair(kz, kind, tmp_path)
     lines = lines_of(SESSION)
     at = lines.index("close")
@@ -375,13 +375,13 @@ def test_session_commands(kz, kind, tmp_path):
     out = []
     for server, tool in zip(pair.servers, (JAVA, [kz, "zk-cli"])):
         p = run(*tool, "-server", server.address, input=tail, env=ENV)
-        out.append((p.returncode, without_events(normalised(p.stdout.replace(server.address, "A"))), normalised(p.stderr)))
+        out.append((p.returncode, without_events(normalized(p.stdout.replace(server.address, "A"))), normalized(p.stderr)))
     assert out[1] == out[0]
     pair.stop()
 
 
 def test_auth_without_credentials(kz, tmp_path):
-    """Refused, as from Apache's: no identity of an empty user."""
+    """Authentication fails as with Apache's zkCli, and no identity with an empty user is added."""
     server = zklib.ZkServer(kz, tmp_path).start()
     p = run(kz, "zk-cli", "-server", server.address, input="addauth digest\nwhoami\n")
     assert "state:AuthFailed" in p.stdout and "digest:" not in p.stdout
@@ -393,13 +393,13 @@ ONE_SHOT = [["create", "/one", "a b"], ["ls", "/"], ["get", "-s", "/one"], ["get
 
 
 def test_one_shot(kz, kind, tmp_path):
-    """Streams apart, and exit statuses."""
+    """Commands given as arguments. Compares standard output, standard error and the exit status."""
     pair = Pair(kz, kind, tmp_path)
     for words in ONE_SHOT:
         out = []
         for server, tool in zip(pair.servers, (JAVA, [kz, "zk-cli"])):
             p = run(*tool, "-server", server.address, *words, env=ENV)
-            out.append((p.returncode, without_events(normalised(p.stdout.replace(server.address, "A"))), plain_errors(p.stderr)))
+            out.append((p.returncode, without_events(normalized(p.stdout.replace(server.address, "A"))), without_stack_traces(p.stderr)))
         assert out[1] == out[0], words
     pair.stop()
 
@@ -410,7 +410,7 @@ def test_without_a_server(kz):
         out = []
         for tool in (JAVA, [kz, "zk-cli"]):
             p = run(*tool, "-server", f"127.0.0.1:{port}", *words, env=ENV)
-            out.append((p.returncode, without_events(p.stdout), plain_errors(p.stderr)))
+            out.append((p.returncode, without_events(p.stdout), without_stack_traces(p.stderr)))
         assert out[1] == out[0], words
 
 
@@ -423,14 +423,14 @@ def test_chroot(kz, kind, tmp_path):
         text = "ls /\ncreate -s /n x\nls /\nls -w /\nget -s /n0000000000\ncreate /m\ngetAcl /\nls -R /\nget /nope\nsync /\n" \
                "getEphemerals /\ngetAllChildrenNumber /\nconfig\ndeleteall /m\n"
         p = run("sh", "-c", 'exec "$0" "$@" 2>&1', *tool, "-server", f"{server.address}/deep/root", input=text, env=ENV, check=0)
-        shown = normalised(p.stdout.replace(server.address, "A"))
+        shown = normalized(p.stdout.replace(server.address, "A"))
         out.append((without_events(shown), events(shown)))
     assert out[1] == out[0]
     pair.stop()
 
 
 def test_config_and_reconfig(kz, kind, tmp_path):
-    """On ensembles of one server, open to reconfiguration by anyone."""
+    """Uses single-server ensembles that any client may reconfigure."""
     servers = []
     for name in ("theirs", "ours"):
         ports = [kzlib.free_port() for _ in range(2)]
@@ -453,7 +453,7 @@ def test_config_and_reconfig(kz, kind, tmp_path):
                  "reconfig -add nonsense", f"reconfig -file {file}", "config -c", "reconfig -members server.9=127.0.0.1:5:6;7",
                  f"reconfig -members server.1=127.0.0.1:{ports[0]}:{ports[1]};{server.port}", "config"]
         p = run("sh", "-c", 'exec "$0" "$@" 2>&1', *tool, "-server", server.address, input="\n".join(lines) + "\n", env=ENV, check=0)
-        shown = normalised(p.stdout).replace("commmitted", "committed")  # Debian mended Apache's spelling
+        shown = normalized(p.stdout).replace("commmitted", "committed")  # Debian's package fixes this typo of Apache's
         for name, port in (("CLIENT", server.port), ("QUORUM", ports[0]), ("ELECTION", ports[1])):
             shown = shown.replace(f":{port}", f":{name}")
         out.append(without_events(shown))
@@ -464,7 +464,7 @@ def test_config_and_reconfig(kz, kind, tmp_path):
 
 
 def test_read_only_server(kz, tmp_path):
-    """One of three, open for reading: -r takes it, and without it there is no connection."""
+    """One server of three runs, in read-only mode. The client connects only with -r."""
     (tmp_path / "data").mkdir()
     (tmp_path / "data/myid").write_text("1\n")
     members = "".join(f"server.{i}=127.0.0.1:{kzlib.free_port()}:{kzlib.free_port()}\n" for i in (1, 2, 3))
@@ -474,7 +474,7 @@ def test_read_only_server(kz, tmp_path):
         out = []
         for tool in (JAVA, [kz, "zk-cli"]):
             p = run(*tool, "-server", server.address, *words, input=text, env=ENV)
-            out.append((p.returncode, without_events(p.stdout), events(p.stdout), plain_errors(p.stderr)))
+            out.append((p.returncode, without_events(p.stdout), events(p.stdout), without_stack_traces(p.stderr)))
         assert out[1] == out[0], words
         assert ("state:ConnectedReadOnly type:None path:null" in out[1][2]) == ("-r" in words)
     server.stop()

@@ -1,4 +1,4 @@
-"""zk-cli's shell on a terminal: prompt, editing, completion, history, events above the line, Ctrl-D and Ctrl-C."""
+"""The zk-cli shell on a terminal: prompt, line editing, completion, history, watch events during input, Ctrl-D and Ctrl-C."""
 import pytest
 
 import kzlib
@@ -26,12 +26,12 @@ def server(kz, tmp_path_factory):
 @pytest.fixture
 def terminal(kz, server, tmp_path):
     t = zk_cli(kz, server.address, tmp_path)
-    # The event of the connection comes above the line, which is then drawn anew with the new state.
+    # The connection event is printed above the prompt, which is then redrawn with the new state.
     t.expect(rf"\[zk: {server.address}\(CONNECTED\) 0\] ")
     return t
 
 
-def test_prompt_counts_and_ctrl_d_ends(terminal, server):
+def test_prompt_counts_commands_and_ctrl_d_exits(terminal, server):
     terminal.type("ls /brokers\r")
     terminal.expect(r"\[ids, topics\]\r\n")
     terminal.expect(rf"\[zk: {server.address}\(CONNECTED\) 1\] ")
@@ -39,13 +39,13 @@ def test_prompt_counts_and_ctrl_d_ends(terminal, server):
     terminal.expect("Command not found: Command not found nonsense\r\n")
     terminal.expect(r"CONNECTED\) 2\] ")
     terminal.type("\x04")
-    assert terminal.end() == 127  # of the last command, as Apache's
+    assert terminal.end() == 127  # the status of the last command, as in Apache's zkCli
 
 
 def test_completion_of_commands_and_paths(terminal):
     terminal.type("getEp\t")
     terminal.expect("hemerals ")
-    terminal.type("\x15")  # Ctrl-U: the line is gone
+    terminal.type("\x15")  # Ctrl-U clears the line
     terminal.type("ge\t")
     terminal.expect(r"get +getAllChildrenNumber\r\n")
     terminal.type(" /bro\t/to\t/al\t")
@@ -59,7 +59,7 @@ def test_completion_of_commands_and_paths(terminal):
     assert terminal.end() == 0
 
 
-def test_many_candidates_are_listed_when_wanted(terminal, server):
+def test_many_candidates_are_listed_after_confirmation(terminal, server):
     c = zklib.client(server.address)
     for i in range(120):
         c.create(f"/crowd/n{i:03}", makepath=True)
@@ -98,7 +98,7 @@ def test_history_by_arrow_and_search_also_in_the_next_session(kz, server, tmp_pa
     terminal.expect(r"2\] ")
     terminal.type("ls /brokers/ids\r")
     terminal.expect(r"\[1\]\r\n")
-    terminal.type("\x1b[A\x1b[A\r")  # two up: addauth is in no history
+    terminal.type("\x1b[A\x1b[A\r")  # Up twice: addauth is not saved in the history
     terminal.expect("data of /brokers/ids/1\r\n")
     terminal.type("quit\r")
     terminal.expect("state:Closed")
@@ -117,7 +117,7 @@ def test_history_by_arrow_and_search_also_in_the_next_session(kz, server, tmp_pa
     assert again.end() == 0
 
 
-def test_a_watch_event_does_not_spoil_the_line(terminal, server):
+def test_watch_event_does_not_garble_the_input_line(terminal, server):
     c = zklib.client(server.address)
     c.create("/watched", b"")
     terminal.type("addWatch /watched\r")
@@ -129,7 +129,7 @@ def test_a_watch_event_does_not_spoil_the_line(terminal, server):
     terminal.expect(r"\(CONNECTED\) 1\] get /brokers/i")
     terminal.type("ds/1\r")
     terminal.expect("data of /brokers/ids/1\r\n")
-    # A line longer than the terminal is wide, too.
+    # The same for a line that is wider than the terminal.
     terminal.type("create /long " + "y" * 120)
     terminal.expect("y{10}")
     c.delete("/watched")
@@ -145,14 +145,14 @@ def test_a_watch_event_does_not_spoil_the_line(terminal, server):
     c.close()
 
 
-def test_ctrl_c_ends_and_the_session_too(terminal, server):
+def test_ctrl_c_exits_and_closes_the_session(terminal, server):
     terminal.type("create -e /mine\r")
     terminal.expect("Created /mine\r\n")
     terminal.expect(r"1\] ")
     terminal.type("half a li\x03")
     assert terminal.end() == 130
     c = zklib.client(server.address)
-    kzlib.wait_for("its node to go, long before the session's time is over", lambda: not c.exists("/mine"), 15)
+    kzlib.wait_for("the ephemeral to be deleted before the session timeout", lambda: not c.exists("/mine"), 15)
     c.stop()
     c.close()
 

@@ -1,5 +1,5 @@
-"""The offline tools against Apache's own, on the same files: zkSnapShotToolkit.sh, zkSnapshotComparer.sh and zkTxnLogToolkit.sh
-on snapshots and logs of both servers, in every compression; zkServer.sh's answers against Debian's script."""
+"""Compares the offline tools (zkSnapShotToolkit.sh, zkSnapshotComparer.sh, zkTxnLogToolkit.sh) with Apache's, on snapshots and logs from
+both servers in every compression format. Also compares the output of zkServer.sh with Debian's script."""
 import json
 import pathlib
 import re
@@ -19,7 +19,7 @@ def java(name, *args, **kw):
     return run(*JAVA, f"org.apache.zookeeper.server.{name}", *args, env=ENV, **kw)
 
 
-def plain_errors(text):
+def without_stack_traces(text):
     return re.sub(r"(?m)^(\tat |Caused by: |\t\.\.\. ).*\n", "", text)
 
 
@@ -30,7 +30,7 @@ def fill(address, more=False):
     c.create("/a/null", None)
     c.create("/größe", b"\x00\x01\xff" * 20)
     c.create('/odd"name\\', b"")
-    for i in range(60 if more else 40):  # more than Java's small tables hold
+    for i in range(60 if more else 40):  # enough to make Java's hash tables grow
         c.create(f"/many/n{i:03}", b"x" * i, makepath=True)
         if i % 7 == 0:
             c.create(f"/many/n{i:03}/deep/er", b"y" * (i if more else 1), makepath=True)
@@ -42,7 +42,7 @@ def fill(address, more=False):
 
 @pytest.fixture(scope="module", params=["apache-none", "apache-gz", "apache-snappy", "kz-none", "kz-gz", "kz-snappy"])
 def files(request, kz, tmp_path_factory):
-    """Two data directories of one server kind, each with a snapshot of what was written."""
+    """A snapshot and a log from each of two servers of the same implementation, with slightly different data."""
     kind, compression = request.param.split("-")
     extra = "" if compression == "none" else f"snapshot.compression.method={compression}\n"
     out = []
@@ -54,9 +54,9 @@ def files(request, kz, tmp_path_factory):
             server = kzlib.ApacheZooKeeper(directory, extra=extra).wait_ready()
         held = fill(server.address, name == "right")
         server.stop()
-        held.stop()  # too late for the server to hear of it: the session is alive in what it leaves
+        held.stop()  # after the server has stopped, so the session stays open in its files
         held.close()
-        if kind != "kz":  # which writes a snapshot when it starts; ours has written some on the way
+        if kind != "kz":  # Apache writes a snapshot at startup; kz has already written some because of snapCount
             kzlib.ApacheZooKeeper(directory, data=server.data, extra=extra).wait_ready().stop()
         version_2 = pathlib.Path(server.data) / "version-2"
         out.append({"snapshot": max(version_2.glob("snapshot.*"), key=lambda p: int(p.name.split(".")[1], 16)),
@@ -76,11 +76,11 @@ def test_snapshot_toolkit(kz, files, tmp_path):
     assert "Session Details" in ours.stdout and re.search(r"(?m)^0x[0-9a-f]+, \d+, 1$", ours.stdout)
     if snapshot.suffix in (".gz", ".snappy"):
         return
-    # A damaged one is shown all the same.
-    damaged = tmp_path / snapshot.name
-    damaged.write_bytes(snapshot.read_bytes().replace(b"data of a", b"dAta of a"))
-    theirs = java("SnapshotFormatter", "-d", damaged)
-    ours = run(kz, "zk-snapshot-toolkit", "-d", damaged, env=ENV)
+    # A corrupt snapshot is still printed.
+    corrupted = tmp_path / snapshot.name
+    corrupted.write_bytes(snapshot.read_bytes().replace(b"data of a", b"dAta of a"))
+    theirs = java("SnapshotFormatter", "-d", corrupted)
+    ours = run(kz, "zk-snapshot-toolkit", "-d", corrupted, env=ENV)
     assert (ours.returncode, ours.stdout) == (theirs.returncode, theirs.stdout) and theirs.returncode == 0
     assert "checksum does not match" in ours.stderr
 
@@ -130,10 +130,10 @@ def test_errors(kz, tmp_path):
         theirs = java("SnapshotComparer", *args)
         ours = run(kz, "zk-snapshot-comparer", *args)
         assert (ours.returncode, ours.stdout, ours.stderr) == (theirs.returncode, theirs.stdout.replace("Successfully parsed options!\n", "")
-                                                               if args and args[-1] == "x" else theirs.stdout, plain_errors(theirs.stderr)), args
+                                                               if args and args[-1] == "x" else theirs.stdout, without_stack_traces(theirs.stderr)), args
 
 
-# Where Apache's toolkit fails in its purpose and exits 0, ours exits 2.
+# In these cases Apache's toolkit fails but exits with 0. kz exits with 2.
 CHOP_FAILS = (["-c", "-z", "0x999", "ok"], ["-c", "-z", "0", "ok"])
 TOOLKIT = [["-r", "-v", "-y", "bad"], ["-d", "bad"], ["-v", "bad"], ["-r", "bad"], ["-ry", "bad"], ["torn"], ["-r", "-y", "torn"], ["header"],
            ["text"], ["none"], [], ["-q", "ok"], ["-c", "ok"], ["-c", "-z", "5", "ok"], ["-c", "-z", "3", "torn"], ["-c", "-z", "1", "bad"],
@@ -164,9 +164,9 @@ def test_txn_log_toolkit_on_good_and_bad_logs(kz, tmp_path):
             if args in CHOP_FAILS:
                 assert status == (0 if side == "theirs" else 2)
                 status = None
-            made = {f.name: f.read_bytes().rstrip(b"\0") for f in d.iterdir() if f.name not in logs}
-            err = re.sub(r"(?m)^hint: .*\n", "", plain_errors(p.stderr)).replace(str(d), "D")
-            results.append((status, p.stdout.replace(str(d), "D"), err, None if args in CHOP_FAILS else made))
+            created = {f.name: f.read_bytes().rstrip(b"\0") for f in d.iterdir() if f.name not in logs}
+            err = re.sub(r"(?m)^hint: .*\n", "", without_stack_traces(p.stderr)).replace(str(d), "D")
+            results.append((status, p.stdout.replace(str(d), "D"), err, None if args in CHOP_FAILS else created))
             for f in d.iterdir():
                 f.unlink()
         assert results[1] == results[0], args
@@ -209,11 +209,11 @@ def test_status(kz, server, tmp_path, name):
     ours = run(kz, "zk-server", "status", config)
     assert (ours.returncode, ours.stdout) == (theirs.returncode, theirs.stdout)
     head = "ZooKeeper JMX enabled by default\n"
-    if name != "dynamic":  # the script's grep complains of the clientPort's absence in its own words
+    if name != "dynamic":  # here the script's grep prints its own error about the missing clientPort
         assert ours.stderr.startswith(head) and theirs.stderr.startswith(head)
 
 
-def test_stop_without_a_server_and_wrong_verbs(kz, tmp_path):
+def test_stop_without_a_server_and_unknown_commands(kz, tmp_path):
     config = tmp_path / "zoo.cfg"
     config.write_text(f"dataDir={tmp_path}/data\nclientPort=1\n")
     for env in ({}, {"JMXDISABLE": "true"}, {"JMXPORT": "12345", "JMXHOSTNAME": "h"}, {"ZOO_DATADIR_AUTOCREATE_DISABLE": "1"}):

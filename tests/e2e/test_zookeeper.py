@@ -1,4 +1,4 @@
-"""The ZooKeeper server under kazoo and the C client, neither of them ours."""
+"""The ZooKeeper server with two independent clients: kazoo and Apache's C client."""
 import re
 import socket
 import struct
@@ -52,7 +52,7 @@ def test_create_get_set_delete(zk, root):
     with pytest.raises(e.NotEmptyError):
         zk.delete(root + "/a")
     zk.delete(root + "/a/b")
-    assert zk.get(root + "/a")[1].cversion == 2  # deletes count in what clients see
+    assert zk.get(root + "/a")[1].cversion == 2  # the cversion that clients see also counts deletes
     zk.delete(root + "/a", version=1)
     assert zk.exists(root + "/a") is None
     with pytest.raises(e.NoNodeError):
@@ -74,7 +74,7 @@ def test_null_and_large_data(zk, root):
 
 
 def test_jute_maxbuffer_reaches_server_and_client(kz, tmp_path):
-    """A node of 5 MB: above the default of both."""
+    """A 5 MB znode exceeds the default limit of both."""
     large = "-Djute.maxbuffer=8388608"
     server = zklib.ZkServer(kz, tmp_path, env={"SERVER_JVMFLAGS": large}).start()
     c = zklib.client(server.address)
@@ -89,13 +89,13 @@ def test_jute_maxbuffer_reaches_server_and_client(kz, tmp_path):
     configuration.write_text("jute.maxbuffer=0x800000\n")
     for p in (get(CLIENT_JVMFLAGS=large), get("-client-configuration", configuration)):
         assert p.returncode == 0 and "x" * 5_000_000 in p.stdout, p.stderr[-500:]
-    assert get().returncode == 1  # a client's limit is 4 MB
+    assert get().returncode == 1  # the client's default limit is 4 MB
     server.restart()
     assert get(CLIENT_JVMFLAGS=large).returncode == 0
     server.stop()
 
 
-def test_why_there_is_no_connection(kz):
+def test_connection_failure_has_a_hint(kz):
     p = kzlib.run(kz, "zk-cli", "-server", "no-such-host.invalid:2181", "ls", "/")
     assert p.returncode == 1 and "ConnectionLoss" in p.stderr
     assert "hint: no-such-host.invalid:2181: this name does not resolve" in p.stderr
@@ -113,7 +113,7 @@ def test_sequences(zk, root):
     assert path == root + "/t" and stat.dataLength == 3
 
 
-def test_ephemerals_go_with_their_session(server, zk, root):
+def test_ephemerals_are_deleted_with_their_session(server, zk, root):
     from kazoo import exceptions as e
     other = zklib.client(server.address)
     other.create(root + "/e", b"", ephemeral=True)
@@ -128,7 +128,7 @@ def test_ephemerals_go_with_their_session(server, zk, root):
     other.close()
 
 
-def test_watches_fire_once_and_before_the_answer(zk, root):
+def test_watches_fire_once_and_in_order(zk, root):
     events = []
     zk.create(root + "/w", b"")
     zk.get(root + "/w", watch=events.append)
@@ -186,23 +186,23 @@ def test_acl_and_auth(server, zk, root):
         zk.get(root + "/far")
     with pytest.raises(e.InvalidACLError):
         zk.create(root + "/none", b"", acl=[ACL(31, Id("nosuch", "x"))])
-    stranger = zklib.client(server.address)
+    anonymous = zklib.client(server.address)
     with pytest.raises(e.NoAuthError):
-        stranger.get(root + "/mine")
-    stranger.delete(root + "/mine")  # a right on the parent
-    for c in (owner, stranger):
+        anonymous.get(root + "/mine")
+    anonymous.delete(root + "/mine")  # needs permission only on the parent
+    for c in (owner, anonymous):
         c.stop()
         c.close()
 
 
 def test_a_silent_session_expires_and_a_live_one_does_not(server, zk, root):
-    assert zkwire.Connection(server.port, timeout_ms=1).timeout_ms == 1000  # 2 ticks of 500 ms: the least
+    assert zkwire.Connection(server.port, timeout_ms=1).timeout_ms == 1000  # the minimum: 2 ticks of 500 ms
     silent = zklib.client(server.address, timeout=4)
     silent.create(root + "/silent", b"", ephemeral=True)
     sock = silent._connection._socket
     gone = threading.Event()
     zk.exists(root + "/silent", watch=lambda event: gone.set())
-    # The client's threads stop without a word to the server: its pings end, the socket stays.
+    # Stop the client's pings without closing the session or the socket.
     silent._connection.ping = lambda *a, **k: None
     silent._stopped.set()
     silent._connection._write = lambda *a, **k: None
@@ -233,7 +233,7 @@ def test_reconnect_keeps_the_session_and_its_watches(kz, tmp_path):
     server.stop()
 
 
-def test_wrong_password_is_refused(server, zk, caplog):
+def test_wrong_session_password_is_rejected(server, zk, caplog):
     from kazoo.client import KazooClient
     c = KazooClient(server.address, client_id=(zk.client_id[0], b"0" * 16))
     c.start(kzlib.LIMIT)

@@ -1,4 +1,4 @@
-"""The admin server and the Prometheus page: kz beside Debian's Apache ZooKeeper 3.8, by shape and by value."""
+"""The AdminServer and the Prometheus endpoint. Compares the structure and values of kz's responses with Debian's Apache ZooKeeper 3.8."""
 import http.client
 import json
 import re
@@ -69,7 +69,7 @@ def both(kz, tmp_path_factory):
 
 
 def keys(value):
-    """The shape: the names of all members in their order."""
+    """The structure of a JSON value: its member names in order, and the types of its leaves."""
     if isinstance(value, dict):
         return {k: keys(v) for k, v in value.items()}
     return [keys(value[0])] if isinstance(value, list) and value else type(value).__name__
@@ -98,13 +98,13 @@ def test_each_command_as_apache(both, command):
                                "client_port_listen_backlog"]}.get(command, [])
     for key in equal + ["command"]:
         assert b[key] == a[key], key
-    # The text itself: indents, spaces, the order, but for numbers and strings of this server.
+    # Compare the formatting and member order, ignoring server-specific numbers and strings.
     shape = [re.sub(r'(?<= : )("(\\.|[^"])*"|-?[\d.E-]+)(?=,?$)', "V", re.sub(r"\[[ \d,]*\]", "[N]", t), flags=re.M) for t in texts.values()]
     shape = [re.sub(r'"\d{4,}" :', '"N" :', s) for s in shape]
-    # Of the moments at which sessions expire a server may still know one that has just passed.
+    # A server may still list a session expiry bucket that has just passed.
     shape = [re.sub(r'( *"N" : \[N\],\n)+(?= *"N" : \[N\]\n)', "", s) for s in shape]
     if command in ("server_stats", "stats"):
-        # Java lists the getters of ServerStats in the order in which reflection finds them, which is another every time.
+        # Java lists the getters of ServerStats in reflection order, which varies between runs.
         shape = [sorted(line.rstrip(",") for line in s.splitlines()) for s in shape]
     assert shape[0] == shape[1]
 
@@ -129,7 +129,7 @@ def test_index_aliases_errors(both):
 
 
 def test_one_connection_many_requests(both):
-    """Keep-alive and pipelining; garbage gets an answer and the connection goes."""
+    """Keep-alive and pipelining work. An invalid request gets a 4xx response or none, and the connection is closed."""
     with socket.create_connection(("127.0.0.1", both["kz"]), timeout=kzlib.LIMIT) as s:
         s.sendall(b"GET /commands/ruok HTTP/1.1\r\nHost: x\r\n\r\n" * 3 + b"GET /commands/isro HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
         out = b""
@@ -149,20 +149,20 @@ def test_one_connection_many_requests(both):
     assert get(both["kz"], "/commands/ruok")[0] == 200
 
 
-def test_switched_off_moved_or_taken(kz, tmp_path):
+def test_admin_server_port_in_use_disabled_or_relocated(kz, tmp_path):
     with socket.socket() as taken:
         port, admin = kzlib.free_port(), kzlib.free_port()
         taken.bind(("127.0.0.1", admin))
         taken.listen()
-        # A standalone server ends with Apache's status.
+        # A standalone server exits with the same status as Apache's.
         s = ours(kz, tmp_path / "standalone", port, admin)
         assert s.ends() == 4
         assert f"Unable to start AdminServer, exiting abnormally: Problem starting AdminServer on address 127.0.0.1, port {admin}" in s.output()
         off = ours(kz, tmp_path / "off", port, admin, "admin.enableServer=false\n")
-        kzlib.wait_for("a server without", lambda: kzlib.four_letter(port, "ruok") == "imok")
+        kzlib.wait_for("the server without an AdminServer", lambda: kzlib.four_letter(port, "ruok") == "imok")
         assert "AdminServer" not in off.output()
         off.stop()
-        # A member of an ensemble goes on.
+        # An ensemble member keeps running.
         ports = zkensemble.free_ports(6)
         members = []
         try:
@@ -182,7 +182,7 @@ def test_switched_off_moved_or_taken(kz, tmp_path):
                 m.p.wait()
     moved = ours(kz, tmp_path / "moved", port, admin, "admin.commandURL=/zk\nadmin.idleTimeout=3000\n")
     try:
-        kzlib.wait_for("the moved page", lambda: get(admin, "/zk/ruok")[0] == 200)
+        kzlib.wait_for("the new command URL", lambda: get(admin, "/zk/ruok")[0] == 200)
         assert get(admin, "/commands/ruok")[0] == 404
         assert get(admin, "/zk")[2].startswith('<a href="/zk/configuration">configuration</a>\n<br/>\n')
         with socket.create_connection(("127.0.0.1", admin), timeout=kzlib.LIMIT) as idle:
@@ -191,7 +191,7 @@ def test_switched_off_moved_or_taken(kz, tmp_path):
         moved.stop()
 
 
-def test_an_ensembles_commands(kz, tmp_path):
+def test_commands_in_an_ensemble(kz, tmp_path):
     ports = zkensemble.free_ports(12)
     members = []
     servers = "".join(f"server.{n}=127.0.0.1:{ports[4 * n - 2]}:{ports[4 * n - 1]}" + (":observer" if n == 3 else "") + "\n" for n in (1, 2, 3))
@@ -207,12 +207,12 @@ def test_an_ensembles_commands(kz, tmp_path):
             if n == 1:
                 admin = ports[1]
                 kzlib.wait_for("its admin server", lambda: get(admin, "/commands/ruok")[0] == 200)
-                refused = json.loads(get(admin, "/commands/srvr")[2])
-                assert refused == {"command": "srvr", "error": "This ZooKeeper instance is not currently serving requests"}
+                rejected = json.loads(get(admin, "/commands/srvr")[2])
+                assert rejected == {"command": "srvr", "error": "This ZooKeeper instance is not currently serving requests"}
                 assert json.loads(get(admin, "/commands/zabstate")[2])["zabstate"] == ""
                 assert json.loads(get(admin, "/commands/gtmk")[2])["tracemask"] == 306
         ask = lambda n, command: json.loads(get(ports[4 * n - 3], f"/commands/{command}")[2])
-        kzlib.wait_for("an observer in step", lambda: ask(2, "observers").get("synced_observers") == 1)
+        kzlib.wait_for("the observer to sync", lambda: ask(2, "observers").get("synced_observers") == 1)
         kzlib.wait_for("all to serve", lambda: all("is_leader" in ask(n, "leader") for n in (1, 2, 3)))
         observer = ask(2, "observers")["observers"][0]
         assert list(observer) == ["remote_socket_address", "sid", "established", "queued_packets", "queued_packets_size", "packets_received",
@@ -226,7 +226,7 @@ def test_an_ensembles_commands(kz, tmp_path):
         assert list(ask(1, "voting_view")["current_config"]) == ["1", "2"]
         assert list(ask(2, "srvr"))[-3:] == ["node_count", "command", "error"] and "proposal_stats" in ask(2, "srvr")
         assert ask(1, "mntr")["peer_state"] == "following - broadcast"
-        # The log says who listens where, and in which role.
+        # The log reports each port and the server's role.
         log = members[1].output()
         assert f"2 is accepting connections now, my election bind port: 127.0.0.1:{ports[7]}" in log
         assert f"Listening for followers and observers on the quorum port 127.0.0.1:{ports[6]}" in log
@@ -242,7 +242,8 @@ LINE = re.compile(r'^([a-zA-Z_:][\w:]*)(?:\{((?:[a-zA-Z_]\w*="(?:\\.|[^"\\])*",?
 
 
 def parse_prometheus(text):
-    """Text format 0.0.4, strictly: families in one piece, each after its HELP and TYPE; {name: {labels: value}}, {name: type}."""
+    """Strictly parses text format 0.0.4: each family is contiguous and follows its HELP and TYPE. Returns {name: type} and {name: {labels:
+    value}}."""
     types, values, current = {}, {}, None
     for line in text.splitlines():
         if line.startswith("# HELP "):
@@ -267,7 +268,7 @@ def test_prometheus(kz, tmp_path):
              f"metricsProvider.httpHost=127.0.0.1\nmetricsProvider.httpPort={metrics}\nmetricsProvider.numWorkerThreads=1\n")
     c = None
     try:
-        kzlib.wait_for("the page", lambda: get(metrics, "/metrics")[0] == 200)
+        kzlib.wait_for("the metrics endpoint", lambda: get(metrics, "/metrics")[0] == 200)
         c = traffic(port)
         status, content_type, text = get(metrics, "/metrics")
         assert (status, content_type) == (200, "text/plain; version=0.0.4; charset=utf-8")
@@ -279,7 +280,7 @@ def test_prometheus(kz, tmp_path):
         assert values["write_per_namespace_sum"]['key="app",'] > 300 * 7
         assert types["proposal_count"] == "counter" and types["process_open_fds"] == "gauge"
         assert values["process_resident_memory_bytes"][""] > 1e6
-        # The names are mntr's.
+        # mntr uses the same metric names.
         from test_zookeeper_words import mntr
         samples = mntr(kzlib.four_letter(port, "mntr"))
         assert samples["zk_znode_count"] == "8.0" and 'zk_readlatency{quantile="0.9"}' in samples

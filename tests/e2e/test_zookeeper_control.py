@@ -1,4 +1,4 @@
-"""zkServer.sh and Kafka's zookeeper-server-start/-stop: words, streams, files, exit statuses."""
+"""zkServer.sh and Kafka's zookeeper-server-start.sh and zookeeper-server-stop.sh: output, files and exit statuses."""
 import os
 import pathlib
 import signal
@@ -81,8 +81,8 @@ def test_start_status_stop(home):
     assert p.stdout.endswith("Error contacting service. It is probably not running.\n")
 
 
-def test_restart_waits_for_the_old_one(home):
-    """And not for the three seconds that the script sleeps."""
+def test_restart_waits_for_the_old_process(home):
+    """It does not sleep for three seconds as Apache's script does."""
     home("start")
     took = []
     for _ in range(5):
@@ -97,11 +97,11 @@ def test_restart_waits_for_the_old_one(home):
     assert min(took) < 3
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root can be another user")
-def test_stop_by_another_user_says_that_the_server_runs_on(home):
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root to switch users")
+def test_stop_by_another_user_reports_that_the_server_is_still_running(home):
     home("start")
     pid = int(home.pid_file.read_text())
-    # Who may read and write every file, and signal nobody else's process.
+    # This user can read and write every file, but cannot signal other users' processes.
     p = run("setpriv", "--reuid=65534", "--clear-groups", "--inh-caps=+dac_override", "--ambient-caps=+dac_override", home.script, "stop",
             env=home.env)
     assert (p.returncode, p.stdout) == (1, "Stopping zookeeper ... FAILED TO STOP\n"), p
@@ -116,13 +116,13 @@ def test_status_of_a_member_without_a_quorum(home):
     home.config.write_text(home.config.read_text() + "initLimit=5\nsyncLimit=2\n" + "".join(
         f"server.{n}=127.0.0.1:{free_port()}:{free_port()}\n" for n in (1, 2, 3)))
     home("start")
-    wait_for("it listens", lambda: four_letter(home.port, "srvr"))
+    wait_for("the server to listen", lambda: four_letter(home.port, "srvr"))
     p = home("status")
     assert p.returncode == 1
     assert p.stdout.endswith("Error contacting service. It is running, but serves no requests: it has no quorum of servers yet.\n")
 
 
-def test_the_first_start_is_told_of_the_sample(home):
+def test_missing_zoo_cfg_hints_at_the_sample(home):
     sample = home.dir / "conf/zoo_sample.cfg"
     home.config.rename(sample)
     p = home("start")
@@ -132,8 +132,8 @@ def test_the_first_start_is_told_of_the_sample(home):
     assert "a bare name is looked for in the configuration directory" in p.stderr and "sample" not in p.stderr
 
 
-def test_where_kz_itself_looks(kz, tmp_path):
-    """In conf, as its help says; and in the home that `make install` puts beside its bin."""
+def test_default_configuration_directory_of_kz_zk_server(kz, tmp_path):
+    """It is ../conf, as the help says, or in the ZooKeeper home that `make install` creates next to bin."""
     (tmp_path / "bin").mkdir()
     link = tmp_path / "bin/kz"
     os.link(os.path.realpath(kz), link) if os.stat(kz).st_dev == os.stat(tmp_path).st_dev else kzlib.shutil.copy(kz, link)
@@ -145,36 +145,36 @@ def test_where_kz_itself_looks(kz, tmp_path):
 
 
 def test_exit_status_after_a_signal(home):
-    """A JVM's: 128 and the signal."""
+    """The status is 128 plus the signal number, as with the JVM."""
     for sig, status in ((signal.SIGTERM, 143), (signal.SIGINT, 130)):
         server = kzlib.Process([home.script, "start-foreground"], home.dir / f"{status}.log", env=home.env)
-        wait_for("it serves", lambda: four_letter(home.port, "srvr"))
+        wait_for("the server to serve", lambda: four_letter(home.port, "srvr"))
         assert server.stop(sig) == status
 
 
-def test_a_configuration_in_another_spelling(home):
-    """Legal for the server: then start, status and stop find the same directory and port in it."""
+def test_configuration_with_other_separators(home):
+    """Properties files allow a colon or a space as separator. start, status and stop must parse them as the server does."""
     home.config.write_text(f"dataDir : {home.data}\nclientPort {home.port}\nadmin.enableServer=false\n")
     assert home("start").returncode == 0 and home.pid_file.exists()
     assert "Mode: standalone\n" in home("status").stdout
     assert "STOPPED" in home("stop").stdout and not home.pid_file.exists()
 
 
-def test_a_stale_pid_file_harms_nobody(home):
+def test_stale_pid_file_does_not_kill_another_process(home):
     home.data.mkdir()
-    stranger = kzlib.subprocess.Popen(["sleep", "10000"])
+    unrelated = kzlib.subprocess.Popen(["sleep", "10000"])
     try:
-        home.pid_file.write_text(str(stranger.pid))
+        home.pid_file.write_text(str(unrelated.pid))
         p = home("start")
         assert (p.returncode, p.stdout) == (0, "Starting zookeeper ... STARTED\n")
         assert home("stop").stdout == "Stopping zookeeper ... STOPPED\n"
-        home.pid_file.write_text(str(stranger.pid))
+        home.pid_file.write_text(str(unrelated.pid))
         p = home("stop")
         assert p.returncode == 0 and "is no ZooKeeper server and was left alone" in p.stderr
-        assert stranger.poll() is None
+        assert unrelated.poll() is None
     finally:
-        stranger.kill()
-        stranger.wait()
+        unrelated.kill()
+        unrelated.wait()
 
 
 def test_usage_version_print_cmd(home):
@@ -187,7 +187,7 @@ def test_usage_version_print_cmd(home):
     assert home("--help").returncode == 0 and "start-foreground" in home("--help").stdout
 
 
-def test_where_the_configuration_is(home, tmp_path):
+def test_configuration_file_lookup(home, tmp_path):
     other = tmp_path / "other"
     other.mkdir()
     (other / "zoo.cfg").write_text(home.config.read_text())
@@ -198,7 +198,7 @@ def test_where_the_configuration_is(home, tmp_path):
     assert f"Using config: {home.dir}/bin/../conf/zoo7.cfg\n" in home("status", env={"ZOOCFG": "zoo7.cfg"}).stderr
     assert "Using config: ./zoo.cfg\n" in home("status", "./zoo.cfg", cwd=other).stderr
     assert f"Using config: {other}/zoo.cfg\n" in home("status", other / "zoo.cfg").stderr
-    # Through a link from elsewhere: the home is the one behind the link.
+    # When the script is called through a symlink, the home directory is that of the link's target.
     link = tmp_path / "zkServer.sh"
     link.symlink_to(home.script)
     assert "/bin/../conf/zoo.cfg\n" in home("status", script=link).stderr
@@ -206,7 +206,7 @@ def test_where_the_configuration_is(home, tmp_path):
 
 @pytest.mark.parametrize("client,address", [("{port}", ""), ("127.0.0.2:{port}", "127.0.0.2")])
 def test_the_zoo_cfg_of_container_images(home, client, address):
-    """One server whose port is in its own line alone, as the official image writes it."""
+    """A single server whose client port is only in its server.1 line, as the official image writes it."""
     home.config.write_text(f"dataDir={home.data}\ntickTime=2000\ninitLimit=5\nsyncLimit=2\nmaxClientCnxns=60\nstandaloneEnabled=true\n"
                            f"admin.enableServer=false\nserver.1=localhost:2888:3888;{client.format(port=home.port)}\n")
     home.data.mkdir()
@@ -220,16 +220,16 @@ def test_the_zoo_cfg_of_container_images(home, client, address):
 
 
 def test_a_member_without_a_client_port(home):
-    """It votes and takes no clients; a server alone would have nothing to do."""
+    """An ensemble member can vote without serving clients. A standalone server needs a client port."""
     ports = free_port(), free_port()
     home.config.write_text(f"dataDir={home.data}\ninitLimit=5\nsyncLimit=2\nstandaloneEnabled=false\nadmin.enableServer=false\n"
                            f"server.1=127.0.0.1:{ports[0]}:{ports[1]}\n")
     home.data.mkdir()
     (home.data / "myid").write_text("1\n")
     assert home("start").returncode == 0
-    wait_for("it leads", lambda: "Serving clients as leader" in home.out_file.read_text())
-    said = home.out_file.read_text()
-    assert "clientPort is not set: this server takes no clients" in said and "binding to port" not in said
+    wait_for("the server to become leader", lambda: "Serving clients as leader" in home.out_file.read_text())
+    output = home.out_file.read_text()
+    assert "clientPort is not set: this server takes no clients" in output and "binding to port" not in output
 
 
 def test_environment_files_and_variables(home, tmp_path):
@@ -248,7 +248,7 @@ def test_environment_files_and_variables(home, tmp_path):
 
 
 def test_log_level_and_rolling_file(home):
-    """ZOO_LOG4J_PROP, which scripts up to 3.7 hand to log4j."""
+    """Apache's scripts up to 3.7 pass ZOO_LOG4J_PROP to log4j."""
     log = home.out_file.with_suffix(".log")
     home("start", env={"ZOO_LOG4J_PROP": "DEBUG, ROLLINGFILE"})
     home("stop")
@@ -262,7 +262,7 @@ def test_log_level_and_rolling_file(home):
 
 
 def test_several_servers_of_one_home(home, tmp_path):
-    """As in a pseudo cluster: their lines stand in one .out file, told apart by myid; the first start of all empties it."""
+    """As in scenarios/b-pseudo-cluster, the servers share one .out file, with myid in each line. Only the first start truncates it."""
     ports = [free_port() for _ in range(6)]
     lines = "".join(f"server.{n}=127.0.0.1:{ports[2 * n]}:{ports[2 * n + 1]}\n" for n in range(3))
     for n in range(3):
@@ -275,7 +275,7 @@ def test_several_servers_of_one_home(home, tmp_path):
     try:
         for n in range(3):
             assert home("start", tmp_path / f"zoo{n}.cfg").stdout.endswith("STARTED\n")
-        wait_for("all serve", lambda: home.out_file.read_text().count("Serving clients as") == 3)
+        wait_for("all servers to serve", lambda: home.out_file.read_text().count("Serving clients as") == 3)
     finally:
         for n in range(3):
             home("stop", tmp_path / f"zoo{n}.cfg")
@@ -310,7 +310,7 @@ def test_failures_to_start(home, tmp_path):
     bad.write_text(f"dataDir={tmp_path}/d\n")
     p = home("start", bad)
     assert p.returncode == 1 and p.stderr.endswith(f"\n{bad}: clientPort is not set\n")
-    # An address of another host, as behind an address translation.
+    # The server's own address is not local, as behind NAT.
     (tmp_path / "d").mkdir(exist_ok=True)
     (tmp_path / "d/myid").write_text("1\n")
     bad.write_text(f"dataDir={tmp_path}/d\nclientPort={home.port}\ninitLimit=5\nsyncLimit=5\nserver.1=192.0.2.1:{free_port()}:{free_port()}\n"
@@ -363,6 +363,6 @@ def test_kafkas_start_and_stop(kz, tmp_path):
     assert out.read_text().splitlines()[0].startswith("[") and "INFO Reading configuration from:" in out.read_text()
     server, = kzlib.processes(str(config))
     os.kill(server, signal.SIGTERM)  # the -stop command would stop every server of this machine
-    wait_for("the end", lambda: not alive(server))
+    wait_for("the server to exit", lambda: not alive(server))
     p = run(bin_dir / "zookeeper-server-start.sh", "-daemon", tmp_path / "none.properties")
     assert p.returncode == 2 and "No such file or directory" in p.stderr

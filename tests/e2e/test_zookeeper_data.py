@@ -1,4 +1,4 @@
-"""What a ZooKeeper server keeps: across SIGKILL, torn tails, damage, and between kz and Apache ZooKeeper 3.8."""
+"""ZooKeeper's persistence: SIGKILL, torn writes, corruption, and exchanging data directories with Apache ZooKeeper 3.8."""
 import pathlib
 import random
 import re
@@ -43,7 +43,7 @@ def fill(c, seed, count=150):
             else:
                 victim = c.create(f"{parent}/d{i}", b"short-lived")
                 c.delete(victim)
-        except Exception as e:  # an error is a logged transaction too
+        except Exception as e:  # a failed write is also logged as a transaction
             from kazoo import exceptions
             assert isinstance(e, (exceptions.NodeExistsError, exceptions.NoNodeError)), e
     c.create(f"{base}/ephemeral", b"", ephemeral=True)
@@ -56,7 +56,7 @@ def contents(address):
     out = zklib.tree(c)
     c.stop()
     c.close()
-    # The root and the server's own nodes change with the sessions that look.
+    # Skip /zookeeper, which the server maintains itself.
     return {p: v for p, v in out.items() if not p.startswith("/zookeeper")}
 
 
@@ -90,7 +90,7 @@ def test_acknowledged_writes_survive_sigkill_at_any_moment(kz, tmp_path):
         c.create(f"/r{round_}", b"")
         pending = [(i, c.create_async(f"/r{round_}/n{i}", b"x" * 50)) for i in range(400)]
         stop_at = r.randrange(1, 400)
-        wait_for("some answers", lambda: pending[stop_at - 1][1].ready())
+        wait_for("some responses", lambda: pending[stop_at - 1][1].ready())
         server.kill()
         acknowledged = []
         for i, result in pending:
@@ -112,7 +112,7 @@ def test_acknowledged_writes_survive_sigkill_at_any_moment(kz, tmp_path):
     server.stop()
 
 
-def test_a_torn_tail_loses_nothing_but_itself(kz, tmp_path):
+def test_torn_write_loses_only_the_last_transaction(kz, tmp_path):
     server = zklib.ZkServer(kz, tmp_path).start()
     c = zklib.client(server.address)
     for i in range(20):
@@ -123,8 +123,8 @@ def test_a_torn_tail_loses_nothing_but_itself(kz, tmp_path):
     log = server.logs()[-1]
     whole = log.read_bytes()
     end = len(whole.rstrip(b"\0"))
-    for cut in (end - 1, end - 5, end - 40):
-        log.write_bytes(whole[:cut] + b"\0" * 5000)
+    for length in (end - 1, end - 5, end - 40):
+        log.write_bytes(whole[:length] + b"\0" * 5000)
         for path in server.logs():
             if path != log:
                 path.unlink()
@@ -148,7 +148,7 @@ def test_empty_and_short_last_logs(kz, tmp_path):
         assert not (server.version_2 / "log.ff").exists()
 
 
-def test_a_wrong_checksum_is_refused_by_name(kz, tmp_path):
+def test_wrong_checksum_fails_the_start_and_names_the_file(kz, tmp_path):
     server = zklib.ZkServer(kz, tmp_path).start()
     c = zklib.client(server.address)
     for i in range(5):
@@ -165,7 +165,7 @@ def test_a_wrong_checksum_is_refused_by_name(kz, tmp_path):
     assert re.search(rf"{log} is damaged at byte \d+: wrong checksum .*zkTxnLogToolkit.sh", process.output())
 
 
-def test_a_sector_of_zeros_after_a_clean_stop_is_refused(kz, tmp_path):
+def test_zeroed_sector_after_a_clean_stop_fails_the_start(kz, tmp_path):
     server = zklib.ZkServer(kz, tmp_path).start()
     c = zklib.client(server.address)
     for i in range(10):
@@ -183,7 +183,7 @@ def test_a_sector_of_zeros_after_a_clean_stop_is_refused(kz, tmp_path):
         assert log.stat().st_size == len(whole)
 
 
-def test_a_damaged_end_mark_is_refused_and_mended_without_loss(kz, tmp_path):
+def test_corrupt_end_marker_fails_the_start_and_is_repaired_without_loss(kz, tmp_path):
     server = zklib.ZkServer(kz, tmp_path).start()
     c = zklib.client(server.address)
     for i in range(20):
@@ -198,19 +198,19 @@ def test_a_damaged_end_mark_is_refused_and_mended_without_loss(kz, tmp_path):
     data[mark] = 0x43
     log.write_bytes(data)
     assert server.launch().process.ends() == 1
-    said = server.process.output()
-    assert re.search(rf"{log} is damaged at byte \d+: wrong end mark after zxid 0x\w+\. The transaction itself is whole", said)
+    output = server.process.output()
+    assert re.search(rf"{log} is damaged at byte \d+: wrong end mark after zxid 0x\w+\. The transaction itself is whole", output)
     assert log.read_bytes() == data
-    command, mended = re.search(r"Mend it: zkTxnLogToolkit.sh (.*) \(put (\S+) in its place\)", said).groups()
+    command, repaired = re.search(r"Mend it: zkTxnLogToolkit.sh (.*) \(put (\S+) in its place\)", output).groups()
     assert "END MARK FIXED" in kzlib.run(kz, "zk-txn-log-toolkit", *command.split(), check=0).stdout
-    pathlib.Path(mended).rename(log)
+    pathlib.Path(repaired).rename(log)
     server.start()
     assert contents(server.address) == before
     server.stop()
 
 
-def test_each_start_leaves_a_snapshot_of_everything(kz, tmp_path):
-    """What people copy for a backup: restart, take the newest snapshot."""
+def test_each_start_writes_a_complete_snapshot(kz, tmp_path):
+    """A common backup method is to restart the server and copy the newest snapshot."""
     server = zklib.ZkServer(kz, tmp_path / "a").start()
     for round_ in range(3):
         c = zklib.client(server.address)
@@ -230,7 +230,7 @@ def test_each_start_leaves_a_snapshot_of_everything(kz, tmp_path):
     server.stop()
 
 
-def test_a_directory_in_use_is_refused(kz, tmp_path):
+def test_data_directory_in_use_is_rejected(kz, tmp_path):
     server = zklib.ZkServer(kz, tmp_path / "a").start()
     other = zklib.ZkServer(kz, tmp_path / "b", data=server.data)
     assert other.launch().process.ends() == 3
@@ -238,7 +238,7 @@ def test_a_directory_in_use_is_refused(kz, tmp_path):
     server.stop()
 
 
-def test_a_port_in_use_is_one_clear_line(kz, tmp_path):
+def test_port_in_use_is_reported(kz, tmp_path):
     server = zklib.ZkServer(kz, tmp_path / "a").start()
     other = zklib.ZkServer(kz, tmp_path / "b")
     other.config.write_text(other.config.read_text().replace(str(other.port), str(server.port)))
@@ -247,7 +247,7 @@ def test_a_port_in_use_is_one_clear_line(kz, tmp_path):
     server.stop()
 
 
-def test_separate_log_directory_and_mix_up(kz, tmp_path):
+def test_separate_log_directory_and_swapped_directories(kz, tmp_path):
     server = zklib.ZkServer(kz, tmp_path, f"dataLogDir={tmp_path}/txn\n").start()
     c = filled(server, 1)
     c.stop()
@@ -263,10 +263,10 @@ def test_separate_log_directory_and_mix_up(kz, tmp_path):
 
 # ---- Apache ZooKeeper 3.8 (Debian's package) ----
 
-# What either server says of data that it does not like.
+# Log messages of either server that indicate corrupt or inconsistent data.
 BAD = re.compile(r"digests? .*not match|is not covering the snapshot digest|problem reading snap|CRC|Unable to load database|"
                  r"\(highestZxid\)|are missing before byte", re.I)
-# Apache writes a snapshot under its final name: SIGKILL can leave half of one, which both pass over with this line.
+# Apache writes a snapshot under its final name, so SIGKILL can leave a partial one. Both servers skip it with this message.
 HALF_A_SNAPSHOT = re.compile(r".*problem reading snap.*", re.I)
 
 
@@ -277,7 +277,7 @@ def apache(tmp_path, data, extra=""):
 
 @pytest.mark.parametrize("how, compression", [(signal.SIGTERM, "none"), (signal.SIGKILL, "none"), (signal.SIGKILL, "gz"),
                                               (signal.SIGTERM, "snappy")])
-def test_apache_opens_ours_and_we_open_it_again(kz, tmp_path, how, compression):
+def test_data_directory_alternates_between_kz_and_apache(kz, tmp_path, how, compression):
     extra = f"snapshot.compression.method={compression}\n" if compression != "none" else ""
     server = zklib.ZkServer(kz, tmp_path / "kz", SETTINGS + extra).start()
     held = filled(server, 1)

@@ -1,4 +1,4 @@
-"""kz answers as Apache ZooKeeper does (tests/lib/zkdifferential.py): permissions, quotas, SASL."""
+"""Differential tests against Apache ZooKeeper (see tests/lib/zkdifferential.py): ACLs, quotas and SASL."""
 import hashlib
 import re
 import shutil
@@ -33,12 +33,12 @@ def use_nodes(s):
         s("getACL", buf(path))
 
 
-def permissions(book):
-    make = book.session("maker")
+def permissions(recorder):
+    creator = recorder.session("maker")
     for name, acl in ACL_NODES.items():
-        make("create", create("/" + name, name.encode(), acl))
-    use_nodes(book.session("nobody"))
-    bob = book.session("bob")
+        creator("create", create("/" + name, name.encode(), acl))
+    use_nodes(recorder.session("nobody"))
+    bob = recorder.session("bob")
     bob("whoAmI", listed="pairs")
     bob.auth("digest", "bob:pw")
     bob.auth("digest", "bob:pw")
@@ -51,26 +51,26 @@ def permissions(book):
     bob.auth("ip", "")
     bob("whoAmI", listed="pairs")
     look(bob, "/mine")
-    look(make, "/mine")
-    boss = book.session("super")
-    boss.auth("digest", "super:admin")
-    boss("whoAmI", listed="pairs")
-    use_nodes(boss)
-    boss("create", create("/boss", b"", acls((31, "auth", ""))), label="auth as super")
-    boss("setData", set_data("/zookeeper/config", b"changed"))
-    boss("setData", set_data("/zookeeper", b"changed"))
-    boss("delete", path_int("/zookeeper/config"))
-    make("setData", set_data("/zookeeper/config", b"x"))
+    look(creator, "/mine")
+    super_user = recorder.session("super")
+    super_user.auth("digest", "super:admin")
+    super_user("whoAmI", listed="pairs")
+    use_nodes(super_user)
+    super_user("create", create("/boss", b"", acls((31, "auth", ""))), label="auth as super")
+    super_user("setData", set_data("/zookeeper/config", b"changed"))
+    super_user("setData", set_data("/zookeeper", b"changed"))
+    super_user("delete", path_int("/zookeeper/config"))
+    creator("setData", set_data("/zookeeper/config", b"x"))
     for scheme, data in (("world", "anyone"), ("none", "x"), ("sasl", "bob"), ("super", "x"), ("x509", "x"), ("", ""), (None, None),
                          ("digest", None), ("ensemble", "other"), ("ensemble", "mine"), ("ensemble", ""), ("ensemble", None), ("auth", "")):
-        t = book.session(f"auth {scheme} {data}")
+        t = recorder.session(f"auth {scheme} {data}")
         t.auth(scheme, data)
         t("whoAmI", listed="pairs")
         t("exists", path_watch("/none"))
-    t = book.session("auth cut off")
+    t = recorder.session("auth cut off")
     t("auth", i32(0) + buf("digest"), xid=-4)
     t("exists", path_watch("/none"))
-    t = book.session("own xid")
+    t = recorder.session("own xid")
     t("auth", i32(7) + buf("digest") + buf("u:p"), xid=12)
     t("whoAmI", listed="pairs")
 
@@ -91,39 +91,39 @@ def test_permissions_with_other_settings(kz, tmp_path):
             "authProvider.2=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n")
 
 
-def enforced(book, by_address=False):
-    s = book.session("no credentials")
+def enforced(recorder, by_address=False):
+    s = recorder.session("no credentials")
     s.ping()
     s("exists", path_watch("/"))
-    if by_address:  # everybody has one
+    if by_address:  # every client has an ip identity
         s.ping()
     else:
         s.expect_close()
-    s = book.session("digest")
+    s = recorder.session("digest")
     s.auth("digest", "bob:pw")
     s("create", create("/x"))
     s("whoAmI", listed="pairs")
     s("closeSession")
-    s = book.session("only ping")
+    s = recorder.session("only ping")
     s.ping()
-    s = book.session("close without credentials")
+    s = recorder.session("close without credentials")
     s("closeSession")
 
 
 def test_enforced_authentication(kz, tmp_path):
     compare(kz, tmp_path, enforced, "enforce.auth.enabled=true\nenforce.auth.schemes=digest\n")
-    compare(kz, tmp_path / "ip", lambda book: enforced(book, by_address=True), "enforce.auth.enabled=true\nenforce.auth.schemes=digest,ip\n")
+    compare(kz, tmp_path / "ip", lambda recorder: enforced(recorder, by_address=True), "enforce.auth.enabled=true\nenforce.auth.schemes=digest,ip\n")
 
 
-def quotas(book):
-    s = book.session()
+def quotas(recorder):
+    s = recorder.session()
     q = "/zookeeper/quota"
 
     def quota(root, text, stats=True):
-        made = ""
+        prefix = ""
         for part in root.strip("/").split("/"):
-            made += "/" + part
-            s("create", create(q + made))
+            prefix += "/" + part
+            s("create", create(q + prefix))
         s("create", create(q + root + "/zookeeper_limits", text))
         if stats:
             s("create", create(q + root + "/zookeeper_stats", b"count=0,bytes=0"))
@@ -161,7 +161,7 @@ def quotas(book):
     show("/a")
     s("create", create("/ab", b"z" * 100))
     show("/a")
-    # Nested: the deepest one counts, alone.
+    # With nested quotas, only the deepest applies.
     quota("/a/b", b"count=2,bytes=-1=;byteHardLimit=-1;countHardLimit=2")
     s("create", create("/a/b/1", b"1"))
     s("create", create("/a/b/2", b"1"))
@@ -179,7 +179,7 @@ def quotas(book):
     s("delete", path_int("/a/b/5"))
     s("delete", path_int(q + "/a/b"))
     show("/a", "/a/b")
-    # Limits before the node, and what is no number.
+    # Limits that are set before the znode exists, and malformed limits.
     quota("/later", b"count=1,bytes=3=;byteHardLimit=3;countHardLimit=1")
     s("create", create("/later", b"12"))
     s("create", create("/later/x", b""))
@@ -190,7 +190,7 @@ def quotas(book):
     show("/later")
     s("create", create("/later", b"1", flags=1))
     show("/later")
-    t = book.session("owner of an ephemeral")
+    t = recorder.session("owner of an ephemeral")
     s("delete", path_int("/later"))
     t("create", create("/later", b"12", flags=1))
     show("/later")
@@ -208,10 +208,10 @@ def quotas(book):
     look(s, "/")
 
 
-def quotas_after_a_crash(book):
-    quotas(book)
-    book.server.restart()
-    s = book.session("restarted")
+def quotas_after_a_crash(recorder):
+    quotas(recorder)
+    recorder.server.restart()
+    s = recorder.session("restarted")
     show_quotas(s)
     s("create", create("/a/once", b"x" * 20))
     s("setData", set_data("/a", b"x" * 20))
@@ -228,11 +228,11 @@ def show_quotas(s):
 def test_quotas_enforced(kz, tmp_path):
     settings = "enforceQuota=true\n"
     compare(kz, tmp_path, quotas_after_a_crash, settings)
-    # A snapshot's statistics are not believed but counted: both read the one that the original took at its second start.
+    # Quota statistics are recomputed when a snapshot is loaded. Both servers load the snapshot that Apache wrote at its second start.
     shutil.copytree(tmp_path / "apache" / "zk-data", tmp_path / "again" / "data")
 
-    def statistics(book):
-        show_quotas(book.session())
+    def statistics(recorder):
+        show_quotas(recorder.session())
 
     same(transcript(Apache(tmp_path / "apache", settings, ()), statistics), transcript(Ours(kz, tmp_path / "again", settings, ()), statistics))
 
@@ -264,32 +264,32 @@ def md5_response(nonce, user, password, /, **other):
     return ",".join(f"{k}={v}" for k, v in d.items() if v is not None).encode()
 
 
-def sasl(book):
+def sasl(recorder):
     def log_in(s, user, password, **other):
         reply = s.c.call("sasl", buf(b""))
         challenge = reply[3][4:].decode()
         nonce = re.search('nonce="([^"]*)"', challenge)
         if nonce is None:
-            book.note(s.name, "challenge", reply)
+            recorder.note(s.name, "challenge", reply)
             return
-        # The order of directives is Java's hash map's.
+        # The order of the directives depends on Java's HashMap.
         directives = sorted(challenge.replace(nonce[1], "<nonce>").split(","))
-        book.note(s.name, "challenge", reply[:3], directives)
+        recorder.note(s.name, "challenge", reply[:3], directives)
         try:
             xid, zxid, err, token = s.c.call("sasl", buf(md5_response(nonce[1], user, password, **other)))
-            book.note(s.name, user, xid, zxid, err, token[4:12] if len(token) > 4 else token, len(token))
+            recorder.note(s.name, user, xid, zxid, err, token[4:12] if len(token) > 4 else token, len(token))
         except Closed:
-            book.note(s.name, user, "closed")
+            recorder.note(s.name, user, "closed")
         s("whoAmI", listed="pairs")
         s("exists", path_watch("/"))
 
     for user, password in (("bob", "bobsecret"), ("j\u00f6rg", "gr\u00fcn"), ("bob", "wrong"), ("eve", "x"), ("super", "adminsecret")):
-        log_in(book.session(f"login of {user} with {password}"), user, password)
+        log_in(recorder.session(f"login of {user} with {password}"), user, password)
     for n, other in enumerate(({"authzid": None}, {"authzid": '"super"'}, {"qop": None}, {"maxbuf": None}, {"charset": None}, {"nc": "00000002"},
                                {"nonce": '"x"'}, {"realm": '"x"'}, {"digest-uri": '"zookeeper/x"'}, {"qop": "auth-conf"}, {"cnonce": None},
                                {"response": "0" * 32}, {"username": None})):
-        log_in(book.session(f"variant {n}"), "bob", "bobsecret", **other)
-    bob, super_user, other = book.session("bob"), book.session("super"), book.session("other")
+        log_in(recorder.session(f"variant {n}"), "bob", "bobsecret", **other)
+    bob, super_user, other = recorder.session("bob"), recorder.session("super"), recorder.session("other")
     log_in(bob, "bob", "bobsecret")
     log_in(super_user, "super", "adminsecret")
     for n, acl in enumerate((acls((31, "sasl", "bob")), acls((31, "auth", "")), acls((1, "sasl", "bob"), (2, "sasl", "eve")), acls((31, "sasl", "")),
@@ -300,13 +300,13 @@ def sasl(book):
             look(s, f"/s{n}")
             s("setData", set_data(f"/s{n}", b"y"))
     other("sasl", buf(None))
-    early = book.session("a token too early")
+    early = recorder.session("a token too early")
     xid, zxid, err, token = early.c.call("sasl", buf(b"x"))
-    book.note("too early", xid, zxid, err, token[4:13])
+    recorder.note("too early", xid, zxid, err, token[4:13])
     early("exists", path_watch("/"))
-    cut = book.session("cut off")
-    cut("sasl", b"\0\0")
-    cut("exists", path_watch("/"))
+    truncated = recorder.session("cut off")
+    truncated("sasl", b"\0\0")
+    truncated("exists", path_watch("/"))
 
 
 PROVIDER = "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n"

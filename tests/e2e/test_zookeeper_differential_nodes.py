@@ -1,4 +1,5 @@
-"""kz answers as Apache ZooKeeper does (tests/lib/zkdifferential.py): paths, creations, versions, lifetimes, watches."""
+"""Differential tests against Apache ZooKeeper (see tests/lib/zkdifferential.py): paths, create modes, versions, container and TTL znodes,
+and watches."""
 import struct
 
 import kzlib
@@ -12,8 +13,8 @@ PATHS = ["", "/", "//", "a", "a/b", "/p/", "/p//c", "/./p", "/p/.", "/p/..", "/.
          "/zookeeper/quota", "/zookeeper/config", "/zookeeper/quota/", "/zookeeper/x", "/zookeeper/config/x", "/no/parent", "/no", "/p"]
 
 
-def paths(book):
-    s = book.session()
+def paths(recorder):
+    s = recorder.session()
     s("create", create("/p", b"parent"))
     for path in PATHS:
         path = path.encode("utf-8", "surrogatepass")
@@ -39,16 +40,17 @@ def test_paths(kz, tmp_path):
     compare(kz, tmp_path, paths)
 
 
-def creations(book):
-    s = book.session()
+def creations(recorder):
+    s = recorder.session()
     for op in ("create", "create2", "createContainer"):
         for flags in range(-1, 9):
             s(op, create(f"/{op}-{flags}-", b"data", flags=flags))
-            if op != "createContainer" or flags not in (1, 3):  # there the answer says whether the change is still under way
+            # for these, the error code depends on whether the parent's creation is still in flight
+            if op != "createContainer" or flags not in (1, 3):
                 s("create", create(f"/{op}-{flags}-/child", None))
     for flags in range(-1, 9):
         for ttl in (-2, -1, 0, 1, 500_000, (1 << 40) - 1, 1 << 40, (1 << 63) - 1):
-            if flags in (5, 6) or ttl >= 0:  # the original ends when it applies others
+            if flags in (5, 6) or ttl >= 0:  # Apache ZooKeeper exits when it applies the other combinations
                 s("createTTL", create_ttl(f"/ttl-{flags}-{ttl}", ttl, flags))
     s("create", create("/eph", flags=1))
     s("create", create("/eph/child"))
@@ -87,7 +89,7 @@ def creations(book):
     s("getEphemerals", buf("/e"), listed="names")
     s("closeSession")
     s.expect_close()
-    t = book.session("b")
+    t = recorder.session("b")
     look(t, "/")
     look(t, "/null")
     look(t, "/createContainer-4-")
@@ -101,8 +103,8 @@ def test_creations_without_extended_types(kz, tmp_path):
     compare(kz, tmp_path, creations)
 
 
-def versions(book):
-    s = book.session()
+def versions(recorder):
+    s = recorder.session()
     s("create", create("/v", b"0"))
     for version in (0, 0, 1, -1, -2, 5, 2**31 - 1, -2**31):
         s("setData", set_data("/v", b"x" * 3, version))
@@ -145,13 +147,13 @@ def test_versions_and_multi(kz, tmp_path):
     compare(kz, tmp_path / "ttl", versions, "extendedTypesEnabled=true\n")
 
 
-def lifetimes(book):
-    """Containers and TTL nodes go by themselves, when they are empty and were used, or old."""
-    s, w = book.session(), book.session("watcher")
-    poll = Connection(book.port)
+def lifetimes(recorder):
+    """The server deletes a container after its last child is deleted, and a childless TTL znode after its TTL."""
+    s, w = recorder.session(), recorder.session("watcher")
+    poll = Connection(recorder.port)
 
     def gone(*paths):
-        kzlib.wait_for(f"the end of {paths}", lambda: all(poll.call("exists", path_watch(path))[2] == -101 for path in paths))
+        kzlib.wait_for(f"{paths} to be deleted", lambda: all(poll.call("exists", path_watch(path))[2] == -101 for path in paths))
         w.ping()
         for path in paths:
             s("exists", path_watch(path))
@@ -162,10 +164,10 @@ def lifetimes(book):
     s("create", create("/c/inner/x"))
     w("addWatch", path_int("/", 1))
     s("delete", path_int("/c/inner/x"))
-    gone("/c/inner", "/c")  # at once: the second ends soon after the first, whatever is asked between
+    gone("/c/inner", "/c")  # wait for both, because the parent is deleted shortly after the child
     s("createTTL", create_ttl("/ttl", 100))
     gone("/ttl")
-    s("createTTL", create_ttl("/parent", 6000))  # long enough for its child to come
+    s("createTTL", create_ttl("/parent", 6000))  # long enough to create the child first
     s("create", create("/parent/child"))
     s("createTTL", create_ttl("/seq-", 100, flags=6))
     gone("/seq-0000000004")
@@ -182,8 +184,8 @@ def test_lifetimes(kz, tmp_path):
     compare(kz, tmp_path, lifetimes, "extendedTypesEnabled=true\n", ["-Dznode.container.checkIntervalMs=300"])
 
 
-def watches(book):
-    w, s = book.session("watcher"), book.session("writer")
+def watches(recorder):
+    w, s = recorder.session("watcher"), recorder.session("writer")
     s("create", create("/w"))
 
     def step(op, body):
@@ -216,7 +218,7 @@ def watches(book):
             for kind in (1, 1, 2, 2, 3, 0):
                 w("removeWatches", path_int(path, kind))
             run_changes()
-    # Several at once, on one node and above it.
+    # Several watches at once, on one znode and on its ancestors.
     w("addWatch", path_int("/w", 1))
     w("addWatch", path_int("/w/a", 0))
     w("addWatch", path_int("/", 1))
@@ -231,8 +233,8 @@ def watches(book):
     run_changes()
     w("removeWatches", path_int("/none", 3))
     w("checkWatches", path_int("/w/a/", 3))
-    # The watches of a connection go with it; another one arms them again.
-    v = book.session("second watcher", session=w.c.session, password=w.c.password, last_zxid=0)
+    # Watches are removed with their connection. A new connection registers them again.
+    v = recorder.session("second watcher", session=w.c.session, password=w.c.password, last_zxid=0)
     w.expect_close()
     w = v
     run_changes()
@@ -248,7 +250,7 @@ def watches(book):
             w("removeWatches", path_int("/", 3))
             w("removeWatches", path_int("/w/r", 3))
     w("setWatches", i64(0), xid=-8)
-    # Own changes: the event comes before the answer.
+    # For a client's own change, the event precedes the response.
     s("getData", path_watch("/w", True))
     s("getChildren", path_watch("/w", True), listed="names")
     s("setData", set_data("/w", b"own"))

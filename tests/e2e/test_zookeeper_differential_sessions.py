@@ -1,4 +1,5 @@
-"""kz answers as Apache ZooKeeper does (tests/lib/zkdifferential.py): malformed requests, sessions, and the scripts through a follower."""
+"""Differential tests against Apache ZooKeeper (see tests/lib/zkdifferential.py): malformed requests, sessions, and all scripts through a
+follower."""
 import pytest
 
 from test_zookeeper_differential_access import SUPER, permissions, quotas
@@ -7,9 +8,9 @@ from zkdifferential import Three, compare, create, create_ttl, look, path_int, p
 from zkwire import OPEN, Closed, Connection, acls, buf, i32, i64, multi, vec
 
 
-def malformed(book):
-    """Bodies cut at every place, null and negative lengths: answered, never a crash; connections that must close do."""
-    s = book.session()
+def malformed(recorder):
+    """Bodies truncated at every position, and invalid lengths. The server responds or closes the connection, but never crashes."""
+    s = recorder.session()
     s("create", create("/t", b"data"))
     bodies = {"create": create("/t/c", b"d", acls((31, "world", "anyone"))), "create2": create("/t/c"), "delete": path_int("/t/c"),
               "exists": path_watch("/t"), "getData": path_watch("/t"), "setData": set_data("/t", b"new"), "getACL": buf("/t"),
@@ -30,71 +31,71 @@ def malformed(book):
     look(s, "/t")
     look(s, "/")
     for op in (0, 10, 12345, 23, 108, -1, -12, 99):
-        t = book.session(f"op {op}")
+        t = recorder.session(f"op {op}")
         t(op, b"", label="unknown")
         t.expect_close()
-    # Frames of all lengths: what is too short for a header closes the connection, what is too large too.
+    # A frame that is too short for a header, or too large, closes the connection.
     for n in (0, 1, 4, 7):
-        t = book.session(f"a frame of {n} bytes")
+        t = recorder.session(f"a frame of {n} bytes")
         t.c.frame(b"\0" * n)
         t.expect_close()
     for length in (-1, 0xfffff + 1, 2**31 - 1):
-        t = book.session(f"a frame that says {length}")
+        t = recorder.session(f"a frame that says {length}")
         t.c.socket.sendall(i32(length))
         t.expect_close()
     rest = len(create("/large", b"")) + 8
     for size in (0xfffff - rest - 1, 0xfffff - rest, 0xfffff - rest + 1):
-        t = book.session(f"data of {size}")
+        t = recorder.session(f"data of {size}")
         t("create", create("/large", b"x" * size), label=f"of {size}")
         t("getChildren2", path_watch("/large"))
         t("delete", path_int("/large"))
-    # Instead of a connect request.
+    # Truncated connect requests.
     whole = i32(0) + i64(0) + i32(10000) + i64(0) + buf(b"\0" * 16)
     for n in (0, 4, 12, 20, 27, 30):
-        c = Connection(book.port, connect=False)
+        c = Connection(recorder.port, connect=False)
         c.frame(whole[:n])
         try:
-            book.note("connect request cut", n, c.read_frame())
+            recorder.note("connect request cut", n, c.read_frame())
         except Closed:
-            book.note("connect request cut", n, "closed")
-    look(book.session("end"), "/")
+            recorder.note("connect request cut", n, "closed")
+    look(recorder.session("end"), "/")
 
 
 def test_malformed(kz, tmp_path):
     compare(kz, tmp_path, malformed)
 
 
-def sessions(book):
+def sessions(recorder):
     for timeout in (-1, 0, 1, 3999, 4000, 5000, 40000, 40001, 2**31 - 1):
-        book.session(f"timeout {timeout}", timeout_ms=timeout)("closeSession")
-    a = book.session("old client", tail=b"")
+        recorder.session(f"timeout {timeout}", timeout_ms=timeout)("closeSession")
+    a = recorder.session("old client", tail=b"")
     a("create", create("/e", flags=1))
-    b = book.session("taken over", session=a.c.session, password=a.c.password)
+    b = recorder.session("taken over", session=a.c.session, password=a.c.password)
     a.expect_close()
     b("getEphemerals", buf("/"))
     b("getData", path_watch("/e"))
-    unknown = Connection(book.port, session=1234567, password=b"0" * 16)
-    book.note("unknown session", unknown.connect_response)
+    unknown = Connection(recorder.port, session=1234567, password=b"0" * 16)
+    recorder.note("unknown session", unknown.connect_response)
     with pytest.raises(Closed):
-        Connection(book.port, last_zxid=1 << 40)
-    # Last: the original lets anybody close a session's connection so.
-    wrong = Connection(book.port, session=a.c.session, password=b"0" * 16)
-    book.note("wrong password", wrong.connect_response)
-    c = book.session("again", session=a.c.session, password=a.c.password)
+        Connection(recorder.port, last_zxid=1 << 40)
+    # This comes last, because in Apache ZooKeeper a wrong password closes the session's current connection.
+    wrong = Connection(recorder.port, session=a.c.session, password=b"0" * 16)
+    recorder.note("wrong password", wrong.connect_response)
+    c = recorder.session("again", session=a.c.session, password=a.c.password)
     c("closeSession")
     c.expect_close()
-    gone = Connection(book.port, session=a.c.session, password=a.c.password)
-    book.note("closed session", gone.connect_response)
-    book.session("last")("exists", path_watch("/e"))
+    gone = Connection(recorder.port, session=a.c.session, password=a.c.password)
+    recorder.note("closed session", gone.connect_response)
+    recorder.session("last")("exists", path_watch("/e"))
 
 
 def test_sessions(kz, tmp_path):
     compare(kz, tmp_path, sessions, lasting="")
 
 
-def everything(book):
+def everything(recorder):
     for script in (paths, creations, versions, watches, permissions, quotas, malformed, sessions):
-        script(book)
+        script(recorder)
 
 
 @pytest.mark.parametrize("extra", ["", "enableEagerACLCheck=true\n"], ids=["", "eager"])
@@ -103,8 +104,8 @@ def test_through_a_follower(kz, tmp_path, extra):
     extra += SUPER + "extendedTypesEnabled=true\nenforceQuota=true\n"
     mine = transcript(Three(kz, tmp_path / "kz", "kz", extra), everything)
     for attempt in range(4):
-        # Busy servers of Apache 3.8.0 at times leave a write without an answer, until the session ends, or compare it with quotas
-        # that do not yet count the one before: what differs has to differ again.
+        # Under load, Apache 3.8.0 sometimes never responds to a write, or checks it against quota statistics that lack the previous write.
+        # Retry, so that only a repeatable difference fails the test.
         try:
             return same(transcript(Three(kz, tmp_path / f"apache{attempt}", "apache", extra), everything), mine)
         except (TimeoutError, AssertionError):

@@ -1,4 +1,4 @@
-"""Keys of zoo.cfg that change how the server works inside, seen from outside; against Apache ZooKeeper 3.8 where it says something."""
+"""zoo.cfg keys that change the server's internal behavior. Where Apache ZooKeeper 3.8 has observable output, kz is compared with it."""
 import re
 import time
 
@@ -22,23 +22,23 @@ def server(kz, tmp_path, request):
 # ---- audit.enable ----
 
 def changes(address):
-    """Every audited operation, in ways that succeed and fail; ephemerals that go with a session."""
+    """Runs every audited operation, with success and with failure, and closes a session that owns an ephemeral."""
     c = zklib.client(address, auth_data=[("digest", "alice:secret")])
     t = c.transaction()
 
-    def refused(call, *args, **kw):
+    def assert_fails(call, *args, **kw):
         with pytest.raises(KazooException):
             call(*args, **kw)
 
     c.create("/a", b"1")
     c.create("/a/seq-", b"", sequence=True)
-    refused(c.create, "/a")
-    refused(c.create, "/none/b", ephemeral=True)
+    assert_fails(c.create, "/a")
+    assert_fails(c.create, "/none/b", ephemeral=True)
     c.create("/gone", ephemeral=True)
     c.set("/a", b"2")
-    refused(c.set, "/a", b"3", version=7)
+    assert_fails(c.set, "/a", b"3", version=7)
     c.set_acls("/a", [make_acl("world", "anyone", all=True), make_acl("ip", "127.0.0.1", read=True)])
-    refused(c.set_acls, "/none", [make_acl("world", "anyone", read=True)])
+    assert_fails(c.set_acls, "/none", [make_acl("world", "anyone", read=True)])
     t.create("/t", b"", ephemeral=True)
     t.create("/t2-", b"", sequence=True)
     t.set_data("/a", b"4")
@@ -49,8 +49,8 @@ def changes(address):
     t.create("/t3", b"")
     t.delete("/none")
     assert all(isinstance(r, Exception) for r in t.commit())
-    refused(c.delete, "/a")
-    refused(c.delete, "/none")
+    assert_fails(c.delete, "/a")
+    assert_fails(c.delete, "/none")
     c.get("/a")
     c.delete("/a/seq-0000000000")
     c.stop()
@@ -58,7 +58,7 @@ def changes(address):
 
 
 def audited(text, logger):
-    """[(level, fields)] without what differs between two runs: session ids, the order of users."""
+    """Returns [(level, fields)], with session ids and the order of users normalized."""
     out = []
     for level, message in re.findall(logger, text, re.M):
         fields = dict(f.split("=", 1) for f in message.split("\t"))
@@ -70,13 +70,13 @@ def audited(text, logger):
 
 
 @pytest.mark.parametrize("server", ["audit.enable=true\n"], indirect=True)
-def test_the_audit_log_is_apaches(server, tmp_path):
+def test_audit_log_matches_apache(server, tmp_path):
     apache = kzlib.ApacheZooKeeper(tmp_path / "apache", extra="audit.enable=true\n").wait_ready()
     try:
         for address in (server.address, apache.address):
             changes(address)
         last = "ephemeralZNodeDeletionOnSessionCloseOrExpire\tznode=/gone\tresult=success"
-        kzlib.wait_for("Apache's log of the session's end", lambda: last in apache.output())
+        kzlib.wait_for("Apache to log the session close", lambda: last in apache.output())
     finally:
         apache.stop()
     server.stop()
@@ -84,7 +84,7 @@ def test_the_audit_log_is_apaches(server, tmp_path):
     ours = audited(log, r"^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3} (\w+) audit\.Slf4jAuditLogger: (.*)$")
     theirs = audited(apache.output(), r"(\w+) org\.apache\.zookeeper\.audit\.Slf4jAuditLogger - (.*)$")
     assert len(ours) == len(log.splitlines()) and len(ours) == 20
-    # Its shutdown hook and its log end at the same time: the last line may be missing there.
+    # Apache's shutdown hook races with its logger, so its last line may be missing.
     assert ours.pop()[1] == {"user": ours[0][1]["user"], "operation": "serverStop", "result": "invoked"}
     if theirs[-1][1]["operation"] == "serverStop":
         theirs.pop()
@@ -95,10 +95,10 @@ def test_the_audit_log_is_apaches(server, tmp_path):
 # ---- flushDelay ----
 
 @pytest.mark.parametrize("server", ["flushDelay=600\nmaxWriteQueuePollTime=300\n"], indirect=True)
-def test_a_flush_delay_waits_for_more(server):
+def test_flush_delay_batches_writes(server):
     c = zklib.client(server.address)
     waited = []
-    for i in range(6):  # whoever comes late finds the delay over
+    for i in range(6):  # several samples, because a write may arrive when the delay has already elapsed
         start = time.monotonic()
         c.create(f"/alone{i}")
         waited.append(time.monotonic() - start)
@@ -112,7 +112,7 @@ def test_a_flush_delay_waits_for_more(server):
 
 
 @pytest.mark.parametrize("server", ["maxBatchSize=3\nsnapCount=16\n"], indirect=True)
-def test_no_more_transactions_than_the_batch_size_are_synced_together(server):
+def test_max_batch_size_limits_transactions_per_sync(server):
     c = zklib.client(server.address)
     for one in [c.create_async(f"/n{i:03}") for i in range(200)]:
         one.get(timeout=kzlib.LIMIT)
@@ -123,7 +123,7 @@ def test_no_more_transactions_than_the_batch_size_are_synced_together(server):
     server.start()
     c = zklib.client(server.address)
     assert len(c.get_children("/")) == 201
-    assert len(server.logs()) > 2  # new files begin in the middle of what waits
+    assert len(server.logs()) > 2  # the log rolls while transactions are queued
     c.stop()
 
 
@@ -136,13 +136,13 @@ def test_myid_is_in_every_line_of_the_log(kz, tmp_path):
         assert len(ids) > 5 and set(ids) == {"[myid:5]"}
 
 
-def test_a_taken_election_port_ends_the_server_after_its_retries(kz, tmp_path):
+def test_server_exits_after_election_port_bind_retries(kz, tmp_path):
     with Ensemble(kz, tmp_path, {1: "kz", 2: "kz"}, extra="electionPortBindRetry=2\n") as e:
         port = re.search(r"server\.1=127.0.0.1:\d+:(\d+)", e[1].config.read_text())[1]
         text = e[2].config.read_text()
         e[2].config.write_text(re.sub(r"(server\.2=127.0.0.1:\d+:)\d+", rf"\g<1>{port}", text).replace("server.1=127.0.0.1", "server.1=127.0.0.2"))
         e.start(1)
-        kzlib.wait_for("the port is taken", lambda: kzlib.can_connect(int(port)))
+        kzlib.wait_for("server 1 to bind the port", lambda: kzlib.can_connect(int(port)))
         e.start(2)
         assert e[2].process.ends() == 14
         log = e[2].process.output()
@@ -151,7 +151,7 @@ def test_a_taken_election_port_ends_the_server_after_its_retries(kz, tmp_path):
 
 
 @pytest.mark.parametrize("kinds", [{1: "kz", 2: "kz"}, {1: "kz", 2: "apache"}])
-def test_one_of_two_goes_on_alone_when_the_oracle_says_so(kz, tmp_path, kinds):
+def test_oracle_lets_one_of_two_servers_continue(kz, tmp_path, kinds):
     with Ensemble(kz, tmp_path, kinds) as e:
         for sid, m in e.members.items():
             (m.dir / "oracle").write_text("0\n")
@@ -160,12 +160,12 @@ def test_one_of_two_goes_on_alone_when_the_oracle_says_so(kz, tmp_path, kinds):
         c = zklib.client(e.addresses)
         c.create("/both")
         e[2].kill()
-        kzlib.wait_for("server 1 has no quorum", lambda: "not currently serving" in kzlib.four_letter(e[1].port, "srvr"))
+        kzlib.wait_for("server 1 to lose the quorum", lambda: "not currently serving" in kzlib.four_letter(e[1].port, "srvr"))
         (e[1].dir / "oracle").write_text("1\n")
-        kzlib.wait_for("server 1 leads alone", lambda: e[1].mode() == "leader")
-        kzlib.wait_for("it takes writes", lambda: zklib.client(e[1].address).create("/alone") == "/alone")
+        kzlib.wait_for("server 1 to become leader", lambda: e[1].mode() == "leader")
+        kzlib.wait_for("a write to succeed", lambda: zklib.client(e[1].address).create("/alone") == "/alone")
         e.start(2)
-        kzlib.wait_for("server 2 follows", lambda: e[2].mode() == "follower")
+        kzlib.wait_for("server 2 to follow", lambda: e[2].mode() == "follower")
         (e[1].dir / "oracle").write_text("0\n")
         back = zklib.client(e[2].address)
         back.sync("/")
@@ -177,7 +177,8 @@ def test_one_of_two_goes_on_alone_when_the_oracle_says_so(kz, tmp_path, kinds):
 
 
 def test_an_observer_without_a_log(kz, tmp_path):
-    """syncEnabled=false: nothing is logged; what it is told of comes back from the ensemble, and a log begins when it gets a vote."""
+    """With syncEnabled=false, an observer writes no transaction log and syncs from the leader after a restart. It starts logging when it
+    becomes a voter."""
     with zkdynamic.Dynamic(kz, tmp_path, {1: "kz", 2: "kz", 3: "kz"}, observers=(3,)) as e:
         observer = e[3]
         observer.config.write_text(observer.config.read_text() + "syncEnabled=false\n")
@@ -189,12 +190,12 @@ def test_an_observer_without_a_log(kz, tmp_path):
         assert logs(e[1]) and not logs(observer)
         observer.kill()
         observer.start()
-        kzlib.wait_for("it observes again", lambda: observer.mode() == "observer")
-        kzlib.wait_for("its data is back", lambda: zklib.client(observer.address).exists("/n19"))
+        kzlib.wait_for("the observer to rejoin", lambda: observer.mode() == "observer")
+        kzlib.wait_for("the observer to catch up", lambda: zklib.client(observer.address).exists("/n19"))
         c.create("/only-in-memory")
         admin = zkdynamic.administrator(e[1].address)
         admin.reconfig(joining=f"server.3={e.lines[3].replace('observer', 'participant')}", leaving=None, new_members=None)
-        kzlib.wait_for("it follows", lambda: observer.mode() == "follower")
+        kzlib.wait_for("the server to follow", lambda: observer.mode() == "follower")
         admin.create("/logged")
         e.wait_equal()
         observer.kill()

@@ -1,4 +1,4 @@
-"""Clients that ask ZooKeeper for gigabytes, and read them late or never: the most memory that the server ever had stays small."""
+"""Clients request gigabytes from ZooKeeper and read the responses late or never. The server's peak memory must stay small."""
 import pathlib
 import re
 
@@ -16,9 +16,9 @@ GET_FOUR = ("multiRead", multi(*[GET] * 4))
 @pytest.fixture(params=["standalone", "follower"])
 def server(kz, tmp_path, request):
     if request.param == "standalone":
-        alone = zklib.ZkServer(kz, tmp_path, "tickTime=2000\n").start()
-        yield alone
-        alone.stop()
+        standalone = zklib.ZkServer(kz, tmp_path, "tickTime=2000\n").start()
+        yield standalone
+        standalone.stop()
     else:
         with zkensemble.Ensemble(kz, tmp_path, {1: "kz", 2: "kz"}, tick_ms=2000) as ensemble:
             yield ensemble[2 if ensemble.start().wait_serving() == 1 else 1]
@@ -42,7 +42,7 @@ def send_together(c, requests):
     c.socket.sendall(b"".join(buf(i32(xid) + i32(OPS[op]) + body) for xid, (op, body) in enumerate(requests)))
 
 
-def test_reads_that_nobody_takes(server):
+def test_unread_responses_use_bounded_memory(server):
     other, before = creator(server, "/n", LARGE), peak_mb(server)
     scripts = [[GET] * 300, [set_data("/")] + [GET] * 300, [set_data("/"), GET_FOUR] * 100]
     clients = [Connection(server.port) for _ in scripts]
@@ -54,7 +54,7 @@ def test_reads_that_nobody_takes(server):
     assert peak_mb(server) - before < 100
 
 
-def test_reads_between_two_writes_are_all_answered(server):
+def test_reads_between_two_writes_all_get_a_response(server):
     c, before = creator(server, "/n"), peak_mb(server)
     send_together(c, [set_data("/n", LARGE)] + [GET] * 1000 + [set_data("/n", b"later"), GET])
     for expected, data in enumerate([b""] + [buf(LARGE)] * 1000 + [b"", buf("later")]):
@@ -65,24 +65,24 @@ def test_reads_between_two_writes_are_all_answered(server):
 
 def test_a_watcher_that_never_reads_loses_its_connection(server):
     path = "/" + "p" * 20_000
-    writer, deaf, awake = creator(server, path), Connection(server.port), Connection(server.port)
+    writer, stalled, reading = creator(server, path), Connection(server.port), Connection(server.port)
     before = peak_mb(server)
-    for c in (deaf, awake):
+    for c in (stalled, reading):
         assert c.call("addWatch", buf("/") + i32(1))[2] == 0
     for _ in range(1200):
         assert writer.call("multi", multi(*[set_data(path)] * 10))[2] == 0
-        awake.ping()
-        assert len(awake.take_events()) == 10
+        reading.ping()
+        assert len(reading.take_events()) == 10
     assert peak_mb(server) - before < 200
     assert "read faster or set fewer watches" in server.process.output()
     with pytest.raises(Closed):
-        deaf.ping()
+        stalled.ping()
 
 
-def test_connections_that_end_with_unread_answers(server):
+def test_connections_closed_with_unread_responses_release_their_memory(server):
     clients, before = [creator(server, "/n", LARGE)], peak_mb(server)
     for _ in range(80):
-        # Taking the session over closes the connection before.
+        # Resuming the session closes the previous connection.
         c = Connection(server.port, session=clients[0].session, password=clients[0].password)
         clients.append(c)
         send_together(c, [set_data("/"), GET_FOUR, GET_FOUR])

@@ -1,4 +1,4 @@
-"""A broker that loses its connection to ZooKeeper logs when it is back, and closes the sessions with which it probes."""
+"""A broker logs when it has reconnected to ZooKeeper. Brokers and tools close their probe sessions."""
 import contextlib
 import re
 import select
@@ -13,7 +13,7 @@ CLOSE_SESSION = -11
 
 
 class SessionFilter:
-    """A proxy for ZooKeeper that can reject resumed sessions and still pass new ones. It counts new sessions and requests to close one."""
+    """A ZooKeeper proxy that can reject resumed sessions while it passes new ones. It records new sessions and closeSession requests."""
 
     def __init__(self, port):
         self.target = port
@@ -79,7 +79,7 @@ def test_reconnection_is_logged_and_probe_sessions_are_closed(kz, tmp_path):
         zookeeper.stop()
 
 
-def test_a_tool_closes_the_session_with_which_it_recognizes_zookeeper(kz, tmp_path):
+def test_tool_closes_its_zookeeper_probe_session(kz, tmp_path):
     zookeeper = zklib.ZkServer(kz, tmp_path).start()
     proxy = SessionFilter(zookeeper.port)
     try:

@@ -1,4 +1,5 @@
-"""SASL DIGEST-MD5 between kz and others: kazoo and Apache's zkCli at kz's server, kz's zk-cli at Apache's, a broker at either."""
+"""SASL DIGEST-MD5: kazoo and Apache's zkCli against kz's server, kz zk-cli against both servers, a broker as client, and quorum
+authentication."""
 import pathlib
 import subprocess
 
@@ -32,16 +33,16 @@ def cli(kz, address, *command, flags="", check=0):
 
 
 @pytest.mark.parametrize("which", ["ours", "apache"])
-def test_our_shell_logs_in(kz, jaas, which, request, tmp_path):
+def test_zk_cli_authenticates(kz, jaas, which, request, tmp_path):
     address = request.getfixturevalue(which).address
     cli(kz, address, "create", "/shell", "data", "sasl:bob:cdrwa", flags=jaas["client"])
     assert cli(kz, address, "get", "/shell", flags=jaas["client"]).stdout.splitlines()[-1] == "data"
     who = cli(kz, address, "whoami", flags=jaas["client"]).stdout
     assert "sasl: bob" in who, who
-    refused = cli(kz, address, "-timeout", "3000", "get", "/shell", flags=jaas["wrong"], check=1)
-    assert "data" not in refused.stdout
-    refused = cli(kz, address, "-timeout", "3000", "get", "/shell", check=1)
-    assert "data" not in refused.stdout
+    rejected = cli(kz, address, "-timeout", "3000", "get", "/shell", flags=jaas["wrong"], check=1)
+    assert "data" not in rejected.stdout
+    rejected = cli(kz, address, "-timeout", "3000", "get", "/shell", check=1)
+    assert "data" not in rejected.stdout
     off = cli(kz, address, "-timeout", "3000", "get", "/shell", flags=jaas["client"] + " -Dzookeeper.sasl.client=false", check=1)
     assert "data" not in off.stdout
     settings = tmp_path / "client.properties"
@@ -59,16 +60,16 @@ def test_kazoo_logs_in(ours):
     def client(user, password):
         return zklib.client(ours.address, sasl_options={"mechanism": "DIGEST-MD5", "username": user, "password": password})
 
-    bob, boss = client("bob", "bobsecret"), client("super", "adminsecret")
+    bob, super_user = client("bob", "bobsecret"), client("super", "adminsecret")
     try:
         bob.create("/kazoo", b"x", acl=[make_acl("sasl", "bob", all=True)])
         assert bob.get("/kazoo")[0] == b"x"
-        assert boss.get("/kazoo")[0] == b"x"  # SASLAuthenticationProvider: the user "super" matches every sasl entry
-        boss.create("/for-boss", b"x", acl=[make_acl("sasl", "super", all=True)])
+        assert super_user.get("/kazoo")[0] == b"x"  # SASLAuthenticationProvider: the user "super" matches every sasl entry
+        super_user.create("/for-boss", b"x", acl=[make_acl("sasl", "super", all=True)])
         with pytest.raises(e.NoAuthError):
             bob.get("/for-boss")
     finally:
-        for c in (bob, boss):
+        for c in (bob, super_user):
             c.stop()
             c.close()
 
@@ -78,16 +79,16 @@ def test_apaches_shell_logs_in(ours, jaas):
         return subprocess.run(["java", "-Xmx128M", "-XX:TieredStopAtLevel=1", *flags, "-cp",
                                "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar", "org.apache.zookeeper.ZooKeeperMain",
                                "-server", ours.address, *command], capture_output=True, text=True, timeout=kzlib.LIMIT, check=False)
-    made = shell([jaas["client"]], "create", "/apache", "data", "sasl:bob:cdrwa")
-    assert "Created /apache" in made.stderr + made.stdout, made.stderr
+    created = shell([jaas["client"]], "create", "/apache", "data", "sasl:bob:cdrwa")
+    assert "Created /apache" in created.stderr + created.stdout, created.stderr
     read = shell([jaas["client"]], "get", "/apache")
     assert "data" in read.stdout.splitlines(), read.stderr
-    refused = shell([jaas["wrong"]], "get", "/apache")
-    assert "data" not in refused.stdout.splitlines()
+    rejected = shell([jaas["wrong"]], "get", "/apache")
+    assert "data" not in rejected.stdout.splitlines()
 
 
 def test_a_broker_logs_in(kz, jaas, ours, tmp_path):
-    """zookeeper.set.acl makes nodes that only the broker's own user may change."""
+    """With zookeeper.set.acl, only the broker's user may change its znodes."""
     port = kzlib.free_port()
     (tmp_path / "server.properties").write_text(
         f"broker.id=1\nlisteners=PLAINTEXT://127.0.0.1:{port}\nlog.dirs={tmp_path}/logs\nzookeeper.connect={ours.address}/kafka\n"
@@ -106,35 +107,35 @@ def test_a_broker_logs_in(kz, jaas, ours, tmp_path):
 @pytest.mark.parametrize("tool", [["zookeeper-security-migration", "--zookeeper.acl", "secure", "--zookeeper.connection.timeout", 10**9,
                                    "--zookeeper.connect"],
                                   ["topics", "--list", "--zookeeper"]], ids=lambda tool: tool[0])
-def test_a_wrong_password_ends_kafkas_tools_at_once(kz, jaas, ours, tool):
+def test_kafka_tools_fail_immediately_on_a_wrong_password(kz, jaas, ours, tool):
     p = run(kz, *tool, ours.address, env={"KAFKA_OPTS": jaas["wrong"]}, check=1)
     assert p.stderr.startswith(f"kz {tool[0]}: Auth failed") and "refuses the user or the password" in p.stderr, p.stderr
 
 
-def test_wrong_jaas_files_are_named(kz, tmp_path):
+def test_invalid_jaas_files_are_reported(kz, tmp_path):
     config = tmp_path / "zoo.cfg"
     jaas = tmp_path / "jaas.conf"
     base = f"dataDir={tmp_path}/data\nclientPort={kzlib.free_port()}\nadmin.enableServer=false\n"
 
-    def refused(extra, content=None):
+    def startup_error(extra, content=None):
         if content is not None:
             jaas.write_text(content)
         config.write_text(base + extra)
         out = run(kz, "zk-server", "start-foreground", config, check=2)
         return out.stdout + out.stderr
 
-    assert f"java.security.auth.login.config={jaas}: No such file or directory" in refused(f"java.security.auth.login.config={jaas}\n")
+    assert f"java.security.auth.login.config={jaas}: No such file or directory" in startup_error(f"java.security.auth.login.config={jaas}\n")
     named = f"java.security.auth.login.config={jaas}\n"
-    assert f"{jaas}: line 1: 'x' where '{{' after the section's name should stand" in refused(named, "Server x;")
-    assert "Krb5LoginModule is not supported" in refused(named, "Server { com.sun.security.auth.module.Krb5LoginModule required; };")
-    assert "No JAAS configuration section named 'Other' was found" in refused(named + "sasl.serverconfig=Other\n", "")
-    assert "Authentication scheme sasl is not available" in refused("sessionRequireClientSASLAuth=true\n")
+    assert f"{jaas}: line 1: 'x' where '{{' after the section's name should stand" in startup_error(named, "Server x;")
+    assert "Krb5LoginModule is not supported" in startup_error(named, "Server { com.sun.security.auth.module.Krb5LoginModule required; };")
+    assert "No JAAS configuration section named 'Other' was found" in startup_error(named + "sasl.serverconfig=Other\n", "")
+    assert "Authentication scheme sasl is not available" in startup_error("sessionRequireClientSASLAuth=true\n")
 
 
 @pytest.mark.parametrize("kinds", [{1: "kz", 2: "kz", 3: "kz"}, {1: "kz", 2: "apache", 3: "apache"}, {1: "apache", 2: "kz", 3: "kz"}],
                          ids=["kz", "kz follows Apache", "Apache follows kz"])
 def test_sasl_users_on_an_ensemble(kz, jaas, tmp_path, kinds):
-    """What a follower's client is allowed is decided by the leader, which hears who it is."""
+    """The leader checks the ACLs for a follower's client, so the follower must forward the client's identity."""
     from kazoo import exceptions as e
     from kazoo.security import make_acl
     settings = PROVIDER + f"java.security.auth.login.config={jaas['server'].split('=')[1]}\n"
@@ -143,14 +144,14 @@ def test_sasl_users_on_an_ensemble(kz, jaas, tmp_path, kinds):
         ensemble.start(1).wait_serving()
         leader, follower = 3, 1
         bob = zklib.client(ensemble[follower].address, sasl_options={"mechanism": "DIGEST-MD5", "username": "bob", "password": "bobsecret"})
-        nobody = zklib.client(ensemble[leader].address)
+        anonymous = zklib.client(ensemble[leader].address)
         try:
             bob.create("/b", b"1", acl=[make_acl("sasl", "bob", all=True)])
             bob.set("/b", b"2")
             with pytest.raises(e.NoAuthError):
-                nobody.set("/b", b"3")
+                anonymous.set("/b", b"3")
         finally:
-            for c in (bob, nobody):
+            for c in (bob, anonymous):
                 c.stop()
                 c.close()
 
@@ -170,14 +171,14 @@ def test_servers_authenticate_to_each_other(kz, jaas, tmp_path, kinds):
             ensemble.wait_equal()
             ensemble[leader].kill()
             ensemble.wait_serving()
-            wait_for("a write after the leader's end", lambda: c.retry(c.set, "/a", b"2"))
+            wait_for("a write after the leader failover", lambda: c.retry(c.set, "/a", b"2"))
         finally:
             c.stop()
             c.close()
 
 
-def test_a_server_without_the_password_stays_outside(kz, jaas, tmp_path):
-    """It neither votes nor follows; the two others do not need it."""
+def test_server_with_a_wrong_quorum_password_cannot_join(kz, jaas, tmp_path):
+    """It neither votes nor follows. The other two servers form a quorum without it."""
     wrong = tmp_path / "wrong.conf"
     wrong.write_text(pathlib.Path(jaas["server"].split("=")[1]).read_text().replace('password="peersecret"', 'password="guess"'))
     good = f"java.security.auth.login.config={jaas['server'].split('=')[1]}\n"
@@ -186,12 +187,12 @@ def test_a_server_without_the_password_stays_outside(kz, jaas, tmp_path):
         config.write_text(config.read_text().replace(good, f"java.security.auth.login.config={wrong}\n"))
         ensemble.start(1, 2).wait_serving()
         ensemble.start(3)
-        wait_for("the refusal", lambda: "unknown user or wrong password" in ensemble[1].process.output() + ensemble[2].process.output())
-        wait_for("the complaint", lambda: "Cannot authenticate to" in ensemble[3].process.output())
+        wait_for("the peers to log the rejection", lambda: "unknown user or wrong password" in ensemble[1].process.output() + ensemble[2].process.output())
+        wait_for("server 3 to log the failure", lambda: "Cannot authenticate to" in ensemble[3].process.output())
         assert ensemble[3].srvr("Mode") is None
-        # One that does not try at all.
+        # A server that does not attempt to authenticate is rejected too.
         ensemble[3].stop()
         config.write_text(config.read_text().replace(QUORUM, ""))
         ensemble.start(3)
-        wait_for("the refusal", lambda: "it does not try to authenticate" in ensemble[1].process.output() + ensemble[2].process.output())
+        wait_for("the peers to log the rejection", lambda: "it does not try to authenticate" in ensemble[1].process.output() + ensemble[2].process.output())
         assert ensemble[3].srvr("Mode") is None

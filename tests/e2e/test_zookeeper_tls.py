@@ -1,4 +1,4 @@
-"""TLS on the client ports of the ZooKeeper server: kazoo, Apache's zkCli and bare sockets; who is let in, and what the log says."""
+"""TLS on ZooKeeper's client ports with kazoo, Apache's zkCli and raw sockets: which clients are accepted, and what the server logs."""
 import json
 import socket
 import ssl
@@ -31,7 +31,7 @@ def ca(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def server(kz, ca, tmp_path_factory):
-    """Both ports, the keys in Java's formats."""
+    """A server with a plaintext port and a TLS port, using JKS and PKCS12 stores."""
     secure = kzlib.free_port()
     admin = kzlib.free_port()
     settings = certs.lines(certs.java_keys(ca.store("server", "jks"), ca.trust("p12"), prefix="ssl."))
@@ -58,7 +58,7 @@ def tls(port, ca, who=None):
     return context.wrap_socket(socket.create_connection(("127.0.0.1", port), timeout=kzlib.LIMIT), server_hostname="localhost")
 
 
-def word(sock, text):
+def four_letter_word(sock, text):
     with sock:
         sock.sendall(text.encode())
         out = b""
@@ -67,8 +67,8 @@ def word(sock, text):
         return out.decode()
 
 
-def test_a_certificate_is_an_identity(server, ca):
-    alice, boss = client(server.secure, ca, "alice"), client(server.secure, ca, "boss")
+def test_client_certificate_is_an_x509_identity(server, ca):
+    alice, super_user = client(server.secure, ca, "alice"), client(server.secure, ca, "boss")
     try:
         name = "CN=alice,O=Example\\, Inc,C=DE"
         alice.create("/hers", b"x" * 300000, acl=[make_acl("x509", name, all=True)])
@@ -80,40 +80,40 @@ def test_a_certificate_is_an_identity(server, ca):
             plain.get("/hers")
         plain.stop()
         plain.close()
-        assert len(boss.get("/hers")[0]) == 300000  # the super user
+        assert len(super_user.get("/hers")[0]) == 300000  # the super user
         assert alice.exists("/hers")
 
         def connections():
             return json.load(urllib.request.urlopen(f"http://127.0.0.1:{server.admin}/commands/connections"))
 
-        kzlib.wait_for("the others to have gone", lambda: len((now := connections())["secure_connections"]) == 2 and now["connections"] == [])
+        kzlib.wait_for("the other connections to close", lambda: len((now := connections())["secure_connections"]) == 2 and now["connections"] == [])
     finally:
-        for c in (alice, boss):
+        for c in (alice, super_user):
             c.stop()
             c.close()
 
 
 def test_four_letter_words(server, ca):
-    assert word(tls(server.secure, ca, "alice"), "ruok") == "imok"
-    assert f"secureClientPort={server.secure}\n" in word(tls(server.secure, ca, "alice"), "conf")
-    # Itself alone, once those of before have gone.
-    kzlib.wait_for("one connection", lambda: word(tls(server.secure, ca, "alice"), "cons").count("queued") == 1)
+    assert four_letter_word(tls(server.secure, ca, "alice"), "ruok") == "imok"
+    assert f"secureClientPort={server.secure}\n" in four_letter_word(tls(server.secure, ca, "alice"), "conf")
+    # After the earlier connections have closed, cons lists only its own.
+    kzlib.wait_for("one connection", lambda: four_letter_word(tls(server.secure, ca, "alice"), "cons").count("queued") == 1)
     kzlib.wait_for("one connection", lambda: kzlib.four_letter(server.port, "cons").count("queued") == 1)
     mntr = dict(line.split("\t") for line in kzlib.four_letter(server.port, "mntr").splitlines())
     assert mntr["zk_outstanding_tls_handshake"] == "0"
 
 
-def test_who_is_turned_away_is_said_once(server, ca, tmp_path):
+def test_each_failed_handshake_is_logged_once(server, ca, tmp_path):
     other = certs.Authority(tmp_path, "another authority")
     other.issue("stranger")
 
-    def new_line(fragment, knock):
+    def expect_log_line(fragment, attempt):
         before = server.process.output().count(fragment)
-        knock()
+        attempt()
         wait_for(fragment, lambda: server.process.output().count(fragment) == before + 1)
 
     def handshake(authority, who):
-        def knock():
+        def attempt():
             try:
                 sock = tls(server.secure, ca, None) if who is None else None
                 if sock is None:
@@ -124,24 +124,24 @@ def test_who_is_turned_away_is_said_once(server, ca, tmp_path):
                 assert sock.recv(4) == b""
             except (ssl.SSLError, ConnectionError):
                 pass
-        return knock
+        return attempt
 
-    new_line("certificate has expired (CN=late)", handshake(ca, "late"))
-    new_line("(CN=stranger)", handshake(other, "stranger"))
-    new_line("peer did not return a certificate", handshake(ca, None))
+    expect_log_line("certificate has expired (CN=late)", handshake(ca, "late"))
+    expect_log_line("(CN=stranger)", handshake(other, "stranger"))
+    expect_log_line("peer did not return a certificate", handshake(ca, None))
 
     def plain():
         with socket.create_connection(("127.0.0.1", server.secure), timeout=kzlib.LIMIT) as s:
             s.sendall(b"ruok")
             s.recv(100)
 
-    new_line("the peer does not use TLS", plain)
+    expect_log_line("the peer does not use TLS", plain)
 
     def tls_on_the_plain_port():
         with pytest.raises((ssl.SSLError, ConnectionError)):
             tls(server.port, ca, "alice")
 
-    new_line("connected to a plaintext port; use secureClientPort", tls_on_the_plain_port)
+    expect_log_line("connected to a plaintext port; use secureClientPort", tls_on_the_plain_port)
     assert kzlib.four_letter(server.port, "ruok") == "imok"
 
 
@@ -152,14 +152,14 @@ def test_apaches_shell(server, ca):
     assert "hello" in run(*JAVA, *NETTY, *settings, *MAIN, "-server", f"localhost:{server.secure}", "get", "/by-java", check=0).stdout
 
 
-def test_one_port_for_both(kz, ca, tmp_path):
+def test_port_unification(kz, ca, tmp_path):
     settings = certs.lines(certs.java_keys(ca.dir / "server.pem", ca.pem, prefix="ssl."))
     s = zklib.ZkServer(kz, tmp_path, f"client.portUnification=true\n{settings}").start()
     try:
         with_tls, without = client(s.port, ca, "alice"), zklib.client(s.address)
         with_tls.create("/a", b"1")
         assert without.get("/a")[0] == b"1"
-        assert word(tls(s.port, ca, "alice"), "ruok") == "imok"
+        assert four_letter_word(tls(s.port, ca, "alice"), "ruok") == "imok"
         for c in (with_tls, without):
             c.stop()
             c.close()
@@ -167,14 +167,14 @@ def test_one_port_for_both(kz, ca, tmp_path):
         s.stop()
 
 
-@pytest.mark.parametrize("settings,said", [
+@pytest.mark.parametrize("settings,expected", [
     ("", "ssl.trustStore.location is not set"),
     ("ssl.clientAuth=none\n", "ssl.keyStore.location is not set: a TLS port needs a key and its certificate"),
     ("ssl.clientAuth=none\nssl.keyStore.location=/none.p12\n", "ssl.keyStore.location=/none.p12: No such file or directory"),
     ("ssl.clientAuth=none\nssl.keyStore.location={jks}\nssl.keyStore.password=wrong\n", "the password is wrong"),
     ("ssl.authProvider=mine\n", "No auth provider configured for the SSL authentication scheme 'mine'"),
 ])
-def test_what_cannot_start_is_said(kz, ca, tmp_path, settings, said):
+def test_invalid_tls_settings_fail_the_start(kz, ca, tmp_path, settings, expected):
     s = zklib.ZkServer(kz, tmp_path, f"secureClientPort={kzlib.free_port()}\n" + settings.format(jks=ca.store("server", "jks"))).launch()
     assert s.process.ends() != 0
-    assert said in s.process.output()
+    assert expected in s.process.output()

@@ -1,4 +1,4 @@
-"""kz's own ZooKeeper clients over TLS, at kz's server and at Apache's: zk-cli, zookeeper-shell, topics, a broker, status."""
+"""kz's ZooKeeper clients over TLS, against kz and Apache ZooKeeper: zk-cli, zookeeper-shell, topics, the broker and zk-server status."""
 import ssl
 import urllib.request
 
@@ -48,7 +48,7 @@ def client_flags(ca, kind="jks", **more):
 
 
 @pytest.mark.parametrize("which", ["ours", "apache"])
-def test_the_shell(kz, ca, which, request, tmp_path):
+def test_zk_cli_over_tls(kz, ca, which, request, tmp_path):
     server = request.getfixturevalue(which)
 
     def cli(*words, flags, status=0):
@@ -57,7 +57,7 @@ def test_the_shell(kz, ca, which, request, tmp_path):
 
     cli("create", "/shell", "x" * 100000, flags=client_flags(ca))
     assert cli("get", "/shell", flags=client_flags(ca, "p12")).stdout.splitlines()[-1] == "x" * 100000
-    # The same by a file: -client-configuration, and Kafka's shell with names of its own.
+    # The same settings from a file: -client-configuration, and -zk-tls-config-file with Kafka's key names.
     settings = tmp_path / "client.properties"
     settings.write_text("zookeeper.client.secure=true\n" + certs.lines(certs.java_keys(ca.dir / "client.pem", ca.pem)))
     assert "x" * 100000 in cli("-client-configuration", settings, "get", "/shell", flags="").stdout
@@ -65,9 +65,9 @@ def test_the_shell(kz, ca, which, request, tmp_path):
                         f"zookeeper.ssl.keystore.password={certs.STORE_PASSWORD}\nzookeeper.ssl.truststore.location={ca.pem}\n")
     p = run(kz, "zookeeper-shell", f"localhost:{server.secure}", "-zk-tls-config-file", settings, "ls", "/", check=0)
     assert "shell" in p.stdout
-    # 127.0.0.1 is localhost, as the system names it.
+    # Host name verification succeeds, because 127.0.0.1 resolves to localhost.
     p = run(kz, "zk-cli", "-server", f"127.0.0.1:{server.secure}", "get", "/shell", env={"CLIENT_JVMFLAGS": client_flags(ca)}, check=0)
-    # What goes wrong is said.
+    # Failures report their cause.
     p = cli("get", "/shell", flags="", status=1)
     assert "uses TLS" in p.stderr or which == "apache", p.stderr
     p = cli("get", "/shell", flags=client_flags(ca).replace(str(ca.trust("jks")), "/none.jks"), status=1)
@@ -76,7 +76,7 @@ def test_the_shell(kz, ca, which, request, tmp_path):
     assert "check that the port uses TLS" in p.stderr, p.stderr
 
 
-def test_a_certificate_of_another_host(kz, ca, tmp_path):
+def test_certificate_for_another_host_is_rejected(kz, ca, tmp_path):
     secure = kzlib.free_port()
     server = zklib.ZkServer(kz, tmp_path, f"secureClientPort={secure}\n" + server_keys(ca, "elsewhere")).start()
     try:
@@ -86,7 +86,7 @@ def test_a_certificate_of_another_host(kz, ca, tmp_path):
 
         assert "the certificate does not match the host name" in ask(client_flags(ca), 1).stderr
         ask(client_flags(ca, **{"zookeeper.ssl.hostnameVerification": "false"}), 0)
-        # A blank at the end of a line turns nothing off.
+        # Trailing whitespace in a value must not disable a security setting.
         file = tmp_path / "client.properties"
         file.write_text("zookeeper.client.secure=true \nzookeeper.ssl.hostnameVerification=true \n"
                         + certs.lines(certs.java_keys(ca.dir / "client.pem", ca.pem)))
@@ -101,7 +101,7 @@ def test_a_certificate_of_another_host(kz, ca, tmp_path):
 
 
 @pytest.mark.parametrize("which", ["ours", "apache"])
-def test_a_broker(kz, ca, which, request, tmp_path):
+def test_broker_connects_to_zookeeper_over_tls(kz, ca, which, request, tmp_path):
     server = request.getfixturevalue(which)
     port = kzlib.free_port()
     properties = tmp_path / "server.properties"
@@ -121,7 +121,7 @@ def test_a_broker(kz, ca, which, request, tmp_path):
         broker.stop()
 
 
-def test_status_on_a_secure_port_alone(kz, ca, tmp_path):
+def test_status_with_only_a_secure_client_port(kz, ca, tmp_path):
     secure = kzlib.free_port()
     home = tmp_path / "conf"
     home.mkdir()
@@ -141,7 +141,7 @@ def test_status_on_a_secure_port_alone(kz, ca, tmp_path):
 
 
 @pytest.mark.parametrize("key,plain_works", [("admin.forceHttps", False), ("admin.portUnification", True)])
-def test_the_admin_server(kz, ca, tmp_path, key, plain_works):
+def test_admin_server_over_https(kz, ca, tmp_path, key, plain_works):
     admin = kzlib.free_port()
     keys = certs.lines(certs.java_keys(ca.store("server", "p12"), ca.trust("p12"), prefix="ssl.quorum."))
     server = zklib.ZkServer(kz, tmp_path, f"{key}=true\n{keys}")
@@ -149,9 +149,9 @@ def test_the_admin_server(kz, ca, tmp_path, key, plain_works):
     server.start()
     try:
         context = ssl.create_default_context(cafile=str(ca.pem))
-        with urllib.request.urlopen(f"https://localhost:{admin}/commands/ruok", context=context) as answer:
-            assert answer.headers["Strict-Transport-Security"] == "max-age=86400; includeSubDomains"
-            assert b'"ruok"' in answer.read()
+        with urllib.request.urlopen(f"https://localhost:{admin}/commands/ruok", context=context) as response:
+            assert response.headers["Strict-Transport-Security"] == "max-age=86400; includeSubDomains"
+            assert b'"ruok"' in response.read()
         if plain_works:
             assert b'"ruok"' in urllib.request.urlopen(f"http://localhost:{admin}/commands/ruok").read()
             mntr = kzlib.four_letter(server.port, "mntr")

@@ -1,4 +1,4 @@
-"""zkTxnLogToolkit.sh and zkCleanup.sh against Apache's own, on the same files."""
+"""Compares zkTxnLogToolkit.sh and zkCleanup.sh with Apache's tools on the same files."""
 import shutil
 
 import pytest
@@ -38,7 +38,7 @@ def log(kz, tmp_path_factory):
     return server.logs()[0]
 
 
-def damaged(log, directory):
+def corrupted(log, directory):
     copy = shutil.copy(log, directory / "log.1")
     data = bytearray(open(copy, "rb").read())
     at = data.find("größe".encode())
@@ -53,10 +53,10 @@ def test_dump(kz, log):
     assert "EOF reached after" in ours.stdout
 
 
-def test_damage_is_shown_and_mended(kz, log, tmp_path):
+def test_corruption_is_shown_and_repaired(kz, log, tmp_path):
     (tmp_path / "k").mkdir()
     (tmp_path / "j").mkdir()
-    ours, theirs = damaged(log, tmp_path / "k"), damaged(log, tmp_path / "j")
+    ours, theirs = corrupted(log, tmp_path / "k"), corrupted(log, tmp_path / "j")
     assert "CRC ERROR - " in run(kz, "zk-txn-log-toolkit", ours).stdout
     a = run(kz, "zk-txn-log-toolkit", "-r", ours, input="yes\n")
     b = java_toolkit("-r", "-y", theirs)
@@ -76,8 +76,8 @@ def test_chop(kz, log, tmp_path):
     assert (tmp_path / "k.chopped4").read_bytes() == (tmp_path / "j.chopped4").read_bytes()
 
 
-def test_the_remedy_for_damage_works(kz, tmp_path):
-    """What a server says on a wrong checksum leads back to a server."""
+def test_suggested_fix_for_corruption_works(kz, tmp_path):
+    """After a checksum error, the command that the server suggests makes it start again."""
     server = zklib.ZkServer(kz, tmp_path).start()
     c = zklib.client(server.address)
     for i in range(4):
@@ -130,7 +130,7 @@ def test_cleanup(kz, tmp_path):
     for wrong in (["-n", "2"], ["-n", "x"], []):
         p = run(kz, "zk-cleanup", "--config", tmp_path / "conf", *wrong)
         assert p.returncode == 1 and p.stdout.startswith("Usage:\nPurgeTxnLog dataLogDir [snapDir] -n count\n")
-    # The directories the wrong way round: nothing is removed, by neither.
+    # If the two directories are swapped, both tools fail.
     (tmp_path / "logs/version-2").mkdir(parents=True)
     for tool in ([kz, "zk-cleanup"], [*JAVA, "org.apache.zookeeper.server.PurgeTxnLog"]):
         p = run(*tool, tmp_path / "k", tmp_path / "logs", "-n", "3", check=1)

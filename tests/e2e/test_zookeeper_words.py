@@ -1,4 +1,4 @@
-"""Four-letter words and metrics: kz beside Debian's Apache ZooKeeper 3.8, in every role, by shape and by value."""
+"""Four-letter words and metrics in every server role. Compares their structure and values with Debian's Apache ZooKeeper 3.8."""
 import re
 import socket
 import struct
@@ -14,11 +14,11 @@ assert zkensemble.have_apache(), "install the Debian packages zookeeper and defa
 WORDS = "conf cons dirs dump envi gtmk hash isro mntr ruok srvr stat wchs wchc wchp crst srst".split()
 
 
-LONG = "maxSessionTimeout=600000\n"  # pings come after a third of it, and would be counted
+LONG = "maxSessionTimeout=600000\n"  # clients ping after a third of the timeout, and pings would change the counters
 
 
 class Standalone:
-    """One server of either kind on ports of its own."""
+    """A standalone server, kz or Apache, on its own ports."""
 
     def __init__(self, kz, kind, directory):
         self.kind = kind
@@ -55,7 +55,7 @@ def mntr(text):
 
 
 def traffic(port):
-    """The same requests on each server: what is counted must be equal."""
+    """Sends the same requests to each server, so that the counters must be equal."""
     c = zklib.client(f"127.0.0.1:{port}", timeout=600)
     c.create("/app", b"x" * 10)
     c.create("/app/e", b"", ephemeral=True)
@@ -77,9 +77,9 @@ def traffic(port):
     return c
 
 
-# Depends on time, on the process, or on threads that kz does not have. Outstanding changes: several of one node in a multi
-# are one here.
-OPEN = re.compile(
+# Metrics that depend on timing, on the process, or on threads that kz does not have. The outstanding changes also differ, because kz counts
+# several changes to one znode in a multi as one.
+NOT_COMPARED = re.compile(
     r"zk_(version|.*_latency|.*latency|uptime|.*_file_descriptor_count|.*time.*|.*queue.*|packets_(sent|received)|bytes_received_count|"
     r".*_batch_size|outstanding_changes_.*|prep_processor_request_queued|response_packet_.*|sync_processor_.*|connection_drop_count|"
     r"max_client_response_size|approximate_data_size)$")
@@ -90,7 +90,7 @@ def test_idle_and_after_traffic(both):
     lines = {kind: mntr(t) for kind, t in text.items()}
     assert list(lines["kz"]) == list(lines["apache"])
     assert len(lines["kz"]) == 485
-    # Integers stay integers, averages have a point.
+    # Integers must stay integers, and averages must have a decimal point.
     for key, value in lines["apache"].items():
         if key not in ("zk_version", "zk_server_state"):
             assert ("." in value) == ("." in lines["kz"][key]), key
@@ -101,7 +101,7 @@ def test_idle_and_after_traffic(both):
             clients.append(traffic(s.port))
         lines = {kind: mntr(s.ask("mntr")) for kind, s in both.items()}
         assert list(lines["kz"]) == list(lines["apache"])
-        different = {k: (v, lines["kz"][k]) for k, v in lines["apache"].items() if not OPEN.match(k) and v != lines["kz"][k]}
+        different = {k: (v, lines["kz"][k]) for k, v in lines["apache"].items() if not NOT_COMPARED.match(k) and v != lines["kz"][k]}
         assert different == {}
         ours = lines["kz"]
         assert int(ours["zk_cnt_updatelatency"]) > 300 and int(ours["zk_cnt_readlatency"]) >= 5
@@ -114,8 +114,8 @@ def test_idle_and_after_traffic(both):
             c.close()
 
 
-def normal(text, sessions):
-    """A text without what no two servers share: ports, times, ids, directories, sizes on disk."""
+def normalized(text, sessions):
+    """Masks the values that differ between any two servers: ports, times, ids, directories and sizes on disk."""
     for i, sid in enumerate(sessions):
         text = text.replace(sid, f"SESSION{i}")
     text = re.sub(r"127\.0\.0\.1:\d+", "ADDRESS", text)
@@ -137,13 +137,13 @@ def compare_words(both):
     ids = {kind: session_ids(s.ask("cons")) for kind, s in both.items()}
     assert {len(i) for i in ids.values()} == {1}
     for word in ["conf", "cons", "dirs", "dump", "gtmk", "hash", "isro", "ruok", "srvr", "stat", "wchs", "wchc", "wchp", "crst"]:
-        texts = {kind: normal(s.ask(word), ids[kind]) for kind, s in both.items()}
+        texts = {kind: normalized(s.ask(word), ids[kind]) for kind, s in both.items()}
         if word == "hash":
-            # The times of creation are in the digests: the zxids are equal.
+            # The digests include creation times, so compare only the zxids.
             texts = {kind: re.sub(r"(?m): -?\d+$", ": N", t) for kind, t in texts.items()}
             assert texts["kz"].count("\n") == 2
         if word in ("cons", "stat"):
-            # The order of a hash set; pings come when they come.
+            # The order comes from a hash set, and pings arrive at arbitrary times.
             texts = {k: sorted(re.sub(r"(recved|sent|lop|lcxid)=\w+", "", t).splitlines()) for k, t in texts.items()}
         assert texts["kz"] == texts["apache"], word
     envi = {kind: [line.split("=")[0] for line in s.ask("envi").splitlines()] for kind, s in both.items()}
@@ -155,15 +155,15 @@ def compare_words(both):
 def test_the_trace_mask_is_kept(both):
     for s in both.values():
         assert s.ask("gtmk") == "306"
-        for mask in (17, 10, 0x20, 306):  # 10 and 32 are white space
+        for mask in (17, 10, 0x20, 306):  # 10 and 32 are whitespace characters
             with socket.create_connection(("127.0.0.1", s.port), timeout=kzlib.LIMIT) as c:
                 c.sendall(b"stmk" + struct.pack(">q", mask))
                 assert c.recv(100) == str(mask).encode()
             assert s.ask("gtmk") == str(mask)
-        assert s.ask("stmk") == ""  # without its mask: closed
+        assert s.ask("stmk") == ""  # without a mask, the connection is closed
 
 
-def test_words_typed_slowly_and_words_that_are_none(both):
+def test_fragmented_and_unknown_words(both):
     for s in both.values():
         with socket.create_connection(("127.0.0.1", s.port), timeout=kzlib.LIMIT) as c:
             for letter in b"ruok":
@@ -183,7 +183,7 @@ def test_words_typed_slowly_and_words_that_are_none(both):
                     pass
 
 
-def test_the_white_list(kz, tmp_path):
+def test_whitelist(kz, tmp_path):
     s = zklib.ZkServer(kz, tmp_path, extra="4lw.commands.whitelist= ruok , mntr,\n").launch()
     try:
         kzlib.wait_for("ruok", lambda: kzlib.four_letter(s.port, "ruok") == "imok")
@@ -201,19 +201,19 @@ def values_for(keys, lines):
 
 
 def test_in_an_ensemble(kz, tmp_path):
-    """Leader, follower and observer of kz beside the same of Apache; and a member that has no leader yet."""
+    """Compares the leader, a follower, an observer and a member without a leader with their Apache counterparts."""
     found = {}
     for kind in ("apache", "kz"):
         with Ensemble(kz, tmp_path / kind, {n: kind for n in (1, 2, 3, 4)}, observers=(4,), tick_ms=1000) as e:
             e.start(1)
-            kzlib.wait_for("member 1 answers", lambda: kzlib.four_letter(e[1].port, "ruok") == "imok")
+            kzlib.wait_for("server 1 to respond", lambda: kzlib.four_letter(e[1].port, "ruok") == "imok")
             found[kind, "alone"] = {w: kzlib.four_letter(e[1].port, w) for w in WORDS if w != "envi"}
             e.start(2)
             assert e.wait_serving() == 2
             e.start(3, 4)
-            kzlib.wait_for("all serve", lambda: set(e.modes().values()) == {"leader", "follower", "observer"} and len(e.modes()) == 4)
+            kzlib.wait_for("all servers to serve", lambda: set(e.modes().values()) == {"leader", "follower", "observer"} and len(e.modes()) == 4)
             lines = {role: mntr(kzlib.four_letter(e[n].port, "mntr")) for role, n in (("leader", 2), ("follower", 1), ("observer", 4))}
-            kzlib.wait_for("three learners in step", lambda: mntr(kzlib.four_letter(e[2].port, "mntr"))["zk_synced_observers"] == "1" and
+            kzlib.wait_for("three learners to sync", lambda: mntr(kzlib.four_letter(e[2].port, "mntr"))["zk_synced_observers"] == "1" and
                            mntr(kzlib.four_letter(e[2].port, "mntr"))["zk_synced_followers"] == "2")
             for m in e.members.values():
                 assert kzlib.four_letter(m.port, "srst") == "Server stats reset.\n"
@@ -237,7 +237,7 @@ def test_in_an_ensemble(kz, tmp_path):
     assert found["kz", "alone"] == found["apache", "alone"]
     for role in ("leader", "follower", "observer"):
         ours, theirs = found["kz", role], found["apache", role]
-        # What a member is told about depends on the moment: which learners and namespaces it has met.
+        # Some metrics exist only after the member has seen a certain learner or namespace, which depends on timing.
         keys = [k for k in theirs["idle"] if "learner_handler" not in k and "ack_latency" not in k.split("quorum_ack")[0]]
         assert [k for k in ours["idle"] if k in keys] == keys, role
         assert ours["idle"]["zk_peer_state"] == theirs["idle"]["zk_peer_state"]
@@ -255,11 +255,11 @@ def test_in_an_ensemble(kz, tmp_path):
                  "zk_max_proposal_size", "zk_cnt_proposal_ack_creation_latency"}
         assert values_for(equal, a) == values_for(equal, b), role
         if role == "leader":
-            # Whether the leader's own log was faster than the quorum is chance; a member's name appears with its first.
+            # A member's ack latency metric appears with its first ack. The leader's own ack may or may not precede the quorum.
             assert int(a["zk_leader_uptime"]) > 0 and {"1", "2", "3"} >= {k[7] for k in a if re.match(r"zk_cnt_\d_ack_latency", k)}
             assert ours["idle"]["zk_cnt_election_time"] == "1" and ours["idle"]["zk_cnt_leader_unavailable_time"] == "1"
         for word in ("dump", "wchs", "wchc", "wchp", "gtmk", "isro"):
-            texts = [sorted(normal(t[word], []).splitlines()) for t in (ours, theirs)]
+            texts = [sorted(normalized(t[word], []).splitlines()) for t in (ours, theirs)]
             if word == "dump":
                 # Java keeps empty buckets of connections for a while.
                 texts = [[line for line in t if not re.match(r"0 expire|Connections Sets|\d+ expire", line)] for t in texts]
@@ -271,13 +271,13 @@ def test_in_an_ensemble(kz, tmp_path):
 
 
 def test_in_read_only_mode(kz, tmp_path):
-    """A member cut off from the others, and a client of it."""
+    """One member without a quorum."""
     found = {}
     for kind in ("apache", "kz"):
         with Ensemble(kz, tmp_path / kind, {1: kind, 2: kind}, extra="readonlymode.enabled=true\n", jvm=["-Dreadonlymode.enabled=true"]) as e:
             e.start(1)
             kzlib.wait_for("read-only mode", lambda: kzlib.four_letter(e[1].port, "isro") == "ro")
-            found[kind] = {w: normal(kzlib.four_letter(e[1].port, w), []) for w in ("srvr", "conf", "dump", "wchs", "mntr")}
+            found[kind] = {w: normalized(kzlib.four_letter(e[1].port, w), []) for w in ("srvr", "conf", "dump", "wchs", "mntr")}
     ours, theirs = found["kz"], found["apache"]
     keys = [{k for k in mntr(t["mntr"]) if "_per_namespace" not in k} for t in (ours, theirs)]
     assert keys[0] == keys[1]

@@ -1,4 +1,4 @@
-"""The low 32 bits of the zxid are used up: the leader ends its epoch, a new one begins, no write is lost."""
+"""When the low 32 bits of the zxid overflow, the leader ends its epoch and a new one begins. No write may be lost."""
 import kzlib
 import zklib
 from kazoo.exceptions import KazooException, NodeExistsError
@@ -10,7 +10,7 @@ def test_rollover(kz, tmp_path):
         leader = e.start().wait_serving()
         first = e[leader].srvr("Zxid")
         follower = next(sid for sid in e.members if sid != leader)
-        # Pipelined, so that requests are on their way when the counter ends.
+        # Pipeline the requests, so that some are in flight when the counter overflows.
         c = zklib.client(f"{e[follower].address},{e[leader].address}", timeout=20)
         acknowledged = [c.create(f"/first{i}", b"") for i in range(5)]
         pending = [(f"/n{i:03}", c.create_async(f"/n{i:03}", b"")) for i in range(40)]
@@ -20,7 +20,7 @@ def test_rollover(kz, tmp_path):
                 acknowledged.append(path)
             except KazooException:
                 pass
-        for path, _ in pending:  # the rest, now in a later epoch
+        for path, _ in pending:  # retry the rest in the new epoch
             def retry():
                 try:
                     return c.create(path, b"") == path
@@ -28,7 +28,7 @@ def test_rollover(kz, tmp_path):
                     return True
                 except KazooException:
                     return False
-            kzlib.wait_for(f"{path} is there", retry)
+            kzlib.wait_for(f"{path} to be created", retry)
         e.wait_serving()
         e.wait_equal()
         epoch = int(e[1].srvr("Zxid"), 16) >> 32
