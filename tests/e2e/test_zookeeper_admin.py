@@ -7,7 +7,7 @@ import socket
 import kzlib
 import pytest
 import zkensemble
-from test_zookeeper_words import traffic
+from test_zookeeper_four_letter_words import traffic
 
 assert zkensemble.have_apache(), "install the Debian packages zookeeper and default-jre-headless"
 
@@ -281,7 +281,7 @@ def test_prometheus(kz, tmp_path):
         assert types["proposal_count"] == "counter" and types["process_open_fds"] == "gauge"
         assert values["process_resident_memory_bytes"][""] > 1e6
         # mntr uses the same metric names.
-        from test_zookeeper_words import mntr
+        from test_zookeeper_four_letter_words import mntr
         samples = mntr(kzlib.four_letter(port, "mntr"))
         assert samples["zk_znode_count"] == "8.0" and 'zk_readlatency{quantile="0.9"}' in samples
         assert get(metrics, "/")[0] == 404
