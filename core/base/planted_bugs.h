@@ -1,4 +1,4 @@
-// Switches for known bugs, which show that the cluster simulator (tests/sim/cluster) can find them.
+// Switches for known bugs, which show that the simulators (tests/sim) can find them.
 // They exist only in builds with KZ_PLANTED_BUGS. In all other builds they are compile-time false.
 // Thread rule: the simulator sets them before it starts a server.
 #pragma once
@@ -6,6 +6,7 @@
 namespace kz {
 
 struct PlantedBugs {
+  // Kafka
   bool truncate_to_high_watermark = false;  // a new follower ignores leader epochs, as before KIP-101
   bool commit_before_isr = false;           // the high watermark does not wait for the ISR
   bool accept_stale_controller = false;     // a broker applies control requests of a former controller
@@ -18,10 +19,26 @@ struct PlantedBugs {
   bool forget_producers = false;            // the cleaner removes the last batch of an active producer
   bool load_to_high_watermark = false;      // a new coordinator skips the records above the high watermark
   bool skip_restart_fence = false;          // a restarted broker keeps its leaderships and stays in its ISRs
+
+  // ZooKeeper
+  bool order_votes_by_id = false;      // leader election compares server ids before zxids
+  bool accept_stale_epoch = false;     // a learner follows a leader whose epoch is below its accepted epoch
+  bool skip_trunc = false;             // a leader sends DIFF instead of TRUNC
+  bool ack_before_sync = false;        // a follower acknowledges proposals before they are durable
+  bool commit_without_quorum = false;  // a leader commits without waiting for acks
 };
 
 #if KZ_PLANTED_BUGS
 inline constinit PlantedBugs planted_bugs;
+
+// Enables bugs for the lifetime of this object.
+class ScopedPlantedBugs {
+ public:
+  explicit ScopedPlantedBugs(const PlantedBugs& bugs) { planted_bugs = bugs; }
+  ~ScopedPlantedBugs() { planted_bugs = {}; }
+  ScopedPlantedBugs(const ScopedPlantedBugs&) = delete;
+  ScopedPlantedBugs& operator=(const ScopedPlantedBugs&) = delete;
+};
 #else
 inline constexpr PlantedBugs planted_bugs;
 #endif

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
+#include "core/base/planted_bugs.h"
+
 namespace kz::election {
 
 FastLeaderElection::FastLeaderElection(ElectionOptions options, zk::QuorumConfig config)
@@ -14,21 +17,21 @@ void FastLeaderElection::set_config(zk::QuorumConfig config, std::optional<zk::Q
 
 bool FastLeaderElection::is_voter(ServerId server) const {
   return config_.is_voter(server) || (next_config_ && next_config_->is_voter(server)) ||
-         (heard_config_ && heard_config_->is_voter(server));
+         (candidate_config_ && candidate_config_->is_voter(server));
 }
 
 bool FastLeaderElection::better(const Vote& a, const Vote& b) const {
-  // Without groups any voter will do, one of the next configuration too.
+  // Without groups, any voter is eligible, including a voter of the proposed configuration.
   if (config_.hierarchical() ? config_.weight(a.leader) == 0 : !is_voter(a.leader)) return false;
-  if (options_.bug_order_by_id_first && a.leader != b.leader) return a.leader > b.leader;
+  if (planted_bugs.order_votes_by_id && a.leader != b.leader) return a.leader > b.leader;
   return supersedes(a, b);
 }
 
 Vote FastLeaderElection::initial_vote() const {
   Vote v;
   v.election_epoch = round_;
-  // In Java a server that only the next configuration has as a voter proposes nobody, and as its log may be longer than
-  // all others' nobody else either: where that configuration needs its vote no election ever ends.
+  // In Apache, a server that is a voter only in the proposed configuration does not vote for itself. If it has the
+  // longest log, it does not vote for another server either, so an election that needs its vote never ends.
   if (config_.hierarchical() ? config_.is_voter(options_.self) : is_voter(options_.self)) v.leader = options_.self;
   if (!options_.observer) {
     v.zxid = last_zxid_;
@@ -48,14 +51,14 @@ void FastLeaderElection::adopt(const Notification& n) {
   proposed_config_ = n.proposed_config;
 }
 
-// What was proposed to a server whose log is behind the own one was overtaken by another leader's epoch.
-void FastLeaderElection::hear_proposed_config(const Notification& n) {
+// Ignores a configuration whose candidate has an older log than this server: a later epoch has superseded it.
+void FastLeaderElection::note_proposed_config(const Notification& n) {
   if (n.proposed_config.empty() || n.state != ServerState::kLooking || is_voter(n.vote.leader)) return;
   const Vote own{n.vote.leader, last_zxid_, round_, epoch_};
   if (supersedes(own, n.vote)) return;
   auto proposed = zk::parse_quorum_config(n.proposed_config);
   if (proposed && proposed->version > config_.version && proposed->is_voter(n.vote.leader))
-    heard_config_ = std::move(*proposed);
+    candidate_config_ = std::move(*proposed);
 }
 
 bool FastLeaderElection::has_quorum(const std::map<ServerId, ReceivedVote>& votes, const ReceivedVote& vote,
@@ -73,15 +76,15 @@ bool FastLeaderElection::pair_with_oracle() const {
          (!next_config_ || next_config_->version <= config_.version || next_config_->pair());
 }
 
-// A quorum may still name a leader that has died: it counts only if it says itself that it leads.
+// A quorum may still vote for a leader that has died, so the leader itself must report that it is LEADING.
 bool FastLeaderElection::leader_confirmed(const std::map<ServerId, ReceivedVote>& votes, const Vote& vote) const {
   if (vote.leader == options_.self) return round_ == vote.election_epoch;
   const auto it = votes.find(vote.leader);
   return it != votes.end() && it->second.state == ServerState::kLeading;
 }
 
-// True when no voter is left whose vote could still change the outcome of this round.
-bool FastLeaderElection::nobody_left_to_ask() const {
+// Returns true if no missing vote could change the outcome of this round.
+bool FastLeaderElection::all_voters_responded() const {
   auto heard = [this](ServerId server) {
     if (server == options_.self || unreachable_.contains(server)) return true;
     const auto it = received_.find(server);
@@ -108,7 +111,7 @@ void FastLeaderElection::broadcast(ElectionEffects& out) {
   const Notification n = own_notification();
   std::set<ServerId> targets;
   for (ServerId s : config_.voters()) targets.insert(s);
-  for (const auto* proposed : {&next_config_, &heard_config_}) {
+  for (const auto* proposed : {&next_config_, &candidate_config_}) {
     if (!*proposed) continue;
     for (ServerId s : (*proposed)->voters()) targets.insert(s);
   }
@@ -118,19 +121,20 @@ void FastLeaderElection::broadcast(ElectionEffects& out) {
   if (is_voter(options_.self)) received_[options_.self] = {n.vote, ServerState::kLooking, 2};
 }
 
-// Servers that know different members may each hold the other's vote for worse, and would answer each other for ever.
-void FastLeaderElection::answer(ServerId to, Notification notification, TimePoint now, ElectionEffects& out) {
-  constexpr Duration kNotAgainFor = ms(50);
-  const auto last = answers_.find(to);
-  if (last != answers_.end() && last->second.vote == notification.vote && last->second.state == notification.state &&
-      now - last->second.at < kNotAgainFor) {
+// Rate-limits identical replies. Servers with different configurations may each consider the other's vote worse, and
+// would otherwise reply to each other forever.
+void FastLeaderElection::reply_to(ServerId to, Notification notification, TimePoint now, ElectionEffects& out) {
+  constexpr Duration kRepeatIntervalMin = ms(50);
+  const auto last = last_replies_.find(to);
+  if (last != last_replies_.end() && last->second.vote == notification.vote &&
+      last->second.state == notification.state && now - last->second.at < kRepeatIntervalMin) {
     return;
   }
-  answers_.insert_or_assign(to, Answer{notification.vote, notification.state, now});
+  last_replies_.insert_or_assign(to, LastReply{notification.vote, notification.state, now});
   out.emplace_back(SendNotification{to, std::move(notification)});
 }
 
-void FastLeaderElection::look(Zxid last_zxid, int64_t epoch, TimePoint now, ElectionEffects& out) {
+void FastLeaderElection::start_election(Zxid last_zxid, int64_t epoch, TimePoint now, ElectionEffects& out) {
   state_ = ServerState::kLooking;
   running_ = true;
   last_zxid_ = last_zxid;
@@ -139,12 +143,12 @@ void FastLeaderElection::look(Zxid last_zxid, int64_t epoch, TimePoint now, Elec
   received_.clear();
   out_of_round_.clear();
   finalize_at_ = TimePoint::max();
-  heard_config_.reset();
+  candidate_config_.reset();
   interval_ = options_.notification_interval_min;
   resend_at_ = now + interval_;
   propose_own();
   broadcast(out);
-  consider(now, out);
+  try_finish(now, out);
 }
 
 void FastLeaderElection::stop() {
@@ -157,12 +161,12 @@ bool FastLeaderElection::newer_config(const Notification& n, ElectionEffects& ou
   auto parsed = zk::parse_quorum_config(n.config);
   if (!parsed || parsed->version <= config_.version || parsed->version < options_.known_config_version) return false;
   if (!options_.reconfig_enabled || !looking()) return false;
-  const bool look_again = !parsed->same_members(config_);
-  out.emplace_back(NewerConfig{std::move(*parsed), look_again});
-  return look_again;
+  const bool restart_election = !parsed->same_members(config_);
+  out.emplace_back(NewerConfig{std::move(*parsed), restart_election});
+  return restart_election;
 }
 
-void FastLeaderElection::settle(ServerId leader, Zxid last_zxid, ServerState state) {
+void FastLeaderElection::accept_designated_leader(ServerId leader, Zxid last_zxid, ServerState state) {
   current_.leader = leader;
   current_.zxid = last_zxid;
   current_.election_epoch = round_;
@@ -176,27 +180,27 @@ void FastLeaderElection::settle(ServerId leader, Zxid last_zxid, ServerState sta
 void FastLeaderElection::on_notification(ServerId from, const Notification& n, TimePoint now, ElectionEffects& out) {
   unreachable_.erase(from);
   if (newer_config(n, out)) return;
-  if (looking()) hear_proposed_config(n);
+  if (looking()) note_proposed_config(n);
   if (!is_voter(from)) {
-    // Observers and strangers only want to know who leads.
+    // Observers and unknown servers only need to learn the leader.
     Notification known = own_notification();
     known.vote.election_epoch = round_;
-    return answer(from, std::move(known), now, out);
+    return reply_to(from, std::move(known), now, out);
   }
   if (!looking()) {
-    if (n.state == ServerState::kLooking && running_) answer(from, own_notification(), now, out);
+    if (n.state == ServerState::kLooking && running_) reply_to(from, own_notification(), now, out);
     return;
   }
-  if (n.state == ServerState::kLooking && n.vote.election_epoch < round_) answer(from, own_notification(), now, out);
-  // A voter of the next configuration alone may have nobody to vote for yet; its round counts all the same.
-  const bool nobody = n.state == ServerState::kLooking && n.vote.leader == Vote{}.leader;
-  if (!nobody && !is_voter(n.vote.leader)) return;
-  // Java's wait ends only when nothing arrives for its length; ours starts anew with each message that counts.
+  if (n.state == ServerState::kLooking && n.vote.election_epoch < round_) reply_to(from, own_notification(), now, out);
+  // A server that is a voter only in the proposed configuration may have no candidate yet. Its round still applies.
+  const bool no_candidate = n.state == ServerState::kLooking && n.vote.leader == Vote{}.leader;
+  if (!no_candidate && !is_voter(n.vote.leader)) return;
+  // As in Apache, the resend interval runs only while no valid notification arrives.
   resend_at_ = now + interval_;
   if (n.state == ServerState::kLooking) {
     on_looking_peer(from, n, now, out);
   } else if (n.state != ServerState::kObserving) {
-    on_settled_peer(from, n, out);
+    on_established_peer(from, n, out);
   }
 }
 
@@ -216,16 +220,16 @@ void FastLeaderElection::on_looking_peer(ServerId from, const Notification& n, T
     adopt(n);
     broadcast(out);
   } else if (better(proposal_, n.vote)) {
-    // It may have begun to look after our notification came, and would wait for the next one.
-    answer(from, own_notification(), now, out);
+    // The peer may have started its election after our notification arrived, and would otherwise wait for a resend.
+    reply_to(from, own_notification(), now, out);
   }
   received_[from] = {n.vote, ServerState::kLooking, n.format_version};
-  consider(now, out);
+  try_finish(now, out);
 }
 
-void FastLeaderElection::on_settled_peer(ServerId from, const Notification& n, ElectionEffects& out) {
+void FastLeaderElection::on_established_peer(ServerId from, const Notification& n, ElectionEffects& out) {
   const ReceivedVote vote{n.vote, n.state, n.format_version};
-  // Who leads may never have heard of the configuration that was proposed here, and needs no quorum of it.
+  // An established leader may never have seen the configuration proposed here, and does not need a quorum of it.
   const bool joint = n.vote.leader == options_.self;
   if (n.vote.election_epoch == round_) {
     received_[from] = vote;
@@ -239,13 +243,13 @@ void FastLeaderElection::on_settled_peer(ServerId from, const Notification& n, E
     round_ = n.vote.election_epoch;
     finish(n.vote, out);
   } else if (pair_with_oracle() && n.state == ServerState::kLeading && n.vote.leader == from) {
-    // It leads alone by the word of its oracle; with this server it has a quorum again.
+    // The peer's oracle lets it lead alone. Following it restores a real quorum.
     round_ = n.vote.election_epoch;
     finish(n.vote, out);
   }
 }
 
-void FastLeaderElection::consider(TimePoint now, ElectionEffects& out) {
+void FastLeaderElection::try_finish(TimePoint now, ElectionEffects& out) {
   if (!looking()) return;
   const bool may_lead = proposal_.leader == options_.self && last_zxid_ != -1;
   const bool decided = is_voter(proposal_.leader) && has_quorum(received_, {proposal_, ServerState::kLooking, 2});
@@ -253,7 +257,7 @@ void FastLeaderElection::consider(TimePoint now, ElectionEffects& out) {
     finalize_at_ = TimePoint::max();
     return;
   }
-  if (nobody_left_to_ask()) {
+  if (all_voters_responded()) {
     finish(proposal_, out);
   } else if (finalize_at_ == TimePoint::max()) {
     finalize_at_ = now + options_.finalize_wait;
@@ -261,6 +265,7 @@ void FastLeaderElection::consider(TimePoint now, ElectionEffects& out) {
 }
 
 void FastLeaderElection::finish(const Vote& vote, ElectionEffects& out) {
+  KZ_ASSERT(looking());
   current_ = vote;
   state_ = vote.leader == options_.self ? ServerState::kLeading
            : options_.observer          ? ServerState::kObserving
@@ -273,8 +278,8 @@ void FastLeaderElection::finish(const Vote& vote, ElectionEffects& out) {
 
 void FastLeaderElection::on_unreachable(ServerId server, TimePoint now, ElectionEffects& out) {
   unreachable_.insert(server);
-  answers_.erase(server);
-  consider(now, out);
+  last_replies_.erase(server);
+  try_finish(now, out);
 }
 
 void FastLeaderElection::on_reachable(ServerId server) { unreachable_.erase(server); }
@@ -290,7 +295,7 @@ void FastLeaderElection::on_tick(TimePoint now, ElectionEffects& out) {
     resend_at_ = now + interval_;
     broadcast(out);
     out.emplace_back(ConnectAll{});
-    if (pair_with_oracle()) consider(now, out);  // the oracle may have learnt more
+    if (pair_with_oracle()) try_finish(now, out);  // the oracle's decision may have changed
   }
 }
 

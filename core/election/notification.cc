@@ -53,7 +53,7 @@ Result<Notification> decode_notification(Bytes bytes) {
     return n;
   }
   n.vote.peer_epoch = r.i64();
-  // 40 bytes have a version field that Java does not read.
+  // The 40-byte format has a version field, but Apache does not read it.
   if (bytes.size() != 40) n.format_version = r.i32();
   if (n.format_version > 1) {
     const int32_t length = r.i32();

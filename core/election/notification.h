@@ -1,9 +1,9 @@
-// The bytes of an election message and of the connection that carries it.
-//   notification := int state, long leader, long zxid, long round, long peerEpoch, int version(2), int n, n bytes
-//   config [, int m, m bytes proposed config]
-//   older forms: 28 bytes (no epoch, no version) and 40 bytes (no version): both count as version 0. greeting :=
-//   long protocolVersion(-65536 | -65535), long sid, int n(1..2048), n bytes "host:port[|host:port]*"
-//            |  long sid >= 0                                                                 (3.4)
+// Wire formats of the election port.
+//   notification := int state, long leader, long zxid, long round, long peerEpoch, int version(2),
+//                   int n, n bytes config [, int m, m bytes proposed config]
+//   initial      := long protocolVersion(-65536 | -65535), long sid, int n(1..2048), n bytes "host:port[|host:port]*"
+//                 | long sid >= 0   (ZooKeeper 3.4)
+// Older notifications have 28 bytes (no epoch, no version) or 40 bytes (no version). Both are treated as version 0.
 // Source: FastLeaderElection.buildMsg, WorkerReceiver; QuorumCnxManager.InitialMessage @ 3.8.0.
 #pragma once
 #include <string>
@@ -23,8 +23,8 @@ struct Notification {
   Vote vote;
   int32_t format_version = 2;
   std::string config;  // the sender's quorum verifier as text; empty in old formats
-  // The configuration that was proposed to the server voted for, while it may be in force: see FastLeaderElection. Ours
-  // alone, behind what Java's peers read; empty otherwise.
+  // The candidate's pending reconfiguration, or empty (see FastLeaderElection). This kz extension follows the fields
+  // that Apache servers read.
   std::string proposed_config;
 };
 
@@ -35,23 +35,24 @@ constexpr int64_t kInitialMessageV1 = -65536;
 constexpr int64_t kInitialMessageV2 = -65535;  // several addresses (multiAddress.enabled)
 constexpr size_t kInitialMessageAddressBytesMax = 2048;
 
-// The first bytes of a connection, from who opened it.
+// The first message on an election connection, sent by the server that opened it.
 struct InitialMessage {
   ServerId sid = 0;
-  std::vector<std::string> addresses;  // election addresses to call back; empty from 3.4
+  std::vector<std::string> addresses;  // the sender's election addresses; empty if it runs 3.4
 };
 
-// Those that are host:port.
+// Returns the addresses that have the form host:port.
 std::vector<zk::HostPort> addresses_of(const InitialMessage& initial_message);
 
-// v1 carries the first address only.
+// Without `multi_address`, only the first address is encoded.
 Slice encode(const InitialMessage& initial_message, bool multi_address);
 
-// How many bytes of `head` make the greeting, or 0 when more are needed. kMalformed: not this protocol.
+// The result of parse_initial_message().
 struct ParsedInitialMessage {
   InitialMessage initial_message;
-  size_t consumed = 0;  // 0: need more
+  size_t consumed = 0;  // 0: more bytes are needed
 };
+// Parses the start of a connection. Fails with kMalformed if the peer uses another protocol.
 Result<ParsedInitialMessage> parse_initial_message(Bytes head);
 
 }  // namespace kz::election

@@ -1,10 +1,12 @@
 #include "core/zab/catch_up.h"
 
+#include "core/base/planted_bugs.h"
+
 namespace kz::zab {
 
 std::optional<SyncPlan> CatchUp::begin(LinkId link, Zxid learner_last, Zxid last_processed, Effects& out) {
   SyncPlan plan = plan_sync(committed_, last_processed, learner_last, options_.force_snapshot);
-  // Further back than memory reaches, and not so far that a snapshot would be less: from the log on disk.
+  // If the learner is behind the in-memory log, try the log on disk before falling back to a snapshot.
   const bool older = !committed_.empty() && learner_last < committed_.min();
   const bool log = options_.log_sync && log_trusted_ && !options_.force_snapshot && learner_last > 0;
   if (plan.kind != SyncPlan::Kind::kSnap || !older || !log) return plan;
@@ -13,20 +15,20 @@ std::optional<SyncPlan> CatchUp::begin(LinkId link, Zxid learner_last, Zxid last
   return std::nullopt;
 }
 
-std::optional<SyncPlan> CatchUp::found(LinkId link, std::optional<Zxid> common, Zxid durable) {
+std::optional<SyncPlan> CatchUp::on_search_result(LinkId link, std::optional<Zxid> common, Zxid durable) {
   const auto it = searching_.find(link);
   if (it == searching_.end()) return std::nullopt;
   const Zxid learner_last = it->second;
   searching_.erase(it);
   SyncPlan plan;
-  // What memory starts with is durable here, so the log reaches up to it; a slow disk's may not.
+  // The log on disk connects to the in-memory log only if the oldest in-memory transaction is durable.
   const bool reaches = !committed_.empty() && committed_.min() <= durable && learner_last < committed_.min();
   if (!common || !reaches || !log_trusted_) return plan;
   if (*common == learner_last || counter_of(learner_last) == 0) {
     plan.kind = SyncPlan::Kind::kDiff;
     plan.zxid = committed_.max();
   } else if (epoch_of(*common) == epoch_of(learner_last)) {
-    plan.kind = SyncPlan::Kind::kTrunc;  // a cut across an epoch boundary is not possible in this protocol
+    plan.kind = SyncPlan::Kind::kTrunc;  // TRUNC cannot cross an epoch boundary
     plan.zxid = *common;
   } else {
     return plan;
@@ -45,7 +47,7 @@ void CatchUp::send(LinkId link, const SyncPlan& plan, Effects& out) const {
   const auto packet = [&](PacketType type, Zxid zxid, zk::NullableBytes data) {
     out.emplace_back(SendPacket{link, QuorumPacket{type, zxid, std::move(data), std::nullopt}});
   };
-  const bool diff = plan.kind == SyncPlan::Kind::kDiff || options_.bug_skip_trunc;
+  const bool diff = plan.kind == SyncPlan::Kind::kDiff || planted_bugs.skip_trunc;
   packet(diff ? PacketType::kDiff : PacketType::kTrunc, plan.zxid, std::nullopt);
   if (plan.log_before > 0) out.emplace_back(SendLog{link, plan.log_after, plan.log_before});
   for (const LoggedTxn& txn : plan.txns) {

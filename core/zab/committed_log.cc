@@ -5,7 +5,7 @@
 namespace kz::zab {
 
 void CommittedLog::add(Zxid zxid, Slice payload) {
-  // The payload may be a part of a large frame; a few bytes must not pin it for 500 transactions.
+  // Copy the payload, so that a small transaction does not keep a large receive buffer alive.
   txns_.push_back({zxid, payload.detach()});
   if (txns_.size() > count_max_) txns_.pop_front();
 }
@@ -36,8 +36,8 @@ SyncPlan plan_sync(const CommittedLog& log, Zxid last_processed, Zxid peer_last,
   if (next != txns.end() && next->zxid == peer_last) {
     ++next;
   } else if (!peer_at_epoch_start) {
-    // The learner has a transaction that never became part of the order: cut back to the last common one. A cut across
-    // an epoch boundary is not possible in this protocol.
+    // The learner has a transaction that was never committed, so it must truncate to the last common zxid. TRUNC cannot
+    // cross an epoch boundary.
     if (next == txns.end() || next == txns.begin() || epoch_of(next->zxid) != epoch_of(peer_last)) {
       plan.kind = SyncPlan::Kind::kSnap;
       return plan;

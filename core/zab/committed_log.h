@@ -1,4 +1,4 @@
-// The last committed transactions in memory, and how a learner is brought up to date from them.
+// The most recent committed transactions in memory, and the choice between DIFF, TRUNC and SNAP based on them.
 // Source: ZKDatabase.addCommittedProposal, LearnerHandler.syncFollower and queueCommittedProposals @ 3.8.0.
 #pragma once
 #include <deque>
@@ -13,7 +13,7 @@ struct LoggedTxn {
   Slice payload;  // header, body, digest
 };
 
-// Every server keeps it, followers too: one of them leads next. Owned by the server; not thread-safe.
+// Followers keep this log too, because one of them becomes the next leader. Owned by the server; not thread-safe.
 class CommittedLog {
  public:
   explicit CommittedLog(size_t count_max = 500) : count_max_(count_max) {}
@@ -29,27 +29,28 @@ class CommittedLog {
   std::deque<LoggedTxn> txns_;
 };
 
-// What a learner gets before NEWLEADER.
+// The packets that a learner receives before NEWLEADER.
 struct SyncPlan {
   enum class Kind { kDiff, kTrunc, kSnap } kind = Kind::kSnap;
-  Zxid zxid = 0;  // DIFF: the leader's last; TRUNC: where to cut. SNAP: decided when it is sent
-  // From the log on disk, when log_before is not 0: the transactions after log_after and below log_before.
+  Zxid zxid = 0;  // DIFF: the leader's last zxid; TRUNC: the last zxid to keep; SNAP: unused
+  // Unless log_before is 0, the transactions between these zxids (both exclusive) are read from the log on disk.
   Zxid log_after = 0;
   Zxid log_before = 0;
-  std::vector<LoggedTxn> txns;  // each goes as PROPOSAL + COMMIT
+  std::vector<LoggedTxn> txns;  // each is sent as PROPOSAL and COMMIT
 };
 
-// How many observers are brought up to date at a time; voters always are, and count. Who is too many comes back later.
+// Limits on concurrent synchronizations. Followers count toward the limits but are never throttled. An observer over
+// the limit is disconnected and retries later.
 // Source: LearnerSyncThrottler @ 3.8.0.
 struct SyncLimits {
   int32_t snapshots_max = 10;
   int32_t diffs_max = 100;
-  bool admit(SyncPlan::Kind kind, int64_t under_way) const {
-    return under_way < (kind == SyncPlan::Kind::kSnap ? snapshots_max : diffs_max);
+  bool admit(SyncPlan::Kind kind, int64_t in_progress) const {
+    return in_progress < (kind == SyncPlan::Kind::kSnap ? snapshots_max : diffs_max);
   }
 };
 
-// peer_last: the learner's last logged zxid; last_processed: the leader's last applied.
+// `peer_last` is the learner's last logged zxid, `last_processed` the leader's last applied zxid.
 SyncPlan plan_sync(const CommittedLog& log, Zxid last_processed, Zxid peer_last, bool force_snapshot);
 
 }  // namespace kz::zab

@@ -1,5 +1,5 @@
-// What the ZAB machines want done. The driver carries them out in order; completions come back as inputs.
-// Promised order: within one link, and within the log. Where more matters the machine waits for the completion.
+// The actions that the ZAB state machines request. The driver executes them in order and reports completions as inputs.
+// Order is guaranteed per link and within the log. For any other ordering, a state machine waits for the completion.
 #pragma once
 #include <optional>
 #include <string>
@@ -8,8 +8,8 @@
 
 #include "core/election/notification.h"
 #include "core/zab/committed_log.h"
-#include "core/zk/pipeline/broadcast.h"
 #include "core/zk/config/quorum_config.h"
+#include "core/zk/pipeline/broadcast.h"
 
 namespace kz::zab {
 
@@ -19,18 +19,18 @@ struct SendPacket {
   LinkId link;
   QuorumPacket packet;
 };
-// SNAP with the zxid of the database now, the snapshot, the signature; packets sent later on this link go behind it.
+// Sends SNAP with the database's current zxid, then the snapshot and its signature. Later packets on the link wait.
 struct SendSnapshot {
   LinkId link;
 };
-// Leader, observer master: can the log on disk bring this learner up to date? Completion: on_log_found.
+// Searches the log on disk for the learner's last zxid (leader, observer master). Completion: on_log_found.
 struct FindInLog {
   LinkId link;
   Zxid peer_last;
-  Zxid until;  // from here on memory has it
+  Zxid until;  // the first zxid of the in-memory committed log
 };
-// Leader, observer master: the logged transactions after `after` and below `before`, each as PROPOSAL and COMMIT;
-// packets sent later on this link go behind them. When the log cannot be read: on_log_unreadable.
+// Sends the logged transactions between `after` and `before` (both exclusive), each as PROPOSAL and COMMIT (leader,
+// observer master). Later packets on the link wait. A read error is reported through on_log_unreadable.
 struct SendLog {
   LinkId link;
   Zxid after;
@@ -39,114 +39,117 @@ struct SendLog {
 struct CloseLink {
   LinkId link;
 };
-// Durable epoch files; completion: on_epoch_written(same values).
+// These two write an epoch file durably. Completion: on_epoch_written with the same epoch.
 struct WriteAcceptedEpoch {
   int64_t epoch;
 };
 struct WriteCurrentEpoch {
   int64_t epoch;
 };
-// Append to the transaction log. Completion: on_durable(zxid), highest only.
+// Appends to the transaction log. Completion: on_durable with the highest durable zxid.
 struct AppendTxn {
   Zxid zxid;
   Slice payload;
 };
-// The quorum has it: leader's pipeline on_committed(zxid).
+// Leader only: a quorum has acknowledged the proposal. The driver calls Pipeline::on_committed.
 struct Committed {
   Zxid zxid;
 };
-// Leader only: a learner's client asks something; the pipeline prepares it.
+// Leader only: a learner forwarded a client request for the pipeline to prepare.
 struct LearnerRequest {
   LinkId link;
   zk::ForwardedRequest request;
 };
-// Leader: sessions that a learner's clients touched. Follower: the same of its observers, for its next answer to a
-// ping.
+// A session is active on a learner. A leader extends the session. An observer master reports it to the leader in its
+// next ping response.
 struct TouchSession {
   SessionId session;
   int32_t timeout_ms;
 };
-// Leader only: is this session alive? Answer: Leader::answer_revalidate.
+// Leader only: checks whether a session is valid. Completion: Leader::respond_to_revalidate.
 struct RevalidateSession {
   LinkId link;
   SessionId session;
   int32_t timeout_ms;
 };
-// The own client's sync may be answered.
+// The sync request of a local client is complete.
 struct Synced {
   SessionId session;
   int32_t cxid;
 };
-// Learner only: replace the database by the snapshot that follows on the leader's link. Completion: on_snapshot_loaded.
+// Learner only: replaces the database with the snapshot that follows on the link. Completion: on_snapshot_loaded.
 struct ReceiveSnapshot {
   Zxid zxid;
 };
-// Learner only: drop everything after zxid from log and snapshots and load again. Completion: on_truncated; where the
-// disk does not have that very point nothing may be dropped, and the learner asks for a snapshot instead.
+// Learner only: removes everything after `zxid` from the logs and snapshots and reloads the database. Completion:
+// on_truncated. If the files cannot reproduce exactly that zxid, the driver must change nothing, and the learner
+// requests a snapshot instead.
 struct TruncateLog {
   Zxid zxid;
 };
-// Learner only: make the database durable as a snapshot. Completion: on_snapshot_saved.
+// Learner only: writes the database to a durable snapshot. Completion: on_snapshot_saved.
 struct SaveSnapshot {};
-// Learner only: apply to the database; nobody waits for an answer (before serving).
+// Applies a transaction to the database while no clients are served.
 struct ApplyTxn {
   LoggedTxn txn;
 };
-// Learner only: the next committed transaction while serving: pipeline on_committed_txn.
+// Learner only: passes the next committed transaction to Pipeline::on_committed_txn while serving.
 struct DeliverTxn {
   LoggedTxn txn;
 };
-// Learner only: the leader's answer to a revalidation.
+// Learner only: the leader's response to REVALIDATE.
 struct Revalidated {
   SessionId session;
   bool valid;
 };
-// Learner only: which sessions did our clients touch since the last ping? Answer: on_touched with the same round.
+// Learner only: collects the sessions touched since the last ping. Completion: on_touched with the same round.
 struct CollectTouches {
   int64_t round;
 };
-// Clients are served from now on. epoch: of the leader. leader: prepare from make_zxid(epoch, 0).
+// Starts serving clients in the leader's `epoch`. A leader assigns zxids after make_zxid(epoch, 0).
 struct StartServing {
   int64_t epoch;
-  // Once the tree stands there it is exactly the leader's: parts of later transactions that came with a snapshot were
-  // of those before.
+  // From this zxid on, the tree equals the leader's. Before it, the tree may contain parts of later transactions from a
+  // fuzzy snapshot.
   Zxid exact_from = 0;
 };
-// A configuration was proposed: remembered durably (the .dynamic.next file) before the effects behind it.
+// A configuration was proposed (the last seen quorum verifier). The driver writes it durably to the .dynamic.next file
+// before it executes later effects.
 struct SeenConfig {
   zk::QuorumConfig config;
 };
-// A configuration is in force. designated: who leads it, when a reconfiguration says so.
+// A configuration was committed. `designated` is its leader, if the reconfiguration names one.
 struct CommitConfig {
   zk::QuorumConfig config;
   std::optional<ServerId> designated;
 };
-// ---- between the roles (quorum_peer.h) ----
+// ---- role changes (quorum_peer.h) ----
 struct SendVote {
   ServerId to;
   election::Notification notification;
 };
-// Open the election connections that are missing.
+// Opens the missing election connections.
 struct ConnectVoters {};
-// Connect to the quorum port of the elected leader; attempts go on until on_link_open or LeaveRole.
+// Connects to the elected leader's quorum port, and retries until on_link_open or LeaveRole.
 struct ConnectToLeader {
   ServerId leader;
 };
-// Listen on the own quorum port.
+// Listens on this server's quorum port.
 struct OpenQuorumPort {};
-// The role has ended: stop serving clients, close links and the quorum port, make the log durable, then on_role_left.
+// Ends the role: the driver stops serving clients, closes the links and the quorum port, and syncs the log. Completion:
+// on_role_left.
 struct LeaveRole {
   std::string reason;
 };
-// For the Mode line, mntr and logs.
+// Reports the new state, for monitoring and logging.
 struct StateChanged {
   election::ServerState state;
   ServerId leader;
 };
-// This role is over; look for a leader. Every other effect of the machine comes before it.
+// The role has ended and an election must start. This is the last effect of a Leader or Learner.
 struct BecomeLooking {
   std::string reason;
-  bool want_snapshot = false;  // a part of the history was lost on the way: the next leader has to send everything
+  bool want_snapshot = false;  // the learner detected missing transactions and needs SNAP from the next leader
 };
 
 using Effect = std::variant<SendPacket, SendSnapshot, FindInLog, SendLog, CloseLink, WriteAcceptedEpoch,

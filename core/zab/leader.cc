@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/base/log.h"
+#include "core/base/planted_bugs.h"
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
 #include "core/zk/pipeline/reconfig.h"
@@ -18,13 +19,18 @@ Leader::Leader(LeaderOptions options, zk::QuorumConfig config, int64_t accepted_
       config_(std::move(config)),
       last_seen_(last_seen ? std::move(*last_seen) : config_),
       committed_(committed),
-      catch_up_({options.force_snapshot_sync, options.log_sync, options.bug_skip_trunc}, committed),
+      catch_up_({options.force_snapshot_sync, options.log_sync}, committed),
       accepted_epoch_(accepted_epoch),
       current_epoch_(current_epoch),
       last_zxid_(last_zxid),
       last_committed_(last_zxid),
       last_proposed_(last_zxid),
       durable_(last_zxid) {}
+
+void Leader::enter_phase(Phase next) {
+  KZ_ASSERT(next > phase_);
+  phase_ = next;
+}
 
 void Leader::send(LinkId link, PacketType type, Zxid zxid, zk::NullableBytes data, Effects& out) {
   out.emplace_back(SendPacket{link, QuorumPacket{type, zxid, std::move(data), std::nullopt}});
@@ -38,22 +44,24 @@ void Leader::start(TimePoint now, Effects& out) {
 
 void Leader::on_link_open(LinkId link, TimePoint now) {
   Learner& l = learners_[link];
-  l.heard = l.progress = now;
+  l.last_heard = l.progress = now;
 }
 
 void Leader::on_link_closed(LinkId link, TimePoint, Effects& out) {
-  // Whether a quorum is left is found at the next tick: a learner may come straight back. But not to a leader that
-  // has handed over.
+  // The quorum is checked at the next tick, because the learner may reconnect at once. Learners do not reconnect to a
+  // leader that has handed over.
   learners_.erase(link);
   catch_up_.forget(link);
-  if (retiring_ && serving() && !quorum_synced(config_)) step_down("the followers went to the designated leader", out);
+  if (handing_over_ && serving() && !quorum_synced(config_))
+    step_down("the followers moved to the designated leader", out);
 }
 
 void Leader::on_voter_looking(ServerId voter, bool again, TimePoint now, Effects& out) {
   if (phase_ == Phase::kServing || phase_ == Phase::kOver || !config_.is_voter(voter)) return;
   const bool waited = options_.epoch_wait_max >= Duration{} && now - started_ > options_.epoch_wait_max;
-  if (phase_ == Phase::kDiscovery && waited) return step_down("a voter changed its mind", out);
-  // One that came meanwhile said this before.
+  if (phase_ == Phase::kDiscovery && waited)
+    return step_down("a voter is still LOOKING after maxTimeToWaitForEpoch", out);
+  // If the voter has connected in the meantime, its notification is stale.
   if (!again || options_.oracle || followers_where([](const Learner&) { return true; }).contains(voter)) return;
   looking_again_.insert(voter);
   std::set<ServerId> left;
@@ -62,22 +70,22 @@ void Leader::on_voter_looking(ServerId voter, bool again, TimePoint now, Effects
       if (!looking_again_.contains(id)) left.insert(id);
     }
   }
-  if (!is_quorum(left, true)) step_down("most voters look for a leader again", out);
+  if (!is_quorum(left, true)) step_down("too many voters started a new election", out);
 }
 
 void Leader::on_packet(LinkId link, const QuorumPacket& packet, TimePoint now, Effects& out) {
   const auto it = learners_.find(link);
   if (it == learners_.end() || phase_ == Phase::kOver) return;
   Learner& learner = it->second;
-  learner.heard = now;
-  if (!learner.introduced) return on_info(link, learner, packet, now, out);
+  learner.last_heard = now;
+  if (!learner.identified) return on_info(link, learner, packet, now, out);
   switch (packet.type) {
     case PacketType::kAckEpoch:
       return on_ack_epoch(link, learner, packet, now, out);
     case PacketType::kAck:
       return on_ack(link, learner, packet.zxid, now, out);
     case PacketType::kPing:
-      on_ping_answer(learner, packet.zxid, out);
+      on_ping_response(learner, packet.zxid, out);
       for (const auto& [session, timeout_ms] : decode_touches(packet.data)) {
         out.emplace_back(TouchSession{session, timeout_ms});
       }
@@ -115,70 +123,70 @@ void Leader::on_info(LinkId link, Learner& learner, const QuorumPacket& packet, 
   learner.info = decode_learner_info(packet.data);
   learner.observer = packet.type == PacketType::kObserverInfo;
   if (learner.info.protocol_version < kProtocolVersion)
-    return drop(link, "learner speaks a protocol older than 3.4", out);
+    return drop(link, "learner uses a protocol older than 3.4", out);
   if (learner.info.config_version > config_.version) return drop(link, "learner has a later configuration", out);
-  // One connection per server: the newer one counts.
+  // Keep only the newest connection from each server.
   for (auto& [other, l] : learners_) {
-    if (other != link && l.introduced && l.info.sid == learner.info.sid && l.observer == learner.observer) {
+    if (other != link && l.identified && l.info.sid == learner.info.sid && l.observer == learner.observer) {
       const LinkId old = other;
       drop(old, "replaced by a newer connection", out);
       break;
     }
   }
-  learner.introduced = true;
+  learner.identified = true;
   looking_again_.erase(learner.info.sid);
-  // The learner's accepted epoch may be ahead of ours only until the new epoch is chosen.
+  // The new epoch must exceed the accepted epoch of every voter that takes part in discovery.
   if (phase_ == Phase::kDiscovery) {
     if (!learner.observer && config_.is_voter(learner.info.sid)) {
       accepted_epoch_ = std::max(accepted_epoch_, epoch_of(packet.zxid));
     }
     try_epoch(now, out);
   } else if (phase_ != Phase::kWritingAccepted) {
-    learner.told_epoch = true;
+    learner.sent_leader_info = true;
     send(link, PacketType::kLeaderInfo, make_zxid(epoch_, 0), encode_i32(kProtocolVersion), out);
   }
 }
 
 void Leader::try_epoch(TimePoint, Effects& out) {
   if (phase_ != Phase::kDiscovery) return;
-  if (!may_decide(followers_where([](const Learner&) { return true; }), false)) return;
+  if (!has_quorum_or_oracle(followers_where([](const Learner&) { return true; }), false)) return;
   epoch_ = accepted_epoch_ + 1;
-  phase_ = Phase::kWritingAccepted;
+  enter_phase(Phase::kWritingAccepted);
   out.emplace_back(WriteAcceptedEpoch{epoch_});
 }
 
 void Leader::on_epoch_written(int64_t accepted, int64_t current, TimePoint now, Effects& out) {
   if (phase_ == Phase::kWritingAccepted && accepted == epoch_) {
-    phase_ = Phase::kEpochAcks;
-    // A configuration that was never changed gets a version, so that it wins over those of servers that join later.
+    enter_phase(Phase::kEpochAcks);
+    // Give the initial configuration a version, so that it overrides the configuration of servers that join later.
     if (options_.reconfig_enabled && config_.version == 0 && last_seen_.version == 0) {
       last_seen_.version = make_zxid(epoch_, 0);
       out.emplace_back(SeenConfig{last_seen_});
     }
     for (auto& [link, l] : learners_) {
-      if (!l.introduced) continue;
-      l.told_epoch = true;
+      if (!l.identified) continue;
+      l.sent_leader_info = true;
       send(link, PacketType::kLeaderInfo, make_zxid(epoch_, 0), encode_i32(kProtocolVersion), out);
     }
     try_epoch_quorum(out);
   } else if (phase_ == Phase::kWritingCurrent && current == epoch_) {
-    phase_ = Phase::kSync;
+    enter_phase(Phase::kSync);
     last_proposed_ = make_zxid(epoch_, 0);
-    std::vector<LinkId> waiting;  // some may be turned away
+    std::vector<LinkId> waiting;  // a copy, because synchronize() may drop a learner
     for (const auto& [link, l] : learners_) {
       if (l.acked_epoch) waiting.push_back(link);
     }
-    for (const LinkId link : waiting) synchronise(link, learners_.at(link), now, out);
+    for (const LinkId link : waiting) synchronize(link, learners_.at(link), now, out);
     try_serve(now, out);
   }
 }
 
 void Leader::on_ack_epoch(LinkId link, Learner& learner, const QuorumPacket& packet, TimePoint now, Effects& out) {
-  if (!learner.told_epoch || learner.acked_epoch || !packet.data || packet.data->size() < 4) {
+  if (!learner.sent_leader_info || learner.acked_epoch || !packet.data || packet.data->size() < 4) {
     return drop(link, "unexpected ACKEPOCH", out);
   }
   const int32_t epoch = Reader(packet.data->bytes()).i32();
-  // -1: the learner had accepted this epoch before; it does not say what it has, and does not count.
+  // An epoch of -1 means that the learner had already accepted this epoch. It does not count toward the quorum.
   if (epoch != -1) {
     const bool newer = epoch > current_epoch_ || (epoch == current_epoch_ && packet.zxid > last_zxid_);
     if (newer && (phase_ == Phase::kEpochAcks)) return drop(link, "learner is ahead of the leader", out);
@@ -186,17 +194,19 @@ void Leader::on_ack_epoch(LinkId link, Learner& learner, const QuorumPacket& pac
   learner.last_zxid = packet.zxid;
   learner.acked_epoch = true;
   if (phase_ == Phase::kEpochAcks) {
-    if (epoch == -1 || packet.zxid == -1) learner.told_epoch = false;  // not counted below
+    if (epoch == -1 || packet.zxid == -1) learner.sent_leader_info = false;  // excluded from the quorum
     try_epoch_quorum(out);
   } else if (phase_ == Phase::kSync || phase_ == Phase::kServing) {
-    synchronise(link, learner, now, out);
+    synchronize(link, learner, now, out);
   }
 }
 
 void Leader::try_epoch_quorum(Effects& out) {
   if (phase_ != Phase::kEpochAcks) return;
-  if (!may_decide(followers_where([](const Learner& l) { return l.acked_epoch && l.told_epoch; }), false)) return;
-  phase_ = Phase::kWritingCurrent;
+  if (!has_quorum_or_oracle(followers_where([](const Learner& l) { return l.acked_epoch && l.sent_leader_info; }),
+                            false))
+    return;
+  enter_phase(Phase::kWritingCurrent);
   out.emplace_back(WriteCurrentEpoch{epoch_});
 }
 
@@ -205,7 +215,7 @@ void Leader::on_ack(LinkId link, Learner& learner, Zxid zxid, TimePoint now, Eff
     if (epoch_of(zxid) != epoch_ || learner.acked_leader) return;
     if (!learner.forwarding) return drop(link, "ACK before NEWLEADER", out);
     learner.acked_leader = true;
-    for (auto& [proposed, since] : learner.unacked) since = now;  // they waited behind its synchronisation
+    for (auto& [proposed, since] : learner.unacked) since = now;  // these were queued during synchronization
     count_acks(learner, learner.acked);
     if (serving()) {
       commit_ready(out);
@@ -218,8 +228,8 @@ void Leader::on_ack(LinkId link, Learner& learner, Zxid zxid, TimePoint now, Eff
   }
   while (!learner.unacked.empty() && learner.unacked.front().first <= zxid) learner.unacked.pop_front();
   if (learner.observer) return;
-  // A Java learner's log may overtake its NEWLEADER acknowledgement. Until that is here its currentEpoch is the old
-  // one, and in an election it would lose to a server without the transaction: the acknowledgement counts from then on.
+  // An Apache learner may acknowledge proposals before NEWLEADER. Until then it has its old currentEpoch and could lose
+  // an election to a server without the transaction. Such acks count only after the NEWLEADER ack.
   const Zxid from = learner.acked;
   learner.acked = std::max(learner.acked, zxid);
   if (!learner.acked_leader || learner.acked == from) return;
@@ -227,7 +237,7 @@ void Leader::on_ack(LinkId link, Learner& learner, Zxid zxid, TimePoint now, Eff
   commit_ready(out);
 }
 
-// Acknowledgements come in the order of the proposals, so one stands for those before it.
+// Acks arrive in proposal order, so each one implies all earlier ones.
 void Leader::count_acks(const Learner& learner, Zxid up_to) {
   if (learner.observer) return;
   for (Outstanding& o : proposals_) {
@@ -239,11 +249,12 @@ void Leader::count_acks(const Learner& learner, Zxid up_to) {
 void Leader::try_serve(TimePoint, Effects& out) {
   if (phase_ != Phase::kSync) return;
   const auto acks = followers_where([](const Learner& l) { return l.acked_leader; });
-  if (!may_decide(acks, true)) return;
-  phase_ = Phase::kServing;
+  if (!has_quorum_or_oracle(acks, true)) return;
+  KZ_ASSERT(proposals_.empty());
+  enter_phase(Phase::kServing);
   last_committed_ = make_zxid(epoch_, 0);
   last_proposed_ = make_zxid(epoch_, options_.initial_counter);
-  // What was proposed and may have been committed before is completed by the acknowledgements of NEWLEADER.
+  // The NEWLEADER acks commit a configuration that was proposed in an earlier epoch.
   if (options_.reconfig_enabled) {
     const zk::QuorumConfig next = last_seen_;
     activate(next, designate(next, acks), out);
@@ -255,6 +266,7 @@ void Leader::try_serve(TimePoint, Effects& out) {
 }
 
 void Leader::up_to_date(LinkId link, Learner& learner, Effects& out) {
+  KZ_ASSERT(serving() && learner.forwarding && learner.acked_leader);
   if (learner.up_to_date) return;
   learner.up_to_date = true;
   send(link, PacketType::kUpToDate, -1, std::nullopt, out);
@@ -265,6 +277,7 @@ void Leader::up_to_date(LinkId link, Learner& learner, Effects& out) {
 void Leader::propose(Zxid zxid, const Slice& payload, Effects& out) {
   KZ_ASSERT(serving());
   KZ_ASSERT_MSG(zxid == last_proposed_ + 1, "zxids are consecutive");
+  KZ_ASSERT(last_committed_ <= last_proposed_);
   last_proposed_ = zxid;
   auto config = options_.reconfig_enabled ? zk::config_of_reconfig(payload) : std::nullopt;
   if (config) {
@@ -278,7 +291,7 @@ void Leader::propose(Zxid zxid, const Slice& payload, Effects& out) {
     l.unacked.emplace_back(zxid, next_tick_);
     send(link, PacketType::kProposal, zxid, payload, out);
   }
-  if (options_.bug_commit_without_quorum) {
+  if (planted_bugs.commit_without_quorum) {
     proposals_.back().acks.insert(options_.self);
     commit_ready(out);
   }
@@ -295,18 +308,20 @@ void Leader::on_durable(Zxid zxid, TimePoint, Effects& out) {
 }
 
 void Leader::commit_ready(Effects& out) {
-  std::optional<bool> alone;  // asked once for all that is ready now
+  std::optional<bool> oracle_allows;  // the oracle is queried at most once per call
   const auto without_quorum = [&](const Outstanding& o) {
-    if (options_.bug_commit_without_quorum) return !o.acks.empty();
+    if (planted_bugs.commit_without_quorum) return !o.acks.empty();
     if (!o.acks.contains(options_.self)) return false;
-    if (!alone) alone = alone_by_oracle();
-    return *alone;
+    if (!oracle_allows) oracle_allows = oracle_allows_leading();
+    return *oracle_allows;
   };
-  while (!proposals_.empty() && !retiring_) {
+  while (!proposals_.empty() && !handing_over_) {
     Outstanding& o = proposals_.front();
     if (!is_quorum(o.acks, o.joint) && !without_quorum(o)) return;
     const Zxid zxid = o.txn.zxid;
-    answer_syncs_before(zxid, out);
+    KZ_ASSERT(serving());
+    KZ_ASSERT(last_committed_ < zxid && zxid <= last_proposed_);
+    complete_syncs_before(zxid, out);
     last_committed_ = zxid;
     ServerId designated = options_.self;
     if (o.config) {
@@ -324,8 +339,8 @@ void Leader::commit_ready(Effects& out) {
         if (l.observer) b.raw(o.txn.payload.bytes());
         packet.data = b.to_slice();
       }
-      // Apache's 3.8.0 ends a follower's role over a COMMIT between NEWLEADER and UPTODATE whose proposal came before
-      // both (ZOOKEEPER-4394).
+      // An Apache 3.8.0 follower fails if it gets a COMMIT between NEWLEADER and UPTODATE for a proposal that it
+      // received before NEWLEADER (ZOOKEEPER-4394).
       if (l.observer || l.up_to_date) {
         out.emplace_back(SendPacket{link, std::move(packet)});
       } else {
@@ -335,11 +350,11 @@ void Leader::commit_ready(Effects& out) {
     committed_.add(zxid, o.txn.payload);
     proposals_.pop_front();
     out.emplace_back(Committed{zxid});
-    answer_syncs(out);
+    complete_syncs(out);
   }
 }
 
-void Leader::answer_revalidate(LinkId link, SessionId session, bool valid, Effects& out) {
+void Leader::respond_to_revalidate(LinkId link, SessionId session, bool valid, Effects& out) {
   Buffer b;
   b.i64(session);
   b.boolean(valid);
@@ -352,24 +367,24 @@ void Leader::on_tick(TimePoint now, Effects& out) {
   const Duration init = options_.tick * options_.init_limit;
   const Duration sync = options_.tick * options_.sync_limit;
   ++round_;
-  std::vector<std::pair<LinkId, const char*>> late;
+  std::vector<std::pair<LinkId, const char*>> timed_out;
   for (auto& [link, l] : learners_) {
-    if (l.acked_leader ? now - l.heard > sync : now - l.progress > init) {
-      late.emplace_back(link, "nothing heard within its limit");
+    if (l.acked_leader ? now - l.last_heard > sync : now - l.progress > init) {
+      timed_out.emplace_back(link, "timed out (initLimit or syncLimit)");
     } else if (l.acked_leader && !l.unacked.empty() && now - l.unacked.front().second > sync) {
-      late.emplace_back(link, "a proposal was not acknowledged within syncLimit");
+      timed_out.emplace_back(link, "a proposal was not acknowledged within syncLimit");
     } else if (l.forwarding) {
       send(link, PacketType::kPing, round_, std::nullopt, out);
     }
   }
-  for (const auto& [link, reason] : late) drop(link, reason, out);
+  for (const auto& [link, reason] : timed_out) drop(link, reason, out);
   if (serving()) {
-    // Of two servers with an oracle the one that has come back counts from the moment it is being brought up to date.
-    const auto in_step = [&](const Learner& l) {
-      return l.acked_leader ? now - l.heard <= sync : options_.oracle && l.forwarding;
+    // With an oracle, a returning follower counts as soon as its synchronization starts.
+    const auto is_synced = [&](const Learner& l) {
+      return l.acked_leader ? now - l.last_heard <= sync : options_.oracle && l.forwarding;
     };
-    if (!may_decide(followers_where(in_step), true)) return step_down("not enough synchronised followers", out);
-    if (options_.oracle) commit_ready(out);  // what waited for the server that has gone
+    if (!has_quorum_or_oracle(followers_where(is_synced), true)) return step_down("not enough synced followers", out);
+    if (options_.oracle) commit_ready(out);  // proposals that were waiting for the failed server
   } else if (now - started_ > init) {
     step_down("no quorum of followers within initLimit", out);
   }
@@ -386,7 +401,7 @@ void Leader::drop(LinkId link, const char* reason, Effects& out) {
 }
 
 void Leader::step_down(std::string reason, Effects& out) {
-  phase_ = Phase::kOver;
+  enter_phase(Phase::kOver);
   for (const auto& [link, l] : learners_) out.emplace_back(CloseLink{link});
   learners_.clear();
   out.emplace_back(BecomeLooking{std::move(reason)});

@@ -1,4 +1,4 @@
-// A leader and the configurations: what a quorum is, who leads the next one, and what it means that one is in force.
+// Leader: quorum checks, the choice of the designated leader, and the activation of a new configuration.
 // Source: Leader.getDesignatedLeader, tryToCommit, startZkServer, QuorumOracleMaj @ 3.8.0.
 #include "core/base/log.h"
 #include "core/zab/leader.h"
@@ -9,15 +9,15 @@ bool Leader::is_quorum(const std::set<ServerId>& acks, bool joint) const {
   return config_.is_quorum(acks) && (!joint || !pending_config() || last_seen_.is_quorum(acks));
 }
 
-bool Leader::may_decide(const std::set<ServerId>& acks, bool joint) const {
-  return is_quorum(acks, joint) || (acks.contains(options_.self) && alone_by_oracle());
+bool Leader::has_quorum_or_oracle(const std::set<ServerId>& acks, bool joint) const {
+  return is_quorum(acks, joint) || (acks.contains(options_.self) && oracle_allows_leading());
 }
 
-bool Leader::alone_by_oracle() const {
+bool Leader::oracle_allows_leading() const {
   if (!options_.oracle || !config_.pair() || (pending_config() && !last_seen_.pair())) {
     return false;
   }
-  // With the other one at hand there is a quorum to be had.
+  // The oracle is not consulted while the other server is synced.
   const auto followers = followers_where([](const Learner& l) { return l.acked_leader; });
   return followers.size() == 1 && options_.oracle();
 }
@@ -26,8 +26,8 @@ bool Leader::quorum_synced(const zk::QuorumConfig& config) const {
   return config.is_quorum(followers_where([](const Learner& l) { return l.acked_leader; }));
 }
 
-// Who leads a new configuration: this server if it is a voter there with its address unchanged, else of those that
-// acknowledged the change one that has acknowledged most of what came after it.
+// Chooses the leader of a new configuration. This server stays leader if it is still a voter with the same quorum
+// address. Otherwise the choice is the voter in `acks` that has acknowledged the most later proposals.
 ServerId Leader::designate(const zk::QuorumConfig& next, const std::set<ServerId>& acks) const {
   const auto quorum_ports = [this](const zk::QuorumConfig& config) {
     std::set<zk::HostPort> out;
@@ -57,8 +57,8 @@ void Leader::activate(const zk::QuorumConfig& config, ServerId designated, Effec
   static const log::Logger kLog("Leader");
   config_ = config;
   if (last_seen_.version < config_.version) last_seen_ = config_;
-  retiring_ = designated != options_.self;
-  if (retiring_) kLog.info("Committing a reconfiguration; this leader is not the designated leader anymore");
+  handing_over_ = designated != options_.self;
+  if (handing_over_) kLog.info("Committing a reconfiguration; this leader is not the designated leader anymore");
   out.emplace_back(CommitConfig{config_, designated});
 }
 

@@ -1,20 +1,23 @@
-// Leader: clients' syncs. Java's leader answers at once when nothing is outstanding; one that was paused or cut off may
-// have been replaced by then, and what a read shows behind such a sync is older than what others have read. Here a
-// quorum must have said something that it can only say to its leader after the sync came: the answer to a later ping (a
-// learner sends a ping's zxid back, Java's too: Learner.ping @ 3.8.0), or the acknowledgement of a later proposal.
-// As in Java a sync is answered behind the commits of what was proposed before it and before all others: learners match
-// answers by their order.
+// Leader: client sync requests.
+// Apache's leader responds at once if no proposal is outstanding. A paused or partitioned leader may have been replaced
+// by then, so a read after the sync can be stale. This leader first confirms its leadership: a quorum must respond to a
+// ping, or acknowledge a proposal, that was sent after the sync arrived. Learners echo the zxid of a ping (Learner.ping
+// @ 3.8.0), which identifies the round.
+// As in Apache, the response follows the commits of earlier proposals and precedes those of later ones, because
+// learners match responses to requests by order.
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/zab/leader.h"
 
 namespace kz::zab {
 
 void Leader::begin_sync(WaitingSync sync, Effects& out) {
-  // The round on its way was sent before; this one waits for the next.
+  // A ping round already in flight was sent before this sync and cannot confirm it.
   const bool idle = syncs_.empty();
-  sync.behind = last_proposed_;
+  sync.after_zxid = last_proposed_;
   sync.round = round_ + 1;
+  KZ_ASSERT(idle || syncs_.back().round <= sync.round);
   syncs_.push_back(sync);
   if (idle) ping_followers(out);
 }
@@ -24,30 +27,30 @@ void Leader::ping_followers(Effects& out) {
   for (const auto& [link, l] : learners_) {
     if (l.acked_leader && !l.observer) send(link, PacketType::kPing, round_, std::nullopt, out);
   }
-  answer_syncs(out);  // a leader may be a quorum alone
+  complete_syncs(out);  // the leader may be a quorum by itself
 }
 
-void Leader::on_ping_answer(Learner& learner, int64_t round, Effects& out) {
-  if (round <= round_) learner.answered = std::max(learner.answered, round);
-  answer_syncs(out);
+void Leader::on_ping_response(Learner& learner, int64_t round, Effects& out) {
+  if (round <= round_) learner.last_ping_round = std::max(learner.last_ping_round, round);
+  complete_syncs(out);
 }
 
-void Leader::answer_syncs(Effects& out) {
+void Leader::complete_syncs(Effects& out) {
   while (!syncs_.empty()) {
     const WaitingSync& first = syncs_.front();
     if (first.round > round_) return ping_followers(out);
-    const auto answered = followers_where([&](const Learner& l) { return l.answered >= first.round; });
-    const bool committed = proposals_.empty() || proposals_.front().txn.zxid > first.behind;
-    if (!committed || !may_decide(answered, true)) return;
-    answer_first_sync(out);
+    const auto responders = followers_where([&](const Learner& l) { return l.last_ping_round >= first.round; });
+    const bool committed = proposals_.empty() || proposals_.front().txn.zxid > first.after_zxid;
+    if (!committed || !has_quorum_or_oracle(responders, true)) return;
+    complete_first_sync(out);
   }
 }
 
-void Leader::answer_syncs_before(Zxid proposal, Effects& out) {
-  while (!syncs_.empty() && syncs_.front().behind < proposal) answer_first_sync(out);
+void Leader::complete_syncs_before(Zxid proposal, Effects& out) {
+  while (!syncs_.empty() && syncs_.front().after_zxid < proposal) complete_first_sync(out);
 }
 
-void Leader::answer_first_sync(Effects& out) {
+void Leader::complete_first_sync(Effects& out) {
   const WaitingSync first = syncs_.front();
   syncs_.pop_front();
   if (first.link == 0) {

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
+#include "core/base/planted_bugs.h"
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
 #include "core/zk/pipeline/reconfig.h"
@@ -19,6 +21,11 @@ Learner::Learner(LearnerOptions options, LinkId link, int64_t accepted_epoch, in
       config_version_(config_version),
       last_zxid_(last_zxid),
       proposed_config_version_(options.proposed_config_version) {}
+
+void Learner::enter_phase(Phase next) {
+  KZ_ASSERT(next > phase_);
+  phase_ = next;
+}
 
 void Learner::send(PacketType type, Zxid zxid, zk::NullableBytes data, Effects& out) {
   out.emplace_back(SendPacket{link_, QuorumPacket{type, zxid, std::move(data), std::nullopt}});
@@ -36,7 +43,7 @@ void Learner::on_packet(const QuorumPacket& packet, TimePoint now, Effects& out)
   read_deadline_ = now + read_limit_;
   if (truncating_) return held_.push_back(packet);
   const bool before_sync = phase_ == Phase::kInfoSent || phase_ == Phase::kWritingAccepted;
-  if (before_sync != (packet.type == PacketType::kLeaderInfo)) return quit("LEADERINFO out of place", out);
+  if (before_sync != (packet.type == PacketType::kLeaderInfo)) return quit("LEADERINFO is missing or unexpected", out);
   switch (packet.type) {
     case PacketType::kLeaderInfo:
       return on_leader_info(packet, out);
@@ -63,7 +70,7 @@ void Learner::on_packet(const QuorumPacket& packet, TimePoint now, Effects& out)
     case PacketType::kUpToDate:
       return on_up_to_date(out);
     case PacketType::kPing:
-      // A Java leader takes nothing but ACK for an answer to NEWLEADER.
+      // An Apache leader accepts only ACK as the response to NEWLEADER.
       if (phase_ != Phase::kAcked && phase_ != Phase::kServing) return;
       out.emplace_back(CollectTouches{packet.zxid});
       return;
@@ -73,26 +80,26 @@ void Learner::on_packet(const QuorumPacket& packet, TimePoint now, Effects& out)
       const SessionId session = r.i64();
       const bool valid = r.boolean();
       if (!r.ok()) return;
-      // Answers to observers come in the order of their questions.
+      // The leader responds to relayed revalidations in request order.
       if (revalidations_.empty() || revalidations_.front().session != session) {
         out.emplace_back(Revalidated{session, valid});
         return;
       }
-      const RelayedSession asked = revalidations_.front();
+      const RelayedSession pending = revalidations_.front();
       revalidations_.pop_front();
-      out.emplace_back(SendPacket{asked.observer, packet});
-      if (valid) out.emplace_back(TouchSession{session, asked.timeout_ms});
+      out.emplace_back(SendPacket{pending.observer, packet});
+      if (valid) out.emplace_back(TouchSession{session, pending.timeout_ms});
       return;
     }
     case PacketType::kSync: {
-      // Answers come in the order of the questions.
+      // The leader responds to syncs in request order.
       if (syncs_.empty()) return;
-      const WaitingSync asked = syncs_.front();
+      const WaitingSync pending = syncs_.front();
       syncs_.pop_front();
-      if (asked.observer != 0) {
-        out.emplace_back(SendPacket{asked.observer, packet});
+      if (pending.observer != 0) {
+        out.emplace_back(SendPacket{pending.observer, packet});
       } else {
-        out.emplace_back(Synced{asked.session, asked.cxid});
+        out.emplace_back(Synced{pending.session, pending.cxid});
       }
       return;
     }
@@ -102,16 +109,16 @@ void Learner::on_packet(const QuorumPacket& packet, TimePoint now, Effects& out)
 }
 
 void Learner::on_leader_info(const QuorumPacket& packet, Effects& out) {
-  if (phase_ != Phase::kInfoSent) return quit("LEADERINFO twice", out);
+  if (phase_ != Phase::kInfoSent) return quit("duplicate LEADERINFO", out);
   epoch_ = epoch_of(packet.zxid);
   if (epoch_ > accepted_epoch_) {
-    phase_ = Phase::kWritingAccepted;
+    enter_phase(Phase::kWritingAccepted);
     out.emplace_back(WriteAcceptedEpoch{epoch_});
   } else if (epoch_ == accepted_epoch_) {
-    // Accepted before, perhaps from this very leader: it must not be counted twice.
-    may_count_ = false;
+    // This epoch was accepted before, possibly from the same leader, and must not count toward a quorum twice.
+    counts_for_quorum_ = false;
     ack_epoch(out);
-  } else if (options_.bug_accept_stale_epoch) {
+  } else if (planted_bugs.accept_stale_epoch) {
     ack_epoch(out);
   } else {
     quit(fmt::format("the leader's epoch {} is older than the accepted epoch {}", epoch_, accepted_epoch_), out);
@@ -119,10 +126,11 @@ void Learner::on_leader_info(const QuorumPacket& packet, Effects& out) {
 }
 
 void Learner::ack_epoch(Effects& out) {
-  phase_ = Phase::kAckEpochSent;
-  // A leader that is told of an empty log sends a snapshot; the own history stays until that is on disk.
+  KZ_ASSERT(accepted_epoch_ >= epoch_);
+  enter_phase(Phase::kAckEpochSent);
+  // Reporting zxid 0 makes the leader send a snapshot. The local log is kept until that snapshot is on disk.
   send(PacketType::kAckEpoch, options_.want_snapshot ? 0 : last_zxid_,
-       encode_i32(may_count_ ? static_cast<int32_t>(current_epoch_) : -1), out);
+       encode_i32(counts_for_quorum_ ? static_cast<int32_t>(current_epoch_) : -1), out);
 }
 
 void Learner::on_epoch_written(int64_t accepted, int64_t current, TimePoint, Effects& out) {
@@ -136,25 +144,25 @@ void Learner::on_epoch_written(int64_t accepted, int64_t current, TimePoint, Eff
 }
 
 void Learner::on_sync_kind(const QuorumPacket& packet, Effects& out) {
-  if (phase_ != Phase::kAckEpochSent) return quit("synchronisation twice", out);
+  if (phase_ != Phase::kAckEpochSent) return quit("duplicate DIFF, TRUNC or SNAP", out);
   last_seen_ = packet.zxid;
   switch (packet.type) {
     case PacketType::kSnap:
       proposed_config_version_ = 0;
-      phase_ = Phase::kLoading;
+      enter_phase(Phase::kLoading);
       apply_at_once_ = true;
       out.emplace_back(ReceiveSnapshot{packet.zxid});
       return;
     case PacketType::kTrunc:
       if (proposed_config_version_ > packet.zxid) proposed_config_version_ = 0;
-      phase_ = Phase::kLoading;
+      enter_phase(Phase::kLoading);
       apply_at_once_ = true;
       truncating_ = true;
-      cut_from_ = last_zxid_;
+      truncated_from_ = last_zxid_;
       out.emplace_back(TruncateLog{packet.zxid});
       return;
     default:
-      phase_ = Phase::kSyncing;
+      enter_phase(Phase::kSyncing);
       last_seen_ = last_zxid_;
       return;
   }
@@ -164,22 +172,22 @@ void Learner::on_snapshot_loaded(bool ok, TimePoint now, Effects& out) {
   if (phase_ != Phase::kLoading) return;
   if (!ok) return quit("the leader's snapshot could not be read", out);
   read_deadline_ = now + read_limit_;
-  phase_ = Phase::kSyncing;
+  enter_phase(Phase::kSyncing);
 }
 
 void Learner::on_truncated(bool ok, TimePoint now, Effects& out) {
   if (phase_ != Phase::kLoading) return;
-  if (!ok) return quit("the log could not be cut back to the leader's", out);
+  if (!ok) return quit("the log could not be truncated to the leader's zxid", out);
   read_deadline_ = now + read_limit_;
-  phase_ = Phase::kSyncing;
+  enter_phase(Phase::kSyncing);
   truncating_ = false;
   for (; !held_.empty() && phase_ != Phase::kOver; held_.pop_front()) on_packet(held_.front(), now, out);
 }
 
-// Within an epoch a leader gives out every zxid. Java's learner logs "Got zxid 0x.. expected 0x.." for a gap and goes
-// on without what is missing; Java's leader sends one when its own log has a hole (ZOOKEEPER-4882).
-bool Learner::take_next(Zxid zxid, Effects& out) {
-  // An overlap of DIFF and log.
+// The zxids of an epoch are consecutive. An Apache leader sends a gap if its own log has one (ZOOKEEPER-4882). An
+// Apache learner then only logs "Got zxid 0x.. expected 0x.." and continues without the missing transactions.
+bool Learner::accept_next_zxid(Zxid zxid, Effects& out) {
+  // The DIFF may overlap the local log.
   if (zxid <= last_seen_) return false;
   const bool first = epoch_of(zxid) != epoch_of(last_seen_) || counter_of(last_seen_) == 0;
   const bool in_order =
@@ -196,15 +204,15 @@ bool Learner::take_next(Zxid zxid, Effects& out) {
 
 void Learner::on_proposal(Zxid zxid, Slice payload, Effects& out) {
   if (phase_ == Phase::kLoading || phase_ == Phase::kAckEpochSent)
-    return quit("PROPOSAL before the synchronisation", out);
-  if (!take_next(zxid, out)) return;
-  // A DIFF has those of long ago too.
+    return quit("PROPOSAL before DIFF, TRUNC or SNAP", out);
+  if (!accept_next_zxid(zxid, out)) return;
+  // A DIFF may also contain old reconfigurations.
   if (auto config = zk::config_of_reconfig(payload); config && config->version > proposed_config_version_) {
     proposed_config_version_ = config->version;
     out.emplace_back(SeenConfig{std::move(*config)});
   }
   LoggedTxn txn{zxid, std::move(payload)};
-  // Until the snapshot is saved the log must not grow: its entries would come before what `early_` still holds.
+  // Do not append until the snapshot is saved: the entries would precede those still in `early_`.
   if (phase_ == Phase::kSyncing || phase_ == Phase::kSaving) {
     early_.push_back({std::move(txn), false});
   } else {
@@ -235,7 +243,7 @@ void Learner::on_commit(Zxid zxid, std::optional<ServerId> designated, Effects& 
     return;
   }
   if (logged_.empty() || logged_.front().zxid != zxid) {
-    // Commits of what a snapshot or DIFF already covered come first; anything else is a broken order.
+    // Ignore commits that the snapshot or DIFF already covered. Any other mismatch is a protocol violation.
     if (!logged_.empty() && zxid > logged_.front().zxid) {
       quit(fmt::format("COMMIT 0x{:x}, but the next transaction is 0x{:x}", static_cast<uint64_t>(zxid),
                        static_cast<uint64_t>(logged_.front().zxid)),
@@ -247,14 +255,15 @@ void Learner::on_commit(Zxid zxid, std::optional<ServerId> designated, Effects& 
   }
   LoggedTxn txn = std::move(logged_.front());
   logged_.pop_front();
+  KZ_ASSERT(txn.zxid <= last_seen_);
   activate(txn.payload, designated, out);
   out.emplace_back(DeliverTxn{std::move(txn)});
 }
 
 void Learner::on_inform(Zxid zxid, Slice payload, std::optional<ServerId> designated, Effects& out) {
   if (phase_ == Phase::kLoading || phase_ == Phase::kAckEpochSent)
-    return quit("INFORM before the synchronisation", out);
-  if (!take_next(zxid, out)) return;
+    return quit("INFORM before DIFF, TRUNC or SNAP", out);
+  if (!accept_next_zxid(zxid, out)) return;
   LoggedTxn txn{zxid, std::move(payload)};
   if (phase_ == Phase::kServing) {
     out.emplace_back(AppendTxn{txn.zxid, txn.payload});
@@ -274,17 +283,17 @@ void Learner::on_inform(Zxid zxid, Slice payload, std::optional<ServerId> design
 }
 
 void Learner::on_new_leader(const QuorumPacket& packet, Effects& out) {
-  if (phase_ != Phase::kSyncing) return quit("NEWLEADER out of place", out);
-  if (epoch_of(packet.zxid) != epoch_) return quit("NEWLEADER of another epoch", out);
+  if (phase_ != Phase::kSyncing) return quit("unexpected NEWLEADER", out);
+  if (epoch_of(packet.zxid) != epoch_) return quit("NEWLEADER has the wrong epoch", out);
   if (packet.data && packet.data->size() > 1) {
     if (auto config = zk::parse_quorum_config(packet.data->text())) {
-      // What was proposed behind it is still on its way when this log has it; otherwise it came to nothing.
+      // A later proposal is still pending if the local log contains it. Otherwise it was abandoned.
       if (config->version >= proposed_config_version_) out.emplace_back(SeenConfig{*config});
       leader_config_ = std::move(*config);
     }
   }
   if (apply_at_once_) {
-    phase_ = Phase::kSaving;
+    enter_phase(Phase::kSaving);
     out.emplace_back(SaveSnapshot{});
   } else {
     flush_before_ack(out);
@@ -298,31 +307,33 @@ void Learner::on_snapshot_saved(TimePoint now, Effects& out) {
   flush_before_ack(out);
 }
 
-// Everything received so far becomes durable before the epoch is claimed.
+// Makes all received transactions durable before currentEpoch is written.
 void Learner::flush_before_ack(Effects& out) {
-  phase_ = Phase::kFlushing;
+  enter_phase(Phase::kFlushing);
   std::deque<InFlight> early;
   early.swap(early_);
   for (InFlight& f : early) append(std::move(f.txn), out);
-  if (appended_ <= durable_ || options_.bug_ack_before_sync) {
-    phase_ = Phase::kWritingCurrent;
+  if (appended_ <= durable_ || planted_bugs.ack_before_sync) {
+    enter_phase(Phase::kWritingCurrent);
     out.emplace_back(WriteCurrentEpoch{epoch_});
   }
 }
 
 void Learner::append(LoggedTxn txn, Effects& out) {
+  KZ_ASSERT(phase_ >= Phase::kFlushing);
+  KZ_ASSERT(logged_.empty() || logged_.back().zxid < txn.zxid);
   appended_ = txn.zxid;
   out.emplace_back(AppendTxn{txn.zxid, txn.payload});
   if (!options_.observer) unacked_.push_back(txn.zxid);
   logged_.push_back(std::move(txn));
-  if (options_.bug_ack_before_sync && (phase_ == Phase::kAcked || phase_ == Phase::kServing))
+  if (planted_bugs.ack_before_sync && (phase_ == Phase::kAcked || phase_ == Phase::kServing))
     acknowledge(appended_, out);
 }
 
 void Learner::on_durable(Zxid zxid, TimePoint, Effects& out) {
   durable_ = std::max(durable_, zxid);
   if (phase_ == Phase::kFlushing && appended_ <= durable_) {
-    phase_ = Phase::kWritingCurrent;
+    enter_phase(Phase::kWritingCurrent);
     out.emplace_back(WriteCurrentEpoch{epoch_});
   } else if (phase_ == Phase::kAcked || phase_ == Phase::kServing) {
     acknowledge(durable_, out);
@@ -330,22 +341,26 @@ void Learner::on_durable(Zxid zxid, TimePoint, Effects& out) {
 }
 
 void Learner::acknowledge_leader(Effects& out) {
-  phase_ = Phase::kAcked;
+  KZ_ASSERT(current_epoch_ == epoch_ && accepted_epoch_ >= current_epoch_);
+  KZ_ASSERT(early_.empty() && !apply_at_once_);
+  enter_phase(Phase::kAcked);
   read_limit_ = options_.tick * options_.sync_limit;
   send(PacketType::kAck, make_zxid(epoch_, 0), std::nullopt, out);
   acknowledge(durable_, out);
 }
 
-// One acknowledgement a proposal: a Java leader counts them singly.
+// Sends one ACK per proposal, because an Apache leader does not treat acks as cumulative.
 void Learner::acknowledge(Zxid up_to, Effects& out) {
+  KZ_ASSERT_MSG(phase_ == Phase::kAcked || phase_ == Phase::kServing, "NEWLEADER is acknowledged first");
+  KZ_ASSERT(up_to <= durable_ || planted_bugs.ack_before_sync);
   while (!unacked_.empty() && unacked_.front() <= up_to) {
     send(PacketType::kAck, unacked_.front(), std::nullopt, out);
     unacked_.pop_front();
   }
 }
 
-// A Java leader that serves names in NEWLEADER what it has proposed last, committed or not: the commit is still to
-// come.
+// Returns true if `config` is still an outstanding proposal. A serving Apache leader puts its last proposed
+// configuration into NEWLEADER, even if it is not committed yet.
 bool Learner::proposed_by_leader(const zk::QuorumConfig& config) const {
   if (epoch_of(config.version) != epoch_ || counter_of(config.version) == 0) return false;
   if (config.version > last_seen_) return true;
@@ -355,14 +370,14 @@ bool Learner::proposed_by_leader(const zk::QuorumConfig& config) const {
 }
 
 void Learner::on_up_to_date(Effects& out) {
-  if (phase_ != Phase::kAcked) return quit("UPTODATE out of place", out);
-  phase_ = Phase::kServing;
+  if (phase_ != Phase::kAcked) return quit("unexpected UPTODATE", out);
+  enter_phase(Phase::kServing);
   send(PacketType::kAck, make_zxid(epoch_, 0), std::nullopt, out);
   if (leader_config_ && !proposed_by_leader(*leader_config_))
     out.emplace_back(CommitConfig{std::move(*leader_config_), std::nullopt});
-  // A snapshot holds at most parts of what was committed while it was sent, and that was proposed before UPTODATE. One
-  // of the own, which a cut went back to, may hold parts of what was cut: an observer may be ahead of its next master.
-  out.emplace_back(StartServing{epoch_, std::max(last_seen_, cut_from_)});
+  // A fuzzy snapshot from the leader contains only transactions proposed before UPTODATE. A local snapshot reloaded
+  // after TRUNC may contain parts of the truncated transactions, because an observer can be ahead of its next master.
+  out.emplace_back(StartServing{epoch_, std::max(last_seen_, truncated_from_)});
   decltype(committed_early_) committed;
   committed.swap(committed_early_);
   for (const auto& [zxid, designated] : committed) on_commit(zxid, designated, out);
@@ -371,7 +386,7 @@ void Learner::on_up_to_date(Effects& out) {
 void Learner::on_link_closed(TimePoint, Effects& out) { quit("the connection to the leader was lost", out); }
 
 void Learner::on_tick(TimePoint now, Effects& out) {
-  if (phase_ != Phase::kOver && now >= read_deadline_) quit("the leader was silent for too long", out);
+  if (phase_ != Phase::kOver && now >= read_deadline_) quit("timed out waiting for the leader", out);
 }
 
 void Learner::forward(const zk::ForwardedRequest& request, Effects& out) {
@@ -399,7 +414,7 @@ bool Learner::relay(LinkId observer, const QuorumPacket& packet, Effects& out) {
   if (!packet.data) return false;
   Reader r(packet.data->bytes());
   const SessionId session = r.i64();
-  const int32_t number = r.i32();  // the request's cxid, the session's timeout
+  const int32_t number = r.i32();  // the cxid of a REQUEST, or the session timeout of a REVALIDATE
   if (packet.type == PacketType::kRevalidate) {
     if (!r.ok()) return false;
     revalidations_.push_back({session, number, observer});
@@ -418,7 +433,7 @@ void Learner::on_touched(int64_t round, const Touches& touched, Effects& out) {
 
 void Learner::quit(std::string reason, Effects& out, bool want_snapshot) {
   if (phase_ == Phase::kOver) return;
-  phase_ = Phase::kOver;
+  enter_phase(Phase::kOver);
   read_deadline_ = TimePoint::max();
   out.emplace_back(CloseLink{link_});
   out.emplace_back(BecomeLooking{std::move(reason), want_snapshot});

@@ -1,8 +1,8 @@
-// Learner: a follower or an observer of one leader, from FOLLOWERINFO to broadcast. Source: Learner, Follower,
-// Observer, FollowerZooKeeperServer @ 3.8.0. Stricter than Java where Java can lose data: the NEWLEADER acknowledgement
-// goes out only after what it covers is durable, the epoch file included, and before any acknowledgement of a proposal
-// (ZOOKEEPER-3911 and its successors).
-// Guarded by its driver; not thread-safe.
+// Learner is a follower or observer of one leader, from FOLLOWERINFO through broadcast.
+// It is stricter than Apache, which can lose data here (ZOOKEEPER-3911 and its successors). It acknowledges NEWLEADER
+// only after the received transactions and the epoch file are durable, and before it acknowledges any proposal.
+// Source: Learner, Follower, Observer, FollowerZooKeeperServer @ 3.8.0.
+// Not thread-safe; the driver serializes all calls.
 #pragma once
 #include <deque>
 
@@ -17,24 +17,22 @@ struct LearnerOptions {
   Duration tick = ms(2000);
   int32_t init_limit = 10;
   int32_t sync_limit = 5;
-  // The log could not be cut to where the leader wanted it: the whole database is asked for.
+  // Request SNAP, because an earlier TRUNC failed or transactions were missing.
   bool want_snapshot = false;
-  int64_t initial_counter = 0;          // of an epoch's zxids; only tests set it
-  int64_t proposed_config_version = 0;  // of a reconfiguration that is not known to be in force
-  // Planted bugs, for showing that the simulator finds them.
-  bool bug_ack_before_sync = false;
-  bool bug_accept_stale_epoch = false;
+  int64_t initial_counter = 0;          // an epoch's zxid counter starts after this value; for tests
+  int64_t proposed_config_version = 0;  // the version of the last seen quorum verifier
 };
 
 class Learner {
  public:
-  // config_version: of the configuration in force. last_zxid: last logged (observers: last applied).
+  // `config_version` is that of the committed configuration. `last_zxid` is the last logged zxid, or for an observer
+  // the last applied one.
   Learner(LearnerOptions options, LinkId link, int64_t accepted_epoch, int64_t current_epoch, int64_t config_version,
           Zxid last_zxid);
 
-  void start(TimePoint now, Effects& out);  // the link to the leader is open
+  void start(TimePoint now, Effects& out);  // call when the link to the leader is open
   void on_packet(const QuorumPacket& packet, TimePoint now, Effects& out);
-  // Bytes of a snapshot came: as long as they flow no limit runs.
+  // Reports that more of a snapshot arrived, which restarts the read timeout.
   void on_progress(TimePoint now) {
     if (phase_ == Phase::kLoading) read_deadline_ = now + read_limit_;
   }
@@ -47,12 +45,12 @@ class Learner {
   void on_tick(TimePoint now, Effects& out);
   TimePoint deadline() const { return read_deadline_; }
 
-  // While serving.
+  // These require serving().
   void forward(const zk::ForwardedRequest& request, Effects& out);
   void sync(SessionId session, int32_t cxid, const std::vector<zk::Id>& auth, Effects& out);
   void revalidate(SessionId session, int32_t timeout_ms, Effects& out);
-  // An observer of this follower asks (REQUEST or REVALIDATE): passed on as it is; what the leader answers goes back on
-  // the observer's link. False: malformed.
+  // Forwards an observer's REQUEST or REVALIDATE to the leader unchanged. The leader's response is routed back to the
+  // observer's link. Returns false if the packet is malformed.
   bool relay(LinkId observer, const QuorumPacket& packet, Effects& out);
   void on_touched(int64_t round, const Touches& touched, Effects& out);
 
@@ -60,7 +58,7 @@ class Learner {
   Zxid durable_up_to() const { return appended_ <= durable_ ? INT64_MAX : durable_; }
   int64_t epoch() const { return epoch_; }
   LinkId link() const { return link_; }
-  // Appended to the log and not delivered yet, in order. When the role ends they are applied: the log has them.
+  // Returns the logged but undelivered transactions in zxid order. They are applied when the role ends.
   const std::deque<LoggedTxn>& in_log() const { return logged_; }
 
  private:
@@ -82,14 +80,16 @@ class Learner {
     bool committed = false;
   };
 
+  // Phases only advance.
+  void enter_phase(Phase next);
   void send(PacketType type, Zxid zxid, zk::NullableBytes data, Effects& out);
   void on_leader_info(const QuorumPacket& packet, Effects& out);
   void ack_epoch(Effects& out);
   void on_sync_kind(const QuorumPacket& packet, Effects& out);
-  // The next transaction of the leader's order. False: it is here already, or the role ended over a gap.
-  bool take_next(Zxid zxid, Effects& out);
+  // Checks that `zxid` is the next one. Returns false for a duplicate, or for a gap, which also ends the role.
+  bool accept_next_zxid(Zxid zxid, Effects& out);
   void on_proposal(Zxid zxid, Slice payload, Effects& out);
-  // designated: of COMMITANDACTIVATE and INFORMANDACTIVATE.
+  // `designated` is the leader named by COMMITANDACTIVATE or INFORMANDACTIVATE.
   void on_commit(Zxid zxid, std::optional<ServerId> designated, Effects& out);
   void on_inform(Zxid zxid, Slice payload, std::optional<ServerId> designated, Effects& out);
   void activate(const Slice& payload, std::optional<ServerId> designated, Effects& out);
@@ -110,22 +110,23 @@ class Learner {
   int64_t config_version_;
   Zxid last_zxid_;
   int64_t epoch_ = -1;
-  bool may_count_ = true;          // ACKEPOCH with the real epoch
-  bool apply_at_once_ = false;     // SNAP, TRUNC: until NEWLEADER transactions go to the database, not to the log
-  bool truncating_ = false;        // the log is being cut on another thread
-  Zxid cut_from_ = 0;              // where it ended
-  std::deque<QuorumPacket> held_;  // what the leader sent behind its TRUNC meanwhile
+  bool counts_for_quorum_ = true;  // ACKEPOCH carries the current epoch instead of -1
+  // after SNAP or TRUNC and until NEWLEADER, transactions are applied without being logged
+  bool apply_at_once_ = false;
+  bool truncating_ = false;        // a disk thread is truncating the log
+  Zxid truncated_from_ = 0;        // the last zxid before the truncation
+  std::deque<QuorumPacket> held_;  // packets received during the truncation
   std::deque<InFlight> early_;     // received before NEWLEADER, not yet logged or applied
   std::deque<LoggedTxn> logged_;
-  // Committed before UPTODATE, in order, and whom a reconfiguration designated.
+  // The commits received before UPTODATE, in order, each with its designated leader if it has one.
   std::deque<std::pair<Zxid, std::optional<ServerId>>> committed_early_;
-  std::optional<zk::QuorumConfig> leader_config_;  // of NEWLEADER, in force with UPTODATE
-  int64_t proposed_config_version_;                // of the last reconfiguration that the log has; 0: none
-  std::deque<Zxid> unacked_;                       // appended, to be acknowledged when durable
+  std::optional<zk::QuorumConfig> leader_config_;  // from NEWLEADER; committed by UPTODATE
+  int64_t proposed_config_version_;                // the last reconfiguration in the log; 0: none
+  std::deque<Zxid> unacked_;                       // appended, and acknowledged when durable
   Zxid appended_ = 0;
   Zxid durable_ = 0;
   Zxid last_seen_ = 0;
-  // observer: 0 for the own clients'.
+  // `observer` is 0 for the sync of a local client.
   struct WaitingSync {
     SessionId session = 0;
     int32_t cxid = 0;
@@ -137,7 +138,7 @@ class Learner {
     int32_t timeout_ms = 0;
     LinkId observer = 0;
   };
-  std::deque<RelayedSession> revalidations_;  // of observers
+  std::deque<RelayedSession> revalidations_;  // relayed for observers
   TimePoint read_deadline_ = TimePoint::max();
   Duration read_limit_{};
 };

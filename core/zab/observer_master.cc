@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/base/log.h"
 #include "core/bytes/writer.h"
 
@@ -12,7 +13,7 @@ ObserverMaster::ObserverMaster(ObserverMasterOptions options, Learner& follower,
     : options_(options),
       follower_(follower),
       committed_(committed),
-      catch_up_({options.force_snapshot_sync, options.log_sync, false}, committed),
+      catch_up_({options.force_snapshot_sync, options.log_sync}, committed),
       config_(config),
       last_sent_(committed.empty() ? make_zxid(follower.epoch(), 0) : committed.max()),
       next_tick_(now + options.tick / 2) {}
@@ -23,7 +24,7 @@ void ObserverMaster::send(LinkId link, PacketType type, Zxid zxid, zk::NullableB
 
 void ObserverMaster::on_link_open(LinkId link, TimePoint now) {
   Observer& o = observers_[link];
-  o.opened = o.heard = now;
+  o.opened = o.last_heard = now;
 }
 
 void ObserverMaster::on_progress(LinkId link, TimePoint now) {
@@ -35,20 +36,20 @@ void ObserverMaster::on_packet(LinkId link, const QuorumPacket& packet, TimePoin
   const auto it = observers_.find(link);
   if (it == observers_.end()) return;
   Observer& observer = it->second;
-  observer.heard = now;
+  observer.last_heard = now;
   if (observer.phase == Phase::kNew) return on_info(link, observer, packet, out);
   const bool serving = observer.phase == Phase::kServing;
   switch (packet.type) {
     case PacketType::kAckEpoch:
-      if (observer.phase != Phase::kToldEpoch) return drop(link, "unexpected ACKEPOCH", out);
+      if (observer.phase != Phase::kLeaderInfoSent) return drop(link, "unexpected ACKEPOCH", out);
       observer.phase = Phase::kSearching;
-      // Without transactions in memory there is no telling what the observer lacks.
-      if (committed_.empty()) return bring_up_to_date(link, observer, {}, out);
+      // An empty committed log gives no basis for a DIFF, so send a snapshot.
+      if (committed_.empty()) return send_sync_plan(link, observer, {}, out);
       if (const auto plan = catch_up_.begin(link, packet.zxid, last_sent_, out))
-        bring_up_to_date(link, observer, *plan, out);
+        send_sync_plan(link, observer, *plan, out);
       return;
     case PacketType::kAck:
-      // Of NEWLEADER, and again of UPTODATE; observers acknowledge nothing else.
+      // Observers acknowledge only NEWLEADER and UPTODATE.
       if (counter_of(packet.zxid) != 0 || observer.phase < Phase::kSyncing) return drop(link, "unexpected ACK", out);
       if (serving) return;
       observer.phase = Phase::kServing;
@@ -71,38 +72,39 @@ void ObserverMaster::on_packet(LinkId link, const QuorumPacket& packet, TimePoin
 void ObserverMaster::on_info(LinkId link, Observer& observer, const QuorumPacket& packet, Effects& out) {
   if (packet.type != PacketType::kObserverInfo) return drop(link, "first packet is not OBSERVERINFO", out);
   const LearnerInfo info = decode_learner_info(packet.data);
-  if (info.protocol_version < kProtocolVersion) return drop(link, "it speaks a protocol older than 3.4", out);
-  if (info.config_version > config_.version) return drop(link, "it has a later configuration", out);
+  if (info.protocol_version < kProtocolVersion) return drop(link, "observer uses a protocol older than 3.4", out);
+  if (info.config_version > config_.version) return drop(link, "observer has a later configuration", out);
   for (const auto& [other, o] : observers_) {
     if (other == link || o.phase == Phase::kNew || o.sid != info.sid) continue;
     drop(other, "replaced by a newer connection", out);
     break;
   }
   observer.sid = info.sid;
-  observer.phase = Phase::kToldEpoch;
+  observer.phase = Phase::kLeaderInfoSent;
   send(link, PacketType::kLeaderInfo, make_zxid(follower_.epoch(), 0), encode_i32(kProtocolVersion), out);
 }
 
 void ObserverMaster::on_log_found(LinkId link, std::optional<Zxid> common, TimePoint now, Effects& out) {
   const auto it = observers_.find(link);
-  const auto plan = catch_up_.found(link, common, follower_.durable_up_to());
+  const auto plan = catch_up_.on_search_result(link, common, follower_.durable_up_to());
   if (it == observers_.end() || !plan) return;
   it->second.opened = now;
-  bring_up_to_date(link, it->second, *plan, out);
+  send_sync_plan(link, it->second, *plan, out);
 }
 
 void ObserverMaster::on_log_unreadable(LinkId link, Effects& out) {
-  catch_up_.distrust_log();
-  drop(link, "the transaction log cannot be read; it gets a snapshot when it comes back", out);
+  catch_up_.disable_log_sync();
+  drop(link, "cannot read the transaction log; the observer will get a snapshot when it reconnects", out);
 }
 
-void ObserverMaster::bring_up_to_date(LinkId link, Observer& observer, const SyncPlan& plan, Effects& out) {
+void ObserverMaster::send_sync_plan(LinkId link, Observer& observer, const SyncPlan& plan, Effects& out) {
+  KZ_ASSERT(observer.phase == Phase::kSearching);
   const bool snapshot = plan.kind == SyncPlan::Kind::kSnap;
-  const auto under_way = std::ranges::count_if(observers_, [&](const auto& other) {
+  const auto in_progress = std::ranges::count_if(observers_, [&](const auto& other) {
     const Observer& o = other.second;
     return other.first != link && o.phase == Phase::kSyncing && (o.sync == SyncPlan::Kind::kSnap) == snapshot;
   });
-  if (!options_.sync_limits.admit(plan.kind, under_way)) {
+  if (!options_.sync_limits.admit(plan.kind, in_progress)) {
     return drop(link, snapshot ? "too many concurrent snapshot syncs" : "too many concurrent diff syncs", out);
   }
   observer.sync = plan.kind;
@@ -136,15 +138,15 @@ void ObserverMaster::on_tick(TimePoint now, Effects& out) {
   next_tick_ = now + options_.tick / 2;
   const Duration init = options_.tick * options_.init_limit;
   const Duration sync = options_.tick * options_.sync_limit;
-  std::vector<LinkId> late;
+  std::vector<LinkId> timed_out;
   for (const auto& [link, o] : observers_) {
-    if (o.phase == Phase::kServing ? now - o.heard > sync : now - o.opened > init) {
-      late.push_back(link);
+    if (o.phase == Phase::kServing ? now - o.last_heard > sync : now - o.opened > init) {
+      timed_out.push_back(link);
     } else if (o.phase == Phase::kSyncing || o.phase == Phase::kServing) {
       send(link, PacketType::kPing, last_sent_, std::nullopt, out);
     }
   }
-  for (const LinkId link : late) drop(link, "nothing heard within its limit", out);
+  for (const LinkId link : timed_out) drop(link, "timed out (initLimit or syncLimit)", out);
 }
 
 void ObserverMaster::drop(LinkId link, const char* reason, Effects& out) {

@@ -1,6 +1,6 @@
-// ObserverMaster: a follower that brings observers up to date and passes on to them what its leader commits, and to its
-// leader what their clients ask. Source: ObserverMaster, LearnerHandler @ 3.8.0. Lives while its follower serves.
-// Guarded by its driver; not thread-safe.
+// ObserverMaster lets a follower serve observers. It synchronizes them, sends them committed transactions, and forwards
+// their requests to the leader. Source: ObserverMaster, LearnerHandler @ 3.8.0.
+// It exists while the follower is serving. Not thread-safe; the driver serializes all calls.
 #pragma once
 #include <map>
 
@@ -21,38 +21,39 @@ struct ObserverMasterOptions {
 
 class ObserverMaster {
  public:
-  // follower, committed and config outlive it.
+  // `follower`, `committed` and `config` must outlive this object.
   ObserverMaster(ObserverMasterOptions options, Learner& follower, const CommittedLog& committed,
                  const zk::QuorumConfig& config, TimePoint now);
 
   void on_link_open(LinkId link, TimePoint now);
   void on_packet(LinkId link, const QuorumPacket& packet, TimePoint now, Effects& out);
   void on_link_closed(LinkId link);
-  // Answers to FindInLog and SendLog, as of a leader.
+  // Completions of FindInLog and SendLog; see Leader.
   void on_log_found(LinkId link, std::optional<Zxid> common, TimePoint now, Effects& out);
   void on_log_unreadable(LinkId link, Effects& out);
-  void on_progress(LinkId link, TimePoint now);  // the observer's host took bytes of a snapshot
+  void on_progress(LinkId link, TimePoint now);  // the observer received more of a snapshot
   void on_tick(TimePoint now, Effects& out);
   TimePoint deadline() const { return next_tick_; }
 
-  // The follower's next committed transaction, which is in the committed log by now. designated: by a reconfiguration.
+  // Sends the next committed transaction, which must already be in the committed log. `designated` is set for a
+  // reconfiguration.
   void on_committed(const LoggedTxn& txn, std::optional<ServerId> designated, Effects& out);
 
   size_t synced() const;
 
  private:
-  enum class Phase : uint8_t { kNew, kToldEpoch, kSearching, kSyncing, kServing };
+  enum class Phase : uint8_t { kNew, kLeaderInfoSent, kSearching, kSyncing, kServing };
   struct Observer {
     Phase phase = Phase::kNew;
-    SyncPlan::Kind sync = SyncPlan::Kind::kSnap;  // since kSyncing
+    SyncPlan::Kind sync = SyncPlan::Kind::kSnap;  // valid from kSyncing on
     ServerId sid = -1;
-    TimePoint opened;  // or when it last took something
-    TimePoint heard;
+    TimePoint opened;  // the start of the initLimit timeout: connection time or last synchronization progress
+    TimePoint last_heard;
   };
 
   void send(LinkId link, PacketType type, Zxid zxid, zk::NullableBytes data, Effects& out);
   void on_info(LinkId link, Observer& observer, const QuorumPacket& packet, Effects& out);
-  void bring_up_to_date(LinkId link, Observer& observer, const SyncPlan& plan, Effects& out);
+  void send_sync_plan(LinkId link, Observer& observer, const SyncPlan& plan, Effects& out);
   void drop(LinkId link, const char* reason, Effects& out);
 
   ObserverMasterOptions options_;

@@ -9,10 +9,10 @@ namespace {
 
 constexpr size_t kAuthIdsMax = 1024;
 constexpr size_t kAuthTextBytesMax = 64 * 1024;
-constexpr size_t kAuthBytesMax =
-    256 * 1024;  // of all ids of a packet; core/zk/pipeline/pipeline_auth.cc keeps a client below it
+// For all ids of a packet. core/zk/pipeline/pipeline_auth.cc keeps clients below this limit.
+constexpr size_t kAuthBytesMax = 256 * 1024;
 
-// An int32 length at `at`, or nullopt when the bytes are not there yet.
+// Returns the int32 at position `at`, or nullopt if it has not been received yet.
 std::optional<int32_t> length_at(Bytes head, size_t at) {
   if (head.size() < at + 4) return std::nullopt;
   return Reader(head.subspan(at)).i32();

@@ -1,6 +1,6 @@
-// QuorumPacket: the unit of the learner protocol (quorum port). A plain jute stream without a length prefix.
+// QuorumPacket is the message type of the quorum port. Packets form a jute stream without length prefixes.
 //   packet := int type, long zxid, buffer data, vector<Id> authinfo (-1 = null)
-// After SNAP the raw snapshot follows (core/zk/tree/snapshot_codec.h, learner form), then ustring "BenWasHere".
+// SNAP is followed by the raw snapshot (core/zk/tree/snapshot_codec.h, learner form) and the ustring "BenWasHere".
 // Source: zookeeper.jute (QuorumPacket, LearnerInfo), Leader's constants @ 3.8.0.
 #pragma once
 #include <optional>
@@ -51,16 +51,17 @@ Slice encode(const QuorumPacket& packet);
 void encode_to(Buffer& out, const QuorumPacket& packet);
 std::string print(const QuorumPacket& packet);
 
-// Takes the first whole packet off `head`. Empty: more bytes are needed. kMalformed: unknown type or absurd length.
-// limit: bytes of data allowed.
+// The result of parse_packet(). `packet` is empty if more bytes are needed.
 struct ParsedPacket {
   std::optional<QuorumPacket> packet;
   size_t consumed = 0;
 };
+// Parses the first packet in `head`. Fails with kTooLarge if its data exceeds `limit` bytes or its auth ids are too
+// large, and with kMalformed for an unknown type or an invalid length.
 Result<ParsedPacket> parse_packet(const Slice& head, size_t limit);
 
-// FOLLOWERINFO and OBSERVERINFO data: long sid, int protocol version, long config version. Older learners omit the
-// tail.
+// The data of FOLLOWERINFO and OBSERVERINFO: long sid, int protocol version, long config version. Older learners omit
+// trailing fields.
 struct LearnerInfo {
   ServerId sid = -1;
   int32_t protocol_version = 0x1;
@@ -69,7 +70,7 @@ struct LearnerInfo {
 Slice encode(const LearnerInfo& info);
 LearnerInfo decode_learner_info(const zk::NullableBytes& data);
 
-// PING data of a learner: the sessions that its clients touched, each a long and its timeout, an int.
+// The data of a learner's PING: (long session id, int timeout in ms) for each session that its clients touched.
 using Touches = std::vector<std::pair<SessionId, int32_t>>;
 Slice encode(const Touches& touches);
 Touches decode_touches(const zk::NullableBytes& data);

@@ -40,7 +40,9 @@ QuorumAuth::Step QuorumAuth::on_bytes(std::string& in) {
   const bool magic = static_cast<uint64_t>(Reader(as_bytes(in)).i64()) == kQuorumAuthMagic;
   if (!magic) {
     if (server_ && !begun_ && !required_) return {State::kDone, {}, {}};
-    return {State::kFailed, {}, server_ && !begun_ ? "it does not try to authenticate" : "no authentication packet"};
+    return {State::kFailed,
+            {},
+            server_ && !begun_ ? "the peer did not attempt authentication" : "no authentication packet"};
   }
   begun_ = true;
   if (in.size() < kHeadBytes) return {};
@@ -63,13 +65,14 @@ QuorumAuth::Step QuorumAuth::on_token(int32_t status, const std::optional<std::s
     const zk::SaslStep step = server_->step(token.value_or(""));
     if (step.kind == Kind::kFailed) return {State::kFailed, packet(-1, {}), step.why};
     const bool done = step.kind == Kind::kDone;
-    return {done ? State::kDone : State::kGoingOn, packet(done ? 1 : 0, step.token), {}};
+    return {done ? State::kDone : State::kInProgress, packet(done ? 1 : 0, step.token), {}};
   }
-  if (status == -1) return {State::kFailed, {}, "it refused the password of quorum.auth.learner.saslLoginContext"};
+  if (status == -1)
+    return {State::kFailed, {}, "the peer rejected the password of quorum.auth.learner.saslLoginContext"};
   const zk::SaslStep step = client_->step(token.value_or(""));
   if (step.kind == Kind::kFailed) return {State::kFailed, {}, step.why};
-  if (step.kind == Kind::kContinue) return {State::kGoingOn, packet(0, step.token), {}};
-  if (status != 1) return {State::kFailed, {}, "an exchange that is done but has no success"};
+  if (step.kind == Kind::kContinue) return {State::kInProgress, packet(0, step.token), {}};
+  if (status != 1) return {State::kFailed, {}, "the exchange ended without a success status"};
   return {State::kDone, {}, {}};
 }
 

@@ -1,8 +1,8 @@
-// QuorumAuth: SASL (DIGEST-MD5) between servers, before anything else on the quorum port and behind the greeting on the
-// election port.
-//   packet := int64 magic, int32 status, buffer token           status: 0 going on, 1 done, -1 failed
-// The one that connects is the learner and begins, with an empty token. Source: QuorumAuth, SaslQuorumAuthServer,
-// SaslQuorumAuthLearner @ 3.8.0. No I/O; not thread-safe.
+// QuorumAuth runs SASL DIGEST-MD5 between servers. The exchange comes first on the quorum port, and after the initial
+// message on the election port.
+//   packet := int64 magic, int32 status, buffer token           status: 0 in progress, 1 success, -1 error
+// The connecting server acts as the learner and starts with an empty token.
+// Source: QuorumAuth, SaslQuorumAuthServer, SaslQuorumAuthLearner @ 3.8.0. Performs no I/O; not thread-safe.
 #pragma once
 #include <optional>
 #include <string>
@@ -16,19 +16,19 @@ inline constexpr uint64_t kQuorumAuthMagic = -uint64_t{0xa0dbcafecafe1234};
 
 class QuorumAuth {
  public:
-  enum class State : uint8_t { kGoingOn, kDone, kFailed };
+  enum class State : uint8_t { kInProgress, kDone, kFailed };
   struct Step {
-    State state = State::kGoingOn;
-    Slice out;        // to be sent, also when failed
-    std::string why;  // of kFailed
+    State state = State::kInProgress;
+    Slice out;        // bytes to send, even after a failure
+    std::string why;  // the reason for kFailed
   };
 
-  // users outlives the object. required: a learner that does not authenticate is turned away.
+  // `users` must outlive the object. With `required`, a learner that does not authenticate is rejected.
   static QuorumAuth server(const zk::SaslUsers& users, bool required, std::string nonce);
   static QuorumAuth learner(std::string user, std::string password, std::string nonce);
 
-  Slice begin() const;  // what a learner sends first; empty on a server
-  // Takes from the front of `in` what belongs to the exchange.
+  Slice begin() const;  // the learner's first packet; empty on a server
+  // Consumes the bytes of the exchange from the front of `in`.
   Step on_bytes(std::string& in);
 
  private:

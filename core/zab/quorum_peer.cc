@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/base/log.h"
 
 namespace kz::zab {
@@ -21,7 +22,7 @@ QuorumPeer::QuorumPeer(PeerOptions options, zk::QuorumConfig config, Durable dur
                        std::optional<zk::QuorumConfig> last_seen)
     : options_(options),
       config_(std::move(config)),
-      // A power failure may bring back the file of a proposal that has long been in force.
+      // After a power failure, the .dynamic.next file of a configuration that is already committed may reappear.
       last_seen_(last_seen && options_.reconfig_enabled && last_seen->version > config_.version ? std::move(*last_seen)
                                                                                                 : config_),
       durable_(durable),
@@ -31,23 +32,23 @@ QuorumPeer::QuorumPeer(PeerOptions options, zk::QuorumConfig config, Durable dur
   update_role();
 }
 
-void QuorumPeer::start(TimePoint now, Effects& out) { look(now, out); }
+void QuorumPeer::start(TimePoint now, Effects& out) { start_election(now, out); }
 
 const zk::QuorumServer* QuorumPeer::server(ServerId id) const {
-  const auto& heard = fle_.heard_config();
+  const auto& heard = fle_.candidate_config();
   for (const auto* config : {&config_, &last_seen_, heard ? &*heard : &config_}) {
     if (const auto it = config->servers.find(id); it != config->servers.end()) return &it->second;
   }
   return nullptr;
 }
 
-void QuorumPeer::look(TimePoint now, Effects& out) {
+void QuorumPeer::start_election(TimePoint now, Effects& out) {
   state_ = election::ServerState::kLooking;
   designated_.reset();
   out.emplace_back(StateChanged{state_, -1});
   election::ElectionEffects effects;
-  fle_.look(options_.observer ? INT64_MIN : durable_.last_zxid, options_.observer ? INT64_MIN : durable_.current_epoch,
-            now, effects);
+  fle_.start_election(options_.observer ? INT64_MIN : durable_.last_zxid,
+                      options_.observer ? INT64_MIN : durable_.current_epoch, now, effects);
   run_election(effects, now, out);
 }
 
@@ -64,17 +65,19 @@ void QuorumPeer::run_election(election::ElectionEffects& effects, TimePoint now,
       static const log::Logger kLog("QuorumPeer");
       kLog.info("Received configuration version {:x}, own version {:x}", static_cast<uint64_t>(newer->config.version),
                 static_cast<uint64_t>(config_.version));
-      const bool again = newer->look_again;
+      const bool again = newer->restart_election;
       commit_config({std::move(newer->config), std::nullopt}, out);
       if (!again) continue;
       effects.clear();
-      return look(now, out);
+      return start_election(now, out);
     }
   }
   effects.clear();
 }
 
 void QuorumPeer::take_role(ServerId leader, TimePoint now, Effects& out) {
+  KZ_ASSERT(state_ != election::ServerState::kLooking);
+  KZ_ASSERT_MSG(!leader_ && !learner_ && !observer_master_, "the previous role has ended");
   out.emplace_back(StateChanged{state_, leader});
   if (state_ != election::ServerState::kLeading) {
     out.emplace_back(ConnectToLeader{leader});
@@ -91,11 +94,11 @@ void QuorumPeer::take_role(ServerId leader, TimePoint now, Effects& out) {
   out.emplace_back(OpenQuorumPort{});
   Effects role;
   leader_->start(now, role);
-  pass(role, now, out);
+  forward_effects(role, now, out);
 }
 
-// A server that is in no list takes part without a vote. So does an observer that is to become a voter: only followers
-// acknowledge, and a proposal that may have been committed needs the quorum of its configuration to go on.
+// A server that is in no configuration runs as a non-voting follower. So does an observer that is being promoted,
+// because the proposed configuration needs its acks and only followers send them. Returns true if the role changed.
 bool QuorumPeer::update_role() {
   const auto self = config_.servers.find(options_.self);
   const bool promoted = last_seen_.version > config_.version && last_seen_.is_voter(options_.self);
@@ -111,7 +114,7 @@ bool QuorumPeer::update_role() {
 }
 
 bool QuorumPeer::commit_config(CommitConfig effect, Effects& out) {
-  // Heard before: through an election, or from an earlier leader.
+  // The configuration may already be known from an election or an earlier leader.
   if (!options_.reconfig_enabled || effect.config.version <= config_.version) return false;
   const zk::QuorumConfig before = std::exchange(config_, effect.config);
   if (config_.version > last_seen_.version) last_seen_ = config_;
@@ -145,7 +148,7 @@ void QuorumPeer::on_notification(ServerId from, const election::Notification& no
   if (!leader_ || notification.state != election::ServerState::kLooking) return;
   Effects role;
   leader_->on_voter_looking(from, notification.vote.election_epoch > fle_.round(), now, role);
-  pass(role, now, out);
+  forward_effects(role, now, out);
 }
 
 void QuorumPeer::on_voter_unreachable(ServerId server, TimePoint now, Effects& out) {
@@ -156,9 +159,9 @@ void QuorumPeer::on_voter_unreachable(ServerId server, TimePoint now, Effects& o
 
 void QuorumPeer::on_voter_reachable(ServerId server) { fle_.on_reachable(server); }
 
-void QuorumPeer::pass(Effects& role, TimePoint now, Effects& out) {
-  std::optional<std::string> over;
-  std::optional<ServerId> designated;  // by the reconfiguration that is delivered next
+void QuorumPeer::forward_effects(Effects& role, TimePoint now, Effects& out) {
+  std::optional<std::string> leave_reason;
+  std::optional<ServerId> designated;  // set by the reconfiguration that is delivered next
   const bool learning = learner_ != nullptr;
   for (Effect& effect : role) {
     if (auto* append = std::get_if<AppendTxn>(&effect)) {
@@ -175,7 +178,7 @@ void QuorumPeer::pass(Effects& role, TimePoint now, Effects& out) {
         continue;
       }
     } else if (auto* serving = std::get_if<StartServing>(&effect)) {
-      // Late joiners of the ensemble must hear one vote from all members (ZOOKEEPER-1732).
+      // All servers must report the same vote to late joiners (ZOOKEEPER-1732).
       fle_.update_peer_epoch(serving->epoch);
       if (learning && !options_.observer && options_.observer_master) {
         observer_master_ = std::make_unique<ObserverMaster>(
@@ -187,21 +190,21 @@ void QuorumPeer::pass(Effects& role, TimePoint now, Effects& out) {
     } else if (auto* seen = std::get_if<SeenConfig>(&effect)) {
       if (!options_.reconfig_enabled || seen->config.version == last_seen_.version) continue;
       note_seen(seen->config);
-      if (update_role() && learning) over = "its part in a proposed configuration is another";
+      if (update_role() && learning) leave_reason = "a proposed configuration changes this server's role";
     } else if (auto* commit = std::get_if<CommitConfig>(&effect)) {
       designated = commit->designated;
-      // A leader that is not to lead any more ends its role itself, when its followers have gone.
-      if (commit_config(std::move(*commit), out) && learning) over = "changes proposed in reconfig";
+      // A leader that has been replaced steps down by itself, after its followers have disconnected.
+      if (commit_config(std::move(*commit), out) && learning) leave_reason = "changes proposed in reconfig";
       continue;
     } else if (auto* looking = std::get_if<BecomeLooking>(&effect)) {
-      over = std::move(looking->reason);
+      leave_reason = std::move(looking->reason);
       want_snapshot_ |= looking->want_snapshot;
       continue;
     }
     out.push_back(std::move(effect));
   }
   role.clear();
-  if (over) leave(std::move(*over), out);
+  if (leave_reason) leave(std::move(*leave_reason), out);
 }
 
 void QuorumPeer::note_seen(const zk::QuorumConfig& config) {
@@ -224,18 +227,18 @@ void QuorumPeer::leave(std::string reason, Effects& out) {
 void QuorumPeer::on_role_left(TimePoint now, Effects& out) {
   if (!leaving_) return;
   leaving_ = false;
-  // What is in the log counts as history in the next election, so the tree has to have it too.
+  // The next election uses the last logged zxid, so the tree must contain all logged transactions.
   for (LoggedTxn& txn : to_apply_) {
     committed_.add(txn.zxid, txn.payload);
     out.emplace_back(ApplyTxn{std::move(txn)});
   }
   to_apply_.clear();
-  if (!designated_) return look(now, out);
+  if (!designated_) return start_election(now, out);
   const ServerId leader = *std::exchange(designated_, std::nullopt);
   state_ = leader == options_.self ? election::ServerState::kLeading
            : options_.observer     ? election::ServerState::kObserving
                                    : election::ServerState::kFollowing;
-  fle_.settle(leader, durable_.last_zxid, state_);
+  fle_.accept_designated_leader(leader, durable_.last_zxid, state_);
   take_role(leader, now, out);
 }
 
@@ -250,7 +253,7 @@ void QuorumPeer::on_link_open(LinkId link, TimePoint now, Effects& out) {
     out.emplace_back(CloseLink{link});
     return;
   }
-  LearnerOptions o = options_.learner;
+  LearnerOptions o;
   o.self = options_.self;
   o.observer = options_.observer;
   o.tick = options_.tick;
@@ -263,7 +266,7 @@ void QuorumPeer::on_link_open(LinkId link, TimePoint now, Effects& out) {
                                        durable_.last_zxid);
   Effects role;
   learner_->start(now, role);
-  pass(role, now, out);
+  forward_effects(role, now, out);
 }
 
 void QuorumPeer::on_leader_unreachable(TimePoint now, Effects& out) {
@@ -282,7 +285,7 @@ void QuorumPeer::on_packet(LinkId link, const QuorumPacket& packet, TimePoint no
   } else if (observer_master_) {
     observer_master_->on_packet(link, packet, now, role);
   }
-  pass(role, now, out);
+  forward_effects(role, now, out);
 }
 
 void QuorumPeer::on_link_closed(LinkId link, TimePoint now, Effects& out) {
@@ -294,7 +297,7 @@ void QuorumPeer::on_link_closed(LinkId link, TimePoint now, Effects& out) {
   } else if (observer_master_) {
     observer_master_->on_link_closed(link);
   }
-  pass(role, now, out);
+  forward_effects(role, now, out);
 }
 
 void QuorumPeer::on_epoch_written(int64_t accepted, int64_t current, TimePoint now, Effects& out) {
@@ -303,14 +306,14 @@ void QuorumPeer::on_epoch_written(int64_t accepted, int64_t current, TimePoint n
   Effects role;
   if (leader_) leader_->on_epoch_written(accepted, current, now, role);
   if (learner_) learner_->on_epoch_written(accepted, current, now, role);
-  pass(role, now, out);
+  forward_effects(role, now, out);
 }
 
 void QuorumPeer::on_durable(Zxid zxid, TimePoint now, Effects& out) {
   Effects role;
   if (leader_) leader_->on_durable(zxid, now, role);
   if (learner_) learner_->on_durable(zxid, now, role);
-  pass(role, now, out);
+  forward_effects(role, now, out);
 }
 
 void QuorumPeer::on_snapshot_loaded(std::optional<Zxid> zxid, TimePoint now, Effects& out) {
@@ -321,7 +324,7 @@ void QuorumPeer::on_snapshot_loaded(std::optional<Zxid> zxid, TimePoint now, Eff
   }
   Effects role;
   if (learner_) learner_->on_snapshot_loaded(zxid.has_value(), now, role);
-  pass(role, now, out);
+  forward_effects(role, now, out);
 }
 
 void QuorumPeer::on_truncated(bool ok, Zxid zxid, TimePoint now, Effects& out) {
@@ -329,25 +332,25 @@ void QuorumPeer::on_truncated(bool ok, Zxid zxid, TimePoint now, Effects& out) {
     committed_.clear();
     durable_.last_zxid = zxid;
   } else {
-    want_snapshot_ = true;  // nothing was dropped: whoever counted on this history still may
+    want_snapshot_ = true;  // nothing was truncated, so earlier acks remain valid
   }
   Effects role;
   if (learner_) learner_->on_truncated(ok, now, role);
-  pass(role, now, out);
+  forward_effects(role, now, out);
 }
 
 void QuorumPeer::on_log_found(LinkId link, std::optional<Zxid> common, TimePoint now, Effects& out) {
   Effects role;
   if (leader_) leader_->on_log_found(link, common, now, role);
   if (observer_master_) observer_master_->on_log_found(link, common, now, role);
-  pass(role, now, out);
+  forward_effects(role, now, out);
 }
 
 void QuorumPeer::on_log_unreadable(LinkId link, TimePoint now, Effects& out) {
   Effects role;
   if (leader_) leader_->on_log_unreadable(link, role);
   if (observer_master_) observer_master_->on_log_unreadable(link, role);
-  pass(role, now, out);
+  forward_effects(role, now, out);
 }
 
 void QuorumPeer::on_progress(LinkId link, TimePoint now) {
@@ -359,18 +362,19 @@ void QuorumPeer::on_progress(LinkId link, TimePoint now) {
 void QuorumPeer::on_snapshot_saved(TimePoint now, Effects& out) {
   Effects role;
   if (learner_) learner_->on_snapshot_saved(now, role);
-  pass(role, now, out);
+  forward_effects(role, now, out);
 }
 
 void QuorumPeer::propose(Zxid zxid, const Slice& payload, Effects& out) {
-  // The counter must not run into the epoch: a new one begins instead (ZOOKEEPER-1277).
+  // Start a new epoch before the counter overflows into the epoch bits (ZOOKEEPER-1277).
   if (counter_of(zxid) == kCounterMax) {
     return leave("zxid lower 32 bits have rolled over, forcing re-election, and therefore new epoch start", out);
   }
+  KZ_ASSERT(leader_ && !leaving_);
   durable_.last_zxid = zxid;
   const size_t before = out.size();
   leader_->propose(zxid, payload, out);
-  // A reconfiguration says so in its first effect.
+  // For a reconfiguration, the leader's first effect is SeenConfig.
   if (const auto* seen = before < out.size() ? std::get_if<SeenConfig>(&out[before]) : nullptr) note_seen(seen->config);
 }
 
@@ -382,7 +386,7 @@ void QuorumPeer::on_tick(TimePoint now, Effects& out) {
   if (leader_) leader_->on_tick(now, role);
   if (learner_) learner_->on_tick(now, role);
   if (observer_master_) observer_master_->on_tick(now, role);
-  pass(role, now, out);
+  forward_effects(role, now, out);
 }
 
 TimePoint QuorumPeer::deadline() const {

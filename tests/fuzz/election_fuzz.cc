@@ -65,7 +65,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   TimePoint now{1'000'000'000};
   for (FastLeaderElection* one : {&voter, &watcher}) {
     ElectionEffects out;
-    one->look(0x100000005, 1, now, out);
+    one->start_election(0x100000005, 1, now, out);
   }
   Reader r(rest);
   for (ServerId from = 2; r.remaining() >= 4; from = from == 4 ? 1 : from + 1) {

@@ -16,6 +16,7 @@ constexpr Duration kBound = ms(60000);  // for progress after healing
 
 EnsembleSim::EnsembleSim(uint64_t seed, EnsembleScenario scenario)
     : scenario_(std::move(scenario)), world_(seed), network_(world_), operator_(world_, network_, order_, scenario_) {
+  kz::planted_bugs = scenario_.bugs;
   for (ServerId id = 1; id <= scenario_.voters + scenario_.observers; ++id)
     servers_[id] = std::make_unique<SimServer>(world_, network_, order_, scenario_, id);
   for (int i = 0; i < scenario_.clients; ++i)
@@ -24,7 +25,10 @@ EnsembleSim::EnsembleSim(uint64_t seed, EnsembleScenario scenario)
   order_.closing = [this](SessionId session) { return may_be_closing(session); };
 }
 
-EnsembleSim::~EnsembleSim() { log::set_sink(nullptr); }
+EnsembleSim::~EnsembleSim() {
+  kz::planted_bugs = {};
+  log::set_sink(nullptr);
+}
 
 void EnsembleSim::on_trace(std::function<void(const std::string&)> line, bool logs) {
   world_.trace = std::move(line);

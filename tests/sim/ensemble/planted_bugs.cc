@@ -9,19 +9,19 @@ constexpr PlantedBug kBugs[] = {
     // It takes a majority without power in the moment between the acknowledgement and the sync.
     {"ack-before-sync", 600,
      [](EnsembleScenario& s) {
-       s.peer.learner.bug_ack_before_sync = true;
+       s.bugs.ack_before_sync = true;
        s.voters = 3;
        s.groups = s.weights = false;
        s.think = ms(2);
        s.fault_per_second = 5;
      }},
-    {"vote-by-id-first", 150, [](EnsembleScenario& s) { s.peer.election.bug_order_by_id_first = true; }},
-    {"skip-trunc", 200, [](EnsembleScenario& s) { s.peer.leader.bug_skip_trunc = true; }},
-    {"commit-without-quorum", 100, [](EnsembleScenario& s) { s.peer.leader.bug_commit_without_quorum = true; }},
+    {"vote-by-id-first", 150, [](EnsembleScenario& s) { s.bugs.order_votes_by_id = true; }},
+    {"skip-trunc", 200, [](EnsembleScenario& s) { s.bugs.skip_trunc = true; }},
+    {"commit-without-quorum", 100, [](EnsembleScenario& s) { s.bugs.commit_without_quorum = true; }},
     // It takes leaders that die right after they chose an epoch, twice the same one.
     {"accept-stale-epoch", 300,
      [](EnsembleScenario& s) {
-       s.peer.learner.bug_accept_stale_epoch = true;
+       s.bugs.accept_stale_epoch = true;
        s.churn = true;
        s.fault_per_second = 1;
        s.duration = ms(25000);

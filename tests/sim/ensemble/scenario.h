@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 
+#include "core/base/planted_bugs.h"
 #include "core/zab/quorum_peer.h"
 
 namespace kz::sim {
@@ -33,8 +34,7 @@ struct EnsembleScenario {
   bool reconfig = false;  // members are added, removed, promoted and demoted
   std::string limits;     // further lines: tiny limits and rare switches
 
-  // Planted bugs, and what else the configuration does not say.
-  zab::PeerOptions peer;
+  PlantedBugs bugs;
 
   static EnsembleScenario drawn(uint64_t seed);
   // members: not those of the beginning; joiner: comes to them.

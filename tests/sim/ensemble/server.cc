@@ -74,7 +74,6 @@ void SimServer::start() {
   options.config_file = kConfigFile;
   options.server_id = id_;
   options.seed = world_.rng() | 1;
-  options.peer = scenario_.peer;
   options.on_fatal = [this](const server::StartFailure& why) { failed_ = why.message; };
   auto started = server::QuorumZooKeeperServer::start(disk_, *reactor_, std::move(options));
   if (!started) {

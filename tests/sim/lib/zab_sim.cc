@@ -89,11 +89,6 @@ void ZabSim::boot(Node& node) {
   o.reconfig_enabled = scenario_.reconfig_share > 0;
   o.tick = ms(200);
   o.election.notification_interval_max = ms(2000);
-  o.election.bug_order_by_id_first = scenario_.bug_order_by_id_first;
-  o.leader.bug_skip_trunc = scenario_.bug_skip_trunc;
-  o.leader.bug_commit_without_quorum = scenario_.bug_commit_without_quorum;
-  o.learner.bug_ack_before_sync = scenario_.bug_ack_before_sync;
-  o.learner.bug_accept_stale_epoch = scenario_.bug_accept_stale_epoch;
   node.peer = std::make_unique<zab::QuorumPeer>(
       o, node.config, zab::QuorumPeer::Durable{node.accepted_epoch, node.current_epoch, node.last_applied()},
       *node.committed, node.next);

@@ -31,12 +31,6 @@ struct ZabScenario {
   bool partitions = true;
   bool pauses = true;
   double reconfig_share = 0;  // of the writes: members added, removed, promoted and demoted
-  // Planted bugs.
-  bool bug_ack_before_sync = false;
-  bool bug_order_by_id_first = false;
-  bool bug_skip_trunc = false;
-  bool bug_commit_without_quorum = false;
-  bool bug_accept_stale_epoch = false;
 
   // Size, fault rate and load drawn from the seed.
   static ZabScenario drawn(uint64_t seed);

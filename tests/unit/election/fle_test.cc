@@ -7,6 +7,7 @@
 #include <deque>
 #include <memory>
 
+#include "core/base/planted_bugs.h"
 #include "core/base/rng.h"
 
 using namespace kz;
@@ -31,13 +32,12 @@ zk::QuorumConfig ensemble(int voters, int observers = 0) {
 // as QuorumCnxManager does.
 class Net {
  public:
-  Net(int voters, int observers, uint64_t seed, bool planted_bug = false) : rng_(seed) {
+  Net(int voters, int observers, uint64_t seed) : rng_(seed) {
     const auto config = ensemble(voters, observers);
     for (const auto& [id, server] : config.servers) {
       ElectionOptions o;
       o.self = id;
       o.observer = server.observer;
-      o.bug_order_by_id_first = planted_bug;
       nodes_.emplace(id, Node{std::make_unique<FastLeaderElection>(o, config), false, std::nullopt});
     }
   }
@@ -53,7 +53,7 @@ class Net {
       if (pair.second == id && nodes_.at(pair.first).up) in_flight_[pair] = notification;
     }
     ElectionEffects out;
-    n.fle->look(zxid, epoch, now_, out);
+    n.fle->start_election(zxid, epoch, now_, out);
     apply(id, out);
   }
   void crash(ServerId id) {
@@ -200,7 +200,7 @@ TEST_CASE("a peer that began to look after our notification came is answered at 
   o.self = 3;
   FastLeaderElection fle(o, ensemble(3));
   ElectionEffects out;
-  fle.look(0x100000001, 1, TimePoint{}, out);
+  fle.start_election(0x100000001, 1, TimePoint{}, out);
   out.clear();
   Notification late;
   late.vote = {1, 0x100000001, fle.round(), 1};
@@ -227,7 +227,7 @@ TEST_CASE("the vote for a voter of a proposed configuration brings that configur
   FastLeaderElection knows(o, in_force);
   knows.set_config(in_force, proposed);
   ElectionEffects out;
-  knows.look(0x100000009, 1, TimePoint{}, out);
+  knows.start_election(0x100000009, 1, TimePoint{}, out);
   CHECK(knows.current_vote().leader != 4);
   const auto vote = std::get<SendNotification>(out.at(0)).notification;
   CHECK(vote.vote.leader == 4);
@@ -236,12 +236,12 @@ TEST_CASE("the vote for a voter of a proposed configuration brings that configur
   for (const Zxid last : {0x100000003, 0x10000000a}) {
     FastLeaderElection fle(o, in_force);
     out.clear();
-    fle.look(last, 1, TimePoint{}, out);
+    fle.start_election(last, 1, TimePoint{}, out);
     out.clear();
     fle.on_notification(4, *decode_notification(encode(vote).bytes()), TimePoint{}, out);
     // It votes for 4 and can find it, unless its own log is longer: then that proposal was overtaken.
     const bool follows = last < 0x100000009;
-    CHECK(fle.heard_config().has_value() == follows);
+    CHECK(fle.candidate_config().has_value() == follows);
     REQUIRE_FALSE(out.empty());
     CHECK((std::get<SendNotification>(out[0]).notification.vote.leader == 4) == follows);
   }
@@ -255,7 +255,7 @@ TEST_CASE("no configuration is taken that is older than what the own data has se
     o.known_config_version = known;
     FastLeaderElection fle(o, ensemble(2));  // made anew for a server that comes back: without a version
     ElectionEffects out;
-    fle.look(0x300000009, 3, TimePoint{}, out);
+    fle.start_election(0x300000009, 3, TimePoint{}, out);
     out.clear();
     Notification n;
     n.vote = {3, 0x100000001, 1, 1};
@@ -276,8 +276,8 @@ TEST_CASE("two servers that each hold the other's vote for worse do not answer e
   o.self = 2;
   FastLeaderElection two(o, ensemble(3));
   ElectionEffects out;
-  one.look(0x100000001, 1, TimePoint{}, out);
-  two.look(0x100000001, 1, TimePoint{}, out);
+  one.start_election(0x100000001, 1, TimePoint{}, out);
+  two.start_election(0x100000001, 1, TimePoint{}, out);
   Notification from_one, from_two;
   from_one.vote = {1, 0x100000001, 1, 1};
   from_two.vote = {3, 0x100000001, 1, 1};
@@ -320,7 +320,7 @@ TEST_CASE("one of two leads alone when its oracle says that the other is gone") 
   };
   FastLeaderElection fle(o, ensemble(2));
   ElectionEffects out;
-  fle.look(0x100000001, 1, TimePoint{}, out);
+  fle.start_election(0x100000001, 1, TimePoint{}, out);
   fle.on_unreachable(2, TimePoint{}, out);
   fle.on_tick(fle.deadline(), out);
   CHECK(elected(out) == 0);
@@ -331,7 +331,7 @@ TEST_CASE("one of two leads alone when its oracle says that the other is gone") 
   FastLeaderElection empty(o, ensemble(2)), three(o, ensemble(3));
   for (auto* other : {&empty, &three}) {
     out.clear();
-    other->look(other == &empty ? -1 : 5, 1, TimePoint{}, out);
+    other->start_election(other == &empty ? -1 : 5, 1, TimePoint{}, out);
     other->on_unreachable(2, TimePoint{}, out);
     other->on_tick(other->deadline(), out);
     CHECK(elected(out) == 0);
@@ -342,7 +342,7 @@ TEST_CASE("one of two leads alone when its oracle says that the other is gone") 
     o.self = 2;
     FastLeaderElection back(o, ensemble(2));
     out.clear();
-    back.look(0x100000001, 1, TimePoint{}, out);
+    back.start_election(0x100000001, 1, TimePoint{}, out);
     Notification n;
     n.state = ServerState::kLeading;
     n.vote = {1, 0x100000001, 7, 2};
@@ -371,11 +371,13 @@ TEST_CASE("many seeds: one leader, and it is the best of those that ran") {
   }
 }
 
+#if KZ_PLANTED_BUGS
 TEST_CASE("planted bug: votes by id before zxid are found within 20 seeds") {
+  const ScopedPlantedBugs planted({.order_votes_by_id = true});
   bool found = false;
   for (uint64_t seed = 1; seed <= 20 && !found; ++seed) {
     Rng rng(seed);
-    Net net(3, 0, seed, true);
+    Net net(3, 0, seed);
     Vote best;
     for (ServerId id = 1; id <= 3; ++id) net.listen(id);
     for (ServerId id = 1; id <= 3; ++id) {
@@ -388,3 +390,4 @@ TEST_CASE("planted bug: votes by id before zxid are found within 20 seeds") {
   }
   CHECK(found);
 }
+#endif

@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include "core/base/planted_bugs.h"
 #include "core/bytes/reader.h"
 #include "core/zab/leader.h"
 #include "core/zab/quorum_peer.h"
@@ -35,10 +36,9 @@ QuorumPacket packet(PacketType type, Zxid zxid, zk::NullableBytes data = std::nu
   return {type, zxid, std::move(data), std::nullopt};
 }
 
-Learner learner(int64_t accepted, int64_t current, Zxid last, bool accept_stale = false) {
+Learner learner(int64_t accepted, int64_t current, Zxid last) {
   LearnerOptions o;
   o.self = 1;
-  o.bug_accept_stale_epoch = accept_stale;
   return Learner(o, kLink, accepted, current, 0, last);
 }
 
@@ -52,7 +52,12 @@ zk::QuorumConfig three() {
 
 TEST_CASE("a learner never acknowledges an epoch below the one it accepted; the planted bug does") {
   for (const bool bug : {false, true}) {
-    Learner l = learner(5, 4, 0x400000001, bug);
+#if KZ_PLANTED_BUGS
+    const ScopedPlantedBugs planted({.accept_stale_epoch = bug});
+#else
+    if (bug) continue;
+#endif
+    Learner l = learner(5, 4, 0x400000001);
     Effects out;
     l.start(kNow, out);
     out.clear();

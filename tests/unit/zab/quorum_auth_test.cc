@@ -18,17 +18,17 @@ const zk::SaslUsers kUsers{{"peer", "secret"}};
 std::pair<State, State> exchange(const char* password, size_t piece, const std::string& behind = {}) {
   QuorumAuth server = QuorumAuth::server(kUsers, true, "nonce");
   QuorumAuth learner = QuorumAuth::learner("peer", password, "cnonce");
-  State at_server = State::kGoingOn, at_learner = State::kGoingOn;
+  State at_server = State::kInProgress, at_learner = State::kInProgress;
   std::string to_server(learner.begin().text()), to_learner, server_in, learner_in;
-  for (int round = 0; round < 2000 && (at_server == State::kGoingOn || at_learner == State::kGoingOn); ++round) {
-    if (at_server == State::kGoingOn && !to_server.empty()) {
+  for (int round = 0; round < 2000 && (at_server == State::kInProgress || at_learner == State::kInProgress); ++round) {
+    if (at_server == State::kInProgress && !to_server.empty()) {
       server_in += to_server.substr(0, piece);
       to_server.erase(0, piece);
       const auto step = server.on_bytes(server_in);
       to_learner += step.out.text();
       at_server = step.state;
     }
-    if (at_learner == State::kGoingOn && !to_learner.empty()) {
+    if (at_learner == State::kInProgress && !to_learner.empty()) {
       learner_in += to_learner.substr(0, piece);
       to_learner.erase(0, piece);
       const auto step = learner.on_bytes(learner_in);
@@ -67,7 +67,7 @@ TEST_CASE("a learner that does not try passes only where it may") {
   CHECK(in == "not the magic number");
   CHECK(QuorumAuth::server(kUsers, true, "n").on_bytes(in).state == State::kFailed);
   std::string few = "1234567";
-  CHECK(QuorumAuth::server(kUsers, true, "n").on_bytes(few).state == State::kGoingOn);
+  CHECK(QuorumAuth::server(kUsers, true, "n").on_bytes(few).state == State::kInProgress);
   // A server that does not know of SASL: what it sends is no packet.
   CHECK(QuorumAuth::learner("peer", "secret", "n").on_bytes(in).state == State::kFailed);
   // A token of an impossible length.

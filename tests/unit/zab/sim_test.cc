@@ -1,6 +1,7 @@
 // A bounded number of simulated runs, and proof that the simulator finds what it should. `make soak` runs more.
 #include <doctest/doctest.h>
 
+#include "core/base/planted_bugs.h"
 #include "tests/sim/lib/effort.h"
 #include "tests/sim/lib/zab_sim.h"
 
@@ -41,14 +42,14 @@ TEST_CASE("a seed replays exactly") {
   CHECK_FALSE(first.empty());
 }
 
+#if KZ_PLANTED_BUGS
 namespace {
 
 // The number of the first seed that finds the planted bug, or 0.
-uint64_t found_after(void (*plant)(ZabScenario&), uint64_t seeds) {
+uint64_t found_after(const PlantedBugs& bugs, uint64_t seeds) {
+  const ScopedPlantedBugs planted(bugs);
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
-    ZabScenario s = ZabScenario::drawn(seed);
-    plant(s);
-    ZabSim sim(seed, s);
+    ZabSim sim(seed, ZabScenario::drawn(seed));
     if (sim.run()) return seed;
   }
   return 0;
@@ -59,8 +60,9 @@ uint64_t found_after(void (*plant)(ZabScenario&), uint64_t seeds) {
 // Accepting a stale epoch needs a leader that dies between two phases and another with fewer acceptors: the drawn
 // schedules rarely make one: learner_test.cc steps through it by hand, and ensemble_test.cc kills leaders to that end.
 TEST_CASE("planted bugs are found within 100 seeds" * doctest::skip(kSanitized)) {
-  CHECK(found_after([](ZabScenario& s) { s.bug_ack_before_sync = true; }, 100) > 0);
-  CHECK(found_after([](ZabScenario& s) { s.bug_order_by_id_first = true; }, 100) > 0);
-  CHECK(found_after([](ZabScenario& s) { s.bug_skip_trunc = true; }, 100) > 0);
-  CHECK(found_after([](ZabScenario& s) { s.bug_commit_without_quorum = true; }, 100) > 0);
+  CHECK(found_after({.ack_before_sync = true}, 100) > 0);
+  CHECK(found_after({.order_votes_by_id = true}, 100) > 0);
+  CHECK(found_after({.skip_trunc = true}, 100) > 0);
+  CHECK(found_after({.commit_without_quorum = true}, 100) > 0);
 }
+#endif
