@@ -5,16 +5,16 @@
 #include <cstdio>
 #include <cstring>
 
-#include "cmd/process/process_title.h"
 #include "cmd/process/memory_share.h"
+#include "cmd/process/process_title.h"
+#include "cmd/process/shutdown_deadline.h"
+#include "cmd/server/common/zookeeper_environment.h"
 #include "cmd/server/zookeeper/quorum_zookeeper.h"
 #include "cmd/server/zookeeper/zookeeper.h"
-#include "cmd/server/common/zookeeper_environment.h"
-#include "cmd/process/shutdown_deadline.h"
 #include "core/text/properties.h"
 #include "core/text/trailing_comment.h"
-#include "core/zk/pipeline/audit.h"
 #include "core/zk/config/sasl_config.h"
+#include "core/zk/pipeline/audit.h"
 #include "net/reactor.h"
 #include "storage/fs.h"
 
@@ -124,7 +124,9 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string&
     source.dynamic_text = std::move(*dynamic);
     config = zk::parse_zoo_config(source);
   }
-  if (!config) return refuse(config.error().message);
+  if (!config) {
+    return std::unexpected(ZkConfigFailure{config.error().message, kExitBadConfig, config.error().unsupported});
+  }
   if (!config->jaas_file.empty()) {
     const auto jaas = storage::posix_fs().read_file(config->jaas_file);
     if (!jaas) return refuse("java.security.auth.login.config=" + config->jaas_file + ": " + errno_text(jaas.error()));

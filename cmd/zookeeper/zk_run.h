@@ -17,6 +17,7 @@ inline constexpr int kExitBadConfig = 2;
 struct ZkConfigFailure {
   std::string message;  // for the operator: one line per problem
   int exit_status = kExitBadConfig;
+  bool unsupported = false;  // see zk::ConfigError
 };
 // Reads and parses a configuration and its dynamic file. properties: see cmd/environment/system_properties.h. An
 // ensemble needs its myid file.

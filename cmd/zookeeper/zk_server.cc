@@ -14,12 +14,12 @@
 #include <cstdio>
 #include <cstring>
 
-#include "cmd/process/daemon.h"
 #include "cmd/cli/help.h"
-#include "cmd/zookeeper/common/four_letter_client.h"
-#include "cmd/zookeeper/zk_run.h"
-#include "cmd/zookeeper/common/zk_script_env.h"
 #include "cmd/environment/zk_tls.h"
+#include "cmd/process/daemon.h"
+#include "cmd/zookeeper/common/four_letter_client.h"
+#include "cmd/zookeeper/common/zk_script_env.h"
+#include "cmd/zookeeper/zk_run.h"
 #include "core/text/text.h"
 #include "storage/fs.h"
 
@@ -154,7 +154,7 @@ int start(const Script& script) {
   if (!config) {
     out("FAILED TO START\n");
     err("{}\n", config.error().message);
-    return script.config_readable && config.error().message.find("ensemble") != std::string::npos ? kExitBadConfig : 1;
+    return script.config_readable && config.error().unsupported ? kExitBadConfig : 1;
   }
   make_directories(script);
   std::fflush(stdout);

@@ -20,7 +20,7 @@ namespace {
 
 std::optional<int64_t> parse_number(std::string_view s) {
   if (s.starts_with('+')) s.remove_prefix(1);
-  // As Java's Integer.getInteger: -Djute.maxbuffer=0x400000.
+  // Accept hexadecimal like Java's Integer.getInteger: -Djute.maxbuffer=0x400000.
   const bool hex = s.starts_with("0x") || s.starts_with("0X");
   if (hex) s.remove_prefix(2);
   int64_t value = 0;
@@ -29,7 +29,7 @@ std::optional<int64_t> parse_number(std::string_view s) {
   return value;
 }
 
-// One assignment and where it stands: "zoo.cfg:7" or "-D flag".
+// An assignment and its origin, such as "zoo.cfg:7" or a JVM flag.
 struct Assignment {
   std::string key;
   std::string value;
@@ -46,7 +46,7 @@ const KeyRow* row_of(std::string_view key) {
   return nullptr;
 }
 
-std::string complain(const Assignment& a, std::string_view why, const KeyRow& row) {
+std::string invalid_value(const Assignment& a, std::string_view why, const KeyRow& row) {
   return fmt::format("{}: {}={}: {} (allowed: {})", a.where, a.key, a.value, why, allowed_text(row));
 }
 
@@ -75,35 +75,36 @@ void store(ZooConfig& config, const KeyRow& row, const T& value) {
       row.target);
 }
 
-// Empty when stored, else the complaint.
+// Parses and stores the value. Returns an error message, or an empty string on success.
 std::string apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
   const std::string_view value = a.value;
   switch (row.kind) {
     case ValueKind::kBool: {
       const std::string text = lower(value);
-      if (text != "true" && text != "false") return complain(a, "not a boolean", row);
+      if (text != "true" && text != "false") return invalid_value(a, "not a boolean", row);
       store(config, row, text == "true");
       return {};
     }
     case ValueKind::kYesNo: {
       const std::string text = lower(value);
-      if (text != "yes" && text != "no" && text != "true" && text != "false") return complain(a, "not yes or no", row);
-      // Apache's server knows the two words alone, in small letters: with forceSync=false it syncs, with skipACL=true
-      // it checks. Who comes from there must not lose that unasked.
+      if (text != "yes" && text != "no" && text != "true" && text != "false")
+        return invalid_value(a, "not yes or no", row);
+      // Apache recognizes only lowercase yes and no: it still syncs with forceSync=false and checks ACLs with
+      // skipACL=true. Keep the default too, so that a migration does not silently turn off these protections.
       static const ZooConfig kDefaults;
       const bool known = value == "yes" || value == "no";
       const bool on = known ? value == "yes" : kDefaults.*std::get<bool ZooConfig::*>(row.target);
       if (!known) {
-        config.notices.push_back(
-            fmt::format("{}: {}={}: only yes and no count; it stays {}", a.where, a.key, value, on ? "yes" : "no"));
+        config.notices.push_back(fmt::format("{}: {}={}: only yes and no are recognized; using {}", a.where, a.key,
+                                             value, on ? "yes" : "no"));
       }
       store(config, row, on);
       return {};
     }
     case ValueKind::kNumber: {
       const auto number = parse_number(value);
-      if (!number) return complain(a, "not a number", row);
-      if (*number < row.min || *number > row.max) return complain(a, "out of range", row);
+      if (!number) return invalid_value(a, "not a number", row);
+      if (*number < row.min || *number > row.max) return invalid_value(a, "out of range", row);
       store(config, row, *number);
       return {};
     }
@@ -111,7 +112,7 @@ std::string apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
       double number = 0;
       const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
       if (value.empty() || error != std::errc() || end != value.data() + value.size()) {
-        return complain(a, "not a number", row);
+        return invalid_value(a, "not a number", row);
       }
       store(config, row, number);
       return {};
@@ -120,7 +121,7 @@ std::string apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
       const std::string text = lower(value);
       const std::string choices = "|" + std::string(row.choices) + "|";
       if (text.find('|') != std::string::npos || choices.find("|" + text + "|") == std::string::npos) {
-        return complain(a, "not one of the choices", row);
+        return invalid_value(a, "not one of the choices", row);
       }
       store(config, row, text);
       return {};
@@ -147,10 +148,10 @@ std::string apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
 void note(ZooConfig& config, const KeyRow& row, const Assignment& a, bool quorum) {
   const bool ensemble_key = row.use == KeyUse::kEnsemble || row.use == KeyUse::kEnsembleLater;
   const bool later = row.use == KeyUse::kLater || row.use == KeyUse::kEnsembleLater;
-  // What the sample configuration has for one server too needs no word.
+  // The sample configuration sets these for standalone servers too, so they get no notice.
   if (!quorum && (a.key == "initLimit" || a.key == "syncLimit")) return;
-  const char* why = ensemble_key && !quorum    ? "ignored: it concerns ensembles, and this is one server"
-                    : later                    ? "known but not honoured yet"
+  const char* why = ensemble_key && !quorum    ? "ignored: applies only to an ensemble, and this server is standalone"
+                    : later                    ? "recognized but not implemented yet"
                     : row.use == KeyUse::kJava ? row.why
                                                : nullptr;
   if (why) config.notices.push_back(fmt::format("{}: {}: {}", a.where, a.key, why));
@@ -164,7 +165,7 @@ std::vector<Assignment> jvm_assignments(std::string_view flags) {
   return out;
 }
 
-// The name without "zookeeper.": how the table and zoo.cfg name it.
+// Strips the "zookeeper." prefix, which gives the name used in zoo.cfg and in the key table.
 std::string canonical(std::string_view key) {
   constexpr std::string_view kPrefix = "zookeeper.";
   return std::string(key.starts_with(kPrefix) ? key.substr(kPrefix.size()) : key);
@@ -181,7 +182,7 @@ void drop_misspelled_grants(std::vector<Assignment>& all, bool flags, std::vecto
                         (key.ends_with(".clientAuth") && value != "need") ||
                         (key.ends_with("ostnameVerification") && value != "true");
     if (!grants || (key != a.key) == flags) return false;
-    notices.push_back(fmt::format("{}: {}: ignored, as by Apache's server; write {}{}", a.where, a.key,
+    notices.push_back(fmt::format("{}: {}: ignored, as in Apache ZooKeeper; write {}{}", a.where, a.key,
                                   flags ? "-Dzookeeper." : "", key));
     return true;
   });
@@ -204,14 +205,14 @@ bool quorum_key(std::string_view key) {
   return key.starts_with("server.") || key.starts_with("group.") || key.starts_with("weight.");
 }
 
-// Stores one assignment. Returns the complaint, or empty.
+// Stores one assignment. Returns an error message, or an empty string on success.
 std::string store_assignment(ZooConfig& config, const Assignment& a) {
   const std::string key = canonical(a.key);
   const auto member = add_quorum_property(config.quorum, key, a.value);
   if (!member) return fmt::format("{}: {}={}: {}", a.where, a.key, a.value, member.error());
   config.values[key] = a.value;
   const KeyRow* row = row_of(key);
-  if (*member || !row || row->use == KeyUse::kJava) return {};  // what has no effect can't be wrong
+  if (*member || !row || row->use == KeyUse::kJava) return {};  // ignored keys are not validated
   return apply(config, *row, a);
 }
 
@@ -220,11 +221,11 @@ void store_checking_comment(ZooConfig& config, Assignment a, std::vector<std::st
   const KeyRow* row = row_of(canonical(a.key));
   const auto comment = find_trailing_comment(a.value);
   if (comment && row && row->use != KeyUse::kJava) {
-    const std::string_view takes = row->choices;
-    if (row->kind != ValueKind::kText || quorum_key(a.key) || takes == "a host" || takes == "a class name") {
+    const std::string_view allowed = row->choices;
+    if (row->kind != ValueKind::kText || quorum_key(a.key) || allowed == kAllowedHost || allowed == kAllowedClassName) {
       problems.push_back(fmt::format("{}: {}={}: {}", a.where, a.key, a.value, kTrailingCommentMessage));
       a.value = std::string(comment->value);
-    } else if (comment->after_space) {  // without the value, which may be a password
+    } else if (comment->after_space) {  // omit the value, which may be a password
       config.notices.push_back(fmt::format("{}: {}: {}", a.where, a.key, kTrailingCommentMessage));
     }
   }
@@ -234,7 +235,7 @@ void store_checking_comment(ZooConfig& config, Assignment a, std::vector<std::st
 std::string check(ZooConfig& c) {
   if (c.data_dir.empty()) return "dataDir is not set";
   for (const std::string& dir : {c.data_dir, c.data_log_dir}) {
-    // Started from elsewhere, the server would be empty.
+    // With a relative path, a server started from another directory would find no data.
     if (dir.empty() || dir.starts_with('/') || dir.starts_with("./")) continue;
     c.notices.push_back(dir + " is relative. Prepend ./ to indicate that you're sure!");
   }
@@ -243,7 +244,7 @@ std::string check(ZooConfig& c) {
   if (!c.secure_client_port && !c.secure_client_port_address.empty()) {
     return "secureClientPortAddress is set but secureClientPort is not set";
   }
-  // In 64 bits: tickTime may be large.
+  // Multiply in 64 bits, because tickTime may be large.
   const auto ticks = [&](int64_t n) { return static_cast<int32_t>(std::min<int64_t>(n * c.tick_time_ms, INT32_MAX)); };
   if (c.min_session_timeout_ms == -1) c.min_session_timeout_ms = ticks(2);
   if (c.max_session_timeout_ms == -1) c.max_session_timeout_ms = ticks(20);
@@ -266,10 +267,13 @@ std::string check(ZooConfig& c) {
     c.large_request_threshold = -1;
   }
   if (!c.values.contains("jute.maxbuffer.extrasize")) c.jute.extra_size = std::max<int64_t>(c.jute.max_buffer, 1024);
-  if (std::string problem = resolve_auth(c); !problem.empty()) return problem;
-  // srvr is what zkServer.sh status asks.
+  // zkServer.sh status needs srvr.
   auto& words = c.four_letter_whitelist;
   if (std::find(words.begin(), words.end(), "srvr") == words.end()) words.push_back("srvr");
+  return {};
+}
+
+std::string check_server_lines(const ZooConfig& c) {
   if (std::string problem = c.quorum.conflict(); !problem.empty()) return problem;
   for (const auto& [id, server] : c.quorum.servers) {
     if (server.addresses.size() > 1 && !c.multi_address_enabled) {
@@ -309,9 +313,9 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
   auto from_file = file_assignments(source.file, source.text);
   config.source_text = source.text;
   if (!from_file) return std::unexpected(from_file.error());
-  // zoo.cfg wins over the flags: its keys become system properties after they were set.
+  // zoo.cfg overrides the JVM flags, because Apache sets its keys as system properties after JVM startup.
   std::vector<Assignment> all = jvm_assignments(source.jvm_flags);
-  // Of the flags only what is ZooKeeper's: a table key, or anything below "zookeeper.".
+  // Use only the flags that are in the key table or start with "zookeeper.".
   std::erase_if(all, [](const Assignment& a) { return !a.key.starts_with("zookeeper.") && row_of(a.key) == nullptr; });
   drop_misspelled_grants(all, true, config.notices);
   drop_misspelled_grants(*from_file, false, config.notices);
@@ -343,10 +347,16 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
   for (const Assignment& a : all) store_checking_comment(config, a, problems);
   if (!problems.empty()) return std::unexpected(ConfigError{fmt::format("{}", fmt::join(problems, "\n"))});
   if (dynamic) config.quorum.version = version_in_name(source.dynamic_file).value_or(0);
-  // Before the caller has read the dynamic file there are no members to check.
+  // The servers cannot be checked until the caller has read the dynamic file.
   const bool unread = dynamic && source.dynamic_file.empty();
-  for (std::string problem : {check(config), unread ? std::string() : check_ensemble(config)}) {
-    if (!problem.empty()) return std::unexpected(ConfigError{fmt::format("{}: {}", source.file, problem)});
+  const auto error = [&](const std::string& problem, bool unsupported) {
+    return std::unexpected(ConfigError{fmt::format("{}: {}", source.file, problem), unsupported});
+  };
+  if (const std::string problem = check(config); !problem.empty()) return error(problem, false);
+  if (const std::string problem = check_auth_providers(config); !problem.empty()) return error(problem, true);
+  for (const std::string& problem :
+       {resolve_auth(config), check_server_lines(config), unread ? std::string() : check_ensemble(config)}) {
+    if (!problem.empty()) return error(problem, false);
   }
   const bool quorum = config.wants_quorum();
   for (const Assignment& a : all) {
@@ -357,12 +367,12 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
       config.notices.push_back(fmt::format("{}: {}: unknown key, ignored", a.where, a.key));
     }
   }
-  // A key given twice is said once.
-  std::vector<std::string> once;
+  // Remove duplicate notices.
+  std::vector<std::string> distinct;
   for (std::string& notice : config.notices) {
-    if (std::find(once.begin(), once.end(), notice) == once.end()) once.push_back(std::move(notice));
+    if (std::find(distinct.begin(), distinct.end(), notice) == distinct.end()) distinct.push_back(std::move(notice));
   }
-  config.notices = std::move(once);
+  config.notices = std::move(distinct);
   return config;
 }
 

@@ -1,5 +1,5 @@
-// The table of zoo.cfg's keys: type, range, where the value goes, and whether this server acts on it.
-// Private to config.cc and config_keys.cc. Facts: QuorumPeerConfig, ZooKeeper administrator's guide @ 3.8.0.
+// The table of zoo.cfg keys: type, range, target field, and whether the key has an effect in kz.
+// Private to config.cc and config_keys.cc. Source: QuorumPeerConfig, ZooKeeper Administrator's Guide @ 3.8.0.
 #pragma once
 #include <cstdint>
 #include <limits>
@@ -14,30 +14,34 @@ namespace kz::zk {
 enum class ValueKind : uint8_t { kBool, kYesNo, kNumber, kReal, kText, kList, kChoice };
 
 enum class KeyUse : uint8_t {
-  kHonoured,       // acted on by one server
-  kEnsemble,       // only means something in an ensemble, and is acted on there
-  kEnsembleLater,  // only means something in an ensemble, and is not acted on yet
-  kLater,          // known, not acted on yet: said once at start
-  kJava,           // about the Java implementation: nothing here to set
+  kHonored,        // applies to every server
+  kEnsemble,       // applies only to an ensemble
+  kEnsembleLater,  // applies only to an ensemble; not implemented yet
+  kLater,          // not implemented yet; logs a notice at startup
+  kJava,           // has no effect in kz, usually because it tunes the Java implementation
 };
+
+// KeyRow::choices of the text keys whose values cannot contain a comment.
+inline constexpr const char* kAllowedHost = "a host";
+inline constexpr const char* kAllowedClassName = "a class name";
 
 struct KeyRow {
   using Target = std::variant<std::monostate, bool ZooConfig::*, int32_t ZooConfig::*, int64_t ZooConfig::*,
                               uint16_t ZooConfig::*, double ZooConfig::*, std::string ZooConfig::*,
                               std::vector<std::string> ZooConfig::*, std::optional<uint16_t> ZooConfig::*,
                               std::optional<int64_t> ZooConfig::*, void (*)(ZooConfig&, int64_t)>;
-  const char* name;  // a trailing '*' matches any ending
+  const char* name;  // a trailing '*' matches any suffix
   ValueKind kind;
   KeyUse use;
   Target target{};
   int64_t min = std::numeric_limits<int32_t>::min();
   int64_t max = std::numeric_limits<int32_t>::max();
-  const char* choices = "";  // kChoice: separated by '|'; kText: what is allowed, for people
-  const char* why = "ignored: it tunes the Java implementation";  // of kJava, said once at start
+  const char* choices = "";  // kChoice: the values, separated by '|'; kText: a description for messages
+  const char* why = "ignored: it tunes the Java implementation";  // the startup notice for kJava
 };
 
 std::span<const KeyRow> key_table();
-// What the row takes, for messages: "true or false", "0 to 65535", ...
+// Describes the allowed values for messages: "true or false", "0 to 65535", ...
 std::string allowed_text(const KeyRow& row);
 
 }  // namespace kz::zk

@@ -11,14 +11,14 @@
 namespace kz::zk {
 namespace {
 
-// A natural line ends here; it goes on behind an odd number of backslashes.
+// A line continues on the next one if it ends in an odd number of backslashes.
 bool continued(std::string_view line) {
   size_t slashes = 0;
   while (slashes < line.size() && line[line.size() - 1 - slashes] == '\\') ++slashes;
   return slashes % 2 == 1;
 }
 
-bool goes(std::string_view key, bool erase_client_port) {
+bool is_dynamic_key(std::string_view key, bool erase_client_port) {
   for (const std::string_view prefix : {"server.", "group", "weight", "dynamicConfigFile", "peerType"}) {
     if (key.starts_with(prefix)) return true;
   }
@@ -72,14 +72,14 @@ std::string static_config_text(std::string_view text, const std::string& dynamic
     const std::string_view line = text.substr(0, end);
     text.remove_prefix(end);
     const auto properties = parse_properties(line);
-    if (properties && !properties->empty() && goes(properties->front().key, erase_client_port)) continue;
+    if (properties && !properties->empty() && is_dynamic_key(properties->front().key, erase_client_port)) continue;
     out += line;
     if (!out.ends_with('\n') && !out.ends_with('\r')) out += '\n';
   }
-  // A backslash at the very end would take the next line in.
+  // A trailing backslash would join the appended line to the last one.
   const size_t last = out.find_last_not_of("\r\n");
   if (last != std::string::npos && continued(std::string_view(out).substr(0, last + 1))) out += '\n';
-  // As Properties reads it: a backslash would be an escape.
+  // Escape backslashes for the properties format.
   std::string path;
   for (const char c : dynamic_file) path += c == '\\' ? std::string("\\\\") : std::string(1, c);
   return out + "dynamicConfigFile=" + path + "\n";

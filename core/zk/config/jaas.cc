@@ -33,10 +33,10 @@ class JaasTokenizer {
         skip(1);
       } else if (rest_.starts_with("/*")) {
         const size_t end = rest_.find("*/", 2);
-        if (end == std::string_view::npos) return error("a comment without its end");
+        if (end == std::string_view::npos) return error("unterminated comment");
         skip(end + 2);
       } else if (rest_.starts_with("//") || (after_space && (c == '/' || c == '#'))) {
-        // Java also takes a single slash inside a word for a comment, which truncates an unquoted password.
+        // Java also treats a single slash inside a word as a comment, which truncates an unquoted password.
         skip(rest_.find_first_of("\r\n"));
       } else if (c == '{' || c == '}' || c == ';' || c == '=') {
         out.push_back({std::string(1, c), true, line_});
@@ -82,10 +82,10 @@ class JaasTokenizer {
         out += c;
       }
     }
-    return error("a quote without its end");
+    return error("unterminated quote");
   }
 
-  // What follows a backslash: up to three octal digits (at most 377), one of C's letters, or the character itself.
+  // Decodes an escape: up to three octal digits (at most 377), a C escape letter, or any other character as itself.
   void take_escape(std::string& out) {
     const char first = rest_.front();
     const std::string_view head = rest_.substr(0, first <= '3' ? 3 : 2);
@@ -123,16 +123,16 @@ class JaasParser {
     std::set<std::string> seen;
     while (!at_end()) {
       const int line = tokens_[at_].line;
-      KZ_TRY(const std::string section, take("a section's name"));
+      KZ_TRY(const std::string section, take("a section name"));
       if (!seen.insert(section).second) {
         return std::unexpected(fmt::format("line {}: a second section named '{}'; merge the two", line, section));
       }
-      if (!punctuation('{')) return wrong("'{' after the section's name");
+      if (!punctuation('{')) return syntax_error("'{' after the section name");
       while (!punctuation('}')) {
         KZ_TRY(JaasEntry entry, login_module());
         out[section].push_back(std::move(entry));
       }
-      if (!punctuation(';')) return wrong("';' behind '}'");
+      if (!punctuation(';')) return syntax_error("';' after '}'");
     }
     return out;
   }
@@ -140,17 +140,17 @@ class JaasParser {
   std::expected<JaasEntry, std::string> login_module() {
     constexpr const char* kFlags = "required, requisite, sufficient or optional";
     JaasEntry entry;
-    KZ_TRY(entry.module, take("a login module's class"));
+    KZ_TRY(entry.module, take("a login module class"));
     KZ_TRY(const std::string flag, take(kFlags));
     entry.flag = lower(flag);
     if (entry.flag != "required" && entry.flag != "requisite" && entry.flag != "sufficient" &&
         entry.flag != "optional") {
       --at_;
-      return wrong(kFlags);
+      return syntax_error(kFlags);
     }
     while (!punctuation(';')) {
-      KZ_TRY(const std::string key, take("';' behind the options"));
-      if (!punctuation('=')) return wrong("'=' after an option's name, or ';' behind the options");
+      KZ_TRY(const std::string key, take("';' after the options"));
+      if (!punctuation('=')) return syntax_error("'=' after an option name, or ';' after the options");
       KZ_TRY(entry.options[key], value_of(key));
     }
     return entry;
@@ -158,12 +158,12 @@ class JaasParser {
 
  private:
   std::expected<std::string, std::string> take(std::string_view wanted) {
-    if (at_end() || tokens_[at_].punctuation) return wrong(wanted);
+    if (at_end() || tokens_[at_].punctuation) return syntax_error(wanted);
     return tokens_[at_++].text;
   }
 
   std::expected<std::string, std::string> value_of(const std::string& key) {
-    KZ_TRY(std::string text, take("an option's value"));
+    KZ_TRY(std::string text, take("an option value"));
     if (!properties_ || text.empty()) return text;
     auto expanded = expand_properties(text, *properties_);
     if (expanded && !expanded->empty()) return expanded;
@@ -180,15 +180,16 @@ class JaasParser {
     return true;
   }
 
-  std::unexpected<std::string> wrong(std::string_view wanted) const {
+  std::unexpected<std::string> syntax_error(std::string_view wanted) const {
     if (at_end()) {
-      return std::unexpected(fmt::format("the {} ends where {} should stand", properties_ ? "file" : "value", wanted));
+      return std::unexpected(
+          fmt::format("expected {} but reached the end of the {}", wanted, properties_ ? "file" : "value"));
     }
-    // What stands behind a '=' may be a password, or what a missing quote has left of it.
+    // Any token after an '=' may be part of a password, so it is not quoted in the message.
     const auto here = tokens_.begin() + static_cast<std::ptrdiff_t>(at_);
     const bool secret = std::any_of(tokens_.begin(), here, [](const JaasToken& t) { return t.text == "="; });
-    return std::unexpected(fmt::format("line {}: {} where {} should stand", here->line,
-                                       secret ? "something else" : "'" + here->text + "'", wanted));
+    return std::unexpected(
+        fmt::format("line {}: expected {}{}", here->line, wanted, secret ? "" : " but found '" + here->text + "'"));
   }
 
   const std::vector<JaasToken> tokens_;

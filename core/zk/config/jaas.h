@@ -1,4 +1,4 @@
-// JAAS login configuration: files, and the value of Kafka's sasl.jaas.config.
+// Parses JAAS login configurations: files, and the value of Kafka's sasl.jaas.config.
 //   file   := { name "{" { module } "}" ";" }
 //   module := class flag { key "=" value } ";"
 //   Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="secret"; };
@@ -13,8 +13,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/zk/protocol/digest_md5.h"
 #include "core/zk/config/jvm_flags.h"
+#include "core/zk/protocol/digest_md5.h"
 
 namespace kz::zk {
 

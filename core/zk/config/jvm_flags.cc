@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::string_view kOptionSpace = " \t\r\n\f\v";
 
-// Appends what the backslash escape at the front of `text` stands for in an argument file, and consumes it.
+// Consumes the backslash escape at the front of `text` and appends its value, by the rules of an argument file.
 void take_argument_escape(std::string_view& text, std::string& word) {
   const char c = text[1];
   text.remove_prefix(2);

@@ -1,4 +1,4 @@
-// Java system properties: how the -D options of a JVM are split into words, and how ${name} refers to them.
+// Parses Java system properties from JVM options, and expands ${name} references to them.
 // Source: the java(1) manual (JDK_JAVA_OPTIONS, argument files); sun.security.util.PropertyExpander (OpenJDK 17).
 // Pure functions.
 #pragma once
@@ -24,7 +24,7 @@ std::vector<std::string> split_jvm_options(std::string_view text, OptionSyntax s
 // The -Dname=value and -Dname options; a later one overrides an earlier one. Other options are skipped.
 SystemProperties jvm_properties(const std::vector<std::string>& options);
 
-// The reverse: -D options in the syntax kQuoted.
+// The inverse of jvm_properties(): formats -D options in the kQuoted syntax.
 std::string to_jvm_flags(const SystemProperties& properties);
 
 // Replaces each ${name} with that property and ${/} with a slash. The error is the name of a property that is not set.

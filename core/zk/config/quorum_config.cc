@@ -27,7 +27,7 @@ std::vector<std::string_view> split(std::string_view s, char separator) {
   }
 }
 
-// host:a:b..., where an IPv6 host stands in brackets.
+// Splits host:a:b..., where an IPv6 host is enclosed in brackets.
 std::vector<std::string_view> split_host(std::string_view s) {
   if (!s.starts_with('[')) return split(s, ':');
   const size_t end = s.find(']');
@@ -40,8 +40,8 @@ std::vector<std::string_view> split_host(std::string_view s) {
   return parts;
 }
 
-// IPv6 has many spellings, and Apache's servers write another one than most people: addresses are compared as text.
-std::string one_spelling(std::string_view host) {
+// Normalizes an IPv6 address. Addresses are compared as text, and Apache writes them in an uncommon form.
+std::string normalize_host(std::string_view host) {
   std::string out(host);
   in6_addr address{};
   char text[INET6_ADDRSTRLEN];
@@ -95,7 +95,7 @@ std::expected<QuorumServer, std::string> parse_server_line(ServerId id, std::str
     if (!port || parts.size() > 2) {
       return std::unexpected(fmt::format("client address '{}' is not port or host:port, 1 to 65535", halves[1]));
     }
-    server.client = HostPort{parts.size() == 2 ? one_spelling(parts[0]) : "0.0.0.0", *port};
+    server.client = HostPort{parts.size() == 2 ? normalize_host(parts[0]) : "0.0.0.0", *port};
   }
   std::optional<bool> role;
   for (const std::string_view address : split(halves[0], '|')) {
@@ -112,10 +112,11 @@ std::expected<QuorumServer, std::string> parse_server_line(ServerId id, std::str
       if (type != "participant" && type != "observer") {
         return std::unexpected(fmt::format("'{}' is not a role (allowed: participant or observer)", parts[3]));
       }
-      if (role && *role != (type == "observer")) return std::unexpected("the addresses of one server differ in role");
+      if (role && *role != (type == "observer"))
+        return std::unexpected("the addresses of one server have different roles");
       role = type == "observer";
     }
-    const std::string host = one_spelling(parts[0]);
+    const std::string host = normalize_host(parts[0]);
     server.addresses.push_back({{host, *quorum}, {host, *election}});
   }
   server.observer = role.value_or(false);
@@ -151,7 +152,7 @@ int64_t QuorumConfig::weight(ServerId id) const {
 
 bool QuorumConfig::is_quorum(const std::set<ServerId>& acks) const {
   if (!hierarchical()) {
-    // Weights mean nothing without groups, as in QuorumMaj.
+    // Weights are ignored without groups, as in QuorumMaj.
     size_t voters_in = 0;
     for (const ServerId id : acks) voters_in += is_voter(id) ? 1 : 0;
     return voters_in > voters().size() / 2;
@@ -164,13 +165,13 @@ bool QuorumConfig::is_quorum(const std::set<ServerId>& acks) const {
       total += weight(id);
       if (acks.contains(id)) acked += weight(id);
     }
-    // A group of no weight cannot be won and does not count.
+    // A group with total weight 0 is ignored.
     if (acked > total / 2) ++groups_won;
   }
-  const auto weighty = static_cast<size_t>(std::count_if(groups.begin(), groups.end(), [&](const auto& group) {
+  const auto weighted_groups = static_cast<size_t>(std::count_if(groups.begin(), groups.end(), [&](const auto& group) {
     return std::any_of(group.second.begin(), group.second.end(), [&](ServerId id) { return weight(id) > 0; });
   }));
-  return groups_won > weighty / 2;
+  return groups_won > weighted_groups / 2;
 }
 
 bool QuorumConfig::same_members(const QuorumConfig& other) const {
@@ -258,7 +259,8 @@ std::string check_quorum_config(const QuorumConfig& config) {
   }
   for (const auto& [group, members] : config.groups) {
     for (const ServerId id : members) {
-      if (!config.servers.contains(id)) return fmt::format("group.{} names server {}, which has no line", group, id);
+      if (!config.servers.contains(id))
+        return fmt::format("group.{} contains server {}, which has no server line", group, id);
     }
   }
   return {};

@@ -1,4 +1,5 @@
-// QuorumConfig: the members of an ensemble as text (zoo.cfg, *.dynamic files, /zookeeper/config, NEWLEADER) and back.
+// QuorumConfig is the membership of an ensemble (Apache's quorum verifier). Its text form appears in zoo.cfg, the
+// *.dynamic files, /zookeeper/config and NEWLEADER:
 //   server.<sid>=<host>:<quorum port>:<election port>[|...][:participant|observer][;[<client host>:]<client port>]
 //   group.<g>=<sid>[:<sid>]*     weight.<sid>=<n>     version=<hex>
 // Source: QuorumPeer.QuorumServer, QuorumMaj, QuorumHierarchical @ 3.8.0. Plain data.
@@ -33,12 +34,12 @@ struct QuorumServer {
   };
   std::vector<Address> addresses;  // more than one with multiAddress.enabled
   bool observer = false;
-  std::optional<HostPort> client;  // only when the line had one
-  std::string text() const;        // the right side of server.N=
+  std::optional<HostPort> client;  // set only if the line includes a client address
+  std::string text() const;        // the value of server.N
   friend auto operator<=>(const QuorumServer&, const QuorumServer&) = default;
 };
 
-// A line's right side. The error is a sentence fragment: what is wrong and what is allowed.
+// Parses the value of server.N. The error describes the problem and the allowed values.
 std::expected<QuorumServer, std::string> parse_server_line(ServerId id, std::string_view value);
 
 struct QuorumConfig {
@@ -54,26 +55,29 @@ struct QuorumConfig {
   std::vector<ServerId> observers() const;  // ascending
   int64_t weight(ServerId id) const;        // 0 for observers and unknown ids
   bool pair() const { return voters().size() == 2; }
-  // Do these servers form a quorum: more than half of the voters, or of the weights in more than half of the groups.
+  // Returns true if `acks` has a majority of the voters or, with groups, a majority of the weight in a majority of
+  // groups.
   bool is_quorum(const std::set<ServerId>& acks) const;
-  // Equal but for the version.
+  // Compares everything except the version.
   bool same_members(const QuorumConfig& other) const;
-  // What /zookeeper/config holds, ending in version=<hex> without a newline.
+  // Returns the content of /zookeeper/config, which ends in version=<hex> without a newline.
   std::string text() const;
-  // Two servers with one address or port pair; empty when fine.
+  // Returns an error message if two servers share an address, otherwise an empty string.
   std::string conflict() const;
 };
 
-// Two voters have no quorum without each other. An oracle (oraclePath) that knows that the other one is gone may let a
-// server decide alone; null: there is none. It must never say so to both. Source: QuorumOracleMaj @ 3.8.0.
+// In an ensemble of two voters, neither is a quorum by itself. An oracle (oraclePath) that knows that the other server
+// is down may allow one to continue alone. It must never allow both. An empty function means no oracle.
+// Source: QuorumOracleMaj @ 3.8.0.
 using Oracle = std::function<bool()>;
 
-// Adds one property (server.N, group.N, weight.N, version). False: not a quorum key. The error as above.
+// Adds one property (server.N, group.N, weight.N or version). Returns false for any other key.
 std::expected<bool, std::string> add_quorum_property(QuorumConfig& config, std::string_view key,
                                                      std::string_view value);
-// Groups, weights and voters fit together (after all properties); empty when fine.
+// Checks that the groups match the servers, after all properties are added. Returns an error message or an empty
+// string.
 std::string check_quorum_config(const QuorumConfig& config);
-// A whole config text, as received from a peer.
+// Parses a complete configuration, as received from a peer.
 std::expected<QuorumConfig, std::string> parse_quorum_config(std::string_view text);
 
 }  // namespace kz::zk

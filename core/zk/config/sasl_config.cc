@@ -7,7 +7,7 @@
 namespace kz::zk {
 namespace {
 
-// The provider classes of 3.8 that have a counterpart here, with their schemes.
+// The provider classes of 3.8 that kz implements, with their schemes.
 constexpr std::pair<std::string_view, std::string_view> kProviders[] = {
     {"IPAuthenticationProvider", "ip"},
     {"DigestAuthenticationProvider", "digest"},
@@ -17,7 +17,26 @@ constexpr std::pair<std::string_view, std::string_view> kProviders[] = {
 };
 constexpr std::string_view kPackage = "org.apache.zookeeper.server.auth.";
 
+// Returns an empty string for an unknown class.
+std::string_view scheme_of_provider(const std::string& class_name) {
+  for (const auto& [name, scheme] : kProviders) {
+    if (class_name == std::string(kPackage) + std::string(name)) return scheme;
+  }
+  return {};
+}
+
 }  // namespace
+
+std::string check_auth_providers(const ZooConfig& c) {
+  for (const auto& [key, value] : c.values) {
+    if (!key.starts_with("authProvider.") || !scheme_of_provider(value).empty()) continue;
+    return fmt::format(
+        "{}={}: Java classes cannot be loaded by kz; remove the key to run without it (the ip, digest, sasl, x509 and "
+        "ensemble providers of {}* are built in)",
+        key, value, kPackage);
+  }
+  return {};
+}
 
 std::string resolve_auth(ZooConfig& c) {
   c.auth_schemes = {"ip"};
@@ -25,21 +44,10 @@ std::string resolve_auth(ZooConfig& c) {
   for (const auto& [key, value] : c.values) {
     if (key == "superUser" || key.starts_with("superUser.")) c.sasl_super_users.insert(value);
     if (!key.starts_with("authProvider.")) continue;
-    bool known = false;
-    for (const auto& [name, scheme] : kProviders) {
-      if (value != std::string(kPackage) + std::string(name)) continue;
-      c.auth_schemes.emplace(scheme);
-      known = true;
-    }
-    if (!known) {
-      return fmt::format(
-          "{}={}: Java classes cannot be loaded here; remove the key to run without it (built in are the "
-          "ip, digest, sasl, x509 and ensemble providers of {}*)",
-          key, value, kPackage);
-    }
+    if (const std::string_view scheme = scheme_of_provider(value); !scheme.empty()) c.auth_schemes.emplace(scheme);
   }
   if (c.secure_client_port.value_or(0) != 0 || c.client_port_unification) {
-    // Clients are who their certificates say: the scheme has a provider without being asked for.
+    // With TLS, the x509 provider is enabled implicitly to identify clients by their certificates.
     const auto named = c.values.find("ssl.authProvider");
     const std::string scheme = named == c.values.end() ? "x509" : named->second;
     const auto provider = c.values.find("authProvider." + scheme);
@@ -72,14 +80,14 @@ std::string resolve_auth(ZooConfig& c) {
 }
 
 std::string apply_jaas(ZooConfig& c, std::string_view text, SystemProperties properties) {
-  const auto complain = [&](std::string_view why) { return fmt::format("{}: {}", c.jaas_file, why); };
+  const auto jaas_error = [&](std::string_view why) { return fmt::format("{}: {}", c.jaas_file, why); };
   for (const auto& [key, value] : c.values) properties["zookeeper." + key] = value;
   const auto file = parse_jaas(text, properties);
-  if (!file) return complain(file.error());
+  if (!file) return jaas_error(file.error());
   auto users = jaas_users(*file, c.sasl_section);
-  if (!users) return complain(users.error());
+  if (!users) return jaas_error(users.error());
   if (!*users && c.values.contains("sasl.serverconfig")) {
-    return complain(
+    return jaas_error(
         fmt::format("No JAAS configuration section named '{}' was found (sasl.serverconfig names it)", c.sasl_section));
   }
   c.sasl_users = std::move(*users);
@@ -88,15 +96,15 @@ std::string apply_jaas(ZooConfig& c, std::string_view text, SystemProperties pro
   }
   if (!c.quorum_sasl_enabled) return {};
   const auto missing = [&](const std::string& section) {
-    return complain(
+    return jaas_error(
         fmt::format("No JAAS configuration section named '{}' was found (quorum.auth.enableSasl is true)", section));
   };
   auto quorum_users = jaas_users(*file, c.quorum_sasl_server_section);
-  if (!quorum_users) return complain(quorum_users.error());
+  if (!quorum_users) return jaas_error(quorum_users.error());
   if (!*quorum_users) return missing(c.quorum_sasl_server_section);
   c.quorum_sasl_users = std::move(**quorum_users);
   const auto login = jaas_login(*file, c.quorum_sasl_learner_section);
-  if (!login) return complain(login.error());
+  if (!login) return jaas_error(login.error());
   if (!*login) return missing(c.quorum_sasl_learner_section);
   c.quorum_sasl_user = (*login)->user;
   c.quorum_sasl_password = (*login)->password;

@@ -1,6 +1,6 @@
-// What the authentication keys of a zoo.cfg come to: which schemes have a provider, which must be met, and the users of
-// the JAAS file. Source: ProviderRegistry, AuthenticationHelper, ServerCnxnFactory.configureSaslLogin,
-// QuorumPeer.initialize @ 3.8.0. Pure functions.
+// Resolves the authentication settings of zoo.cfg: the available schemes, the enforced schemes and the JAAS users.
+// Source: ProviderRegistry, AuthenticationHelper, ServerCnxnFactory.configureSaslLogin, QuorumPeer.initialize @ 3.8.0.
+// Each function returns an error message, or an empty string on success.
 #pragma once
 #include <string>
 #include <string_view>
@@ -10,11 +10,14 @@
 
 namespace kz::zk {
 
-// Fills in auth_schemes, the enforced schemes and the super users. Empty, or the complaint.
+// Checks that each authProvider.* key names a provider class that kz has built in.
+std::string check_auth_providers(const ZooConfig& config);
+
+// Fills in auth_schemes, the enforced schemes and the super users.
 std::string resolve_auth(ZooConfig& config);
 
-// text: the content of config.jaas_file. properties: for ${name} in it; the keys of zoo.cfg are added as zookeeper.KEY.
-// Empty, or the complaint.
+// Loads the SASL users from `text`, the content of config.jaas_file. ${name} refers to `properties`, and
+// ${zookeeper.KEY} to a key of zoo.cfg.
 std::string apply_jaas(ZooConfig& config, std::string_view text, SystemProperties properties = {});
 
 }  // namespace kz::zk

@@ -64,7 +64,7 @@ TEST_CASE("a spelling that Apache ignores grants no access, and an unknown ssl k
   CHECK_FALSE(c->skip_acl);
   CHECK(c->sasl_super_users.size() == 1);
   REQUIRE(c->notices.size() == 3);
-  CHECK(c->notices[0].ends_with("ignored, as by Apache's server; write -Dzookeeper.superUser"));
+  CHECK(c->notices[0].ends_with("ignored, as in Apache ZooKeeper; write -Dzookeeper.superUser"));
   CHECK(c->notices[2].ends_with("ssl.clientauth: unknown key, ignored"));
 }
 
@@ -88,14 +88,15 @@ TEST_CASE("what is not acted on is said once, with its place") {
                        "autopurge.snapRetainCount=1\n");
   REQUIRE(c.has_value());
   CHECK(c->autopurge_snap_retain_count == 3);
-  CHECK(c->notices == std::vector<std::string>{
-                          "Invalid autopurge.snapRetainCount: 1. Defaulting to 3",
-                          "zoo.cfg:3: pathStats.x: ignored: paths are not sampled; read_per_namespace and "
-                          "write_per_namespace in mntr count by top-level node",
-                          "zoo.cfg:4: observerMasterPort: ignored: it concerns ensembles, and this is one server",
-                          "zoo.cfg:5: bitHashCacheSize: ignored: it tunes the Java implementation",
-                          "zoo.cfg:6: madeUp: unknown key, ignored",
-                      });
+  CHECK(c->notices ==
+        std::vector<std::string>{
+            "Invalid autopurge.snapRetainCount: 1. Defaulting to 3",
+            "zoo.cfg:3: pathStats.x: ignored: paths are not sampled; read_per_namespace and "
+            "write_per_namespace in mntr count by top-level node",
+            "zoo.cfg:4: observerMasterPort: ignored: applies only to an ensemble, and this server is standalone",
+            "zoo.cfg:5: bitHashCacheSize: ignored: it tunes the Java implementation",
+            "zoo.cfg:6: madeUp: unknown key, ignored",
+        });
 }
 
 TEST_CASE("what is yes or no is not switched by true and false, as in Apache's server") {
@@ -104,7 +105,7 @@ TEST_CASE("what is yes or no is not switched by true and false, as in Apache's s
   CHECK(c->force_sync);
   CHECK_FALSE(c->skip_acl);
   CHECK(c->leader_serves);
-  CHECK(std::ranges::find(c->notices, "zoo.cfg:3: forceSync=false: only yes and no count; it stays yes") !=
+  CHECK(std::ranges::find(c->notices, "zoo.cfg:3: forceSync=false: only yes and no are recognized; using yes") !=
         c->notices.end());
   CHECK_FALSE(parse(kBase + "forceSync=no\n")->force_sync);
 }
@@ -152,14 +153,15 @@ TEST_CASE("in an ensemble its keys count, and those that mean nothing here are s
   CHECK(c->snapshot_syncs_max == 3);
   CHECK(c->quorum_tls);
   CHECK(c->values.at("ssl.quorum.keyStore.location") == "/k");
-  CHECK(c->notices == std::vector<std::string>{
-                          "zoo.cfg:9: leader.maxConcurrentSnapshotTimeout: ignored: of 3.5 alone; an observer that is "
-                          "too many is turned away at once, and comes back",
-                          "zoo.cfg:10: kerberos.removeHostFromPrincipal: ignored: Kerberos is not supported; SASL is "
-                          "DIGEST-MD5, from a JAAS file",
-                          "zoo.cfg:13: quorum.auth.learner.loginContext: ignored, as by Apache's server: the key is "
-                          "quorum.auth.server.saslLoginContext, or quorum.auth.learner.saslLoginContext",
-                      });
+  CHECK(c->notices ==
+        std::vector<std::string>{
+            "zoo.cfg:9: leader.maxConcurrentSnapshotTimeout: ignored: used only by 3.5; an observer over the "
+            "limit is disconnected at once and retries",
+            "zoo.cfg:10: kerberos.removeHostFromPrincipal: ignored: Kerberos is not supported; SASL is "
+            "DIGEST-MD5, from a JAAS file",
+            "zoo.cfg:13: quorum.auth.learner.loginContext: ignored, as in Apache ZooKeeper: the key is "
+            "quorum.auth.server.saslLoginContext, or quorum.auth.learner.saslLoginContext",
+        });
 }
 
 TEST_CASE("the key table has no name twice and covers the families") {

@@ -1,9 +1,9 @@
 // DIGEST-MD5, JAAS files, and SASL exchanges with the pipeline.
 #include <doctest/doctest.h>
 
-#include "core/zk/protocol/digest_md5.h"
 #include "core/zk/config/jaas.h"
 #include "core/zk/config/sasl_config.h"
+#include "core/zk/protocol/digest_md5.h"
 #include "tests/unit/zk/harness.h"
 
 using namespace kz;
@@ -111,16 +111,15 @@ TEST_CASE("JAAS files: sections, comments, quotes, complaints") {
   CHECK_FALSE(jaas_users(*file, "Other").value().has_value());
   CHECK_FALSE(jaas_login(*file, "Server").has_value());
   const auto complaint = [](const char* text) { return parse_jaas(text).error(); };
-  CHECK(complaint("Server") == "the file ends where '{' after the section's name should stand");
+  CHECK(complaint("Server") == "expected '{' after the section name but reached the end of the file");
   CHECK(complaint("Server {\n x needed;\n};") ==
-        "line 2: 'needed' where required, requisite, sufficient or optional should stand");
-  CHECK(complaint("Server { x required a=\"b\" }") ==
-        "line 1: something else where ';' behind the options should stand");
+        "line 2: expected required, requisite, sufficient or optional but found 'needed'");
+  CHECK(complaint("Server { x required a=\"b\" }") == "line 1: expected ';' after the options");
   CHECK(complaint("Server { x required password=my secret; };") ==
-        "line 1: something else where '=' after an option's name, or ';' behind the options should stand");
-  CHECK(complaint("Server { x required a=\"b; };\n") == "line 1: a quote without its end");
-  CHECK(complaint("/* x") == "line 1: a comment without its end");
-  CHECK(complaint("Server { x required a=b; }") == "the file ends where ';' behind '}' should stand");
+        "line 1: expected '=' after an option name, or ';' after the options");
+  CHECK(complaint("Server { x required a=\"b; };\n") == "line 1: unterminated quote");
+  CHECK(complaint("/* x") == "line 1: unterminated comment");
+  CHECK(complaint("Server { x required a=b; }") == "expected ';' after '}' but reached the end of the file");
   CHECK(complaint("A { };\nA { };") == "line 2: a second section named 'A'; merge the two");
   CHECK(complaint("A { x required a=\"${pw}\"; };").starts_with("line 1: the value of a refers to a system property"));
   CHECK_FALSE(parse_jaas("A { x required a=\"${pw}\"; };", {{"pw", ""}}));
