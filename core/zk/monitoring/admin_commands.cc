@@ -17,7 +17,7 @@ namespace json = boost::json;
 using Object = json::object;  // keeps the order of insertion
 using Info = const ServerInfo&;
 
-// ---- texts ----
+// ---- formatting ----
 
 std::string address(std::string_view host, int port) {
   return host.find(':') == std::string_view::npos ? fmt::format("{}:{}", host, port)
@@ -39,7 +39,7 @@ json::value value_of(const MetricValue& value) {
   return std::visit([](const auto& v) { return json::value(v); }, value);
 }
 
-// ---- pieces ----
+// ---- shared objects ----
 
 Object connection(const ConnectionStats& c, bool brief) {
   Object out{{"remote_socket_address", address(c.ip, c.port)},
@@ -77,7 +77,7 @@ double average(Info info) {
   return static_cast<double>(static_cast<int64_t>(info.stats.latency.average() * 10000 + 0.5)) / 10000;
 }
 
-// MultipleAddresses, as Jackson sees its getters. Which addresses answer is not probed for this.
+// Jackson's serialization of MultipleAddresses. Reachability is not probed; all addresses are reported as reachable.
 Object addresses(const std::vector<HostPort>& all) {
   json::array texts, wildcards, ports, hosts;
   for (const HostPort& a : all) {
@@ -189,7 +189,7 @@ void observers(Info info, Object& out) {
       list.push_back(Object{{"remote_socket_address", o.remote},
                             {"sid", o.sid},
                             {"established", o.established_ms},
-                            {"queued_packets", 0},  // they are bytes of the socket's queue at once
+                            {"queued_packets", 0},  // packets go directly into the socket's byte queue
                             {"queued_packets_size", o.queued_bytes},
                             {"packets_received", o.received},
                             {"packets_sent", o.sent},
@@ -228,7 +228,7 @@ void server_stats(Info info, Object& out) {
   out["node_count"] = info.node_count;
 }
 
-// Java's would show its system properties: here the settings of zoo.cfg and -D, under the names that they have there.
+// Apache lists the JVM's system properties. kz lists the settings of zoo.cfg and -D flags under their property names.
 void system_properties(Info info, Object& out) {
   std::map<std::string, std::string> all;
   for (const auto& [key, value] : info.environment->environment) all[key] = value;
@@ -335,7 +335,7 @@ const Command kCommands[] = {
     {"is_read_only", "isro", true, [](Info i, Object& o) { o["read_only"] = i.read_only; }},
     {"last_snapshot", "lsnp", true, last_snapshot, AdminAction::kNone, {}, "lsnp"},
     {"leader", "lead", true, leader},
-    // Java's answers 500 to this one while there is no leader.
+    // Apache returns HTTP 500 for this command while there is no leader.
     {"monitor", "mntr", true, monitor, AdminAction::kNone, kQuotas, "mntr"},
     {"observer_connection_stat_reset", "orst", true, nothing, AdminAction::kResetObservers},
     {"observers", "obsr", true, observers},
@@ -397,7 +397,7 @@ AdminPlan admin_plan(const AdminRequest& request) {
   return plan;
 }
 
-std::string admin_answer(const AdminRequest& request, const ServerInfo& info) {
+std::string admin_response(const AdminRequest& request, const ServerInfo& info) {
   const Command* command = find(request.command);
   if (!command) return finish({}, request.command, json::string("Unknown command: " + request.command));
   if (command->needs_server && !info.serving) {

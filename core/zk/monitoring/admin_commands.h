@@ -1,7 +1,6 @@
-// The admin server's commands: JSON of each, from plain data. Source:
-// server/admin/{Commands,CommandResponse,JsonOutputter}
-// @ 3.8.0. Pure; what a command changes (statistics, the trace mask) is done by the caller, before it asks for the
-// answer.
+// Builds the JSON responses of the admin server's commands. These functions are pure: the caller applies a command's
+// side effects (resetting statistics, setting the trace mask) before it builds the response.
+// Source: server/admin/{Commands,CommandResponse,JsonOutputter} @ 3.8.0.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -20,18 +19,18 @@ struct AdminRequest {
 
 enum class AdminAction : uint8_t { kNone, kResetServer, kResetConnections, kResetObservers, kSetTraceMask };
 
-// What the driver has to know before it answers.
+// The action that the caller must perform, and the data that it must collect, for a command.
 struct AdminPlan {
   AdminAction action = AdminAction::kNone;
-  std::optional<int64_t> trace_mask;  // of kSetTraceMask; none: the parameter is missing or no number
+  std::optional<int64_t> trace_mask;  // for kSetTraceMask; empty if the parameter is missing or not a number
   InfoNeeds needs;
-  std::string_view word;  // the four-letter word that shows the same of the environment
+  std::string_view word;  // the four-letter word that needs the same parts of ServerEnvironment
 };
 AdminPlan admin_plan(const AdminRequest& request);
 
-// The body, pretty-printed as Jackson does. Never fails: errors are in its "error".
-std::string admin_answer(const AdminRequest& request, const ServerInfo& info);
-// The page of links at the command URL.
+// Returns the response body, formatted like Jackson's output. Errors are reported in its "error" field.
+std::string admin_response(const AdminRequest& request, const ServerInfo& info);
+// Returns the HTML index page served at the command URL.
 std::string admin_index(std::string_view command_url);
 
 }  // namespace kz::zk

@@ -21,7 +21,7 @@ constexpr std::string_view kNotServing = "This ZooKeeper instance is not current
 
 std::string hex(int64_t value) { return fmt::format("0x{:x}", static_cast<uint64_t>(value)); }
 
-// java.util.Date's text, in UTC.
+// Formats like java.util.Date.toString(), in UTC.
 std::string java_date(int64_t wall_ms) {
   const std::time_t seconds = static_cast<std::time_t>(wall_ms / 1000);
   return fmt::format("{:%a %b %d %H:%M:%S} UTC {:%Y}", fmt::gmtime(seconds), fmt::gmtime(seconds));
@@ -83,7 +83,7 @@ std::string conf_text(const ServerInfo& info) {
   return info.read_only ? out : out + "membership: \n" + c.quorum.text();
 }
 
-// ExpiryQueue.dump: buckets with their expiry.
+// Formats like ExpiryQueue.dump: each bucket with its expiration time.
 template <class Print>
 std::string buckets_text(const std::map<int64_t, std::vector<std::string>>& buckets, size_t items, Print at) {
   std::string out = fmt::format("Sets ({})/({}):\n", buckets.size(), items);
@@ -94,7 +94,7 @@ std::string buckets_text(const std::map<int64_t, std::vector<std::string>>& buck
   return out;
 }
 
-constexpr int64_t kConnectionBucketMs = 10000;  // NIOServerCnxnFactory's, of nio.sessionlessCnxnTimeout
+constexpr int64_t kConnectionBucketMs = 10000;  // the default of nio.sessionlessCnxnTimeout
 
 std::string session_buckets_text(const ServerInfo::SessionBuckets& buckets, const auto& date) {
   std::map<int64_t, std::vector<std::string>> lines;
@@ -183,7 +183,7 @@ InfoNeeds four_letter_needs(std::string_view word) {
           word == "mntr"};
 }
 
-std::string four_letter_answer(std::string_view word, const ServerInfo& info) {
+std::string four_letter_response(std::string_view word, const ServerInfo& info) {
   if (!four_letter_enabled(word, *info.config)) {
     return fmt::format("{} is not executed because it is not in the whitelist.\n", word);
   }

@@ -1,4 +1,4 @@
-// Four-letter words: the text of each, from plain data. Source: FourLetterCommands, server/command/*Command @ 3.8.0.
+// Builds the responses to four-letter words. Source: FourLetterCommands, server/command/*Command @ 3.8.0.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -9,21 +9,21 @@
 
 namespace kz::zk {
 
-// The word whose four bytes (big endian, as a frame length is read) these are; empty when none. Check it on the first
-// four bytes of a fresh connection only.
+// Returns the word encoded in the first four bytes of a new connection (read as a big-endian frame length), or an empty
+// string if they are not a known word.
 std::string_view four_letter_word(int32_t first_bytes);
-// The same by its text.
+// Returns the known word that equals `text`, or an empty string.
 std::string_view four_letter_word(std::string_view text);
-// The first bytes of a telnet client that closes; Java has it among its words, and nothing behind it.
+// The name of the bytes that a telnet client sends when it closes. Apache lists it as a command that does nothing.
 inline constexpr std::string_view kTelnetClose = "telnet close";
-// What stmk sets: the eight bytes that follow the word, big endian. nullopt: too few came with it.
+// Parses the argument of stmk, a big-endian int64. Returns nullopt if `args` is too short.
 std::optional<int64_t> trace_mask_of(std::string_view args);
-// "*" in the list enables all; isro is enabled with read-only mode.
+// Checks 4lw.commands.whitelist. "*" enables all words, and read-only mode enables isro.
 bool four_letter_enabled(std::string_view word, const ZooConfig& config);
 
 InfoNeeds four_letter_needs(std::string_view word);
 
-// The answer. crst and srst are acted on by the caller. A word that is not enabled gives the refusal line.
-std::string four_letter_answer(std::string_view word, const ServerInfo& info);
+// Returns the response text, or Apache's whitelist message for a disabled word. The caller performs crst and srst.
+std::string four_letter_response(std::string_view word, const ServerInfo& info);
 
 }  // namespace kz::zk

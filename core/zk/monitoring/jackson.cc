@@ -50,7 +50,8 @@ void print(std::string& out, const json::value& value, size_t level) {
 std::string jackson_text(const json::value& value) {
   std::string out;
   print(out, value, 0);
-  // Paths and identities come from clients. What is left to escape stands inside strings, so the result is JSON.
+  // Paths and identities come from clients. Any remaining control characters are inside strings, so this stays valid
+  // JSON.
   return escape_controls(valid_utf8(std::move(out)));
 }
 

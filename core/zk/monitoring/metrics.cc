@@ -189,7 +189,7 @@ std::string Metrics::prometheus() const {
   for (size_t i = 0; i < counter_sets_.size(); ++i) {
     prometheus_head(out, kCounterSetNames[i], "counter");
     counter_sets_[i].for_each([&](std::string_view key, int64_t value) {
-      prometheus_labelled(out, kCounterSetNames[i], key, static_cast<double>(value));
+      prometheus_labeled(out, kCounterSetNames[i], key, static_cast<double>(value));
     });
   }
   for (size_t i = 0; i < basic_.size(); ++i) {
@@ -242,7 +242,7 @@ void prometheus_head(std::string& out, std::string_view name, std::string_view t
   prometheus::head(out, name, type, name);
 }
 
-void prometheus_labelled(std::string& out, std::string_view name, std::string_view key, double value) {
+void prometheus_labeled(std::string& out, std::string_view name, std::string_view key, double value) {
   out += fmt::format("{}{{{},}} {}\n", name, prometheus::label("key", key), java_double_text(value));
 }
 

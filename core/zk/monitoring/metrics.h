@@ -1,6 +1,6 @@
-// Metrics: the server's counters and summaries, as mntr, the admin server and the Prometheus page show them. One object
-// a server; every fact is added where it happens, on the server's reactor: no locks, no atomics. Source:
-// AvgMinMaxCounter, AvgMinMaxPercentileCounter, DefaultMetricsProvider @ 3.8.0. Owned by the server; not thread-safe.
+// Metrics holds a server's counters and summaries for mntr, the admin server and the Prometheus endpoint.
+// Source: AvgMinMaxCounter, AvgMinMaxPercentileCounter, DefaultMetricsProvider @ 3.8.0.
+// Owned by the server and updated only on its reactor, so it needs no locks or atomics.
 #pragma once
 #include <algorithm>
 #include <array>
@@ -18,7 +18,7 @@
 
 namespace kz::zk {
 
-// As Java's metrics round their averages.
+// Rounds like the averages in Apache's metrics.
 inline double four_decimals(double value) { return std::floor(value * 10000 + 0.5) / 10000; }
 
 #define KZ_ZK_METRIC_ID(id, name) id,
@@ -43,21 +43,21 @@ struct Summary {
     min = std::min(min, value);
     max = std::max(max, value);
   }
-  double average() const;  // four decimals, as Java rounds
+  double average() const;  // rounded to four decimals
 };
 
-// A fixed share of all values seen, each with the same chance: enough for percentiles. Grows with use.
+// A uniform random sample of bounded size, for percentiles. Memory is allocated as values are added.
 class Reservoir {
  public:
   void add(int64_t value);
-  // Java's UniformSnapshot: linear between neighbours. 0 when empty. q from 0 to 1, ascending.
+  // Interpolates linearly, like Java's UniformSnapshot. `q` holds ascending values from 0 to 1. Yields 0 when empty.
   std::vector<double> quantiles(const std::vector<double>& q) const;
   void clear();
 
  private:
   static constexpr size_t kSize = 4096;
   uint64_t seen_ = 0;
-  uint64_t random_ = 0x9e3779b97f4a7c15;  // a sample needs no seed from outside
+  uint64_t random_ = 0x9e3779b97f4a7c15;  // a fixed seed is good enough for sampling
   std::vector<int32_t> values_;
 };
 
@@ -70,14 +70,14 @@ struct SampledSummary {
   }
 };
 
-// Values by key, each made when first used. Past kKeysMax new keys are not kept: a tree with a million nodes below its
-// root must not grow a million metrics.
+// One value per key, created on first use. Keys beyond kKeysMax are dropped, so that a million top-level znodes do not
+// create a million metrics.
 template <class Value>
 class KeyedMetric {
  public:
   static constexpr size_t kKeysMax = 1024;
   Value* at(std::string_view key);  // null: too many keys
-  // fn(key, value) in the order of Java's hash table.
+  // Calls fn(key, value) in the iteration order of Java's hash table.
   template <class F>
   void for_each(F&& fn) const {
     for (const size_t i : order()) fn(std::string_view(entries_[i]->first), entries_[i]->second);
@@ -90,8 +90,8 @@ class KeyedMetric {
  private:
   std::vector<size_t> order() const;
   std::vector<std::unique_ptr<std::pair<std::string, Value>>> entries_;
-  boost::unordered_flat_map<std::string_view, size_t> index_;  // of entries_; the keys are theirs
-  size_t last_ = 0;                                            // requests tend to stay in one namespace
+  boost::unordered_flat_map<std::string_view, size_t> index_;  // the keys point into entries_
+  size_t last_ = 0;  // caches the last lookup, because requests tend to stay in one namespace
 };
 
 // The first component of a path; empty for the root.
@@ -112,11 +112,11 @@ class Metrics {
   int64_t value(Counter metric) const { return counters_[static_cast<size_t>(metric)]; }
   const Summary& summary(Basic metric) const { return basic_[static_cast<size_t>(metric)]; }
   const Summary& summary(Percentile metric) const { return percentile_[static_cast<size_t>(metric)].summary; }
-  // A Prometheus page shows the median of basic summaries too, which are otherwise not sampled.
+  // Enables sampling for basic summaries, whose median only the Prometheus endpoint shows.
   void sample_basic() { sample_basic_ = true; }
   void reset();  // srst
 
-  // mntr's lines, without zk_, in its order.
+  // Returns the lines of mntr in Apache's order, without the zk_ prefix.
   MetricLines lines() const;
   // Prometheus' text format 0.0.4, as the Java client prints it (a float for every number, a comma after each label).
   std::string prometheus() const;
@@ -134,13 +134,13 @@ class Metrics {
   bool sample_basic_ = false;
 };
 
-// As Java's Double.toString, in the range where it has no exponent; NaN.
+// Formats like Java's Double.toString for NaN and for magnitudes of 0.001 and above.
 std::string java_double_text(double value);
-// As mntr prints it.
+// Formats a value for mntr.
 std::string metric_text(const MetricValue& value);
-// One family of the Prometheus page: "# HELP", "# TYPE", and for gauges their value.
+// These append to a Prometheus response: the HELP and TYPE lines, a complete gauge, and one labeled sample.
 void prometheus_head(std::string& out, std::string_view name, std::string_view type);
 void prometheus_gauge(std::string& out, std::string_view name, double value);
-void prometheus_labelled(std::string& out, std::string_view name, std::string_view key, double value);
+void prometheus_labeled(std::string& out, std::string_view name, std::string_view key, double value);
 
 }  // namespace kz::zk

@@ -1,8 +1,7 @@
-// The names of ZooKeeper's metrics, each once. The order is that of mntr: Java prints them in the order of its hash
-// tables, which is the same in every 3.8 server. Source: ServerMetrics, DefaultMetricsProvider @ 3.8.0. Some count what
-// only the Java server has: jvm_pause, netty_queued_buffer, dead_watcher*, response_packet_cache, commit- and
-// prep-processor queues (here a request runs to completion on its reactor), om_*. They are listed because dashboards
-// ask for them, and stay 0.
+// The names of ZooKeeper's metrics, in the order of mntr. That is the iteration order of Apache's hash tables, which is
+// the same in every 3.8 server. Source: ServerMetrics, DefaultMetricsProvider @ 3.8.0.
+// Some metrics describe internals of the Java server: jvm_pause, netty_queued_buffer, dead_watcher*,
+// response_packet_cache, om_*, and the commit and prep processor queues. They stay 0 and exist for dashboards.
 #pragma once
 
 #define KZ_ZK_COUNTERS(X)                                                                    \
@@ -122,7 +121,7 @@
   X(kSyncProcessorQueueFlushTimeMs, "sync_processor_queue_flush_time_ms")        \
   X(kWriteCommitprocTimeMs, "write_commitproc_time_ms")
 
-// By key: a server id, or the first component of a path.
+// These are keyed by a server id or by the first component of a path.
 #define KZ_ZK_BASIC_SUMMARY_SETS(X)                   \
   X(kLearnerHandlerQpSize, "learner_handler_qp_size") \
   X(kReadPerNamespace, "read_per_namespace")          \

@@ -67,7 +67,7 @@ constexpr std::array<const char*, 4> kQuotaGauges = {
     "quota_bytes_limit_per_namespace", "quota_count_usage_per_namespace", "quota_count_limit_per_namespace",
     "quota_bytes_usage_per_namespace"};
 
-// with_null: also what has no value, as Java's Prometheus page, where it is 0.
+// With `with_null`, includes gauges that have no value. Apache's Prometheus endpoint reports them as 0.
 template <class F>
 void for_each_gauge(const ServerInfo& info, bool with_null, F&& fn) {
   const EnsembleInfo* e = info.read_only ? nullptr : info.ensemble();
@@ -124,7 +124,7 @@ MetricLines monitor_lines(const ServerInfo& info) {
 
 std::string prometheus_page(const ServerInfo& info) {
   std::string out;
-  // A server that does not serve has no gauges.
+  // A server that is not serving has no gauges.
   if (info.serving)
     for_each_gauge(info, true, [&](const char* name, const MetricValue& value) {
       const auto* number = std::get_if<int64_t>(&value);
@@ -135,7 +135,7 @@ std::string prometheus_page(const ServerInfo& info) {
     for (const auto& [key, value] : info.quota_gauges) {
       if (!key.ends_with(name)) continue;
       const std::string_view space = std::string_view(key).substr(0, key.size() - std::string_view(name).size() - 1);
-      prometheus_labelled(out, name, space, static_cast<double>(value));
+      prometheus_labeled(out, name, space, static_cast<double>(value));
     }
   }
   return info.metrics ? out + info.metrics->prometheus() : out;

@@ -1,5 +1,5 @@
-// The monitoring pages: mntr's lines in 3.8's order, and the Prometheus page. Source: MonitorCommand,
-// ZooKeeperServer.registerMetrics, LeaderZooKeeperServer, PrometheusMetricsProvider @ 3.8.0.
+// Builds the output of mntr, in the order of 3.8, and of the Prometheus endpoint.
+// Source: MonitorCommand, ZooKeeperServer.registerMetrics, LeaderZooKeeperServer, PrometheusMetricsProvider @ 3.8.0.
 #pragma once
 #include <string>
 
@@ -7,16 +7,16 @@
 
 namespace kz::zk {
 
-// metricsProvider.className: who keeps the metrics, and so how mntr names them.
+// The value of metricsProvider.className, which determines the metric names in mntr.
 enum class Provider : uint8_t { kDefault, kNull, kPrometheus };
 Provider provider_of(const ZooConfig& config);
 
-// Keys without zk_. First version and state, then gauges, counters, summaries.
+// Returns the version and state, then gauges, counters and summaries. The keys have no zk_ prefix.
 MetricLines monitor_lines(const ServerInfo& info);
 // The body of /metrics: gauges, then Metrics::prometheus().
 std::string prometheus_page(const ServerInfo& info);
-// Limits and use of the quotas below /zookeeper/quota, added up by namespace, as gauge sets name them.
 class DataTree;
+// Returns the limits and usage of the quotas under /zookeeper/quota, summed per namespace, by gauge name.
 std::vector<std::pair<std::string, int64_t>> quota_gauges(const DataTree& tree);
 
 }  // namespace kz::zk

@@ -1,5 +1,5 @@
-// What four-letter words, the admin server's commands and the monitoring pages show, as plain data. The pipeline and
-// the driver fill it in when somebody asks; the texts are made from it (four_letter.h, monitor.h, admin_commands.h).
+// The data shown by four-letter words, admin commands and metrics. The pipeline and the driver collect it on request,
+// and four_letter.h, monitor.h and admin_commands.h format it.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -16,7 +16,7 @@
 
 namespace kz::zk {
 
-// A learner of this leader, as `observers` shows it.
+// One learner in the output of the `observers` command.
 struct LearnerLine {
   std::string remote;  // "/ip:port"
   ServerId sid = 0;
@@ -26,7 +26,7 @@ struct LearnerLine {
   Zxid last_zxid = -1;
 };
 
-// The member's role in its ensemble.
+// The server's role in its ensemble.
 struct EnsembleInfo {
   bool leading = false, observing = false;
   bool serves_observers = false;  // a leader, or a follower with observerMasterPort
@@ -35,31 +35,31 @@ struct EnsembleInfo {
   ServerId leader_id = -1;
   std::string leader_ip;
   int64_t quorum_size = 0;  // voters
-  // A leader's.
+  // Set on a leader.
   int64_t learners = 0, synced_followers = 0, synced_non_voting_followers = 0, pending_syncs = 0;
   int64_t leader_uptime_ms = 0;
   BufferSizes proposals;
-  // Of who serves them.
+  // Set on a leader or observer master.
   int64_t synced_observers = 0;
   std::vector<LearnerLine> observers;
-  // An observer's: whom it learns from.
+  // Set on an observer: the server that it is connected to.
   ServerId learner_master_id = -1;
 };
 
-// What only the driver knows; read when a word asks (dirs, conf, envi, mntr).
+// Data that only the driver has. It is refreshed for the commands that show it (dirs, conf, envi, mntr).
 struct ServerEnvironment {
-  std::string version = "3.8.0";  // ZooKeeper's, as clients parse it
+  std::string version = "3.8.0";  // the ZooKeeper version, which clients parse
   std::string build = "unknown";  // after "built on"
   std::string host_name;
   std::vector<std::pair<std::string, std::string>> environment;  // envi's lines after zookeeper.version and host.name
   int64_t data_dir_bytes = 0, log_dir_bytes = 0;
   int64_t open_fds = -1, max_fds = -1;
   int64_t fsync_threshold_exceeded = 0;
-  uint16_t client_port = 0;                          // the bound one
-  int64_t tls_handshakes = 0;                        // under way
-  int64_t trace_mask = 306;                          // ZooTrace's default; kept for gtmk, nothing is traced by it
-  std::optional<std::pair<Zxid, int64_t>> snapshot;  // the newest: zxid, seconds since 1970
-  std::optional<std::string> initial_config;         // the text of zoo.cfg; none in an ensemble, as in Java
+  uint16_t client_port = 0;                          // the bound port
+  int64_t tls_handshakes = 0;                        // in progress
+  int64_t trace_mask = 306;                          // ZooTrace's default; only reported by gtmk, with no effect
+  std::optional<std::pair<Zxid, int64_t>> snapshot;  // the newest snapshot: zxid and Unix time in seconds
+  std::optional<std::string> initial_config;         // the text of zoo.cfg; empty in an ensemble, as in Apache
   const EnsembleInfo* ensemble = nullptr;            // null: standalone
 };
 
@@ -80,25 +80,25 @@ struct ServerInfo {
   int64_t node_count = 0, watch_count = 0, watch_paths = 0, watch_connections = 0, ephemerals_count = 0;
   int64_t data_bytes = 0, global_sessions = 0, local_sessions = 0;
   int64_t uptime_ms = 0, now_wall_ms = 0, now_mono_ms = 0;
-  // dump: expiry on the monotonic clock in ms -> sessions. Local ones only where there can be any; a learner does not
-  // know when global ones expire, only their timeouts.
+  // For dump: sessions by expiration time (monotonic clock, ms). The local buckets are set only if local sessions are
+  // possible. A learner knows only the timeouts of global sessions, not their expiration times.
   using SessionBuckets = std::vector<std::pair<int64_t, std::vector<SessionId>>>;
   SessionBuckets session_buckets;
   std::optional<SessionBuckets> local_session_buckets;
   std::optional<std::vector<std::pair<SessionId, int32_t>>> global_timeouts_ms;
   std::map<SessionId, std::set<std::string>> ephemerals;
-  // wchc, wchp; by session.
+  // For wchc and wchp.
   std::map<SessionId, std::set<std::string>> watches_by_session;
   std::map<std::string, std::set<SessionId>> watches_by_path;
-  // hash: recent (zxid, digest) pairs.
+  // For hash: recent (zxid, digest) pairs.
   std::vector<std::pair<Zxid, uint64_t>> digest_log;
-  // mntr: quota limits and use by namespace: key_name, value.
+  // For mntr: quota limits and usage per namespace, by metric name.
   std::vector<std::pair<std::string, int64_t>> quota_gauges;
 
   const EnsembleInfo* ensemble() const { return environment->ensemble; }
 };
 
-// Which parts of ServerInfo a word or command needs: filling wchc's maps for a ruok would be waste.
+// The expensive parts of ServerInfo that a command needs. The others are not collected.
 struct InfoNeeds {
   bool connections = false, dump = false, watches = false, quotas = false;
 };

@@ -1,4 +1,4 @@
-// ServerStats, ConnectionStats: the numbers behind srvr, stat, cons and mntr. Source: ServerStats, ServerCnxn @ 3.8.0.
+// The server and connection statistics shown by srvr, stat, cons and mntr. Source: ServerStats, ServerCnxn @ 3.8.0.
 // Owned by the pipeline; not thread-safe.
 #pragma once
 #include <algorithm>
@@ -20,7 +20,7 @@ struct LatencyStats {
   double average() const { return count ? static_cast<double>(total_ms) / static_cast<double>(count) : 0; }
 };
 
-// BufferStats: sizes in bytes; -1 before the first.
+// Apache's BufferStats: sizes in bytes, or -1 before the first sample.
 struct BufferSizes {
   int64_t last = -1, min = -1, max = -1;
   void add(int64_t bytes) {
@@ -48,12 +48,12 @@ struct ConnectionStats {
   int32_t last_cxid = -1;
   Zxid last_zxid = -1;
   const char* last_op = "NA";
-  int64_t last_response_ms = 0;  // the monotonic clock, as lresp shows it
-  int64_t touched_ms = 0;        // the monotonic clock: when the last packet came
+  int64_t last_response_ms = 0;  // monotonic clock; shown as lresp
+  int64_t touched_ms = 0;        // monotonic clock; when the last packet arrived
   int64_t last_latency_ms = 0;
   LatencyStats latency;
-  int interest_ops = 1;  // as NIO's: 0 while reading is paused
-  bool secure = false;   // by TLS
+  int interest_ops = 1;  // mimics Java NIO: 0 while reading is paused
+  bool secure = false;   // uses TLS
 };
 
 }  // namespace kz::zk

@@ -30,7 +30,7 @@ std::string acl_text(const AclList& acl) {
   return out;
 }
 
-// The user ids of a client, of schemes that have a provider.
+// Returns the client's user names, for the schemes that have a provider.
 std::string users_of(const Ids& ids, const ZooConfig& config) {
   std::string out;
   for (const Id& id : ids) {
@@ -56,7 +56,7 @@ bool audited(OpCode op) {
   }
 }
 
-// Whatever the level of the server's log.
+// Writes regardless of the server's log level.
 void log_line(std::string_view line, bool failure) {
   log::write({failure ? log::Level::kError : log::Level::kInfo, "", kAuditLogger, line});
 }
@@ -85,8 +85,8 @@ void Audit::write(const Event& e) const {
   log_line(line + (e.failed ? "result=failure" : "result=success"), e.failed);
 }
 
-void Audit::asked(SessionId session, int32_t cxid, OpCode op, const Slice& body, const Ids& ids, std::string ip) {
-  if (enabled() && audited(op)) asked_[{session, cxid}] = {op, body, users_of(ids, config_), std::move(ip)};
+void Audit::on_request(SessionId session, int32_t cxid, OpCode op, const Slice& body, const Ids& ids, std::string ip) {
+  if (enabled() && audited(op)) requests_[{session, cxid}] = {op, body, users_of(ids, config_), std::move(ip)};
 }
 
 void Audit::applied(const Txn& txn, const TxnResult& result, const std::vector<std::string>& ephemerals) {
@@ -94,19 +94,19 @@ void Audit::applied(const Txn& txn, const TxnResult& result, const std::vector<s
   for (const std::string& path : ephemerals) {
     write({session, config_.process_user, "", "ephemeralZNodeDeletionOnSessionCloseOrExpire", path});
   }
-  const auto it = asked_.find({txn.header.client_id, txn.header.cxid});
-  if (it == asked_.end()) return;
-  const Asked asked = std::move(it->second);
-  asked_.erase(it);
-  Event event{session, asked.users, asked.ip, "", result.path};
+  const auto it = requests_.find({txn.header.client_id, txn.header.cxid});
+  if (it == requests_.end()) return;
+  const AuditedRequest request = std::move(it->second);
+  requests_.erase(it);
+  Event event{session, request.users, request.ip, "", result.path};
   event.failed = static_cast<OpCode>(txn.header.type) == OpCode::kError || result.err != KeeperCode::kOk;
-  Reader r(asked.body);
-  // A transaction that failed names no path: the request does.
-  const auto read = [&](auto request) {
-    if (jute::read(r, request, config_.jute) && event.failed) event.path = request.path;
-    return request;
+  Reader r(request.body);
+  // A failed transaction has no path, so take it from the request.
+  const auto read = [&](auto record) {
+    if (jute::read(r, record, config_.jute) && event.failed) event.path = record.path;
+    return record;
   };
-  switch (asked.op) {
+  switch (request.op) {
     case OpCode::kDelete:
       event.operation = "delete";
       read(DeleteRequest{});
@@ -123,7 +123,7 @@ void Audit::applied(const Txn& txn, const TxnResult& result, const std::vector<s
       event.operation = "reconfig";
       break;
     case OpCode::kMulti:
-      return write_multi(asked, std::move(event), result);
+      return write_multi(request, std::move(event), result);
     default:
       event.operation = "create";
       event.mode = create_mode(read(CreateRequest{}).flags);
@@ -131,9 +131,9 @@ void Audit::applied(const Txn& txn, const TxnResult& result, const std::vector<s
   write(event);
 }
 
-void Audit::write_multi(const Asked& asked, Event event, const TxnResult& result) const {
-  std::map<std::string, const char*> modes;  // by the path that was asked for: a sequential node's is another
-  Reader r(asked.body);
+void Audit::write_multi(const AuditedRequest& request, Event event, const TxnResult& result) const {
+  std::map<std::string, const char*> modes;  // by requested path, which differs from the path of a sequential node
+  Reader r(request.body);
   if (const auto ops = decode_multi(r, config_.jute)) {
     for (const MultiOp& op : *ops) {
       if (const auto* create = std::get_if<CreateRequest>(&op.request))

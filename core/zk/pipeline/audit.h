@@ -1,8 +1,9 @@
-// The audit log (audit.enable): one line for each change that a client of this server asked for, and for each ephemeral
-// node that a session's end took along. Fields are separated by tabs; those that do not apply are missing.
+// Audit writes the audit log (audit.enable). It logs one line for each write by a client of this server, and for each
+// ephemeral node deleted when a session ends. Fields are separated by tabs and omitted if they do not apply.
 //   line := [session=0x..] user=..[,..] [ip=..] operation=.. [znode=..] [znode_type=..] [acl=..] result=..
-// Source: AuditHelper, AuditEvent, ZKAuditProvider, DataTree.deleteNodes @ 3.8.0. A createTTL is not in it, as there.
-// Guarded by the pipeline's driver; not thread-safe.
+// As in Apache, createTTL is not audited. Source: AuditHelper, AuditEvent, ZKAuditProvider, DataTree.deleteNodes @
+// 3.8.0.
+// Owned by the pipeline; not thread-safe.
 #pragma once
 #include <boost/container_hash/hash.hpp>
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -11,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/zk/pipeline/auth.h"
 #include "core/zk/config/config.h"
+#include "core/zk/pipeline/auth.h"
 #include "core/zk/tree/tree.h"
 
 namespace kz::zk {
@@ -24,13 +25,13 @@ class Audit {
   explicit Audit(const ZooConfig& config) : config_(config) {}
   bool enabled() const { return config_.audit_enabled; }
 
-  // A client's write is on its way; its connection may be gone when it is applied.
-  void asked(SessionId session, int32_t cxid, OpCode op, const Slice& body, const Ids& ids, std::string ip);
-  // A transaction was applied, of whomever. ephemerals: what a closeSession deleted.
+  // Records a client's write request, because the connection may be closed before the write is applied.
+  void on_request(SessionId session, int32_t cxid, OpCode op, const Slice& body, const Ids& ids, std::string ip);
+  // Call for every applied transaction. `ephemerals` are the nodes that a closeSession deleted.
   void applied(const Txn& txn, const TxnResult& result, const std::vector<std::string>& ephemerals);
 
  private:
-  struct Asked {
+  struct AuditedRequest {
     OpCode op;
     Slice body;
     std::string users;
@@ -38,13 +39,13 @@ class Audit {
   };
   struct Event;
   void write(const Event& event) const;
-  void write_multi(const Asked& asked, Event event, const TxnResult& result) const;
+  void write_multi(const AuditedRequest& request, Event event, const TxnResult& result) const;
 
   const ZooConfig& config_;
-  boost::unordered_flat_map<std::pair<SessionId, int32_t>, Asked> asked_;
+  boost::unordered_flat_map<std::pair<SessionId, int32_t>, AuditedRequest> requests_;
 };
 
-// "serverStart" with success or failure, "serverStop" with invoked. user: who runs the server.
+// Logs "serverStart" with result success or failure, or "serverStop" with result invoked. `user` is the OS user.
 void audit_server(const std::string& user, std::string_view operation, std::string_view result);
 
 }  // namespace kz::zk

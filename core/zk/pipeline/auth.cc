@@ -144,7 +144,7 @@ KeeperCode Authenticator::authenticate(std::string_view scheme, const NullableBy
     add_id(ids, {"digest", id});
     return KeeperCode::kOk;
   }
-  if (scheme == "ip") return KeeperCode::kOk;  // every connection has its own already
+  if (scheme == "ip") return KeeperCode::kOk;  // every connection already has its ip id
   if (scheme == "ensemble") {
     if (!auth || auth->empty() || ensemble_names_.empty()) return KeeperCode::kOk;
     const bool known = std::find(ensemble_names_.begin(), ensemble_names_.end(), auth->text()) != ensemble_names_.end();
@@ -190,12 +190,12 @@ bool Authenticator::valid_id(const Id& id) const {
   if (!schemes_.contains(id.scheme)) return false;
   if (id.scheme == "ip") return ip_valid(id.id);
   if (id.scheme == "digest") {
-    // Java's split(":") drops empty parts at the end: two must remain.
+    // Java's split(":") drops trailing empty parts. Exactly two parts must remain.
     const std::string_view kept = std::string_view(id.id).substr(0, id.id.find_last_not_of(':') + 1);
     return std::count(kept.begin(), kept.end(), ':') == 1;
   }
   if (id.scheme == "sasl") {
-    // A name without '@', or a Kerberos principal: service, perhaps /host, @REALM.
+    // Either a name without '@', or a Kerberos principal: service[/host]@REALM.
     const std::string_view name = std::string_view(id.id).substr(0, id.id.find('@'));
     if (name.size() == id.id.size()) return true;
     return id.id.find_first_of("/@", name.size() + 1) == std::string::npos &&

@@ -1,7 +1,8 @@
-// Authentication schemes and ACL checks: world, auth, digest, ip, sasl, x509, ensemble, super. A scheme counts when it
-// has a provider (authProvider.*). Source: DigestAuthenticationProvider, IPAuthenticationProvider,
-// SASLAuthenticationProvider, X509AuthenticationProvider, EnsembleAuthenticationProvider, ProviderRegistry,
-// ZooKeeperServer.checkACL, PrepRequestProcessor.fixupACL @ 3.8.0. Immutable after construction.
+// Authenticator implements the authentication schemes (world, auth, digest, ip, sasl, x509, ensemble, super) and ACL
+// checks. A scheme is available if it has a provider (authProvider.*). Immutable after construction.
+// Source: DigestAuthenticationProvider, IPAuthenticationProvider, SASLAuthenticationProvider,
+// X509AuthenticationProvider, EnsembleAuthenticationProvider, ProviderRegistry, ZooKeeperServer.checkACL,
+// PrepRequestProcessor.fixupACL @ 3.8.0.
 #pragma once
 #include <optional>
 #include <set>
@@ -21,27 +22,27 @@ class Authenticator {
  public:
   explicit Authenticator(const ZooConfig& config);
 
-  // An auth packet: adds ids. kAuthFailed: answered so, then close. kBadArguments: closed without an answer, so that
-  // the client tries another server.
+  // Handles an auth packet and adds the resulting ids. On kAuthFailed the caller sends that error and closes the
+  // connection. On kBadArguments it closes without a response, so that the client tries another server.
   KeeperCode authenticate(std::string_view scheme, const NullableBytes& auth, Ids& ids) const;
-  // A SASL exchange is complete: the ids of its user.
+  // Adds the ids of a user who completed SASL authentication.
   void add_sasl_user(const std::string& user, Ids& ids) const;
-  // The client's certificate was accepted: the ids of its subject, a distinguished name.
+  // Adds the ids for the subject (a distinguished name) of a verified client certificate.
   void add_certificate(const std::string& subject, Ids& ids) const;
-  // May `ids` do `perms` (any of the bits) on a node with this list?
+  // Returns true if `acl` grants `ids` at least one of the permissions in `perms`.
   bool allowed(const AclList& acl, int32_t perms, const Ids& ids) const;
-  // The list as it is stored: duplicates gone, auth: expanded. Null when invalid (InvalidACL).
-  // What auth: expands to is taken from `room_bytes`; more than that is invalid, too.
+  // Returns the ACL to store, with duplicates removed and auth: entries expanded. The size of the expansion is
+  // subtracted from `room_bytes`. Returns nullopt (InvalidACL) if the ACL is invalid or does not fit.
   std::optional<AclList> fix_up(const AclList& acl, const Ids& ids, int64_t& room_bytes) const;
-  // An id as whoAmI shows it: digest without its hash.
+  // Converts an id for whoAmI. A digest id loses its hash.
   static ClientInfo client_info(const Id& id);
-  // Ids that count when schemes are enforced (enforce.auth.*): false closes the session with -124.
+  // Checks enforce.auth.*. If it returns false, the caller closes the connection with error -124.
   bool enforced_schemes_met(const Ids& ids) const;
   bool sasl_required() const;
 
-  // user:base64(sha1(user:password)), the id of digest auth data. algorithm: "SHA1", "SHA-256", ... (digestAlg).
+  // Returns the digest id, user:base64(hash(user:password)). `algorithm` is digestAlg: "SHA1", "SHA-256", ...
   static std::string digest_id(std::string_view user_password, const std::string& algorithm = "SHA1");
-  // a.b.c.d or IPv6, with an optional /bits; does `address` lie in it?
+  // `expression` is an IPv4 or IPv6 address with an optional /bits suffix.
   static bool ip_valid(std::string_view expression);
   static bool ip_matches(std::string_view address, std::string_view expression);
 

@@ -1,5 +1,5 @@
-// Broadcast: how the pipeline's writes enter the one order. Standalone: the log; leader: ZAB; learner: the leader.
-// The pipeline does not know which: it proposes (or forwards) and waits for Pipeline::on_committed.
+// Broadcast is the interface through which the pipeline gets its writes ordered and committed. A standalone server
+// appends them to its log, a leader proposes them through ZAB, and a learner forwards them to the leader.
 #pragma once
 #include "core/base/time.h"
 #include "core/zk/pipeline/effects.h"
@@ -7,20 +7,20 @@
 
 namespace kz::zk {
 
-// A prepared transaction and its bytes.
+// A prepared transaction and its encoding.
 struct Proposal {
   Txn txn;
   Slice payload;  // encode_txn(txn)
 };
 
-// A client's request on its way from a learner to its leader (QuorumPacket REQUEST).
+// A client request that a learner forwards to the leader in a REQUEST packet.
 struct ForwardedRequest {
   SessionId session = 0;
   int32_t cxid = 0;
   OpCode type = OpCode::kError;
   Slice body;
   std::vector<Id> auth;
-  uint64_t owner = 0;  // the learner's handler, for SessionTracker::check
+  uint64_t owner = 0;  // identifies the learner, for SessionTracker::check
 };
 
 class Membership;
@@ -28,25 +28,25 @@ class Membership;
 class Broadcast {
  public:
   virtual ~Broadcast() = default;
-  // True where zxids are given out (standalone, leader): requests are prepared here. False on learners.
-  virtual bool orders() const = 0;
-  // Only if orders(). Proposals come in zxid order; Pipeline::on_committed(zxid) reports them in the same order.
+  // Returns true on a standalone server or leader, which prepares requests and assigns zxids. False on a learner.
+  virtual bool assigns_zxids() const = 0;
+  // Requires assigns_zxids(). Proposals are made in zxid order, and Pipeline::on_committed reports them in that order.
   virtual void propose(const Proposal& proposal, Effects& out) = 0;
-  // Only if !orders(). The transaction comes back through Pipeline::on_committed_txn.
+  // Requires !assigns_zxids(). The committed transaction arrives through Pipeline::on_committed_txn.
   virtual void forward(const ForwardedRequest& request, Effects& out) = 0;
-  // A client's sync. True: nothing to wait for. False: Pipeline::on_synced(session, cxid) follows.
+  // Handles a client's sync. Returns true if it is already complete; otherwise Pipeline::on_synced follows.
   virtual bool sync(SessionId session, int32_t cxid, Effects& out) = 0;
-  // A session that this server does not own comes back. True: decided here by the session tracker (standalone,
-  // leader). False: Pipeline::on_revalidated follows.
+  // Validates the session of a reconnecting client. Returns true if the local session tracker decides (standalone,
+  // leader); otherwise Pipeline::on_revalidated follows.
   virtual bool revalidate(SessionId session, int32_t timeout_ms, Effects& out) = 0;
-  // Who the members of the ensemble are (reconfig.h); null where that cannot be changed: standalone, learners.
+  // Returns the ensemble's membership (reconfig.h), or null on a standalone server or learner.
   virtual const Membership* membership() const { return nullptr; }
 };
 
-// Standalone: a proposal is appended to the log, and durable means committed.
+// The Broadcast of a standalone server: a proposal is committed when it is durable in the log.
 class LogBroadcast : public Broadcast {
  public:
-  bool orders() const override { return true; }
+  bool assigns_zxids() const override { return true; }
   void propose(const Proposal& proposal, Effects& out) override {
     out.emplace_back(Append{proposal.txn.header.zxid, proposal.payload});
   }

@@ -1,4 +1,4 @@
-// A client connection as the pipeline sees it (private to the pipeline's .cc files).
+// The pipeline's state for one client connection. Private to the pipeline's .cc files.
 #pragma once
 #include <deque>
 #include <vector>
@@ -10,32 +10,32 @@ namespace kz::zk {
 struct Pipeline::Connection {
   ConnId id = 0;
   enum class State : uint8_t { kNew, kConnecting, kOpen, kClosing } state = State::kNew;
-  bool old_client = false;  // its connect request had no readOnly: the answer has none either
+  bool old_client = false;  // the connect request had no readOnly field, so the response omits it too
   bool paused = false;
   SessionId session = 0;
   int32_t timeout_ms = 0;
   Ids auth;
-  std::unique_ptr<DigestMd5Server> sasl;  // once an exchange has begun
+  std::unique_ptr<DigestMd5Server> sasl;  // set when a SASL exchange starts
   std::deque<Entry> queue;
-  size_t held = 0;  // its requests in held_
+  size_t held = 0;  // the number of its requests in throttled_
   bool idle() const { return queue.empty() && held == 0; }
-  // Bytes since it was idle last.
+  // Byte counts since the connection was last idle.
   struct Round {
-    size_t written = 0, written_max = 0;  // by all writes, by the largest
-    size_t expected = 0;                  // of answers to the requests that had to wait
-    size_t answered = 0;                  // to reads
+    size_t written = 0, written_max = 0;  // by all writes, and by the largest one
+    size_t expected = 0;                  // estimated size of the responses to waiting requests
+    size_t responded = 0;                 // actual size of the read responses
   } round;
-  TimePoint touched;         // last frame
-  std::vector<Slice> early;  // frames that came before the session was ready
+  TimePoint touched;         // when the last frame arrived
+  std::vector<Slice> early;  // frames received before the session was established
   ConnectionStats stats;
 };
 
-// Request.isValid; createSession and deleteContainer are the server's own and not for clients.
+// As in Request.isValid. createSession and deleteContainer are internal, so they are invalid from a client.
 enum class OpKind : uint8_t { kRead, kWrite, kInvalid };
 OpKind kind_of(OpCode op);
 inline constexpr size_t kRequestHeaderBytes = 8;
 
-// The four-letter name of an op in cons ("CREA"); "NA" for others.
+// Returns the abbreviation of an operation in cons, such as "CREA", or "NA".
 const char* stat_name(OpCode op);
 
 }  // namespace kz::zk

@@ -1,5 +1,5 @@
-// ConnectionThrottle: a token bucket for connect requests with BLUE's drop probability on top, weighed by the kind of
-// session. Source: BlueThrottle @ 3.8.0.
+// ConnectionThrottle limits the rate of connect requests with a token bucket and the BLUE drop probability. The cost of
+// a request can depend on the kind of session. Source: BlueThrottle @ 3.8.0.
 // Owned by the pipeline; not thread-safe.
 #pragma once
 #include "core/base/rng.h"
@@ -12,15 +12,15 @@ class ConnectionThrottle {
  public:
   enum class Session : uint8_t { kGlobal, kLocal, kRenewed };
   ConnectionThrottle(const ZooConfig& config, uint64_t seed, TimePoint now);
-  // Takes the tokens of one connect request; false: refuse it.
+  // Takes the tokens for one connect request. Returns false if the request must be rejected.
   bool admit(Session session, TimePoint now);
   int64_t deficit() const { return tokens_max_ - tokens_; }
   double drop_probability() const { return drop_; }
 
  private:
-  bool spared(TimePoint now);  // by the drop probability
+  bool passes_random_drop(TimePoint now);  // false: dropped at random
 
-  bool weighed_;
+  bool weighted_;
   int64_t weights_[3];
   int64_t tokens_max_;
   int64_t fill_time_ms_;

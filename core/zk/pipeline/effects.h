@@ -1,4 +1,4 @@
-// Effects: what the pipeline wants done. The driver carries them out in order and clears the list.
+// The actions that the pipeline requests. The driver executes them in order and clears the list.
 #pragma once
 #include <string>
 #include <variant>
@@ -9,24 +9,24 @@
 
 namespace kz::zk {
 
-// Bytes for a connection, ready for the socket (length prefix included; four-letter answers have none).
+// Sends bytes on a connection. They include the length prefix, except in responses to four-letter words.
 struct Send {
   ConnId conn;
   Slice bytes;
 };
-// Close after what was sent before has been written. The driver then does NOT call on_closed for it.
+// Closes a connection after its pending output is written. The driver must not call on_closed for it.
 struct Close {
   ConnId conn;
 };
-// Stop or start reading requests of a connection (outstanding limits).
+// Pause and Resume stop and restart reading from a connection, to limit outstanding requests.
 struct Pause {
   ConnId conn;
 };
 struct Resume {
   ConnId conn;
 };
-// Append a transaction to the log: payload = header, body, digest; storage adds checksum, length and trailer. The
-// driver syncs when it sees fit (group commit) and reports Pipeline::on_durable(zxid). Zxids only rise.
+// Appends a transaction (header, body, digest) to the log, which adds the checksum, length and end mark. The driver
+// syncs in batches and calls Pipeline::on_durable. Zxids are increasing.
 struct Append {
   Zxid zxid;
   Slice payload;

@@ -1,5 +1,5 @@
-// FlushPolicy: when transactions that wait for the disk are written and synced. At once, unless flushDelay lets more of
-// them gather. Source: SyncRequestProcessor.run, shouldFlush, getRemainingDelay @ 3.8.0. Immutable.
+// FlushPolicy decides when queued transactions are written and synced: immediately, unless flushDelay allows a batch to
+// build up. Source: SyncRequestProcessor.run, shouldFlush, getRemainingDelay @ 3.8.0. Immutable.
 #pragma once
 #include <algorithm>
 
@@ -15,13 +15,13 @@ class FlushPolicy {
         idle_(ms(config.max_write_queue_poll_ms)),
         batch_max_(static_cast<size_t>(config.max_batch_size)) {}
 
-  // When `waiting` transactions are due, the newest of which came at `newest`: flushDelay after the last flush, sooner
-  // when no more of them come. What is full is due at once.
+  // Returns when to flush `waiting` transactions, the last of which arrived at `newest`. That is flushDelay after the
+  // last flush, or earlier if the queue goes idle. A full batch is due immediately.
   TimePoint due(size_t waiting, TimePoint newest, TimePoint last_flush) const {
     if (delay_ == Duration{} || waiting >= batch_max()) return newest;
     return std::min(newest + idle_, std::max(newest, last_flush + delay_));
   }
-  // How many are written and synced together.
+  // The maximum number of transactions in one batch.
   size_t batch_max() const { return batch_max_ == 0 ? SIZE_MAX : batch_max_; }
 
  private:

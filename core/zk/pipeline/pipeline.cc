@@ -1,4 +1,4 @@
-// Pipeline: connections, requests and the order of transactions.
+// Pipeline: connections, request dispatch, and applying committed transactions.
 #include "core/zk/pipeline/pipeline.h"
 
 #include <algorithm>
@@ -9,7 +9,7 @@ namespace kz::zk {
 namespace {
 
 SessionTracker::Role role_of(const ZooConfig& config, const Broadcast& broadcast) {
-  if (!broadcast.orders()) return SessionTracker::Role::kLearner;
+  if (!broadcast.assigns_zxids()) return SessionTracker::Role::kLearner;
   return config.wants_quorum() ? SessionTracker::Role::kLeader : SessionTracker::Role::kStandalone;
 }
 
@@ -60,7 +60,7 @@ Pipeline::Pipeline(const ZooConfig& config, ServerId server_id, std::unique_ptr<
       database_(std::move(database)),
       broadcast_(broadcast),
       auth_(config),
-      // A standalone Java server makes its session ids as server 1, whatever its myid says.
+      // Apache's standalone server generates session ids with server id 1, regardless of myid.
       sessions_(config.wants_quorum() ? server_id : 1, config.tick_time_ms, now, role_of(config, broadcast),
                 config.local_sessions_enabled),
       prep_(config, database_->tree, sessions_, auth_, &broadcast_),
@@ -82,7 +82,7 @@ Pipeline::Connection* Pipeline::find(ConnId conn) const {
 
 void Pipeline::start(Now now, Effects&) {
   for (const auto& [session, timeout_ms] : database_->sessions) sessions_.track(session, timeout_ms, now);
-  // Ephemerals whose session is not in the log any more: a snapshot caught them in the middle of a closeSession.
+  // Delete ephemeral nodes that have no session. A snapshot taken during a closeSession can contain them.
   for (const SessionId session : database_->tree.sessions_with_ephemerals()) {
     if (database_->sessions.contains(session)) continue;
     database_->tree.apply({session, 0, database_->last_zxid(), 0, static_cast<int32_t>(OpCode::kCloseSession)},
@@ -117,7 +117,7 @@ void Pipeline::on_closed(ConnId conn, Now, Effects&) {
   Connection* c = find(conn);
   if (!c) return;
   metrics_.add(Counter::kConnectionDropCount);
-  if (!held_.empty()) orphan_held(*c);
+  if (!throttled_.empty()) orphan_throttled(*c);
   forget(*c);
 }
 
@@ -161,16 +161,16 @@ void Pipeline::on_frame(ConnId conn, Slice frame, Now now, Effects& out) {
       request(*c, frame, now, out);
       break;
     case Connection::State::kClosing:
-      return;  // behind its closeSession
+      return;  // ignore requests after closeSession
   }
-  if (!held_.empty()) release_held(now, out);
+  if (!throttled_.empty()) release_throttled(now, out);
 }
 
 void Pipeline::request(Connection& c, const Slice& frame, Now now, Effects& out) {
   Reader r(frame);
   RequestHeader header;
   if (!jute::read(r, header)) {
-    log_.warn("Closing a connection from /{}: a request without its header", c.stats.ip);
+    log_.warn("Closing a connection from /{}: incomplete request header", c.stats.ip);
     return drop(c, out);
   }
   const auto op = static_cast<OpCode>(header.type);
@@ -180,7 +180,7 @@ void Pipeline::request(Connection& c, const Slice& frame, Now now, Effects& out)
     reply_header(c, {header.xid, 0, static_cast<int32_t>(KeeperCode::kSessionClosedRequireSaslAuth)}, out);
     return drop(c, out);
   }
-  Held held{c.id, header, frame, now.mono, 0};
+  ThrottledRequest held{c.id, header, frame, now.mono, 0};
   if (config_.large_request_threshold != -1) {
     if (!admit_large(static_cast<int64_t>(frame.size()))) {
       log_.warn("Closing a connection from /{}: too many large requests", c.stats.ip);
@@ -190,26 +190,26 @@ void Pipeline::request(Connection& c, const Slice& frame, Now now, Effects& out)
     const auto body_bytes = static_cast<int32_t>(frame.size() - kRequestHeaderBytes);
     if (body_bytes > config_.large_request_threshold) held.large_bytes = body_bytes;
   }
-  weigh(c, op, r, out);
-  if (hold_back()) {
+  account_request(c, op, r, out);
+  if (must_throttle()) {
     ++c.held;
     large_bytes_ += held.large_bytes;
     metrics_.add(Counter::kRequestThrottleWaitCount);
-    held_.push_back(std::move(held));
+    throttled_.push_back(std::move(held));
     return;
   }
   process(c, held, false, now, out);
 }
 
-// throttled: it waited for longer than throttled_op_wait_time, and is answered with that in its place.
-void Pipeline::process(Connection& c, const Held& held, bool throttled, Now now, Effects& out) {
+// `throttled` means that the request waited longer than throttled_op_wait_time and must fail with ThrottledOp.
+void Pipeline::process(Connection& c, const ThrottledRequest& held, bool throttled, Now now, Effects& out) {
   const RequestHeader& header = held.header;
   const auto op = static_cast<OpCode>(header.type);
-  // Of an expired session: the connection goes when its closeSession is applied.
+  // The session has expired. The connection is closed when the closeSession transaction is applied.
   if (!sessions_.touch(c.session, c.timeout_ms, now)) return;
-  if (broadcast_.orders()) metrics_.add(Counter::kPrepProcessorRequestQueued);
+  if (broadcast_.assigns_zxids()) metrics_.add(Counter::kPrepProcessorRequestQueued);
   const bool local = sessions_.is_local(c.session);
-  if (!broadcast_.orders() && !local) touched_[c.session] = c.timeout_ms;
+  if (!broadcast_.assigns_zxids() && !local) touched_[c.session] = c.timeout_ms;
   if (op == OpCode::kPing) {
     scratch_.clear();
     return reply(c, {kXidPing, header.type}, KeeperCode::kOk, held.received, now, out);
@@ -221,7 +221,7 @@ void Pipeline::process(Connection& c, const Held& held, bool throttled, Now now,
     reply_to_read(c, entry, now, out);
   };
   if (throttled && kind_of(op) != OpKind::kInvalid) {
-    entry.refused = KeeperCode::kThrottledOp;
+    entry.error = KeeperCode::kThrottledOp;
     return in_order();
   }
   switch (kind_of(op)) {
@@ -232,7 +232,7 @@ void Pipeline::process(Connection& c, const Held& held, bool throttled, Now now,
     case OpKind::kWrite: {
       if (op == OpCode::kCloseSession) {
         c.state = Connection::State::kClosing;
-        // Nobody else knows of a local session: it ends when what is before it is answered.
+        // Closing a local session needs no transaction. It only waits for the earlier requests.
         if (local) return in_order();
       }
       if (read_only_) {
@@ -241,20 +241,20 @@ void Pipeline::process(Connection& c, const Held& held, bool throttled, Now now,
       }
       const Slice body = held.frame.sub(kRequestHeaderBytes);
       if (config_.eager_acl_check && config_.wants_quorum()) {
-        entry.refused = eager_acl_check(c, op, body);
-        if (entry.refused != KeeperCode::kOk) return in_order();
+        entry.error = eager_acl_check(c, op, body);
+        if (entry.error != KeeperCode::kOk) return in_order();
       }
       if (local && needs_global_session(op, body)) {
         if (config_.local_sessions_upgrading_enabled) {
           upgrade_session(c, now, out);
         } else {
-          entry.refused = KeeperCode::kEphemeralOnLocalSession;
+          entry.error = KeeperCode::kEphemeralOnLocalSession;
         }
       }
       entry.write = true;
       entry.frame = {};
       enqueue(c, std::move(entry), out);
-      audit_.asked(c.session, header.xid, op, body, c.auth, c.stats.ip);
+      audit_.on_request(c.session, header.xid, op, body, c.auth, c.stats.ip);
       return write(c.id, c.session, c.auth, header, body, now, out);
     }
     case OpKind::kRead: {
@@ -262,10 +262,10 @@ void Pipeline::process(Connection& c, const Held& held, bool throttled, Now now,
         scratch_.clear();
         return reply(c, header, KeeperCode::kNotReadOnly, held.received, now, out);
       }
-      // A sync is asked for where it stands among the writes: its answer then comes between theirs.
+      // A sync is queued like a write, so that its response keeps its position among the writes.
       entry.write = op == OpCode::kSync && !broadcast_.sync(c.session, header.xid, out);
       if (entry.write) return enqueue(c, std::move(entry), out);
-      // Nothing of this connection is on its way: answered at once, without a place in the queue.
+      // The read runs immediately unless the connection has outstanding requests.
       return in_order();
     }
   }
@@ -279,13 +279,15 @@ void Pipeline::set_read_only() {
 void Pipeline::write(ConnId conn, SessionId session, const Ids& ids, const RequestHeader& header, const Slice& body,
                      Now now, Effects& out) {
   const auto op = static_cast<OpCode>(header.type);
-  if (broadcast_.orders()) {
+  if (broadcast_.assigns_zxids()) {
     return propose({session, header.xid, op, body, &ids, SessionTracker::kHere}, conn, now, out);
   }
   broadcast_.forward({session, header.xid, op, body, ids, 0}, out);
 }
 
 void Pipeline::propose(const PrepRequest& request, ConnId conn, Now now, Effects& out) {
+  KZ_ASSERT_MSG(pending_.empty() || pending_.back().txn.header.zxid == prep_.last_zxid(),
+                "every prepared transaction is queued in zxid order");
   const size_t outstanding = prep_.delta().size();
   Proposal proposal = prep_.prepare(request, now.wall_ms);
   metrics_.add(Counter::kOutstandingChangesQueued,
@@ -316,7 +318,7 @@ void Pipeline::on_committed(Zxid zxid, Now now, Effects& out) {
     metrics_.add(Basic::kCommitCommitProcReqQueued, applied);
     metrics_.add(Basic::kWriteCommitProcIssued, applied);
   }
-  if (!held_.empty()) release_held(now, out);
+  if (!throttled_.empty()) release_throttled(now, out);
 }
 
 void Pipeline::on_committed_txn(const Txn& txn, Now now, Effects& out) {
@@ -328,22 +330,22 @@ void Pipeline::on_committed_txn(const Txn& txn, Now now, Effects& out) {
     const bool creating = c->state == Connection::State::kConnecting && type == OpCode::kCreateSession;
     const auto own_write = [&] {
       if (c->queue.empty() || !c->queue.front().write || c->queue.front().header.xid != txn.header.cxid) return false;
-      if (type == OpCode::kCreateSession) return false;  // an upgrade, which is nobody's request either
-      // An expiry is nobody's request, whatever its cxid.
+      if (type == OpCode::kCreateSession) return false;  // a session upgrade is not a client request
+      // A session expiration is not a client request, even if its cxid matches.
       const bool closes = static_cast<OpCode>(c->queue.front().header.type) == OpCode::kCloseSession;
       return type == OpCode::kError || closes == (type == OpCode::kCloseSession);
     };
     if (creating || own_write()) pending.conn = c->id;
   }
   apply(pending, now, out);
-  if (!held_.empty()) release_held(now, out);
+  if (!throttled_.empty()) release_throttled(now, out);
 }
 
 void Pipeline::apply(Pending& pending, Now now, Effects& out) {
   const TxnHeader& header = pending.txn.header;
   events_out_ = &out;
   const uint64_t mismatches = database_->digest_mismatches;
-  std::vector<std::string> ephemerals;  // that go with a session, for the audit log
+  std::vector<std::string> ephemerals;  // deleted with the session; for the audit log
   if (audit_.enabled() && static_cast<OpCode>(header.type) == OpCode::kCloseSession) {
     ephemerals = database_->tree.ephemerals_of(header.client_id);
   }
@@ -366,9 +368,9 @@ void Pipeline::apply(Pending& pending, Now now, Effects& out) {
   const auto type = static_cast<OpCode>(header.type);
   Connection* c = pending.conn == 0 ? nullptr : find(pending.conn);
   if (type == OpCode::kCreateSession) {
-    // A session made elsewhere may come here later.
-    if (const auto* made = std::get_if<CreateSessionTxn>(&pending.txn.body); made && !broadcast_.orders())
-      sessions_.track(header.client_id, made->timeout_ms, now);
+    // Track sessions created on other servers, because their clients may reconnect here.
+    if (const auto* created = std::get_if<CreateSessionTxn>(&pending.txn.body); created && !broadcast_.assigns_zxids())
+      sessions_.track(header.client_id, created->timeout_ms, now);
     if (c) {
       const int64_t latency_ms = (now.mono - c->touched).count() / 1'000'000;
       stats_.latency.add(latency_ms);
@@ -386,7 +388,7 @@ void Pipeline::apply(Pending& pending, Now now, Effects& out) {
   if (!c) return;
   KZ_ASSERT(!c->queue.empty() && c->queue.front().write);
   const Entry entry = std::move(c->queue.front());
-  if (type == OpCode::kError && entry.refused != KeeperCode::kOk) result.err = entry.refused;
+  if (type == OpCode::kError && entry.error != KeeperCode::kOk) result.err = entry.error;
   if (ensemble_) {
     metrics_.add(Basic::kRequestsInSessionQueue, static_cast<int64_t>(c->queue.size()));
     metrics_.add(Percentile::kWriteCommitprocTimeMs, (now.mono.ns - entry.received.ns) / 1'000'000);
@@ -398,10 +400,11 @@ void Pipeline::apply(Pending& pending, Now now, Effects& out) {
   if (moved) return drop(*c, out);
   reply_to_write(*c, entry, pending.txn, result, now, out);
   if (static_cast<OpCode>(entry.header.type) == OpCode::kCloseSession) return drop(*c, out);
-  answered(*c, now, out);
+  complete_request(*c, now, out);
 }
 
-void Pipeline::answered(Connection& c, Now now, Effects& out) {
+void Pipeline::complete_request(Connection& c, Now now, Effects& out) {
+  KZ_ASSERT(!c.queue.empty());
   const ConnId conn = c.id;
   const auto pop = [&] {
     finished(c.queue.front());
@@ -432,8 +435,8 @@ void Pipeline::on_synced(SessionId session, int32_t cxid, Now now, Effects& out)
   const Entry entry = std::move(c.queue.front());
   reply_to_read(c, entry, now, out);
   if (!find(conn)) return;
-  answered(c, now, out);
-  if (!held_.empty()) release_held(now, out);
+  complete_request(c, now, out);
+  if (!throttled_.empty()) release_throttled(now, out);
 }
 
 std::vector<std::pair<SessionId, int32_t>> Pipeline::take_touched() {

@@ -1,15 +1,15 @@
-// Pipeline: who a connection is: auth packets, SASL exchanges, and writes refused before they are proposed.
+// Pipeline: auth packets, SASL exchanges, and the eager ACL check that rejects writes before they are proposed.
 // Source: ZooKeeperServer.processPacket, processSasl, authWriteRequest @ 3.8.0.
 #include "core/zk/pipeline/connection.h"
-#include "core/zk/protocol/path.h"
 #include "core/zk/pipeline/pipeline.h"
+#include "core/zk/protocol/path.h"
 
 namespace kz::zk {
 
 namespace {
 
-// Every write of a follower's client takes its ids along to the leader, which bounds them (core/zab/packet.cc): one
-// client must not be able to break that connection.
+// A forwarded write carries the client's auth ids, and the leader limits their size (core/zab/packet.cc). These lower
+// limits keep one client from breaking the connection to the leader.
 constexpr size_t kIdsMax = 512;
 constexpr size_t kIdsBytesMax = 60 * 1024;
 
@@ -36,12 +36,12 @@ void Pipeline::authenticate(Connection& c, const RequestHeader& header, Reader& 
                                          : Counter::kEnsembleAuthSkip);
   }
   if (code == KeeperCode::kOk && !ids_fit(c.auth)) {
-    log_.warn("A client of /{} has more than {} auth ids or {} bytes of them", c.stats.ip, kIdsMax, kIdsBytesMax);
+    log_.warn("Client /{} exceeds the limit of {} auth ids or {} bytes of auth ids", c.stats.ip, kIdsMax, kIdsBytesMax);
     code = KeeperCode::kAuthFailed;
   }
   if (code != KeeperCode::kOk) ++stats_.auth_failed;
   if (code == KeeperCode::kBadArguments) {
-    log_.warn("Unexpected ensemble name of client /{}: it must try another server (ensembleAuthName)", c.stats.ip);
+    log_.warn("Unexpected ensemble name from client /{}; closing the connection (ensembleAuthName)", c.stats.ip);
     return drop(c, out);
   }
   reply_header(c, {header.xid, 0, static_cast<int32_t>(code)}, out);
@@ -68,11 +68,11 @@ void Pipeline::sasl(Connection& c, const RequestHeader& header, Reader& r, Now n
     log_.warn("Closing a connection from /{}: a malformed SASL packet", c.stats.ip);
     return drop(c, out);
   }
-  const auto answer = [&](KeeperCode code, const NullableBytes& token) {
+  const auto respond = [&](KeeperCode code, const NullableBytes& token) {
     send(c, jute::encode_frame(ReplyHeader{header.xid, 0, static_cast<int32_t>(code)}, SaslToken{token}), out);
   };
-  // A server without a JAAS login has no token to give.
-  if (!config_.sasl_users || !entropy_) return answer(KeeperCode::kOk, {});
+  // A server without a JAAS login responds with a null token.
+  if (!config_.sasl_users || !entropy_) return respond(KeeperCode::kOk, {});
   if (!c.sasl) {
     c.sasl =
         std::make_unique<DigestMd5Server>(kClientSaslService, *config_.sasl_users, sasl_nonce(entropy_(kNonceBytes)));
@@ -80,8 +80,8 @@ void Pipeline::sasl(Connection& c, const RequestHeader& header, Reader& r, Now n
   const SaslStep step = c.sasl->step(request.token->text());
   if (step.kind == SaslStep::Kind::kFailed) {
     log_.warn("Client /{}:{} failed to SASL authenticate: {}", c.stats.ip, c.stats.port, step.why);
-    if (config_.sasl_failed_clients_allowed && !auth_.sasl_required()) return answer(KeeperCode::kOk, {});
-    answer(auth_.sasl_required() ? KeeperCode::kSessionClosedRequireSaslAuth : KeeperCode::kAuthFailed, {});
+    if (config_.sasl_failed_clients_allowed && !auth_.sasl_required()) return respond(KeeperCode::kOk, {});
+    respond(auth_.sasl_required() ? KeeperCode::kSessionClosedRequireSaslAuth : KeeperCode::kAuthFailed, {});
     return drop(c, out);
   }
   if (step.kind == SaslStep::Kind::kDone) {
@@ -89,7 +89,7 @@ void Pipeline::sasl(Connection& c, const RequestHeader& header, Reader& r, Now n
     log_.debug("Session 0x{:x}: adding SASL authorization for authorizationID: {}", static_cast<uint64_t>(c.session),
                c.sasl->user());
   }
-  answer(KeeperCode::kOk, Slice::copy_of(step.token));
+  respond(KeeperCode::kOk, Slice::copy_of(step.token));
 }
 
 KeeperCode Pipeline::eager_acl_check(const Connection& c, OpCode op, const Slice& body) const {
@@ -126,7 +126,7 @@ KeeperCode Pipeline::eager_acl_check(const Connection& c, OpCode op, const Slice
     path = q.path;
     perm = kPermAdmin;
   }
-  // What is malformed or does not exist here yet is the leader's to judge.
+  // Leave malformed requests and missing nodes to the leader.
   const Node* node = path.empty() ? nullptr : database_->tree.find(path);
   if (!node || auth_.allowed(database_->tree.acl_of(*node), perm, c.auth)) return KeeperCode::kOk;
   return KeeperCode::kNoAuth;

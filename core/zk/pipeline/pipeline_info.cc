@@ -1,9 +1,9 @@
-// Pipeline: the state that four-letter words show.
+// Pipeline: statistics, metrics and four-letter words.
 #include <algorithm>
 
 #include "core/text/escape.h"
-#include "core/zk/pipeline/connection.h"
 #include "core/zk/monitoring/monitor.h"
+#include "core/zk/pipeline/connection.h"
 #include "core/zk/pipeline/pipeline.h"
 
 namespace kz::zk {
@@ -21,7 +21,7 @@ void Pipeline::dump_sessions(ServerInfo& info) const {
   };
   const bool ensemble = sessions_.role() != SessionTracker::Role::kStandalone;
   if (ensemble) {
-    auto local = buckets_of(true);  // a read-only server may have some whatever the setting
+    auto local = buckets_of(true);  // a read-only server has local sessions even if they are disabled
     if (config_.local_sessions_enabled || !local.empty()) info.local_session_buckets = std::move(local);
   }
   if (sessions_.role() != SessionTracker::Role::kLearner) {
@@ -48,7 +48,7 @@ ServerInfo Pipeline::info(const ServerEnvironment& environment, InfoNeeds needs,
   info.alive_connections = static_cast<int64_t>(connections_.size());
   info.outstanding = in_process_;
   info.last_zxid = tree.last_zxid();
-  info.node_count = static_cast<int64_t>(tree.node_count()) + 1;  // Java counts the root as "" and as "/"
+  info.node_count = static_cast<int64_t>(tree.node_count()) + 1;  // Apache counts the root twice, as "" and "/"
   info.watch_count = static_cast<int64_t>(watches_.data.watch_count());
   info.watch_paths = static_cast<int64_t>(watches_.data.path_count());
   info.watch_connections = static_cast<int64_t>(watches_.data.connection_count());
@@ -96,7 +96,7 @@ void Pipeline::reset_server_stats() {
   const int64_t auth_failed = stats_.auth_failed;
   stats_ = {};
   stats_.auth_failed = auth_failed;
-  // Prometheus' metrics only grow.
+  // Prometheus counters must never decrease.
   if (provider_of(config_) != Provider::kPrometheus) metrics_.reset();
 }
 
@@ -116,19 +116,19 @@ void Pipeline::on_four_letter(ConnId conn, std::string_view word, const ServerEn
   Connection* c = find(conn);
   if (!c) return;
   if (four_letter_word(word).empty()) {
-    log_.warn("Closing a connection from /{}:{}: it began with '{}', no known word and no length", c->stats.ip,
-              c->stats.port, word);
+    log_.warn("Closing a connection from /{}:{}: '{}' is neither a four-letter word nor a valid frame length",
+              c->stats.ip, c->stats.port, word);
     return drop(*c, out);
   }
   ++stats_.packets_received;
   ++c->stats.received;
   metrics_.add(Counter::kBytesReceivedCount, 4);
-  c->stats.interest_ops = 0;  // nothing more is read from it
-  // As in Java, who asks over TLS sees the connections with TLS, and who does not the others.
-  ServerInfo shown = info(environment, four_letter_needs(word), now);
-  std::erase_if(shown.connections, [&](const ConnectionStats& other) { return other.secure != c->stats.secure; });
-  // Reads and watches do not validate paths, and operators send these words from a terminal.
-  const std::string text = escape_controls(four_letter_answer(word, shown));
+  c->stats.interest_ops = 0;  // the connection is no longer read
+  // As in Apache, a TLS client sees only TLS connections, and a plaintext client only plaintext connections.
+  ServerInfo visible = info(environment, four_letter_needs(word), now);
+  std::erase_if(visible.connections, [&](const ConnectionStats& other) { return other.secure != c->stats.secure; });
+  // Escape control characters: watched paths are not validated, and operators read this output on a terminal.
+  const std::string text = escape_controls(four_letter_response(word, visible));
   if (four_letter_enabled(word, config_)) {
     if (word == "srst") reset_server_stats();
     if (word == "crst") reset_connection_stats();

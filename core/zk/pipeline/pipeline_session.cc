@@ -1,6 +1,7 @@
-// Pipeline: setting sessions up, taking them over, their end, and the watches that fire for their connections.
+// Pipeline: creating, resuming and expiring sessions, and delivering watch events.
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/zk/pipeline/connection.h"
 #include "core/zk/pipeline/pipeline.h"
 
@@ -8,7 +9,7 @@ namespace kz::zk {
 
 namespace {
 
-bool makes_ephemeral(int32_t flags) {
+bool creates_ephemeral(int32_t flags) {
   const auto mode = static_cast<CreateMode>(flags);
   return mode == CreateMode::kEphemeral || mode == CreateMode::kEphemeralSequential;
 }
@@ -18,7 +19,7 @@ bool makes_ephemeral(int32_t flags) {
 void Pipeline::connect(Connection& c, const Slice& frame, Now now, Effects& out) {
   const auto request = decode_connect_request(frame);
   if (!request) {
-    log_.warn("Closing a connection from /{}: no connect request", c.stats.ip);
+    log_.warn("Closing a connection from /{}: invalid connect request", c.stats.ip);
     return drop(c, out);
   }
   const bool local =
@@ -56,7 +57,7 @@ void Pipeline::connect(Connection& c, const Slice& frame, Now now, Effects& out)
   conn_of_session_[c.session] = c.id;
   if (local) return finish_session(c, true, now, out);
   const Slice body = jute::encode(c.timeout_ms);
-  if (broadcast_.orders()) {
+  if (broadcast_.assigns_zxids()) {
     propose({c.session, 0, OpCode::kCreateSession, body, &c.auth, SessionTracker::kHere}, c.id, now, out);
   } else {
     broadcast_.forward({c.session, 0, OpCode::kCreateSession, body, c.auth, 0}, out);
@@ -64,21 +65,21 @@ void Pipeline::connect(Connection& c, const Slice& frame, Now now, Effects& out)
 }
 
 void Pipeline::resume_session(Connection& c, const ConnectRequest& request, Now now, Effects& out) {
-  // Cut off from the quorum nobody here knows whether it still lives. (Java calls one that it has not heard of
-  // expired.)
+  // Without a quorum, the server cannot know whether a global session is still valid. Apache reports a session that it
+  // does not know as expired.
   if (read_only_ && !sessions_.is_local(request.session_id)) {
     log_.info("Refusing global session reconnection in RO mode /{}:{}", c.stats.ip, c.stats.port);
     return drop(c, out);
   }
-  const SessionPassword right = session_password(request.session_id);
+  const SessionPassword expected = session_password(request.session_id);
   const Bytes given = request.password ? request.password->bytes() : Bytes{};
   c.session = request.session_id;
-  if (!std::equal(given.begin(), given.end(), right.begin(), right.end())) {
+  if (!std::equal(given.begin(), given.end(), expected.begin(), expected.end())) {
     log_.warn("Incorrect password from /{}:{} for session 0x{:x}", c.stats.ip, c.stats.port,
               static_cast<uint64_t>(c.session));
     return finish_session(c, false, now, out);
   }
-  // The session lives on one connection: an older one here goes.
+  // A session has only one connection, so close its previous connection to this server.
   const auto older = conn_of_session_.find(c.session);
   if (older != conn_of_session_.end()) drop(*find(older->second), out);
   conn_of_session_[c.session] = c.id;
@@ -119,7 +120,7 @@ void Pipeline::finish_session(Connection& c, bool valid, Now now, Effects& out) 
   c.stats.timeout_ms = c.timeout_ms;
   c.stats.last_op = "SESS";
   c.stats.last_response_ms = now.mono.ns / 1'000'000;
-  // A client that did not wait for the answer; a frame of these may close the connection.
+  // Process the requests that the client sent without waiting for this response. Any of them may close the connection.
   const ConnId conn = c.id;
   const std::vector<Slice> early = std::move(c.early);
   for (const Slice& frame : early) {
@@ -128,7 +129,7 @@ void Pipeline::finish_session(Connection& c, bool valid, Now now, Effects& out) 
   }
 }
 
-// Its last request was reached: the answer, then the end.
+// Handles closeSession for a local session: responds, then removes the session and the connection.
 void Pipeline::close_local(Connection& c, const RequestHeader& header, TimePoint received, Now now, Effects& out) {
   scratch_.clear();
   reply(c, header, KeeperCode::kOk, received, now, out);
@@ -136,18 +137,18 @@ void Pipeline::close_local(Connection& c, const RequestHeader& header, TimePoint
   drop(c, out);
 }
 
-// Only a session that the ensemble knows can own a node.
+// Only a global session can own ephemeral nodes.
 bool Pipeline::needs_global_session(OpCode op, const Slice& body) const {
   Reader r(body);
   if (op == OpCode::kCreate || op == OpCode::kCreate2) {
     CreateRequest request;
-    return jute::read(r, request, config_.jute) && makes_ephemeral(request.flags);
+    return jute::read(r, request, config_.jute) && creates_ephemeral(request.flags);
   }
   if (op != OpCode::kMulti) return false;
   const auto ops = decode_multi(r, config_.jute);
   return ops && std::any_of(ops->begin(), ops->end(), [](const MultiOp& one) {
            const auto* request = std::get_if<CreateRequest>(&one.request);
-           return request && makes_ephemeral(request->flags);
+           return request && creates_ephemeral(request->flags);
          });
 }
 
@@ -155,7 +156,7 @@ void Pipeline::upgrade_session(Connection& c, Now now, Effects& out) {
   log_.info("Upgrading session 0x{:x}", static_cast<uint64_t>(c.session));
   sessions_.upgrade(c.session);
   const Slice body = jute::encode(c.timeout_ms);
-  if (broadcast_.orders()) {
+  if (broadcast_.assigns_zxids()) {
     propose({c.session, 0, OpCode::kCreateSession, body, &c.auth, SessionTracker::kHere}, 0, now, out);
   } else {
     broadcast_.forward({c.session, 0, OpCode::kCreateSession, body, c.auth, 0}, out);
@@ -178,6 +179,7 @@ void Pipeline::expire_sessions(Now now, Effects& out) {
 }
 
 void Pipeline::notify(Connection& c, const Slice& event) {
+  KZ_ASSERT(events_out_ != nullptr);
   metrics_.add(Counter::kWatchBytes, static_cast<int64_t>(event.size()) - 4);
   send(c, event, *events_out_);
 }
@@ -192,9 +194,9 @@ void Pipeline::on_tick(Now now, Effects& out) {
     if (waiting) metrics_.add(Counter::kSessionlessConnectionsExpired);
     if (waiting) drop(*c, out);
   }
-  if (!held_.empty()) release_held(now, out);
+  if (!throttled_.empty()) release_throttled(now, out);
   expire_sessions(now, out);
-  if (!broadcast_.orders()) return;
+  if (!broadcast_.assigns_zxids()) return;
   if (now.mono >= next_container_check_) {
     next_container_check_ = now.mono + ms(config_.container_check_interval_ms);
     const int64_t limit =
@@ -209,9 +211,9 @@ void Pipeline::on_tick(Now now, Effects& out) {
 TimePoint Pipeline::deadline() const {
   TimePoint at = TimePoint::max();
   if (!sessionless_.empty()) at = sessionless_.front().first;
-  if (!held_.empty()) at = std::min(at, held_check_);
+  if (!throttled_.empty()) at = std::min(at, next_throttle_check_);
   at = std::min(at, sessions_.deadline());
-  if (broadcast_.orders()) at = std::min(at, next_container_check_);
+  if (broadcast_.assigns_zxids()) at = std::min(at, next_container_check_);
   return at;
 }
 
@@ -223,7 +225,7 @@ void Pipeline::fire(const WatchEvent& event) {
   for (const ConnId conn : event.conns) {
     Connection* c = find(conn);
     if (!c) continue;
-    // Who may not read a node is not told of it: a recursive watch above it would give its name away (CVE-2024-23944).
+    // Notify only clients with read permission. A recursive watch would otherwise leak the path (CVE-2024-23944).
     if (!node || auth_.allowed(tree.acl_of(*node), kPermRead, c->auth)) notify(*c, frame);
   }
 }

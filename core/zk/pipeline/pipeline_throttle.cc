@@ -1,27 +1,30 @@
-// Pipeline: how many requests may be on their way, and how many bytes of large ones. What is too many waits here, in
-// the order of arrival, before it is looked at. Source: RequestThrottler, ZooKeeperServer.checkRequestSize* @ 3.8.0.
-// Unlike there, a request that waited is let in as soon as there is room; the stall time bounds how late a stale one is
-// noticed.
-// Reads behind a write cannot wait for their client to take answers: its next write is applied when the order says so,
-// and they must not see it. So they are weighed as they come, and a connection that has asked for enough is not read.
+// Pipeline: limits on the number of outstanding requests and on the bytes of large requests. Requests over the limit
+// wait in arrival order. Source: RequestThrottler, ZooKeeperServer.checkRequestSize* @ 3.8.0.
+// Unlike in Apache, a waiting request is admitted as soon as there is room. The stall time only bounds how late a stale
+// request is detected.
+// A read queued after a write cannot be delayed for a slow client, because it must run before the connection's next
+// write is applied. So the response size of each waiting read is estimated on arrival, and the connection is paused
+// when the total is too large.
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/zk/pipeline/connection.h"
-#include "core/zk/protocol/multi.h"
 #include "core/zk/pipeline/pipeline.h"
+#include "core/zk/protocol/multi.h"
 
 namespace kz::zk {
 namespace {
 
 constexpr size_t kExpectedBytesMax = 4 << 20;
-constexpr size_t kAnsweredBytesMax = 8 * kExpectedBytesMax;  // other sessions may enlarge what was weighed
-constexpr size_t kBareAnswerBytes = 100;                     // a header and a Stat
+constexpr size_t kResponseBytesMax = 8 * kExpectedBytesMax;  // other sessions may enlarge a node after the estimate
+constexpr size_t kResponseOverheadBytes = 100;               // a header and a Stat
 
-bool may_be_refused(OpCode op) { return op != OpCode::kPing && op != OpCode::kCloseSession; }
+bool may_be_throttled(OpCode op) { return op != OpCode::kPing && op != OpCode::kCloseSession; }
 
 }  // namespace
 
 void Pipeline::enqueue(Connection& c, Entry entry, Effects& out) {
+  KZ_ASSERT_MSG(entry.write || !c.queue.empty(), "a read is queued only after a write");
   large_bytes_ += entry.large_bytes;
   c.queue.push_back(std::move(entry));
   ++in_process_;
@@ -40,27 +43,27 @@ void Pipeline::resume_if_room(Connection& c, Effects& out) {
   out.emplace_back(Resume{c.id});
 }
 
-void Pipeline::weigh(Connection& c, OpCode op, Reader& r, Effects& out) {
+void Pipeline::account_request(Connection& c, OpCode op, Reader& r, Effects& out) {
   const size_t body_bytes = r.remaining();
   const OpKind kind = kind_of(op);
   if (kind == OpKind::kWrite) {
     c.round.written += body_bytes;
     c.round.written_max = std::max(c.round.written_max, body_bytes);
   }
-  const bool waits = hold_back() || (kind == OpKind::kRead && !c.queue.empty());
+  const bool waits = must_throttle() || (kind == OpKind::kRead && !c.queue.empty());
   if (!waits) return;
-  c.round.expected += kBareAnswerBytes + body_bytes + expected_answer(c, op, r, out);
+  c.round.expected += kResponseOverheadBytes + body_bytes + estimate_response_bytes(c, op, r, out);
   if (c.round.expected > kExpectedBytesMax) pause(c, out);
 }
 
-// What the tree has now, and what the connection's own writes can make of it.
-size_t Pipeline::expected_answer(Connection& c, OpCode op, Reader& r, Effects& out) {
+// Estimates the response size from the current tree and the connection's outstanding writes.
+size_t Pipeline::estimate_response_bytes(Connection& c, OpCode op, Reader& r, Effects& out) {
   switch (op) {
     case OpCode::kGetData:
     case OpCode::kGetChildren:
     case OpCode::kGetChildren2: {
       PathRequest q;
-      return jute::read(r, q, config_.jute) ? expected_of_node(c, op, q.path) : 0;
+      return jute::read(r, q, config_.jute) ? estimate_node_bytes(c, op, q.path) : 0;
     }
     case OpCode::kMultiRead: {
       const auto ops = decode_multi(r, config_.jute);
@@ -69,14 +72,14 @@ size_t Pipeline::expected_answer(Connection& c, OpCode op, Reader& r, Effects& o
       for (const MultiOp& one : *ops) {
         const auto* q = std::get_if<PathRequest>(&one.request);
         if (!q || bytes > kExpectedBytesMax) break;
-        bytes += kBareAnswerBytes + expected_of_node(c, one.type, q->path);
+        bytes += kResponseOverheadBytes + estimate_node_bytes(c, one.type, q->path);
       }
       return bytes;
     }
     case OpCode::kGetAcl:
     case OpCode::kGetEphemerals:
     case OpCode::kWhoAmI:
-      // Rare, and they leave neither a watch nor a count: tried out.
+      // These requests are rare and have no side effects, so run them to measure the response.
       scratch_.clear();
       read(c, op, r, out);
       return scratch_.size() + c.round.written;
@@ -85,7 +88,7 @@ size_t Pipeline::expected_answer(Connection& c, OpCode op, Reader& r, Effects& o
   }
 }
 
-size_t Pipeline::expected_of_node(const Connection& c, OpCode op, std::string_view path) const {
+size_t Pipeline::estimate_node_bytes(const Connection& c, OpCode op, std::string_view path) const {
   const DataTree& tree = database_->tree;
   const Node* node = tree.find(path);
   if (op == OpCode::kGetData) return std::max(node ? node->data().size() : 0, c.round.written_max);
@@ -94,15 +97,17 @@ size_t Pipeline::expected_of_node(const Connection& c, OpCode op, std::string_vi
   return bytes;
 }
 
-bool Pipeline::drop_if_outgrown(Connection& c, Effects& out) {
-  if (c.round.answered <= kAnsweredBytesMax) return false;
-  log_.warn("Closing a connection from /{}: its waiting reads take more than {} bytes of answers; send fewer at once",
-            c.stats.ip, kAnsweredBytesMax);
+bool Pipeline::drop_if_responses_too_large(Connection& c, Effects& out) {
+  if (c.round.responded <= kResponseBytesMax) return false;
+  log_.warn("Closing a connection from /{}: the responses to its queued reads exceed {} bytes; pipeline fewer requests",
+            c.stats.ip, kResponseBytesMax);
   drop(c, out);
   return true;
 }
 
 void Pipeline::finished(const Entry& entry) {
+  KZ_ASSERT(in_process_ > 0 && in_process_bytes_ >= entry.frame_bytes);
+  KZ_ASSERT(large_bytes_ >= entry.large_bytes);
   large_bytes_ -= entry.large_bytes;
   --in_process_;
   in_process_bytes_ -= entry.frame_bytes;
@@ -113,9 +118,9 @@ bool Pipeline::too_many_outstanding() const {
          (config_.outstanding_bytes_max > 0 && in_process_bytes_ > config_.outstanding_bytes_max);
 }
 
-bool Pipeline::hold_back() const {
+bool Pipeline::must_throttle() const {
   return config_.request_throttle_max_requests > 0 &&
-         (!held_.empty() || in_process_ >= config_.request_throttle_max_requests);
+         (!throttled_.empty() || in_process_ >= config_.request_throttle_max_requests);
 }
 
 bool Pipeline::admit_large(int64_t frame_bytes) const {
@@ -123,19 +128,19 @@ bool Pipeline::admit_large(int64_t frame_bytes) const {
          large_bytes_ + frame_bytes <= config_.large_request_max_bytes;
 }
 
-void Pipeline::release_held(Now now, Effects& out) {
-  while (!held_.empty()) {
-    const Held& first = held_.front();
+void Pipeline::release_throttled(Now now, Effects& out) {
+  while (!throttled_.empty()) {
+    const ThrottledRequest& first = throttled_.front();
     Connection* c = find(first.conn);
     const auto op = static_cast<OpCode>(first.header.type);
     const Duration waited = now.mono - first.received;
     const int32_t timeout_ms = c ? c->timeout_ms : first.orphan ? first.orphan->timeout_ms : 0;
-    // Its client stopped waiting: what came behind it on the connection must not overtake it, so all of it goes.
+    // The client has timed out. Later requests must not overtake this one, so the whole connection is dropped.
     const bool stale = config_.request_stale_latency_check && op != OpCode::kCloseSession && waited > ms(timeout_ms);
     const bool gone = (!c && !first.orphan) || (stale && config_.request_throttle_drop_stale);
     if (!gone && in_process_ >= config_.request_throttle_max_requests) break;
-    const Held held = std::move(held_.front());
-    held_.pop_front();
+    const ThrottledRequest held = std::move(throttled_.front());
+    throttled_.pop_front();
     large_bytes_ -= held.large_bytes;
     if (gone) {
       if (!c) continue;
@@ -147,24 +152,24 @@ void Pipeline::release_held(Now now, Effects& out) {
     if (stale || !c) metrics_.add(Counter::kStaleRequests);
     metrics_.add(Percentile::kRequestThrottleQueueTimeMs, waited.count() / 1'000'000);
     const bool late = config_.throttled_op_wait_time_ms > 0 && waited > ms(config_.throttled_op_wait_time_ms);
-    if (late && may_be_refused(op)) metrics_.add(Counter::kThrottledOps);
+    if (late && may_be_throttled(op)) metrics_.add(Counter::kThrottledOps);
     if (c) {
       --c->held;
-      process(*c, held, late && may_be_refused(op), now, out);
+      process(*c, held, late && may_be_throttled(op), now, out);
       if (find(held.conn)) resume_if_room(*c, out);
-    } else if (!late || !may_be_refused(op)) {
+    } else if (!late || !may_be_throttled(op)) {
       process_orphan(held, now, out);
     }
   }
-  held_check_ = now.mono + ms(config_.request_throttle_stall_time_ms);
+  next_throttle_check_ = now.mono + ms(config_.request_throttle_stall_time_ms);
 }
 
-// Its client has gone. A closeSession still counts, and with request_stale_connection_check off (or drop_stale) every
-// write does; but nothing behind one that does not.
-void Pipeline::orphan_held(const Connection& c) {
+// Decides which throttled requests of a closed connection still run. A closeSession does, and so does every write if
+// request_stale_connection_check or request_throttle_drop_stale is off. No request runs after a dropped one.
+void Pipeline::orphan_throttled(const Connection& c) {
   const bool all = !config_.request_stale_connection_check || !config_.request_throttle_drop_stale;
   std::shared_ptr<const Orphan> orphan;
-  for (Held& held : held_) {
+  for (ThrottledRequest& held : throttled_) {
     if (held.conn != c.id) continue;
     if (!all && static_cast<OpCode>(held.header.type) != OpCode::kCloseSession) {
       metrics_.add(Counter::kStaleRequestsDropped);
@@ -175,7 +180,7 @@ void Pipeline::orphan_held(const Connection& c) {
   }
 }
 
-void Pipeline::process_orphan(const Held& held, Now now, Effects& out) {
+void Pipeline::process_orphan(const ThrottledRequest& held, Now now, Effects& out) {
   const Orphan& from = *held.orphan;
   const auto op = static_cast<OpCode>(held.header.type);
   const Slice body = held.frame.sub(kRequestHeaderBytes);
@@ -184,7 +189,7 @@ void Pipeline::process_orphan(const Held& held, Now now, Effects& out) {
     if (op == OpCode::kCloseSession) return sessions_.remove(from.session);
     if (needs_global_session(op, body)) return;
   }
-  audit_.asked(from.session, held.header.xid, op, body, from.auth, from.ip);
+  audit_.on_request(from.session, held.header.xid, op, body, from.auth, from.ip);
   write(0, from.session, from.auth, held.header, body, now, out);
 }
 

@@ -4,13 +4,13 @@
 
 #include <algorithm>
 
-#include "core/zk/protocol/path.h"
 #include "core/zk/pipeline/reconfig.h"
+#include "core/zk/protocol/path.h"
 
 namespace kz::zk {
 namespace {
 
-std::unexpected<KeeperCode> refuse(KeeperCode code) { return std::unexpected(code); }
+std::unexpected<KeeperCode> reject(KeeperCode code) { return std::unexpected(code); }
 
 bool is_sequential(CreateMode mode) {
   return mode == CreateMode::kPersistentSequential || mode == CreateMode::kEphemeralSequential ||
@@ -23,22 +23,23 @@ bool is_ttl(CreateMode mode) {
   return mode == CreateMode::kPersistentTtl || mode == CreateMode::kPersistentSequentialTtl;
 }
 
-// The version after a change, or BadVersion. -1 matches any; versions wrap as Java's int.
+// Returns the version after a change, or BadVersion. An expected version of -1 matches any. Versions wrap like Java's
+// int.
 std::expected<int32_t, KeeperCode> next_version(int32_t current, int32_t expected) {
-  if (expected != -1 && expected != current) return refuse(KeeperCode::kBadVersion);
+  if (expected != -1 && expected != current) return reject(KeeperCode::kBadVersion);
   return static_cast<int32_t>(static_cast<uint32_t>(current) + 1);
 }
 
-// Each auth: entry becomes all ids of its client, and the transaction must still fit a packet to the followers, which
-// has 64 KiB beyond item_max. Sequence numbers make a multi up to a quarter longer.
+// Returns how many bytes the expansion of auth: entries may add. The transaction must still fit a quorum packet, whose
+// limit is item_max plus 64 KiB. Sequence numbers can make a multi up to 25% longer.
 int64_t acl_room_bytes(const JuteLimits& limits, const Slice& request) {
   return std::max(limits.item_max() - std::ssize(request.bytes()) * 5 / 4, int64_t{32} * 1024);
 }
 
-// The parent of a node that may be deleted.
+// Returns the parent path, or BadArguments if `path` may not be deleted.
 std::expected<std::string_view, KeeperCode> parent_of_deletable(std::string_view path) {
   if (path.find('/') == std::string_view::npos || path.find('\0') != std::string_view::npos || special_path(path)) {
-    return refuse(KeeperCode::kBadArguments);
+    return reject(KeeperCode::kBadArguments);
   }
   return parent_path(path);
 }
@@ -55,11 +56,11 @@ struct Prep::Context {
 
 #define KZ_PREP_TRY(decl, expr)                                                             \
   auto KZ_CONCAT(kz_prep_, __LINE__) = (expr);                                              \
-  if (!KZ_CONCAT(kz_prep_, __LINE__)) return refuse(KZ_CONCAT(kz_prep_, __LINE__).error()); \
+  if (!KZ_CONCAT(kz_prep_, __LINE__)) return reject(KZ_CONCAT(kz_prep_, __LINE__).error()); \
   decl = std::move(*KZ_CONCAT(kz_prep_, __LINE__))
 #define KZ_PREP_CHECK(expr)                                                                       \
   do {                                                                                            \
-    if (const KeeperCode kz_code_ = (expr); kz_code_ != KeeperCode::kOk) return refuse(kz_code_); \
+    if (const KeeperCode kz_code_ = (expr); kz_code_ != KeeperCode::kOk) return reject(kz_code_); \
   } while (false)
 
 Proposal Prep::prepare(const PrepRequest& request, int64_t wall_ms) {
@@ -73,7 +74,7 @@ Proposal Prep::prepare(const PrepRequest& request, int64_t wall_ms) {
     txn.body = std::move(*outcome);
     if (config_.digest_enabled) txn.digest = TxnDigest{2, static_cast<int64_t>(delta_.digest())};
   } else {
-    // As Java's: an error transaction carries no digest, but for the one case where it fails after the digest was set.
+    // As in Apache, an error transaction has no digest, except for a multi that contains reads.
     if (c.error_digest && config_.digest_enabled) txn.digest = TxnDigest{2, static_cast<int64_t>(delta_.digest())};
     txn.header.type = static_cast<int32_t>(OpCode::kError);
     txn.body = ErrorTxn{static_cast<int32_t>(outcome.error())};
@@ -136,31 +137,31 @@ Prep::Outcome Prep::body_of(Context& c, OpCode type, Reader& r) {
     default:
       break;
   }
-  return refuse(KeeperCode::kMarshallingError);
+  return reject(KeeperCode::kMarshallingError);
 }
 
 Prep::Outcome Prep::create(Context& c, OpCode type, CreateTtlRequest q) {
-  if (q.flags < 0 || q.flags > 6) return refuse(KeeperCode::kBadArguments);
+  if (q.flags < 0 || q.flags > 6) return reject(KeeperCode::kBadArguments);
   const auto mode = static_cast<CreateMode>(q.flags);
-  if (is_ttl(mode) && !config_.extended_types_enabled) return refuse(KeeperCode::kUnimplemented);
-  if (is_ttl(mode) ? q.ttl_ms <= 0 || q.ttl_ms > kTtlMaxMs : q.ttl_ms >= 0) return refuse(KeeperCode::kBadArguments);
-  if (type == OpCode::kCreateTtl && !is_ttl(mode)) return refuse(KeeperCode::kBadArguments);
+  if (is_ttl(mode) && !config_.extended_types_enabled) return reject(KeeperCode::kUnimplemented);
+  if (is_ttl(mode) ? q.ttl_ms <= 0 || q.ttl_ms > kTtlMaxMs : q.ttl_ms >= 0) return reject(KeeperCode::kBadArguments);
+  if (type == OpCode::kCreateTtl && !is_ttl(mode)) return reject(KeeperCode::kBadArguments);
   KZ_PREP_CHECK(is_ephemeral(mode) ? sessions_.check_global(c.request.session, c.request.owner)
                                    : sessions_.check(c.request.session, c.request.owner));
 
   const size_t slash = q.path.rfind('/');
-  if (slash == std::string::npos || q.path.find('\0') != std::string::npos) return refuse(KeeperCode::kBadArguments);
+  if (slash == std::string::npos || q.path.find('\0') != std::string::npos) return reject(KeeperCode::kBadArguments);
   const std::string parent_name = q.path.substr(0, slash);
   std::optional<AclList> acl = auth_.fix_up(q.acl, *c.request.auth, c.acl_room_bytes);
-  if (!acl) return refuse(KeeperCode::kInvalidAcl);
+  if (!acl) return reject(KeeperCode::kInvalidAcl);
   std::optional<ChangeRecord> parent = delta_.get(parent_name);
-  if (!parent) return refuse(KeeperCode::kNoNode);
-  if (!auth_.allowed(delta_.acl_of(*parent), kPermCreate, *c.request.auth)) return refuse(KeeperCode::kNoAuth);
+  if (!parent) return reject(KeeperCode::kNoNode);
+  if (!auth_.allowed(delta_.acl_of(*parent), kPermCreate, *c.request.auth)) return reject(KeeperCode::kNoAuth);
   if (is_sequential(mode)) q.path += fmt::format("{:010d}", parent->stat.cversion);
-  if (!path_valid(q.path)) return refuse(KeeperCode::kBadArguments);
-  if (delta_.get(q.path)) return refuse(KeeperCode::kNodeExists);
+  if (!path_valid(q.path)) return reject(KeeperCode::kBadArguments);
+  if (delta_.get(q.path)) return reject(KeeperCode::kNodeExists);
   if (owner_kind(parent->stat.ephemeral_owner, tree_.options()) == OwnerKind::kSession) {
-    return refuse(KeeperCode::kNoChildrenForEphemerals);
+    return reject(KeeperCode::kNoChildrenForEphemerals);
   }
   if (config_.enforce_quota) {
     const std::string_view root = tree_.quota_root(q.path);
@@ -175,8 +176,7 @@ Prep::Outcome Prep::create(Context& c, OpCode type, CreateTtlRequest q) {
   parent->stat.pzxid = c.zxid;
   delta_.put(parent_name, std::move(*parent));
 
-  // What the transaction will make, which the type decides and not the flags (a container flag on a plain create is
-  // a plain node).
+  // The opcode determines the node type, not the flags. A plain create with the container flag creates a plain node.
   int64_t owner = 0;
   if (type == OpCode::kCreateContainer) {
     owner = kContainerOwner;
@@ -214,12 +214,12 @@ void Prep::delete_record(Context& c, std::string_view path, std::string_view par
 Prep::Outcome Prep::remove(Context& c, const PathVersion& q) {
   KZ_PREP_TRY(const std::string_view parent_name, parent_of_deletable(q.path));
   std::optional<ChangeRecord> parent = delta_.get(parent_name);
-  if (!parent) return refuse(KeeperCode::kNoNode);
-  if (!auth_.allowed(delta_.acl_of(*parent), kPermDelete, *c.request.auth)) return refuse(KeeperCode::kNoAuth);
+  if (!parent) return reject(KeeperCode::kNoNode);
+  if (!auth_.allowed(delta_.acl_of(*parent), kPermDelete, *c.request.auth)) return reject(KeeperCode::kNoAuth);
   const std::optional<ChangeRecord> node = delta_.get(q.path);
-  if (!node) return refuse(KeeperCode::kNoNode);
-  if (const auto version = next_version(node->stat.version, q.version); !version) return refuse(version.error());
-  if (node->child_count > 0) return refuse(KeeperCode::kNotEmpty);
+  if (!node) return reject(KeeperCode::kNoNode);
+  if (const auto version = next_version(node->stat.version, q.version); !version) return reject(version.error());
+  if (node->child_count > 0) return reject(KeeperCode::kNotEmpty);
   delete_record(c, q.path, parent_name, std::move(*parent));
   return TxnBody(DeleteTxn{q.path});
 }
@@ -227,22 +227,22 @@ Prep::Outcome Prep::remove(Context& c, const PathVersion& q) {
 Prep::Outcome Prep::remove_container(Context& c, const std::string& path) {
   KZ_PREP_TRY(const std::string_view parent_name, parent_of_deletable(path));
   const std::optional<ChangeRecord> node = delta_.get(path);
-  if (!node) return refuse(KeeperCode::kNoNode);
-  if (node->child_count > 0) return refuse(KeeperCode::kNotEmpty);
+  if (!node) return reject(KeeperCode::kNoNode);
+  if (node->child_count > 0) return reject(KeeperCode::kNotEmpty);
   if (owner_kind(node->stat.ephemeral_owner, tree_.options()) == OwnerKind::kSession) {
-    return refuse(KeeperCode::kBadVersion);
+    return reject(KeeperCode::kBadVersion);
   }
   std::optional<ChangeRecord> parent = delta_.get(parent_name);
-  if (!parent) return refuse(KeeperCode::kNoNode);
+  if (!parent) return reject(KeeperCode::kNoNode);
   delete_record(c, path, parent_name, std::move(*parent));
   return TxnBody(DeleteTxn{path});
 }
 
 Prep::Outcome Prep::set_data(Context& c, SetDataRequest q) {
-  if (!path_valid(q.path)) return refuse(KeeperCode::kBadArguments);
+  if (!path_valid(q.path)) return reject(KeeperCode::kBadArguments);
   std::optional<ChangeRecord> node = delta_.get(q.path);
-  if (!node) return refuse(KeeperCode::kNoNode);
-  if (!auth_.allowed(delta_.acl_of(*node), kPermWrite, *c.request.auth)) return refuse(KeeperCode::kNoAuth);
+  if (!node) return reject(KeeperCode::kNoNode);
+  if (!auth_.allowed(delta_.acl_of(*node), kPermWrite, *c.request.auth)) return reject(KeeperCode::kNoAuth);
   if (config_.enforce_quota) {
     const std::string_view root = tree_.quota_root(q.path);
     const int64_t bytes = q.data ? static_cast<int64_t>(q.data->size()) : 0;
@@ -260,12 +260,12 @@ Prep::Outcome Prep::set_data(Context& c, SetDataRequest q) {
 }
 
 Prep::Outcome Prep::set_acl(Context& c, SetAclRequest q) {
-  if (!path_valid(q.path)) return refuse(KeeperCode::kBadArguments);
+  if (!path_valid(q.path)) return reject(KeeperCode::kBadArguments);
   std::optional<AclList> acl = auth_.fix_up(q.acl, *c.request.auth, c.acl_room_bytes);
-  if (!acl) return refuse(KeeperCode::kInvalidAcl);
+  if (!acl) return reject(KeeperCode::kInvalidAcl);
   std::optional<ChangeRecord> node = delta_.get(q.path);
-  if (!node) return refuse(KeeperCode::kNoNode);
-  if (!auth_.allowed(delta_.acl_of(*node), kPermAdmin, *c.request.auth)) return refuse(KeeperCode::kNoAuth);
+  if (!node) return reject(KeeperCode::kNoNode);
+  if (!auth_.allowed(delta_.acl_of(*node), kPermAdmin, *c.request.auth)) return reject(KeeperCode::kNoAuth);
   KZ_PREP_TRY(const int32_t version, next_version(node->stat.aversion, q.version));
   node->zxid = c.zxid;
   node->stat.aversion = version;
@@ -275,27 +275,27 @@ Prep::Outcome Prep::set_acl(Context& c, SetAclRequest q) {
 }
 
 Prep::Outcome Prep::check(Context& c, const PathVersion& q) {
-  if (!path_valid(q.path)) return refuse(KeeperCode::kBadArguments);
+  if (!path_valid(q.path)) return reject(KeeperCode::kBadArguments);
   const std::optional<ChangeRecord> node = delta_.get(q.path);
-  if (!node) return refuse(KeeperCode::kNoNode);
-  if (!auth_.allowed(delta_.acl_of(*node), kPermRead, *c.request.auth)) return refuse(KeeperCode::kNoAuth);
+  if (!node) return reject(KeeperCode::kNoNode);
+  if (!auth_.allowed(delta_.acl_of(*node), kPermRead, *c.request.auth)) return reject(KeeperCode::kNoAuth);
   KZ_PREP_TRY(const int32_t version, next_version(node->stat.version, q.version));
   return TxnBody(CheckVersionTxn{q.path, version});
 }
 
 Prep::Outcome Prep::reconfig(Context& c, Reader& r) {
   ReconfigRequest q;
-  if (!jute::read(r, q, config_.jute)) return refuse(KeeperCode::kMarshallingError);
-  if (!config_.reconfig_enabled) return refuse(KeeperCode::kReconfigDisabled);
+  if (!jute::read(r, q, config_.jute)) return reject(KeeperCode::kMarshallingError);
+  if (!config_.reconfig_enabled) return reject(KeeperCode::kReconfigDisabled);
   KZ_PREP_CHECK(sessions_.check(c.request.session, c.request.owner));
   const Membership* membership = broadcast_ ? broadcast_->membership() : nullptr;
-  if (!membership) return refuse(KeeperCode::kUnimplemented);  // as a standalone server answers
+  if (!membership) return reject(KeeperCode::kUnimplemented);  // as on Apache's standalone server
   KZ_PREP_TRY(const QuorumConfig next,
               reconfigured(q, c.zxid, *membership, {config_.standalone_enabled, config_.multi_address_enabled}));
   std::optional<ChangeRecord> node = delta_.get(kConfigNode);
-  if (!node) return refuse(KeeperCode::kNoNode);
-  if (!auth_.allowed(delta_.acl_of(*node), kPermWrite, *c.request.auth)) return refuse(KeeperCode::kNoAuth);
-  // Always version -1: what changes is the version inside.
+  if (!node) return reject(KeeperCode::kNoNode);
+  if (!auth_.allowed(delta_.acl_of(*node), kPermWrite, *c.request.auth)) return reject(KeeperCode::kNoAuth);
+  // The znode version is always -1; the configuration text has its own version.
   const Slice text = Slice::copy_of(next.text());
   node->zxid = c.zxid;
   node->stat.version = -1;
@@ -308,7 +308,7 @@ Prep::Outcome Prep::reconfig(Context& c, Reader& r) {
 
 Prep::Outcome Prep::sub_op(Context& c, MultiOp& op) {
   if (auto* create_request = std::get_if<CreateRequest>(&op.request)) {
-    // The type follows from the flags: create2 becomes create, because 3.8 applies no create2 inside a multi.
+    // The flags determine the type. create2 becomes create, because 3.8 does not apply create2 inside a multi.
     op.type = create_request->flags == static_cast<int32_t>(CreateMode::kContainer) ? OpCode::kCreateContainer
                                                                                     : OpCode::kCreate;
     return create(c, op.type,
@@ -319,16 +319,16 @@ Prep::Outcome Prep::sub_op(Context& c, MultiOp& op) {
   KZ_PREP_CHECK(sessions_.check(c.request.session, c.request.owner));
   if (auto* set = std::get_if<SetDataRequest>(&op.request)) return set_data(c, std::move(*set));
   const auto* versioned = std::get_if<PathVersion>(&op.request);
-  if (!versioned) return refuse(KeeperCode::kMarshallingError);
+  if (!versioned) return reject(KeeperCode::kMarshallingError);
   return op.type == OpCode::kDelete ? remove(c, *versioned) : check(c, *versioned);
 }
 
 Prep::Outcome Prep::multi(Context& c, Reader& r) {
   auto ops = decode_multi(r, config_.jute);
-  if (!ops) return refuse(KeeperCode::kMarshallingError);
+  if (!ops) return reject(KeeperCode::kMarshallingError);
   if (!ops->empty() && std::holds_alternative<PathRequest>(ops->front().request)) {
     c.error_digest = true;
-    return refuse(KeeperCode::kMarshallingError);
+    return reject(KeeperCode::kMarshallingError);
   }
   MultiTxn txn;
   txn.txns.reserve(ops->size());
@@ -356,18 +356,20 @@ Prep::Outcome Prep::multi(Context& c, Reader& r) {
 
 Prep::Outcome Prep::close_session(Context& c) {
   std::vector<std::string> paths = tree_.ephemerals_of(c.request.session);
-  // Outstanding changes: deletions take theirs off the list, creations come onto it.
-  std::vector<std::string> gone, young;
+  // Account for outstanding changes: skip the nodes being deleted and add the ones being created.
+  std::vector<std::string> being_deleted, being_created;
   delta_.for_each([&](std::string_view path, const ChangeRecord& record) {
     if (record.deleted) {
-      gone.emplace_back(path);
+      being_deleted.emplace_back(path);
     } else if (record.stat.ephemeral_owner == c.request.session && c.request.session != 0) {
-      young.emplace_back(path);
+      being_created.emplace_back(path);
     }
   });
-  std::sort(gone.begin(), gone.end());
-  std::erase_if(paths, [&](const std::string& path) { return std::binary_search(gone.begin(), gone.end(), path); });
-  paths.insert(paths.end(), young.begin(), young.end());
+  std::sort(being_deleted.begin(), being_deleted.end());
+  std::erase_if(paths, [&](const std::string& path) {
+    return std::binary_search(being_deleted.begin(), being_deleted.end(), path);
+  });
+  paths.insert(paths.end(), being_created.begin(), being_created.end());
   std::sort(paths.begin(), paths.end());
   paths.erase(std::unique(paths.begin(), paths.end()), paths.end());
   for (const std::string& path : paths) {
@@ -376,7 +378,8 @@ Prep::Outcome Prep::close_session(Context& c) {
     if (parent) delete_record(c, path, parent_name, std::move(*parent));
   }
   sessions_.set_closing(c.request.session);
-  // Followers refuse a longer packet. What the list lacks each server finds itself, as before 3.6.
+  // Followers reject an oversized packet. Without the list, each server finds the ephemeral nodes itself, as before
+  // 3.6.
   int64_t bytes = 0;
   for (const std::string& path : paths) bytes += 4 + std::ssize(path);
   if (bytes > config_.jute.item_max()) paths.clear();

@@ -1,14 +1,16 @@
-// Prep: turns a write request into the transaction that will be logged, checked against the tree as it will be when the
-// outstanding transactions have been applied. A failed write is a transaction too (type error): it takes a zxid.
-// Source: PrepRequestProcessor @ 3.8.0 (the order of its checks is what clients see). Only where zxids are given out.
+// Prep converts a write request into a transaction. It validates the request against the tree plus all outstanding
+// changes. A failed write becomes an error transaction and also uses a zxid. Only a leader or standalone server uses
+// it.
+// Source: PrepRequestProcessor @ 3.8.0. Keep its order of checks, which determines the error that clients see.
 // Owned by the pipeline; not thread-safe.
 #pragma once
+#include "core/base/check.h"
+#include "core/zk/config/config.h"
 #include "core/zk/pipeline/auth.h"
 #include "core/zk/pipeline/broadcast.h"
-#include "core/zk/config/config.h"
-#include "core/zk/tree/delta.h"
-#include "core/zk/protocol/multi.h"
 #include "core/zk/pipeline/session.h"
+#include "core/zk/protocol/multi.h"
+#include "core/zk/tree/delta.h"
 
 namespace kz::zk {
 
@@ -18,12 +20,12 @@ struct PrepRequest {
   OpCode type = OpCode::kError;
   Slice body;  // after the request header
   const Ids* auth = nullptr;
-  uint64_t owner = 0;  // who owns the session (this server, or a learner's handler); 0: not checked
+  uint64_t owner = 0;  // the server that received the request, for SessionTracker::check; 0: not checked
 };
 
 class Prep {
  public:
-  // broadcast: asked who the members are when they shall change; null: nobody is.
+  // `broadcast` provides the membership for reconfig requests. If it is null, they fail with Unimplemented.
   Prep(const ZooConfig& config, DataTree& tree, SessionTracker& sessions, const Authenticator& auth,
        const Broadcast* broadcast = nullptr)
       : config_(config),
@@ -34,13 +36,16 @@ class Prep {
         delta_(tree),
         last_zxid_(tree.last_zxid()) {}
 
-  // The next transaction. Never fails: what is refused becomes an error transaction.
+  // Prepares the next transaction. A rejected request becomes an error transaction.
   Proposal prepare(const PrepRequest& request, int64_t wall_ms);
-  // Committed and applied to the tree.
+  // Discards the outstanding changes up to `zxid`, which have been applied to the tree.
   void applied(Zxid zxid) { delta_.applied(zxid); }
   Zxid last_zxid() const { return last_zxid_; }
-  // The epoch of a new leader, or what recovery found. Nothing may be outstanding.
-  void set_last_zxid(Zxid zxid) { last_zxid_ = zxid; }
+  // Sets the zxid after which numbering continues. Requires that no change is outstanding.
+  void set_last_zxid(Zxid zxid) {
+    KZ_ASSERT(delta_.empty());
+    last_zxid_ = zxid;
+  }
   const Delta& delta() const { return delta_; }
 
  private:

@@ -4,10 +4,10 @@
 #include <charconv>
 
 #include "core/base/log.h"
+#include "core/bytes/reader.h"
 #include "core/text/properties.h"
 #include "core/text/text.h"
 #include "core/text/utf8.h"
-#include "core/bytes/reader.h"
 
 namespace kz::zk {
 namespace {
@@ -17,7 +17,7 @@ const log::Logger& logger() {
   return l;
 }
 
-// Parts between separators, trimmed, without the empty ones.
+// Splits a list, trims the items and drops empty ones.
 std::vector<std::string_view> split_list(std::string_view s, char separator) {
   std::vector<std::string_view> out;
   while (true) {
@@ -36,8 +36,8 @@ std::optional<ServerId> server_id(std::string_view s) {
   return id;
 }
 
-// Wildcard and loopback addresses say nothing about which machine is meant.
-bool telling(const HostPort& a) {
+// Wildcard and loopback addresses do not identify a host.
+bool identifies_host(const HostPort& a) {
   return a.host != "0.0.0.0" && a.host != "::" && a.host != "localhost" && a.host != "::1" &&
          !a.host.starts_with("127.");
 }
@@ -49,7 +49,7 @@ std::vector<HostPort> addresses_of(const QuorumServer& server) {
     out.push_back(a.election);
   }
   if (server.client) out.push_back(*server.client);
-  std::erase_if(out, [](const HostPort& a) { return !telling(a); });
+  std::erase_if(out, [](const HostPort& a) { return !identifies_host(a); });
   return out;
 }
 
@@ -59,7 +59,7 @@ bool share_an_address(const QuorumServer& a, const QuorumServer& b) {
                              [&](const HostPort& mine) { return std::ranges::find(others, mine) != others.end(); });
 }
 
-std::expected<QuorumConfig, KeeperCode> whole(std::string text, const ReconfigRules& rules) {
+std::expected<QuorumConfig, KeeperCode> bulk_reconfig(std::string text, const ReconfigRules& rules) {
   std::ranges::replace(text, ',', '\n');
   const auto properties = parse_properties(text);
   if (!properties) return std::unexpected(KeeperCode::kMarshallingError);
@@ -90,8 +90,8 @@ std::expected<QuorumConfig, KeeperCode> whole(std::string text, const ReconfigRu
   return out;
 }
 
-std::expected<QuorumConfig, KeeperCode> changed(const ReconfigRequest& request, const QuorumConfig& last,
-                                                const ReconfigRules&) {
+std::expected<QuorumConfig, KeeperCode> incremental_reconfig(const ReconfigRequest& request, const QuorumConfig& last,
+                                                             const ReconfigRules&) {
   if (last.hierarchical()) {
     logger().warn("Incremental reconfiguration requested but last configuration seen has a non-majority quorum system");
     return std::unexpected(KeeperCode::kBadArguments);
@@ -141,10 +141,12 @@ std::expected<QuorumConfig, KeeperCode> reconfigured(const ReconfigRequest& requ
                   static_cast<uint64_t>(request.cur_config_id), static_cast<uint64_t>(last.version));
     return std::unexpected(KeeperCode::kBadVersion);
   }
-  auto next = request.new_members ? whole(*request.new_members, rules) : changed(request, last, rules);
+  auto next =
+      request.new_members ? bulk_reconfig(*request.new_members, rules) : incremental_reconfig(request, last, rules);
   if (!next) return next;
   next->version = zxid;
-  if (std::string repaired; repair_utf8(next->text(), repaired)) {  // it would be read back as other host names
+  // invalid bytes would be read back as different host names
+  if (std::string repaired; repair_utf8(next->text(), repaired)) {
     logger().warn("Reconfiguration failed: the server list is not valid UTF-8");
     return std::unexpected(KeeperCode::kBadArguments);
   }
@@ -178,7 +180,7 @@ std::optional<QuorumConfig> config_of_reconfig(const Slice& payload) {
   if (!set || !set->data) return std::nullopt;
   auto config = parse_quorum_config(set->data->text());
   if (config) return std::move(*config);
-  logger().error("A reconfig transaction whose configuration cannot be read: {}", config.error());
+  logger().error("Cannot parse the configuration in a reconfig transaction: {}", config.error());
   return std::nullopt;
 }
 

@@ -1,25 +1,25 @@
-// Dynamic reconfiguration: which configuration a reconfig request asks for, and why it is refused.
+// Validates reconfig requests and computes the new configuration.
 // Source: PrepRequestProcessor.pRequest2Txn (OpCode.reconfig), QuorumPeerConfig.parseDynamicConfig @ 3.8.0.
-// Pure functions; Membership is implemented by whoever knows the ensemble.
+// Pure functions.
 #pragma once
 #include <expected>
 #include <optional>
 
 #include "core/base/ids.h"
+#include "core/zk/config/quorum_config.h"
 #include "core/zk/protocol/error.h"
 #include "core/zk/protocol/proto.h"
-#include "core/zk/config/quorum_config.h"
 #include "core/zk/protocol/txn.h"
 
 namespace kz::zk {
 
-// What a leader knows of its ensemble.
+// A leader's view of its ensemble.
 class Membership {
  public:
   virtual ~Membership() = default;
-  virtual const QuorumConfig& config() const = 0;     // in force
-  virtual const QuorumConfig& last_seen() const = 0;  // proposed last; the same version when nothing is under way
-  // Are enough voters of that configuration connected and up to date, this server included?
+  virtual const QuorumConfig& config() const = 0;     // the committed configuration
+  virtual const QuorumConfig& last_seen() const = 0;  // the last proposed one; equals config() when none is pending
+  // Returns true if this server and its synced followers form a quorum of `config`.
   virtual bool quorum_synced(const QuorumConfig& config) const = 0;
 };
 
@@ -28,12 +28,13 @@ struct ReconfigRules {
   bool multi_address_enabled = false;
 };
 
-// The configuration that the request asks for, its version being zxid. Errors: ReconfigInProgress, BadVersion,
-// BadArguments, MarshallingError (numbers that are none, as Java answers), NewConfigNoQuorum.
+// Returns the requested configuration, with `zxid` as its version. Errors: ReconfigInProgress, BadVersion,
+// BadArguments, NewConfigNoQuorum, and, as in Apache, MarshallingError for an invalid number.
 std::expected<QuorumConfig, KeeperCode> reconfigured(const ReconfigRequest& request, Zxid zxid,
                                                      const Membership& membership, const ReconfigRules& rules);
 
-// The configuration that a logged transaction proposes; nullopt when it is no reconfig (told by the header alone).
+// Returns the configuration that a transaction proposes, or nullopt if it is not a reconfig. Other types are not
+// decoded.
 std::optional<QuorumConfig> config_of_reconfig(const Slice& payload);
 
 }  // namespace kz::zk

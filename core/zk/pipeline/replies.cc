@@ -1,10 +1,10 @@
-// Pipeline: what is answered to reads and to applied writes.
+// Pipeline: executes reads and builds the responses to reads and applied writes.
 #include <algorithm>
 
 #include "core/zk/pipeline/connection.h"
+#include "core/zk/pipeline/pipeline.h"
 #include "core/zk/protocol/multi.h"
 #include "core/zk/protocol/path.h"
-#include "core/zk/pipeline/pipeline.h"
 
 namespace kz::zk {
 
@@ -130,7 +130,7 @@ void Pipeline::reply_to_write(Connection& c, const Entry& entry, const Txn& txn,
         break;
       }
       case OpCode::kMulti: {
-        // Errors of a multi are in its body alone.
+        // A multi reports its errors only in the body.
         err = KeeperCode::kOk;
         std::vector<MultiResult> results;
         results.reserve(result.multi.size());
@@ -150,29 +150,29 @@ void Pipeline::reply_to_write(Connection& c, const Entry& entry, const Txn& txn,
 }
 
 void Pipeline::reply_to_read(Connection& c, const Entry& entry, Now now, Effects& out) {
-  if (entry.refused == KeeperCode::kNoAuth || entry.refused == KeeperCode::kInvalidAcl) {
-    // The eager check's, with the zxid that Java gives it.
-    return reply_header(c, {entry.header.xid, 0, static_cast<int32_t>(entry.refused)}, out);
+  if (entry.error == KeeperCode::kNoAuth || entry.error == KeeperCode::kInvalidAcl) {
+    // The eager ACL check failed. Apache responds with zxid 0 in this case.
+    return reply_header(c, {entry.header.xid, 0, static_cast<int32_t>(entry.error)}, out);
   }
-  if (entry.refused != KeeperCode::kOk) {
+  if (entry.error != KeeperCode::kOk) {
     scratch_.clear();
-    return reply(c, entry.header, entry.refused, entry.received, now, out);
+    return reply(c, entry.header, entry.error, entry.received, now, out);
   }
   if (static_cast<OpCode>(entry.header.type) == OpCode::kCloseSession) {
     return close_local(c, entry.header, entry.received, now, out);
   }
-  if (drop_if_outgrown(c, out)) return;
+  if (drop_if_responses_too_large(c, out)) return;
   Reader r(entry.frame);
   r.skip(8);
   scratch_.clear();
   const KeeperCode session = sessions_.check(c.session, SessionTracker::kHere);
-  // The client is elsewhere by now: no answer of this connection may reach it (ZOOKEEPER-710).
+  // The session has moved to another server, so this connection must not respond (ZOOKEEPER-710).
   if (session == KeeperCode::kSessionMoved) return drop(c, out);
   const auto op = static_cast<OpCode>(entry.header.type);
   const KeeperCode err = session == KeeperCode::kOk ? read(c, op, r, out) : session;
-  // A multiRead that fails in the middle shows what came before.
+  // A multiRead that fails midway returns the earlier results.
   if (err != KeeperCode::kOk && op != OpCode::kMultiRead) scratch_.clear();
-  c.round.answered += scratch_.size();
+  c.round.responded += scratch_.size();
   reply(c, entry.header, err, entry.received, now, out);
 }
 
@@ -263,7 +263,7 @@ KeeperCode Pipeline::read_ephemerals(const Connection& c, Reader& r) {
 KeeperCode Pipeline::who_am_i(const Connection& c) {
   WhoAmIResponse response;
   Ids ids = c.auth;
-  std::sort(ids.begin(), ids.end());  // Java's is a hash set; a fixed order is kinder
+  std::sort(ids.begin(), ids.end());  // Apache's order is unspecified; sort for stable output
   for (const Id& id : ids) response.client_info.push_back(Authenticator::client_info(id));
   jute::Encoder(scratch_).put(response);
   return KeeperCode::kOk;
@@ -275,7 +275,7 @@ KeeperCode Pipeline::read_node(Connection& c, OpCode op, const PathRequest& q, B
   if (op == OpCode::kExists) {
     if (q.path.find('\0') != std::string::npos) return KeeperCode::kBadArguments;
     const Node* found = tree.find(q.path);
-    // Since 3.8.4 (ZOOKEEPER-2590); without a watch for who may not look.
+    // exists requires read permission since 3.8.4 (ZOOKEEPER-2590). A denied request sets no watch.
     if (found && !auth_.allowed(tree.acl_of(*found), kPermRead, c.auth)) return KeeperCode::kNoAuth;
     if (q.watch) watches_.data.add(q.path, c.id, WatchMode::kStandard);
     if (!found) return KeeperCode::kNoNode;
@@ -324,11 +324,12 @@ KeeperCode Pipeline::read_acl(const Connection& c, const std::string& path) {
 KeeperCode Pipeline::read_many(Connection& c, Reader& r) {
   const auto ops = decode_multi(r, config_.jute);
   if (!ops) return KeeperCode::kMarshallingError;
-  // Twenty bytes ask for another copy of the largest node. Java's client takes no answer above its jute.maxbuffer.
+  // Limit the response, because each 20-byte op can request another copy of the largest node. The Java client rejects
+  // responses above its jute.maxbuffer anyway.
   const auto bytes_max = 4 * static_cast<size_t>(config_.jute.max_buffer);
   for (const MultiOp& op : *ops) {
     if (scratch_.size() > bytes_max) {
-      log_.warn("The answer to a multiRead of /{} takes more than {} bytes: read less at once, or raise jute.maxbuffer",
+      log_.warn("The multiRead response to /{} exceeds {} bytes: read fewer nodes per request, or raise jute.maxbuffer",
                 c.stats.ip, bytes_max);
       scratch_.clear();
       return KeeperCode::kMarshallingError;
@@ -339,7 +340,7 @@ KeeperCode Pipeline::read_many(Connection& c, Reader& r) {
       return KeeperCode::kMarshallingError;
     }
     Buffer body;
-    // The watch flag means nothing here, as in Java.
+    // The watch flag is ignored, as in Apache.
     const KeeperCode err = read_node(c, op.type, {q->path, false}, body);
     const bool ok = err == KeeperCode::kOk;
     const OpCode type = ok ? op.type : OpCode::kError;

@@ -44,7 +44,7 @@ void SessionTracker::place(SessionId id, Session& session, int64_t bucket_ms) {
   if (bucket_ms != 0) buckets_[bucket_ms].insert(id);
 }
 
-// Ids begin with the wall clock; one that was put back must not give out a living session's.
+// Ids are derived from the wall clock. Skip ids in use, in case the clock was set back.
 SessionId SessionTracker::next_id() {
   while (sessions_.contains(next_id_)) ++next_id_;
   return next_id_++;
@@ -82,7 +82,7 @@ void SessionTracker::upgrade(SessionId id) {
 // A learner leaves the expiry of global sessions to its leader.
 void SessionTracker::touch(SessionId id, Session& session, int32_t timeout_ms, Now now) {
   const bool expires_here = session.local || role_ != Role::kLearner;
-  session.spared = false;
+  session.extended = false;
   place(id, session, expires_here ? bucket_of(now.mono.ns / 1'000'000 + timeout_ms) : 0);
 }
 
@@ -140,7 +140,7 @@ KeeperCode SessionTracker::check(SessionId id, uint64_t owner) {
   const auto it = sessions_.find(id);
   if (it != sessions_.end()) return check(it->second, owner);
   if (role_ == Role::kStandalone) return KeeperCode::kUnknownSession;
-  // The id's first byte names the server that made it.
+  // The first byte of a session id identifies the server that created it.
   return local_sessions_ && (id >> 56) != server_ && !closed_.contains(id) ? KeeperCode::kOk
                                                                            : KeeperCode::kSessionExpired;
 }
@@ -176,13 +176,13 @@ std::vector<SessionId> SessionTracker::expire(Now now) {
   const int64_t now_ms = now.mono.ns / 1'000'000;
   while (!buckets_.empty() && buckets_.begin()->first <= now_ms) {
     const auto bucket = buckets_.extract(buckets_.begin());
-    // This server stood still, and has yet to read what its clients said meanwhile.
+    // If this server was stalled, it has not yet read the pings that arrived in the meantime.
     const bool stalled = now_ms - bucket.key() > tick_ms_;
     for (const SessionId id : bucket.mapped()) {
       Session& session = sessions_.at(id);
       session.bucket_ms = 0;
       if (session.closing) continue;
-      if (stalled && !std::exchange(session.spared, true)) {
+      if (stalled && !std::exchange(session.extended, true)) {
         place(id, session, bucket_of(now_ms));
         continue;
       }

@@ -1,7 +1,7 @@
-// SessionTracker: live sessions and their expiry, in buckets of one tick; ids and passwords by ZooKeeper's exact rule.
-// Of an ensemble's sessions a server expires its local ones (no transaction told anybody of them), the leader the
-// global ones too. Source: SessionTrackerImpl, UpgradeableSessionTracker, LeaderSessionTracker, LearnerSessionTracker,
-// ExpiryQueue, ZooKeeperServer.generatePasswd @ 3.8.0.
+// SessionTracker tracks live sessions and expires them in buckets of one tick. It generates ids and passwords exactly
+// as Apache does. In an ensemble, each server expires its local sessions, and the leader also expires the global ones.
+// Source: SessionTrackerImpl, UpgradeableSessionTracker, LeaderSessionTracker, LearnerSessionTracker, ExpiryQueue,
+// ZooKeeperServer.generatePasswd @ 3.8.0.
 // Owned by the pipeline; not thread-safe.
 #pragma once
 #include <array>
@@ -22,40 +22,43 @@ namespace kz::zk {
 using SessionPassword = std::array<std::byte, 16>;
 // The password of a session is a function of its id, the same on every server of an ensemble.
 SessionPassword session_password(SessionId id);
-// The first id that a server gives out: (server id << 56) | ((elapsed ms << 24) >>> 8).
+// Returns a server's first session id: (server id << 56) | ((elapsed ms << 24) >>> 8).
 SessionId initial_session_id(ServerId server, int64_t elapsed_ms);
 
 class SessionTracker {
  public:
   enum class Role : uint8_t { kStandalone, kLeader, kLearner };
-  // tick_ms: the width of a bucket. local_sessions: other servers have local ones, which a leader cannot know.
+  // `tick_ms` is the width of a bucket. `local_sessions` means that other servers may have sessions unknown to the
+  // leader.
   SessionTracker(ServerId server, int32_t tick_ms, Now now, Role role = Role::kStandalone, bool local_sessions = false);
 
-  SessionId create(int32_t timeout_ms, Now now);        // a new id, tracked
-  SessionId create_local(int32_t timeout_ms, Now now);  // the same, of this server alone
-  // Known from the database or from a createSession txn: global. Keeps a session that is there (its timeout is set).
+  SessionId create(int32_t timeout_ms, Now now);        // creates a global session
+  SessionId create_local(int32_t timeout_ms, Now now);  // creates a local session
+  // Tracks a global session from the database or a createSession transaction. An existing session gets the new timeout.
   void track(SessionId id, int32_t timeout_ms, Now now);
-  // A local session becomes global; its createSession is on its way.
+  // Makes a local session global. The caller submits its createSession.
   void upgrade(SessionId id);
   void remove(SessionId id);
-  // A request or ping. False when the session is unknown or closing.
+  // Extends a session after a request or ping. Returns false if the session is unknown or closing.
   bool touch(SessionId id, int32_t timeout_ms, Now now);
   void set_closing(SessionId id);
   bool known(SessionId id) const { return sessions_.contains(id); }
   bool closing(SessionId id) const;
   int32_t timeout_ms(SessionId id) const;  // 0 when unknown
-  // May the session write? kUnknownSession (standalone), kSessionExpired (closing; closed lately; unknown to a leader
-  // and no other server's local one), kSessionMoved (owned by another server), kOk. The first owner that asks takes a
-  // session without one. owner: this server (kHere) or a learner's handler; 0: not checked.
-  static constexpr uint64_t kHere = 1;
+  static constexpr uint64_t kHere = 1;     // the owner id of this server
+  // Checks that a session may send a request through `owner` (kHere, a learner's id, or 0 to skip the owner check).
+  // A session without an owner is assigned to `owner`. Errors:
+  // - kUnknownSession: the session is unknown to a standalone server.
+  // - kSessionExpired: it is closing, or it is unknown and cannot be a local session of another server.
+  // - kSessionMoved: another server owns it.
   KeeperCode check(SessionId id, uint64_t owner);
-  // The same for what only a global session may do (ephemerals): kSessionExpired for all others.
+  // Like check(), but fails with kSessionExpired unless the session is global. Used for ephemeral nodes.
   KeeperCode check_global(SessionId id, uint64_t owner);
   void set_owner(SessionId id, uint64_t owner);
 
-  TimePoint deadline() const;  // when expire() has work; TimePoint::max() when never
-  // Sessions whose bucket is over; they are marked closing and leave their bucket. Sorted. Asked late by more than a
-  // tick it gives each of them another tick, once.
+  TimePoint deadline() const;  // when expire() is next due, or TimePoint::max()
+  // Returns the expired sessions, sorted, and marks them as closing. If the call is more than a tick late, each session
+  // first gets one more tick.
   std::vector<SessionId> expire(Now now);
 
   size_t size() const { return sessions_.size(); }
@@ -72,9 +75,9 @@ class SessionTracker {
     int32_t timeout_ms = 0;
     bool closing = false;
     bool local = false;
-    bool spared = false;  // from an expiry that came late
+    bool extended = false;  // already extended once because expire() ran late
     uint64_t owner = 0;
-    int64_t bucket_ms = 0;  // 0: in none
+    int64_t bucket_ms = 0;  // 0: in no bucket
   };
   SessionId next_id();
   int64_t bucket_of(int64_t ms) const { return (ms / tick_ms_ + 1) * tick_ms_; }
@@ -90,8 +93,8 @@ class SessionTracker {
   size_t local_count_ = 0;
   SessionId next_id_;
   boost::unordered_flat_map<SessionId, Session> sessions_;
-  // Closed lately: with local sessions a leader could not tell them from another server's, and a write may be on its
-  // way for long.
+  // Recently closed sessions. Without this set, a leader would mistake a delayed write of a closed session for one from
+  // another server's local session.
   static constexpr size_t kClosedKept = 65536;
   boost::unordered_flat_set<SessionId> closed_;
   std::deque<SessionId> closed_order_;

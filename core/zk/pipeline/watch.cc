@@ -11,7 +11,7 @@ void WatchManager::add(std::string_view path, ConnId conn, WatchMode mode) {
   if (it == by_path_.end()) it = by_path_.try_emplace(std::string(path)).first;
   const auto [watcher, added] = it->second.try_emplace(conn, mode);
   if (!added) {
-    // The last mode wins, as in Java: a plain watch set again over a persistent one replaces it.
+    // As in Apache, the last mode wins: a standard watch replaces a persistent one.
     if (watcher->second == WatchMode::kPersistentRecursive) --recursive_;
     watcher->second = mode;
   }
@@ -57,19 +57,19 @@ void WatchManager::remove_all(ConnId conn) {
 
 std::vector<ConnId> WatchManager::trigger(std::string_view path, EventType type, const WatchSink& sink,
                                           const std::vector<ConnId>* suppress) {
-  std::vector<ConnId> told;
-  if (by_path_.empty()) return told;
+  std::vector<ConnId> notified;
+  if (by_path_.empty()) return notified;
   if (const auto it = by_path_.find(path); it != by_path_.end()) {
-    std::vector<ConnId> spent;
+    std::vector<ConnId> one_time;
     for (const auto& [conn, mode] : it->second) {
       if (mode == WatchMode::kPersistentRecursive) {
-        if (type != EventType::kNodeChildrenChanged) told.push_back(conn);
+        if (type != EventType::kNodeChildrenChanged) notified.push_back(conn);
         continue;
       }
-      told.push_back(conn);
-      if (mode == WatchMode::kStandard) spent.push_back(conn);
+      notified.push_back(conn);
+      if (mode == WatchMode::kStandard) one_time.push_back(conn);
     }
-    for (const ConnId conn : spent) {
+    for (const ConnId conn : one_time) {
       it->second.erase(conn);
       const auto paths = by_conn_.find(conn);
       paths->second.erase(paths->second.find(path));
@@ -83,17 +83,17 @@ std::vector<ConnId> WatchManager::trigger(std::string_view path, EventType type,
       const auto it = by_path_.find(above);
       if (it == by_path_.end()) continue;
       for (const auto& [conn, mode] : it->second) {
-        if (mode == WatchMode::kPersistentRecursive) told.push_back(conn);
+        if (mode == WatchMode::kPersistentRecursive) notified.push_back(conn);
       }
     }
   }
-  std::sort(told.begin(), told.end());
-  told.erase(std::unique(told.begin(), told.end()), told.end());
+  std::sort(notified.begin(), notified.end());
+  notified.erase(std::unique(notified.begin(), notified.end()), notified.end());
   std::vector<ConnId> others;
-  if (suppress) std::ranges::set_difference(told, *suppress, std::back_inserter(others));
-  const std::vector<ConnId>& now = suppress ? others : told;
+  if (suppress) std::ranges::set_difference(notified, *suppress, std::back_inserter(others));
+  const std::vector<ConnId>& now = suppress ? others : notified;
   if (!now.empty()) sink({type, path, now});
-  return told;
+  return notified;
 }
 
 size_t WatchManager::watch_count() const {
@@ -152,8 +152,8 @@ void Watches::created(std::string_view path, const WatchSink& sink) {
 }
 
 void Watches::deleted(std::string_view path, const WatchSink& sink) {
-  const std::vector<ConnId> told = data.trigger(path, EventType::kNodeDeleted, sink);
-  child.trigger(path, EventType::kNodeDeleted, sink, &told);
+  const std::vector<ConnId> notified = data.trigger(path, EventType::kNodeDeleted, sink);
+  child.trigger(path, EventType::kNodeDeleted, sink, &notified);
   child.trigger(shown(parent_path(path)), EventType::kNodeChildrenChanged, sink);
 }
 

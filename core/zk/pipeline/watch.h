@@ -1,6 +1,7 @@
-// Watches of this server's connections, and which of them a change fires.
-// Java keeps two managers (data and child), persistent watches being in both; the order of delivery and the rule that a
-// deletion tells one watcher once follow from that. Source: WatchManager, DataTree.deleteNode @ 3.8.0.
+// Stores the watches of this server's connections and determines which ones a change triggers.
+// As in Apache, there are separate managers for data and child watches, and a persistent watch is in both. This
+// determines the order of events. A deletion notifies each watcher only once.
+// Source: WatchManager, DataTree.deleteNode @ 3.8.0.
 // Owned by the pipeline; not thread-safe.
 #pragma once
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -17,25 +18,25 @@
 
 namespace kz::zk {
 
-// Watches that fired: what, and to whom. One event however many are told: what it takes is done once.
+// One event and all of its recipients, so that the event is encoded only once.
 struct WatchEvent {
   EventType type;
-  std::string_view path;          // valid during the callback, as the connections
+  std::string_view path;          // like `conns`, valid only during the callback
   std::span<const ConnId> conns;  // ascending, at least one
 };
 using WatchSink = std::function<void(const WatchEvent&)>;
 
 enum class WatchMode : uint8_t { kStandard, kPersistent, kPersistentRecursive };
 
-// One of the two managers.
+// Holds either the data watches or the child watches.
 class WatchManager {
  public:
   void add(std::string_view path, ConnId conn, WatchMode mode);
   bool has(std::string_view path, ConnId conn) const;
   bool remove(std::string_view path, ConnId conn);
   void remove_all(ConnId conn);
-  // Tells the watchers of path (and recursive ones above it), except those in `suppress`, in ascending order of
-  // connection; the set of those told is returned. One-shot watches of path are gone afterwards.
+  // Notifies the watchers of `path` and the recursive watchers of its ancestors, except those in `suppress`. Removes
+  // the one-time watches on `path`. Returns all matching connections in ascending order.
   std::vector<ConnId> trigger(std::string_view path, EventType type, const WatchSink& sink,
                               const std::vector<ConnId>* suppress = nullptr);
   size_t watch_count() const;  // pairs of connection and path

@@ -1,5 +1,4 @@
-// Records that say what a znode is and who may do what with it, on the wire and on disk. Source: zookeeper.jute
-// @ 3.8.0.
+// The jute records for ACLs and znode metadata, used on the wire and on disk. Source: zookeeper.jute @ 3.8.0.
 #pragma once
 #include <compare>
 #include <cstdint>
@@ -32,7 +31,7 @@ struct Acl {
 using AclList = std::vector<Acl>;
 inline AclList open_acl() { return {{kPermAll, {"world", "anyone"}}}; }
 
-// As sent to clients: cversion and ephemeralOwner are derived (tree.h).
+// The stat sent to clients. cversion and ephemeralOwner are derived from the stored values (tree.h).
 struct Stat {
   int64_t czxid = 0, mzxid = 0, ctime = 0, mtime = 0;
   int32_t version = 0, cversion = 0, aversion = 0;
@@ -55,7 +54,7 @@ struct Stat {
   friend bool operator==(const Stat&, const Stat&) = default;
 };
 
-// As stored: snapshots, digests.
+// The stat stored in snapshots and hashed into digests.
 struct StatPersisted {
   int64_t czxid = 0, mzxid = 0, ctime = 0, mtime = 0;
   int32_t version = 0, cversion = 0, aversion = 0;

@@ -20,7 +20,7 @@ std::string md5(std::string_view data) {
   return {reinterpret_cast<const char*>(hash.data()), size};
 }
 
-// UTF-8 whose characters all are in ISO 8859-1 is hashed in that (RFC 2831, 2.1.2.1).
+// A string that fits ISO 8859-1 is hashed in that encoding (RFC 2831, 2.1.2.1).
 std::string hashed_form(const std::string& utf8) {
   std::string out;
   for (size_t i = 0; i < utf8.size(); ++i) {
@@ -38,7 +38,7 @@ std::string hashed_form(const std::string& utf8) {
 
 using Directives = std::map<std::string, std::string, std::less<>>;
 
-// key=value or key="quoted \" value", separated by commas. Null when malformed or when a key comes twice.
+// Parses comma-separated key=value or key="quoted \" value" pairs. Returns nullopt for bad syntax or a duplicate key.
 std::optional<Directives> parse_directives(std::string_view text) {
   Directives out;
   const auto skip_space = [&] {
@@ -71,7 +71,7 @@ std::optional<Directives> parse_directives(std::string_view text) {
       while (value.ends_with(' ')) value.pop_back();
       text.remove_prefix(end);
     }
-    // Only these may repeat, and of them the first counts.
+    // Only these keys may repeat. The first value is used.
     const bool repeats = key == "realm" || key == "auth-param";
     if (!out.emplace(std::move(key), std::move(value)).second && !repeats) return std::nullopt;
   }
@@ -115,7 +115,7 @@ std::string directive_value(const Directives& directives, std::string_view key) 
 std::string sasl_nonce(std::string_view random_bytes) { return hex_text(random_bytes); }
 
 SaslStep DigestMd5Server::step(std::string_view response) {
-  if (over_) return failed("the exchange is over");
+  if (over_) return failed("the exchange has already ended");
   if (!challenged_) {
     challenged_ = true;
     return {SaslStep::Kind::kContinue,
@@ -135,13 +135,13 @@ SaslStep DigestMd5Server::step(std::string_view response) {
   x.utf8 = directives->contains("charset");
   const std::string qop = directive_value(*directives, "qop");
   if (x.realm != service_.server) return failed("unknown realm " + quoted(x.realm));
-  if (x.nonce != nonce_) return failed("the response is to another challenge");
-  // As Java: whatever the count says, the digest is that of the first use.
+  if (x.nonce != nonce_) return failed("the nonce does not match the challenge");
+  // As in Java, the digest always uses a nonce count of 1, regardless of nc.
   if (x.cnonce.empty() || !directives->contains("nc")) return failed("no cnonce or no nonce count");
   if (x.uri != uri_of(service_)) return failed("digest-uri is " + quoted(x.uri) + ", not " + quoted(uri_of(service_)));
-  if (!qop.empty() && qop != "auth") return failed("quality of protection " + quoted(qop));
+  if (!qop.empty() && qop != "auth") return failed("unsupported quality of protection " + quoted(qop));
   const auto user = users_.find(x.user);
-  // An unknown user takes the same way as a wrong password.
+  // Handle an unknown user like a wrong password, so that timing does not reveal which users exist.
   x.password = user == users_.end() ? nonce_ : user->second;
   const std::string expected = x.digest("AUTHENTICATE");
   const std::string given = directive_value(*directives, "response");
@@ -168,10 +168,11 @@ SaslStep DigestMd5Client::step(std::string_view challenge) {
   const auto realm = directives->find("realm");
   x.realm = realm == directives->end() ? service_.server : realm->second;
   x.utf8 = directives->contains("charset");
-  if (x.nonce.empty()) return failed("a challenge without a nonce");
-  if (directive_value(*directives, "algorithm") != "md5-sess") return failed("the server offers no md5-sess");
+  if (x.nonce.empty()) return failed("the challenge has no nonce");
+  if (directive_value(*directives, "algorithm") != "md5-sess") return failed("the server does not offer md5-sess");
   const std::string qop = directive_value(*directives, "qop");
-  if (!qop.empty() && ("," + qop + ",").find(",auth,") == std::string::npos) return failed("the server wants " + qop);
+  if (!qop.empty() && ("," + qop + ",").find(",auth,") == std::string::npos)
+    return failed("the server requires quality of protection " + qop);
   std::string out;
   if (x.utf8) out = "charset=utf-8,";
   out += "username=" + quoted(x.user) + ",realm=" + quoted(x.realm) + ",nonce=" + quoted(x.nonce) +

@@ -44,7 +44,7 @@ enum class KeeperCode : int32_t {
 #undef X
 };
 
-// "NoNode", as in KeeperErrorCode = NoNode for /path; "Unknown" for numbers that are not in the table.
+// Returns the name used in "KeeperErrorCode = NoNode for /path", or "Unknown" for a code that is not in the table.
 const char* keeper_code_name(KeeperCode code);
 
 }  // namespace kz::zk

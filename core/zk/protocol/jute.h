@@ -1,10 +1,10 @@
-// Jute: ZooKeeper's record encoding, as visitors over a record's fields() list (no versions, no tags, no lengths).
+// Jute, ZooKeeper's record encoding, implemented as visitors over a record's fields(). It has no versions or tags.
 //   byte, boolean: 1; int, long, float, double: 4, 8, 4, 8 big endian; ustring, buffer: int length (-1 = null) + bytes;
 //   vector: int count (-1 = null) + items; record: its fields in order.
 // Source: BinaryInputArchive, BinaryOutputArchive @ 3.8.0.
 //
-// C++ types: std::string and std::vector stand where null has no meaning (a null string or vector
-// reads as empty); std::optional of them, and std::optional<Slice> for buffers, keep null and empty apart.
+// A null string or vector is read into std::string or std::vector as empty. Where null differs from empty, fields use
+// std::optional (std::optional<Slice> for buffers).
 #pragma once
 #include <algorithm>
 #include <concepts>
@@ -25,14 +25,14 @@ namespace kz::zk {
 using NullableBytes = std::optional<Slice>;
 using NullableString = std::optional<std::string>;
 
-// jute.maxbuffer and its slack: a server refuses requests with a string or buffer above max_buffer + extra_size.
+// jute.maxbuffer and jute.maxbuffer.extrasize. A server rejects a request with a string or buffer above their sum.
 struct JuteLimits {
   int64_t max_buffer = 0xfffff;
   int64_t extra_size = 0xfffff;
   int64_t item_max() const { return max_buffer + extra_size; }
 };
-// For all that is no request: what was accepted once is read back, whatever jute.maxbuffer says here and today, and an
-// answer is bounded by its frame.
+// The limits for everything except requests. Stored data must stay readable after jute.maxbuffer is lowered, and
+// responses are bounded by their frame.
 inline constexpr JuteLimits kAnySize{INT32_MAX, 0};
 
 namespace jute {
@@ -40,7 +40,7 @@ namespace jute {
 template <class T>
 concept Record = requires(T& t) { T::fields([](auto&, const char*) {}, t); };
 
-// Counts the bytes of a record.
+// Computes the encoded size of a record.
 class Sizer {
  public:
   void operator()(const auto& value, const char*) { put(value); }
@@ -69,7 +69,7 @@ class Sizer {
   size_t size_ = 0;
 };
 
-// Writes a record; W is Writer (a block of the Sizer's size) or Buffer (growing).
+// Writes a record. W is a Writer over a block of the exact size, or a growing Buffer.
 template <class W>
 class Encoder {
  public:
@@ -105,7 +105,7 @@ class Encoder {
   W& w_;
 };
 
-// Reads a record. Errors stick to the Reader; ask ok() once at the end. Counts are bounded by the bytes that remain.
+// Reads a record. Errors are sticky, so check ok() once at the end. Counts are bounded by the remaining bytes.
 class Decoder {
  public:
   explicit Decoder(Reader& r, const JuteLimits& limits = kAnySize) : r_(r), item_max_(limits.item_max()) {}
@@ -118,7 +118,7 @@ class Decoder {
   void get(int64_t& v) { v = r_.i64(); }
   void get(std::string& s) {
     const int32_t n = length();
-    // kazoo writes an empty string as null: ACL entries of scheme auth have such ids.
+    // kazoo encodes an empty string as null, for example in the id of an auth ACL entry.
     s = r_.text(n < 0 ? 0 : static_cast<size_t>(n));
   }
   void get(NullableString& s) {
@@ -146,7 +146,7 @@ class Decoder {
   void get(Record auto& r) { std::remove_cvref_t<decltype(r)>::fields(*this, r); }
 
  private:
-  // A string's or buffer's length; -1 is null, anything else below zero or above the limit is an error.
+  // Reads the length of a string or buffer. -1 means null. Other negative values and values over the limit are errors.
   int32_t length() {
     const int32_t n = r_.i32();
     if (n < -1 || n > item_max_ || (n > 0 && static_cast<size_t>(n) > r_.remaining())) {
@@ -158,7 +158,7 @@ class Decoder {
   template <class T>
   void items(int32_t n, std::vector<T>& v) {
     if (n == -1) return;
-    // Every item takes at least one byte, so a larger count is a lie.
+    // Every item takes at least one byte, so a larger count is invalid.
     if (n < 0 || static_cast<size_t>(n) > r_.remaining()) return r_.set_failed();
     v.reserve(std::min<size_t>(static_cast<size_t>(n), 1024));
     for (int32_t i = 0; i < n && r_.ok(); ++i) get(v.emplace_back());
@@ -221,7 +221,7 @@ void write(W& w, const auto& value) {
   Encoder<W>(w).put(value);
 }
 
-// The records one after another, in a slab of exactly their size.
+// Encodes the records consecutively into a buffer of the exact size.
 template <class... T>
 Slice encode(const T&... values) {
   Slice out = Slice::allocate((size_of(values) + ... + size_t{0}));
@@ -230,7 +230,7 @@ Slice encode(const T&... values) {
   return out;
 }
 
-// The same behind an int32 length: a frame as it goes to a socket.
+// Like encode(), with an int32 length prefix.
 template <class... T>
 Slice encode_frame(const T&... values) {
   const size_t size = (size_of(values) + ... + size_t{0});
@@ -241,14 +241,14 @@ Slice encode_frame(const T&... values) {
   return out;
 }
 
-// Reads one record at the reader's position; false when the bytes do not hold one.
+// Reads one record at the reader's position. Returns false if it is malformed or incomplete.
 template <class T>
 bool read(Reader& r, T& value, const JuteLimits& limits = kAnySize) {
   Decoder(r, limits).get(value);
   return r.ok();
 }
 
-// One record from the front of the bytes; surplus bytes are ignored, as Java does.
+// Decodes one record. As in Apache, trailing bytes are ignored.
 template <class T>
 Result<T> decode(Reader& r, const JuteLimits& limits = kAnySize) {
   T value;

@@ -1,4 +1,4 @@
-// Several operations in one request, and their results. Source: MultiOperationRecord.java, MultiResponse.java @ 3.8.0.
+// Encodes and decodes multi requests and responses. Source: MultiOperationRecord.java, MultiResponse.java @ 3.8.0.
 //   multi := {MultiHeader record} MultiHeader{-1, true, -1}
 #pragma once
 #include <string>
@@ -9,18 +9,18 @@
 
 namespace kz::zk {
 
-// One op of a multi: its type on the wire, and the record that the type says.
+// One operation of a multi: its opcode and the matching request record.
 struct MultiOp {
   OpCode type = OpCode::kError;
   std::variant<CreateRequest, CreateTtlRequest, PathVersion, SetDataRequest, PathRequest> request;
 };
-// The ops of a request body up to the end header. kMalformed for an op type that is not allowed, for a mix of reads
-// and writes, or for broken bytes.
+// Decodes a request body. Fails with kMalformed for an invalid encoding, an opcode that is not allowed in a multi, or a
+// mix of reads and writes.
 Result<std::vector<MultiOp>> decode_multi(Reader& r, const JuteLimits& limits = kAnySize);
-// The request body that decode_multi reads.
+// The inverse of decode_multi().
 Slice encode_multi(const std::vector<MultiOp>& ops);
 
-// One result of a multi's reply.
+// The result of one operation in a multi response.
 struct MultiResult {
   OpCode type = OpCode::kError;
   KeeperCode err = KeeperCode::kOk;   // with type kError

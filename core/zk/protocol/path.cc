@@ -5,7 +5,7 @@
 namespace kz::zk {
 namespace {
 
-// The code point at i, moved past it; 0xfffd (which no path may hold) for bytes that are not UTF-8.
+// Decodes the code point at `i` and advances `i`. Returns 0xfffd, which paths may not contain, for invalid UTF-8.
 uint32_t next_char(std::string_view s, size_t& i) {
   const auto byte = [&](size_t at) { return static_cast<uint8_t>(s[at]); };
   const uint8_t first = byte(i++);
@@ -20,7 +20,7 @@ uint32_t next_char(std::string_view s, size_t& i) {
   return c;
 }
 
-// Java compares UTF-16 units: everything above U+FFFF is a pair of surrogates, which are in the forbidden range.
+// Apache checks UTF-16 units, so code points above U+FFFF are forbidden too: their surrogates are in a forbidden range.
 bool forbidden(uint32_t c) {
   return c <= 0x1f || (c >= 0x7f && c <= 0x9f) || (c >= 0xd800 && c <= 0xf8ff) || c >= 0xfff0;
 }

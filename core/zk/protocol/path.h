@@ -1,4 +1,4 @@
-// Paths of znodes: their legal form, their parts. Source: PathUtils.validatePath @ 3.8.0. Pure.
+// Validates and splits znode paths. Source: PathUtils.validatePath @ 3.8.0. Pure functions.
 #pragma once
 #include <string>
 #include <string_view>
@@ -10,15 +10,15 @@ inline constexpr std::string_view kConfigNode = "/zookeeper/config";
 inline constexpr std::string_view kLimitsNode = "zookeeper_limits";
 inline constexpr std::string_view kStatsNode = "zookeeper_stats";
 
-// Empty when legal, else why not (one of Java's phrases).
+// Returns Apache's error text for an invalid path, or an empty string for a valid one.
 std::string_view path_problem(std::string_view path);
 inline bool path_valid(std::string_view path) { return path_problem(path).empty(); }
-// "/", /zookeeper, /zookeeper/quota, /zookeeper/config: never deleted.
+// Returns true for the nodes that cannot be deleted: "/", /zookeeper, /zookeeper/quota and /zookeeper/config.
 bool special_path(std::string_view path);
-// "/a/b" -> "/a"; "/a" -> "". The path has a slash.
+// "/a/b" -> "/a"; "/a" -> "". The path must contain a slash.
 inline std::string_view parent_path(std::string_view path) { return path.substr(0, path.rfind('/')); }
 inline std::string_view base_name(std::string_view path) { return path.substr(path.rfind('/') + 1); }
-// "/" for the root's internal name "".
+// Converts the root's internal name, "", to "/".
 inline std::string_view shown(std::string_view path) { return path.empty() ? std::string_view("/") : path; }
 
 }  // namespace kz::zk

@@ -1,4 +1,4 @@
-// Requests and responses of ZooKeeper's client protocol; multi.h has those of several operations.
+// The requests and responses of ZooKeeper's client protocol. multi.h has the multi records.
 // Source: zookeeper.jute, ClientCnxn @ 3.8.0.
 //   3.5: create2, reconfig, checkWatches, removeWatches, createContainer; 3.5.3: createTTL;
 //   3.6: multiRead, getEphemerals, getAllChildrenNumber, setWatches2, addWatch; 3.7: whoAmI.
@@ -16,9 +16,9 @@
 
 namespace kz::zk {
 
-// ---- session set-up (no headers) ----
+// ---- session establishment (no headers) ----
 
-// read_only: absent from clients before 3.4; then it is absent from the response too.
+// Clients before 3.4 omit `read_only`. The response then omits it too.
 struct ConnectRequest {
   int32_t protocol_version = 0;
   int64_t last_zxid_seen = 0;
@@ -47,7 +47,7 @@ struct ConnectResponse {
     v(m.password, "passwd");
   }
 };
-// These two carry the optional tail, which a field list cannot say.
+// These functions handle the optional trailing readOnly field, which fields() cannot express.
 Result<ConnectRequest> decode_connect_request(const Slice& frame);
 Result<ConnectResponse> decode_connect_response(const Slice& frame);
 Slice encode_connect_request(const ConnectRequest& request);     // a frame, length included
@@ -94,7 +94,7 @@ struct WatcherEvent {
   }
   friend bool operator==(const WatcherEvent&, const WatcherEvent&) = default;
 };
-// The whole frame that tells a client of a watch.
+// Encodes the complete frame of a watch notification.
 Slice encode_watch_event(EventType type, std::string_view path);
 
 // ---- requests and responses ----
@@ -261,7 +261,7 @@ struct Create2Response {
     v(m.stat, "stat");
   }
 };
-struct GetDataResponse {  // reconfig too
+struct GetDataResponse {  // also reconfig's response
   NullableBytes data;
   Stat stat;
   static constexpr void fields(auto&& v, auto& m) {

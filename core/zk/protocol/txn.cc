@@ -12,7 +12,7 @@ Result<TxnBody> body(Reader& r) {
   return TxnBody(std::move(value));
 }
 
-// A body of before 3.4, without parentCVersion, ends where the int would start.
+// Before 3.4, the body ends without parentCVersion.
 Result<TxnBody> create_body(Reader& r) {
   CreateTxnV0 old;
   if (!jute::read(r, old)) return fail(Errc::kMalformed, "create transaction");
@@ -22,14 +22,13 @@ Result<TxnBody> create_body(Reader& r) {
   return TxnBody(std::move(txn));
 }
 
-// closeSession's list is 3.6+. A digest alone (12 bytes) may follow a missing list: no list can be told from it only by
-// its count, because a digest's version 2 would be a count of 2 with paths that do not fit.
+// The path list exists since 3.6. decode_txn() handles the case where a digest follows a missing list.
 Result<TxnBody> close_session_body(Reader& r) {
   if (r.remaining() == 0) return TxnBody(std::monostate{});
   return body<CloseSessionTxn>(r);
 }
 
-// A CloseSessionTxn has to leave nothing or a digest (12 bytes) behind it.
+// Distinguishes a path list from a bare digest: a list must be followed by nothing or by a 12-byte digest.
 bool close_session_list_fits(Reader r) {
   CloseSessionTxn txn;
   return jute::read(r, txn) && (r.remaining() == 0 || r.remaining() == 12);
@@ -75,11 +74,11 @@ Result<Txn> decode_txn(const Slice& payload) {
   if (!jute::read(r, txn.header)) return fail(Errc::kMalformed, "transaction header");
   if (txn.header.type == static_cast<int32_t>(OpCode::kCloseSession) && r.remaining() == 12 &&
       !close_session_list_fits(r)) {
-    txn.body = std::monostate{};  // closeSessionTxn.enabled=false with digests on: the digest alone
+    txn.body = std::monostate{};  // closeSessionTxn.enabled=false: only the digest follows
   } else {
     KZ_TRY(txn.body, decode_txn_body(txn.header.type, r));
   }
-  // Surplus bytes that are no digest are ignored, as Java does.
+  // As in Apache, trailing bytes that are too short for a digest are ignored.
   if (r.remaining() >= 12) jute::read(r, txn.digest.emplace());
   return txn;
 }

@@ -1,6 +1,7 @@
-// Transactions: what is logged, proposed and replayed.
-//   payload := TxnHeader body [TxnDigest]          body by TxnHeader.type (wire.md 5)
-// The digest tail is 3.6+; closeSession's body is 3.6+ too (absent = delete every ephemeral of the session).
+// The transaction records that are logged, proposed and replayed.
+//   payload := TxnHeader body [TxnDigest]          TxnHeader.type determines the body
+// The digest and the body of closeSession exist since 3.6. A closeSession without a body deletes all ephemeral nodes of
+// the session.
 // Source: zookeeper.jute (module txn), SerializeUtils @ 3.8.0.
 #pragma once
 #include <optional>
@@ -27,7 +28,7 @@ struct TxnHeader {
   friend bool operator==(const TxnHeader&, const TxnHeader&) = default;
 };
 
-// A tree digest and the version of its rule.
+// A digest of the data tree and the version of its algorithm.
 struct TxnDigest {
   int32_t version = 2;
   int64_t tree_digest = 0;
@@ -43,7 +44,7 @@ struct CreateTxn {  // create, create2
   NullableBytes data;
   AclList acl;
   bool ephemeral = false;
-  int32_t parent_cversion = -1;  // -1: the parent's + 1 (logs of 3.3)
+  int32_t parent_cversion = -1;  // -1 in logs of 3.3: increment the parent's cversion
   static constexpr void fields(auto&& v, auto& m) {
     v(m.path, "path");
     v(m.data, "data");
@@ -97,7 +98,7 @@ struct DeleteTxn {  // delete, deleteContainer
 struct SetDataTxn {  // setData, reconfig
   std::string path;
   NullableBytes data;
-  int32_t version = 0;  // the new one
+  int32_t version = 0;  // the new version
   static constexpr void fields(auto&& v, auto& m) {
     v(m.path, "path");
     v(m.data, "data");
@@ -107,7 +108,7 @@ struct SetDataTxn {  // setData, reconfig
 struct SetAclTxn {
   std::string path;
   AclList acl;
-  int32_t version = 0;  // the new one
+  int32_t version = 0;  // the new version
   static constexpr void fields(auto&& v, auto& m) {
     v(m.path, "path");
     v(m.acl, "acl");
@@ -134,7 +135,7 @@ struct ErrorTxn {
   int32_t err = 0;
   static constexpr void fields(auto&& v, auto& m) { v(m.err, "err"); }
 };
-struct SubTxn {  // an op of a MultiTxn: its type and its serialised body
+struct SubTxn {  // one operation of a MultiTxn: its type and serialized body
   int32_t type = 0;
   NullableBytes data;
   static constexpr void fields(auto&& v, auto& m) {
@@ -147,7 +148,7 @@ struct MultiTxn {
   static constexpr void fields(auto&& v, auto& m) { v(m.txns, "txns"); }
 };
 
-// monostate: a type without a body (closeSession of 3.5), or a type this server does not know.
+// monostate stands for a transaction without a body (closeSession before 3.6) or of an unknown type.
 using TxnBody = std::variant<std::monostate, CreateTxn, CreateContainerTxn, CreateTtlTxn, DeleteTxn, SetDataTxn,
                              SetAclTxn, CheckVersionTxn, CreateSessionTxn, CloseSessionTxn, ErrorTxn, MultiTxn>;
 
@@ -157,15 +158,16 @@ struct Txn {
   std::optional<TxnDigest> digest;
 };
 
-// The body of a type (also of a multi's sub-txn). Buffers share the reader's slab. kUnsupportedVersion: unknown type.
+// Decodes the body of a transaction or SubTxn. Buffers share the reader's memory. Fails with kUnsupportedVersion for an
+// unknown type.
 Result<TxnBody> decode_txn_body(int32_t type, Reader& r);
-// A whole payload.
+// Decodes a complete payload.
 Result<Txn> decode_txn(const Slice& payload);
 Slice encode_txn(const Txn& txn);
 Slice encode_txn_body(const TxnBody& body);
 std::string print_txn(const Txn& txn);
 
-// ---- headers of the files (storage/zk) ----
+// ---- file headers (storage/zk) ----
 
 struct FileHeader {
   int32_t magic = 0;

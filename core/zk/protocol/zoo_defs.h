@@ -1,4 +1,4 @@
-// The numbers of ZooKeeper's client protocol.
+// The constants of ZooKeeper's client protocol.
 // Source: ZooDefs.java, Watcher.java, CreateMode.java, AddWatchMode.java @ 3.8.0.
 #pragma once
 #include <cstdint>
@@ -40,7 +40,7 @@ enum class OpCode : int32_t {
   kCloseSession = -11,
   kError = -1,
 };
-// "create2", "getData"...; as Request.op2String (used by cons and logs). "unknown N" is the caller's business: nullptr.
+// Returns the name as in Request.op2String ("create2", "getData", ...), or nullptr for an unknown opcode.
 const char* op_name(OpCode op);
 
 // Special xids.

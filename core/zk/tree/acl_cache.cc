@@ -11,7 +11,7 @@ int32_t AclCache::add(const AclList& acl) {
   if (acl == kOpenList || acl.empty()) return kOpen;
   auto [it, added] = by_acl_.try_emplace(acl, 0);
   if (added) {
-    // A damaged snapshot may have set the last index to anything.
+    // A corrupt snapshot may have set last_index_ to any value.
     last_index_ = last_index_ == INT32_MAX ? 1 : last_index_ + 1;
     while (by_index_.contains(last_index_)) last_index_ = last_index_ == INT32_MAX ? 1 : last_index_ + 1;
     it->second = last_index_;
@@ -35,7 +35,7 @@ void AclCache::remove_use(int32_t index) {
 }
 
 void AclCache::forget(std::map<int32_t, Entry>::iterator it) {
-  // Two indexes for one list may come from a fuzzy snapshot; the later one serves new nodes.
+  // A fuzzy snapshot may contain the same ACL under two indexes. New nodes use the later one.
   const auto named = by_acl_.find(it->second.acl);
   if (named != by_acl_.end() && named->second == it->first) by_acl_.erase(named);
   by_index_.erase(it);

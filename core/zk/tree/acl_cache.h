@@ -1,4 +1,5 @@
-// AclCache: ACL lists by index, counted by use, as snapshots store them. Index -1 is world:anyone:cdrwa, never stored.
+// AclCache stores each distinct ACL once, with a reference count and the index used in snapshots. Index -1 means
+// world:anyone:cdrwa and is never stored.
 // Source: ReferenceCountedACLCache @ 3.8.0. Not thread-safe.
 #pragma once
 #include <map>
@@ -11,19 +12,19 @@ namespace kz::zk {
 class AclCache {
  public:
   static constexpr int32_t kOpen = -1;
-  int32_t add(const AclList& acl);  // counts one use
+  int32_t add(const AclList& acl);  // adds one reference and returns the index
   void add_use(int32_t index);
   void remove_use(int32_t index);
-  // The list of an index; open_acl() for -1. The index must be known.
+  // Returns the ACL of a known index, or open_acl() for -1.
   const AclList& get(int32_t index) const;
   bool knows(int32_t index) const { return index == kOpen || by_index_.contains(index); }
   size_t size() const { return by_index_.size(); }
   void clear();
-  // From a snapshot: an entry without uses yet. Entries that no node uses go with purge_unused().
+  // Adds an unreferenced entry from a snapshot. purge_unused() removes it if no node refers to it.
   Status load(int64_t index, AclList acl);
   void purge_unused();
   template <class F>
-  void for_each(F&& fn) const {  // fn(index, list), by index
+  void for_each(F&& fn) const {  // calls fn(index, acl) in index order
     for (const auto& [index, entry] : by_index_) fn(index, entry.acl);
   }
 

@@ -23,7 +23,7 @@ Status Database::replay(const Slice& payload) {
   return {};
 }
 
-void Database::loaded(Zxid zxid, const std::optional<SnapshotDigest>& tail) {
+void Database::on_snapshot_loaded(Zxid zxid, const std::optional<SnapshotDigest>& tail) {
   tree.set_last_zxid(zxid);
   tail_ = tail && tail->version == 2 && tail->zxid > 0 ? tail : std::nullopt;
   tree.set_exact(false);

@@ -1,10 +1,10 @@
-// Database: what a server recovers and keeps: the tree and the sessions with their timeouts. Replaying a log goes
-// through apply(); so does every committed transaction. Source: ZKDatabase, FileTxnSnapLog.processTransaction @ 3.8.0.
+// Database holds a server's replicated state: the data tree and the sessions with their timeouts. Both replayed and
+// newly committed transactions go through apply(). Source: ZKDatabase, FileTxnSnapLog.processTransaction @ 3.8.0.
 // Owned by the pipeline (or by a tool); not thread-safe.
 #pragma once
+#include "core/zk/protocol/txn.h"
 #include "core/zk/tree/snapshot_codec.h"
 #include "core/zk/tree/tree.h"
-#include "core/zk/protocol/txn.h"
 
 namespace kz::zk {
 
@@ -13,17 +13,17 @@ struct Database {
   DataTree tree;
   SessionTimeouts sessions;
 
-  // Applies to tree and sessions.
+  // Applies a transaction to the tree and the sessions.
   TxnResult apply(const Txn& txn, TreeEvents* events = nullptr);
-  // One payload from the log; transactions at or below last_zxid() are skipped. A digest that differs from the one in
-  // the transaction only counts (digest_mismatches): ZooKeeper's rule too.
+  // Decodes and applies a logged transaction, unless its zxid is at or below last_zxid(). As in Apache, a digest
+  // mismatch is counted but is not an error.
   Status replay(const Slice& payload);
   Zxid last_zxid() const { return tree.last_zxid(); }
-  // A snapshot named by `zxid` was read into tree and sessions. It may hold parts of later transactions (fuzzy); tail:
-  // the digest that the replay must reach where the last of them ends. Without one the first digest that agrees shows
-  // that the tree is exact.
-  void loaded(Zxid zxid, const std::optional<SnapshotDigest>& tail);
-  // Wherever its snapshot came from: where it stands at `zxid` or behind the tree is exact, or wrong.
+  // Call after reading the snapshot named `zxid`. The snapshot is fuzzy: it may contain parts of later transactions.
+  // `tail` holds the zxid and digest at which replay makes the tree exact. Without it, the tree is considered exact at
+  // the first matching digest.
+  void on_snapshot_loaded(Zxid zxid, const std::optional<SnapshotDigest>& tail);
+  // Declares that the tree must be exact from `zxid` on, so that any later digest mismatch is reported.
   void exact_from(Zxid zxid);
 
   uint64_t digest_mismatches = 0;

@@ -1,5 +1,5 @@
-// Delta: the state that proposed but uncommitted transactions will have made, so that pipelined writes see each other.
-// A ChangeRecord is a node as of its latest outstanding change; the digest runs along.
+// Delta holds the outstanding changes: the effects of proposed but uncommitted transactions. It lets each write be
+// validated against the earlier ones. A ChangeRecord is a node's state after its latest outstanding change.
 // Source: ZooKeeperServer.ChangeRecord, outstandingChanges, PrepRequestProcessor @ 3.8.0.
 // Owned by Prep; not thread-safe.
 #pragma once
@@ -21,37 +21,37 @@ struct ChangeRecord {
   StatPersisted stat;
   int32_t child_count = 0;
   uint32_t digest = 0;
-  // The ACL and the data are the tree's as long as no outstanding change replaced them: the node cannot go or change
-  // before this record does, because transactions are applied in order.
+  // The node in the tree, which supplies the ACL and data unless an outstanding change replaced them. The pointer stays
+  // valid as long as this record, because transactions are applied in order.
   const Node* node = nullptr;
-  std::shared_ptr<const AclList> acl;  // null: the node's
-  std::optional<NullableBytes> data;   // nullopt: the node's
+  std::shared_ptr<const AclList> acl;  // null: use the node's ACL
+  std::optional<NullableBytes> data;   // nullopt: use the node's data
 };
 
 class Delta {
  public:
   explicit Delta(DataTree& tree) : tree_(tree) {}
 
-  // The node as it will be; nullopt when it does not (or will not) exist.
+  // Returns the node's state after all outstanding changes, or nullopt if it will not exist.
   std::optional<ChangeRecord> get(std::string_view path) const;
   const AclList& acl_of(const ChangeRecord& record) const;
   int64_t data_size_of(const ChangeRecord& record) const;  // 0 for null
-  // Stores a record (its zxid set by the caller), with the digest of its new content.
+  // Stores a record and updates the digest. The caller sets the record's zxid.
   void put(std::string_view path, ChangeRecord record);
   void remove(std::string_view path, Zxid zxid);
-  // The tree's digest after everything that is outstanding.
+  // Returns the tree digest after all outstanding changes.
   uint64_t digest() const { return order_.empty() ? tree_.digest() : digest_; }
 
-  // A multi: everything put after begin() goes again with rollback().
+  // For a multi: rollback() undoes all changes since begin().
   void begin(Zxid zxid);
   void rollback();
   void commit_group() { group_ = 0; }
 
-  // The transaction was applied to the tree: its records go.
+  // Removes the changes up to `zxid`, which have been applied to the tree.
   void applied(Zxid zxid);
   bool empty() const { return order_.empty(); }
-  size_t size() const { return order_.size(); }  // changes, several of one node included
-  // fn(path, record) for every outstanding one.
+  size_t size() const { return order_.size(); }  // the number of changes, not of nodes
+  // Calls fn(path, record) for each changed node.
   template <class F>
   void for_each(F&& fn) const {
     for (const auto& [path, record] : records_) fn(std::string_view(path), record);
@@ -73,7 +73,7 @@ class Delta {
   Records records_;
   std::deque<std::pair<Zxid, Records::value_type*>> order_;
   uint64_t digest_ = 0;
-  Zxid group_ = 0;  // the multi's zxid while one is prepared
+  Zxid group_ = 0;  // the zxid of the multi being prepared, or 0
   size_t group_start_ = 0;
   uint64_t group_digest_ = 0;
   std::vector<Undo> undo_;

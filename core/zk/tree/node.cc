@@ -32,7 +32,7 @@ constexpr uint32_t kFewMax = 8;
 struct ChildSet::Few {
   uint32_t count = 0;
   uint32_t capacity = 0;
-  NodeRef at[1];  // capacity of them
+  NodeRef at[1];  // has `capacity` elements
 };
 struct ChildSet::Many {
   explicit Many(const NodePool& pool) : set(2 * kFewMax, NameHash{&pool}, NameEqual{&pool}) {}

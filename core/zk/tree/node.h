@@ -1,8 +1,8 @@
-// Node: one znode, kept small (a million of them matter): 56 bytes, one block for name and data, no path.
-// NodeMore: what most nodes never have: children, an owner, a change after their creation. Absent, the stat follows
-// from the creation alone. ChildSet: a node's children; a short array for few, an open-addressing set by name for many.
-// Nodes refer to each other by their slots in the tree's NodePool, half the size of pointers. Owned by DataTree; not
-// thread-safe.
+// The in-memory form of a znode, kept small because a tree may have millions.
+// A Node takes 56 bytes plus one block for its name and data; it does not store its path. NodeExtra holds the fields
+// that most nodes never need: children, an owner, and the stat of later changes. ChildSet is an array for a few
+// children and a hash set for many. Nodes refer to each other by 32-bit slot numbers in the tree's NodePool.
+// Owned by DataTree; not thread-safe.
 #pragma once
 #include <cstdint>
 #include <string_view>
@@ -23,9 +23,9 @@ class ChildSet {
   ~ChildSet();
   size_t size() const;
   NodeRef find(const NodePool& pool, std::string_view name) const;
-  void insert(const NodePool& pool, NodeRef child);  // its name must not be there
+  void insert(const NodePool& pool, NodeRef child);  // no child with that name may exist
   void erase(NodeRef child);
-  // fn(NodeRef) for each child, in no order. The set must not change meanwhile.
+  // Calls fn(NodeRef) for each child in unspecified order. `fn` must not change the set.
   template <class F>
   void for_each(F&& fn) const {
     visit([](void* f, NodeRef n) { (*static_cast<std::remove_reference_t<F>*>(f))(n); }, &fn);
@@ -43,11 +43,11 @@ class ChildSet {
 
 struct Node {
   NodeRef parent = 0;  // none for the root
-  NodeRef prev = 0;    // the tree's list in order of creation: parents before children (snapshots walk it)
+  NodeRef prev = 0;    // links all nodes in creation order, so parents precede children; used by snapshots
   NodeRef next = 0;
-  NodeRef more = 0;     // its NodeMore
+  NodeRef more = 0;     // the NodeExtra, if any
   int32_t acl = -1;     // index in the ACL cache; -1 = world:anyone:cdrwa
-  uint32_t digest = 0;  // CRC-32 part of the tree's sum
+  uint32_t digest = 0;  // this node's CRC-32, a term of the tree digest
   int64_t czxid = 0;
   int64_t ctime = 0;
 
@@ -68,12 +68,12 @@ struct Node {
   char* block_ = nullptr;   // name, then data
 };
 
-struct NodeMore {
+struct NodeExtra {
   ChildSet children;
   int64_t mzxid, pzxid, mtime;
   int64_t ephemeral_owner = 0;
   int32_t version = 0, cversion = 0, aversion = 0;  // cversion counts creates only
-  explicit NodeMore(const Node& node) : mzxid(node.czxid), pzxid(node.czxid), mtime(node.ctime) {}
+  explicit NodeExtra(const Node& node) : mzxid(node.czxid), pzxid(node.czxid), mtime(node.ctime) {}
 };
 
 }  // namespace kz::zk

@@ -16,13 +16,13 @@
 namespace kz::zk {
 namespace {
 
-// A free slot keeps its first word, the link; the rest is out of bounds for the address sanitizer.
-void forbid([[maybe_unused]] void* bytes, [[maybe_unused]] size_t size) {
+// Poisons a free slot for AddressSanitizer, except for its first word, which links the free list.
+void poison_slot([[maybe_unused]] void* bytes, [[maybe_unused]] size_t size) {
 #if KZ_ASAN
   ASAN_POISON_MEMORY_REGION(static_cast<char*>(bytes) + 8, size - 8);
 #endif
 }
-void permit([[maybe_unused]] void* bytes, [[maybe_unused]] size_t size) {
+void unpoison_slot([[maybe_unused]] void* bytes, [[maybe_unused]] size_t size) {
 #if KZ_ASAN
   ASAN_UNPOISON_MEMORY_REGION(bytes, size);
 #endif
@@ -30,7 +30,7 @@ void permit([[maybe_unused]] void* bytes, [[maybe_unused]] size_t size) {
 
 }  // namespace
 
-// The pool for blocks of that size; null where the allocator serves them, as always under the address sanitizer.
+// Returns the pool for this block size, or null to use the allocator. Always null under AddressSanitizer.
 NodePool::SmallBlocks* NodePool::small_blocks([[maybe_unused]] size_t size) {
 #if !KZ_ASAN
   if (const size_t pool = (size - 1) / 16; pool < small_blocks_.size()) return &small_blocks_[pool];
@@ -73,7 +73,7 @@ void NodePool::set_data(Node& node, const Bytes* data) {
   } else {
     char* const old = std::exchange(node.block_, make_block(node.name_size_ + size));
     if (node.name_size_) std::memcpy(node.block_, old, node.name_size_);
-    // The new data may lie in the old block (a quota's own text): copy before the block goes.
+    // Copy before freeing, because `data` may point into the old block (quota statistics).
     if (size) std::memcpy(node.block_ + node.name_size_, data->data(), size);
     free_block(old, old_size);
   }
@@ -84,56 +84,56 @@ NodeRef NodePool::take() {
   if (free_ != 0) {
     const NodeRef ref = free_;
     free_ = slot(ref)->next_free;
-    permit(slot(ref), sizeof(Slot));
+    unpoison_slot(slot(ref), sizeof(Slot));
     return ref;
   }
   if (chunk_count_ == 0 || unused_ == first_in(chunk_count_)) {
-    KZ_ASSERT_MSG(chunk_count_ < chunks_.size(), "4 billion znodes");
+    KZ_ASSERT_MSG(chunk_count_ < chunks_.size(), "too many znodes for 32-bit references");
     chunks_[chunk_count_] = std::make_unique_for_overwrite<Slot[]>(slots_in(chunk_count_));
     ++chunk_count_;
   }
   return unused_++;
 }
 
-void NodePool::give_back(NodeRef ref) {
+void NodePool::free_slot(NodeRef ref) {
   slot(ref)->next_free = std::exchange(free_, ref);
-  forbid(slot(ref), sizeof(Slot));
+  poison_slot(slot(ref), sizeof(Slot));
 }
 
 NodeRef NodePool::ref_of(const Node* node) const {
   if (!node) return 0;
   const auto* at = reinterpret_cast<const Slot*>(node);
-  // Half of all slots are in the last chunk.
+  // Search backward, because the last chunk has half of all slots.
   for (size_t chunk = chunk_count_; chunk-- > 0;) {
     const Slot* first = chunks_[chunk].get();
     if (std::less_equal<>{}(first, at) && std::less<>{}(at, first + slots_in(chunk))) {
       return first_in(chunk) + static_cast<NodeRef>(at - first);
     }
   }
-  KZ_ASSERT_MSG(false, "a node of another pool");
+  KZ_ASSERT_MSG(false, "the node belongs to another pool");
   return 0;
 }
 
-NodeMore& NodePool::more(Node& node) {
+NodeExtra& NodePool::more(Node& node) {
   if (node.more == 0) {
     node.more = take();
-    new (slot(node.more)->bytes) NodeMore(node);
+    new (slot(node.more)->bytes) NodeExtra(node);
   }
-  return *reinterpret_cast<NodeMore*>(slot(node.more)->bytes);
+  return *reinterpret_cast<NodeExtra*>(slot(node.more)->bytes);
 }
 
 void NodePool::destroy(Node* node) {
   if (node->more != 0) {
-    more(*node).~NodeMore();
-    give_back(node->more);
+    more(*node).~NodeExtra();
+    free_slot(node->more);
   }
   free_block(node->block_, node->block_size());
-  give_back(ref_of(node));
+  free_slot(ref_of(node));
 }
 
 void NodePool::release() {
   for (size_t chunk = 0; chunk < chunk_count_; ++chunk) {
-    permit(chunks_[chunk].get(), slots_in(chunk) * sizeof(Slot));
+    unpoison_slot(chunks_[chunk].get(), slots_in(chunk) * sizeof(Slot));
     chunks_[chunk].reset();
   }
   chunk_count_ = 0;

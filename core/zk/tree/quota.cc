@@ -55,15 +55,16 @@ std::string_view QuotaIndex::find(std::string_view path) const {
 void QuotaLog::exceeded(std::string_view root, const char* what, int64_t value, bool hard, int64_t limit,
                         int64_t wall_ms) {
   if (wall_ms - last_ms_ < kIntervalMs && wall_ms >= last_ms_) {
-    ++unsaid_;
+    ++suppressed_;
     return;
   }
   static const log::Logger kLog("org.apache.zookeeper.server.ZooKeeperServer");
   kLog.warn("Quota exceeded: {} [current {}={}, {}{}Limit={}]{}", root, what, value, hard ? "hard" : "soft",
             what == std::string_view("count") ? "Count" : "Byte", limit,
-            unsaid_ > 0 ? ", and " + std::to_string(unsaid_) + " more times since the last such line" : std::string());
+            suppressed_ > 0 ? ", and " + std::to_string(suppressed_) + " more times since the last such line"
+                            : std::string());
   last_ms_ = wall_ms;
-  unsaid_ = 0;
+  suppressed_ = 0;
 }
 
 KeeperCode check_quota(const DataTree& tree, std::string_view root, int64_t bytes_diff, int64_t count_diff,

@@ -1,5 +1,6 @@
-// Quotas: limits and statistics below /zookeeper/quota, and which quota a path falls under.
-//   text := "count=" n ",bytes=" n ["=;byteHardLimit=" n ";countHardLimit=" n]     the odd "=;" keeps old parsers happy
+// Quota limits and usage, stored under /zookeeper/quota, and the lookup of the quota that covers a path.
+//   text := "count=" n ",bytes=" n ["=;byteHardLimit=" n ";countHardLimit=" n]     "=;" is for compatibility with old
+//   parsers
 // Source: StatsTrack, Quotas, PathTrie @ 3.8.0. Owned by the tree's owner; not thread-safe.
 #pragma once
 #include <cstdint>
@@ -17,7 +18,7 @@ class DataTree;
 struct QuotaStats {
   int64_t count = -1, bytes = -1, byte_hard_limit = -1, count_hard_limit = -1;
   static QuotaStats parse(std::string_view text);
-  std::string text() const;  // as the statistics node stores it
+  std::string text() const;  // the format of the zookeeper_stats node
 };
 
 class QuotaIndex {
@@ -26,7 +27,7 @@ class QuotaIndex {
   void add(std::string_view root) { roots_.emplace(root); }
   void remove(std::string_view root);
   void clear() { roots_.clear(); }
-  // The deepest root that is the path or above it; empty when none.
+  // Returns the deepest quota root at or above `path`, or an empty string.
   std::string_view find(std::string_view path) const;
   template <class F>
   void for_each(F&& fn) const {
@@ -37,7 +38,7 @@ class QuotaIndex {
   std::set<std::string, std::less<>> roots_;
 };
 
-// Says which quotas are exceeded, once in a while: many requests may meet the same limit.
+// Logs quota violations with a rate limit, because many requests may exceed the same quota.
 class QuotaLog {
  public:
   void exceeded(std::string_view root, const char* what, int64_t value, bool hard, int64_t limit, int64_t wall_ms);
@@ -45,10 +46,10 @@ class QuotaLog {
  private:
   static constexpr int64_t kIntervalMs = 1000;
   int64_t last_ms_ = 0;
-  int64_t unsaid_ = 0;
+  int64_t suppressed_ = 0;
 };
 
-// kQuotaExceeded when a hard limit would be passed; soft limits are only logged.
+// Returns kQuotaExceeded if the change would exceed a hard limit. Exceeding a soft limit is only logged.
 KeeperCode check_quota(const DataTree& tree, std::string_view root, int64_t bytes_diff, int64_t count_diff,
                        int64_t wall_ms, QuotaLog& log);
 

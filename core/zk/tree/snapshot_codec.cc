@@ -5,7 +5,7 @@
 namespace kz::zk {
 namespace {
 
-constexpr int64_t kNodeBytes = 88;  // beside path and data
+constexpr int64_t kNodeBytes = 88;  // excluding path and data
 
 }  // namespace
 
@@ -62,7 +62,7 @@ bool SnapshotWriter::step(Buffer& out, size_t bytes) {
       if (form_ == Form::kLearner) return false;
       seal(out, summed);
       if (!tree_.options().digest_enabled) return false;
-      // A zxid of 0 says that there is none, as where Java has just taken a leader's snapshot.
+      // A zxid of 0 means no digest. Apache writes the same right after loading a snapshot from the leader.
       out.i64(tree_.exact() ? tree_.last_zxid() : 0);
       out.i32(2);
       out.i64(tree_.exact() ? static_cast<int64_t>(tree_.digest()) : 0);
@@ -107,7 +107,7 @@ Status SnapshotReader::feed(Bytes bytes) {
   return {};
 }
 
-// Reads one record. A reader that is not ok() afterwards wants more bytes.
+// Reads one record. If `r` is not ok() afterward, more bytes are needed.
 Status SnapshotReader::record(Reader& r, int64_t position) {
   jute::Decoder d(r);
   switch (stage_) {

@@ -1,10 +1,10 @@
-// A snapshot as bytes, written and read in pieces; storage/zk owns the file, its name and its compression.
+// Encodes and decodes snapshots incrementally. storage/zk handles the files, their names and compression.
 //   stream   := FileHeader("ZKSN", 2, -1) sessions acls nodes seal [digest seal]
 //   sessions := int n, n * (long id, int timeout)        acls := int n, n * (long index, vector<ACL>)
 //   nodes    := (ustring path, buffer data, long acl, StatPersisted)* ustring "/"      root's path is ""
 //   seal     := long adler32(all bytes so far) ustring "/"
 //   digest   := long zxid (0: none), int version 2, long tree digest
-// The body sent to a learner (SNAP) is sessions, acls and nodes alone.
+// The snapshot sent to a learner (SNAP) consists only of sessions, acls and nodes.
 // Source: FileSnap, SerializeUtils, DataTree.serialize @ 3.8.0.
 #pragma once
 #include <map>
@@ -17,20 +17,21 @@ namespace kz::zk {
 
 using SessionTimeouts = std::map<SessionId, int32_t>;  // session -> timeout in ms
 
-// Serialises a tree that goes on changing between steps (fuzzy; replay from last_zxid + 1 heals it).
+// Serializes a tree that may change between steps. The snapshot is fuzzy; replaying the log after zxid() makes it
+// exact.
 class SnapshotWriter {
  public:
   enum class Form { kFile, kLearner };
-  // zxid() is the tree's last zxid now: the snapshot's name.
+  // zxid() is the tree's last zxid at construction, which also names the snapshot.
   SnapshotWriter(DataTree& tree, SessionTimeouts sessions, Form form = Form::kFile);
   Zxid zxid() const { return zxid_; }
-  // Appends about `bytes` more bytes to out (at least one node); false when the stream is complete.
+  // Appends about `bytes` bytes, and at least one node, to `out`. Returns false when the stream is complete.
   bool step(Buffer& out, size_t bytes);
 
  private:
   void head(Buffer& out);
   void node(Buffer& out, const Node& node);
-  void seal(Buffer& out, size_t& summed);  // summed: up to where out is in the checksum
+  void seal(Buffer& out, size_t& summed);  // `summed`: the bytes of `out` already in the checksum
 
   DataTree& tree_;
   SessionTimeouts sessions_;
@@ -41,29 +42,30 @@ class SnapshotWriter {
   enum class Stage { kHead, kNodes, kDone } stage_ = Stage::kHead;
 };
 
-// What a snapshot of the tree takes, about.
+// Estimates the size of a snapshot of the tree.
 int64_t snapshot_bytes(const DataTree& tree);
 
-// What follows the nodes.
+// The digest record that follows the nodes.
 struct SnapshotDigest {
   Zxid zxid = 0;
   int32_t version = 0;
   int64_t digest = 0;
 };
 
-// Reads a stream fed in pieces of any size into a tree (cleared first).
+// Clears a tree and loads a snapshot into it, from chunks of any size.
 class SnapshotReader {
  public:
   SnapshotReader(DataTree& tree, SessionTimeouts& sessions, SnapshotWriter::Form form = SnapshotWriter::Form::kFile);
-  // Consumes whole records; keeps the rest. kCorrupt, kChecksum (detail: byte position in the uncompressed stream).
+  // Consumes complete records and buffers the rest. Errors: kCorrupt and kChecksum, with the position in the
+  // uncompressed stream as `detail`.
   Status feed(Bytes bytes);
-  // The end of the input (files): kTruncated when the stream is not complete.
+  // Call at the end of a file. Fails with kTruncated if the stream is incomplete.
   Status finish();
-  // A file of 3.5, or one written without digests, ends after the first seal.
+  // A file written by 3.5, or without digests, ends after the first seal.
   bool complete() const { return stage_ == Stage::kDone || (stage_ == Stage::kDigest && rest_.empty()); }
-  // Learner form: bytes fed beyond the end of the stream.
+  // In the learner form, returns the bytes fed after the end of the stream.
   Bytes surplus() const { return as_bytes(rest_); }
-  // The 3.6 digest tail when there was one.
+  // Returns the trailing digest (3.6+), if the snapshot has one.
   const std::optional<SnapshotDigest>& digest() const { return digest_; }
 
  private:

@@ -87,7 +87,7 @@ std::string DataTree::path_of(const Node& node) const {
 }
 
 StatPersisted DataTree::persisted_of(const Node& node) const {
-  const NodeMore* more = pool_.more_of(node);
+  const NodeExtra* more = pool_.extra_of(node);
   if (!more) return {node.czxid, node.czxid, node.ctime, node.ctime, 0, 0, 0, 0, node.czxid};
   return {node.czxid,     more->mzxid,           node.ctime, more->mtime, more->version, more->cversion,
           more->aversion, more->ephemeral_owner, more->pzxid};
@@ -106,7 +106,7 @@ Stat DataTree::stat_of(const Node& node) const {
   s.ephemeral_owner = owner_kind(stored.ephemeral_owner, options_) == OwnerKind::kSession ? stored.ephemeral_owner : 0;
   s.data_length = node.data_length();
   s.num_children = static_cast<int32_t>(children_of(node).size());
-  // The stored cversion counts creates; clients see creates and deletes. Java's int arithmetic wraps.
+  // The stored cversion counts creates, but clients see creates plus deletes. The arithmetic wraps like Java's int.
   s.cversion = static_cast<int32_t>(static_cast<uint32_t>(stored.cversion) * 2 - static_cast<uint32_t>(s.num_children));
   return s;
 }
@@ -187,18 +187,18 @@ Node* DataTree::add_node(Node* parent, std::string_view name, const Bytes* data)
 void DataTree::unlink_and_free(Node* node) {
   KZ_ASSERT(children_of(*node).empty());
   Node* const before = pool_.at(node->prev);
-  Node* const behind = after(*node);
+  Node* const successor = after(*node);
   for (Cursor* c : cursors_) {
-    if (c->next_ == node) c->next_ = node == c->last_ ? nullptr : behind;
+    if (c->next_ == node) c->next_ = node == c->last_ ? nullptr : successor;
     if (c->last_ == node) c->last_ = before;
   }
   if (before) {
     before->next = node->next;
   } else {
-    head_ = behind;
+    head_ = successor;
   }
-  if (behind) {
-    behind->prev = node->prev;
+  if (successor) {
+    successor->prev = node->prev;
   } else {
     tail_ = before;
   }
@@ -239,7 +239,7 @@ void DataTree::redigest(Node* node, std::string_view path) {
   node->digest = fresh;
 }
 
-void DataTree::set_data_quietly(Node& node, std::string_view text) {
+void DataTree::set_data_unversioned(Node& node, std::string_view text) {
   const Bytes data = as_bytes(text);
   data_bytes_ += static_cast<int64_t>(data.size()) - node.data_length();
   pool_.set_data(node, &data);
@@ -248,8 +248,8 @@ void DataTree::set_data_quietly(Node& node, std::string_view text) {
 void DataTree::set_config(std::string_view text, int64_t version, int64_t wall_ms) {
   Node* node = find(kConfigNode);
   if (!node) return;
-  set_data_quietly(*node, text);
-  NodeMore& more = pool_.more(*node);
+  set_data_unversioned(*node, text);
+  NodeExtra& more = pool_.more(*node);
   more.version = -1;
   more.mzxid = version;
   more.mtime = wall_ms;

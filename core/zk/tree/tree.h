@@ -1,6 +1,7 @@
-// DataTree: the znodes, their ACLs, ephemerals, containers and TTL nodes, with the 3.6 digest kept incrementally.
-// A transaction is applied as wire.md 5 says, idempotently: replaying the log over a fuzzy snapshot gives the same
-// tree. Source: DataTree, ReferenceCountedACLCache, DigestCalculator @ 3.8.0. Owned by the pipeline; not thread-safe.
+// DataTree holds the znodes, their ACLs, and the indexes of ephemeral, container and TTL nodes. It updates the tree
+// digest (3.6+) incrementally. Transactions are idempotent, so replaying the log over a fuzzy snapshot gives the
+// correct tree.
+// Source: DataTree, ReferenceCountedACLCache, DigestCalculator @ 3.8.0. Owned by the pipeline; not thread-safe.
 #pragma once
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
@@ -12,23 +13,23 @@
 #include <vector>
 
 #include "core/base/ids.h"
+#include "core/zk/protocol/proto.h"
+#include "core/zk/protocol/txn.h"
 #include "core/zk/tree/acl_cache.h"
 #include "core/zk/tree/node.h"
 #include "core/zk/tree/node_pool.h"
-#include "core/zk/protocol/proto.h"
 #include "core/zk/tree/quota.h"
-#include "core/zk/protocol/txn.h"
 
 namespace kz::zk {
 
-// How extended ephemeral owners are read (extendedTypesEnabled, emulate353TTLNodes).
+// The settings digest.enabled, extendedTypesEnabled and emulate353TTLNodes.
 struct TreeOptions {
   bool digest_enabled = true;
   bool extended_types = false;
   bool emulate_353_ttl = false;
 };
 
-// ephemeralOwner's kinds (EphemeralType).
+// The node type encoded in ephemeralOwner (Apache's EphemeralType).
 enum class OwnerKind : uint8_t { kPlain, kSession, kContainer, kTtl };
 inline constexpr int64_t kContainerOwner = INT64_MIN;
 inline constexpr int64_t kTtlMaxMs = 0xffffffffff;  // 40 bits
@@ -36,17 +37,17 @@ OwnerKind owner_kind(int64_t ephemeral_owner, const TreeOptions& options);
 int64_t ttl_owner(int64_t ttl_ms);  // 0xff00 in the top 16 bits, reserved 8 bits 0, the TTL below
 int64_t ttl_of(int64_t ephemeral_owner, const TreeOptions& options);
 
-// What watches hear of an applied transaction, in the order in which Java fires watches. The node is in the tree, also
-// one that is being deleted.
+// Receives the changes of a transaction in the order in which Apache fires watches. During a call the node is in the
+// tree, even if it is being deleted.
 class TreeEvents {
  public:
   virtual ~TreeEvents() = default;
-  virtual void on_created(std::string_view path) = 0;  // then the parent's children changed
-  virtual void on_deleted(std::string_view path) = 0;  // then the parent's children changed
+  virtual void on_created(std::string_view path) = 0;  // implies a change of the parent's children
+  virtual void on_deleted(std::string_view path) = 0;  // implies a change of the parent's children
   virtual void on_data_changed(std::string_view path) = 0;
 };
 
-// What a transaction did, as the reply needs it.
+// The outcome of a transaction, from which the response is built.
 struct TxnResult {
   int64_t client_id = 0;
   int32_t cxid = 0;
@@ -58,12 +59,12 @@ struct TxnResult {
   std::vector<TxnResult> multi;  // one per op
 };
 
-// A node's digest: CRC-32 over path ("/" counts as ""), data and the 60 bytes of its stat; 0 below /zookeeper/.
+// Returns the CRC-32 of a node's path ("" for the root), data and 60-byte stat, or 0 for nodes under /zookeeper/.
 uint32_t node_digest(std::string_view path, const Bytes* data, const StatPersisted& stat);
 
 class DataTree {
  public:
-  explicit DataTree(TreeOptions options = {});  // "", /zookeeper, /zookeeper/quota, /zookeeper/config
+  explicit DataTree(TreeOptions options = {});  // creates "", /zookeeper, /zookeeper/quota, /zookeeper/config
   ~DataTree();
   DataTree(const DataTree&) = delete;
   DataTree& operator=(const DataTree&) = delete;
@@ -76,7 +77,7 @@ class DataTree {
   Node* parent_of(const Node& node) const { return pool_.at(node.parent); }  // null for the root
   Children children_of(const Node& node) const { return {pool_, node}; }
   Stat stat_of(const Node& node) const;                // as clients see it
-  StatPersisted persisted_of(const Node& node) const;  // as snapshots and digests have it
+  StatPersisted persisted_of(const Node& node) const;  // as stored in snapshots
   const AclList& acl_of(const Node& node) const { return acls_.get(node.acl); }
   size_t node_count() const { return count_; }
   int64_t data_bytes() const { return data_bytes_; }  // paths and data, as approximate_data_size
@@ -84,7 +85,8 @@ class DataTree {
   uint64_t digest() const { return digest_; }
   Zxid last_zxid() const { return last_zxid_; }
   void set_last_zxid(Zxid zxid) { last_zxid_ = zxid; }
-  // It holds last_zxid()'s state and nothing of later transactions, unlike a fuzzy snapshot until the log caught up.
+  // Returns true if the tree is exactly the state at last_zxid(). False after loading a fuzzy snapshot, until replay
+  // catches up.
   bool exact() const { return exact_; }
   void set_exact(bool exact) { exact_ = exact; }
   std::vector<std::string> ephemerals_of(SessionId session) const;  // sorted
@@ -93,31 +95,32 @@ class DataTree {
   const AclCache& acls() const { return acls_; }
   // The deepest path with a quota that covers `path`; empty when none.
   std::string_view quota_root(std::string_view path) const { return quotas_.empty() ? "" : quotas_.find(path); }
-  // fn(path) for every path with a quota.
+  // Calls fn(path) for every path with a quota.
   template <class F>
   void for_each_quota(F&& fn) const {
     quotas_.for_each(std::forward<F>(fn));
   }
-  // Containers that are empty and were used, TTL nodes that are empty and expired (ContainerManager); sorted, limited.
+  // Returns up to `limit` sorted paths to delete: empty containers that have had children or were never used for too
+  // long, and empty expired TTL nodes (ContainerManager).
   std::vector<std::string> container_candidates(int64_t wall_ms, int64_t max_never_used_ms, size_t limit) const;
 
   // ---- writing ----
-  // Applies one transaction. Its zxid becomes last_zxid() when larger. Errors in the result are what a replay meets.
+  // Applies a transaction and raises last_zxid() to its zxid. Errors such as NodeExists are normal during replay.
   TxnResult apply(const TxnHeader& header, const TxnBody& body, TreeEvents* events = nullptr);
-  // Changes a quota's statistics node in place: no version, no zxid, not in the digest.
-  void set_data_quietly(Node& node, std::string_view data);
-  // Data and stat of /zookeeper/config, as the ensemble writes it outside transactions: each member for itself.
+  // Changes a node's data without changing its stat or the digest. Used for quota statistics.
+  void set_data_unversioned(Node& node, std::string_view data);
+  // Sets the data and stat of /zookeeper/config. Each server does this locally, outside any transaction.
   void set_config(std::string_view text, int64_t version, int64_t wall_ms);
 
   // ---- snapshots ----
-  void clear();  // empty, without even the root: what a snapshot is read into
+  void clear();  // removes all nodes including the root, before a snapshot is loaded
   Status load_acl(int64_t index, AclList acl) { return acls_.load(index, std::move(acl)); }
-  // A node as read from a snapshot; parents come first. kCorrupt: no parent. An ACL index that the snapshot does not
-  // define belongs to a setACL that the replay will bring (fuzzy); until then only a superuser may touch the node.
+  // Adds a node from a snapshot. Fails with kCorrupt if its parent has not been loaded. In a fuzzy snapshot, an unknown
+  // ACL index comes from a setACL that replay will apply. Until then only a superuser can access the node.
   Status load_node(std::string_view path, const Bytes* data, int64_t acl, const StatPersisted& stat);
   Status finish_load();  // kCorrupt without a root; adds the special nodes that old snapshots lack
 
-  // Walks all nodes that exist at construction, parents before children, while transactions go on in between.
+  // Iterates over the nodes that exist at construction, parents first. The tree may change between calls.
   class Cursor {
    public:
     explicit Cursor(DataTree& tree);
@@ -133,7 +136,7 @@ class DataTree {
     Node* last_;  // the last one to visit
   };
 
-  // For tests: the digest computed from scratch; equality of everything that is persisted.
+  // For tests: recompute the digest from scratch, and compare all persisted state.
   uint64_t recompute_digest() const;
   bool equals(const DataTree& other, std::string* difference = nullptr) const;
 
@@ -152,14 +155,14 @@ class DataTree {
   void track_owner(Node* node, bool add);
   void quota_changed(std::string_view path, int64_t bytes_diff, int64_t count_diff);
   void recount_quota(std::string_view root);
-  void redigest(Node* node, std::string_view path);  // after its stat or data changed
+  void redigest(Node* node, std::string_view path);  // call after changing stat or data
   Node* after(const Node& node) const { return pool_.at(node.next); }
 
   TreeOptions options_;
   NodePool pool_;
   AclCache acls_;
   Node* root_ = nullptr;
-  Node* head_ = nullptr;  // of the list in order of creation
+  Node* head_ = nullptr;  // the first node in creation order
   Node* tail_ = nullptr;
   size_t count_ = 0;
   int64_t data_bytes_ = 0;
@@ -171,7 +174,7 @@ class DataTree {
   NodeSet ttls_;
   std::vector<Cursor*> cursors_;
   QuotaIndex quotas_;
-  Node* last_parent_ = nullptr;  // while a snapshot is loaded
+  Node* last_parent_ = nullptr;  // caches a lookup while a snapshot is loaded
   std::string last_parent_path_;
 };
 

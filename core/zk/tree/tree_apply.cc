@@ -1,5 +1,5 @@
-// DataTree: applying transactions. Every rule here must also hold when the log is replayed over a snapshot that was
-// taken while the tree went on changing: creates of what is there, deletes of what is gone.
+// DataTree: applying transactions. The log may be replayed over a fuzzy snapshot, so this code must tolerate creating a
+// node that exists and deleting one that does not.
 #include <algorithm>
 
 #include "core/zk/protocol/path.h"
@@ -8,7 +8,7 @@
 namespace kz::zk {
 namespace {
 
-// The sub-transactions that 3.8 knows inside a multi.
+// Returns true for the transaction types that 3.8 supports inside a multi.
 bool multi_type(int32_t type) {
   switch (static_cast<OpCode>(type)) {
     case OpCode::kCreate:
@@ -61,7 +61,7 @@ TxnResult DataTree::apply_one(const TxnHeader& header, int32_t type, const TxnBo
     const int64_t before = node->data_length();
     const Bytes data = s->data ? s->data->bytes() : Bytes{};
     pool_.set_data(*node, s->data ? &data : nullptr);
-    NodeMore& more = pool_.more(*node);
+    NodeExtra& more = pool_.more(*node);
     more.mtime = header.time_ms;
     more.mzxid = header.zxid;
     more.version = s->version;
@@ -96,8 +96,7 @@ TxnResult DataTree::apply_one(const TxnHeader& header, int32_t type, const TxnBo
   return result;
 }
 
-// One sub-transaction of type error anywhere means that nothing is applied: what comes before it answers Ok, what comes
-// after it RuntimeInconsistency.
+// If any operation is an error, nothing is applied. Earlier operations report Ok, and later ones RuntimeInconsistency.
 void DataTree::apply_multi(const TxnHeader& header, const MultiTxn& multi, TreeEvents* events, TxnResult& result) {
   constexpr auto kErrorType = static_cast<int32_t>(OpCode::kError);
   const bool failed =
@@ -115,7 +114,7 @@ void DataTree::apply_multi(const TxnHeader& header, const MultiTxn& multi, TreeE
       Reader r(bytes);
       const auto body = multi_type(sub.type) ? decode_txn_body(sub.type, r) : fail(Errc::kUnsupportedVersion);
       if (!body) {
-        // A Java server stops here too, in the middle; the digests tell.
+        // Apache also stops midway here. The digest check detects any divergence.
         result.err = KeeperCode::kMarshallingError;
         return;
       }
@@ -136,14 +135,14 @@ KeeperCode DataTree::create(const TxnHeader& header, std::string_view path, cons
   Node* parent = find(parent_name);
   if (!parent) return KeeperCode::kNoNode;
   const bool exists = children_of(*parent).find(name) != nullptr;
-  // Replays may bring creates that the parent's counters already include; they only grow. Java fixes them for a plain
-  // create that meets its node, and not for the other kinds.
+  // During replay the parent's cversion and pzxid may already include this create, so they only move forward. If the
+  // node exists, Apache updates them only for a plain create.
   if (!exists || result.type == OpCode::kCreate) {
-    NodeMore& above = pool_.more(*parent);
-    if (parent_cversion == -1) parent_cversion = above.cversion + 1;
-    if (parent_cversion > above.cversion) {
-      above.cversion = parent_cversion;
-      above.pzxid = header.zxid;
+    NodeExtra& parent_extra = pool_.more(*parent);
+    if (parent_cversion == -1) parent_cversion = parent_extra.cversion + 1;
+    if (parent_cversion > parent_extra.cversion) {
+      parent_extra.cversion = parent_cversion;
+      parent_extra.pzxid = header.zxid;
       redigest(parent, parent_name);
     }
   }
@@ -175,16 +174,17 @@ KeeperCode DataTree::remove(std::string_view path, Zxid zxid, TreeEvents* events
   const std::string_view parent_name = parent_path(path);
   Node* parent = find(parent_name);
   if (!parent) return KeeperCode::kNoNode;
-  // Also when the child is gone already: the snapshot may have the parent from before the deletion.
-  if (NodeMore& above = pool_.more(*parent); zxid > above.pzxid) {
-    above.pzxid = zxid;
+  // Update pzxid even if the child is missing: a fuzzy snapshot may contain the parent's state from before the
+  // deletion.
+  if (NodeExtra& parent_extra = pool_.more(*parent); zxid > parent_extra.pzxid) {
+    parent_extra.pzxid = zxid;
     redigest(parent, parent_name);
   }
   const std::string_view name = base_name(path);
   Node* node = children_of(*parent).find(name);
   if (!node) return KeeperCode::kNoNode;
-  // A replay over a fuzzy snapshot can meet children that were created after this deletion's re-creation: they hang
-  // below a node that must go, and their own transactions bring them back.
+  // A fuzzy snapshot may contain children that were added after this node was deleted and created again. Remove them;
+  // replaying their own transactions restores them.
   while (!children_of(*node).empty()) {
     Node* leaf = node;
     while (!children_of(*leaf).empty()) children_of(*leaf).for_each([&](Node* child) { leaf = child; });
@@ -218,7 +218,7 @@ void DataTree::quota_changed(std::string_view path, int64_t bytes_diff, int64_t 
   QuotaStats stats = QuotaStats::parse(as_text(node->data()));
   stats.count += count_diff;
   stats.bytes += bytes_diff;
-  set_data_quietly(*node, stats.text());
+  set_data_unversioned(*node, stats.text());
 }
 
 void DataTree::recount_quota(std::string_view root) {
@@ -234,7 +234,7 @@ void DataTree::recount_quota(std::string_view root) {
     stats.bytes += n->data_length();
     children_of(*n).for_each([&](const Node* child) { todo.push_back(child); });
   }
-  set_data_quietly(*stats_node, stats.text());
+  set_data_unversioned(*stats_node, stats.text());
 }
 
 }  // namespace kz::zk

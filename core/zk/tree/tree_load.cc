@@ -1,4 +1,4 @@
-// DataTree: being filled from a snapshot.
+// DataTree: loading from a snapshot.
 #include "core/zk/protocol/path.h"
 #include "core/zk/tree/tree.h"
 
@@ -31,24 +31,24 @@ Status DataTree::load_node(std::string_view path, const Bytes* data, int64_t acl
     node = root_;
   } else {
     if (path[0] != '/' || path.back() == '/') return fail(Errc::kCorrupt, "snapshot: node path");
-    // Siblings mostly come together: the parent of the node before is tried first.
+    // Siblings are usually adjacent, so try the previous node's parent first.
     Node* parent = nullptr;
-    const std::string_view above = parent_path(path);
-    if (last_parent_ && above == last_parent_path_) {
+    const std::string_view parent_name = parent_path(path);
+    if (last_parent_ && parent_name == last_parent_path_) {
       parent = last_parent_;
     } else {
-      parent = root_ ? find(above) : nullptr;
+      parent = root_ ? find(parent_name) : nullptr;
       last_parent_ = parent;
-      last_parent_path_ = above;
+      last_parent_path_ = parent_name;
     }
     if (!parent) return fail(Errc::kCorrupt, "snapshot: node without its parent");
-    if (children_of(*parent).find(base_name(path))) return fail(Errc::kCorrupt, "snapshot: node twice");
+    if (children_of(*parent).find(base_name(path))) return fail(Errc::kCorrupt, "snapshot: duplicate node");
     node = add_node(parent, base_name(path), data);
   }
   node->czxid = stat.czxid;
   node->ctime = stat.ctime;
   if (persisted_of(*node) != stat) {
-    NodeMore& more = pool_.more(*node);
+    NodeExtra& more = pool_.more(*node);
     more.mzxid = stat.mzxid;
     more.pzxid = stat.pzxid;
     more.mtime = stat.mtime;
@@ -87,7 +87,7 @@ Status DataTree::finish_load() {
   }
   redigest(root_, "");
   acls_.purge_unused();
-  // Quotas: their statistics are local and counted anew.
+  // Quota usage is not replicated, so recompute it.
   std::vector<Node*> todo{find(kQuotaPrefix)};
   while (!todo.empty()) {
     Node* n = todo.back();

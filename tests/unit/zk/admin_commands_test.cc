@@ -17,7 +17,7 @@ std::string ask(Server& s, const std::string& command, const std::map<std::strin
   const AdminRequest request{command, parameters};
   const AdminPlan plan = admin_plan(request);
   if (plan.trace_mask) environment.trace_mask = *plan.trace_mask;
-  return admin_answer(request, s.pipeline->info(environment, plan.needs, s.now));
+  return admin_response(request, s.pipeline->info(environment, plan.needs, s.now));
 }
 
 }  // namespace
@@ -70,9 +70,9 @@ TEST_CASE("a server that does not serve says so, but for what needs no server") 
   const std::string refused =
       "{\n  \"command\" : \"srvr\",\n  \"error\" : \"This ZooKeeper instance is not currently "
       "serving requests\"\n}";
-  CHECK(admin_answer({"srvr", {}}, info) == refused);
-  CHECK(admin_answer({"gtmk", {}}, info).find("tracemask") != std::string::npos);
-  CHECK(admin_answer({"zabstate", {}}, info).find("\"zabstate\" : \"\"") != std::string::npos);
+  CHECK(admin_response({"srvr", {}}, info) == refused);
+  CHECK(admin_response({"gtmk", {}}, info).find("tracemask") != std::string::npos);
+  CHECK(admin_response({"zabstate", {}}, info).find("\"zabstate\" : \"\"") != std::string::npos);
 }
 
 TEST_CASE("the index links every command once, in order") {

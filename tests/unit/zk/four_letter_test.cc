@@ -117,5 +117,5 @@ TEST_CASE("hash: zxids in hexadecimal, digests as Java's signed decimal") {
   ServerInfo info;
   info.config = &config;
   info.digest_log = {{0x100000080, 0xffffffffffffffff}, {0x100000100, 1371985504}};
-  CHECK(four_letter_answer("hash", info) == "100000080: -1\n100000100: 1371985504\n");
+  CHECK(four_letter_response("hash", info) == "100000080: -1\n100000100: 1371985504\n");
 }

@@ -125,7 +125,7 @@ TEST_CASE("the snapshot that Apache wrote of that log is the same tree, and ours
   SnapshotReader reader(read.tree, read.sessions);
   REQUIRE(reader.feed(as_bytes(trace.snapshot)).has_value());
   REQUIRE(reader.finish().has_value());
-  read.loaded(trace.snapshot_zxid, reader.digest());
+  read.on_snapshot_loaded(trace.snapshot_zxid, reader.digest());
   CHECK(read.digest_mismatches == 0);
   REQUIRE(reader.digest().has_value());
   CHECK(reader.digest()->zxid == trace.snapshot_zxid);

@@ -14,7 +14,7 @@ namespace {
 // A learner's port: requests are kept, the test plays the leader.
 struct Forwarded : Broadcast {
   std::vector<ForwardedRequest> requests;
-  bool orders() const override { return false; }
+  bool assigns_zxids() const override { return false; }
   void propose(const Proposal&, Effects&) override { FAIL("a learner proposes nothing"); }
   void forward(const ForwardedRequest& request, Effects&) override { requests.push_back(request); }
   bool sync(SessionId, int32_t, Effects&) override { return false; }
@@ -116,7 +116,7 @@ TEST_CASE("read-only mode: its clients only, reads and watches, no writes, nothi
   CHECK(s.inbox[c].closed);
   CHECK(s.log.size() == logged);
   ServerEnvironment environment;
-  CHECK(four_letter_answer("isro", s.pipeline->info(environment, {}, s.now)) == "ro");
-  CHECK(four_letter_answer("srvr", s.pipeline->info(environment, {}, s.now)).find("Mode: read-only\n") !=
+  CHECK(four_letter_response("isro", s.pipeline->info(environment, {}, s.now)) == "ro");
+  CHECK(four_letter_response("srvr", s.pipeline->info(environment, {}, s.now)).find("Mode: read-only\n") !=
         std::string::npos);
 }

@@ -20,7 +20,7 @@ struct LeaderInOrder final : Broadcast {
     int32_t cxid = 0;
   };
   std::deque<Item> queue;
-  bool orders() const override { return false; }
+  bool assigns_zxids() const override { return false; }
   void propose(const Proposal&, Effects&) override { FAIL("a learner proposes"); }
   void forward(const ForwardedRequest& request, Effects&) override {
     queue.push_back({request, request.session, request.cxid});

@@ -149,7 +149,7 @@ TEST_CASE("a fuzzy snapshot plus the log is the tree, wherever it was cut") {
     SnapshotReader reader(recovered.tree, recovered.sessions);
     REQUIRE(reader.feed(out.bytes()).has_value());
     REQUIRE(reader.finish().has_value());
-    recovered.loaded(writer.zxid(), reader.digest());
+    recovered.on_snapshot_loaded(writer.zxid(), reader.digest());
     for (const Txn& txn : log) REQUIRE(recovered.replay(encode_txn(txn)).has_value());
     std::string why;
     CHECK_MESSAGE(live.tree.equals(recovered.tree, &why), why);
@@ -188,7 +188,7 @@ TEST_CASE("a fuzzy snapshot that a learner saved raises no digest mismatch, and 
     Database learner(kOptions);
     SnapshotReader received(learner.tree, learner.sessions, SnapshotWriter::Form::kLearner);
     REQUIRE(received.feed(stream.bytes()).has_value());
-    learner.loaded(sent.zxid(), std::nullopt);
+    learner.on_snapshot_loaded(sent.zxid(), std::nullopt);
     CHECK_FALSE(learner.tree.exact());
     SnapshotWriter saved(learner.tree, learner.sessions);
     Buffer file;
@@ -197,7 +197,7 @@ TEST_CASE("a fuzzy snapshot that a learner saved raises no digest mismatch, and 
     SnapshotReader reader(started.tree, started.sessions);
     REQUIRE(reader.feed(file.bytes()).has_value());
     REQUIRE(reader.finish().has_value());
-    started.loaded(saved.zxid(), reader.digest());
+    started.on_snapshot_loaded(saved.zxid(), reader.digest());
     for (const Txn& txn : log) {
       REQUIRE(started.replay(encode_txn(txn)).has_value());
       if (txn.header.zxid >= behind) CHECK(started.tree.exact());
