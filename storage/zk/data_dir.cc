@@ -27,9 +27,8 @@ std::unexpected<DataDirFailure> directory_failure(const Error& error, std::strin
 
 bool begins_epoch(Zxid zxid) { return (zxid & 0xffffffff) == 0; }
 
-// A killed process may have left the tail of its log in the page cache alone. After a sync that failed the kernel takes
-// such pages for written: only writing them again brings them to the disk. A file that ends with an entry was closed
-// cleanly.
+// A killed process may have left the end of its log only in the page cache. After a failed sync the kernel marks such
+// pages clean, so they must be rewritten to reach the disk. A file that ends with an entry was closed cleanly.
 Status make_durable(FileSystem& fs, const std::string& path) {
   KZ_TRY(auto file, fs.open(path, OpenMode::kReadWrite));
   KZ_TRY(const int64_t size, file->size());
@@ -39,7 +38,7 @@ Status make_durable(FileSystem& fs, const std::string& path) {
   for (int64_t at = 0; !clean && at < size;) {
     KZ_TRY(const size_t n, file->pread(piece, at));
     const Bytes bytes = Bytes(piece).first(n);
-    // Behind the entries there is preallocated space alone.
+    // Only preallocated space follows the entries.
     if (std::ranges::all_of(bytes, [](std::byte b) { return b == std::byte{0}; })) break;
     KZ_CHECK(file->pwrite(bytes, at));
     at += static_cast<int64_t>(n);
@@ -48,8 +47,8 @@ Status make_durable(FileSystem& fs, const std::string& path) {
   return fs.sync_directory(parent_directory(path));
 }
 
-// A process that was killed right behind a cut left it in the page cache: the transactions would come back.
-Status make_cut_durable(FileSystem& fs, const std::string& dir) {
+// If a process was killed right after a truncation, a power failure could still bring the transactions back.
+Status make_truncation_durable(FileSystem& fs, const std::string& dir) {
   KZ_TRY(const auto logs, list_by_zxid(fs, dir, kLogPrefix));
   if (!logs.empty()) {
     KZ_TRY(auto file, fs.open(dir + "/" + logs.back().name, OpenMode::kRead));
@@ -58,12 +57,14 @@ Status make_cut_durable(FileSystem& fs, const std::string& dir) {
   return fs.sync_directory(dir);
 }
 
-// last: the last transaction before the damage, when the file has one.
-std::string remedy(const Error& damage, const std::string& file, Zxid last) {
-  if (damage.what == std::string_view(kWrongEndMark))
+// `last` is the last zxid before the corruption, or 0 if the file has none.
+std::string remedy(const Error& corruption, const std::string& file, Zxid last) {
+  if (corruption.what == std::string_view(kWrongEndMark))
     return fmt::format(
-        "The transaction itself is whole. Mend it: zkTxnLogToolkit.sh -r -y {0} (put {0}.fixed in its place)", file);
-  return "Restore it from a backup, or give up what follows that zxid: " +
+        "The transaction itself is intact. Repair the file with: zkTxnLogToolkit.sh -r -y {0} (put {0}.fixed in its "
+        "place)",
+        file);
+  return "Restore it from a backup, or discard all transactions after that zxid: " +
          (last > 0 ? fmt::format("zkTxnLogToolkit.sh -c -z 0x{0} {1} (put {1}.chopped{2} in its place)", hex(last),
                                  file, last)
                    : "move the file and later ones away");
@@ -79,7 +80,7 @@ Status create_directories_durably(FileSystem& fs, const std::string& path) {
   return fs.sync_directory(parent);
 }
 
-std::string directory_mix_up(FileSystem& fs, const std::string& log_dir, const std::string& snapshot_dir) {
+std::string check_swapped_directories(FileSystem& fs, const std::string& log_dir, const std::string& snapshot_dir) {
   if (log_dir == snapshot_dir) return {};
   const auto names_with = [&fs](const std::string& dir, std::string_view prefix) {
     const auto names = fs.list(dir);
@@ -112,7 +113,7 @@ DataDirResult<std::unique_ptr<DataDir>> DataDir::open(FileSystem& fs, DataDirOpt
     return directory_failure(lock.error(), fmt::format("Cannot write to snap directory {}: {}", dir->snapshot_dir_,
                                                        error_text(lock.error())));
   dir->lock_ = std::move(*lock);
-  const std::string mix_up = directory_mix_up(fs, dir->log_dir_, dir->snapshot_dir_);
+  const std::string mix_up = check_swapped_directories(fs, dir->log_dir_, dir->snapshot_dir_);
   if (!mix_up.empty()) return failure({Errc::kInvalidArgument, "dataLogDir", 0}, "{}", mix_up);
   dir->log_ = std::make_unique<TxnLog>(fs, dir->log_dir_, dir->options_.log);
   return dir;
@@ -154,8 +155,8 @@ DataDirResult<DataDir::Recovery> DataDir::recover(kz::zk::Database& database) {
   recovery.last_zxid = database.last_zxid();
   if (initialize) recovery.missing_after.reset();
   if (found && options_.log.force_sync) {
-    Status done = fs_.sync_directory(snapshot_dir_);  // a killed process may just have named the snapshot
-    if (done && recovery.txns == 0) done = make_cut_durable(fs_, log_dir_);
+    Status done = fs_.sync_directory(snapshot_dir_);  // a killed process may have just renamed the snapshot
+    if (done && recovery.txns == 0) done = make_truncation_durable(fs_, log_dir_);
     if (!done)
       return failure(done.error(), "Cannot sync {} and {}: {}", snapshot_dir_, log_dir_, error_text(done.error()));
   }
@@ -193,18 +194,19 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
                              fmt::format("Cannot list {}: {}", snapshot_dir_, error_text(files.error())));
   int tried = 0;
   unreadable_.clear();
-  // One that may be whole is passed over only for an older one and a log that has its last transaction (replay()).
+  // A snapshot that may be intact is skipped only if an older one loads and the log covers the difference (see
+  // replay()).
   DataDirResult<void> all_read;
   for (auto it = files->rbegin(); it != files->rend() && tried < kSnapshotsTried; ++it) {
     const std::string path = snapshot_dir_ + "/" + it->name;
-    const auto pass_over = [&](const Error& error) -> DataDirResult<void> {
+    const auto skip_snapshot = [&](const Error& error) -> DataDirResult<void> {
       if (is_corruption(error)) return {};
       all_read = failure(error, "Snapshot {} cannot be read: {}. Make it readable, or restore it from a backup", path,
                          error_text(error));
       return begins_epoch(it->zxid) ? all_read : DataDirResult<void>();
     };
     const auto complete = looks_complete(fs_, path);
-    if (!complete) KZ_CHECK(pass_over(complete.error()));
+    if (!complete) KZ_CHECK(skip_snapshot(complete.error()));
     unreadable_.insert(it->zxid);
     if (!complete || !*complete) {
       logger_.warn("Invalid snapshot {}: {}", path, complete ? "it has no valid end" : error_text(complete.error()));
@@ -218,17 +220,17 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
     if (read) {
       recovery.snapshot_zxid = it->zxid;
       unreadable_.erase(it->zxid);
-      database.loaded(it->zxid, tail);
+      database.on_snapshot_loaded(it->zxid, tail);
       return true;
     }
     logger_.warn("Problem reading snapshot {}: {} ({}) at byte {}", path, read.error().what, error_text(read.error()),
                  read.error().detail);
-    KZ_CHECK(pass_over(read.error()));
+    KZ_CHECK(skip_snapshot(read.error()));
   }
   KZ_CHECK(all_read);
   if (tried == 0) return false;
   return failure({Errc::kCorrupt, "snapshots", 0},
-                 "Not able to find valid snapshots in {}: all {} tried are damaged. Restore one from a backup or from "
+                 "Not able to find valid snapshots in {}: all {} tried are corrupt. Restore one from a backup or from "
                  "another server",
                  snapshot_dir_, tried);
 }
@@ -245,7 +247,7 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
       if (next.error().code != Errc::kChecksum)
         return failure(next.error(), "Transaction log {}: {} ({})", reader->path(), next.error().what,
                        error_text(next.error()));
-      return failure(next.error(), "Transaction log {} is damaged at byte {}: {} after zxid 0x{}. {}", reader->path(),
+      return failure(next.error(), "Transaction log {} is corrupt at byte {}: {} after zxid 0x{}. {}", reader->path(),
                      next.error().detail, next.error().what, hex(last),
                      remedy(next.error(), reader->path(), reader->path() == last_path ? last : 0));
     }
@@ -257,7 +259,7 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
     } else if (last > 0 && same_epoch && txn.zxid != last + 1) {
       logger_.error("Transactions 0x{} to 0x{} are missing before byte {} of {}", hex(last + 1), hex(txn.zxid - 1),
                     txn.position, reader->path());
-      // An epoch's first zxid may be set for tests.
+      // Tests may set the first zxid of an epoch.
       if (!begins_epoch(last) && !recovery.missing_after) recovery.missing_after = last;
     }
     last = std::max(last, txn.zxid);
@@ -268,38 +270,40 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
                      reader->path(), hex(txn.zxid), txn.position, applied.error().what, error_text(applied.error()));
     ++recovery.txns;
   }
-  // A snapshot of our own names a logged transaction, or the beginning of an epoch. What came from a leader as a
-  // snapshot is in no log: an older snapshot and the log would make a tree with a hole in it.
+  // A local snapshot is named after a logged transaction or the start of an epoch. The content of a snapshot received
+  // from a leader is in no log, so an older snapshot plus the log would miss transactions.
   std::erase_if(unreadable_, begins_epoch);
   if (!unreadable_.empty() && recovery.snapshot_zxid >= 0) {
-    return failure({Errc::kCorrupt, "snapshots", 0},
-                   "Snapshot {}/snapshot.{} cannot be read, and the log does not have what it held. Restore it from a "
-                   "backup, or, on a member of an ensemble, move {} away: the leader sends everything again",
-                   snapshot_dir_, hex(*unreadable_.rbegin()), snapshot_dir_);
+    return failure(
+        {Errc::kCorrupt, "snapshots", 0},
+        "Snapshot {}/snapshot.{} cannot be read, and the log does not contain its transactions. Restore it from a "
+        "backup, or, in an ensemble, move {} away so that the leader sends a new snapshot",
+        snapshot_dir_, hex(*unreadable_.rbegin()), snapshot_dir_);
   }
   recovery.txn_bytes = reader->bytes();
   if (database.digest_mismatches > 0)
     logger_.warn("Digests of {} transactions do not match the tree", database.digest_mismatches);
   if (!last_path.empty() && options_.log.force_sync) {
-    // From here on its tail counts as history.
+    // The server is about to rely on these transactions, so they must be durable.
     if (const Status done = make_durable(fs_, last_path); !done)
       return failure(done.error(), "Cannot sync {}: {}", last_path, error_text(done.error()));
   }
   const TxnLogReader::Tail& tail = reader->tail();
   for (const auto& file : tail.unwritten) {
     logger_.warn("Removing transaction log {}: it has no header, as after a crash before its first sync", file);
-    KZ_CHECK(mend(file, kLogHeaderSize, Keep::kAlways));
+    KZ_CHECK(repair_tail(file, kLogHeaderSize, Keep::kAlways));
     KZ_CHECK(remove_file(file));
   }
   if (tail.torn.empty()) return {};
-  logger_.warn("Transaction log {} ends in an interrupted write: cut at byte {}", tail.torn, tail.torn_at);
+  logger_.warn("Transaction log {} ends in an interrupted write: truncating at byte {}", tail.torn, tail.torn_at);
   if (tail.torn_txns) {
     logger_.warn(
-        "Sectors of zeros lie before its last transactions. If this machine has not lost power, the disk has lost them "
-        "and these transactions were acknowledged: stop this server, and take the data from another member or a "
+        "Zeroed sectors precede the last transactions of that log. If this machine has not lost power, the disk has "
+        "lost them "
+        "and these transactions were acknowledged: stop this server, and restore the data from another server or a "
         "backup");
   }
-  return mend(tail.torn, tail.torn_at, tail.torn_txns ? Keep::kAlways : Keep::kIfSpace);
+  return repair_tail(tail.torn, tail.torn_at, tail.torn_txns ? Keep::kAlways : Keep::kIfSpace);
 }
 
 DataDirResult<void> DataDir::remove_file(const std::string& file) {
@@ -309,11 +313,11 @@ DataDirResult<void> DataDir::remove_file(const std::string& file) {
   return {};
 }
 
-// Java opens a file whose last entry is incomplete, but not one whose last entry is complete and wrong.
-DataDirResult<void> DataDir::mend(const std::string& file, int64_t position, Keep keep) {
-  const auto kept = cut_log(fs_, file, position, keep);
-  if (!kept) return failure(kept.error(), "Cannot cut {}: {}", file, error_text(kept.error()));
-  if (*kept) logger_.warn("What was cut from {} is kept in {}", file, **kept);
+// Apache opens a log whose last entry is incomplete, but not one whose last entry is complete and invalid.
+DataDirResult<void> DataDir::repair_tail(const std::string& file, int64_t position, Keep keep) {
+  const auto kept = truncate_log_file(fs_, file, position, keep);
+  if (!kept) return failure(kept.error(), "Cannot truncate {}: {}", file, error_text(kept.error()));
+  if (*kept) logger_.warn("The bytes truncated from {} are saved in {}", file, **kept);
   return {};
 }
 

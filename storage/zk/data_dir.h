@@ -1,6 +1,7 @@
-// DataDir: <dataDir>/version-2 and <dataLogDir>/version-2 of one server: checks, lock, recovery, snapshots.
-// Recovery: the newest snapshot that reads well, then every logged transaction after it. What an interrupted write left
-// behind (empty or short-headed logs, a torn last entry) is mended with a warning; corruption is refused by name.
+// DataDir validates, locks and recovers <dataDir>/version-2 and <dataLogDir>/version-2.
+// Recovery loads the newest valid snapshot and replays all later transactions. It repairs the results of an interrupted
+// write (a log without a complete header, a torn last entry) with a warning. Corruption fails the recovery with a
+// message that names the file.
 // Source: FileTxnSnapLog, FileSnap.deserialize, FileTxnLog @ 3.8.0.
 #pragma once
 #include <expected>
@@ -21,7 +22,7 @@ inline constexpr const char* kLockFile = "/.kz-lock";  // appended to dataDir
 
 struct DataDirOptions {
   std::string data_dir;               // without version-2
-  std::string data_log_dir;           // the same when not separate
+  std::string data_log_dir;           // equals data_dir unless dataLogDir is set
   bool create_directories = true;     // datadir.autocreate
   bool create_database = true;        // db.autocreate
   bool trust_empty_snapshot = false;  // snapshot.trust.empty
@@ -29,31 +30,32 @@ struct DataDirOptions {
   TxnLogOptions log;
 };
 
-// For the operator: one line that names the file, what is wrong and what to do.
+// `message` is one line for the operator: the file, the problem and the remedy.
 struct DataDirFailure {
   Error error;
   std::string message;
-  bool directory = false;  // exit status 3 (unable to access the directories) instead of 1
+  bool directory = false;  // the directories are inaccessible: exit with status 3 instead of 1
 };
 template <class T>
 using DataDirResult = std::expected<T, DataDirFailure>;
 
-// Not thread-safe; log() goes to whichever thread syncs.
+// Not thread-safe. The thread that syncs the log may use log().
 class DataDir {
  public:
-  // Directories exist, are not mixed up and are locked against another kz.
+  // Creates the directories if allowed, checks that they are not swapped, and locks them against other kz processes.
   static DataDirResult<std::unique_ptr<DataDir>> open(FileSystem& fs, DataDirOptions options);
 
   struct Recovery {
-    Zxid snapshot_zxid = -1;  // -1: there was none
+    Zxid snapshot_zxid = -1;  // -1: no snapshot was found
     Zxid last_zxid = 0;       // -1: an empty database that must not vote (db.autocreate=false)
     int64_t txns = 0;
-    int64_t txn_bytes = 0;                 // towards the next snapshot
-    int64_t snapshot_ms = 0, txns_ms = 0;  // how long reading took
-    // The log lacks transactions after this one, and <dataDir>/initialize did not say to make do with it.
+    int64_t txn_bytes = 0;                 // counts toward the next snapshot
+    int64_t snapshot_ms = 0, txns_ms = 0;  // load times
+    // The log has a gap after this zxid. Not set if <dataDir>/initialize exists, which accepts the loss.
     std::optional<Zxid> missing_after;
   };
-  // Into an empty database. Mends the tail, removes unfinished snapshots, writes snapshot.0 for an empty server.
+  // Recovers into an empty database. Repairs the end of the log, removes unfinished snapshots, and writes snapshot.0 on
+  // a new server.
   DataDirResult<Recovery> recover(kz::zk::Database& database);
 
   TxnLog& log() { return *log_; }
@@ -67,7 +69,7 @@ class DataDir {
   DataDirResult<void> make_directory(const std::string& path, const char* what);
   DataDirResult<bool> read_newest_snapshot(kz::zk::Database& database, Recovery& recovery);
   DataDirResult<void> replay(kz::zk::Database& database, Recovery& recovery);
-  DataDirResult<void> mend(const std::string& file, int64_t position, Keep keep);
+  DataDirResult<void> repair_tail(const std::string& file, int64_t position, Keep keep);
   DataDirResult<void> remove_file(const std::string& file);
   DataDirResult<bool> take_initialize_file();
 
@@ -75,16 +77,16 @@ class DataDir {
   DataDirOptions options_;
   std::string log_dir_;
   std::string snapshot_dir_;
-  std::set<Zxid> unreadable_;  // snapshots passed over: the log must have what they held
+  std::set<Zxid> unreadable_;  // skipped snapshots; the log must contain their last transactions
   std::unique_ptr<FileLock> lock_;
   std::unique_ptr<TxnLog> log_;
   log::Logger logger_{"FileTxnSnapLog"};
 };
 
-// What tells that the two version-2 directories were given the wrong way round; empty when nothing does.
-std::string directory_mix_up(FileSystem& fs, const std::string& log_dir, const std::string& snapshot_dir);
+// Returns an error message if the log and snapshot directories appear to be swapped, otherwise an empty string.
+std::string check_swapped_directories(FileSystem& fs, const std::string& log_dir, const std::string& snapshot_dir);
 
-// mkdir -p whose every new name is durable.
+// Like mkdir -p, but also syncs the parent of each new directory.
 Status create_directories_durably(FileSystem& fs, const std::string& path);
 
 }  // namespace kz::storage::zk

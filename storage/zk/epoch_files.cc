@@ -8,7 +8,7 @@ Result<std::optional<int64_t>> read_epoch(FileSystem& fs, const std::string& dir
   auto read = fs.read_file(dir + "/" + name);
   if (!read && read.error().code == Errc::kNotFound) return std::nullopt;
   if (!read) return std::unexpected(read.error());
-  // Java reads the first line; a newline at its end is what editors leave.
+  // Like Apache, read only the first line; editors add a trailing newline.
   const std::string line = read->substr(0, read->find_first_of("\r\n"));
   int64_t epoch = 0;
   const auto [end, error] = std::from_chars(line.data(), line.data() + line.size(), epoch);

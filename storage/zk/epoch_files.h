@@ -1,4 +1,4 @@
-// currentEpoch and acceptedEpoch in <dataDir>/version-2: a decimal number as text, replaced atomically.
+// Reads and writes currentEpoch and acceptedEpoch in <dataDir>/version-2. Each holds a decimal number as text.
 // Source: QuorumPeer.readLongFromFile, writeLongToFile @ 3.8.0.
 #pragma once
 #include <optional>
@@ -12,9 +12,9 @@ namespace kz::storage::zk {
 inline constexpr const char* kCurrentEpoch = "currentEpoch";
 inline constexpr const char* kAcceptedEpoch = "acceptedEpoch";
 
-// nullopt when the file is missing. kMalformed: not a number.
+// Returns nullopt if the file is missing. Fails with kMalformed if it does not contain a number.
 Result<std::optional<int64_t>> read_epoch(FileSystem& fs, const std::string& dir, const char* name);
-// Durable when it returns.
+// Replaces the file atomically. The new epoch is durable on return.
 Status write_epoch(FileSystem& fs, const std::string& dir, const char* name, int64_t epoch);
 
 }  // namespace kz::storage::zk

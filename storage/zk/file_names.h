@@ -1,4 +1,4 @@
-// Names in <dir>/version-2: log.<hex zxid of the first txn>, snapshot.<hex last zxid>[.gz|.snappy].
+// File names in <dir>/version-2: log.<hex first zxid> and snapshot.<hex last zxid>[.gz|.snappy].
 // Source: Util.getZxidFromName, sortDataDir, FileTxnLog.getLogFiles @ 3.8.0.
 #pragma once
 #include <optional>
@@ -20,14 +20,14 @@ struct NamedFile {
   std::string name;  // without the directory
 };
 
-// The second of the parts that dots divide, as hexadecimal, when the first is the prefix.
+// Parses the zxid in "<prefix>.<hex zxid>[.<suffix>]". Returns nullopt for any other name.
 std::optional<Zxid> zxid_of_name(std::string_view name, std::string_view prefix);
 std::string log_name(Zxid first);
 std::string hex(Zxid zxid);  // lower case, no 0x
 
-// Files with the prefix and a readable zxid, ascending. Unfinished ones (*.tmp) are left out.
+// Lists the files with this prefix in ascending zxid order, without unfinished (*.tmp) files.
 Result<std::vector<NamedFile>> list_by_zxid(FileSystem& fs, const std::string& dir, std::string_view prefix);
-// Of ascending logs, the ones that can hold `zxid` or later: from the last that starts at or before it.
+// Returns the logs that may contain `zxid` or later transactions. `logs` must be in ascending order.
 std::vector<NamedFile> logs_from(std::vector<NamedFile> logs, Zxid zxid);
 
 }  // namespace kz::storage::zk

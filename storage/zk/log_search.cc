@@ -6,7 +6,8 @@
 namespace kz::storage::zk {
 namespace {
 
-// visit(zxid, payload bytes) for each transaction from the file on that may hold `from`, until it returns false.
+// Calls visit(zxid, payload size) for each transaction until it returns false. Starts with the file that may contain
+// `from`.
 template <class Visit>
 Status each_logged(FileSystem& fs, const std::string& dir, Zxid from, Visit&& visit) {
   KZ_TRY(auto all, list_by_zxid(fs, dir, kLogPrefix));
@@ -14,7 +15,7 @@ Status each_logged(FileSystem& fs, const std::string& dir, Zxid from, Visit&& vi
     KZ_TRY(auto reader, LogFileReader::open(fs, dir + "/" + file.name));
     while (true) {
       KZ_TRY(const LogEntry entry, reader.next());
-      if (entry.damaged()) return fail(Errc::kChecksum, "transaction log entry", entry.position);
+      if (entry.corrupt()) return fail(Errc::kChecksum, "transaction log entry", entry.position);
       if (entry.kind != LogEntry::Kind::kTxn) break;
       if (!visit(entry.zxid(), std::ssize(entry.payload.bytes()))) return {};
     }
@@ -37,7 +38,7 @@ Result<std::optional<Zxid>> find_in_log(FileSystem& fs, const std::string& dir, 
   std::optional<Zxid> common;
   Zxid last = 0;
   int64_t bytes = 0;
-  bool whole = false;
+  bool complete = false;
   KZ_CHECK(each_logged(fs, dir, search.peer_last, [&](Zxid at, int64_t size) {
     if (at <= last) return true;
     const Zxid before = std::exchange(last, at);
@@ -45,14 +46,14 @@ Result<std::optional<Zxid>> find_in_log(FileSystem& fs, const std::string& dir, 
       common = at;
       return true;
     }
-    // Across the end of an epoch nobody can tell a gap from the zxids alone.
+    // At an epoch boundary, the zxids do not show whether there is a gap.
     if (!common || (before < search.base && at != before + 1)) return false;
-    whole = at >= search.until;
-    if (whole) return false;
+    complete = at >= search.until;
+    if (complete) return false;
     bytes += size;
     return bytes <= search.bytes_max;
   }));
-  if (!whole) return std::nullopt;
+  if (!complete) return std::nullopt;
   return common;
 }
 

@@ -1,5 +1,6 @@
-// Where a learner stands in the transaction logs on disk. Source: ZKDatabase.getProposalsFromTxnLog,
-// LearnerHandler.queueCommittedProposals @ 3.8.0. Reads files only; any thread, also while the log is being written.
+// Finds a learner's last zxid in the transaction logs on disk. These functions only read files, so any thread may call
+// them, even while the log is being written.
+// Source: ZKDatabase.getProposalsFromTxnLog, LearnerHandler.queueCommittedProposals @ 3.8.0.
 #pragma once
 #include <optional>
 #include <string>
@@ -10,17 +11,17 @@
 
 namespace kz::storage::zk {
 
-// The last logged transaction at or before `zxid`, when the logs reach back to one. kChecksum, kIo.
+// Returns the last logged zxid at or before `zxid`, or nullopt if there is none. Errors: kChecksum, kIo.
 Result<std::optional<Zxid>> last_logged(FileSystem& fs, const std::string& dir, Zxid zxid);
 
 struct LogSearch {
-  Zxid peer_last = 0;     // of the learner
-  Zxid until = 0;         // logged and durable: the search ends there
-  Zxid base = 0;          // from here on the log is known to have no gap (the database was recovered from it)
-  int64_t bytes_max = 0;  // of what the learner lacks; more is not worth it
+  Zxid peer_last = 0;     // the learner's last zxid
+  Zxid until = 0;         // the search ends at this zxid, which must be durable
+  Zxid base = 0;          // the log is known to have no gap after this zxid
+  int64_t bytes_max = 0;  // the maximum size of the DIFF
 };
-// The last logged transaction at or before peer_last, when everything after it up to `until` is there without a gap
-// and within bytes_max. A server that was once brought up by a snapshot has a gap in its logs before it.
+// Returns the last logged zxid at or before `peer_last`. Returns nullopt if the transactions from there to `until` have
+// a gap or exceed `bytes_max`. A gap exists wherever this server was synchronized with SNAP.
 Result<std::optional<Zxid>> find_in_log(FileSystem& fs, const std::string& dir, const LogSearch& search);
 
 }  // namespace kz::storage::zk

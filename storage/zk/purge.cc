@@ -22,22 +22,22 @@ Result<int> purge(FileSystem& fs, const std::string& log_dir, const std::string&
   if (found == 0) return 0;
   KZ_TRY(const auto logs, list_by_zxid(fs, log_dir, kLogPrefix));
   const auto needed = logs_from(logs, oldest);
-  std::vector<std::string> doomed;
+  std::vector<std::string> to_remove;
   for (const auto& log : logs) {
-    if (needed.empty() || log.zxid < needed.front().zxid) doomed.push_back(log_dir + "/" + log.name);
+    if (needed.empty() || log.zxid < needed.front().zxid) to_remove.push_back(log_dir + "/" + log.name);
   }
-  // What was once cut from such logs goes with them.
+  // Also remove the saved tails (cut.*) of the purged logs.
   KZ_TRY(const auto names, fs.list(log_dir));
   for (const auto& name : names) {
-    if (!name.starts_with(kCutPrefix)) continue;
-    const auto zxid = zxid_of_name(std::string_view(name).substr(kCutPrefix.size()), kLogPrefix);
-    if (zxid && !needed.empty() && *zxid < needed.front().zxid) doomed.push_back(log_dir + "/" + name);
+    if (!name.starts_with(kSavedTailPrefix)) continue;
+    const auto zxid = zxid_of_name(std::string_view(name).substr(kSavedTailPrefix.size()), kLogPrefix);
+    if (zxid && !needed.empty() && *zxid < needed.front().zxid) to_remove.push_back(log_dir + "/" + name);
   }
   for (const auto& snapshot : snapshots) {
-    if (snapshot.zxid < oldest) doomed.push_back(snapshot_dir + "/" + snapshot.name);
+    if (snapshot.zxid < oldest) to_remove.push_back(snapshot_dir + "/" + snapshot.name);
   }
   int removed = 0;
-  for (const auto& path : doomed) {
+  for (const auto& path : to_remove) {
     KZ_TRY(const FileInfo info, fs.stat(path));
     const Status gone = fs.remove(path);
     report(path, info, gone);

@@ -1,4 +1,4 @@
-// Which snapshots and logs may go: all but the newest n snapshots and the logs that they need for replay.
+// Deletes old snapshots and logs. Keeps the newest snapshots and the logs needed to recover from them.
 // Source: PurgeTxnLog @ 3.8.0.
 #pragma once
 #include <functional>
@@ -11,10 +11,11 @@ namespace kz::storage::zk {
 
 inline constexpr int kSnapshotsKeptMin = 3;
 
-// Called before each removal, and with an error when one failed.
+// Called after each attempt to remove a file, with the result.
 using PurgeReport = std::function<void(const std::string& path, const FileInfo& info, const Status& removed)>;
 
-// log_dir, snapshot_dir: the version-2 directories. keep >= kSnapshotsKeptMin (kInvalidArgument). The number removed.
+// Keeps `keep` snapshots and returns the number of files removed. Both directories include version-2. Fails with
+// kInvalidArgument if `keep` is less than kSnapshotsKeptMin.
 Result<int> purge(FileSystem& fs, const std::string& log_dir, const std::string& snapshot_dir, int keep,
                   const PurgeReport& report);
 

@@ -10,10 +10,10 @@
 namespace kz::storage::zk {
 namespace {
 
-constexpr size_t kPiece = 1 << 18;
-// A file system with a journal (ext4) lets the transaction log's sync wait for whatever this file has yet to write:
-// little, then.
-constexpr int64_t kSyncEvery = 2 << 20;
+constexpr size_t kChunkBytes = 1 << 18;
+// On a journaling file system such as ext4, a sync of the transaction log also waits for this file's dirty pages.
+// Syncing often keeps that wait short.
+constexpr int64_t kSyncIntervalBytes = 2 << 20;
 constexpr std::array<char, 5> kTail{0, 0, 0, 1, '/'};
 constexpr std::array<char, 2> kGzipMagic{'\x1f', '\x8b'};
 
@@ -29,7 +29,7 @@ std::string_view extension(Compression compression) {
 }
 
 template <size_t N>
-Result<bool> holds(File& file, int64_t position, const std::array<char, N>& expected) {
+Result<bool> has_bytes_at(File& file, int64_t position, const std::array<char, N>& expected) {
   std::array<char, N> got{};
   KZ_TRY(const size_t n, file.pread(std::as_writable_bytes(std::span(got)), position));
   return n == N && got == expected;
@@ -57,15 +57,15 @@ Result<bool> looks_complete(FileSystem& fs, const std::string& path) {
   KZ_TRY(auto file, fs.open(path, OpenMode::kRead));
   switch (compression_of_name(path)) {
     case Compression::kGzip:
-      return holds(*file, 0, kGzipMagic);
+      return has_bytes_at(*file, 0, kGzipMagic);
     case Compression::kSnappy:
-      return holds(*file, 0, kSnappyMagic);
+      return has_bytes_at(*file, 0, kSnappyMagic);
     default:
       break;
   }
   KZ_TRY(const int64_t size, file->size());
   if (size < 10) return false;
-  return holds(*file, size - std::ssize(kTail), kTail);
+  return has_bytes_at(*file, size - std::ssize(kTail), kTail);
 }
 
 Result<std::unique_ptr<SnapshotFile>> SnapshotFile::create(FileSystem& fs, const std::string& dir, Zxid zxid,
@@ -79,7 +79,7 @@ Result<std::unique_ptr<SnapshotFile>> SnapshotFile::create(FileSystem& fs, const
 SnapshotFile::~SnapshotFile() {
   if (!file_) return;
   file_.reset();
-  (void)fs_.remove(path_ + ".tmp");  // left over at worst; the next start removes it
+  (void)fs_.remove(path_ + ".tmp");  // if this fails, the next start removes the file
 }
 
 Status SnapshotFile::append(Bytes bytes) {
@@ -90,7 +90,7 @@ Status SnapshotFile::append(Bytes bytes) {
   }
   KZ_CHECK(file_->pwrite(bytes, position_));
   position_ += std::ssize(bytes);
-  if (position_ - synced_ < kSyncEvery) return {};
+  if (position_ - synced_ < kSyncIntervalBytes) return {};
   synced_ = position_;
   return file_->sync();
 }
@@ -112,7 +112,7 @@ Status read_snapshot(FileSystem& fs, const std::string& path, kz::zk::DataTree& 
   KZ_TRY(auto file, fs.open(path, OpenMode::kRead));
   const auto codec = decompressor(compression_of_name(path));
   kz::zk::SnapshotReader reader(tree, sessions);
-  std::string in(kPiece, '\0');
+  std::string in(kChunkBytes, '\0');
   std::string out;
   for (int64_t position = 0;;) {
     KZ_TRY(const size_t got, file->pread(std::as_writable_bytes(std::span(in)), position));
@@ -143,7 +143,7 @@ Result<std::string> write_snapshot(FileSystem& fs, const std::string& dir, kz::z
   Buffer piece;
   for (bool more = true; more;) {
     piece.clear();
-    more = writer.step(piece, kPiece);
+    more = writer.step(piece, kChunkBytes);
     KZ_CHECK(file->append(piece.bytes()));
   }
   KZ_CHECK(file->finish());

@@ -1,6 +1,6 @@
-// Snapshot files: names, compression, the cheap validity test, writing and reading. The bytes inside are
-// core/zk/tree/snapshot_codec.h's. Files are always written to a .tmp, synced and renamed: Java does so only after a SNAP
-// sync, and what it leaves behind when the power goes is a snapshot that looks newest and is not whole.
+// Reads and writes snapshot files. core/zk/tree/snapshot_codec.h defines their content.
+// A snapshot is always written to a .tmp file, synced and renamed. Apache does that only after a SNAP sync, so a power
+// failure can leave its newest snapshot incomplete.
 // Source: FileSnap, SnapStream @ 3.8.0; SnappyOutputStream of snappy-java 1.1.
 #pragma once
 #include <array>
@@ -16,38 +16,38 @@
 
 namespace kz::storage::zk {
 
-// In front of a stream of snappy-java's SnappyOutputStream.
+// The first bytes of a snappy-java SnappyOutputStream.
 inline constexpr std::array<char, 8> kSnappyMagic{'\x82', 'S', 'N', 'A', 'P', 'P', 'Y', 0};
 
 enum class Compression : uint8_t { kNone, kGzip, kSnappy };
 
-// snapshot.compression.method: "gz", "snappy" (any case); all else is none, as in Java.
+// Parses snapshot.compression.method: "gz" or "snappy", ignoring case. As in Apache, anything else means none.
 Compression compression_of(std::string_view method);
-// By the last part of a file name.
+// Derives the compression from the file extension.
 Compression compression_of_name(std::string_view name);
 std::string snapshot_name(Zxid zxid, Compression compression);
 
-// Whether the file can be a whole snapshot: the tail 00 00 00 01 '/', or the compressed formats' magic.
+// A cheap validity check: the file ends in 00 00 00 01 '/', or starts with the magic of its compression format.
 Result<bool> looks_complete(FileSystem& fs, const std::string& path);
 
-// Turns a stream into a compressed one and back. Not thread-safe.
+// A streaming compressor or decompressor. Not thread-safe.
 class StreamCodec {
  public:
   virtual ~StreamCodec() = default;
   virtual Status feed(Bytes in, std::string& out) = 0;  // appends to out
-  virtual Status finish(std::string& out) = 0;          // reading: kTruncated when the stream is not complete
+  virtual Status finish(std::string& out) = 0;  // a decompressor fails with kTruncated if the stream is incomplete
 };
 std::unique_ptr<StreamCodec> compressor(Compression compression);
 std::unique_ptr<StreamCodec> decompressor(Compression compression);
 
-// One snapshot being written; belongs to the disk thread. Without finish() the .tmp is removed.
+// A snapshot file being written, used only by the disk thread. Destroying it before finish() removes the .tmp file.
 class SnapshotFile {
  public:
   static Result<std::unique_ptr<SnapshotFile>> create(FileSystem& fs, const std::string& dir, Zxid zxid,
                                                       Compression compression);
   ~SnapshotFile();
-  Status append(Bytes bytes);  // of the uncompressed stream
-  // Durable under its name when it returns.
+  Status append(Bytes bytes);  // takes uncompressed bytes
+  // Syncs and renames the file. The snapshot is durable on return.
   Status finish();
   const std::string& path() const { return path_; }
 
@@ -65,11 +65,11 @@ class SnapshotFile {
   std::string out_;
 };
 
-// Reads a whole file into the tree and the sessions; then Database::loaded() with the zxid of the name.
-// digest: the tail of 3.6+, when there is one.
+// Reads a snapshot into `tree` and `sessions`. The caller then calls Database::on_snapshot_loaded() with the zxid in
+// the file name. `digest` receives the trailing digest (3.6+), if there is one.
 Status read_snapshot(FileSystem& fs, const std::string& path, kz::zk::DataTree& tree, kz::zk::SessionTimeouts& sessions,
                      std::optional<kz::zk::SnapshotDigest>* digest = nullptr);
-// Writes the whole tree in one go: at start-up and in tools.
+// Writes a complete snapshot in one blocking call and returns its path.
 Result<std::string> write_snapshot(FileSystem& fs, const std::string& dir, kz::zk::DataTree& tree,
                                    const kz::zk::SessionTimeouts& sessions, Compression compression);
 

@@ -1,5 +1,5 @@
-// Compressed snapshots: gzip, and snappy-java's stream: magic, int version 1, int compatible version 1, then
-// (int compressed length, raw snappy block of at most 32 KiB)*.
+// Snapshot compression with gzip or snappy-java's stream format:
+//   stream := magic, int version(1), int compatible version(1), (int length, raw snappy block of at most 32 KiB)*
 #include <snappy-c.h>
 #include <zlib.h>
 
@@ -15,7 +15,7 @@ namespace {
 
 constexpr size_t kSnappyBlock = 32 * 1024;
 constexpr size_t kSnappyHeader = 16;
-constexpr int32_t kSnappyBlockMax = 1 << 26;  // what a writer with another block size could have used
+constexpr int32_t kSnappyBlockMax = 1 << 26;  // other writers may use larger blocks
 constexpr int kGzipWindow = 15 + 16;
 
 class GzipWriter final : public StreamCodec {
@@ -72,7 +72,7 @@ class GzipReader final : public StreamCodec {
   Status finish(std::string&) override { return ended_ ? Status{} : fail(Errc::kTruncated, "gzip stream"); }
 
  private:
-  // What zlib still holds when the input is used up but the last block came out full.
+  // Collects the output that zlib still buffers after all input is consumed.
   Status drain(std::string& out) {
     std::array<char, 16384> block;
     while (!ended_) {

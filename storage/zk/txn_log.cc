@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "core/base/check.h"
 #include "core/base/log.h"
 #include "core/bytes/checksum.h"
 #include "core/zk/protocol/txn.h"
@@ -11,19 +12,19 @@
 namespace kz::storage::zk {
 namespace {
 
-// FilePadding extends when fewer bytes than this are left.
+// As in FilePadding, the file is extended when fewer bytes than this remain.
 constexpr int64_t kPaddingReserve = 4096;
 constexpr size_t kCopyBytes = 256 * 1024;
 
-std::string name_for_cut(FileSystem& fs, const std::string& path, const std::string& suffix) {
+std::string saved_tail_name(FileSystem& fs, const std::string& path, const std::string& suffix) {
   const std::string dir = parent_directory(path);
-  const std::string name = dir + "/" + std::string(kCutPrefix) + path.substr(path.rfind('/') + 1) + suffix;
+  const std::string name = dir + "/" + std::string(kSavedTailPrefix) + path.substr(path.rfind('/') + 1) + suffix;
   std::string free = name;
   for (int n = 2; fs.exists(free); ++n) free = name + "." + std::to_string(n);
   return free;
 }
 
-// The bytes from the position on, without the zeros at their end. False: there are no others.
+// Copies the bytes from `position` on, without trailing zeros. Returns false if they are all zero.
 Result<bool> copy_tail(FileSystem& fs, File& from, int64_t position, const std::string& to) {
   std::vector<std::byte> piece(kCopyBytes);
   std::unique_ptr<File> copy;
@@ -48,13 +49,15 @@ Result<bool> copy_tail(FileSystem& fs, File& from, int64_t position, const std::
 }  // namespace
 
 Status TxnLog::append(std::span<const LogRecord> batch) {
-  if (failed_) return fail(Errc::kIo, "transaction log failed before");
+  if (failed_) return fail(Errc::kIo, "transaction log is unusable after an earlier error");
   if (batch.empty()) return {};
+  KZ_ASSERT(buffer_.size() == 0);
   failed_ = true;
   if (const Status ready = append_to_file(batch.front().zxid); !ready) {
     failed_ = ready.error().code != Errc::kTooManyOpenFiles;
     return ready;
   }
+  KZ_ASSERT_MSG(position_ + std::ssize(buffer_.bytes()) >= kLogHeaderSize, "entries follow the file header");
   for (const auto& record : batch) {
     buffer_.u64(adler32(record.payload));
     buffer_.i32(static_cast<int32_t>(record.payload.size()));
@@ -67,6 +70,7 @@ Status TxnLog::append(std::span<const LogRecord> batch) {
     if (end >= size_) size_ = (end / options_.preallocate_bytes + 1) * options_.preallocate_bytes;
     KZ_CHECK(file_->truncate(size_));
   }
+  KZ_ASSERT(options_.preallocate_bytes <= 0 || end <= size_);
   dirty_ = true;
   KZ_CHECK(file_->pwrite(buffer_.bytes(), position_));
   position_ = end;
@@ -86,9 +90,10 @@ Status TxnLog::append_to_file(Zxid first) {
 }
 
 Status TxnLog::open_file(Zxid first) {
+  KZ_ASSERT_MSG(!file_ && !dirty_, "the previous file is synced and closed");
   const std::string path = dir_ + "/" + log_name(first);
-  // A file of that name holds nothing that was acknowledged. Its bytes must not show through below the new ones, so it
-  // is replaced and not overwritten.
+  // An existing file with this name contains no acknowledged transaction. Replace it instead of overwriting it, so that
+  // its old bytes cannot appear after the new entries.
   if (fs_.exists(path)) KZ_CHECK(fs_.remove(path));
   KZ_TRY(file_, fs_.open(path, OpenMode::kCreateNew));
   new_name_ = true;
@@ -111,7 +116,7 @@ Status TxnLog::sync_file() {
 }
 
 Status TxnLog::sync() {
-  if (failed_) return fail(Errc::kIo, "transaction log failed before");
+  if (failed_) return fail(Errc::kIo, "transaction log is unusable after an earlier error");
   const Status done = file_ ? sync_file() : Status{};
   failed_ = !done && done.error().code != Errc::kTooManyOpenFiles;
   return done;
@@ -125,9 +130,10 @@ Status TxnLog::close() {
   return {};
 }
 
-Result<std::optional<std::string>> cut_log(FileSystem& fs, const std::string& path, int64_t position, Keep keep) {
+Result<std::optional<std::string>> truncate_log_file(FileSystem& fs, const std::string& path, int64_t position,
+                                                     Keep keep) {
   KZ_TRY(auto file, fs.open(path, OpenMode::kReadWrite));
-  std::optional<std::string> kept = name_for_cut(fs, path, "." + std::to_string(position));
+  std::optional<std::string> kept = saved_tail_name(fs, path, "." + std::to_string(position));
   const auto copied = copy_tail(fs, *file, position, *kept);
   if (!copied) {
     if (fs.exists(*kept)) (void)fs.remove(*kept);
@@ -146,9 +152,9 @@ Status truncate_logs(FileSystem& fs, const std::string& dir, Zxid zxid) {
   if (all.empty()) return fail(Errc::kNotFound, "no log files to truncate");
   for (auto it = all.rbegin(); it != all.rend() && it->zxid > zxid; ++it) {
     const std::string path = dir + "/" + it->name;
-    const std::string kept = name_for_cut(fs, path, "");
+    const std::string kept = saved_tail_name(fs, path, "");
     KZ_CHECK(fs.rename(path, kept));
-    kLog.warn("{} holds transactions that the leader does not have: kept as {}", path, kept);
+    kLog.warn("{} contains transactions that the leader does not have; renamed to {}", path, kept);
   }
   const auto logs = logs_from(all, zxid);
   if (!logs.empty() && logs.front().zxid <= zxid) {
@@ -156,10 +162,10 @@ Status truncate_logs(FileSystem& fs, const std::string& dir, Zxid zxid) {
     KZ_TRY(auto reader, LogFileReader::open(fs, path));
     while (true) {
       KZ_TRY(const auto entry, reader.next());
-      if (entry.damaged()) return fail(Errc::kChecksum, "transaction log", entry.position);
+      if (entry.corrupt()) return fail(Errc::kChecksum, "transaction log", entry.position);
       if (entry.kind == LogEntry::Kind::kTxn && entry.zxid() <= zxid) continue;
-      KZ_TRY(const auto kept, cut_log(fs, path, entry.position, Keep::kIfSpace));
-      if (kept) kLog.warn("{} is cut behind 0x{}: what followed is kept in {}", path, hex(zxid), *kept);
+      KZ_TRY(const auto kept, truncate_log_file(fs, path, entry.position, Keep::kIfSpace));
+      if (kept) kLog.warn("Truncated {} after zxid 0x{}; the removed bytes are saved in {}", path, hex(zxid), *kept);
       break;
     }
   }

@@ -1,5 +1,5 @@
-// TxnLog: writing transaction logs. Entries go to log.<zxid of the first>; files are extended sparsely, so that a sync
-// writes no file size (storage/zk/txn_log_reader.h has the byte grammar).
+// TxnLog writes the transaction log files, log.<first zxid>. It preallocates them sparsely, so that a sync does not
+// have to update the file size. storage/zk/txn_log_reader.h describes the format.
 // Source: FileTxnLog, FilePadding @ 3.8.0.
 #pragma once
 #include <memory>
@@ -19,7 +19,7 @@ namespace kz::storage::zk {
 struct TxnLogOptions {
   int64_t preallocate_bytes = 64 << 20;  // preAllocSize; 0 = never
   int64_t size_limit_bytes = 0;          // txnLogSizeLimitInKb: roll when a file is larger; 0 = never
-  bool force_sync = true;                // forceSync=no: leave it to the operating system
+  bool force_sync = true;                // false (forceSync=no): never call fsync
 };
 
 struct LogRecord {
@@ -27,22 +27,22 @@ struct LogRecord {
   Slice payload;  // TxnHeader, body, digest
 };
 
-// Used by one thread at a time. After a failure every call fails: what the file holds is then unknown. kTooManyOpenFiles
-// is none: nothing of the batch was written, or nothing is lost but the sync, and the same call may be made again.
+// Used by one thread at a time. After an error the file's content is unknown, so all later appends and syncs fail. The
+// exception is kTooManyOpenFiles: nothing is lost, and the call may be retried.
 class TxnLog {
  public:
   TxnLog(FileSystem& fs, std::string dir, TxnLogOptions options) : fs_(fs), dir_(std::move(dir)), options_(options) {}
 
-  // Writes the batch; durable after sync(). Zxids ascend.
+  // Writes a batch with ascending zxids. It is durable after sync().
   Status append(std::span<const LogRecord> batch);
-  // Everything appended so far is durable when it returns.
+  // Makes all appended records durable.
   Status sync();
   // The next append starts a new file.
   void roll() { roll_ = true; }
-  // Cuts the file to its entries (drops the preallocation) and closes it.
+  // Syncs the file, removes its preallocated space and closes it.
   Status close();
 
-  int64_t file_bytes() const { return position_; }  // entries of the current file
+  int64_t file_bytes() const { return position_; }  // excludes preallocated space
   bool failed() const { return failed_; }
 
  private:
@@ -57,20 +57,22 @@ class TxnLog {
   int64_t position_ = 0;
   int64_t size_ = 0;  // with preallocation
   bool dirty_ = false;
-  bool new_name_ = false;  // the directory has to be synced too
+  bool new_name_ = false;  // the file is new, so its directory must be synced too
   bool roll_ = false;
   bool failed_ = false;
   Buffer buffer_;
 };
 
-// What is cut from a log is kept in a file beside it, cut.<name of the log>[.<position>], which no server reads and
-// purge() removes with the logs of its age.
-inline constexpr std::string_view kCutPrefix = "cut.";
-enum class Keep : uint8_t { kAlways, kIfSpace /* a full disk does not stop the cut */ };
-// Cuts the file at a position. The name of what was kept; nullopt: there was nothing but zeros, or no space.
-Result<std::optional<std::string>> cut_log(FileSystem& fs, const std::string& path, int64_t position, Keep keep);
+// Bytes truncated from a log are saved in the same directory as cut.<log name>[.<position>]. Servers never read these
+// files. purge() removes them together with logs of the same age.
+inline constexpr std::string_view kSavedTailPrefix = "cut.";
+enum class Keep : uint8_t { kAlways, kIfSpace /* truncate even if the disk is too full for the copy */ };
+// Truncates a log at `position`. Returns the path of the saved tail, or nullopt if the tail was all zeros or the disk
+// was full.
+Result<std::optional<std::string>> truncate_log_file(FileSystem& fs, const std::string& path, int64_t position,
+                                                     Keep keep);
 
-// Drops every transaction after `zxid` (learners, on TRUNC). kNotFound: no log file at all.
+// Removes all transactions after `zxid`, for TRUNC. Fails with kNotFound if there is no log file.
 Status truncate_logs(FileSystem& fs, const std::string& dir, Zxid zxid);
 
 }  // namespace kz::storage::zk

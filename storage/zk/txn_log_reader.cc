@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/bytes/checksum.h"
 #include "core/bytes/reader.h"
 #include "core/zk/protocol/txn.h"
@@ -12,16 +13,16 @@ namespace {
 constexpr int64_t kWindow = 1 << 18;
 constexpr int64_t kSector = 512;
 constexpr std::byte kTrailer{0x42};
-constexpr int64_t kPayloadMin = 32;         // a transaction's header
-constexpr int64_t kPastMark = 16;           // less than the head of the next entry is never all zeros
-constexpr int64_t kSearchMax = 64ll << 20;  // behind an entry that cannot be read
+constexpr int64_t kPayloadMin = 32;         // the size of a TxnHeader
+constexpr int64_t kPastMark = 16;           // this many bytes from an end mark are not all zero if an entry follows
+constexpr int64_t kSearchMax = 64ll << 20;  // bytes searched after an unreadable entry
 
 bool all_zero(Bytes bytes) {
   return std::all_of(bytes.begin(), bytes.end(), [](std::byte b) { return b == std::byte{0}; });
 }
 
-// Whether some sector's share of the entry reads as zeros. Shares of up to 4 bytes say nothing: the upper half of the
-// checksum is always zero.
+// Returns true if the entry's part of some sector is all zeros. Parts of up to 4 bytes are ignored, because the upper
+// half of the checksum is always zero.
 bool misses_sectors(Bytes entry, int64_t position) {
   for (int64_t at = 0; at < std::ssize(entry);) {
     const int64_t count = std::min(kSector - (position + at) % kSector, std::ssize(entry) - at);
@@ -31,11 +32,11 @@ bool misses_sectors(Bytes entry, int64_t position) {
   return false;
 }
 
-// The first whole transaction behind the start of the bytes; nullopt: there is none.
+// Returns the position of the first valid entry after position 0, or nullopt.
 std::optional<int64_t> find_txn(Bytes bytes) {
   for (int64_t at = 1; at + kEntryOverhead + kPayloadMin <= std::ssize(bytes); ++at) {
     const auto first = static_cast<size_t>(at);
-    // The checksum has 32 bits in a field of 64.
+    // The 64-bit checksum field holds a 32-bit value.
     if (!all_zero(bytes.subspan(first, 4))) continue;
     Reader head(bytes.subspan(first + 4, 8));
     const uint32_t checksum = head.u32();
@@ -47,7 +48,7 @@ std::optional<int64_t> find_txn(Bytes bytes) {
   return std::nullopt;
 }
 
-// Whether the bytes are what a power loss leaves of the header: the first part of it, then zeros or nothing.
+// Returns true if the bytes are a prefix of the header followed by zeros or nothing, as after a power failure.
 bool unwritten_header(Bytes got) {
   Buffer whole;
   whole.i32(kz::zk::kTxnLogMagic);
@@ -117,20 +118,21 @@ Result<LogEntry> LogFileReader::next() {
   if (length < 0 || length > size_ - position_ - kEntryOverhead) return entry;
   KZ_TRY(const Slice whole, bytes(position_, length + kEntryOverhead));
   const Slice payload = whole.sub(12, static_cast<size_t>(length));
-  // A payload shorter than a transaction header cannot be a transaction, whatever its checksum.
-  const bool right = length >= kPayloadMin && adler32(payload) == entry.checksum;
+  // A payload shorter than a transaction header is invalid even if its checksum matches.
+  const bool checksum_ok = length >= kPayloadMin && adler32(payload) == entry.checksum;
   if (whole.bytes().back() != kTrailer) {
-    if (!right) return entry;
+    if (!checksum_ok) return entry;
     KZ_TRY(const bool written, written_past(position_ + length + kEntryOverhead - 1));
     if (!written) return entry;
     entry.kind = LogEntry::Kind::kBadMark;
-  } else if (right) {
+  } else if (checksum_ok) {
     entry.kind = LogEntry::Kind::kTxn;
   } else {
     entry.kind = misses_sectors(whole, position_) ? LogEntry::Kind::kSectorsLost : LogEntry::Kind::kBadChecksum;
   }
   entry.payload = payload;
   position_ += length + kEntryOverhead;
+  KZ_ASSERT(position_ <= size_);
   return entry;
 }
 
@@ -139,9 +141,9 @@ Result<bool> LogFileReader::written_past(int64_t mark) {
   return !all_zero(around);
 }
 
-Result<LogFileReader::Behind> LogFileReader::behind() {
+Result<LogFileReader::TrailingData> LogFileReader::trailing_data() {
   const int64_t from = header_ == Header::kValid ? position_ : 0;
-  // Behind the last write there is preallocated space alone, whose zeros need not be read to the end.
+  // Stop at the first window of zeros; only preallocated space follows it.
   int64_t end = from;
   while (end < size_ && end - from < kSearchMax) {
     KZ_TRY(const Slice piece, bytes(end, std::min(kWindow, size_ - end)));
@@ -150,12 +152,12 @@ Result<LogFileReader::Behind> LogFileReader::behind() {
   }
   KZ_TRY(const Slice rest, bytes(from, end - from));
   const auto next = find_txn(rest);
-  if (!next) return Behind::kNothing;
-  // The sector in which it begins was written.
+  if (!next) return TrailingData::kNothing;
+  // The sector in which that transaction starts was written, so only earlier sectors can be lost.
   const int64_t unsure = std::max<int64_t>(*next - (from + *next) % kSector, 0);
-  if (!misses_sectors(rest.bytes().first(static_cast<size_t>(unsure)), from)) return Behind::kTxns;
+  if (!misses_sectors(rest.bytes().first(static_cast<size_t>(unsure)), from)) return TrailingData::kTxns;
   KZ_TRY(const bool finished, closed());
-  return finished ? Behind::kTxns : Behind::kInterrupted;
+  return finished ? TrailingData::kTxns : TrailingData::kInterrupted;
 }
 
 Result<bool> LogFileReader::closed() {
@@ -177,13 +179,13 @@ Result<TxnLogReader> TxnLogReader::open(FileSystem& fs, const std::string& dir, 
   std::vector<NamedFile> written;
   for (auto& log : logs) {
     reader.path_ = dir + "/" + log.name;
-    // Only names at the end of the list can be unwritten, but a stray empty file anywhere holds nothing either.
+    // Normally only the last file can lack a header, but a stray empty file is skipped anywhere.
     KZ_TRY(const FileInfo info, fs.stat(reader.path_));
     if (info.size < kLogHeaderSize || &log == &logs.back()) {
       KZ_TRY(auto file, LogFileReader::open(fs, reader.path_));
       if (file.header() == LogFileReader::Header::kUnwritten) {
-        KZ_TRY(const auto behind, file.behind());
-        if (behind != LogFileReader::Behind::kTxns) {
+        KZ_TRY(const auto trailing, file.trailing_data());
+        if (trailing != LogFileReader::TrailingData::kTxns) {
           reader.tail_.unwritten.push_back(reader.path_);
           continue;
         }
@@ -206,6 +208,7 @@ Result<std::optional<TxnLogReader::Txn>> TxnLogReader::next() {
     const bool last_file = next_file_ == files_.size();
     switch (entry.kind) {
       case LogEntry::Kind::kTxn: {
+        KZ_ASSERT(std::ssize(entry.payload.bytes()) >= kPayloadMin);
         const Zxid zxid = entry.zxid();
         if (zxid < from_) continue;
         bytes_ += std::ssize(entry.payload.bytes());
@@ -230,10 +233,10 @@ Result<std::optional<TxnLogReader::Txn>> TxnLogReader::next() {
 }
 
 Status TxnLogReader::end_file(const LogEntry& entry) {
-  KZ_TRY(const auto behind, current_->behind());
-  if (behind == LogFileReader::Behind::kTxns)
-    return fail(Errc::kChecksum, "an entry that cannot be read, and transactions behind it", entry.position);
-  const bool txns = behind == LogFileReader::Behind::kInterrupted;
+  KZ_TRY(const auto trailing, current_->trailing_data());
+  if (trailing == LogFileReader::TrailingData::kTxns)
+    return fail(Errc::kChecksum, "an unreadable entry followed by valid transactions", entry.position);
+  const bool txns = trailing == LogFileReader::TrailingData::kInterrupted;
   if (next_file_ == files_.size() && (txns || entry.kind == LogEntry::Kind::kTorn))
     tail_ = {std::move(tail_.unwritten), path_, entry.position, txns};
   current_.reset();

@@ -12,9 +12,9 @@
 #include "cmd/zookeeper/offline/zk_tools.h"
 #include "cmd/zookeeper/offline/zk_txn_text.h"
 #include "core/base/error_text.h"
-#include "core/text/escape.h"
 #include "core/bytes/checksum.h"
 #include "core/bytes/writer.h"
+#include "core/text/escape.h"
 #include "storage/fs.h"
 #include "storage/zk/txn_log_reader.h"
 
@@ -159,8 +159,8 @@ int dump(LogFileReader& log, const TxnLogRequest& o) {
       return kUnexpected;
     }
     if (entry->kind == LogEntry::Kind::kEnd || entry->kind == LogEntry::Kind::kTorn) {
-      const auto behind = log.behind();
-      if (behind && *behind == LogFileReader::Behind::kTxns) {
+      const auto behind = log.trailing_data();
+      if (behind && *behind == LogFileReader::TrailingData::kTxns) {
         fmt::print(stderr, "The entry at byte {} cannot be read, and transactions follow it: this file is damaged.\n",
                    entry->position);
         return kUnexpected;

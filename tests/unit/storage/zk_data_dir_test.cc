@@ -119,14 +119,14 @@ TEST_CASE("data dir: a wrong checksum is refused with file, position and remedy"
   auto failed = open(disk);
   REQUIRE_FALSE(failed.has_value());
   CHECK(failed.error().error.code == Errc::kChecksum);
-  CHECK(failed.error().message.find("/data/version-2/log.1 is damaged at byte 16") != std::string::npos);
+  CHECK(failed.error().message.find("/data/version-2/log.1 is corrupt at byte 16") != std::string::npos);
   CHECK(failed.error().message.ends_with("move the file and later ones away"));
   disk.flip_bit(kV2 + "/log.1", 16 + 12 + 5, 0);
   const int64_t second = 16 + 13 + std::ssize(work.history()[0].payload.bytes());
   disk.flip_bit(kV2 + "/log.1", second + 12 + 5, 0);
   failed = open(disk);
   REQUIRE_FALSE(failed.has_value());
-  CHECK(failed.error().message.find("damaged at byte " + std::to_string(second)) != std::string::npos);
+  CHECK(failed.error().message.find("corrupt at byte " + std::to_string(second)) != std::string::npos);
   CHECK(failed.error().message.find("zkTxnLogToolkit.sh -c -z 0x1 /data/version-2/log.1") != std::string::npos);
 }
 
@@ -144,10 +144,10 @@ TEST_CASE("data dir: a damaged end mark in the middle is refused with its remedy
   const std::string before = disk.contents(kV2 + "/log.1");
   const auto failed = open(disk);
   REQUIRE_FALSE(failed.has_value());
-  CHECK(failed.error().message ==
-        "Transaction log /data/version-2/log.1 is damaged at byte " + std::to_string(fourth) +
-            ": wrong end mark after zxid 0x3. The transaction itself is whole. Mend it: zkTxnLogToolkit.sh -r -y "
-            "/data/version-2/log.1 (put /data/version-2/log.1.fixed in its place)");
+  CHECK(failed.error().message == "Transaction log /data/version-2/log.1 is corrupt at byte " + std::to_string(fourth) +
+                                      ": wrong end mark after zxid 0x3. The transaction itself is intact. Repair the "
+                                      "file with: zkTxnLogToolkit.sh -r -y "
+                                      "/data/version-2/log.1 (put /data/version-2/log.1.fixed in its place)");
   CHECK(disk.contents(kV2 + "/log.1") == before);
 }
 
@@ -267,6 +267,6 @@ TEST_CASE("data dir: an older snapshot does not stand in for one that a leader s
   disk.flip_bit(kV2 + "/snapshot.a", 100, 1);
   const auto refused = open(disk);
   REQUIRE_FALSE(refused.has_value());
-  CHECK(refused.error().message.find("snapshot.a cannot be read, and the log does not have what it held") !=
+  CHECK(refused.error().message.find("snapshot.a cannot be read, and the log does not contain its transactions") !=
         std::string::npos);
 }

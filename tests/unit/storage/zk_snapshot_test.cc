@@ -26,7 +26,7 @@ Status load(FileSystem& fs, const std::string& path, kz::zk::Database& into) {
   std::optional<kz::zk::SnapshotDigest> tail;
   KZ_CHECK(read_snapshot(fs, path, into.tree, into.sessions, &tail));
   if (!tail) return fail(Errc::kNotFound, "digest tail");
-  into.loaded(tail->zxid, tail);
+  into.on_snapshot_loaded(tail->zxid, tail);
   return {};
 }
 
