@@ -112,7 +112,7 @@ def test_trunc_below_the_first_snapshot_falls_back_to_snap(kz, tmp_path):
         kzlib.wait_for("the old leader to follow", lambda: e[leader].mode() == "follower")
         e.wait_equal()
         text = e[leader].process.output()
-        assert "asking for a snapshot instead" in text and "Getting a snapshot" in text
+        assert "requesting a snapshot instead" in text and "Getting a snapshot" in text
         d = zklib.client(e[leader].address, timeout=20)
         assert d.exists("/common") and not [p for p in d.get_children("/") if p.startswith("lonely")]
         d.stop()

@@ -123,7 +123,7 @@ def test_member_with_a_gap_in_its_log_does_not_become_leader(three):
         if f.name != "snapshot.0":
             f.unlink()
     three.start().wait_serving()
-    assert "this server does not vote before a leader has sent it everything" in m.process.output()
+    assert "this server will not vote until a leader sends it a snapshot" in m.process.output()
     assert m.mode() == "follower"
     assert {"/before", "/lost", "/behind"} <= tree(m).keys()
 

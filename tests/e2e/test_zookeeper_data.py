@@ -130,7 +130,7 @@ def test_torn_write_loses_only_the_last_transaction(kz, tmp_path):
                 path.unlink()
         server.start()
         assert sorted(n for n in contents(server.address) if n.startswith("/n")) == [f"/n{i:02}" for i in range(19)]
-        assert "ends in an interrupted write: cut at byte" in server.process.output()
+        assert "ends in an interrupted write: truncating at byte" in server.process.output()
         server.kill()
 
 
@@ -162,7 +162,7 @@ def test_wrong_checksum_fails_the_start_and_names_the_file(kz, tmp_path):
     log.write_bytes(data)
     process = server.launch().process
     assert process.ends() == 1
-    assert re.search(rf"{log} is damaged at byte \d+: wrong checksum .*zkTxnLogToolkit.sh", process.output())
+    assert re.search(rf"{log} is corrupt at byte \d+: wrong checksum .*zkTxnLogToolkit.sh", process.output())
 
 
 def test_zeroed_sector_after_a_clean_stop_fails_the_start(kz, tmp_path):
@@ -179,7 +179,7 @@ def test_zeroed_sector_after_a_clean_stop_fails_the_start(kz, tmp_path):
         log.write_bytes(whole[:at] + bytes(512) + whole[at + 512:])
         process = server.launch().process
         assert process.ends() == 1, at
-        assert f"{log} is damaged at byte" in process.output()
+        assert f"{log} is corrupt at byte" in process.output()
         assert log.stat().st_size == len(whole)
 
 
@@ -199,9 +199,9 @@ def test_corrupt_end_marker_fails_the_start_and_is_repaired_without_loss(kz, tmp
     log.write_bytes(data)
     assert server.launch().process.ends() == 1
     output = server.process.output()
-    assert re.search(rf"{log} is damaged at byte \d+: wrong end mark after zxid 0x\w+\. The transaction itself is whole", output)
+    assert re.search(rf"{log} is corrupt at byte \d+: wrong end mark after zxid 0x\w+\. The transaction itself is intact", output)
     assert log.read_bytes() == data
-    command, repaired = re.search(r"Mend it: zkTxnLogToolkit.sh (.*) \(put (\S+) in its place\)", output).groups()
+    command, repaired = re.search(r"Repair the file with: zkTxnLogToolkit.sh (.*) \(put (\S+) in its place\)", output).groups()
     assert "END MARK FIXED" in kzlib.run(kz, "zk-txn-log-toolkit", *command.split(), check=0).stdout
     pathlib.Path(repaired).rename(log)
     server.start()

@@ -126,7 +126,7 @@ def test_invalid_jaas_files_are_reported(kz, tmp_path):
 
     assert f"java.security.auth.login.config={jaas}: No such file or directory" in startup_error(f"java.security.auth.login.config={jaas}\n")
     named = f"java.security.auth.login.config={jaas}\n"
-    assert f"{jaas}: line 1: 'x' where '{{' after the section's name should stand" in startup_error(named, "Server x;")
+    assert f"{jaas}: line 1: expected '{{' after the section name but found 'x'" in startup_error(named, "Server x;")
     assert "Krb5LoginModule is not supported" in startup_error(named, "Server { com.sun.security.auth.module.Krb5LoginModule required; };")
     assert "No JAAS configuration section named 'Other' was found" in startup_error(named + "sasl.serverconfig=Other\n", "")
     assert "Authentication scheme sasl is not available" in startup_error("sessionRequireClientSASLAuth=true\n")
@@ -194,5 +194,5 @@ def test_server_with_a_wrong_quorum_password_cannot_join(kz, jaas, tmp_path):
         ensemble[3].stop()
         config.write_text(config.read_text().replace(QUORUM, ""))
         ensemble.start(3)
-        wait_for("the peers to log the rejection", lambda: "it does not try to authenticate" in ensemble[1].process.output() + ensemble[2].process.output())
+        wait_for("the peers to log the rejection", lambda: "the peer did not attempt authentication" in ensemble[1].process.output() + ensemble[2].process.output())
         assert ensemble[3].srvr("Mode") is None

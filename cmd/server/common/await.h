@@ -1,5 +1,5 @@
-// await: the steps of a composition's start and stop run on one executor, while the machines that they ask live on
-// reactors of their own. This waits for one such answer without holding a thread.
+// await() waits for a result from another reactor without blocking a thread. A server's startup and shutdown steps use
+// it, because they run on one executor while the components run on their own reactors.
 #pragma once
 #include <functional>
 #include <memory>
@@ -16,18 +16,18 @@ namespace kz::server {
 template <class T>
 class Awaited : public std::enable_shared_from_this<Awaited<T>> {
  public:
-  Awaited(Executor& home, std::function<void(std::optional<T>)> answer, std::function<bool()> give_up)
-      : home_(&home), answer_(std::move(answer)), give_up_(std::move(give_up)) {}
+  Awaited(Executor& home, std::function<void(std::optional<T>)> on_result, std::function<bool()> should_cancel)
+      : home_(&home), on_result_(std::move(on_result)), should_cancel_(std::move(should_cancel)) {}
 
-  // Home executor.
+  // Runs on the home executor.
   void wait(TimePoint until) {
     const TimePoint now = home_->now().mono;
-    if (now >= until || (give_up_ && give_up_())) return finish(std::nullopt);
-    const TimePoint next = give_up_ ? std::min(until, now + ms(50)) : until;
+    if (now >= until || (should_cancel_ && should_cancel_())) return finish(std::nullopt);
+    const TimePoint next = should_cancel_ ? std::min(until, now + ms(50)) : until;
     timer_ = home_->at(next, [self = this->shared_from_this(), until] { self->wait(until); });
   }
-  // Any thread. What comes after the end of the wait, perhaps after that of its executor, is dropped.
-  void came(T value) {
+  // Any thread may call this. A value that arrives after the wait has ended is dropped, as the executor may be gone.
+  void deliver(T value) {
     std::lock_guard lock(mutex_);
     if (home_ == nullptr) return;
     home_->post(
@@ -42,26 +42,26 @@ class Awaited : public std::enable_shared_from_this<Awaited<T>> {
       home_->cancel(timer_);
       home_ = nullptr;
     }
-    answer_(std::move(value));
+    on_result_(std::move(value));
   }
 
   std::mutex mutex_;
-  Executor* home_;  // null: the wait is over
-  const std::function<void(std::optional<T>)> answer_;
-  const std::function<bool()> give_up_;
+  Executor* home_;  // null after the wait has ended
+  const std::function<void(std::optional<T>)> on_result_;
+  const std::function<bool()> should_cancel_;
   TimerId timer_ = 0;
 };
 
-// Runs begin(done) on the reactor; the answer is what `done` was called with, on any thread, or nothing after `limit`
-// or soon after give_up() is true. Called, and answered, on `home`.
+// Runs begin(done) on `reactor` and yields the value passed to `done`, which any thread may call. Yields nullopt after
+// `limit`, or soon after should_cancel() returns true. Call it on `home`; it also completes there.
 template <class T, class F>
 Future<std::optional<T>> await(Executor& home, net::Reactor& reactor, Duration limit, F begin,
-                               std::function<bool()> give_up = {}) {
+                               std::function<bool()> should_cancel = {}) {
   Future<std::optional<T>> answer;
-  const auto awaited = std::make_shared<Awaited<T>>(home, answer.callback(), std::move(give_up));
+  const auto awaited = std::make_shared<Awaited<T>>(home, answer.callback(), std::move(should_cancel));
   awaited->wait(home.now().mono + limit);
   reactor.post([awaited, begin = std::move(begin)]() mutable {
-    begin([awaited](T value) { awaited->came(std::move(value)); });
+    begin([awaited](T value) { awaited->deliver(std::move(value)); });
   });
   return answer;
 }

@@ -23,8 +23,8 @@ class LivenessProbe {
   // A pool is stuck if one of its jobs has been running for `limit`.
   void watch(const storage::DiskPool& pool, Duration limit);
 
-  // Probes the reactors again and returns what is stuck. To be called periodically: a reactor's time counts from the
-  // first probe that it has not answered.
+  // Probes the reactors and returns the stuck threads. Call it periodically. A reactor's time is measured from the
+  // first probe that it has not run.
   std::vector<StuckThread> check(TimePoint now);
 
  private:

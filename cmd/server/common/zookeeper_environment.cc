@@ -29,7 +29,7 @@ int64_t directory_bytes(storage::FileSystem& fs, const std::string& path) {
   return sum;
 }
 
-// Java's keys, so that scripts find them; the Java ones say what takes their place.
+// Uses Apache's keys, including the java.* keys, because scripts look for them.
 void fill_lines(zk::ServerEnvironment& environment) {
   utsname name{};
   ::uname(&name);
@@ -87,7 +87,7 @@ std::string process_metrics(storage::FileSystem& fs, int64_t started_ms) {
     return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_usec) / 1'000'000;
   };
   int64_t pages = 0, resident = 0;
-  std::array<char, 128> statm{};  // of a size that stat does not know
+  std::array<char, 128> statm{};  // files in /proc report no size
   if (const auto file = fs.open("/proc/self/statm", storage::OpenMode::kRead)) {
     const auto read = (*file)->pread(std::as_writable_bytes(std::span(statm).first(statm.size() - 1)), 0);
     if (read) std::sscanf(statm.data(), "%ld %ld", &pages, &resident);

@@ -1,4 +1,4 @@
-// What four-letter words show of the process and the machine: envi, dirs, mntr's descriptors.
+// Collects the process and host information shown by envi, dirs, mntr and the Prometheus endpoint.
 #pragma once
 #include <string>
 #include <string_view>
@@ -9,13 +9,13 @@
 
 namespace kz::server {
 
-std::string process_user();  // the name, or the number of one without a name
+std::string process_user();  // the user name, or the uid if it has no name
 
-// Fills in what `word` prints; costs a directory listing for those that show sizes, nothing for the others.
+// Updates only the fields that the four-letter word `word` prints, because directory sizes are costly to compute.
 void refresh_environment(zk::ServerEnvironment& environment, std::string_view word, storage::FileSystem& fs,
                          const storage::zk::DataDir& data_dir);
 
-// Prometheus' process_* metrics, as its clients name them. started_ms: since 1970.
+// Returns the standard Prometheus process_* metrics. `started_ms` is the start time since the Unix epoch.
 std::string process_metrics(storage::FileSystem& fs, int64_t started_ms);
 
 }  // namespace kz::server

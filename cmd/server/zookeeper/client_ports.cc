@@ -19,8 +19,8 @@ std::expected<std::shared_ptr<const net::TlsContext>, std::string> client_tls(co
   if (!settings) return std::unexpected(settings.error());
   if (settings->client_auth != tls::ClientAuth::kNone && settings->trust_store.location.empty()) {
     return std::unexpected(
-        "ssl.trustStore.location is not set: nothing says whose certificates clients may show (or ssl.clientAuth=none: "
-        "they need none)");
+        "ssl.trustStore.location is not set: client certificates cannot be verified (set it, or set "
+        "ssl.clientAuth=none)");
   }
   return net::TlsContext::make(*settings, net::TlsSide::kServer);
 }

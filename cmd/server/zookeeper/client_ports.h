@@ -1,4 +1,4 @@
-// Where the clients of a ZooKeeper server connect: clientPort and secureClientPort, each with its kind of TLS.
+// Opens a ZooKeeper server's clientPort and secureClientPort with their TLS settings.
 // Source: ZooKeeperServerMain, NettyServerCnxnFactory @ 3.8.0.
 #pragma once
 #include <cstdint>
@@ -11,11 +11,11 @@
 
 namespace kz::server {
 
-// Binds what is configured; plain: the address of clientPort, empty when there is none. Gives clientPort as it is
-// bound, 0 when there is none. On the link's reactor; again after stop_accepting().
+// Binds the configured ports. `plain` is the address of clientPort, if there is one. Returns the bound clientPort, or 0
+// if there is none. Call it on the reactor of `link`. It may be called again after stop_accepting().
 std::expected<uint16_t, StartFailure> open_client_ports(net::ZkServerConnections& link, const zk::ZooConfig& config,
                                                         const std::optional<zk::HostPort>& plain);
-// clientPort, where zoo.cfg has one. A member of an ensemble may have none, and then takes no clients.
+// Returns the address of clientPort, or nullopt if zoo.cfg does not set one, which is allowed in an ensemble.
 std::optional<zk::HostPort> plain_client_address(const zk::ZooConfig& config);
 
 }  // namespace kz::server

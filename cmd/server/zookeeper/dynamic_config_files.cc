@@ -27,7 +27,7 @@ Status DynamicConfigFiles::write_next(const zk::QuorumConfig& config) {
   return fs_.write_atomically(zk::next_config_name(file_), zk::dynamic_config_text(config, true));
 }
 
-Status DynamicConfigFiles::forget_next() {
+Status DynamicConfigFiles::remove_next() {
   if (file_.empty()) return {};
   const Status removed = fs_.remove(zk::next_config_name(file_));
   if (!removed && removed.error().code != Errc::kNotFound) return removed;

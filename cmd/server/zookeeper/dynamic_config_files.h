@@ -1,5 +1,5 @@
-// DynamicConfigFiles: zoo.cfg and the files beside it that a reconfiguration writes (core/zk/config/dynamic_config.h). Each is
-// replaced atomically, and the pointer in zoo.cfg last: whatever is read after a crash is one whole configuration.
+// DynamicConfigFiles writes zoo.cfg and its dynamic configuration files (core/zk/config/dynamic_config.h). Each file is
+// replaced atomically, and zoo.cfg last, so a crash always leaves one complete configuration.
 // Source: QuorumPeer.setQuorumVerifier, setLastSeenQuorumVerifier, QuorumPeerConfig.backupOldConfig @ 3.8.0.
 #pragma once
 #include <optional>
@@ -12,15 +12,15 @@ namespace kz::server {
 
 class DynamicConfigFiles {
  public:
-  // config_file: zoo.cfg; empty: nothing is read or written.
+  // `config_file` is the path of zoo.cfg. If it is empty, nothing is read or written.
   DynamicConfigFiles(storage::FileSystem& fs, std::string config_file) : fs_(fs), file_(std::move(config_file)) {}
 
   Status back_up();
-  // What was proposed and not known to be in force; nullopt when there is none.
+  // Reads the last seen quorum verifier from the .dynamic.next file. Returns nullopt if there is no such file.
   Result<std::optional<zk::QuorumConfig>> read_next();
   Status write_next(const zk::QuorumConfig& config);
-  Status forget_next();
-  // The members in force. erase_client_port: this server's line names its client port.
+  Status remove_next();
+  // Writes a committed configuration. Set `erase_client_port` if this server's server.N line includes its client port.
   Status write(const zk::QuorumConfig& config, bool erase_client_port);
 
  private:

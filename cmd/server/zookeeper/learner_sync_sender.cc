@@ -10,15 +10,15 @@
 namespace kz::server {
 namespace {
 
-constexpr Duration kRest = std::chrono::microseconds(300);  // after a turn, while clients are served
-constexpr Duration kFullRest = ms(1);                       // until the kernel takes more
-constexpr size_t kSendStepBytes = 32 * 1024;                // between looks at the clock
-constexpr size_t kReadBytes = 256 * 1024;                   // of the log, in one job
-constexpr size_t kQueueMax = 8 << 20;                       // of one learner, not yet taken by the kernel
+constexpr Duration kSlicePause = std::chrono::microseconds(300);  // after each time slice while clients are served
+constexpr Duration kQueueFullPause = ms(1);                       // while the send queue is full
+constexpr size_t kSendStepBytes = 32 * 1024;                      // between clock checks
+constexpr size_t kReadBytes = 256 * 1024;                         // log bytes per disk job
+constexpr size_t kQueueMax = 8 << 20;                             // unsent bytes per learner
 
 }  // namespace
 
-// Belongs to the disk thread while a job runs.
+// Used only by the disk thread while a job runs.
 struct LearnerSyncSender::LogReading {
   Zxid last;
   Zxid before;
@@ -37,12 +37,12 @@ struct LearnerSyncSender::Stream {
   uint64_t generation;
   std::unique_ptr<zk::SnapshotWriter> snapshot;
   std::shared_ptr<LogReading> log;
-  Chain behind;
-  size_t queued = 0;  // when last looked at
+  Chain deferred_packets;
+  size_t queued = 0;  // unsent bytes at the last check
 };
 
 LearnerSyncSender::LearnerSyncSender(net::Reactor& reactor, storage::FileSystem& fs, std::string log_dir,
-                           LearnerSendsEvents events)
+                                     LearnerSyncEvents events)
     : reactor_(reactor), fs_(fs), log_dir_(std::move(log_dir)), events_(std::move(events)) {}
 
 LearnerSyncSender::~LearnerSyncSender() { *alive_ = false; }
@@ -52,10 +52,11 @@ storage::DiskPool& LearnerSyncSender::disk() {
   return *disk_thread_;
 }
 
-void LearnerSyncSender::begin_snapshot(net::LearnerLink& port, ConnId link, std::unique_ptr<zk::SnapshotWriter> writer) {
+void LearnerSyncSender::begin_snapshot(net::LearnerLink& port, ConnId link,
+                                       std::unique_ptr<zk::SnapshotWriter> writer) {
   auto& stream = streams_[link];
   stream = std::make_unique<Stream>(Stream{port, link, ++generation_, std::move(writer), nullptr, {}, 0});
-  again(*stream, Duration{0});
+  schedule_slice(*stream, Duration{0});
 }
 
 void LearnerSyncSender::begin_log(net::LearnerLink& port, ConnId link, Zxid after, Zxid before) {
@@ -64,12 +65,12 @@ void LearnerSyncSender::begin_log(net::LearnerLink& port, ConnId link, Zxid afte
   stream = std::make_unique<Stream>(Stream{port, link, ++generation_, nullptr, std::move(log), {}, 0});
   logger_.info("Sending the log from 0x{:x} to 0x{:x} to a learner", static_cast<uint64_t>(after),
                static_cast<uint64_t>(before));
-  again(*stream, Duration{0});
+  schedule_slice(*stream, Duration{0});
 }
 
-Chain* LearnerSyncSender::behind(ConnId link) {
+Chain* LearnerSyncSender::deferred_packets(ConnId link) {
   const auto it = streams_.find(link);
-  return it == streams_.end() ? nullptr : &it->second->behind;
+  return it == streams_.end() ? nullptr : &it->second->deferred_packets;
 }
 
 void LearnerSyncSender::search(const storage::zk::LogSearch& search, std::function<void(std::optional<Zxid>)> done) {
@@ -89,38 +90,38 @@ void LearnerSyncSender::drop(ConnId link) { streams_.erase(link); }
 
 void LearnerSyncSender::clear() { streams_.clear(); }
 
-void LearnerSyncSender::again(Stream& stream, Duration rest) {
+void LearnerSyncSender::schedule_slice(Stream& stream, Duration delay) {
   auto next = [this, link = stream.link, generation = stream.generation, alive = alive_] {
     if (!*alive) return;
     const auto it = streams_.find(link);
-    if (it != streams_.end() && it->second->generation == generation) turn(link);
+    if (it != streams_.end() && it->second->generation == generation) run_time_slice(link);
   };
-  if (rest.count() == 0) {
+  if (delay.count() == 0) {
     reactor_.post(std::move(next));
   } else {
-    reactor_.after(rest, std::move(next));
+    reactor_.after(delay, std::move(next));
   }
 }
 
-// Whether the learner keeps up; tells of bytes that its host took.
-bool LearnerSyncSender::room(Stream& stream) {
+// Returns true if the send queue has room. Also reports progress if the queue has shrunk.
+bool LearnerSyncSender::has_queue_room(Stream& stream) {
   const size_t queued = stream.port.bytes_to_send(stream.link);
   if (queued < stream.queued || queued == 0) events_.on_progress(stream.link);
   stream.queued = queued;
   return queued < kQueueMax;
 }
 
-void LearnerSyncSender::turn(ConnId link) {
+void LearnerSyncSender::run_time_slice(ConnId link) {
   Stream& stream = *streams_.at(link);
-  if (!room(stream)) return again(stream, kFullRest);
-  if (stream.snapshot) return snapshot_turn(stream);
+  if (!has_queue_room(stream)) return schedule_slice(stream, kQueueFullPause);
+  if (stream.snapshot) return send_snapshot_slice(stream);
   read_more(stream);
 }
 
-void LearnerSyncSender::snapshot_turn(Stream& stream) {
+void LearnerSyncSender::send_snapshot_slice(Stream& stream) {
   Buffer buffer;
   bool more = true;
-  const int64_t until = steady_ns() + kTurn.count();
+  const int64_t until = steady_ns() + kTimeSlice.count();
   while (more && steady_ns() < until) more = stream.snapshot->step(buffer, kSendStepBytes);
   if (!more) {
     buffer.i32(static_cast<int32_t>(std::string_view(zab::kSnapshotSignature).size()));
@@ -129,7 +130,7 @@ void LearnerSyncSender::snapshot_turn(Stream& stream) {
   }
   stream.port.send(stream.link, Chain(buffer.to_slice()));
   stream.queued = stream.port.bytes_to_send(stream.link);
-  again(stream, events_.serving() ? kRest : Duration{0});
+  schedule_slice(stream, events_.serving() ? kSlicePause : Duration{0});
 }
 
 void LearnerSyncSender::read_more(Stream& stream) {
@@ -142,7 +143,7 @@ void LearnerSyncSender::read_more(Stream& stream) {
       }
       while (out.size() < kReadBytes) {
         KZ_TRY(auto txn, log->reader->next());
-        // Everything before the bound was durable when it was given.
+        // All transactions up to `before` were durable when the stream started, so the log must not end here.
         if (!txn) return fail(Errc::kTruncated, "transaction log", log->before);
         if (txn->zxid >= log->before) {
           last = true;
@@ -173,13 +174,13 @@ void LearnerSyncSender::read_more(Stream& stream) {
     if (piece.last) return finish(s, std::move(chain));
     s.port.send(link, std::move(chain));
     s.queued = s.port.bytes_to_send(link);
-    turn(link);
+    run_time_slice(link);
   };
   KZ_ASSERT(disk().run(std::move(job), reactor_, std::move(done)));
 }
 
 void LearnerSyncSender::finish(Stream& stream, Chain last) {
-  last.append(std::move(stream.behind));
+  last.append(std::move(stream.deferred_packets));
   net::LearnerLink& port = stream.port;
   const ConnId link = stream.link;
   streams_.erase(link);

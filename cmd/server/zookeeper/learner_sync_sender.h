@@ -1,5 +1,5 @@
-// LearnerSyncSender: what a leader streams to its learners: a snapshot of the living tree, or a part of the log on disk. It
-// goes in pieces, beside the clients' requests; whatever is sent to that learner meanwhile waits behind it.
+// LearnerSyncSender streams a snapshot of the live tree, or a range of the log on disk, to learners. It works in time
+// slices between client requests. Other packets for the same learner are queued until the stream ends.
 // Source: LearnerHandler.syncFollower @ 3.8.0. Owned by the server; all calls on its reactor.
 #pragma once
 #include <functional>
@@ -11,32 +11,32 @@
 #include "core/base/log.h"
 #include "core/bytes/slab.h"
 #include "core/zk/tree/database.h"
-#include "net/zk/learner_link.h"
 #include "net/reactor.h"
+#include "net/zk/learner_link.h"
 #include "storage/disk_pool.h"
 #include "storage/zk/log_search.h"
 
 namespace kz::server {
 
-struct LearnerSendsEvents {
-  std::function<bool()> serving;              // clients are served: they get their share of the reactor
-  std::function<void(ConnId)> on_progress;    // the learner's host took bytes
-  std::function<void(ConnId)> on_unreadable;  // the log cannot be read; the stream is dropped
+struct LearnerSyncEvents {
+  std::function<bool()> serving;              // whether clients are being served and need time on the reactor
+  std::function<void(ConnId)> on_progress;    // the learner received more data
+  std::function<void(ConnId)> on_unreadable;  // the log cannot be read; the stream has been dropped
 };
 
 class LearnerSyncSender {
  public:
-  // log_dir: with version-2.
-  LearnerSyncSender(net::Reactor& reactor, storage::FileSystem& fs, std::string log_dir, LearnerSendsEvents events);
+  // `log_dir` includes version-2.
+  LearnerSyncSender(net::Reactor& reactor, storage::FileSystem& fs, std::string log_dir, LearnerSyncEvents events);
   ~LearnerSyncSender();
 
-  // The SNAP packet has been sent; the database outlives the stream (or clear() is called).
+  // Call after sending the SNAP packet. The database must stay alive until the stream ends or clear() is called.
   void begin_snapshot(net::LearnerLink& port, ConnId link, std::unique_ptr<zk::SnapshotWriter> writer);
-  // Transactions after `after` and below `before`.
+  // Streams the transactions between `after` and `before` (both exclusive).
   void begin_log(net::LearnerLink& port, ConnId link, Zxid after, Zxid before);
-  // Where packets for this learner go while something is streamed to it; nullptr otherwise.
-  Chain* behind(ConnId link);
-  // On a disk thread; done on the reactor, unless clear() came before.
+  // Returns the queue for packets that must follow the learner's stream, or null if it has no stream.
+  Chain* deferred_packets(ConnId link);
+  // Runs the search on a disk thread and calls `done` on the reactor, unless this object has been destroyed.
   void search(const storage::zk::LogSearch& search, std::function<void(std::optional<Zxid>)> done);
 
   void drop(ConnId link);
@@ -46,10 +46,10 @@ class LearnerSyncSender {
   struct Stream;
   struct LogReading;
   struct Piece;
-  void turn(ConnId link);
-  void again(Stream& stream, Duration rest);
-  bool room(Stream& stream);
-  void snapshot_turn(Stream& stream);
+  void run_time_slice(ConnId link);
+  void schedule_slice(Stream& stream, Duration rest);
+  bool has_queue_room(Stream& stream);
+  void send_snapshot_slice(Stream& stream);
   void read_more(Stream& stream);
   void finish(Stream& stream, Chain last);
   storage::DiskPool& disk();
@@ -57,12 +57,12 @@ class LearnerSyncSender {
   net::Reactor& reactor_;
   storage::FileSystem& fs_;
   std::string log_dir_;
-  LearnerSendsEvents events_;
+  LearnerSyncEvents events_;
   std::map<ConnId, std::unique_ptr<Stream>> streams_;
   uint64_t generation_ = 0;
   log::Logger logger_{"LearnerHandler"};
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  std::unique_ptr<storage::DiskPool> disk_thread_;  // last: it goes first
+  std::unique_ptr<storage::DiskPool> disk_thread_;  // declared last, so that it is destroyed first
 };
 
 }  // namespace kz::server

@@ -25,7 +25,8 @@ std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source
   };
   if (!provider.ends_with(".DefaultMetricsProvider") && zk::provider_of(config_) == zk::Provider::kDefault) {
     return no_provider(
-        "there are DefaultMetricsProvider and NullMetricsProvider (org.apache.zookeeper.metrics.impl) and "
+        "supported providers are DefaultMetricsProvider and NullMetricsProvider (org.apache.zookeeper.metrics.impl) "
+        "and "
         "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider");
   }
   if (zk::provider_of(config_) == zk::Provider::kPrometheus) {
@@ -46,16 +47,15 @@ std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source
   if (problem.empty()) return {};
   admin_.reset();
   if (!admin_is_fatal) {
-    admin_logger_.warn("{}; the server goes on without it (admin.serverPort, admin.enableServer)", problem);
+    admin_logger_.warn("{}; continuing without the admin server (admin.serverPort, admin.enableServer)", problem);
     return {};
   }
-  return std::unexpected(
-      StartFailure{"Unable to start AdminServer, exiting abnormally: " + problem +
-                       " (give it another admin.serverPort in zoo.cfg, or set admin.enableServer=false)",
-                   kExitAdminServer});
+  return std::unexpected(StartFailure{"Unable to start AdminServer, exiting abnormally: " + problem +
+                                          " (set another admin.serverPort in zoo.cfg, or set admin.enableServer=false)",
+                                      kExitAdminServer});
 }
 
-// Empty, or why not.
+// Returns an error message, or an empty string on success.
 std::string Monitoring::open_admin(net::Reactor& reactor) {
   const auto problem = [this](const std::string& why) {
     return fmt::format("Problem starting AdminServer on address {}, port {} and command URL {}: {}",
@@ -63,7 +63,7 @@ std::string Monitoring::open_admin(net::Reactor& reactor) {
   };
   net::TlsConfig tls{nullptr, !config_.admin_force_https};
   if (config_.admin_port_unification || config_.admin_force_https) {
-    // With the keys of the quorum's ports, and no question for the browser's.
+    // Uses the quorum key store, but does not request a client certificate.
     auto settings = tls_settings(config_, "ssl.quorum.");
     if (settings) settings->client_auth = tls::ClientAuth::kNone;
     auto context = settings ? net::TlsContext::make(*settings, net::TlsSide::kServer)
@@ -96,7 +96,7 @@ net::HttpResponse Monitoring::admin_page(const net::HttpRequest& request) {
   if (plan.trace_mask) environment_.trace_mask = *plan.trace_mask;
   const zk::ServerInfo info = source_.info(plan.needs, plan.word);
   if (info.serving && plan.action != zk::AdminAction::kNone) source_.reset(plan.action);
-  return {200, "application/json", zk::admin_answer(command, info)};
+  return {200, "application/json", zk::admin_response(command, info)};
 }
 
 net::HttpResponse Monitoring::metrics_page(const net::HttpRequest& request) {
@@ -118,7 +118,8 @@ void Monitoring::recovered(const storage::zk::DataDir::Recovery& recovery, const
 }
 
 const zk::ServerEnvironment& Monitoring::refresh(std::string_view word, const storage::zk::DataDir& data_dir,
-                                                 const GroupCommit& commit, net::ZkServerConnections& clients, uint16_t port) {
+                                                 const GroupCommit& commit, net::ZkServerConnections& clients,
+                                                 uint16_t port) {
   refresh_environment(environment_, word, fs_, data_dir);
   environment_.client_port = port;
   environment_.fsync_threshold_exceeded = commit.slow_syncs();

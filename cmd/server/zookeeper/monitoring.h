@@ -1,4 +1,4 @@
-// Monitoring: what a ZooKeeper server tells about itself: its metrics, its environment, and who asks for them.
+// Monitoring holds a ZooKeeper server's metrics and environment, and runs its admin server and metrics endpoint.
 // Owned by the server; all calls on its reactor.
 #pragma once
 #include <expected>
@@ -6,8 +6,8 @@
 #include <memory>
 #include <string_view>
 
-#include "cmd/server/zookeeper/zookeeper_commit.h"
 #include "cmd/server/common/zookeeper_environment.h"
+#include "cmd/server/zookeeper/zookeeper_commit.h"
 #include "core/zk/monitoring/admin_commands.h"
 #include "core/zk/monitoring/metrics.h"
 #include "core/zk/monitoring/server_info.h"
@@ -20,26 +20,26 @@ struct StartFailure;
 
 class Monitoring {
  public:
-  // The server, as the pages ask it.
+  // Callbacks through which the HTTP endpoints query the server and reset its statistics.
   struct Source {
     std::function<zk::ServerInfo(zk::InfoNeeds needs, std::string_view word)> info;
     std::function<void(zk::AdminAction)> reset;
   };
   Monitoring(storage::FileSystem& fs, const zk::ZooConfig& config);
-  // Opens the admin server and the metrics page, as configured. admin_is_fatal: a standalone server whose admin server
-  // cannot start ends with status 4; a member of an ensemble goes on without (Apache's both).
+  // Starts the configured admin server and metrics endpoint. As in Apache, an admin server failure ends a standalone
+  // server with status 4 (`admin_is_fatal`), while a server in an ensemble continues without it.
   std::expected<void, StartFailure> open(net::Reactor& reactor, Source source, bool admin_is_fatal);
   void close();
-  uint16_t metrics_port() const { return metrics_port_; }  // of the Prometheus page; 0: there is none
+  uint16_t metrics_port() const { return metrics_port_; }  // the Prometheus port, or 0 if disabled
 
   zk::Metrics& metrics() { return metrics_; }
   zk::ServerEnvironment& environment() { return environment_; }
-  // What recovery took and found.
+  // Records the recovery metrics.
   void recovered(const storage::zk::DataDir::Recovery& recovery, const zk::Database& database);
-  // The environment as of now, as far as `word` (or an admin command's word) shows it.
+  // Updates the parts of the environment that the four-letter word `word` shows.
   const zk::ServerEnvironment& refresh(std::string_view word, const storage::zk::DataDir& data_dir,
                                        const GroupCommit& commit, net::ZkServerConnections& clients, uint16_t port);
-  // stmk sets the trace mask. False: the word came without it, and the connection is to be closed.
+  // Applies the trace mask argument of stmk. Returns false if it is missing; the caller then closes the connection.
   bool take_arguments(std::string_view word, std::string_view args);
 
  private:

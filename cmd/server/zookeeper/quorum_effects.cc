@@ -1,4 +1,4 @@
-// What the peer wants done: packets, files, the pipeline's life.
+// QuorumZooKeeperServer: executes the effects of its QuorumPeer on sockets, files and the pipeline.
 #include "cmd/server/zookeeper/quorum_zookeeper_impl.h"
 #include "cmd/server/zookeeper/zookeeper_options.h"
 #include "core/base/error_text.h"
@@ -7,8 +7,8 @@
 namespace kz::server {
 namespace {
 
-constexpr size_t kInlineBytes = 4096;  // larger transactions are not copied into the packets beside them
-// Forwarded requests belong to their learner's link; SessionTracker::kHere and 0 must stay free.
+constexpr size_t kInlineBytes = 4096;  // larger transactions get their own buffer
+// The session owner id of a learner is kOwnerBase + link, which avoids the reserved values 0 and SessionTracker::kHere.
 constexpr uint64_t kOwnerBase = uint64_t{1} << 32;
 
 }  // namespace
@@ -19,7 +19,7 @@ void QuorumZooKeeperServer::Impl::run_effects() {
   while (!effects_.empty() && !stopped_ && !failed_) {
     zab::Effect effect = std::move(effects_.front());
     effects_.pop_front();
-    std::visit([this](auto& e) { carry_out(e); }, effect);
+    std::visit([this](auto& e) { execute_effect(e); }, effect);
   }
   running_effects_ = false;
   rearm_peer();
@@ -44,7 +44,7 @@ void QuorumZooKeeperServer::Impl::on_quorum_packet(ConnId link, zab::QuorumPacke
   peer_step([&](TimePoint now, zab::Effects& out) { peer_->on_packet(link, packet, now, out); });
 }
 void QuorumZooKeeperServer::Impl::on_link_closed(ConnId link, Error) {
-  sends_->drop(link);
+  sync_sender_->drop(link);
   outgoing_packets_.erase(link);
   role_monitor_.link_closed(link);
   peer_step([&](TimePoint now, zab::Effects& out) { peer_->on_link_closed(link, now, out); });
@@ -56,7 +56,7 @@ void QuorumZooKeeperServer::Impl::on_leader_unreachable() {
 // ---- the pipeline's writes ----
 
 void QuorumZooKeeperServer::Impl::propose(const zk::Proposal& proposal, zk::Effects&) {
-  // The peer may have left the role while the pipeline still has a step to finish.
+  // The peer may have left its role in the middle of a pipeline step.
   if (!peer_->leader() || !peer_->leader()->serving()) return;
   role_monitor_.proposed(proposal.txn.header.zxid, std::ssize(proposal.payload.bytes()), reactor_.now());
   defer_peer([&](zab::Effects& out) { peer_->propose(proposal.txn.header.zxid, proposal.payload, out); });
@@ -94,20 +94,20 @@ void QuorumZooKeeperServer::Impl::flush_link(LinkId link) {
   outgoing_packets_.erase(it);
   quorum_port_->send(link, std::move(bytes));
 }
-void QuorumZooKeeperServer::Impl::carry_out(zab::SendPacket& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::SendPacket& e) {
   role_monitor_.sent(e.link, e.packet, reactor_.now());
-  if (Chain* behind = sends_->behind(e.link)) return behind->append(encode(e.packet));
+  if (Chain* queue = sync_sender_->deferred_packets(e.link)) return queue->append(encode(e.packet));
   outgoing_packets_[e.link].add(e.packet);
   schedule_flush();
 }
-void QuorumZooKeeperServer::Impl::carry_out(zab::CloseLink& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::CloseLink& e) {
   flush_link(e.link);
-  sends_->drop(e.link);
+  sync_sender_->drop(e.link);
   role_monitor_.link_closed(e.link);
   quorum_port_->close(e.link);
 }
 
-void QuorumZooKeeperServer::Impl::carry_out(zab::SendSnapshot& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::SendSnapshot& e) {
   zk::Database& db = database();
   auto writer = std::make_unique<zk::SnapshotWriter>(db.tree, db.sessions, zk::SnapshotWriter::Form::kLearner);
   const Zxid zxid = writer->zxid();
@@ -116,28 +116,28 @@ void QuorumZooKeeperServer::Impl::carry_out(zab::SendSnapshot& e) {
   role_monitor_.sent(e.link, snap, reactor_.now());
   outgoing_packets_[e.link].add(snap);
   flush_link(e.link);
-  sends_->begin_snapshot(*quorum_port_, e.link, std::move(writer));
+  sync_sender_->begin_snapshot(*quorum_port_, e.link, std::move(writer));
 }
-void QuorumZooKeeperServer::Impl::carry_out(zab::FindInLog& e) {
-  // snapshotSizeFactor: a part of the log is worth sending up to that share of what a snapshot would be.
+void QuorumZooKeeperServer::Impl::execute_effect(zab::FindInLog& e) {
+  // A DIFF from the log may be at most snapshotSizeFactor times the size of a snapshot.
   const auto snapshot = static_cast<double>(zk::snapshot_bytes(database().tree));
   auto bytes_max = static_cast<int64_t>(options_.config.snapshot_size_factor * snapshot);
   for (const auto& txn : committed_.txns()) bytes_max -= std::ssize(txn.payload.bytes());
-  sends_->search({e.peer_last, e.until, log_base_, bytes_max}, [this, link = e.link](std::optional<Zxid> common) {
+  sync_sender_->search({e.peer_last, e.until, log_base_, bytes_max}, [this, link = e.link](std::optional<Zxid> common) {
     peer_step([&](TimePoint now, zab::Effects& out) { peer_->on_log_found(link, common, now, out); });
   });
 }
-void QuorumZooKeeperServer::Impl::carry_out(zab::SendLog& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::SendLog& e) {
   flush_link(e.link);
-  sends_->begin_log(*quorum_port_, e.link, e.after, e.before);
+  sync_sender_->begin_log(*quorum_port_, e.link, e.after, e.before);
 }
 
 // ---- files ----
 
-void QuorumZooKeeperServer::Impl::carry_out(zab::WriteAcceptedEpoch& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::WriteAcceptedEpoch& e) {
   write_epoch(storage::zk::kAcceptedEpoch, e.epoch, -1);
 }
-void QuorumZooKeeperServer::Impl::carry_out(zab::WriteCurrentEpoch& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::WriteCurrentEpoch& e) {
   write_epoch(storage::zk::kCurrentEpoch, -1, e.epoch);
 }
 void QuorumZooKeeperServer::Impl::write_epoch(const char* name, int64_t accepted, int64_t current) {
@@ -153,7 +153,7 @@ void QuorumZooKeeperServer::Impl::write_epoch(const char* name, int64_t accepted
       });
 }
 
-void QuorumZooKeeperServer::Impl::carry_out(zab::AppendTxn& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::AppendTxn& e) {
   if (!keeps_log()) {
     appended_ = e.zxid;
     log_is_behind_ = true;
@@ -178,14 +178,14 @@ void QuorumZooKeeperServer::Impl::on_logged(Zxid zxid) {
   finish_leaving();
 }
 
-void QuorumZooKeeperServer::Impl::carry_out(zab::TruncateLog& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::TruncateLog& e) {
   logger_.warn("Truncating log to get in sync with the leader 0x{:x}", static_cast<uint64_t>(e.zxid));
   snapshots_->cancel();
   on_disk([this, zxid = e.zxid, behind = log_is_behind_] { return behind ? Truncation{} : truncate(zxid); },
           [this, zxid = e.zxid](Truncation done) {
             if (!done.failure.empty()) return fatal(done.failure);
             if (!done.database) {
-              logger_.warn("The disk does not reach back to 0x{:x}: asking for a snapshot instead",
+              logger_.warn("Cannot truncate exactly to zxid 0x{:x}; requesting a snapshot instead",
                            static_cast<uint64_t>(zxid));
               return peer_step([&](TimePoint now, zab::Effects& out) {
                 peer_->on_truncated(false, database_->last_zxid(), now, out);
@@ -194,13 +194,13 @@ void QuorumZooKeeperServer::Impl::carry_out(zab::TruncateLog& e) {
             database_ = std::move(done.database);
             log_base_ = done.base;
             appended_ = durable_ = database_->last_zxid();
-            unsaved_snapshot_ = true;  // what follows until NEWLEADER is applied and not logged
+            unsaved_snapshot_ = true;  // transactions up to NEWLEADER are applied without being logged
             peer_step(
                 [&](TimePoint now, zab::Effects& out) { peer_->on_truncated(true, database_->last_zxid(), now, out); });
           });
 }
 
-void QuorumZooKeeperServer::Impl::carry_out(zab::ReceiveSnapshot& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::ReceiveSnapshot& e) {
   logger_.info("Getting a snapshot from leader 0x{:x}", static_cast<uint64_t>(e.zxid));
   incoming_ = std::make_unique<Incoming>(tree_options(options_.config), e.zxid);
   if (peer_->learner()) quorum_port_->expect_snapshot(peer_->learner()->link());
@@ -224,7 +224,7 @@ int64_t QuorumZooKeeperServer::Impl::on_snapshot_bytes(ConnId link, Bytes bytes)
   if (surplus.size() < kTrailer) return -1;
   if (as_text(surplus.subspan(4, kSignature.size())) != kSignature) return failed();
   const int64_t used = std::ssize(bytes) - static_cast<int64_t>(surplus.size() - kTrailer);
-  incoming_->database->loaded(incoming_->zxid, std::nullopt);
+  incoming_->database->on_snapshot_loaded(incoming_->zxid, std::nullopt);
   snapshots_->cancel();
   const auto done = std::move(incoming_);
   database_ = std::move(done->database);
@@ -235,14 +235,14 @@ int64_t QuorumZooKeeperServer::Impl::on_snapshot_bytes(ConnId link, Bytes bytes)
   return used;
 }
 
-void QuorumZooKeeperServer::Impl::carry_out(zab::SaveSnapshot&) { save_snapshot(); }
+void QuorumZooKeeperServer::Impl::execute_effect(zab::SaveSnapshot&) { save_snapshot(); }
 
-// On the disk thread: nobody touches the database until it is done (the role waits, clients are not served).
+// Writes on the disk thread. The database is not used meanwhile: the learner waits and no clients are served.
 void QuorumZooKeeperServer::Impl::save_snapshot() {
   on_disk(
       [this]() -> Status {
-        // What the old log has beyond the snapshot is another history.
-        KZ_CHECK(forget_after(database_->last_zxid()));
+        // Logged transactions after the snapshot's zxid have diverged from the leader.
+        KZ_CHECK(remove_after(database_->last_zxid()));
         const auto written = storage::zk::write_snapshot(fs_, data_dir_->snapshot_dir(), database_->tree,
                                                          database_->sessions, data_dir_->options().compression);
         if (!written) return std::unexpected(written.error());
@@ -258,8 +258,8 @@ void QuorumZooKeeperServer::Impl::save_snapshot() {
       });
 }
 
-// An observer without a log has become a voter: its log begins anew, behind a snapshot. Here and now, whatever it costs
-// the clients that are about to be sent away: the next transaction, or its vote, counts on it.
+// When an observer without a log becomes a voter, its log restarts after a new snapshot. The snapshot is written
+// synchronously, because the next transaction or vote depends on it. The blocked clients are about to be disconnected.
 void QuorumZooKeeperServer::Impl::catch_up_log() {
   if (!log_is_behind_ || !keeps_log()) return;
   zk::Database& db = database();
@@ -275,20 +275,20 @@ void QuorumZooKeeperServer::Impl::catch_up_log() {
 
 // ---- transactions and sessions ----
 
-void QuorumZooKeeperServer::Impl::carry_out(zab::Committed& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::Committed& e) {
   role_monitor_.committed(e.zxid, reactor_.now());
   client_step([&](Now now, zk::Effects& out) { pipeline_->on_committed(e.zxid, now, out); });
 }
-void QuorumZooKeeperServer::Impl::carry_out(zab::ApplyTxn& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::ApplyTxn& e) {
   if (const auto applied = database().replay(e.txn.payload); !applied)
     fatal(fmt::format("transaction 0x{:x} cannot be read", static_cast<uint64_t>(e.txn.zxid)));
 }
-void QuorumZooKeeperServer::Impl::carry_out(zab::DeliverTxn& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::DeliverTxn& e) {
   const auto txn = zk::decode_txn(e.txn.payload);
   if (!txn) return fatal(fmt::format("transaction 0x{:x} cannot be read", static_cast<uint64_t>(e.txn.zxid)));
   client_step([&](Now now, zk::Effects& out) { pipeline_->on_committed_txn(*txn, now, out); });
 }
-void QuorumZooKeeperServer::Impl::carry_out(zab::LearnerRequest& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::LearnerRequest& e) {
   if (e.request.type == zk::OpCode::kSync) {
     if (peer_->leader()) defer_peer([&](zab::Effects& out) { peer_->leader()->sync_learner_request(e.link, out); });
     return;
@@ -296,26 +296,26 @@ void QuorumZooKeeperServer::Impl::carry_out(zab::LearnerRequest& e) {
   e.request.owner = kOwnerBase + e.link;
   client_step([&](Now now, zk::Effects& out) { pipeline_->on_forwarded(e.request, now, out); });
 }
-void QuorumZooKeeperServer::Impl::carry_out(zab::TouchSession& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::TouchSession& e) {
   if (!pipeline_) return;
   if (!leading_) return pipeline_->touch_for_observer(e.session, e.timeout_ms);
   pipeline_->sessions().touch(e.session, e.timeout_ms, reactor_.now());
 }
-void QuorumZooKeeperServer::Impl::carry_out(zab::RevalidateSession& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::RevalidateSession& e) {
   if (!pipeline_ || !peer_->leader()) return;
-  // A local session of this server is nobody else's to resume.
+  // A local session cannot be resumed on another server.
   const bool valid = pipeline_->sessions().is_global(e.session) &&
                      pipeline_->sessions().touch(e.session, e.timeout_ms, reactor_.now());
   if (valid) pipeline_->sessions().set_owner(e.session, kOwnerBase + e.link);
-  defer_peer([&](zab::Effects& out) { peer_->leader()->answer_revalidate(e.link, e.session, valid, out); });
+  defer_peer([&](zab::Effects& out) { peer_->leader()->respond_to_revalidate(e.link, e.session, valid, out); });
 }
-void QuorumZooKeeperServer::Impl::carry_out(zab::Synced& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::Synced& e) {
   client_step([&](Now now, zk::Effects& out) { pipeline_->on_synced(e.session, e.cxid, now, out); });
 }
-void QuorumZooKeeperServer::Impl::carry_out(zab::Revalidated& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::Revalidated& e) {
   client_step([&](Now now, zk::Effects& out) { pipeline_->on_revalidated(e.session, e.valid, now, out); });
 }
-void QuorumZooKeeperServer::Impl::carry_out(zab::CollectTouches& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::CollectTouches& e) {
   std::vector<std::pair<SessionId, int32_t>> touched;
   if (pipeline_) touched = pipeline_->take_touched();
   if (peer_->learner()) defer_peer([&](zab::Effects& out) { peer_->learner()->on_touched(e.round, touched, out); });

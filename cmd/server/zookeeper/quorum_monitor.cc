@@ -12,7 +12,7 @@ using zab::PacketType;
 
 int64_t elapsed_ms(TimePoint since, Now now) { return (now.mono - since).count() / 1'000'000; }
 
-// The time in a transaction's header, without decoding the rest: clientId, cxid, zxid, time.
+// Reads the time from a TxnHeader (clientId, cxid, zxid, time) without decoding the transaction.
 int64_t txn_time_ms(const zk::NullableBytes& payload) {
   constexpr size_t kTimeAt = 20;
   if (!payload || payload->bytes().size() < kTimeAt + 8) return 0;
@@ -157,7 +157,7 @@ void QuorumMonitor::sent(zab::LinkId link, const zab::QuorumPacket& packet, Now 
   ++l.sent;
   if (!info_.leading && !l.observer) {
     if (packet.type != PacketType::kAck || zab::counter_of(packet.zxid) == 0) return;
-    // The others' acknowledgements may have been enough: the commit can come before this one goes.
+    // The COMMIT can arrive before this ACK is sent, if other servers already form a quorum.
     for (; !unsynced_.empty() && unsynced_.front().zxid <= packet.zxid; unsynced_.pop_front()) {
       if (unsynced_.front().zxid == packet.zxid && now.wall_ms >= unsynced_.front().wall_ms)
         metrics_.add(zk::Percentile::kProposalAckCreationLatency, now.wall_ms - unsynced_.front().wall_ms);
@@ -167,7 +167,7 @@ void QuorumMonitor::sent(zab::LinkId link, const zab::QuorumPacket& packet, Now 
   l.last_zxid = std::max(l.last_zxid, packet.zxid);
   metrics_.add(zk::BasicSet::kLearnerHandlerQpSize, std::to_string(l.sid), l.queued);
   if (l.queued++ == 0) l.queued_since = now.mono;
-  // Synchronisations that are under way: from SNAP, DIFF or TRUNC to UPTODATE.
+  // A synchronization is in flight from SNAP, DIFF or TRUNC until UPTODATE.
   const auto count = [&](Syncing kind) {
     return std::count_if(links_.begin(), links_.end(), [&](const auto& one) { return one.second.syncing == kind; });
   };
@@ -209,7 +209,7 @@ void QuorumMonitor::durable(Zxid zxid, Now now) {
   for (; !unsynced_.empty() && unsynced_.front().zxid <= zxid; unsynced_.pop_front()) {
     const int64_t latency_ms = now.wall_ms - unsynced_.front().wall_ms;
     metrics_.add(zk::Percentile::kProposalAckCreationLatency, latency_ms);
-    // The others may have been faster.
+    // The proposal may already be committed by the acks of other servers.
     if (proposal(unsynced_.front().zxid)) {
       metrics_.add(zk::PercentileSet::kAckLatency, std::to_string(self_), latency_ms);
     }

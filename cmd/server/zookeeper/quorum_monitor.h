@@ -1,6 +1,6 @@
-// QuorumMonitor: a member's role in numbers, from what passes by: packets, proposals, changes of state. It decides
-// nothing. Source: the ServerMetrics of Leader, LearnerHandler, Learner, Follower, Observer, QuorumPeer @ 3.8.0.
-// Owned by the member; all calls on its reactor.
+// QuorumMonitor derives quorum metrics from packets, proposals and state changes. It does not affect the protocol.
+// Source: the ServerMetrics of Leader, LearnerHandler, Learner, Follower, Observer, QuorumPeer @ 3.8.0.
+// Owned by the server; all calls run on its reactor.
 #pragma once
 #include <deque>
 #include <functional>
@@ -22,20 +22,20 @@ class QuorumMonitor {
   void role_left() {
     links_.clear(), proposals_.clear(), unsynced_.clear(), received_.clear(), info_.phase = "election";
   }
-  void learning_from(ServerId master) { info_.learner_master_id = master; }  // an observer, where not from the leader
+  void learning_from(ServerId master) { info_.learner_master_id = master; }  // records an observer's master
   void serving(Now now);
-  // The quorum port. remote: "ip" or "ip:port"; empty on a learner.
+  // Quorum port events. `remote` is "ip" or "ip:port", and empty on a learner.
   void link_open(zab::LinkId link, const std::string& remote, Now now);
   void link_closed(zab::LinkId link) { links_.erase(link); }
   void received(zab::LinkId link, const zab::QuorumPacket& packet, Now now);
   void sent(zab::LinkId link, const zab::QuorumPacket& packet, Now now);
-  void flushed(Now now);  // what was sent is with the sockets
-  // The server at the other end, once it has said who it is; else -1.
+  void flushed(Now now);  // the queued packets were passed to the sockets
+  // Returns the learner's server id, or -1 if it has not identified itself yet.
   ServerId learner(zab::LinkId link) const {
     const auto it = links_.find(link);
     return it == links_.end() ? -1 : it->second.sid;
   }
-  // A leader's proposals.
+  // Proposal events on a leader.
   void proposed(Zxid zxid, int64_t bytes, Now now);
   void durable(Zxid zxid, Now now);
   void committed(Zxid zxid, Now now);
@@ -44,8 +44,8 @@ class QuorumMonitor {
   }
   void reset_proposal_sizes() { info_.proposals = {}; }  // srst
 
-  // As of now. quorum: the configuration in force; leader, master: null where the server is none; queued: bytes waiting
-  // on a link.
+  // Returns the current state. `quorum` is the committed configuration. `leader` and `master` are null unless the
+  // server has that role. `queued` returns the unsent bytes of a link.
   const zk::EnsembleInfo& info(const zk::QuorumConfig& quorum, const zab::Leader* leader,
                                const zab::ObserverMaster* master, const std::function<int64_t(zab::LinkId)>& queued,
                                Now now);
@@ -78,10 +78,9 @@ class QuorumMonitor {
   election::ServerState state_ = election::ServerState::kLooking;
   std::string sync_mode_;
   std::map<zab::LinkId, Link> links_;
-  std::deque<Proposal> proposals_;  // a leader's, not yet committed; zxids are consecutive
-  std::deque<Proposal>
-      unsynced_;  // not yet acknowledged by this server: a leader's in its log, a follower's to its leader
-  std::deque<Proposal> received_;  // a follower's, not yet committed; wall_ms: from the transaction's header
+  std::deque<Proposal> proposals_;  // on a leader: uncommitted proposals, with consecutive zxids
+  std::deque<Proposal> unsynced_;   // proposals that this server has not synced and acknowledged yet
+  std::deque<Proposal> received_;   // on a follower: uncommitted proposals; wall_ms is from the TxnHeader
   TimePoint looking_since_, role_since_, connected_at_, unavailable_since_;
   bool unavailable_ = false;
 };

@@ -1,5 +1,5 @@
-// What a configuration that was proposed or has come into force does to this server: its files, its election port and
-// peers, its client port. Source: QuorumPeer.processReconfig @ 3.8.0.
+// QuorumZooKeeperServer: applies a proposed or committed configuration to the configuration files, the election port
+// and the client port. Source: QuorumPeer.processReconfig @ 3.8.0.
 #include "cmd/server/zookeeper/quorum_zookeeper_impl.h"
 
 #include "core/base/error_text.h"
@@ -15,44 +15,44 @@ bool QuorumZooKeeperServer::Impl::quorum_synced(const zk::QuorumConfig& config) 
   return peer_->leader() && peer_->leader()->quorum_synced(config);
 }
 
-void QuorumZooKeeperServer::Impl::carry_out(zab::SeenConfig& e) {
-  catch_up_log();  // an observer may have become a follower by it
-  // A proposal that came to nothing is forgotten with the file.
+void QuorumZooKeeperServer::Impl::execute_effect(zab::SeenConfig& e) {
+  catch_up_log();  // the proposal may have turned this observer into a follower
+  // If the proposal was abandoned, remove its file.
   const Status written = e.config.version > options_.config.quorum.version ? config_files_->write_next(e.config)
-                                                                           : config_files_->forget_next();
+                                                                           : config_files_->remove_next();
   if (!written) {
     return fatal(fmt::format("cannot write {}.dynamic.next: {}", options_.config_file, error_text(written.error())));
   }
   election_port_->set_config(options_.config.quorum, e.config);
 }
 
-void QuorumZooKeeperServer::Impl::carry_out(zab::CommitConfig& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::CommitConfig& e) {
   catch_up_log();
   const zk::QuorumConfig before = std::exchange(options_.config.quorum, e.config);
   const zk::QuorumConfig& now = options_.config.quorum;
-  logger_.info("Configuration {:x} is in force: {} voters, {} observers", static_cast<uint64_t>(now.version),
+  logger_.info("Configuration {:x} is committed: {} voters, {} observers", static_cast<uint64_t>(now.version),
                now.voters().size(), now.observers().size());
   const auto self = now.servers.find(options_.server_id);
   const bool names_client = self != now.servers.end() && self->second.client;
   if (const Status written = config_files_->write(now, names_client); !written) {
-    return fatal(
-        fmt::format("cannot write the configuration beside {}: {}", options_.config_file, error_text(written.error())));
+    return fatal(fmt::format("cannot write the dynamic configuration of {}: {}", options_.config_file,
+                             error_text(written.error())));
   }
   if (peer_->last_seen().version == now.version) {
-    if (const Status gone = config_files_->forget_next(); !gone) {
+    if (const Status gone = config_files_->remove_next(); !gone) {
       logger_.warn("Cannot remove {}.dynamic.next: {}", options_.config_file, error_text(gone.error()));
     }
   }
   election_port_->set_config(now, peer_->last_seen());
   if (names_client) move_client_port(*self->second.client);
-  // A follower that had no line, or another address, serves observers where its line says now.
+  // If this follower is new or its address changed, rebind the observer master port.
   const auto was = before.servers.find(options_.server_id);
   const bool moved =
       self != now.servers.end() && (was == before.servers.end() || was->second.addresses != self->second.addresses);
   if (moved && serves_observers()) open_quorum_port();
 }
 
-// Connections stay; new ones are taken at the new address.
+// Existing connections stay open. New connections are accepted at the new address.
 void QuorumZooKeeperServer::Impl::move_client_port(const zk::HostPort& to) {
   const std::optional<zk::HostPort> from = client_address_;
   const auto host_of = [](const zk::HostPort& a) { return a.host.empty() ? std::string("0.0.0.0") : a.host; };

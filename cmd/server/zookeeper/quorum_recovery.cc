@@ -1,4 +1,4 @@
-// What a member of an ensemble reads from its disk at the start, and cuts from it on TRUNC and SNAP.
+// QuorumZooKeeperServer: recovery at startup, and log truncation for TRUNC and SNAP.
 // Source: QuorumPeer.loadDataBase, ZKDatabase.truncateLog @ 3.8.0.
 #include <algorithm>
 
@@ -11,10 +11,9 @@
 #include "storage/zk/txn_log_reader.h"
 
 namespace kz::server {
-namespace {}  // namespace
 
-std::expected<int64_t, StartFailure> QuorumZooKeeperServer::Impl::read_or_make_epoch(const char* name,
-                                                                                     int64_t fallback) {
+std::expected<int64_t, StartFailure> QuorumZooKeeperServer::Impl::read_or_create_epoch(const char* name,
+                                                                                       int64_t fallback) {
   const std::string& dir = data_dir_->snapshot_dir();
   const auto found = storage::zk::read_epoch(fs_, dir, name);
   if (!found) {
@@ -47,11 +46,12 @@ std::expected<zab::QuorumPeer::Durable, StartFailure> QuorumZooKeeperServer::Imp
   snapshots_->recovered(*recovery, *database_);
   log_base_ = std::max<Zxid>(recovery->snapshot_zxid, 0);
   const int64_t epoch = recovery->last_zxid < 0 ? 0 : zab::epoch_of(recovery->last_zxid);
-  auto current = read_or_make_epoch(storage::zk::kCurrentEpoch, epoch);
+  auto current = read_or_create_epoch(storage::zk::kCurrentEpoch, epoch);
   if (!current) return std::unexpected(current.error());
-  const auto accepted = read_or_make_epoch(storage::zk::kAcceptedEpoch, epoch);
+  const auto accepted = read_or_create_epoch(storage::zk::kAcceptedEpoch, epoch);
   if (!accepted) return std::unexpected(accepted.error());
-  // Stopped between the transactions of an epoch and its file: whoever has one of them has the epoch's history.
+  // The server stopped after logging transactions of a new epoch but before writing currentEpoch. Having one of them
+  // implies that it has the epoch's complete history.
   if (epoch > *current && epoch <= *accepted) {
     if (const auto wrote = storage::zk::write_epoch(fs_, data_dir_->snapshot_dir(), storage::zk::kCurrentEpoch, epoch);
         !wrote) {
@@ -72,17 +72,17 @@ std::expected<zab::QuorumPeer::Durable, StartFailure> QuorumZooKeeperServer::Imp
                static_cast<uint64_t>(recovery->last_zxid), database_->tree.node_count(), *accepted, *current);
   Zxid last_zxid = recovery->last_zxid;
   if (recovery->missing_after) {
-    // It would win an election with transactions that it has not got, and everybody would lose them (ZOOKEEPER-4882).
+    // With a gap in its log, this server could win an election and make the ensemble lose data (ZOOKEEPER-4882).
     logger_.error(
-        "The log lacks transactions after 0x{:x}: this server does not vote before a leader has sent it everything. "
-        "If no other member has them either, create the file {}/initialize and start it again: it goes on without them",
+        "The log lacks transactions after 0x{:x}: this server will not vote until a leader sends it a snapshot. "
+        "If no other server has them either, create the file {}/initialize and restart to accept the data loss",
         static_cast<uint64_t>(*recovery->missing_after), options_.config.data_dir);
     last_zxid = -1;
   }
   return zab::QuorumPeer::Durable{*accepted, *current, last_zxid};
 }
 
-// The last transactions of the log, so that this server can bring others up to date from memory when it leads.
+// Loads the latest transactions into the committed log, so that this server can send DIFFs from memory as a leader.
 Status QuorumZooKeeperServer::Impl::fill_committed_log(const storage::zk::DataDir::Recovery& recovery) {
   committed_.clear();
   if (recovery.txns == 0) return {};
@@ -95,10 +95,10 @@ Status QuorumZooKeeperServer::Impl::fill_committed_log(const storage::zk::DataDi
   }
 }
 
-Status QuorumZooKeeperServer::Impl::forget_after(Zxid zxid) {
+Status QuorumZooKeeperServer::Impl::remove_after(Zxid zxid) {
   KZ_CHECK(data_dir_->log().close());
-  const auto cut = storage::zk::truncate_logs(fs_, data_dir_->log_dir(), zxid);
-  if (!cut && cut.error().code != Errc::kNotFound) return cut;
+  const auto truncated = storage::zk::truncate_logs(fs_, data_dir_->log_dir(), zxid);
+  if (!truncated && truncated.error().code != Errc::kNotFound) return truncated;
   const std::string& dir = data_dir_->snapshot_dir();
   KZ_TRY(const auto snapshots, storage::zk::list_by_zxid(fs_, dir, storage::zk::kSnapshotPrefix));
   for (const auto& s : snapshots) {
@@ -107,9 +107,9 @@ Status QuorumZooKeeperServer::Impl::forget_after(Zxid zxid) {
   return fs_.sync_directory(dir);
 }
 
-// Cuts nothing unless what remains ends exactly at `zxid`: this server may have acknowledged what lies before it, and
-// still counts in an election with it. Below the first snapshot, or where a snapshot alone covers the point, there is
-// no such cut.
+// Truncates only if the remaining data ends exactly at `zxid`. This server may have acknowledged the earlier
+// transactions, so it must not lose them. An exact truncation is impossible before the first snapshot, or at a zxid
+// that only a later snapshot covers.
 QuorumZooKeeperServer::Impl::Truncation QuorumZooKeeperServer::Impl::truncate(Zxid zxid) {
   Truncation out;
   const std::string& dir = data_dir_->snapshot_dir();
@@ -122,14 +122,16 @@ QuorumZooKeeperServer::Impl::Truncation QuorumZooKeeperServer::Impl::truncate(Zx
   const bool at_snapshot = std::ranges::any_of(*snapshots, [zxid](const auto& s) { return s.zxid == zxid; });
   const auto logged = storage::zk::last_logged(fs_, data_dir_->log_dir(), zxid);
   if (!at_snapshot && zab::counter_of(zxid) != 0 && (!logged || *logged != zxid)) return out;
-  if (const Status cut = forget_after(zxid); !cut) {
-    out.failure = fmt::format("the log in {} cannot be cut: {}", data_dir_->log_dir(), error_text(cut.error()));
+  if (const Status truncated = remove_after(zxid); !truncated) {
+    out.failure =
+        fmt::format("the log in {} cannot be truncated: {}", data_dir_->log_dir(), error_text(truncated.error()));
     return out;
   }
   auto database = std::make_unique<zk::Database>(tree_options(options_.config));
   const auto recovery = data_dir_->recover(*database);
   if (!recovery || recovery->last_zxid > zxid) {
-    out.failure = recovery ? fmt::format("the log in {} was not cut", data_dir_->log_dir()) : recovery.error().message;
+    out.failure =
+        recovery ? fmt::format("the log in {} was not truncated", data_dir_->log_dir()) : recovery.error().message;
     return out;
   }
   out.database = std::move(database);

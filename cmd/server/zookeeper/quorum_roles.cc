@@ -1,17 +1,18 @@
-// A member's roles: clients are served and refused, and the quorum port opens and closes, as the peer says.
+// QuorumZooKeeperServer: role changes. Starts and stops serving clients, and opens and closes the quorum port.
 // Source: QuorumPeer.run, ReadOnlyZooKeeperServer @ 3.8.0.
 #include <algorithm>
 
-#include "cmd/server/zookeeper/quorum_zookeeper_impl.h"
 #include "cmd/process/random_bytes.h"
+#include "cmd/server/zookeeper/quorum_zookeeper_impl.h"
 #include "cmd/server/zookeeper/zookeeper_options.h"
+#include "core/base/check.h"
 #include "net/socket.h"
 
 namespace kz::server {
 namespace {
 
 constexpr Duration kBindRetry = ms(200);
-constexpr Duration kReadOnlyGraceMin = ms(2000);  // an election that goes well is over by then
+constexpr Duration kReadOnlyGraceMin = ms(2000);  // a normal election finishes within this time
 
 const char* state_name(election::ServerState state) {
   switch (state) {
@@ -29,7 +30,8 @@ const char* state_name(election::ServerState state) {
 
 }  // namespace
 
-void QuorumZooKeeperServer::Impl::carry_out(zab::StartServing& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::StartServing& e) {
+  KZ_ASSERT_MSG(!pipeline_ && database_, "the previous pipeline has returned the database");
   leading_ = peer_->state() == election::ServerState::kLeading;
   if (leading_) database_->tree.set_last_zxid(zab::make_zxid(e.epoch, 0));
   database_->exact_from(e.exact_from);
@@ -51,16 +53,16 @@ void QuorumZooKeeperServer::Impl::carry_out(zab::StartServing& e) {
     logger_.info("Starting ObserverMaster");
     open_quorum_port();
   }
-  if (const auto tell = std::exchange(options_.on_serving, nullptr)) tell();
+  if (const auto callback = std::exchange(options_.on_serving, nullptr)) callback();
 }
-void QuorumZooKeeperServer::Impl::carry_out(zab::SendVote& e) { election_port_->send(e.to, e.notification); }
-void QuorumZooKeeperServer::Impl::carry_out(zab::ConnectVoters&) { election_port_->connect_all(); }
-void QuorumZooKeeperServer::Impl::carry_out(zab::ConnectToLeader& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::SendVote& e) { election_port_->send(e.to, e.notification); }
+void QuorumZooKeeperServer::Impl::execute_effect(zab::ConnectVoters&) { election_port_->connect_all(); }
+void QuorumZooKeeperServer::Impl::execute_effect(zab::ConnectToLeader& e) {
   const auto connect = [this, leader = e.leader] {
     observer_timer_ = 0;
     quorum_port_->connect(learner_master(leader));
   };
-  // All masters were tried: not the whole fleet shall come back at once.
+  // After all masters have been tried, wait a random time so that the observers do not all reconnect at once.
   const int64_t delay_ms = options_.config.observer_reconnect_delay_ms;
   const bool again = next_observer_master_ >= observer_masters_.size() && next_observer_master_ > 0;
   if (!peer_->observer() || delay_ms == 0 || !again) return connect();
@@ -71,7 +73,7 @@ bool QuorumZooKeeperServer::Impl::serves_observers() const { return peer_->obser
 
 std::vector<zk::HostPort> QuorumZooKeeperServer::Impl::learner_master(ServerId leader) {
   const zk::QuorumConfig& members = options_.config.quorum;
-  // The leader serves observers at its quorum port alone.
+  // The leader does not listen on observerMasterPort, so observer masters require at least one follower.
   const bool followers = members.voters().size() > 1 && peer_->observer();
   const uint16_t master_port = followers ? options_.config.observer_master_port : uint16_t{0};
   ServerId master = leader;
@@ -102,7 +104,7 @@ std::vector<zk::HostPort> QuorumZooKeeperServer::Impl::learner_master(ServerId l
   return addresses;
 }
 
-void QuorumZooKeeperServer::Impl::carry_out(zab::OpenQuorumPort&) { open_quorum_port(); }
+void QuorumZooKeeperServer::Impl::execute_effect(zab::OpenQuorumPort&) { open_quorum_port(); }
 void QuorumZooKeeperServer::Impl::open_quorum_port() {
   port_timer_ = 0;
   std::vector<zk::HostPort> addresses;
@@ -126,42 +128,43 @@ void QuorumZooKeeperServer::Impl::open_quorum_port() {
   });
 }
 
-void QuorumZooKeeperServer::Impl::carry_out(zab::LeaveRole& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::LeaveRole& e) {
   logger_.warn("Leaving the role: {}", e.reason);
   role_monitor_.role_left();
   reactor_.cancel(std::exchange(port_timer_, 0));
   reactor_.cancel(std::exchange(observer_timer_, 0));
   flush_all();
-  sends_->clear();
+  sync_sender_->clear();
   incoming_.reset();
   quorum_port_->stop_listening();
   quorum_port_->stop_connecting();
   quorum_port_->close_all();
   stop_pipeline();
-  // What is applied next may be cut again, and must not be in a snapshot of an earlier zxid.
+  // The transactions applied next may be truncated later, so they must not get into a snapshot of an earlier zxid.
   snapshots_->cancel();
   leading_ = false;
   leaving_ = true;
   finish_leaving();
 }
 
-// The next election counts what the log has: all of it has to be on disk first, and a leader's snapshot too.
+// The next election uses the last logged zxid, so the log and any snapshot from the leader must be durable first.
 void QuorumZooKeeperServer::Impl::finish_leaving() {
   if (!leaving_ || disk_jobs_ > 0) return;
   if (unsaved_snapshot_) return save_snapshot();
   if (durable_ < appended_) return;
   leaving_ = false;
-  const auto look = [this] {
+  const auto start_election = [this] {
     observer_timer_ = 0;
     peer_step([&](TimePoint now, zab::Effects& out) { peer_->on_role_left(now, out); });
   };
-  // The voters have an election of their own to hold first.
+  // An observer waits, so that the voters can finish their election first.
   const int64_t delay_ms = options_.config.observer_election_delay_ms;
-  if (!peer_->observer() || delay_ms == 0) return look();
-  observer_timer_ = reactor_.after(ms(static_cast<int64_t>(rng_.below(static_cast<uint64_t>(delay_ms)))), look);
+  if (!peer_->observer() || delay_ms == 0) return start_election();
+  observer_timer_ =
+      reactor_.after(ms(static_cast<int64_t>(rng_.below(static_cast<uint64_t>(delay_ms)))), start_election);
 }
 
-void QuorumZooKeeperServer::Impl::carry_out(zab::StateChanged& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zab::StateChanged& e) {
   role_monitor_.state_changed(e.state, e.leader, reactor_.now());
   if (e.leader >= 0) {
     logger_.info("{}, leader {}", state_name(e.state), e.leader);

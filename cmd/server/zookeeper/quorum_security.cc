@@ -21,7 +21,7 @@ net::QuorumSasl quorum_sasl(const zk::ZooConfig& config) {
 std::expected<std::shared_ptr<const net::QuorumTls>, std::string> quorum_tls(net::Reactor& reactor,
                                                                              const zk::ZooConfig& config) {
   static const log::Logger kLog("QuorumPeer");
-  // The manual tells people to look for these two.
+  // The Administrator's Guide tells operators to look for these two log lines.
   kLog.info("Using {} quorum communication", config.quorum_tls ? "TLS encrypted" : "insecure (non-TLS)");
   kLog.info("Port unification {}", config.quorum_port_unification ? "enabled" : "disabled");
   if (!config.quorum_tls && !config.quorum_port_unification) return std::make_shared<net::QuorumTls>();
@@ -29,8 +29,8 @@ std::expected<std::shared_ptr<const net::QuorumTls>, std::string> quorum_tls(net
   if (!settings) return std::unexpected(std::move(settings.error()));
   if (!config.quorum_tls && settings->key_store.location.empty()) {
     kLog.warn(
-        "portUnification=true: without ssl.quorum.keyStore.location the ports between servers take plain connections "
-        "alone");
+        "portUnification=true: without ssl.quorum.keyStore.location the quorum and election ports accept only "
+        "plaintext connections");
     return std::make_shared<net::QuorumTls>();
   }
   net::QuorumTlsOptions options;

@@ -1,5 +1,5 @@
-// How the servers of an ensemble prove to each other who they are, and hide what they say, as zoo.cfg has it:
-// sslQuorum, portUnification and ssl.quorum.*, quorum.auth.*.
+// Builds the SASL and TLS settings for connections between servers from zoo.cfg: quorum.auth.*, sslQuorum,
+// portUnification and ssl.quorum.*.
 #pragma once
 #include <expected>
 #include <memory>
@@ -12,7 +12,7 @@
 namespace kz::server {
 
 net::QuorumSasl quorum_sasl(const zk::ZooConfig& config);
-// Plain when no key asks for more. The error is one line that names the key.
+// Returns plaintext settings if TLS is not configured. The error is one line that names the invalid key.
 std::expected<std::shared_ptr<const net::QuorumTls>, std::string> quorum_tls(net::Reactor& reactor,
                                                                              const zk::ZooConfig& config);
 

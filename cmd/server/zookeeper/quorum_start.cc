@@ -1,4 +1,4 @@
-// How a member of an ensemble starts: files, clients' ports, the ports between servers, then the election.
+// QuorumZooKeeperServer: startup. Recovers the data, binds the client and election ports, and starts the election.
 #include "cmd/server/zookeeper/client_ports.h"
 #include "cmd/server/zookeeper/quorum_security.h"
 #include "cmd/server/zookeeper/quorum_zookeeper_impl.h"
@@ -57,17 +57,17 @@ std::expected<void, StartFailure> QuorumZooKeeperServer::Impl::open() {
   commit_ = std::make_unique<GroupCommit>(
       reactor_, *data_dir_, config, monitoring_.metrics(), [this](Zxid zxid) { on_logged(zxid); },
       [this](const std::string& why) { fatal(why); });
-  // Proposals are on their way before the reactor waits for its own disk.
+  // Send the proposals before the reactor blocks on the local disk.
   commit_->before_write([this] { flush_all(); });
-  sends_ = std::make_unique<LearnerSyncSender>(
+  sync_sender_ = std::make_unique<LearnerSyncSender>(
       reactor_, fs_, data_dir_->log_dir(),
-      LearnerSendsEvents{[this] { return pipeline_ != nullptr; },
-                         [this](ConnId link) { peer_->on_progress(link, reactor_.now().mono); },
-                         [this](ConnId link) {
-                           peer_step(
-                               [&](TimePoint now, zab::Effects& out) { peer_->on_log_unreadable(link, now, out); });
-                         }});
-  auto last_seen = config_seen_last();
+      LearnerSyncEvents{[this] { return pipeline_ != nullptr; },
+                        [this](ConnId link) { peer_->on_progress(link, reactor_.now().mono); },
+                        [this](ConnId link) {
+                          peer_step(
+                              [&](TimePoint now, zab::Effects& out) { peer_->on_log_unreadable(link, now, out); });
+                        }});
+  auto last_seen = read_last_seen_config();
   if (!last_seen) return std::unexpected(last_seen.error());
 
   client_address_ = own_client_address();
@@ -85,7 +85,7 @@ std::expected<void, StartFailure> QuorumZooKeeperServer::Impl::open() {
   }
 
   peer_ = std::make_unique<zab::QuorumPeer>(peer_options(), config.quorum, *durable, committed_, std::move(*last_seen));
-  // Those of a proposed configuration have a vote too.
+  // The voters of a proposed configuration take part in the election too.
   election_port_->set_config(config.quorum, peer_->last_seen());
   snapshots_->start_purging();
   logger_.info("Starting quorum peer, myid={}, {} voters, last zxid 0x{:x}", options_.server_id,
@@ -95,7 +95,7 @@ std::expected<void, StartFailure> QuorumZooKeeperServer::Impl::open() {
   return {};
 }
 
-std::expected<std::optional<zk::QuorumConfig>, StartFailure> QuorumZooKeeperServer::Impl::config_seen_last() {
+std::expected<std::optional<zk::QuorumConfig>, StartFailure> QuorumZooKeeperServer::Impl::read_last_seen_config() {
   const zk::ZooConfig& config = options_.config;
   if (!config.reconfig_enabled) return std::nullopt;
   if (config.dynamic_config_file.empty()) {
@@ -112,16 +112,16 @@ std::expected<std::optional<zk::QuorumConfig>, StartFailure> QuorumZooKeeperServ
   return std::move(*next);
 }
 
-const zk::QuorumServer* QuorumZooKeeperServer::Impl::own_line() const {
+const zk::QuorumServer* QuorumZooKeeperServer::Impl::own_server_config() const {
   const auto& servers = options_.config.quorum.servers;
   const auto found = servers.find(options_.server_id);
   return found == servers.end() ? nullptr : &found->second;
 }
 
 std::optional<zk::HostPort> QuorumZooKeeperServer::Impl::own_client_address() const {
-  const zk::QuorumServer* self = own_line();
+  const zk::QuorumServer* self = own_server_config();
   if (!self || !self->client) return plain_client_address(options_.config);
-  // The server line names it (3.5 style).
+  // The server.N line includes the client port (3.5 and later).
   zk::HostPort address{options_.config.client_port_address, self->client->port};
   if (address.host.empty() && self->client->host != "0.0.0.0") address.host = self->client->host;
   return address;
@@ -135,12 +135,12 @@ std::expected<void, StartFailure> QuorumZooKeeperServer::Impl::bind_clients() {
 }
 
 std::expected<void, StartFailure> QuorumZooKeeperServer::Impl::listen_for_votes() {
-  // Whoever sets electionPortBindRetry waits for the port; others hear at once why the server does not start.
+  // Retry the bind only if electionPortBindRetry is set explicitly. Otherwise fail at once with the reason.
   const Status listening = election_port_->listen();
   if (!listening && !options_.config.values.contains("electionPortBindRetry")) {
     return std::unexpected(election_port_failure(listening.error()));
   }
-  if (const zk::QuorumServer* self = own_line(); listening && self) {
+  if (const zk::QuorumServer* self = own_server_config(); listening && self) {
     for (const auto& address : self->addresses) {
       logger_.info("{} is accepting connections now, my election bind port: {}", options_.server_id,
                    address.election.text());
@@ -150,18 +150,18 @@ std::expected<void, StartFailure> QuorumZooKeeperServer::Impl::listen_for_votes(
 }
 
 StartFailure QuorumZooKeeperServer::Impl::election_port_failure(const Error& why) const {
-  const zk::QuorumServer* self = own_line();
-  const bool foreign = why.code == Errc::kNotFound;
+  const zk::QuorumServer* self = own_server_config();
+  const bool not_local = why.code == Errc::kNotFound;
   return {fmt::format("Cannot listen on the election port {} of server.{} ({}): {}{}", why.detail, options_.server_id,
                       self ? self->addresses[0].election.host : "", net::listen_error_text(why),
-                      foreign ? " (behind an address translation set quorumListenOnAllIPs=true)" : ""),
+                      not_local ? " (behind NAT, set quorumListenOnAllIPs=true)" : ""),
           kExitElectionPort};
 }
 
 zab::PeerOptions QuorumZooKeeperServer::Impl::peer_options() {
   const zk::ZooConfig& config = options_.config;
-  const zk::QuorumServer* self = own_line();
-  zab::PeerOptions peer = options_.peer;
+  const zk::QuorumServer* self = own_server_config();
+  zab::PeerOptions peer;
   peer.self = options_.server_id;
   peer.observer = self && self->observer;
   peer.reconfig_enabled = config.reconfig_enabled;
@@ -180,9 +180,9 @@ zab::PeerOptions QuorumZooKeeperServer::Impl::peer_options() {
   if (!config.oracle_path.empty()) {
     logger_.info("Oracle is set to {}", config.oracle_path);
     peer.leader.oracle = peer.election.oracle = [this] {
-      std::byte word{};  // the file may be a device's, without a size
+      std::byte first_byte{};  // read one byte, because a device file has no size
       const auto file = fs_.open(options_.config.oracle_path, storage::OpenMode::kRead);
-      return file && (*file)->pread(std::span(&word, 1), 0).value_or(0) == 1 && word == std::byte{'1'};
+      return file && (*file)->pread(std::span(&first_byte, 1), 0).value_or(0) == 1 && first_byte == std::byte{'1'};
     };
   }
   peer.observer_master = config.observer_master_port != 0;

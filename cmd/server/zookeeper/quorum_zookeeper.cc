@@ -21,8 +21,8 @@ std::expected<ServerId, std::string> read_myid(storage::FileSystem& fs, const st
   }
   if (!text) {
     return std::unexpected(fmt::format(
-        "{} file is missing: it holds the number of this server's line in zoo.cfg, `echo 1 > {}` for server.1", path,
-        path));
+        "{} file is missing: it must contain the N of this server's server.N line, e.g. `echo 1 > {}` for server.1",
+        path, path));
   }
   const size_t begin = text->find_first_not_of(" \t\r\n");
   const size_t end = text->find_first_of("\r\n", begin == std::string::npos ? 0 : begin);
@@ -59,7 +59,7 @@ void QuorumZooKeeperServer::Impl::shut_down() {
     run(out);
   }
   flush_all();
-  sends_.reset();
+  sync_sender_.reset();
   quorum_port_.reset();
   election_port_.reset();
   client_link_.reset();
@@ -108,7 +108,7 @@ void QuorumZooKeeperServer::Impl::on_election_port_lost(Error why) {
 void QuorumZooKeeperServer::Impl::on_accept(ConnId conn, const std::string& ip, uint16_t port) {
   client_step([&](Now now, zk::Effects& out) { pipeline_->on_open(conn, ip, port, now, out); });
   if (pipeline_) return;
-  // Nobody counts this connection yet: a silent one must not stay for as long as there is no leader.
+  // No pipeline tracks this connection, so it needs its own timeout.
   reactor_.after(ms(options_.config.session_less_timeout_ms), [this, conn, alive = alive_] {
     if (*alive && (!pipeline_ || !pipeline_->has_connection(conn))) client_link_->close(conn);
   });
@@ -128,11 +128,11 @@ void QuorumZooKeeperServer::Impl::on_four_letter(ConnId conn, const std::string&
     return client_step(
         [&](Now now, zk::Effects& out) { pipeline_->on_four_letter(conn, word, environment_of(word), now, out); });
   }
-  client_link_->send_text_and_close(conn, zk::four_letter_answer(word, info_of({}, word)));
+  client_link_->send_text_and_close(conn, zk::four_letter_response(word, info_of({}, word)));
 }
 
 void QuorumZooKeeperServer::Impl::on_frame(ConnId conn, Slice frame) {
-  // Connected while there was no leader, or knocking now: either way the client shall try another server.
+  // There is no leader, or there was none when the client connected. The client must try another server.
   if (!pipeline_ || !pipeline_->has_connection(conn)) {
     monitoring_.metrics().add(zk::Counter::kCnxnClosedWithoutZkServerRunning);
     return client_link_->close(conn);
@@ -150,7 +150,7 @@ void QuorumZooKeeperServer::Impl::on_closed(ConnId conn, Error) {
 
 void QuorumZooKeeperServer::Impl::run(zk::Effects& effects) {
   for (auto& effect : effects) {
-    std::visit([this](auto& e) { carry_out(e); }, effect);
+    std::visit([this](auto& e) { execute_effect(e); }, effect);
   }
   effects.clear();
   if (!outgoing_.empty()) schedule_flush();
@@ -178,18 +178,18 @@ void QuorumZooKeeperServer::Impl::flush_all() {
   outgoing_.clear();
 }
 
-void QuorumZooKeeperServer::Impl::carry_out(zk::Send& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zk::Send& e) {
   auto& out = outgoing_[e.conn];
   out.bytes.append(std::move(e.bytes));
   ++out.frames;
-  // The link stops reading from a client that takes no answers only when it has them.
+  // Flush large batches early: backpressure on a slow client starts only when the socket layer has the responses.
   constexpr size_t kGatheredBytesMax = 256 << 10;
   if (out.bytes.size() < kGatheredBytesMax) return;
   client_link_->send_raw(e.conn, std::move(out.bytes), out.frames);
   outgoing_.erase(e.conn);
 }
 
-void QuorumZooKeeperServer::Impl::carry_out(zk::Close& e) {
+void QuorumZooKeeperServer::Impl::execute_effect(zk::Close& e) {
   if (const auto it = outgoing_.find(e.conn); it != outgoing_.end()) {
     client_link_->send_raw(e.conn, std::move(it->second.bytes), it->second.frames);
     outgoing_.erase(it);
@@ -197,7 +197,7 @@ void QuorumZooKeeperServer::Impl::carry_out(zk::Close& e) {
   client_link_->close_after_send(e.conn);
 }
 
-// An earlier timer that fires for nothing is cheaper than cancelling it each time.
+// Keeps an earlier timer, because a spurious wake-up is cheaper than canceling the timer each time.
 void QuorumZooKeeperServer::Impl::rearm_clients() {
   if (!pipeline_ || stopped_) return;
   const TimePoint due = pipeline_->deadline();

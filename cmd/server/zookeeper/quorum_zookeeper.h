@@ -1,6 +1,7 @@
-// QuorumZooKeeperServer: a member of an ensemble out of its parts: data directory, election and quorum ports, the
-// QuorumPeer machine, and a pipeline while it serves. Everything that decides runs on one reactor; the log is synced as
-// in the standalone server. Source: QuorumPeerMain, QuorumPeer, LeaderZooKeeperServer, FollowerZooKeeperServer @ 3.8.0.
+// QuorumZooKeeperServer is one server of an ensemble. It combines the data directory, the election and quorum ports,
+// the QuorumPeer state machine and, while it serves clients, a Pipeline. All protocol logic runs on one reactor. The
+// log is synced as in the standalone server.
+// Source: QuorumPeerMain, QuorumPeer, LeaderZooKeeperServer, FollowerZooKeeperServer @ 3.8.0.
 #pragma once
 #include "cmd/server/zookeeper/zookeeper.h"
 
@@ -12,8 +13,8 @@ namespace kz::server {
 
 class QuorumZooKeeperServer {
  public:
-  // Recovers, opens its ports and begins to look for a leader; clients are refused until there is one. As
-  // ZooKeeperServer::start. options.server_id: the myid.
+  // Recovers, opens the ports and starts leader election. Clients are rejected until there is a leader.
+  // `options.server_id` is the myid. The thread and lifetime rules of ZooKeeperServer::start apply.
   static std::expected<std::unique_ptr<QuorumZooKeeperServer>, StartFailure> start(storage::FileSystem& fs,
                                                                                    net::Reactor& reactor,
                                                                                    ZooKeeperOptions options);
@@ -25,12 +26,12 @@ class QuorumZooKeeperServer {
 
  private:
   class Impl;
-  friend class sim::ServerView;  // the simulator compares what the members of an ensemble hold
+  friend class sim::ServerView;  // the simulator compares the state of the servers
   explicit QuorumZooKeeperServer(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;
 };
 
-// The number in <dataDir>/myid. The error is one line for the operator.
+// Reads the server id from <dataDir>/myid. The error is one line for the operator.
 std::expected<ServerId, std::string> read_myid(storage::FileSystem& fs, const std::string& data_dir);
 
 }  // namespace kz::server

@@ -1,6 +1,6 @@
-// The inside of QuorumZooKeeperServer, shared by its .cc files: quorum_start.cc, quorum_zookeeper.cc (stop, clients),
-// quorum_effects.cc (what the peer wants done), quorum_reconfig.cc (configurations), quorum_recovery.cc (files).
-// Private to cmd/server.
+// The implementation class of QuorumZooKeeperServer, private to this folder. It is defined in quorum_start.cc,
+// quorum_zookeeper.cc (clients, shutdown), quorum_effects.cc, quorum_roles.cc, quorum_reconfig.cc and
+// quorum_recovery.cc.
 #pragma once
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <deque>
@@ -58,7 +58,7 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
   void on_leader_unreachable() override;
 
   // ---- Broadcast: the pipeline's writes ----
-  bool orders() const override { return leading_; }
+  bool assigns_zxids() const override { return leading_; }
   void propose(const zk::Proposal& proposal, zk::Effects& out) override;
   void forward(const zk::ForwardedRequest& request, zk::Effects& out) override;
   bool sync(SessionId session, int32_t cxid, zk::Effects& out) override;
@@ -73,7 +73,7 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
  private:
   friend class sim::ServerView;
   using LinkId = zab::LinkId;
-  // A snapshot on its way in: the own database is kept until it is whole.
+  // A snapshot being received. The current database is kept until the snapshot is complete.
   struct Incoming {
     Incoming(zk::TreeOptions options, Zxid z)
         : database(std::make_unique<zk::Database>(options)),
@@ -88,26 +88,26 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
     Chain bytes;
     uint64_t frames = 0;
   };
-  // What one turn of the reactor has for a learner. Small packets are encoded side by side, without a block each.
+  // The packets for one link in one reactor iteration. Small packets share one buffer.
   struct Packets {
     Chain chain;
     Buffer tail;
     void add(const zab::QuorumPacket& packet);
     Chain take();
   };
-  // What became of a TRUNC: nothing was changed (the disk does not reach back to that point), or the new database.
+  // The result of a TRUNC: the reloaded database, or null if an exact truncation was impossible and nothing changed.
   struct Truncation {
     std::unique_ptr<zk::Database> database;
     Zxid base = 0;
-    std::string failure;  // not empty: the disk failed on the way
+    std::string failure;  // not empty after a disk error
   };
 
   zk::Database& database() { return pipeline_ ? pipeline_->database() : *database_; }
 
   // ---- start (quorum_start.cc) ----
-  // A configuration that was proposed when the server stopped.
-  std::expected<std::optional<zk::QuorumConfig>, StartFailure> config_seen_last();
-  const zk::QuorumServer* own_line() const;  // server.N in the configuration; null: this server is not in it
+  // Reads the configuration that was proposed but not committed when the server stopped.
+  std::expected<std::optional<zk::QuorumConfig>, StartFailure> read_last_seen_config();
+  const zk::QuorumServer* own_server_config() const;  // null if this server is not in the configuration
   std::optional<zk::HostPort> own_client_address() const;
   std::expected<void, StartFailure> bind_clients();
   std::expected<void, StartFailure> listen_for_votes();
@@ -116,13 +116,13 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
 
   // ---- recovery (quorum_recovery.cc) ----
   std::expected<zab::QuorumPeer::Durable, StartFailure> recover();
-  std::expected<int64_t, StartFailure> read_or_make_epoch(const char* name, int64_t fallback);
+  std::expected<int64_t, StartFailure> read_or_create_epoch(const char* name, int64_t fallback);
   Status fill_committed_log(const storage::zk::DataDir::Recovery& recovery);
   Truncation truncate(Zxid zxid);  // on the disk thread
-  Status forget_after(Zxid zxid);  // logs and snapshots later than zxid
+  Status remove_after(Zxid zxid);  // removes log entries and snapshots after `zxid`
 
-  // Runs a job on the disk thread and done(result) afterwards. Nobody else uses the files meanwhile: the role waits,
-  // and it is not left before the job is done. A job that lacks descriptors is run again: it says nothing of the disk.
+  // Runs `job` on the disk thread, then done(result) on the reactor. The job has exclusive use of the files: the role
+  // waits for it and cannot end earlier. A job that runs out of file descriptors is retried.
   template <class Job, class Done>
   void on_disk(Job job, Done done) {
     if (!disk_thread_) disk_thread_ = std::make_unique<storage::DiskPool>("kz-zk-disk", 1);
@@ -141,6 +141,7 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
           return;
         }
       }
+      KZ_ASSERT(disk_jobs_ > 0);
       --disk_jobs_;
       done(std::move(result));
       finish_leaving();
@@ -149,7 +150,7 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
   }
 
   // ---- steps ----
-  // Runs an input of the peer and everything that follows from it.
+  // Feeds one input to the peer and executes the resulting effects.
   template <class F>
   void peer_step(F&& input) {
     if (stopped_ || failed_) return;
@@ -167,7 +168,7 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
     run_effects();
     rearm_clients();
   }
-  // From inside a step of the pipeline: what the peer wants is done after it.
+  // Calls the peer from inside a pipeline step. Its effects are executed after that step.
   template <class F>
   void defer_peer(F&& input) {
     zab::Effects out;
@@ -183,45 +184,45 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
   Monitoring::Source monitoring_source();
   void fatal(const std::string& why, int exit_status = 1);
 
-  void carry_out(zk::Send& e);
-  void carry_out(zk::Close& e);
-  void carry_out(zk::Pause& e) { client_link_->pause(e.conn); }
-  void carry_out(zk::Resume& e) { client_link_->resume(e.conn); }
-  void carry_out(zk::Append&) { KZ_UNREACHABLE("a member of an ensemble logs through its peer"); }
+  void execute_effect(zk::Send& e);
+  void execute_effect(zk::Close& e);
+  void execute_effect(zk::Pause& e) { client_link_->pause(e.conn); }
+  void execute_effect(zk::Resume& e) { client_link_->resume(e.conn); }
+  void execute_effect(zk::Append&) { KZ_UNREACHABLE("in an ensemble, only the QuorumPeer appends to the log"); }
 
   // ---- effects of the peer (quorum_effects.cc) ----
-  void carry_out(zab::SendPacket& e);
-  void carry_out(zab::SendSnapshot& e);
-  void carry_out(zab::FindInLog& e);
-  void carry_out(zab::SendLog& e);
-  void carry_out(zab::CloseLink& e);
-  void carry_out(zab::WriteAcceptedEpoch& e);
-  void carry_out(zab::WriteCurrentEpoch& e);
-  void carry_out(zab::AppendTxn& e);
-  void carry_out(zab::Committed& e);
-  void carry_out(zab::LearnerRequest& e);
-  void carry_out(zab::TouchSession& e);
-  void carry_out(zab::RevalidateSession& e);
-  void carry_out(zab::Synced& e);
-  void carry_out(zab::ReceiveSnapshot& e);
-  void carry_out(zab::TruncateLog& e);
-  void carry_out(zab::SaveSnapshot& e);
-  void carry_out(zab::ApplyTxn& e);
-  void carry_out(zab::DeliverTxn& e);
-  void carry_out(zab::Revalidated& e);
-  void carry_out(zab::CollectTouches& e);
-  void carry_out(zab::StartServing& e);
-  void carry_out(zab::SeenConfig& e);
-  void carry_out(zab::CommitConfig& e);
-  void carry_out(zab::SendVote& e);
-  void carry_out(zab::ConnectVoters& e);
-  void carry_out(zab::ConnectToLeader& e);
-  void carry_out(zab::OpenQuorumPort& e);
-  void carry_out(zab::LeaveRole& e);
-  void carry_out(zab::StateChanged& e);
-  void carry_out(zab::BecomeLooking&) { KZ_UNREACHABLE("QuorumPeer turns it into LeaveRole"); }
+  void execute_effect(zab::SendPacket& e);
+  void execute_effect(zab::SendSnapshot& e);
+  void execute_effect(zab::FindInLog& e);
+  void execute_effect(zab::SendLog& e);
+  void execute_effect(zab::CloseLink& e);
+  void execute_effect(zab::WriteAcceptedEpoch& e);
+  void execute_effect(zab::WriteCurrentEpoch& e);
+  void execute_effect(zab::AppendTxn& e);
+  void execute_effect(zab::Committed& e);
+  void execute_effect(zab::LearnerRequest& e);
+  void execute_effect(zab::TouchSession& e);
+  void execute_effect(zab::RevalidateSession& e);
+  void execute_effect(zab::Synced& e);
+  void execute_effect(zab::ReceiveSnapshot& e);
+  void execute_effect(zab::TruncateLog& e);
+  void execute_effect(zab::SaveSnapshot& e);
+  void execute_effect(zab::ApplyTxn& e);
+  void execute_effect(zab::DeliverTxn& e);
+  void execute_effect(zab::Revalidated& e);
+  void execute_effect(zab::CollectTouches& e);
+  void execute_effect(zab::StartServing& e);
+  void execute_effect(zab::SeenConfig& e);
+  void execute_effect(zab::CommitConfig& e);
+  void execute_effect(zab::SendVote& e);
+  void execute_effect(zab::ConnectVoters& e);
+  void execute_effect(zab::ConnectToLeader& e);
+  void execute_effect(zab::OpenQuorumPort& e);
+  void execute_effect(zab::LeaveRole& e);
+  void execute_effect(zab::StateChanged& e);
+  void execute_effect(zab::BecomeLooking&) { KZ_UNREACHABLE("QuorumPeer turns it into LeaveRole"); }
   void flush_link(LinkId link);
-  // What is to be sent leaves together at the end of a turn: one system call a connection for a whole batch.
+  // Sends the queued output at the end of the reactor iteration, with one system call per connection.
   void schedule_flush();
   void flush_all();
   void save_snapshot();
@@ -230,13 +231,13 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
   void on_logged(Zxid zxid);
   void open_quorum_port();
   bool serves_observers() const;
-  // An observer with syncEnabled=false has in memory alone what comes after its synchronisation.
+  // An observer with syncEnabled=false does not log the transactions that follow its synchronization.
   bool keeps_log() const { return options_.config.sync_enabled || !peer_->observer(); }
   void catch_up_log();
-  // Whom an observer observes: the followers in turn, where observerMasterPort is set, else the leader.
+  // Returns the addresses to connect to: the leader's or, for an observer with observerMasterPort, the next follower's.
   std::vector<zk::HostPort> learner_master(ServerId leader);
   void move_client_port(const zk::HostPort& to);
-  // Read-only mode: clients that accept it are served while there is no leader (quorum_roles.cc).
+  // Read-only mode serves clients that allow it while there is no leader (quorum_roles.cc).
   void start_read_only();
   void stop_pipeline();
   void stop_read_only();
@@ -248,12 +249,12 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
   QuorumMonitor role_monitor_;
   Rng rng_;
   std::unique_ptr<storage::zk::DataDir> data_dir_;
-  std::unique_ptr<zk::Database> database_;  // empty while the pipeline has it
+  std::unique_ptr<zk::Database> database_;  // null while the pipeline owns it
   zab::CommittedLog committed_;
   std::unique_ptr<DynamicConfigFiles> config_files_;
   std::unique_ptr<zab::QuorumPeer> peer_;
   std::unique_ptr<zk::Pipeline> pipeline_;  // while serving
-  bool leading_ = false;                    // of the pipeline
+  bool leading_ = false;                    // the pipeline belongs to a leader
   std::unique_ptr<GroupCommit> commit_;
   std::unique_ptr<Snapshots> snapshots_;
   std::unique_ptr<net::ZkServerConnections> client_link_;
@@ -264,14 +265,14 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
   bool running_effects_ = false;
   std::map<LinkId, Packets> outgoing_packets_;
   bool flush_scheduled_ = false;
-  std::unique_ptr<LearnerSyncSender> sends_;
+  std::unique_ptr<LearnerSyncSender> sync_sender_;
   std::unique_ptr<Incoming> incoming_;
   Zxid appended_ = 0;
   Zxid durable_ = 0;
-  Zxid log_base_ = 0;              // from here on the log on disk has no gap
+  Zxid log_base_ = 0;              // the log on disk has no gap after this zxid
   bool unsaved_snapshot_ = false;  // the database came from a leader and is not on disk
   bool log_is_behind_ = false;     // transactions were applied and not logged (syncEnabled)
-  int disk_jobs_ = 0;              // on their way
+  int disk_jobs_ = 0;              // in flight
   bool leaving_ = false;
   TimerId peer_timer_ = 0;
   TimePoint peer_timer_at_;
@@ -279,18 +280,18 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
   TimePoint client_timer_at_;
   TimerId port_timer_ = 0;
   TimerId read_only_timer_ = 0;
-  TimerId observer_timer_ = 0;  // before an observer looks again, or tries the first master again
+  TimerId observer_timer_ = 0;  // delays an observer's next election or reconnection
   std::vector<ServerId> observer_masters_;
   size_t next_observer_master_ = 0;
 
   boost::unordered_flat_map<ConnId, Outgoing> outgoing_;
-  std::optional<zk::HostPort> client_address_;  // as configured; none: secureClientPort alone
+  std::optional<zk::HostPort> client_address_;  // as configured; empty without clientPort
   uint16_t port_ = 0;
   bool stopped_ = false;
   bool failed_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   log::Logger logger_{"QuorumPeer"};
-  std::unique_ptr<storage::DiskPool> disk_thread_;  // last: it goes first
+  std::unique_ptr<storage::DiskPool> disk_thread_;  // declared last, so that it is destroyed first
 };
 
 }  // namespace kz::server

@@ -1,4 +1,4 @@
-// Long work on a reactor is done in turns, so that requests between them do not wait.
+// Long-running work on a reactor is split into time slices, so that it does not delay client requests.
 #pragma once
 #include <chrono>
 
@@ -6,7 +6,7 @@
 
 namespace kz::server {
 
-inline constexpr Duration kTurn = std::chrono::microseconds(500);
+inline constexpr Duration kTimeSlice = std::chrono::microseconds(500);
 inline int64_t steady_ns() { return std::chrono::steady_clock::now().time_since_epoch().count(); }
 
 }  // namespace kz::server

@@ -5,9 +5,9 @@
 #include <type_traits>
 #include <utility>
 
+#include "cmd/process/random_bytes.h"
 #include "cmd/server/zookeeper/client_ports.h"
 #include "cmd/server/zookeeper/monitoring.h"
-#include "cmd/process/random_bytes.h"
 #include "cmd/server/zookeeper/zookeeper_commit.h"
 #include "cmd/server/zookeeper/zookeeper_options.h"
 #include "cmd/server/zookeeper/zookeeper_snapshot.h"
@@ -17,7 +17,6 @@
 #include "storage/zk/data_dir.h"
 
 namespace kz::server {
-namespace {}  // namespace
 
 class ZooKeeperServer::Impl final : public net::ZkConnectionHandler {
  public:
@@ -60,7 +59,7 @@ class ZooKeeperServer::Impl final : public net::ZkConnectionHandler {
     return {};
   }
 
-  // Reactor thread. The order: no new work, what is queued reaches the disk, the log is closed.
+  // Runs on the reactor. Stops accepting work, then writes the queued transactions and closes the log.
   void shut_down() {
     if (stopped_) return;
     stopped_ = true;
@@ -125,7 +124,7 @@ class ZooKeeperServer::Impl final : public net::ZkConnectionHandler {
   template <class F>
   void step(F&& input) {
     if (stopped_ || failed_) return;
-    // A step inside a step (none today) would see effects of the outer one: each has its own list.
+    // Each step has its own effect list, so that a nested step would not see the effects of the outer one.
     zk::Effects effects = std::exchange(effects_, {});
     input(reactor_.now(), effects);
     run(effects);
@@ -135,29 +134,29 @@ class ZooKeeperServer::Impl final : public net::ZkConnectionHandler {
 
   void run(zk::Effects& effects) {
     for (auto& effect : effects) {
-      std::visit([this](auto& e) { carry_out(e); }, effect);
+      std::visit([this](auto& e) { execute_effect(e); }, effect);
     }
     effects.clear();
     for (auto& [conn, out] : outgoing_) link_->send_raw(conn, std::move(out.bytes), out.frames);
     outgoing_.clear();
   }
 
-  // Answers to one connection leave together: one system call for a whole group commit.
-  void carry_out(zk::Send& e) {
+  // Responses are batched per connection, so that a group commit needs only one system call for each.
+  void execute_effect(zk::Send& e) {
     auto& out = outgoing_[e.conn];
     out.bytes.append(std::move(e.bytes));
     ++out.frames;
   }
-  void carry_out(zk::Close& e) {
+  void execute_effect(zk::Close& e) {
     if (const auto it = outgoing_.find(e.conn); it != outgoing_.end()) {
       link_->send_raw(e.conn, std::move(it->second.bytes), it->second.frames);
       outgoing_.erase(it);
     }
     link_->close_after_send(e.conn);
   }
-  void carry_out(zk::Pause& e) { link_->pause(e.conn); }
-  void carry_out(zk::Resume& e) { link_->resume(e.conn); }
-  void carry_out(zk::Append& e) {
+  void execute_effect(zk::Pause& e) { link_->pause(e.conn); }
+  void execute_effect(zk::Resume& e) { link_->resume(e.conn); }
+  void execute_effect(zk::Append& e) {
     snapshots_->logged(1, std::ssize(e.payload.bytes()));
     if (snapshots_->due()) {
       commit_->roll();
@@ -166,8 +165,8 @@ class ZooKeeperServer::Impl final : public net::ZkConnectionHandler {
     commit_->append({e.zxid, std::move(e.payload)});
   }
 
-  // One timer for the pipeline's deadline; an earlier one that fires for nothing is cheaper than cancelling it each
-  // time.
+  // Sets the timer for the pipeline's deadline. An earlier timer is kept, because a spurious wake-up is cheaper than
+  // canceling the timer each time.
   void rearm() {
     const TimePoint due = pipeline_->deadline();
     if (tick_timer_ != 0 && tick_at_ <= due) return;

@@ -1,6 +1,5 @@
-// ZooKeeperServer: a standalone ZooKeeper server out of its parts: data directory, pipeline, client port, disk threads.
-// Everything that decides runs on one reactor. A round's transactions are written and synced together: by the reactor
-// itself while the disk is fast and the batch small, else by the sync thread while the reactor goes on.
+// ZooKeeperServer is a standalone server. It combines the data directory, the pipeline, the client ports and the disk
+// threads. All protocol logic runs on one reactor. Transactions are written and synced in batches (see GroupCommit).
 // Source: ZooKeeperServerMain, SyncRequestProcessor, DatadirCleanupManager @ 3.8.0.
 #pragma once
 #include <cstdint>
@@ -16,7 +15,7 @@
 
 namespace kz::server {
 
-// Why a server did not start, or ended, as one line, and what its process should exit with.
+// A one-line reason why a server failed to start or had to stop, and the process exit status.
 struct StartFailure {
   std::string message;
   int exit_status = 1;
@@ -25,37 +24,36 @@ inline constexpr int kExitDataDir = 3;  // as ZooKeeper's ExitCode.UNABLE_TO_ACC
 
 struct ZooKeeperOptions {
   zk::ZooConfig config;     // client_port 0: any free port
-  std::string config_file;  // zoo.cfg, which a reconfiguration rewrites; empty: there is none
+  std::string config_file;  // the path of zoo.cfg, which a reconfiguration rewrites; may be empty
   ServerId server_id = 0;
-  uint64_t seed = 0;  // for snapCount's jitter; 0: from the operating system
+  uint64_t seed = 0;  // seeds the snapCount jitter; 0: a random seed
   // For `kz doctor`: start() recovers and binds as usual, then stops before it accepts a connection or sends a vote.
   bool dry_run = false;
-  // Members of an ensemble: what the configuration does not say. Simulations plant known bugs with it.
-  zab::PeerOptions peer;
-  // The log or the disk failed: nothing more is acknowledged. Called once, on the reactor; the process should end.
+  // Called once, on the reactor, after a fatal error. The server acknowledges nothing more, and the process should
+  // exit.
   std::function<void(const StartFailure& why)> on_fatal;
-  // Members of an ensemble: its ports are open, and all that it lacks is a leader. Called once, on the reactor.
+  // Ensemble only: called once, on the reactor, when the ports are open and the first election starts.
   std::function<void()> on_waiting;
-  // Members of an ensemble: a leader was found and clients are served for the first time. Called once, on the reactor.
+  // Ensemble only: called once, on the reactor, when the server first serves clients.
   std::function<void()> on_serving;
 };
 
 class ZooKeeperServer {
  public:
-  // Recovers and serves: from the reactor's thread, or from any other while the reactor runs. fs and reactor outlive
-  // the server.
+  // Recovers the data and starts serving. Call it on the reactor's thread, or on any thread while the reactor is
+  // running. `fs` and `reactor` must outlive the server.
   static std::expected<std::unique_ptr<ZooKeeperServer>, StartFailure> start(storage::FileSystem& fs,
                                                                              net::Reactor& reactor,
                                                                              ZooKeeperOptions options);
-  // stop() if that has not happened.
+  // Calls stop().
   ~ZooKeeperServer();
   ZooKeeperServer(const ZooKeeperServer&) = delete;
   ZooKeeperServer& operator=(const ZooKeeperServer&) = delete;
 
-  // Stops accepting, closes connections, syncs and closes the log, waits for disk threads. Sessions live on in the log.
+  // Closes the ports and connections, syncs and closes the log, and waits for the disk threads. Sessions persist.
   void stop();
   uint16_t port() const;          // the bound client port
-  uint16_t metrics_port() const;  // the Prometheus page's; 0: there is none
+  uint16_t metrics_port() const;  // the Prometheus port, or 0 if disabled
 
  private:
   class Impl;

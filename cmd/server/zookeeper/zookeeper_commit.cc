@@ -9,12 +9,12 @@
 namespace kz::server {
 namespace {
 
-// The reactor syncs itself only where that costs less than waking another thread and coming back.
+// The reactor syncs inline only if that is cheaper than a round trip to the sync thread.
 constexpr Duration kFastDisk = std::chrono::microseconds(300);
 constexpr Duration kSlowSync = ms(1);
 constexpr size_t kInlineRecordsMax = 4;
 constexpr size_t kInlineBytesMax = 16384;
-constexpr Duration kDescriptorRetry = ms(100);  // when the process is out of descriptors
+constexpr Duration kDescriptorRetry = ms(100);  // when the process is out of file descriptors
 
 }  // namespace
 
@@ -39,12 +39,12 @@ void GroupCommit::append(storage::zk::LogRecord record) {
   schedule();
 }
 
-// Posted, so that it runs after the frames of all connections that are readable now.
+// Posts the flush, so that the batch includes the requests of all connections that are readable now.
 void GroupCommit::schedule() {
   if (scheduled_ || in_flight_ || stopped_ || pending_.empty()) return;
   const TimePoint due = policy_.due(pending_.size(), pending_since_.back(), last_flush_);
   if (due > reactor_.now().mono) {
-    // One that fires too early, because more came meanwhile, is cheaper than cancelling it each time.
+    // Keep an existing timer even if it is too early; that is cheaper than canceling it for each record.
     if (flush_timer_ != 0) return;
     flush_timer_ = reactor_.at(due, [this, alive = alive_] {
       if (!*alive) return;
@@ -62,6 +62,8 @@ void GroupCommit::schedule() {
 }
 
 size_t GroupCommit::take_batch() {
+  KZ_ASSERT_MSG(writing_.empty() && written_ == 0, "the previous batch is complete");
+  KZ_ASSERT(pending_.size() == pending_since_.size());
   const size_t roll_at = std::exchange(roll_at_, kNoRoll);
   if (pending_.size() <= policy_.batch_max()) {
     writing_.swap(pending_);
@@ -146,8 +148,10 @@ void GroupCommit::count(const Outcome& outcome) {
 }
 
 void GroupCommit::finished(const Outcome& outcome, size_t roll_at, Zxid last) {
+  KZ_ASSERT(!writing_.empty() && writing_.back().zxid == last);
   if (!outcome.status && outcome.status.error().code == Errc::kTooManyOpenFiles && !stopped_) {
-    logger_.warn("The transaction log in {} waits: {}", data_dir_.log_dir(), error_text(outcome.status.error()));
+    logger_.warn("Cannot write the transaction log in {}, will retry: {}", data_dir_.log_dir(),
+                 error_text(outcome.status.error()));
     in_flight_ = true;
     retry_timer_ = reactor_.after(kDescriptorRetry, [this, roll_at, last, alive = alive_] {
       if (!*alive) return;
@@ -160,8 +164,8 @@ void GroupCommit::finished(const Outcome& outcome, size_t roll_at, Zxid last) {
   written_ = 0;
   count(outcome);
   last_flush_ = reactor_.now().mono;
-  // A single slow sync (one in a hundred takes milliseconds) shall not cost the next hundred two wake-ups each; a disk
-  // that has become slow goes to the thread within a few.
+  // Cap each sample, so that one slow sync does not move the following batches to the sync thread. A disk that stays
+  // slow still raises the average within a few syncs.
   recent_ += (std::min<Duration>(outcome.took, 2 * kSlowSync) - recent_) / 16;
   if (outcome.took > warning_threshold_) {
     ++slow_syncs_;
@@ -178,7 +182,7 @@ void GroupCommit::finished(const Outcome& outcome, size_t roll_at, Zxid last) {
     return;
   }
   on_durable_(last);
-  schedule();  // the answers have made room for more: what came in meanwhile goes as the next batch
+  schedule();  // the records queued in the meantime form the next batch
 }
 
 void GroupCommit::stop() {
@@ -190,7 +194,7 @@ void GroupCommit::stop() {
   const bool failed = std::exchange(stopped_, true);
   if (failed) return;
   Status status;
-  if (written_ < writing_.size()) status = write(writing_, kNoRoll).status;  // it waited for descriptors
+  if (written_ < writing_.size()) status = write(writing_, kNoRoll).status;  // a batch awaiting retry
   written_ = 0;
   if (status && !pending_.empty()) status = write(pending_, std::exchange(roll_at_, kNoRoll)).status;
   pending_.clear();

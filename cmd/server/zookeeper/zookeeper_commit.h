@@ -1,7 +1,7 @@
-// GroupCommit: appends and syncs the transactions of a round (or of a while: flushDelay) as one batch, on the reactor
-// or on the sync thread, and reports the highest zxid that is durable. A failure of the log is final; a lack of
-// descriptors is waited for.
-// Owned by the server; all calls on its reactor.
+// GroupCommit appends and syncs transactions in batches, and reports the highest durable zxid. A batch holds the
+// transactions of one reactor iteration, or of flushDelay. The reactor writes small batches itself if the disk is fast;
+// the sync thread writes all others. A log error is fatal, but a lack of file descriptors is retried.
+// Owned by the server; all calls run on its reactor.
 #pragma once
 #include <functional>
 #include <string>
@@ -9,8 +9,8 @@
 
 #include "core/base/log.h"
 #include "core/zk/config/config.h"
-#include "core/zk/pipeline/flush_policy.h"
 #include "core/zk/monitoring/metrics.h"
+#include "core/zk/pipeline/flush_policy.h"
 #include "net/reactor.h"
 #include "storage/disk_pool.h"
 #include "storage/zk/data_dir.h"
@@ -24,13 +24,13 @@ class GroupCommit {
   ~GroupCommit();
 
   void append(storage::zk::LogRecord record);
-  // Called before a batch is written: the reactor may be about to wait for the disk.
+  // Sets a hook that runs before each batch is written, which may block the reactor.
   void before_write(std::function<void()> hook) { before_write_ = std::move(hook); }
   // The next appended record starts a new file.
   void roll() { roll_at_ = pending_.size(); }
-  // What was appended is written and synced, on this thread, and the log closed. Nothing is reported any more.
+  // Writes and syncs all appended records on the calling thread, and closes the log. No callbacks run afterward.
   void stop();
-  int64_t slow_syncs() const { return slow_syncs_; }  // above fsync.warningthresholdms
+  int64_t slow_syncs() const { return slow_syncs_; }  // syncs slower than fsync.warningthresholdms
 
  private:
   struct Outcome {
@@ -42,7 +42,7 @@ class GroupCommit {
 
   void schedule();
   void flush();
-  size_t take_batch();  // into writing_; where in it a new file begins
+  size_t take_batch();  // fills writing_; returns the index at which a new file starts, or kNoRoll
   Outcome write(const Batch& batch, size_t roll_at);
   void write_on_thread(size_t roll_at, Zxid last);
   void finished(const Outcome& outcome, size_t roll_at, Zxid last);
@@ -56,22 +56,22 @@ class GroupCommit {
   std::function<void()> before_write_;
   zk::FlushPolicy policy_;
   Duration warning_threshold_;
-  Duration recent_{};  // what a sync took, averaged over the last dozen or so
+  Duration recent_{};  // moving average of the sync time
   Batch pending_;
   Batch writing_;
-  size_t written_ = 0;                                    // of writing_; its writer's
-  std::vector<TimePoint> pending_since_, writing_since_;  // of the records
+  size_t written_ = 0;  // records of writing_ already appended; used by the writing thread
+  std::vector<TimePoint> pending_since_, writing_since_;  // when each record was queued
   TimePoint flush_started_, last_flush_;
   TimerId flush_timer_ = 0, retry_timer_ = 0;
   size_t roll_at_ = kNoRoll;  // index in pending_
   bool scheduled_ = false;
   bool in_flight_ = false;
   bool stopped_ = false;
-  bool opened_ = false;  // a log file is open: a sync is just a sync
+  bool opened_ = false;  // a log file is open, so a write need not create one
   int64_t slow_syncs_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   log::Logger logger_{"FileTxnLog"};
-  storage::DiskPool sync_thread_;  // last: it goes first
+  storage::DiskPool sync_thread_;  // declared last, so that it is destroyed first
 };
 
 }  // namespace kz::server

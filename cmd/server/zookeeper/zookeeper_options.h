@@ -1,4 +1,4 @@
-// What a zoo.cfg says to the data directory, the tree and the client port.
+// Converts a ZooConfig to the options of the data directory, the data tree and TLS.
 #pragma once
 #include <expected>
 #include <string>
@@ -13,7 +13,7 @@ namespace kz::server {
 
 storage::zk::DataDirOptions data_dir_options(const zk::ZooConfig& config);
 zk::TreeOptions tree_options(const zk::ZooConfig& config);
-// The keys under "ssl." (client ports) or "ssl.quorum." (between servers, and the admin server).
+// `prefix` is "ssl." for the client ports, or "ssl.quorum." for the quorum ports and the admin server.
 std::expected<tls::Settings, std::string> tls_settings(const zk::ZooConfig& config, const std::string& prefix);
 
 }  // namespace kz::server

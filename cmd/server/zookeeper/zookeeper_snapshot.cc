@@ -11,14 +11,14 @@
 namespace kz::server {
 namespace {
 
-constexpr size_t kSnapshotStepBytes = 16 * 1024;  // between looks at the clock
-constexpr size_t kPieceBytes = 256 * 1024;        // handed to the disk thread at once
+constexpr size_t kSnapshotStepBytes = 16 * 1024;  // between clock checks
+constexpr size_t kPieceBytes = 256 * 1024;        // per disk job
 constexpr int kPiecesInFlightMax = 4;
-constexpr int64_t kSmallBytes = 4 << 20;  // a few milliseconds
+constexpr int64_t kSmallBytes = 4 << 20;  // takes a few milliseconds to write
 
 }  // namespace
 
-// A snapshot on its way. `file` belongs to the disk thread.
+// A snapshot in progress. Only the disk thread uses `file`.
 struct Snapshots::Running {
   explicit Running(zk::Database& database) : writer(database.tree, database.sessions), zxid(writer.zxid()) {}
   zk::SnapshotWriter writer;
@@ -26,7 +26,7 @@ struct Snapshots::Running {
   int64_t started_ns = steady_ns();
   Buffer piece;
   int pieces_in_flight = 0;
-  bool turn_posted = false;
+  bool slice_scheduled = false;
   bool complete = false;
   bool failed = false;
   std::shared_ptr<std::unique_ptr<storage::zk::SnapshotFile>> file =
@@ -56,7 +56,7 @@ void Snapshots::reset_counters() {
 
 void Snapshots::recovered(const storage::zk::DataDir::Recovery& recovery, zk::Database& database) {
   logged(recovery.txns, recovery.txn_bytes);
-  // Behind a snapshot nobody would see that transactions are missing.
+  // A new snapshot would hide a gap in the log from the next recovery.
   if (recovery.txns == 0 || recovery.missing_after) return;
   if (snapshot_bytes(database.tree) > kSmallBytes) return begin(database);
   const auto written = storage::zk::write_snapshot(data_dir_.fs(), data_dir_.snapshot_dir(), database.tree,
@@ -67,8 +67,9 @@ void Snapshots::recovered(const storage::zk::DataDir::Recovery& recovery, zk::Da
 }
 
 void Snapshots::failed(Zxid zxid, const Error& why) {
-  logger_.error("Cannot write snapshot 0x{:x} in {}: {}. The log is kept, nothing is lost; the next one is tried later",
-                zxid, data_dir_.snapshot_dir(), error_text(why));
+  logger_.error(
+      "Cannot write snapshot 0x{:x} in {}: {}. The log is kept, so nothing is lost; will retry at the next snapshot",
+      zxid, data_dir_.snapshot_dir(), error_text(why));
 }
 
 void Snapshots::logged(int64_t txns, int64_t bytes) {
@@ -88,17 +89,17 @@ void Snapshots::begin(zk::Database& database) {
   running_ = std::make_unique<Running>(database);
   logger_.info("Snapshotting: 0x{:x} to {}/{}", running_->zxid, data_dir_.snapshot_dir(),
                storage::zk::snapshot_name(running_->zxid, data_dir_.options().compression));
-  running_->turn_posted = true;
+  running_->slice_scheduled = true;
   reactor_.post([this, alive = alive_, generation = generation_] {
-    if (*alive && running_ && generation == generation_) turn();
+    if (*alive && running_ && generation == generation_) run_time_slice();
   });
 }
 
-void Snapshots::turn() {
+void Snapshots::run_time_slice() {
   Running& r = *running_;
-  r.turn_posted = false;
+  r.slice_scheduled = false;
   if (r.failed || r.complete) return;
-  const int64_t until = steady_ns() + kTurn.count();
+  const int64_t until = steady_ns() + kTimeSlice.count();
   while (!r.complete && r.piece.size() < kPieceBytes && steady_ns() < until)
     r.complete = !r.writer.step(r.piece, kSnapshotStepBytes);
   if (r.complete || r.piece.size() >= kPieceBytes) {
@@ -118,10 +119,10 @@ void Snapshots::turn() {
     KZ_ASSERT(disk_thread_->run(std::move(job), reactor_, std::move(done)));
   }
   if (r.complete || r.pieces_in_flight >= kPiecesInFlightMax) return;
-  // A millisecond's rest after each turn leaves the reactor to its clients.
-  r.turn_posted = true;
+  // Pause after each time slice, so that the reactor can serve clients.
+  r.slice_scheduled = true;
   reactor_.after(ms(1), [this, alive = alive_, generation = generation_] {
-    if (*alive && running_ && generation == generation_) turn();
+    if (*alive && running_ && generation == generation_) run_time_slice();
   });
 }
 
@@ -141,7 +142,7 @@ void Snapshots::written(const Status& status, bool last) {
     running_.reset();
     return;
   }
-  if (!r.turn_posted) turn();
+  if (!r.slice_scheduled) run_time_slice();
 }
 
 void Snapshots::cancel() {
