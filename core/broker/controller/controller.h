@@ -204,12 +204,12 @@ class Controller final : private ZkPort::Listener {
   Task<> process_reassignment_node();
   Task<> unlist_reassignments(std::vector<TopicPartition> partitions, bool replaced);
   // Starts or resumes reassignments, and completes those whose target replicas are already in sync.
-  Task<ReassignmentErrors> reassign(Assignments next);
+  Task<ReassignmentErrors> reassign(PartitionAssignments next);
   Task<> resume_reassignments(std::vector<TopicPartition> partitions);
   // Completes the reassignments whose target replicas are all in sync.
   Task<> complete_reassignments(std::vector<TopicPartition> candidates);
   Task<> finish_reassignments(std::vector<TopicPartition> partitions);
-  Task<ReassignmentErrors> store_assignments(Assignments next);
+  Task<ReassignmentErrors> store_assignments(PartitionAssignments next);
   // Bumps the leader epochs in order to send the current assignment to all replicas.
   Task<> renew_leader_epochs(std::vector<TopicPartition> partitions);
   // Removes the replicas from the ISR, stops them and deletes their logs.

@@ -88,7 +88,7 @@ Task<> Controller::unlist_reassignments(std::vector<TopicPartition> partitions, 
   }
 }
 
-Task<ReassignmentErrors> Controller::reassign(Assignments next) {
+Task<ReassignmentErrors> Controller::reassign(PartitionAssignments next) {
   ReassignmentErrors results = co_await store_assignments(next);
   std::erase_if(next, [&](const auto& entry) { return !results[entry.first].ok(); });
   const std::vector<PartitionReplica> dropped = plan_dropped_replicas(context_, next);
@@ -117,7 +117,7 @@ Task<ReassignmentErrors> Controller::reassign(Assignments next) {
 }
 
 Task<> Controller::resume_reassignments(std::vector<TopicPartition> partitions) {
-  Assignments unchanged;
+  PartitionAssignments unchanged;
   for (const TopicPartition& tp : partitions) unchanged[tp] = context_.partition(tp)->assignment;
   if (!unchanged.empty()) co_await reassign(std::move(unchanged));
 }
@@ -132,7 +132,7 @@ Task<> Controller::complete_reassignments(std::vector<TopicPartition> candidates
 }
 
 // Updates only the given partitions in each topic znode, because partitions may have been added since it was last read.
-Task<ReassignmentErrors> Controller::store_assignments(Assignments next) {
+Task<ReassignmentErrors> Controller::store_assignments(PartitionAssignments next) {
   ReassignmentErrors results;
   std::map<std::string, std::vector<TopicPartition>> topics;
   for (const auto& [tp, assignment] : next) topics[tp.topic].push_back(tp);
@@ -202,7 +202,7 @@ Task<> Controller::renew_leader_epochs(std::vector<TopicPartition> partitions) {
 
 Task<> Controller::finish_reassignments(std::vector<TopicPartition> partitions) {
   if (partitions.empty()) co_return;
-  Assignments done;
+  PartitionAssignments done;
   std::vector<PartitionReplica> arrived;
   std::vector<PartitionReplica> leaving;
   std::vector<TopicPartition> leaderless;

@@ -89,7 +89,8 @@ ReassignmentPlan plan_reassignments(const ControllerContext& context, const Reas
   return plan;
 }
 
-std::vector<PartitionReplica> plan_dropped_replicas(const ControllerContext& context, const Assignments& next) {
+std::vector<PartitionReplica> plan_dropped_replicas(const ControllerContext& context,
+                                                    const PartitionAssignments& next) {
   std::vector<PartitionReplica> out;
   for (const auto& [tp, assignment] : next) {
     const ControllerContext::Partition* p = context.partition(tp);

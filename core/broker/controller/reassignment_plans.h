@@ -16,7 +16,7 @@ namespace kz::broker {
 
 // The target replicas of each partition. nullopt cancels the ongoing reassignment.
 using ReassignmentTargets = std::map<TopicPartition, std::optional<std::vector<BrokerId>>>;
-using Assignments = std::map<TopicPartition, ReplicaAssignment>;
+using PartitionAssignments = std::map<TopicPartition, ReplicaAssignment>;
 using ReassignmentErrors = std::map<TopicPartition, ApiError>;
 // The contents of /admin/reassign_partitions.
 using ListedReplicas = std::map<TopicPartition, std::vector<BrokerId>>;
@@ -26,7 +26,7 @@ using ListedReplicas = std::map<TopicPartition, std::vector<BrokerId>>;
 ReplicaAssignment reassigned(const ReplicaAssignment& current, const std::vector<BrokerId>& target);
 
 struct ReassignmentPlan {
-  Assignments next;
+  PartitionAssignments next;
   ReassignmentErrors rejected;
 };
 // Validates the targets, with Kafka's error messages. Unlike Kafka, it also rejects a change that would delete the last
@@ -35,7 +35,7 @@ ReassignmentPlan plan_reassignments(const ControllerContext& context, const Reas
                                     bool only_live);
 
 // Returns the replicas that `next` drops, because their reassignment was canceled or replaced.
-std::vector<PartitionReplica> plan_dropped_replicas(const ControllerContext& context, const Assignments& next);
+std::vector<PartitionReplica> plan_dropped_replicas(const ControllerContext& context, const PartitionAssignments& next);
 
 // Whether all target replicas are in the ISR and at least one of them is online.
 bool reassignment_complete(const ControllerContext& context, const TopicPartition& tp);
