@@ -1,9 +1,9 @@
-// Bounds for what is configured of the disks' threads, to be used with clamp_config().
+// Upper limits for the configured number of disk threads.
 #pragma once
 #include "core/base/clamp_config.h"
 
 namespace kz::storage {
 
-inline constexpr int kDiskThreadsMax = 128;  // for one purpose
+inline constexpr int kDiskThreadsMax = 128;  // per thread pool
 
 }  // namespace kz::storage

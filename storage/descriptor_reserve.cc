@@ -26,7 +26,7 @@ size_t DescriptorReserve::held() const {
   return held_.size();
 }
 
-// The first one stays: the others are made from it.
+// The first file descriptor is never released, because the others are duplicated from it.
 bool DescriptorReserve::lend() {
   std::lock_guard lock(mutex_);
   if (held_.size() < 2) return false;
@@ -44,7 +44,7 @@ void DescriptorReserve::close(int fd) {
 }
 
 DescriptorReserve& descriptor_reserve() {
-  static auto* const reserve = new DescriptorReserve;  // outlives every file
+  static auto* const reserve = new DescriptorReserve;  // leaked, so that it outlives every file
   return *reserve;
 }
 

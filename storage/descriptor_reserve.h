@@ -1,5 +1,5 @@
-// DescriptorReserve: descriptors that are taken while the program has plenty, so that files can be opened when sockets
-// have used up the rest. accept() meets the limit first.
+// FileDescriptorReserve holds spare file descriptors, so that files can still be opened after sockets have used up the
+// process's limit. As a result, accept() fails before open() does.
 #pragma once
 #include <cstddef>
 #include <mutex>
@@ -11,12 +11,12 @@ namespace kz::storage {
 class DescriptorReserve {
  public:
   ~DescriptorReserve();
-  // Holds `count` descriptors from now on, or as many as there are.
+  // Grows or shrinks the reserve to `count` file descriptors. Holds fewer if the process has reached its limit.
   void fill(size_t count);
   size_t held() const;
-  // Frees one for the open() that follows. False: none is left.
+  // Releases one file descriptor for an open() that follows. Returns false if the reserve is exhausted.
   bool lend();
-  // Closes the file behind fd. The descriptor is kept if one is missing here: nobody else can take it in between.
+  // Closes the file. If the reserve is below its target size, it takes over `fd` atomically.
   void close(int fd);
 
  private:
@@ -25,7 +25,7 @@ class DescriptorReserve {
   std::vector<int> held_;
 };
 
-// The one of this process, which posix_fs() uses.
+// Returns the process-wide reserve, which posix_fs() uses.
 DescriptorReserve& descriptor_reserve();
 
 }  // namespace kz::storage

@@ -11,7 +11,7 @@ DiskPool::DiskPool(const std::string& name, size_t threads, size_t queue_max, Sh
   for (size_t i = 0; i < threads; ++i) {
     threads_.emplace_back([this, share] {
       constexpr int kNice = 10;
-      // On Linux it counts for the thread alone; refused, it is as quick as the others.
+      // On Linux the nice value applies to this thread only. On failure the thread keeps normal priority.
       if (share == Share::kLeftOver) (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), kNice);
       work();
     });
@@ -58,7 +58,7 @@ void DiskPool::work() {
     const auto started = running_.insert(running_.end(), std::chrono::steady_clock::now());
     lock.unlock();
     job();
-    job = nullptr;  // captures die outside the lock
+    job = nullptr;  // destroy the captures outside the lock
     lock.lock();
     running_.erase(started);
     if (queue_.empty() && running_.empty()) idle_.notify_all();

@@ -1,5 +1,5 @@
-// DiskPool: the worker threads of one data directory (or of one duty, such as recovery). Whatever may take
-// milliseconds - sync, open, delete, rebuild, cold reads - runs here and never on a reactor.
+// DiskPool is the thread pool of one data directory or of one task, such as recovery. Operations that may block for
+// milliseconds (sync, open, delete, index rebuild, cold reads) run here instead of on a reactor.
 #pragma once
 #include <chrono>
 #include <condition_variable>
@@ -19,21 +19,23 @@
 
 namespace kz::storage {
 
-// Thread-safe. The destructor runs what is queued and then joins; jobs must not submit to a pool being destroyed.
+// Thread-safe. The destructor runs the queued jobs and then joins the threads. Jobs must not submit to a pool that is
+// being destroyed.
 class DiskPool {
  public:
   using Job = std::move_only_function<void()>;
-  enum class Share : uint8_t { kEqual, kLeftOver };  // of the processors: what others leave
-  // name: at most 15 characters, shown by ps and top. With one thread, jobs run in the order of submission.
+  enum class Share : uint8_t { kEqual, kLeftOver };  // CPU scheduling priority of the threads
+  // `name` is the thread name that ps and top show (at most 15 characters). A pool with one thread runs jobs in
+  // submission order.
   DiskPool(const std::string& name, size_t threads, size_t queue_max = 65536, Share share = Share::kEqual);
   ~DiskPool();
   DiskPool(const DiskPool&) = delete;
   DiskPool& operator=(const DiskPool&) = delete;
 
-  // False when the queue is full (the job was not taken). Never waits.
+  // Queues the job. Returns false if the queue is full. Never blocks.
   [[nodiscard]] bool submit(Job job);
 
-  // Runs job() on a worker and then posts done(result) - done() for a void job - to `owner`.
+  // Runs job() on a worker, then posts done(result) to `owner`, or done() if the job returns void.
   template <class F, class D>
   [[nodiscard]] bool run(F job, Executor& owner, D done) {
     return submit([job = std::move(job), &owner, done = std::move(done)]() mutable {
@@ -46,11 +48,11 @@ class DiskPool {
     });
   }
 
-  // Waits until every job submitted before is finished.
+  // Blocks until the queue is empty and no job is running.
   void drain();
   size_t queued() const;
   const std::string& name() const { return name_; }
-  // For how long the oldest job in progress has been running; zero if there is none.
+  // Returns how long the oldest job in progress has been running, or zero if the pool is idle.
   Duration longest_running() const {
     const std::lock_guard lock(mutex_);
     return running_.empty() ? Duration{} : std::chrono::steady_clock::now() - running_.front();

@@ -1,4 +1,4 @@
-// What FileSystem offers on top of its primitive operations; the same for the real one and the simulated one.
+// FileSystem helpers that are built on the primitive operations, and so are shared with the simulator.
 #include "storage/fs.h"
 
 #include <filesystem>
@@ -30,10 +30,10 @@ Result<std::string> FileSystem::read_file(const std::string& path) {
 
 Status FileSystem::write_and_rename(const std::string& path, std::string_view contents, bool sync, OpenMode mode) {
   const std::string tmp = path + ".tmp";
-  if (mode == OpenMode::kCreatePrivate) (void)remove(tmp);  // a leftover would keep its permissions
+  if (mode == OpenMode::kCreatePrivate) (void)remove(tmp);  // a stale file would keep its permissions
   Status done = write_whole(*this, tmp, contents, sync, mode);
   if (done) done = rename(tmp, path);
-  if (!done) (void)remove(tmp);  // on a full disk; a directory that holds nothing else stays empty
+  if (!done) (void)remove(tmp);  // leave no partial file, for example on a full disk
   return done;
 }
 

@@ -1,5 +1,5 @@
-// File and FileSystem: the only way in which the program opens, writes, syncs and renames files. posix_fs.cc is the
-// real one; tests/sim/lib/sim_disk.h loses unsynced writes, tears, fills up and fails on demand.
+// File and FileSystem are the interfaces through which kz opens, writes, syncs and renames files. posix_fs.cc is the
+// production implementation. tests/sim/lib/sim_disk.h simulates lost and torn writes, full disks and I/O errors.
 #pragma once
 #include <memory>
 #include <span>
@@ -11,26 +11,28 @@
 
 namespace kz::storage {
 
-// No descriptor or no room is left for now: the disk is well, and what failed may be tried again.
-inline bool is_shortage(const Error& error) {
+// Returns true if the error is a lack of file descriptors or disk space. The disk is healthy, and the operation may be
+// retried.
+inline bool is_resource_exhausted(const Error& error) {
   return error.code == Errc::kTooManyOpenFiles || error.code == Errc::kDiskFull;
 }
 
-// An open file. Reads may run from several threads; writes and truncate from one at a time.
+// An open file. Any number of threads may read concurrently; only one at a time may write or truncate.
 class File {
  public:
   virtual ~File() = default;
-  // Bytes read; fewer than asked only at the end of the file.
+  // Returns the number of bytes read, which is less than requested only at the end of the file.
   virtual Result<size_t> pread(MutableBytes into, int64_t position) = 0;
-  // Whole or error; after an error the file's tail is unknown. kDiskFull for ENOSPC and EDQUOT. detail: errno.
+  // Writes all pieces or fails. After an error the content at the end of the file is undefined. ENOSPC and EDQUOT
+  // become kDiskFull; the error's detail is errno.
   virtual Status pwritev(std::span<const Bytes> pieces, int64_t position) = 0;
   Status pwrite(Bytes bytes, int64_t position) { return pwritev(std::span(&bytes, 1), position); }
-  // fdatasync: data and size are durable when it returns. kIo also where the disk is full: it may have dropped what was
-  // written.
+  // Makes the data and the file size durable (fdatasync). A full disk is reported as kIo here, because the kernel may
+  // have discarded the written data.
   virtual Status sync() = 0;
   virtual Status truncate(int64_t size) = 0;
   virtual Result<int64_t> size() = 0;
-  virtual int fd() const = 0;  // for FileSlice; -1 where there is none (then callers read into memory)
+  virtual int fd() const = 0;  // for FileSlice; if -1, callers must read into memory instead
   virtual const std::string& path() const = 0;
 };
 
@@ -40,7 +42,7 @@ class FileLock {
   virtual ~FileLock() = default;
   // Identifies the locked file and the current boot of this machine; a copy of the file has another identity. If an
   // earlier holder recorded the same identity, it no longer holds the lock, and everything it wrote is still readable.
-  // Empty if the system does not say.
+  // Empty if the operating system does not provide this information.
   virtual std::string identity() const { return {}; }
 };
 
@@ -61,8 +63,9 @@ enum class OpenMode : uint8_t {
 
 class OpenFiles;
 
-// Thread-safe. Paths are absolute or relative to the working directory. What opens something (also sync_directory, list
-// and lock) may fail with kTooManyOpenFiles, which says nothing about the disk: try again when connections have ended.
+// Thread-safe. Paths are absolute or relative to the working directory. Any call that opens a file (including
+// sync_directory, list and lock) may fail with kTooManyOpenFiles. That is not a disk failure: retry after some connections
+// have closed.
 class FileSystem {
  public:
   FileSystem();
@@ -73,30 +76,30 @@ class FileSystem {
   virtual Status remove_tree(const std::string& path) = 0;
   virtual Status create_directories(const std::string& path) = 0;
   virtual Status sync_directory(const std::string& path) = 0;
-  // Everything written so far to the file system that has `path` is durable when it returns: files, names and what
-  // other programs wrote. For those who have written hundreds of files.
+  // Makes all writes to the file system that contains `path` durable (syncfs), including directory entries and the
+  // writes of other processes. Faster than syncing hundreds of files one by one.
   virtual Status sync_file_system(const std::string& path) = 0;
   virtual Result<FileInfo> stat(const std::string& path) = 0;                       // kNotFound
   virtual Result<std::vector<std::string>> list(const std::string& directory) = 0;  // names, unsorted, no . and ..
-  virtual Result<std::unique_ptr<FileLock>> lock(const std::string& path) = 0;      // kLocked when held elsewhere
+  virtual Result<std::unique_ptr<FileLock>> lock(const std::string& path) = 0;      // kLocked when already held
   virtual Result<std::pair<int64_t, int64_t>> space(const std::string& path) = 0;   // total, usable bytes
-  virtual Status set_modified(const std::string& path, int64_t mtime_ms) = 0;       // no more durable than a write
-  // Gives the file a second name, `to`; copies it where hard links are not available. Syncs the data, not the name.
+  virtual Status set_modified(const std::string& path, int64_t mtime_ms) = 0;       // not synced
+  // Hard-links `from` to `to`, or copies it if hard links are not available. Syncs the data but not the directory.
   virtual Status link_or_copy(const std::string& from, const std::string& to) { return copy_file(from, to); }
 
-  // The files that stay open while there is room (open_files.h).
+  // Returns the cache of open files (open_files.h).
   OpenFiles& open_files() { return *open_files_; }
 
-  // Built on the above.
+  // Helpers built on the operations above.
   bool exists(const std::string& path) { return stat(path).has_value(); }
   Result<std::string> read_file(const std::string& path);
-  // tmp file, sync, rename; the directory is synced too unless the caller batches that.
+  // Writes a temporary file, syncs it and renames it to `path`. Also syncs the directory if `sync_dir` is set.
   Status write_atomically(const std::string& path, std::string_view contents, bool sync_dir = true);
-  // The same, no more durable than a write.
+  // Like write_atomically(), but syncs nothing.
   Status replace_file(const std::string& path, std::string_view contents);
   // Like write_atomically(), for secrets: the file is readable by its owner only.
   Status write_private(const std::string& path, std::string_view contents);
-  // Creates `to` (kExists if it is there). Syncs the data, not the name.
+  // Creates `to`, or fails with kExists. Syncs the data but not the directory.
   Status copy_file(const std::string& from, const std::string& to);
 
  private:
@@ -107,9 +110,9 @@ class FileSystem {
 
 FileSystem& posix_fs();
 
-// The part before the last slash: "." when there is none, "/" for names in the root.
+// Returns the part before the last slash: "." if there is no slash, "/" for entries of the root directory.
 std::string parent_directory(const std::string& path);
-// With the working directory in front when it is relative; "." and ".." stay (java.io.File.getAbsolutePath).
+// Prefixes a relative path with the working directory. Keeps "." and "..", like java.io.File.getAbsolutePath.
 std::string absolute_path(const std::string& path);
 
 }  // namespace kz::storage

@@ -98,11 +98,11 @@ size_t OpenFiles::close_idle(size_t count) {
   return evict(count);
 }
 
-// Two turns at most: the first one takes the marks away. A file whose lock is taken is in use, or it is the one that is
-// being opened.
+// Makes at most two passes, because the first one clears the reference bits. A file whose mutex is locked is in use or
+// being opened, and is skipped.
 size_t OpenFiles::evict(size_t count) {
-  size_t gone = 0;
-  for (size_t steps = 2 * open_.size(); steps > 0 && gone < count && !open_.empty(); --steps) {
+  size_t evicted = 0;
+  for (size_t steps = 2 * open_.size(); steps > 0 && evicted < count && !open_.empty(); --steps) {
     if (hand_ >= open_.size()) hand_ = 0;
     CachedFile& file = *open_[hand_];
     if (file.recent_.exchange(false, std::memory_order_relaxed) || !file.mutex_.try_lock()) {
@@ -110,11 +110,11 @@ size_t OpenFiles::evict(size_t count) {
       continue;
     }
     std::lock_guard lock(file.mutex_, std::adopt_lock);
-    forget(file);  // another one takes its place under the hand
+    forget(file);  // moves the last file into this slot, so hand_ stays
     file.file_.reset();
-    ++gone;
+    ++evicted;
   }
-  return gone;
+  return evicted;
 }
 
 }  // namespace kz::storage

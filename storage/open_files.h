@@ -1,6 +1,6 @@
-// OpenFiles: the files that a program keeps open although nobody uses them now. A broker has three or more files a
-// partition and most of them are idle; a CachedFile is open while it is used and for as long as there is room.
-// Cost of a use: an uncontended lock and a reference count, 30 ns.
+// A cache of open files. A broker has three or more files per partition, and most of them are idle. A CachedFile is
+// opened on first use and stays open until OpenFiles evicts it.
+// Each access costs an uncontended lock and a reference count update, about 30 ns.
 #pragma once
 #include <atomic>
 #include <cstddef>
@@ -13,22 +13,23 @@
 
 namespace kz::storage {
 
-// A file that is opened when needed. Thread-safe as File is; moved() is the writer's. What was written to a file that
-// was closed since is synced by the next sync() all the same.
+// A file that is opened on demand. Has the same thread rules as File; only the writer may call on_renamed(). sync()
+// also covers data that was written before the file was evicted and reopened.
 class CachedFile final : public File {
  public:
-  // mode: of every opening; not kTruncate or kCreateNew. Touches no file.
+  // `mode` is used every time the file is opened, so it must not be kTruncate or kCreateNew. Performs no I/O.
   CachedFile(FileSystem& fs, std::string path, OpenMode mode) : fs_(fs), mode_(mode), path_(std::move(path)) {}
   ~CachedFile() override;
   CachedFile(const CachedFile&) = delete;
   CachedFile& operator=(const CachedFile&) = delete;
 
-  // The open file: it stays open as long as somebody holds it, also when it is removed or the cache is full.
-  // No use of it needs another descriptor meanwhile.
+  // Opens the file if necessary and returns it. It stays open while the pointer is held, even if it is deleted or
+  // evicted, so operations on it cannot run out of file descriptors.
   Result<std::shared_ptr<File>> hold();
   void close();
-  void moved(std::string path);  // it was renamed
-  // Renames it; nobody opens it by the old name meanwhile. kNotFound: there is no file yet, and it will get this name.
+  void moved(std::string path);  // updates the path after an external rename
+  // Renames the file, excluding concurrent opens by the old name. Returns kNotFound if the file does not exist yet; it
+  // is then created under the new name.
   Status rename(std::string to);
 
   Result<size_t> pread(MutableBytes into, int64_t position) override;
@@ -36,39 +37,39 @@ class CachedFile final : public File {
   Status sync() override;
   Status truncate(int64_t size) override;
   Result<int64_t> size() override;
-  int fd() const override { return -1; }  // hold() has one
+  int fd() const override { return -1; }  // use pin()->fd()
   const std::string& path() const override { return path_; }
-  std::string path_now() const;  // the same while others rename it
+  std::string path_now() const;  // like path(), but safe during a concurrent rename
 
  private:
   friend class OpenFiles;
   FileSystem& fs_;
   const OpenMode mode_;
-  mutable std::mutex mutex_;  // before that of OpenFiles
+  mutable std::mutex mutex_;  // lock order: before OpenFiles::mutex_
   std::string path_;
   std::shared_ptr<File> file_;
-  std::weak_ptr<File> held_;         // the same, for as long as anybody has it
-  size_t slot_ = SIZE_MAX;           // in OpenFiles; guarded by its mutex
-  std::atomic<bool> recent_{false};  // used since the clock's hand passed
+  std::weak_ptr<File> held_;  // same file as file_; outlives eviction while it is pinned
+  size_t slot_ = SIZE_MAX;  // index in OpenFiles::open_, guarded by OpenFiles::mutex_
+  std::atomic<bool> recent_{false};  // CLOCK reference bit
 };
 
-// Which CachedFiles are open, one instance a FileSystem. Beyond the limit those are closed that were not used for a
-// whole turn of a clock's hand. Thread-safe.
+// Tracks the open CachedFiles of one FileSystem. Above the limit it closes idle files, chosen by the CLOCK (second
+// chance) algorithm. Thread-safe.
 class OpenFiles {
  public:
   static constexpr size_t kDefaultLimit = 512;
   void set_limit(size_t limit) { limit_ = limit; }
   size_t limit() const { return limit_; }
   size_t count() const;
-  // Closes up to `count` files that nobody uses now. How many it closed.
+  // Closes up to `count` idle files and returns how many it closed.
   size_t close_idle(size_t count);
 
  private:
   friend class CachedFile;
   void opened(CachedFile& file);
   void closed(CachedFile& file);
-  void forget(CachedFile& file);  // under mutex_
-  size_t evict(size_t count);     // under mutex_
+  void forget(CachedFile& file);  // requires mutex_
+  size_t evict(size_t count);  // requires mutex_
 
   std::atomic<size_t> limit_{kDefaultLimit};
   mutable std::mutex mutex_;

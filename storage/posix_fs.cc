@@ -1,4 +1,4 @@
-// FileSystem on the kernel's calls. Every errno becomes one of our codes, with the errno kept as the detail.
+// Implements FileSystem with POSIX system calls. Each errno is mapped to an Errc and kept as the error's detail.
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/file.h>
@@ -22,7 +22,7 @@
 #include <utility>
 
 #include "core/base/log.h"
-#include "storage/descriptor_reserve.h"
+#include "storage/file_descriptor_reserve.h"
 #include "storage/open_files.h"
 
 namespace kz::storage {
@@ -45,7 +45,7 @@ Errc code_of(int error) {
       return Errc::kDiskFull;
     case EMFILE:
     case ENFILE:
-      return Errc::kTooManyOpenFiles;  // of the process or the machine: no fault of the disk
+      return Errc::kTooManyOpenFiles;  // process or system limit, not a disk failure
     case EINVAL:
     case ENAMETOOLONG:
       return Errc::kInvalidArgument;
@@ -63,14 +63,14 @@ Errc code_of(int error) {
   return fail(code_of(error), what, error);
 }
 
-// Closes on destruction. -1 = none.
+// Owns a file descriptor (-1 for none) and closes it on destruction.
 class Descriptor {
  public:
   explicit Descriptor(int fd) : fd_(fd) {}
   Descriptor(Descriptor&& o) noexcept : fd_(std::exchange(o.fd_, -1)) {}
   Descriptor& operator=(Descriptor&&) = delete;
   ~Descriptor() {
-    if (fd_ >= 0) descriptor_reserve().close(fd_);
+    if (fd_ >= 0) file_descriptor_reserve().close(fd_);
   }
   int get() const { return fd_; }
 
@@ -164,7 +164,7 @@ class PosixLock final : public FileLock {
     std::ifstream("/proc/sys/kernel/random/boot_id") >> boot_id;
     struct stat st{};
     if (boot_id.empty() || ::fstat(fd_.get(), &st) != 0) return {};
-    // With the change time, because a restored copy may get the inode number of the deleted original.
+    // Includes the change time, because a restored copy may reuse the inode number of the deleted file.
     return fmt::format("{}/{}/{}/{}.{}", boot_id, st.st_dev, st.st_ino, st.st_ctim.tv_sec, st.st_ctim.tv_nsec);
   }
 
@@ -261,7 +261,7 @@ class PosixFs final : public FileSystem {
   }
 
   Result<std::vector<std::string>> list(const std::string& directory) override {
-    // Not opendir(): its descriptor would neither come from the reserve nor go back there.
+    // Avoids opendir(), whose file descriptor would bypass the reserve.
     const Descriptor fd(retry_open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (fd.get() < 0) return fail_errno("opendir");
     std::vector<std::string> names;
@@ -280,11 +280,11 @@ class PosixFs final : public FileSystem {
   }
 
   Result<std::unique_ptr<FileLock>> lock(const std::string& path) override {
-    std::call_once(shared_, [this] { share_descriptors(); });
+    std::call_once(budget_once_, [this] { set_file_descriptor_budget(); });
     Descriptor fd(retry_open(path, O_RDWR | O_CREAT | O_CLOEXEC));
     if (fd.get() < 0) return fail_errno("open lock file");
-    // A process that was killed keeps its locks until the kernel has closed its files, thousands perhaps; who starts
-    // again at once waits for that.
+    // A killed process keeps its locks until the kernel has closed all of its files, possibly thousands. Retry for one
+    // second so that an immediate restart succeeds.
     for (int tries_left = 100; ::flock(fd.get(), LOCK_EX | LOCK_NB) != 0;) {
       if (errno == EINTR) continue;
       if (errno != EWOULDBLOCK) return fail_errno("flock");
@@ -302,24 +302,24 @@ class PosixFs final : public FileSystem {
   }
 
  private:
-  static constexpr size_t kRoom = 8;  // files closed at a time
-  std::atomic<bool> told_{false};
+  static constexpr size_t kEvictionBatch = 8;  // idle files closed per retry
+  std::atomic<bool> warned_{false};
   std::atomic<std::chrono::steady_clock::time_point> no_waits_until_{};
-  std::once_flag shared_;
+  std::once_flag budget_once_;
 
-  // Whoever locks a directory is a server: sockets and files share what the process may have. Half is for files that
-  // stay open, and a few are kept back for those that are opened when sockets have taken the rest.
-  void share_descriptors() {
+  // Called on the first lock(), because only servers lock directories. Gives half of the file descriptor limit to the
+  // open file cache, and reserves a few more for files that are opened after sockets have taken the rest.
+  void set_file_descriptor_budget() {
     rlimit limit{};
     if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
     const size_t all = limit.rlim_cur;
     open_files().set_limit(all / 2);
-    descriptor_reserve().fill(std::min<size_t>(32, all / 16));
+    file_descriptor_reserve().fill(std::min<size_t>(32, all / 16));
   }
 
-  // Being out of descriptors is no failure of the disk: files that nobody uses are closed, then the reserve is used,
-  // then others get time to close theirs, 127 ms in all. Where that was in vain nobody waits for a while: a request may
-  // want thousands of files, on a thread that serves others too.
+  // Opens a file and handles running out of file descriptors: first closes idle files, then uses the reserve, then
+  // backs off for up to 127 ms in total. If that fails, calls do not wait for the next second, because one request may
+  // open thousands of files on a thread that also serves other clients.
   int retry_open(const std::string& path, int flags, mode_t permissions = 0666) {
     constexpr useconds_t kWaitMax = 64'000;
     for (useconds_t wait = 1000;;) {
@@ -327,11 +327,11 @@ class PosixFs final : public FileSystem {
       if (fd >= 0 || (errno != EINTR && errno != EMFILE && errno != ENFILE)) return fd;
       if (errno == EINTR) continue;
       const int error = errno;
-      if (!told_.exchange(true))
+      if (!warned_.exchange(true))
         log::Logger("kafka.utils.CoreUtils")
-            .warn("{}: idle files are closed to make room. A higher limit of open files (ulimit -n) avoids that.",
+            .warn("{}: closing idle files. Raise the open file limit (ulimit -n) to avoid this.",
                   std::strerror(error));
-      if (open_files().close_idle(kRoom) > 0 || descriptor_reserve().lend()) continue;
+      if (open_files().close_idle(kEvictionBatch) > 0 || file_descriptor_reserve().release_one()) continue;
       const auto now = std::chrono::steady_clock::now();
       if (wait > kWaitMax) no_waits_until_ = now + std::chrono::seconds(1);
       if (now < no_waits_until_.load()) {

@@ -1,11 +1,11 @@
-// Bytes of a Chain in memory: what is in files is read. For the few readers that parse logs instead of sending them.
+// Copies a Chain into memory, reading its file slices. Used by the few readers that parse a log instead of sending it.
 #pragma once
 #include "core/base/result.h"
 #include "core/bytes/slab.h"
 
 namespace kz::storage {
 
-// kIo with errno; kCorrupt when a file ends before its slice does.
+// Fails with kIo (detail: errno), or with kCorrupt if a file is shorter than its slice.
 Result<Slice> read_chain(const Chain& chain);
 
 }  // namespace kz::storage

@@ -1,4 +1,4 @@
-// The words of access control, with their numbers on the wire and their names in ZooKeeper, tools and the audit log.
+// The ACL enumerations, with their wire values and the names used in ZooKeeper, the tools and the audit log.
 // Source: ResourceType, PatternType, AclOperation, AclPermissionType, SecurityUtils.java, AclEntry.scala @ 3.4.0.
 #pragma once
 #include <cstdint>
@@ -37,10 +37,11 @@ enum class AclOperation : int8_t {
 };
 enum class AclPermission : int8_t { kUnknown = 0, kAny = 1, kDeny = 2, kAllow = 3 };
 
-inline constexpr std::string_view kClusterName = "kafka-cluster";  // the one name of the resource kCluster
-inline constexpr std::string_view kAnyResource = "*";              // as a literal name: every resource of the type
+inline constexpr std::string_view kClusterName = "kafka-cluster";  // the only valid name of a kCluster resource
+inline constexpr std::string_view kAnyResource = "*";  // the literal name that matches every resource
 
-// "Topic", "TransactionalId"; as enum constants "TOPIC", "TRANSACTIONAL_ID"; "Unknown" for what is out of range.
+// *_name() returns the form "TransactionalId" and *_constant() the form "TRANSACTIONAL_ID". Values out of range are
+// treated as kUnknown.
 std::string_view resource_name(ResourceType type);
 std::string_view resource_constant(ResourceType type);
 std::string_view pattern_constant(PatternType type);             // "LITERAL"
@@ -48,13 +49,13 @@ std::string_view operation_name(AclOperation operation);         // "DescribeCon
 std::string_view operation_constant(AclOperation operation);     // "DESCRIBE_CONFIGS"
 std::string_view permission_name(AclPermission permission);      // "Allow"
 std::string_view permission_constant(AclPermission permission);  // "ALLOW"
-// Either form, in any case; kUnknown for all else.
+// These parse either form, ignoring case, and return kUnknown for any other text.
 ResourceType resource_type(std::string_view name);
 PatternType pattern_type(std::string_view name);
 AclOperation acl_operation(std::string_view name);
 AclPermission acl_permission(std::string_view name);
 
-// What can be allowed on a resource of the type, kAll aside.
+// Returns the operations that apply to a resource type, excluding kAll.
 std::span<const AclOperation> operations_of(ResourceType type);
 
 }  // namespace kz::kafka

@@ -1,7 +1,7 @@
-// The table of Kafka's APIs: what exists, and what brokers of 3.4.0 and 2.7.1 in ZooKeeper mode advertise. KRaft's own
-// (52-55, 59, 62-64) are left out. Version ranges that we encode live in the messages (message/<name>.h; a test
-// compares them with this table); what our broker advertises is computed from those (core/broker/api/table.h). Source:
-// ApiKeys.java @ 3.4.0 and 2.7.1.
+// The table of Kafka APIs, with the versions that 3.4.0 and 2.7.1 brokers advertise in ZooKeeper mode. KRaft-only APIs
+// (52-55, 59, 62-64) are omitted. Source: ApiKeys.java @ 3.4.0 and 2.7.1.
+// Each message declares the versions that kz can encode (message/<name>.h), and a test compares them with this table.
+// The versions that kz's broker advertises are derived from the messages (core/broker/api/table.h).
 #pragma once
 #include <array>
 #include <cstdint>
@@ -11,8 +11,8 @@
 
 namespace kz::kafka {
 
-// X(key, name, max 3.4.0, max 2.7.1 or -1 where 2.7.1 has none, flexible since, sent between brokers). All minima are
-// 0. Messages are <name>Request and <name>Response.
+// X(key, name, max version in 3.4.0, max version in 2.7.1 or -1, first flexible version, sent between brokers).
+// The minimum version is always 0. The message types are <name>Request and <name>Response.
 // clang-format off
 #define KZ_KAFKA_API_TABLE(X) \
   X(0, Produce, 9, 8, 9, false) \
@@ -86,10 +86,10 @@ enum class ApiKey : int16_t {
 struct ApiInfo {
   int16_t key;
   std::string_view name;
-  int16_t max_version;      // of a 3.4.0 broker
-  int16_t max_version_2_7;  // of a 2.7.1 broker; -1: unknown to it
-  int16_t flexible_since;   // kNeverFlexible
-  bool broker_to_broker;    // needs CLUSTER_ACTION (or is used on both sides, as Fetch and Metadata are)
+  int16_t max_version;  // in Kafka 3.4.0
+  int16_t max_version_2_7;  // in Kafka 2.7.1; -1 if unsupported
+  int16_t flexible_since;  // first flexible version, or kNeverFlexible
+  bool broker_to_broker;  // sent by brokers; some, such as Fetch, also by clients
 };
 
 inline constexpr ApiInfo kApis[] = {
@@ -98,16 +98,16 @@ inline constexpr ApiInfo kApis[] = {
 #undef X
 };
 
-// Null for keys that a ZooKeeper-mode broker does not know.
+// Returns null for keys that a ZooKeeper-mode broker does not support.
 constexpr const ApiInfo* find_api(int16_t key) {
-  // Keys ascend from 0 without a gap up to 51.
+  // Keys 0 to 51 are contiguous.
   if (key >= 0 && key < 52) return &kApis[key];
   for (const ApiInfo& api : kApis) {
     if (api.key == key) return &api;
   }
   return nullptr;
 }
-// "Fetch"; "unknown" for unknown keys.
+// Returns a name such as "Fetch", or "unknown".
 constexpr std::string_view api_name(int16_t key) {
   const ApiInfo* api = find_api(key);
   return api != nullptr ? api->name : "unknown";

@@ -1,11 +1,11 @@
-// One field list a message; this header is what messages and their users need: the attributes of a field, the types
-// that are not the standard library's, and the operations, which walk a description made from the field list (schema/).
-// Encoding rules: Kafka's protocol guide; KIP-482 for flexible versions.
+// The Kafka message codec. Each message declares its fields once; encoding, decoding, validation and printing all walk
+// a schema built from that declaration (schema/). This header has the field attributes, the special field types and the
+// operations. Encoding rules: Kafka's protocol guide, and KIP-482 for flexible versions.
 //
 // A message struct has kName, kMinVersion, kMaxVersion, kFlexibleSince, (requests and responses) kApiKey, and
 //   static constexpr void fields(auto&& visit, auto& m)         visit(m.x, "X", since(3).ignorable()) in wire order
-//   static constexpr void tagged_fields(auto&& visit, auto& m)  visit(0, m.x, "X", since(12)), by tag; only where any
-// Every member has an initialiser, its declared default: {.name = "t"} is enough to make one.
+//   static constexpr void tagged_fields(auto&& visit, auto& m)  visit(0, m.x, "X", since(12)), optional; in tag order
+// Every member has an initializer with its protocol default, so {.name = "t"} is a complete message.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -23,17 +23,17 @@ namespace kz::kafka {
 
 inline constexpr int16_t kVersionMax = INT16_MAX;
 inline constexpr int16_t kNeverFlexible = INT16_MAX;
-// The longest string of the protocol, also in compact form (Java refuses longer ones in both).
+// The maximum string length. Java enforces it for compact strings too.
 inline constexpr size_t kStringBytesMax = INT16_MAX;
 
-// In which versions a field exists and may be null, and how it is to be treated elsewhere.
+// The versions in which a field exists and is nullable, and its other attributes.
 struct Versions {
   int16_t first = 0;
   int16_t last = kVersionMax;
-  int16_t nullable_first = 0;  // of std::optional fields, within first..last
-  bool can_skip = false;       // "ignorable": dropped in silence where the version lacks it
+  int16_t nullable_first = 0;  // applies to std::optional fields, within first..last
+  bool can_skip = false;  // "ignorable": silently omitted in versions that lack it
   bool secret = false;         // printed as ***
-  bool records = false;        // record batches, not just bytes: printed as their size
+  bool records = false;  // holds record batches; printed as their size
 
   constexpr bool has(int16_t version) const { return version >= first && version <= last; }
   constexpr bool nullable(int16_t version) const { return version >= nullable_first; }
@@ -63,8 +63,8 @@ constexpr Versions since(int16_t first) { return {.first = first}; }
 constexpr Versions range(int16_t first, int16_t last) { return {.first = first, .last = last}; }
 constexpr Versions ignorable() { return Versions{.can_skip = true}; }
 
-// The record data of a fetch response. To be sent: a Chain of slices and file slices, which are never copied. Decoded:
-// one slice of the frame. Null (the default) is distinct from empty on the wire.
+// The records of a fetch response. For sending, it holds a Chain of memory and file slices, which are never copied.
+// After decoding, it holds one slice of the frame. Null (the default) differs from empty on the wire.
 class RecordsOut {
  public:
   RecordsOut() = default;
@@ -72,7 +72,7 @@ class RecordsOut {
   RecordsOut(Chain records) : present_(true), size_(records.size()), chain_(std::move(records)) {}
   bool is_null() const { return !present_; }
   size_t size() const { return size_; }
-  // The decoded bytes; empty when null or built from a Chain.
+  // Returns the decoded bytes. Empty if this is null or was built from a Chain.
   const Slice& slice() const { return slice_; }
   const Chain& chain() const { return chain_; }
 
@@ -99,21 +99,21 @@ std::string dump(const Message& message);  // field list in the normal form of t
 
 }  // namespace schema
 
-// What the message consists of; made in each message's .cc by KZ_MESSAGE (schema/describe.h).
+// Returns the schema of a message. KZ_MESSAGE (schema/describe.h) instantiates it in the message's .cc file.
 template <class M>
 const schema::Message& schema_of();
 
-// The body without a header, as one block. Strings longer than kStringBytesMax are cut, null where the version has no
-// null becomes empty, fields that the version lacks are left out: check() tells beforehand. Records given as file
-// slices need encode_response (header.h); here they are a broken invariant.
+// Encodes the body, without a header, into one buffer. Strings longer than kStringBytesMax are truncated, null becomes
+// empty in non-nullable versions, and fields that the version lacks are omitted; check() detects these cases. Records
+// must be in memory; use encode_response() (header.h) for file slices.
 template <class M>
 Slice encode_body(const M& message, int16_t version) {
   return schema::encode_body(schema_of<M>(), reinterpret_cast<const std::byte*>(&message), version);
 }
 
-// Reads one body. Names are owned; Slices share the reader's slab (detach() what outlives the request). Bytes after
-// the body are left unread. Memory taken is at most a small multiple of the bytes present, whatever the counts say.
-// kMalformed with the message's name, or kUnsupportedVersion.
+// Decodes one body and leaves any following bytes unread. Strings are copied. Slices share the reader's slab, so
+// detach() any that outlive the request. Memory use is bounded by a small multiple of the input size, regardless of the
+// declared counts. Fails with kMalformed (naming the message) or kUnsupportedVersion.
 template <class M>
 Result<M> decode_body(Reader& reader, int16_t version) {
   Result<M> message;
@@ -121,12 +121,12 @@ Result<M> decode_body(Reader& reader, int16_t version) {
   return message;
 }
 
-// Stored records: an int16 version in front of the body.
+// Encodes a record of an internal topic: an int16 version followed by the body.
 template <class M>
 Slice encode_versioned(const M& message, int16_t version) {
   return schema::encode_versioned(schema_of<M>(), reinterpret_cast<const std::byte*>(&message), version);
 }
-// As decode_body; the version found is stored through `version` when given. Reads no further than the body.
+// Decodes the output of encode_versioned() like decode_body(). Stores the version in `version` if it is not null.
 template <class M>
 Result<M> decode_versioned(const Slice& bytes, int16_t* version = nullptr) {
   Reader reader(bytes);
@@ -135,16 +135,16 @@ Result<M> decode_versioned(const Slice& bytes, int16_t* version = nullptr) {
   return decode_body<M>(reader, found);
 }
 
-// One line of JSON with Kafka's names and rules (its request log): fields of that version, tagged ones only when not
-// default, bytes in base64, records as their size, secrets as "***".
+// Formats a message as one line of JSON, as in Kafka's request log. Prints the fields of that version, tagged fields
+// only if they are not default, bytes in base64, records as their size, and secrets as "***".
 template <class M>
 std::string to_json(const M& message, int16_t version) {
   return schema::to_json(schema_of<M>(), reinterpret_cast<const std::byte*>(&message), version);
 }
 
-// kUnsupportedVersion with the field's name when encoding would lose something that the peer must know: a field that
-// the version lacks, is not ignorable and is not default, or a null where the version has none. kTooLarge for a string
-// over kStringBytesMax.
+// Checks that encoding in `version` would lose no information. Fails with kUnsupportedVersion (naming the field) for a
+// non-default, non-ignorable field that the version lacks, or for a null in a non-nullable version. Fails with
+// kTooLarge for a string longer than kStringBytesMax.
 template <class M>
 Status check(const M& message, int16_t version) {
   return schema::check(schema_of<M>(), reinterpret_cast<const std::byte*>(&message), version);

@@ -1,5 +1,5 @@
-// What a configuration belongs to, as requests number it (ConfigResource.Type). Source: ConfigResource.java @ 3.4.0;
-// client metrics since 3.7, groups since 4.0.
+// The wire values of ConfigResource.Type. Source: ConfigResource.java @ 3.4.0. Client metrics were added in 3.7 and
+// groups in 4.0.
 #pragma once
 #include <cstdint>
 

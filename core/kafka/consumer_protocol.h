@@ -1,6 +1,6 @@
-// What consumers put into the opaque bytes of the group protocol: subscriptions and assignments, behind an int16
-// version. A newer version is read as the newest known one, because later versions only append. Source:
-// ConsumerProtocol.java, ConsumerProtocol{Subscription,Assignment}.json @ 3.4.0.
+// The subscriptions and assignments that consumers embed in the opaque bytes of the group protocol, each prefixed with
+// an int16 version. An unknown version is decoded as the latest known one, because new versions only append fields.
+// Source: ConsumerProtocol.java, ConsumerProtocol{Subscription,Assignment}.json @ 3.4.0.
 //   v1: owned partitions (KIP-429).  v2: generation (KIP-792).  v3: rack (KIP-881).
 #pragma once
 #include "core/kafka/codec.h"
@@ -59,11 +59,11 @@ struct ConsumerProtocolAssignment {
   }
 };
 
-// Use these and not decode_versioned: they accept versions to come, and those clients (sarama, kafka-python) that write
-// version 1 with the fields of version 0. user_data shares the bytes given.
+// Use these instead of decode_versioned(). They accept future versions, and clients (sarama, kafka-python) that declare
+// version 1 but write the fields of version 0. user_data shares the input bytes.
 Result<ConsumerProtocolSubscription> decode_subscription(const Slice& bytes);
 Result<ConsumerProtocolAssignment> decode_assignment(const Slice& bytes);
-// Java's writer uses the newest version for both.
+// These write the latest version, as the Java client does.
 Slice encode_subscription(const ConsumerProtocolSubscription& subscription);
 Slice encode_assignment(const ConsumerProtocolAssignment& assignment);
 

@@ -1,4 +1,4 @@
-// Decoding a request on a server: with a limit on the memory that it may take, and a measure of what it took.
+// Decodes a request on a server, while estimating and limiting the memory that it uses (its weight).
 #pragma once
 #include <cstddef>
 #include <cstdint>
@@ -7,14 +7,15 @@
 
 namespace kz::kafka {
 
-// The most that any request or stored record may weigh: two million entries, or 700,000 partitions of topics with the
-// longest legal names.
+// The maximum weight of a request or stored record. It allows two million entries, or 700,000 partitions of topics with
+// the longest legal names.
 inline constexpr size_t kMessageWeightMax = size_t{256} << 20;
 
 struct RequestDecoding {
   size_t weight_max = kMessageWeightMax;
-  bool share_frame = false;  // fields of bytes refer to the frame; otherwise they are copies and the frame can be freed
-  size_t weight = 0;         // result: an estimate in bytes of the entries, strings and copied bytes
+  // if true, bytes fields reference the frame; otherwise they are copied and the frame can be freed
+  bool share_frame = false;
+  size_t weight = 0;  // output: estimated bytes for entries, strings and copied data
 };
 
 namespace schema {
@@ -22,7 +23,7 @@ Status decode_request_body(const Message& message, std::byte* value, Reader& rea
                            RequestDecoding& decoding);
 }
 
-// As decode_body. kTooLarge, with the limit as its detail: the request weighs more than decoding.weight_max.
+// Like decode_body(). Fails with kTooLarge (detail: the limit) if the weight exceeds decoding.weight_max.
 template <class M>
 Result<M> decode_request_body(Reader& reader, int16_t version, RequestDecoding& decoding) {
   Result<M> message;

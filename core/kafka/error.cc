@@ -16,7 +16,7 @@ constexpr Row kRows[] = {
   {ErrorCode::enumerator, name, exception[0] ? "org.apache.kafka.common.errors." exception : "", retriable, message},
     KZ_KAFKA_ERROR_TABLE(X)
 #undef X
-// Of later releases, for whoever reads the answers of their brokers. Source: Errors.java @ 4.4.0.
+// Errors added after 3.4.0, which the tools may receive from newer brokers. Source: Errors.java @ 4.4.0.
 #define X(code, name, exception, retriable, message) \
   {ErrorCode{code}, name, "org.apache.kafka.common.errors." exception, retriable, message}
         X(109, "OFFSET_MOVED_TO_TIERED_STORAGE", "OffsetMovedToTieredStorageException", false,

@@ -1,5 +1,5 @@
-// Kafka's wire errors: one table of code, name, Java exception, retriable and the text that tools print.
-// Source: Errors.java @ 3.4.0. The texts are interface: scripts and people match them.
+// The table of Kafka's protocol errors: code, name, Java exception, retriability and default message.
+// Source: Errors.java @ 3.4.0. The messages must stay exact, because scripts match them.
 #pragma once
 #include <cstdint>
 #include <string_view>
@@ -237,11 +237,11 @@ enum class ErrorCode : int16_t {
 #undef X
 };
 
-// "TOPIC_ALREADY_EXISTS"; "UNKNOWN_SERVER_ERROR" for codes not in the table.
+// Returns a name such as "TOPIC_ALREADY_EXISTS". Unknown codes are treated as UNKNOWN_SERVER_ERROR.
 std::string_view error_name(ErrorCode code);
-// "org.apache.kafka.common.errors.TopicExistsException"; empty for NONE.
+// Returns a class name such as "org.apache.kafka.common.errors.TopicExistsException", or "" for NONE.
 std::string_view error_exception(ErrorCode code);
-// Java's default message of the exception.
+// Returns the default message of the Java exception.
 std::string_view error_message(ErrorCode code);
 bool error_retriable(ErrorCode code);
 

@@ -1,4 +1,4 @@
-// The error codes of a response, wherever its field list has them: for rules that hold for all of them alike.
+// Searches all error code fields of a response at any depth, for logic that applies to every response type.
 #pragma once
 #include <functional>
 
@@ -12,7 +12,7 @@ namespace schema {
 bool any_error(const Message& message, const std::byte* value, const ErrorTest& is);
 }
 
-// Whether is(code) holds for one of the codes in a message.
+// Returns whether `is` returns true for any error code in the message.
 template <class M>
 bool any_error(const M& message, const ErrorTest& is) {
   return schema::any_error(schema_of<M>(), reinterpret_cast<const std::byte*>(&message), is);

@@ -15,7 +15,7 @@ void skip_tags(Reader& reader) {
 
 bool flexible(int16_t api_key, int16_t api_version) {
   const ApiInfo* api = find_api(api_key);
-  return api == nullptr || api_version >= api->flexible_since;  // KRaft's own are so from the beginning
+  return api == nullptr || api_version >= api->flexible_since;  // KRaft-only APIs are always flexible
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Request and response headers, and whole frames (without the length prefix, which net/ adds and strips).
+// Encodes and decodes request and response headers and whole frames. net/ adds and strips the length prefix.
 // Source: RequestHeader.json, ResponseHeader.json, ApiKeys.java @ 3.4.0; KIP-482, KIP-511.
 #pragma once
 #include <cstdint>
@@ -20,16 +20,17 @@ struct RequestHeader {
   std::optional<std::string> client_id;
 };
 
-// v2 (tagged fields) for flexible versions, else v1; v0 (no client id) only for ControlledShutdown v0. A version above
-// the known ones counts as flexible, so that the header of an ApiVersions request of any age can be read.
+// Returns 2 (tagged fields) for flexible versions, 0 (no client id) for ControlledShutdown v0, and otherwise 1. Unknown
+// future versions are treated as flexible, so that the header of any ApiVersions request can be decoded.
 int16_t request_header_version(int16_t api_key, int16_t api_version);
-// v1 (tagged fields) for flexible versions, else v0; ApiVersions always v0, because the client does not know yet.
+// Returns 1 (tagged fields) for flexible versions and otherwise 0. ApiVersions always uses 0, because the client does
+// not know the broker's versions yet.
 int16_t response_header_version(int16_t api_key, int16_t api_version);
 
-// Reads the header; the reader is left at the body. kUnsupportedVersion: an api key that is not in api.h (detail = the
-// key); the version is not judged. kMalformed: anything else.
+// Decodes the header and leaves the reader at the body. Fails with kUnsupportedVersion (detail: the key) if the API key
+// is not in api.h, and otherwise with kMalformed. Does not validate the API version.
 Result<RequestHeader> decode_request_header(Reader& reader);
-// Gives the correlation id; the reader is left at the body.
+// Returns the correlation id and leaves the reader at the body.
 Result<int32_t> decode_response_header(Reader& reader, int16_t api_key, int16_t api_version);
 
 namespace schema {
@@ -42,7 +43,7 @@ Chain encode_response(const Message& message, const std::byte* value, int16_t ap
 
 }  // namespace schema
 
-// A whole request, header version chosen by message and version. For notes on the body see encode_body.
+// Encodes a request with its header. See encode_body() for how the body is encoded.
 template <class M>
 Slice encode_request(int16_t api_version, int32_t correlation_id, std::optional<std::string_view> client_id,
                      const M& message) {
@@ -50,7 +51,7 @@ Slice encode_request(int16_t api_version, int32_t correlation_id, std::optional<
                                 correlation_id, client_id);
 }
 
-// The same with the records of a produce request linked in, not copied.
+// Like encode_request(), but references the records of a produce request instead of copying them.
 template <class M>
 Chain encode_linked_request(int16_t api_version, int32_t correlation_id, std::optional<std::string_view> client_id,
                             const M& message) {
@@ -58,8 +59,8 @@ Chain encode_linked_request(int16_t api_version, int32_t correlation_id, std::op
                                        correlation_id, client_id);
 }
 
-// A whole response. Memory is one block, except that record data of a fetch response and other long bytes are linked
-// in, not copied.
+// Encodes a response with its header. Fetched records and other large bytes fields are referenced, not copied; the rest
+// is one buffer.
 template <class M>
 Chain encode_response(int32_t correlation_id, int16_t api_version, const M& message) {
   return schema::encode_response(schema_of<M>(), reinterpret_cast<const std::byte*>(&message), api_version,

@@ -1,4 +1,4 @@
-// The topics that brokers keep for themselves. Source: Topic.java @ 3.4.0.
+// The names of Kafka's internal topics. Source: Topic.java @ 3.4.0.
 #pragma once
 #include <string_view>
 

@@ -11,7 +11,7 @@ namespace kz::kafka {
 
 void json_key(std::string& out, const char* name, const char* suffix) {
   out += '"';
-  // Kafka's names are written with a small first letter.
+  // Kafka lowercases the first letter of each field name.
   out += *name >= 'A' && *name <= 'Z' ? static_cast<char>(*name - 'A' + 'a') : *name;
   out += name + 1;
   out += suffix;

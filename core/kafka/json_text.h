@@ -1,4 +1,4 @@
-// Names and values of JSON as Kafka's JsonConverter and Jackson write them; json_text.cc.
+// Appends JSON keys and values to a string, formatted as Kafka's JsonConverter classes and Jackson do.
 #pragma once
 #include <cstdint>
 #include <string>

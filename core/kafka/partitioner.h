@@ -1,5 +1,5 @@
-// Which partition a record goes to, as Java producers choose. Source: Utils.murmur2, BuiltInPartitioner.java @ 3.4.0;
-// KIP-480 (sticky).
+// Chooses the partition for a record as the Java producer does.
+// Source: Utils.murmur2, BuiltInPartitioner.java @ 3.4.0; KIP-480 (sticky partitioner).
 #pragma once
 #include <cstdint>
 #include <span>
@@ -12,19 +12,20 @@ namespace kz::kafka {
 // Java's 32-bit murmur2 with its fixed seed. Signed, as Java prints it.
 int32_t murmur2(Bytes data);
 
-// toPositive: the sign bit cleared, not the absolute value.
+// Utils.toPositive: clears the sign bit. This is not the absolute value.
 constexpr int32_t to_positive(int32_t number) { return number & 0x7fffffff; }
 
-// partition_count > 0.
+// Requires partition_count > 0.
 inline int32_t partition_for_key(Bytes key, int32_t partition_count) {
   return to_positive(murmur2(key)) % partition_count;
 }
 
-// The sticky choice for keyless records: keeps one partition until switch_partition() (a batch was completed), then
-// takes a random other one among those available. Not thread-safe.
+// Chooses the partition for records without a key. It sticks to one partition until switch_partition() is called for a
+// completed batch, and then picks a different available partition at random. Not thread-safe.
 class StickyPartitioner {
  public:
-  // available: partitions with a leader; empty falls back to all of [0, partition_count). partition_count > 0.
+  // `available` lists the partitions that have a leader; if it is empty, all partitions are candidates. Requires
+  // partition_count > 0.
   int32_t partition(std::span<const int32_t> available, int32_t partition_count, Rng& rng);
   void switch_partition() { switch_ = true; }
 

@@ -19,7 +19,7 @@ struct Uuid {
   bool is_zero() const { return high == 0 && low == 0; }
   std::string to_string() const;
   static std::optional<Uuid> parse(std::string_view text);
-  // Version 4, never zero, never the metadata topic's id, never starting with '-'.
+  // Returns a version 4 UUID that is not zero, is not the metadata topic id, and does not start with '-'.
   static Uuid random(Rng& rng);
 };
 

@@ -31,7 +31,7 @@ Result<Bytes> BodyReader::read(const BatchView& batch) {
   }
 }
 
-bool KeyScan::note_keys() {
+bool KeyScan::put_keys() {
   for (const Key& key : keys_) {
     if (!map_.put(key.hash, key.offset)) return false;
     reached(key.offset + 1);
@@ -41,13 +41,13 @@ bool KeyScan::note_keys() {
 
 Result<bool> KeyScan::add(Bytes bytes) {
   keys_.clear();
-  const auto note = [this](bool has_key, Bytes key, Offset offset) {
+  const auto add_key = [this](bool has_key, Bytes key, Offset offset) {
     if (has_key && offset >= from_) keys_.push_back({map_.hash(key), offset});
     return true;
   };
-  Offset last = kafka::detail::load_be<int64_t>(bytes.data());  // of magic 0 and 1
+  Offset last = kafka::detail::load_be<int64_t>(bytes.data());  // the last offset, for magic 0 and 1
   if (kafka::magic_at(bytes) < 2) {
-    const auto each = [&](const kafka::LegacyRecord& r) { return note(r.has_key, r.key, r.offset); };
+    const auto each = [&](const kafka::LegacyRecord& r) { return add_key(r.has_key, r.key, r.offset); };
     KZ_CHECK(kafka::for_each_legacy_record(bytes, bodies_.decompressor(), bodies_.bytes_max(), each));
   } else {
     const BatchView batch(bytes);
@@ -58,17 +58,17 @@ Result<bool> KeyScan::add(Bytes bytes) {
       KZ_TRY(const Bytes body, bodies_.read(batch));
       kafka::RecordIterator records(batch, body);
       RecordView record;
-      while (records.next(record)) note(record.has_key, record.key, record.offset);
+      while (records.next(record)) add_key(record.has_key, record.key, record.offset);
       KZ_CHECK(records.status());
     }
   }
-  if (!note_keys()) return false;
+  if (!put_keys()) return false;
   reached(last + 1);
   return true;
 }
 
-// Without it the producer's next batch would look out of order; of a producer that only ended transactions, the marker
-// has the epoch that fences older ones.
+// Without its last batch, a producer's next batch would appear out of order. If the producer has written only markers,
+// the marker is retained, because its epoch fences older instances.
 bool BatchCleaner::last_of_producer(const BatchView& batch) const {
   if (!batch.has_producer_id()) return false;
   const auto it = producers_.find(batch.producer_id());
@@ -99,27 +99,27 @@ Status BatchCleaner::clean(Bytes batch, Buffer& out) {
 
 Status BatchCleaner::clean_current(const BatchView& batch, Buffer& out) {
   const bool control = batch.control();
-  const bool needless = control ? transactions_.on_marker(batch) : transactions_.on_data(batch);
+  const bool discardable = control ? transactions_.on_marker(batch) : transactions_.on_data(batch);
   records_read_ += batch.count();
   Kept kept;
   runs_.clear();
-  // A marker without data goes like a tombstone: consumers that are on their way may need it.
+  // A marker whose data is gone expires like a tombstone, because lagging consumers may still need it.
   const bool expired = batch.has_delete_horizon() && batch.base_timestamp() <= rules_.now_ms;
-  if (!needless || (control && !expired)) {
+  if (!discardable || (control && !expired)) {
     KZ_TRY(const Bytes body, bodies_.read(batch));
     kafka::RecordIterator records(batch, body);
     RecordView view;
     batch_.clear();
     const Offset base = batch.base_offset();
     for (const std::byte* begin = records.position(); records.next(view); begin = records.position()) {
-      // A record that claims an offset before its batch may not be the one that the scan saw there.
+      // A record whose offset is below its batch's base offset may not be the one that KeyScan saw at that offset.
       const bool known = base >= rules_.map->superseded_from() && view.offset >= base;
       batch_.push_back({Bytes(begin, records.position()), view.offset, view.timestamp,
                         view.has_key && !control && !known ? std::optional(rules_.map->hash(view.key)) : std::nullopt,
                         view.has_key, view.has_value});
     }
     KZ_CHECK(records.status());
-    bool tombstones = control && needless;
+    bool tombstones = control && discardable;
     for (const Record& record : batch_) {
       if (!keeps(batch, record)) continue;
       ++kept.count;
@@ -142,8 +142,8 @@ Status BatchCleaner::clean_current(const BatchView& batch, Buffer& out) {
   return rewrite(batch, kept, out);
 }
 
-// The records are copied as they are: offsets and timestamps are relative to the batch's, which stay. Only a new delete
-// horizon takes the place of the base timestamp.
+// Records are copied unchanged, because their offsets and timestamps are relative to header fields that stay the same.
+// The exception is a new delete horizon: it replaces the base timestamp, so the deltas are recomputed.
 Status BatchCleaner::rewrite(const BatchView& batch, const Kept& kept, Buffer& out) {
   const size_t at = out.size();
   out.raw(batch.bytes().first(kafka::kBatchHeaderSize));
@@ -161,7 +161,7 @@ Status BatchCleaner::rewrite(const BatchView& batch, const Kept& kept, Buffer& o
       int32_t size = 0;
       int64_t delta = 0;
       const bool whole = kafka::detail::read_varint(p, end, size);
-      KZ_ASSERT(whole && size > 0 && size <= end - p);  // the iterator has seen it
+      KZ_ASSERT(whole && size > 0 && size <= end - p);  // already validated by RecordIterator
       const std::byte* const next = p + size;
       const std::byte attributes = *p++;
       kafka::detail::read_varlong(p, next, delta);
@@ -179,7 +179,7 @@ Status BatchCleaner::rewrite(const BatchView& batch, const Kept& kept, Buffer& o
   kafka::MutableBatch written(std::as_writable_bytes(std::span(out.text())).subspan(at));
   written.set_length(static_cast<int32_t>(out.size() - at - kafka::kLogOverhead));
   const int append_time = batch.log_append_time() ? kafka::kAppendTimeFlag : 0;
-  if (kept.count == 0) {  // as DefaultRecordBatch.writeEmptyHeader
+  if (kept.count == 0) {  // like DefaultRecordBatch.writeEmptyHeader
     const int flags = batch.attributes() & (kafka::kTransactionalFlag | kafka::kControlFlag);
     written.set_attributes(static_cast<int16_t>(flags | append_time));
     written.set_timestamps(kafka::kNoTimestamp, batch.max_timestamp());
@@ -195,8 +195,8 @@ Status BatchCleaner::rewrite(const BatchView& batch, const Kept& kept, Buffer& o
 
 Status BatchCleaner::clean_legacy(Bytes message, Buffer& out) {
   KZ_TRY(const auto outer, kafka::parse_legacy(message));
-  const bool alone = outer.codec != Codec::kNone || outer.append_time;
-  if (legacy_ && (alone || legacy_->uncompressed_size() > kLegacyBatch)) KZ_CHECK(finish(out));
+  const bool own_batch = outer.codec != Codec::kNone || outer.append_time;
+  if (legacy_ && (own_batch || legacy_->uncompressed_size() > kLegacyBatch)) KZ_CHECK(finish(out));
   Status in_order;
   const auto each = [&](const kafka::LegacyRecord& r) {
     if (!legacy_) {
@@ -210,13 +210,13 @@ Status BatchCleaner::clean_legacy(Bytes message, Buffer& out) {
       return false;
     }
     legacy_last_ = r.offset;
-    const auto field = [](bool there, Bytes bytes) { return there ? std::optional(bytes) : std::nullopt; };
+    const auto field = [](bool present, Bytes bytes) { return present ? std::optional(bytes) : std::nullopt; };
     legacy_->append_at(static_cast<int32_t>(delta), r.timestamp, field(r.has_key, r.key), field(r.has_value, r.value));
     return true;
   };
   KZ_CHECK(kafka::for_each_legacy_record(message, bodies_.decompressor(), bodies_.bytes_max(), each));
   KZ_CHECK(in_order);
-  return alone ? finish(out) : Status{};
+  return own_batch ? finish(out) : Status{};
 }
 
 Status BatchCleaner::finish(Buffer& out) {

@@ -1,7 +1,9 @@
-// What a cleaning keeps of each batch, and what it notes of it before. Both take whole batches of any magic whose
-// checksums were checked. Source: LogCleaner.scala (Cleaner), MemoryRecords.filterTo @ 3.4.0; KIP-534.
-// A record stays while no later one has its key; one without a value (a tombstone) until the delete horizon of its
-// batch, which the first cleaning that meets it sets. Batches keep their offsets, and so their sequence numbers.
+// The two phases of log compaction at the batch level: KeyScan builds the offset map, and BatchCleaner filters the
+// records. Both take whole batches of any magic whose CRCs have been verified.
+// Source: LogCleaner.scala (Cleaner), MemoryRecords.filterTo @ 3.4.0; KIP-534.
+//
+// A record is retained unless a later record has the same key. A tombstone is retained until the delete horizon of its
+// batch, which is set by the first pass that sees it. Batches keep their offsets and therefore their sequence numbers.
 #pragma once
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <optional>
@@ -16,14 +18,15 @@
 
 namespace kz::log_state {
 
-// A batch that unfolds to more cannot be cleaned.
+// A batch that decompresses to more than this cannot be cleaned.
 inline constexpr size_t kCleanedBodyMax = size_t{256} << 20;
 
-// Uncompressed bodies, one after another through one buffer.
+// Decompresses batch bodies into one reused buffer.
 class BodyReader {
  public:
   explicit BodyReader(size_t bytes_max = kCleanedBodyMax) : bytes_max_(bytes_max) {}
-  // Of a whole v2 batch; valid until the next call and as long as the batch. kTooLarge.
+  // Returns the uncompressed records of a whole v2 batch, valid until the next call and while the batch lives. Fails
+  // with kTooLarge if they reach bytes_max().
   Result<Bytes> read(const kafka::BatchView& batch);
   kafka::Decompressor& decompressor() { return decompressor_; }
   size_t bytes_max() const { return bytes_max_; }
@@ -34,15 +37,15 @@ class BodyReader {
   std::vector<std::byte> buffer_;
 };
 
-// The first half: the last offset of every key from `from` on.
+// Phase one: stores the latest offset of every key at or after `from` in the offset map.
 class KeyScan {
  public:
   KeyScan(OffsetMap& map, Offset from, std::vector<AbortedEntry> aborted)
       : map_(map), from_(from), end_(from), transactions_(std::move(aborted)) {}
 
-  // False: the map is full, and nothing behind end() is in it.
+  // Adds the keys of a batch. Returns false if the map is full; it then covers only the offsets below end().
   Result<bool> add(Bytes batch);
-  // There is nothing more below `offset`.
+  // Declares that all records below `offset` have been added.
   void reached(Offset offset) { end_ = std::max(end_, offset); }
   Offset end() const { return end_; }
 
@@ -51,7 +54,7 @@ class KeyScan {
     Hash128 hash;
     Offset offset;
   };
-  bool note_keys();  // what is in keys_
+  bool put_keys();  // moves keys_ into the map; false if it is full
 
   OffsetMap& map_;
   std::vector<Key> keys_;
@@ -63,23 +66,23 @@ class KeyScan {
 
 struct CleaningRules {
   const OffsetMap* map = nullptr;
-  Offset mapped_end = 0;  // records from here on stay
+  Offset mapped_end = 0;  // records at or above this offset are always retained
   int64_t now_ms = 0;
   int64_t delete_retention_ms = 0;
   size_t body_bytes_max = kCleanedBodyMax;
 };
 
-// The second half: writes what stays. Sees all batches of the log up to the end of the range, in order.
+// Phase two: writes the retained records. Must be given every batch up to the end of the range, in offset order.
 class BatchCleaner {
  public:
   BatchCleaner(const CleaningRules& rules, std::vector<AbortedEntry> aborted)
       : rules_(rules), transactions_(std::move(aborted)), bodies_(rules.body_bytes_max) {}
 
-  // The log's producers at this time: the last batch of each stays, if need be without its records, because the next
-  // one is checked against it.
+  // Sets the log's active producers. The last batch of each is retained, even if it becomes empty, because the
+  // producer's next batch is validated against it.
   void set_producers(LastRecords producers) { producers_ = std::move(producers); }
-  // Appends v2 batches to `out`. Messages of magic 0 and 1 become such; they are collected until another batch or
-  // finish() comes.
+  // Appends the retained part of `batch` to `out` in v2 format. Messages of magic 0 and 1 are up-converted, and are
+  // buffered until a v2 batch arrives or finish() is called.
   Status clean(Bytes batch, Buffer& out);
   Status finish(Buffer& out);
   std::vector<AbortedEntry> take_aborted() { return transactions_.take_kept(); }
@@ -87,12 +90,12 @@ class BatchCleaner {
   int64_t records_kept() const { return records_kept_; }
 
  private:
-  struct Kept;  // of one batch
+  struct Kept;  // summary of the records retained from one batch
   struct Record {
     Bytes bytes;
     Offset offset;
     int64_t timestamp;
-    std::optional<Hash128> hash;  // of the key, where the map has to be searched for it
+    std::optional<Hash128> hash;  // hash of the key, set only if a map lookup is needed
     bool has_key;
     bool has_value;
   };
@@ -107,8 +110,8 @@ class BatchCleaner {
   LastRecords producers_;
   BodyReader bodies_;
   std::vector<Record> batch_;
-  std::vector<Bytes> runs_;  // the records that stay, neighbours together
-  Buffer records_;           // those of a batch that is compressed again
+  std::vector<Bytes> runs_;  // retained records; adjacent ones are merged
+  Buffer records_;  // input for recompression
   std::optional<kafka::BatchBuilder> legacy_;
   Offset legacy_last_ = -1;
   int64_t records_read_ = 0;

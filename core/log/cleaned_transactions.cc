@@ -31,7 +31,7 @@ bool CleanedTransactions::on_marker(const kafka::BatchView& batch) {
   begin_up_to(batch.last_offset());
   kafka::RecordIterator records(batch, batch.body());
   kafka::RecordView record;
-  if (!records.next(record)) return batch.count() == 0;  // emptied by an earlier cleaning
+  if (!records.next(record)) return batch.count() == 0;  // emptied by an earlier pass
   switch (kafka::control_type(record).value_or(kafka::ControlType::kUnknown)) {
     case kafka::ControlType::kAbort: {
       const auto aborted = ongoing_aborted_.find(batch.producer_id());

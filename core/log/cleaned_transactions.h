@@ -1,5 +1,5 @@
-// Which transactions a cleaning has come across, and so which of their batches and markers may go. Data of aborted
-// transactions goes at once; a marker stays as long as a batch of its transaction is there.
+// Tracks the transactions seen during a cleaning pass, to decide which batches and markers can be discarded. Aborted
+// data is discarded immediately. A marker is retained as long as any batch of its transaction remains.
 // Source: CleanedTransactionMetadata in LogCleaner.scala @ 3.4.0.
 #pragma once
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -11,28 +11,28 @@
 
 namespace kz::log_state {
 
-// Sees the batches of one log in the order of their offsets. Not thread-safe.
+// Must be given the batches of one log in offset order. Not thread-safe.
 class CleanedTransactions {
  public:
-  // aborted: all that overlap with the range to be cleaned, in any order.
+  // `aborted` lists all aborted transactions that overlap the range to be cleaned, in any order.
   explicit CleanedTransactions(std::vector<AbortedEntry> aborted);
 
-  // Both: whether the batch may go.
+  // Both return whether the batch can be discarded.
   bool on_data(const kafka::BatchView& batch);
   bool on_marker(const kafka::BatchView& batch);
-  // Aborted transactions whose marker stays because data of theirs was seen, since this was last asked: the entries of
-  // the new transaction index.
+  // Returns the aborted transactions whose markers were retained since the last call. They are the entries of the
+  // cleaned segment's transaction index.
   std::vector<AbortedEntry> take_kept() { return std::exchange(kept_, {}); }
 
  private:
   struct Ongoing {
     AbortedEntry entry;
-    bool seen = false;  // data of it
+    bool seen = false;  // a data batch of this transaction was seen
   };
   void begin_up_to(Offset offset);
 
-  std::vector<AbortedEntry> aborted_;  // by first offset
-  size_t next_ = 0;                    // in aborted_
+  std::vector<AbortedEntry> aborted_;  // sorted by first offset
+  size_t next_ = 0;  // index into aborted_
   boost::unordered_flat_map<int64_t, Ongoing> ongoing_aborted_;
   boost::unordered_flat_set<int64_t> ongoing_committed_;
   std::vector<AbortedEntry> kept_;

@@ -8,10 +8,10 @@ namespace kz::log_state {
 
 namespace {
 
-// The segment that holds `offset`; the first one for offsets before it.
+// Returns the index of the segment that contains `offset`, or 0 if the offset precedes all segments.
 size_t segment_of(std::span<const SegmentFacts> segments, Offset offset) {
-  const auto behind = std::ranges::upper_bound(segments, offset, {}, &SegmentFacts::base);
-  return behind == segments.begin() ? 0 : static_cast<size_t>(behind - segments.begin()) - 1;
+  const auto after = std::ranges::upper_bound(segments, offset, {}, &SegmentFacts::base);
+  return after == segments.begin() ? 0 : static_cast<size_t>(after - segments.begin()) - 1;
 }
 
 int64_t bytes_of(std::span<const SegmentFacts> segments) {
@@ -32,7 +32,7 @@ CleaningRange cleaning_range(const CleanableLog& log, std::optional<Offset> clea
   if (out.checkpoint_lost) out.first_dirty = log.log_start;
 
   const size_t first_dirty = segment_of(all, out.first_dirty);
-  // Whole segments, none of them active, all of them decided, and old enough.
+  // Only whole segments are cleanable. They must be inactive, below the last stable offset, and older than min_lag_ms.
   size_t end = std::min(active, segment_of(all, log.last_stable));
   if (log.min_lag_ms > 0) {
     const auto young = [&](const SegmentFacts& s) { return s.largest_timestamp > now_ms - log.min_lag_ms; };
@@ -42,7 +42,7 @@ CleaningRange cleaning_range(const CleanableLog& log, std::optional<Offset> clea
   end = std::max(end, std::min(first_dirty, active));
   out.first_uncleanable = all[end].base;
 
-  // The segment in which the dirty part begins counts on both sides, as in Kafka.
+  // As in Kafka, the segment in which the dirty section begins is counted as both clean and dirty.
   const size_t clean_end = first_dirty + (all[first_dirty].base < out.first_dirty ? 1 : 0);
   out.clean_bytes = bytes_of(all.first(clean_end));
   if (first_dirty < end) out.dirty_bytes = bytes_of(all.subspan(first_dirty, end - first_dirty));
@@ -69,7 +69,7 @@ std::vector<size_t> group_segments(std::span<const SegmentFacts> segments, int64
       sum.bytes += next.bytes;
       sum.offset_index_bytes += next.offset_index_bytes;
       sum.time_index_bytes += next.time_index_bytes;
-      // Offsets in indexes are relative to the base, in 31 bits.
+      // Indexes store offsets relative to the base offset in 31 bits.
       const bool fits = sum.bytes <= segment_bytes_max && sum.offset_index_bytes <= index_bytes_max &&
                         sum.time_index_bytes <= index_bytes_max &&
                         (next.bytes == 0 || next_end - 1 - sum.base <= INT32_MAX);

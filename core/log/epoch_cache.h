@@ -1,5 +1,6 @@
-// Leader epochs of one log: which epoch began at which offset (KIP-101, KIP-279), and the text that keeps them.
-// Source: LeaderEpochFileCache.scala @ 3.4.0. Text (leader-epoch-checkpoint): "0\n<count>\n" then "epoch offset\n".
+// EpochCache maps each leader epoch of a log to its start offset (KIP-101, KIP-279).
+// Source: LeaderEpochFileCache.scala @ 3.4.0.
+// Format of leader-epoch-checkpoint: "0\n<count>\n", then one "epoch offset\n" per entry.
 #pragma once
 #include <optional>
 #include <string>
@@ -18,19 +19,20 @@ struct EpochEntry {
   friend bool operator==(const EpochEntry&, const EpochEntry&) = default;
 };
 
-// Entries ascend in epoch and in offset. Not thread-safe: guarded by its log.
+// Entries strictly ascend in both epoch and offset. Not thread-safe: guarded by the log's mutex.
 class EpochCache {
  public:
-  // True when something changed (then the file is to be written). Entries that the new one contradicts go.
+  // Adds an entry and removes any that conflict with it. Returns true if the cache changed and must be checkpointed.
   bool assign(LeaderEpoch epoch, Offset start_offset);
   std::optional<EpochEntry> latest() const;
-  // The largest known epoch <= the asked one and where it ends; -1/-1 when unknown. For the latest epoch: the log end.
+  // Returns the largest known epoch <= `epoch` and its end offset, or {-1, -1} if it is unknown. The latest epoch ends
+  // at the log end offset.
   EpochEnd end_offset_for(LeaderEpoch epoch, Offset log_end_offset) const;
-  // The epoch of the record at `offset`; -1 when none is known.
+  // Returns the epoch of the record at `offset`, or -1 if it is unknown.
   LeaderEpoch epoch_for(Offset offset) const;
-  // Both true when something changed.
-  bool truncate_from_end(Offset end_offset);      // entries that start at or beyond it go
-  bool truncate_from_start(Offset start_offset);  // the epoch in force there starts there now
+  // These return true if the cache changed.
+  bool truncate_from_end(Offset end_offset);  // removes entries that start at or after end_offset
+  bool truncate_from_start(Offset start_offset);  // makes the first entry start at start_offset
   bool clear();
   bool empty() const { return entries_.empty(); }
   const std::vector<EpochEntry>& entries() const { return entries_; }

@@ -12,7 +12,7 @@ Offset find_divergence(const PartitionLog& log, const PartitionLog& copy) {
     if (epoch < 0) return std::min(end, log.log_end_offset());
     const EpochEnd known = log.end_offset_for_epoch(epoch);
     if (known.epoch == epoch) return std::min(end, known.end_offset);
-    // Nothing of that epoch is in the log: what the copy had before it may be.
+    // `log` has no records of this epoch, so try the copy's previous epoch.
     end = std::min(end - 1, copy.end_offset_for_epoch(epoch - 1).end_offset);
   }
   return std::min(start, log.log_end_offset());

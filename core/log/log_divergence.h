@@ -1,12 +1,12 @@
-// How much of a copy is still what the copied log has. Source: AbstractFetcherThread.getOffsetTruncationState @ 3.4.0;
-// KIP-101.
+// Finds the offset at which a copy of a log diverges from its source.
+// Source: AbstractFetcherThread.getOffsetTruncationState @ 3.4.0; KIP-101.
 #pragma once
 #include "core/ports/log.h"
 
 namespace kz::log_state {
 
-// The records of `copy` below this offset are those of `log` (or would be, had it not deleted them); from there on it
-// has others, or none. By leader epochs; records of before leader epochs count by their offsets alone.
+// Returns the offset below which `copy` matches `log`, ignoring records that `log` has already deleted. The logs are
+// compared by leader epoch. Records without a leader epoch are compared by offset only.
 Offset find_divergence(const PartitionLog& log, const PartitionLog& copy);
 
 }  // namespace kz::log_state

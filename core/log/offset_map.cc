@@ -7,7 +7,7 @@ namespace kz::log_state {
 
 namespace {
 constexpr size_t kBlockShift = 11;
-constexpr size_t kBlockSlots = size_t{1} << kBlockShift;  // 48 KiB: new pages take their time, without a pause
+constexpr size_t kBlockSlots = size_t{1} << kBlockShift;  // 48 KiB; small, because page faults delay the next pause
 constexpr size_t kFirstSlots = 4096;
 __extension__ typedef unsigned __int128 Wide;
 }  // namespace
@@ -42,7 +42,7 @@ OffsetMap::Entry& OffsetMap::Table::claim(const Hash128& key) {
 OffsetMap::OffsetMap(int64_t bytes_max, double load_max, std::array<uint64_t, 2> secret, std::function<void()> pause)
     : secret_(secret),
       slots_max_(std::max<size_t>(2, static_cast<size_t>(std::max<int64_t>(bytes_max, 0)) / sizeof(Entry))),
-      // One slot stays free whatever is asked for: a search ends there.
+      // One slot always stays empty, so that probing terminates.
       size_max_(std::clamp<size_t>(
           static_cast<size_t>(static_cast<double>(slots_max_) * std::clamp(load_max, 0.0, 1.0)), 1, slots_max_ - 1)),
       table_(std::min(slots_max_, kFirstSlots)),
@@ -74,7 +74,7 @@ bool OffsetMap::grow() {
   return true;
 }
 
-// A vector that grows is there three times for a moment.
+// While a vector grows, the old and new buffers together briefly take three times its size.
 bool OffsetMap::bits_fit(uint64_t words, size_t slots) const {
   return words < (slots_max_ - slots) * sizeof(Entry) / (3 * sizeof(uint64_t));
 }
@@ -86,7 +86,7 @@ void OffsetMap::forget_superseded() {
 
 void OffsetMap::supersede(Offset earlier, Offset by) {
   if (last_ < 0) superseded_from_ = by;
-  // An offset that two records have would stand for both.
+  // If two records share an offset, one bit cannot describe both.
   if (by <= std::exchange(last_, std::max<Offset>(by, 0))) forget_superseded();
   if (earlier < superseded_from_) return;
   const auto bit = static_cast<uint64_t>(earlier - superseded_from_);
@@ -106,12 +106,12 @@ bool OffsetMap::superseded(Offset offset) const {
 Hash128 OffsetMap::hash(Bytes key) const {
   step();
   const Hash128 hash = siphash(secret_, key);
-  // Here, and not in a function of its own: g++ takes one that only prefetches for idle, and drops its calls.
+  // Keep this inline: g++ considers a function that only prefetches to have no effect, and removes calls to it.
   const size_t i = table_.home(hash);
   if (const auto& block = table_.blocks[i >> kBlockShift]) {
     const size_t at = i & (kBlockSlots - 1);
     __builtin_prefetch(&block[at]);
-    // A search looks at two or three slots, which mostly reach into the next line of the cache.
+    // A lookup probes two or three slots, which usually extend into the next cache line.
     __builtin_prefetch(&block[at + std::min({size_t{2}, kBlockSlots - 1 - at, table_.slots - 1 - i})].next);
   }
   return hash;

@@ -1,6 +1,6 @@
-// OffsetMap: the last offset of each key, by which the log cleaner knows what is superseded. A key is known by a hash
-// of 128 bits whose secret changes with every map, so that no writer can make a record pass for another's.
-// Budget: 24 bytes a key, as SkimpyOffsetMap.scala @ 3.4.0; memory grows with the keys and is given back when it grows.
+// OffsetMap maps each key to its latest offset, so that the log cleaner can detect superseded records. Keys are
+// identified by a 128-bit keyed hash with a new secret for every map, so that producers cannot craft collisions.
+// Each key takes 24 bytes, as in SkimpyOffsetMap.scala @ 3.4.0. The table grows on demand.
 #pragma once
 #include <array>
 #include <functional>
@@ -15,33 +15,35 @@ namespace kz::log_state {
 // Not thread-safe.
 class OffsetMap {
  public:
-  // bytes_max: of the whole table; load_max: which part of its slots may be taken. pause: called after every hundred
-  // keys or so, some 10 us of work, for whoever shares the processor.
+  // `bytes_max` limits the table size and `load_max` its load factor. `pause` is called about every hundred keys (10 us
+  // of work), so that the caller can yield the CPU.
   OffsetMap(int64_t bytes_max, double load_max, std::array<uint64_t, 2> secret, std::function<void()> pause = {});
 
-  // Most of a look-up is the wait for memory: who has several keys hashes them all first, which asks for their places.
+  // Hashes a key and prefetches its slot. Lookups are dominated by cache misses, so hash several keys before looking
+  // them up.
   Hash128 hash(Bytes key) const;
-  // False: the key is new, and there is no room for another one.
+  // Returns false if the key is new and the map is full.
   bool put(const Hash128& key, Offset offset);
-  Offset find(const Hash128& key) const;  // -1: not there
+  Offset find(const Hash128& key) const;  // -1 if not found
   size_t size() const { return size_; }
 
-  // Beside the keys, while they leave room for it and offsets ascend, a bit for each offset says whether a later put()
-  // had its key: that spares hash() and find(), half of a cleaning. Known from this offset on; INT64_MAX: of none.
+  // While spare memory allows and offsets ascend, the map also keeps one bit per offset that is set when a later put()
+  // has the same key. Testing this bit avoids hash() and find(), which take half of the cleaning time. superseded() is
+  // valid for offsets >= superseded_from(), which is INT64_MAX if the bitmap is unavailable.
   Offset superseded_from() const { return superseded_from_; }
   bool superseded(Offset offset) const;
 
  private:
   struct Entry {
     Hash128 key;
-    Offset next = 0;  // the offset + 1; 0 = a free slot
+    Offset next = 0;  // offset + 1, or 0 for an empty slot
   };
-  // Slots in blocks. A key's place ascends with its hash, so that a table that grows is copied from its beginning to
-  // its end, and each block goes when it is done: both together never take more than the larger one.
+  // An open-addressing table, allocated in blocks. Slots are ordered by hash, so a resize copies front to back and
+  // frees each old block as it goes. The two tables together never use more memory than the larger one.
   struct Table {
     explicit Table(size_t count);
     const Entry* find(const Hash128& key) const;
-    Entry& claim(const Hash128& key);  // its own or a free one; there must be one
+    Entry& claim(const Hash128& key);  // the key's slot or an empty one, which must exist
     size_t home(const Hash128& key) const;
     size_t slots;
     std::vector<std::unique_ptr<Entry[]>> blocks;
@@ -49,7 +51,7 @@ class OffsetMap {
   bool grow();
   size_t room() const;
   void step() const;
-  void supersede(Offset earlier, Offset by);  // earlier: -1 for a new key
+  void supersede(Offset earlier, Offset by);  // `earlier` is -1 for a new key
   bool bits_fit(uint64_t words, size_t slots) const;
   void forget_superseded();
 

@@ -1,8 +1,10 @@
-// What a log knows of its producers: the last five batches of each (duplicates, sequence order), its epoch, its open
-// transaction. Source: ProducerStateManager.scala @ 3.4.0; KIP-98, KIP-360.
-// Snapshot file: int16 version 1, uint32 crc32c of all behind it, int32 count, then per producer 46 bytes: int64 id,
-// int16 epoch, int32 lastSequence, int64 lastOffset, int32 offsetDelta, int64 timestamp, int32 coordinatorEpoch,
-// int64 currentTxnFirstOffset (-1 none). Only the last batch of a producer is kept there.
+// The producer state of a log. For each producer it holds the epoch, the open transaction, and the last five batches,
+// which are used to detect duplicates and check sequence numbers.
+// Source: ProducerStateManager.scala @ 3.4.0; KIP-98, KIP-360.
+//
+// Snapshot file: int16 version 1, uint32 CRC-32C of the rest of the file, int32 count, then 46 bytes per producer:
+// int64 id, int16 epoch, int32 lastSequence, int64 lastOffset, int32 offsetDelta, int64 timestamp, int32
+// coordinatorEpoch, int64 currentTxnFirstOffset (-1 for none). Only the last batch of each producer is stored.
 #pragma once
 #include <array>
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -36,24 +38,24 @@ struct ProducerState {
   int64_t last_timestamp = -1;
   Offset current_txn_first_offset = -1;  // -1 = none
   std::array<ProducerBatch, kBatchesKept> batches{};
-  uint8_t batch_count = 0;  // oldest first
+  uint8_t batch_count = 0;  // used entries of `batches`, which is ordered oldest first
 
   int32_t last_sequence() const {
     return batch_count == 0 ? kafka::kNoSequence : batches[batch_count - 1u].last_sequence;
   }
   void add(const ProducerBatch& batch);
-  void take_epoch(int16_t to);  // another epoch forgets the batches
+  void take_epoch(int16_t to);  // an epoch change clears the batches
 };
 
-// A finished transaction, for the transaction index when aborted.
+// A committed or aborted transaction. Aborted ones are added to the transaction index.
 struct CompletedTxn {
   int64_t producer_id = -1;
   Offset first_offset = -1;
-  Offset last_offset = -1;  // of the marker
+  Offset last_offset = -1;  // offset of the marker
   bool aborted = false;
 };
 
-// What the rules ask of a batch that has a producer id.
+// The fields of a batch that producer state validation needs.
 struct ProducerBatchInfo {
   int64_t producer_id = -1;
   int16_t epoch = -1;
@@ -61,15 +63,15 @@ struct ProducerBatchInfo {
   int32_t last_sequence = -1;
   Offset first_offset = -1;
   Offset last_offset = -1;
-  int64_t timestamp = -1;  // max timestamp; of a marker: its record's
+  int64_t timestamp = -1;  // the batch's max timestamp, or the marker's timestamp
   bool transactional = false;
-  std::optional<kafka::EndTxnMarker> marker;  // control batches
-  bool empty_control = false;                 // a control batch whose record was compacted away: changes nothing
+  std::optional<kafka::EndTxnMarker> marker;  // set for control batches
+  bool empty_control = false;  // a control batch emptied by compaction; has no effect
 };
-// Reads a whole v2 batch with a producer id. kMalformed: a control batch without a marker.
+// Parses a whole v2 batch that has a producer id. Fails with kMalformed for a control batch without a valid marker.
 Result<ProducerBatchInfo> producer_batch_info(Bytes batch);
 
-// The last that a producer wrote: data up to this offset, or (-1) markers alone.
+// The offset of a producer's last data record (-1 if it has written only markers), and its epoch.
 struct LastRecord {
   Offset data_offset = -1;
   int16_t epoch = kafka::kNoProducerEpoch;
@@ -81,10 +83,10 @@ struct ProducerRefusal {
   std::string message;
 };
 
-// The producers of a snapshot, one after the other. The bytes are borrowed.
+// Iterates over the producers in a snapshot. Borrows the bytes.
 class SnapshotReader {
  public:
-  // kChecksum, kMalformed, kUnsupportedVersion (detail: the version).
+  // Fails with kChecksum, kMalformed or kUnsupportedVersion (detail: the version).
   static Result<SnapshotReader> open(std::string_view bytes);
   bool next(int64_t& producer_id, ProducerState& state);
 
@@ -94,25 +96,28 @@ class SnapshotReader {
   int32_t left_;
 };
 
-// Not thread-safe: guarded by its log. Two steps, so that nothing changes when the write fails: check, write, apply.
+// Call check() before writing a batch and apply() afterwards, so that a failed write leaves the state unchanged. Not
+// thread-safe: guarded by the log's mutex.
 class ProducerStateTable {
  public:
   explicit ProducerStateTable(int64_t expiration_ms = 86'400'000) : expiration_ms_(expiration_ms) {}
 
-  // One of the five kept batches with exactly these sequences.
+  // Returns the cached batch with the same epoch and sequence range, if there is one.
   std::optional<ProducerBatch> find_duplicate(const ProducerBatchInfo& batch) const;
-  // The earliest batch kept of the producer's epoch when this one was sent before it: the log may have it.
+  // If `batch` precedes all cached batches of its epoch, returns the oldest of them. The log may then contain a
+  // duplicate before that batch.
   std::optional<ProducerBatch> kept_after(const ProducerBatchInfo& batch) const;
-  // Whether the batch may be appended. Replicated batches are accepted whatever their epoch.
+  // Returns the reason to reject the batch, if any. Epoch checks are skipped for replicated batches.
   std::optional<ProducerRefusal> check(const ProducerBatchInfo& batch, AppendOrigin origin,
                                        std::string_view topic_partition) const;
-  // After the write. A transaction that the batch ended is returned; call complete() when its index entry is written.
+  // Applies a written batch. If it ends a transaction, returns that transaction; call complete() after its index entry
+  // has been written.
   std::optional<CompletedTxn> apply(const ProducerBatchInfo& batch);
-  // LSO to store in an aborted transaction's index entry.
+  // Returns the last stable offset to store in the index entry of an aborted transaction.
   Offset last_stable_offset(const CompletedTxn& txn) const;
   void complete(const CompletedTxn& txn);
 
-  // First offset that a read_committed consumer may not pass yet; -1 = none.
+  // Returns the first offset of the oldest open or not yet replicated transaction, or -1 if there is none.
   Offset first_unstable_offset() const;
   void on_high_watermark(Offset high_watermark);
   void on_log_start(Offset log_start);
@@ -121,7 +126,7 @@ class ProducerStateTable {
   void set_expiration(int64_t ms) { expiration_ms_ = ms; }
 
   void clear(Offset end_offset);
-  Offset end_offset() const { return end_offset_; }  // all before it is reflected here
+  Offset end_offset() const { return end_offset_; }  // the state reflects all batches below this offset
   void set_end_offset(Offset offset) { end_offset_ = offset; }
   bool empty() const { return producers_.empty() && unreplicated_.empty(); }
   size_t size() const { return producers_.size(); }
@@ -130,8 +135,8 @@ class ProducerStateTable {
   const ProducerState* find(int64_t producer_id) const;
 
   std::string encode_snapshot() const;
-  // Replaces everything by the snapshot's producers that have not expired; end_offset is the snapshot's.
-  // kChecksum, kMalformed, kUnsupportedVersion: nothing changed.
+  // Replaces the state with the unexpired producers of a snapshot taken at `end_offset`. On kChecksum, kMalformed or
+  // kUnsupportedVersion the state is unchanged.
   Status load_snapshot(std::string_view bytes, Offset end_offset, int64_t now_ms);
 
  private:
@@ -140,7 +145,7 @@ class ProducerStateTable {
     Offset last_offset;  // -1 while open
   };
   bool expired(const ProducerState& state, int64_t now_ms) const {
-    // Timestamps are the clients' and may be anything: the subtraction must not overflow.
+    // Timestamps come from clients and may have any value, so the subtraction must not overflow.
     int64_t age_ms = 0;
     if (__builtin_sub_overflow(now_ms, state.last_timestamp, &age_ms)) age_ms = now_ms > 0 ? INT64_MAX : 0;
     return state.current_txn_first_offset < 0 && age_ms >= expiration_ms_;

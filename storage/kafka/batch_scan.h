@@ -1,4 +1,4 @@
-// Finding batches in a segment's file: by headers alone (lookups) or whole with their CRC (recovery).
+// Iterators over the batches of a segment file: headers only (for lookups), or whole batches (for recovery).
 // Source: FileLogInputStream.java, FileRecords.java @ 3.4.0.
 #pragma once
 #include <array>
@@ -13,7 +13,7 @@
 
 namespace kz::storage {
 
-// What the header of a batch says; of magic 0 and 1 base_offset is the last offset, and magic 0 has no timestamp.
+// The header fields of a batch. For magic 0 and 1, base_offset equals last_offset. Magic 0 has no timestamp.
 struct BatchInfo {
   int64_t position = 0;
   int64_t size = 0;
@@ -24,18 +24,19 @@ struct BatchInfo {
   int8_t magic = 2;
 };
 
-// From at least the first bytes of a batch (61 for v2, 26 for older). kCorrupt: impossible length or magic.
+// Parses the first bytes of a batch (at least 61 for v2, 26 for older formats). Fails with kTruncated if there are
+// fewer, and with kCorrupt if the length or magic is invalid.
 Result<BatchInfo> parse_batch_info(Bytes header, int64_t position);
 
-// Headers one after another, in [position, end). Small preads, several headers each when batches are small.
+// Iterates over the batch headers in [position, end). Reads 4 KiB at a time, which may cover several small batches.
 class HeaderScan {
  public:
   HeaderScan(File& file, int64_t position, int64_t end) : file_(file), position_(position), end_(end) {}
-  // nullopt at the end, or where less than a whole batch is left. kCorrupt, kIo.
+  // Returns nullopt at the end, or if only a partial batch remains. Fails with kCorrupt or a read error.
   Result<std::optional<BatchInfo>> next();
-  // Of the batch that next() gave last: at least its header.
+  // Returns at least the header bytes of the batch that next() returned last.
   Bytes header() const { return Bytes(chunk_).subspan(header_at_, chunk_size_ - header_at_); }
-  // Base offset of the batch that was seen last, whole or cut off by `end`; -1 when none.
+  // Returns the base offset of the last header parsed, even if its batch extends past `end`, or -1 if there was none.
   Offset last_seen_base() const { return last_seen_base_; }
   int64_t position() const { return position_; }  // of the next batch
 
@@ -51,24 +52,24 @@ class HeaderScan {
   std::array<std::byte, kChunk> chunk_;
 };
 
-// Whole batches one after another, through one growing buffer.
+// Iterates over the whole batches in [position, end), reusing one buffer.
 class BatchScan {
  public:
-  // read_ahead: bytes read at once; a batch that is larger comes whole. pause: for who must not keep a processor
-  // for long; they are then read in small pieces, with a call after each.
+  // `read_ahead` is the number of bytes read at once; a larger batch is still read whole. If `pause` is set, reads are
+  // split into small pieces and `pause` is called after each, so that the caller can yield the CPU.
   BatchScan(File& file, int64_t position, int64_t end, size_t read_ahead = kReadAhead, std::function<void()> pause = {})
       : file_(file), position_(position), end_(end), read_ahead_(read_ahead), pause_(std::move(pause)) {}
   struct Batch {
     BatchInfo info;
-    Bytes bytes;  // until the next call
+    Bytes bytes;  // valid until the next call
   };
-  // nullopt at the end or where less than a whole batch is left. With check_crc a wrong checksum is kChecksum.
+  // Returns nullopt at the end, or if only a partial batch remains. With `check_crc`, a CRC mismatch is kChecksum.
   Result<std::optional<Batch>> next(bool check_crc);
   int64_t position() const { return position_; }  // of the next batch
 
  private:
   static constexpr size_t kReadAhead = size_t{1} << 20;
-  Result<Bytes> window(size_t need);  // at least `need` bytes at position_, or what there is
+  Result<Bytes> window(size_t need);  // at least `need` bytes at position_, unless the file ends
   File& file_;
   int64_t position_;
   int64_t end_;

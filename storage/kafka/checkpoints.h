@@ -1,5 +1,5 @@
-// The offset checkpoints of a log directory. Text: core/log/checkpoint_text.h. Source:
-// OffsetCheckpointFile.scala, LogManager.scala @ 3.4.0.
+// Reads and writes the offset checkpoint files of a log directory. The format is in core/log/checkpoint_text.h.
+// Source: OffsetCheckpointFile.scala, LogManager.scala @ 3.4.0.
 #pragma once
 #include <string>
 
@@ -11,11 +11,11 @@ namespace kz::storage {
 inline constexpr const char* kRecoveryPointCheckpoint = "recovery-point-offset-checkpoint";
 inline constexpr const char* kLogStartCheckpoint = "log-start-offset-checkpoint";
 inline constexpr const char* kHighWatermarkCheckpoint = "replication-offset-checkpoint";
-inline constexpr const char* kCleanerCheckpoint = "cleaner-offset-checkpoint";  // up to where a log was cleaned
+inline constexpr const char* kCleanerCheckpoint = "cleaner-offset-checkpoint";  // first dirty offset of each log
 
-// Empty when there is no file. A damaged one is empty too, with a warning: everything is scanned then.
+// Returns no entries if the file is missing. A corrupt file is logged and treated as empty, which causes a full scan.
 Result<log_state::OffsetCheckpoint> read_checkpoint(FileSystem& fs, const std::string& dir, const char* name);
-// Atomic; the directory is not synced.
+// Replaces the file atomically. Does not sync the directory.
 Status write_checkpoint(FileSystem& fs, const std::string& dir, const char* name,
                         const log_state::OffsetCheckpoint& entries);
 

@@ -16,7 +16,7 @@ using std::chrono::steady_clock;
 namespace {
 
 CleanerOptions within_bounds(CleanerOptions options) {
-  constexpr int64_t kMapBytesMax = int64_t{2} << 30;  // of a thread, as Kafka's
+  constexpr int64_t kMapBytesMax = int64_t{2} << 30;  // per thread, as in Kafka
   constexpr int64_t kIoBytesMax = int64_t{256} << 20;
   options.threads = clamp_config(kDiskThreadsMax, "log.cleaner.threads", options.threads);
   options.dedupe_buffer_bytes = clamp_config(kMapBytesMax * std::max(options.threads, 1), "log.cleaner.dedupe.buffer.size",
@@ -48,13 +48,13 @@ LogCleaner::LogCleaner(FileSystem& fs, LogManager& logs, const CleanerOptions& o
 LogCleaner::~LogCleaner() { stop(); }
 
 void LogCleaner::stop() {
-  std::vector<std::unique_ptr<Worker>> ended;
+  std::vector<std::unique_ptr<Worker>> stopped;
   {
     std::lock_guard lock(workers_mutex_);
     stopping_ = true;
-    ended.swap(workers_);
+    stopped.swap(workers_);
   }
-}  // their threads are joined here; what they are at ends with the next bytes
+}  // joins the worker threads; a running pass aborts at its next throttle() call
 
 void LogCleaner::set_options(const CleanerOptions& options) {
   rate_max_ = options.io_bytes_per_second_max;
@@ -62,26 +62,26 @@ void LogCleaner::set_options(const CleanerOptions& options) {
   if (std::exchange(configured_, options) != options) options_ = within_bounds(options);
 }
 
-void LogCleaner::turn() {
+void LogCleaner::wake_workers() {
   size_t wanted = 0;
   {
     std::lock_guard lock(mutex_);
     wanted = static_cast<size_t>(std::max(options_.threads, 0));
   }
-  std::vector<std::unique_ptr<Worker>> ended;
+  std::vector<std::unique_ptr<Worker>> stopped;
   std::vector<Worker*> idle;
   {
     std::lock_guard lock(workers_mutex_);
     if (stopping_) return;
     for (size_t i = workers_.size(); i > wanted; --i) {
       if (workers_[i - 1]->busy) continue;
-      ended.push_back(std::move(workers_[i - 1]));
+      stopped.push_back(std::move(workers_[i - 1]));
       workers_.erase(workers_.begin() + static_cast<ptrdiff_t>(i) - 1);
     }
     while (workers_.size() < wanted) {
       workers_.push_back(std::make_unique<Worker>());
       if (background_)
-        workers_.back()->pool = std::make_unique<DiskPool>("kafka-log-clean", 1, 64, DiskPool::Share::kLeftOver);
+        workers_.back()->pool = std::make_unique<DiskPool>("kafka-log-clean", 1, 64, DiskPool::Priority::kLow);
     }
     for (const auto& worker : workers_)
       if (!worker->busy.exchange(true)) idle.push_back(worker.get());
@@ -89,28 +89,28 @@ void LogCleaner::turn() {
   for (Worker* worker : idle) run(*worker, [this, worker] { look_for_work(*worker); });
 }
 
-// Steps of one worker follow each other, so its queue is never full.
+// A worker runs one step at a time, so its queue is never full.
 void LogCleaner::run(Worker& worker, std::move_only_function<void()> step) {
   if (!background_) return step();
   std::lock_guard lock(workers_mutex_);
-  if (stopping_) return;  // the worker may be gone
+  if (stopping_) return;  // the worker may already be destroyed
   [[maybe_unused]] const bool taken = worker.pool->submit(std::move(step));
 }
 
 void LogCleaner::look_for_work(Worker& worker) {
-  const auto job = stopping_ ? nullptr : choose(worker);
+  const auto job = stopping_ ? nullptr : choose_dirtiest_log(worker);
   if (!job) {
     worker.busy = false;
     return;
   }
-  log_.info("Beginning cleaning of log {}: offsets {} to {}, {:.0f}% of it",
+  log_.info("Beginning cleaning of log {}: offsets {} to {}, {:.0f}% dirty",
             partition_directory(job->log->topic_partition()), job->range.first_dirty, job->range.first_uncleanable,
             100 * job->range.dirty_ratio());
-  if (auto ok = job->pass.note_keys(); !ok) return finish(job, ok);
-  go_on(job);
+  if (auto ok = job->pass.build_offset_map(); !ok) return finish(job, ok);
+  resume(job);
 }
 
-std::shared_ptr<LogCleaner::Job> LogCleaner::choose(Worker& worker) {
+std::shared_ptr<LogCleaner::Job> LogCleaner::choose_dirtiest_log(Worker& worker) {
   const int64_t now_ms = logs_.wall_ms();
   std::lock_guard lock(mutex_);
   std::erase_if(uncleanable_, [](const auto& log) { return log.expired(); });
@@ -121,15 +121,15 @@ std::shared_ptr<LogCleaner::Job> LogCleaner::choose(Worker& worker) {
     if (!log->compacted()) continue;
     if (in_progress_.contains(tp) || uncleanable_.contains(log)) continue;
     std::optional<Offset> cleaned_to;
-    Marks& marks = marks_[parent_directory(log->dir())];
-    const auto mark = marks.find(tp);
-    if (mark != marks.end() && mark->second.log.lock() == log) cleaned_to = mark->second.cleaned_to;
-    const auto facts = log->cleanable(cleaned_to.value_or(0));
-    if (!facts) continue;
-    const auto found = log_state::cleaning_range(*facts, cleaned_to, now_ms);
-    // The log may grow past it again.
-    if (found.checkpoint_lost) marks.erase(tp);
-    if (!log_state::worth_cleaning(*facts, found) || (dirtiest && found.dirty_ratio() <= range.dirty_ratio())) continue;
+    Checkpoints& checkpoints = checkpoints_[parent_directory(log->dir())];
+    const auto checkpoint = checkpoints.find(tp);
+    if (checkpoint != checkpoints.end() && checkpoint->second.log.lock() == log) cleaned_to = checkpoint->second.cleaned_to;
+    const auto summary = log->cleanable(cleaned_to.value_or(0));
+    if (!summary) continue;
+    const auto found = log_state::cleaning_range(*summary, cleaned_to, now_ms);
+    // Drop an invalid checkpoint now, because it would look valid again after the log has grown past it.
+    if (found.checkpoint_invalid) checkpoints.erase(tp);
+    if (!log_state::needs_cleaning(*summary, found) || (dirtiest && found.dirty_ratio() <= range.dirty_ratio())) continue;
     dirtiest = std::move(log);
     range = found;
   }
@@ -142,22 +142,22 @@ std::shared_ptr<LogCleaner::Job> LogCleaner::choose(Worker& worker) {
   const std::array secret{rng_(), rng_()};
   return std::shared_ptr<Job>(new Job{
       worker, dirtiest, parent_directory(dirtiest->dir()), range,
-      CleaningPass(fs_, dirtiest, range, limits, secret, now_ms, [this](int64_t bytes) { return pace(bytes); })});
+      CleaningPass(fs_, dirtiest, range, limits, secret, now_ms, [this](int64_t bytes) { return throttle(bytes); })});
 }
 
-void LogCleaner::go_on(const std::shared_ptr<Job>& job) {
+void LogCleaner::resume(const std::shared_ptr<Job>& job) {
   auto next = job->pass.next();
   if (!next) return finish(job, std::unexpected(next.error()));
   if (!*next) return finish(job, {});
   CleanedSegment& segment = **next;
   job->worker.job = job;
-  job->log->replace_segments(std::move(segment.old), std::move(segment.cleaned), segment.cuts,
-                             [weak = weak_from_this(), waiting = std::weak_ptr(job)](Status placed) {
+  job->log->replace_segments(std::move(segment.old), std::move(segment.cleaned), segment.truncation_count,
+                             [weak = weak_from_this(), waiting = std::weak_ptr(job)](Status swapped) {
                                const auto self = weak.lock();
                                const auto held = waiting.lock();
                                if (!self || !held) return;
-                               self->run(held->worker, [cleaner = self.get(), held, placed] {
-                                 placed ? cleaner->go_on(held) : cleaner->finish(held, placed);
+                               self->run(held->worker, [cleaner = self.get(), held, swapped] {
+                                 swapped ? cleaner->resume(held) : cleaner->finish(held, swapped);
                                });
                              });
 }
@@ -167,18 +167,18 @@ void LogCleaner::finish(const std::shared_ptr<Job>& job, Status result) {
   {
     std::lock_guard lock(mutex_);
     in_progress_.erase(job->log->topic_partition());
-    if (!job->pass.still_true()) result = fail(Errc::kCancelled);
+    if (!job->pass.still_valid()) result = fail(Errc::kCancelled);
     if (result) {
-      marks_[job->directory][job->log->topic_partition()] = {job->pass.end(), job->log};
+      checkpoints_[job->directory][job->log->topic_partition()] = {job->pass.end(), job->log};
       result = write(job->directory);
     }
   }
   if (!result) {
     failed(job->log, result.error());
-    job->worker.busy = false;  // until the next turn
+    job->worker.busy = false;  // retry at the next wake_workers()
     return;
   }
-  told_of_shortage_ = false;
+  exhaustion_logged_ = false;
   report(*job);
   run(job->worker, [this, &worker = job->worker] { look_for_work(worker); });
 }
@@ -188,20 +188,20 @@ void LogCleaner::report(const Job& job) const {
   const double seconds = std::chrono::duration<double>(steady_clock::now() - job.begun).count();
   constexpr double kMegabyte = 1 << 20;
   const double read = static_cast<double>(totals.bytes_read) / kMegabyte;
-  log_.info("Cleaned log {} up to offset {}: {:.1f} of {:.1f} MB and {} of {} records are left, {:.1f} s, {:.0f} MB/s",
+  log_.info("Cleaned log {} up to offset {}: retained {:.1f} of {:.1f} MB and {} of {} records, {:.1f} s, {:.0f} MB/s",
             partition_directory(job.log->topic_partition()), job.pass.end(),
             static_cast<double>(totals.bytes_written) / kMegabyte, read, totals.records_written, totals.records_read,
             seconds, read / std::max(seconds, 1e-6));
 }
 
 void LogCleaner::failed(const std::shared_ptr<Log>& log, const Error& error) {
-  if (error.code == Errc::kCancelled || stopping_ || log->gone()) return;
+  if (error.code == Errc::kCancelled || stopping_ || log->is_closed_or_offline()) return;
   const std::string name = partition_directory(log->topic_partition());
   switch (error.code) {
     case Errc::kDiskFull:
     case Errc::kTooManyOpenFiles:
-      if (!told_of_shortage_.exchange(true))
-        log_.warn("Log {} cannot be cleaned now: {}. It will be tried again", name, error_text(error));
+      if (!exhaustion_logged_.exchange(true))
+        log_.warn("Failed to clean log {}: {}. Will retry", name, error_text(error));
       return;
     case Errc::kIo:
     case Errc::kNotFound:
@@ -211,30 +211,30 @@ void LogCleaner::failed(const std::shared_ptr<Log>& log, const Error& error) {
     default:
       break;
   }
-  log_.warn("Log {} in {} is not cleaned any more until the broker starts again: {} ({}, {})", name,
+  log_.warn("Marking log {} in {} as uncleanable until the broker restarts: {} ({}, {})", name,
             parent_directory(log->dir()), error_text(error), error.what, error.detail);
   std::lock_guard lock(mutex_);
   uncleanable_.insert(log);
 }
 
-// Each payment begins where the one before ends; who comes early waits for that. Another rate forgives the debt, which
-// may be hours.
-bool LogCleaner::pace(int64_t bytes) {
+// Each call reserves a time slot that starts where the previous one ends, and sleeps until its slot starts. A rate
+// change discards the backlog, which could be hours long.
+bool LogCleaner::throttle(int64_t bytes) {
   constexpr double kNoLimit = 1e15;
   const auto rate_now = [this] { return std::max(1.0, rate_max_.load()); };
   const double rate = rate_now();
   if (rate < kNoLimit) {
     steady_clock::time_point begin;
     {
-      std::lock_guard lock(pace_mutex_);
-      if (std::exchange(paid_rate_, rate) != rate) paid_until_ = {};
-      begin = std::max(steady_clock::now(), paid_until_);
+      std::lock_guard lock(throttle_mutex_);
+      if (std::exchange(throttled_rate_, rate) != rate) throttled_until_ = {};
+      begin = std::max(steady_clock::now(), throttled_until_);
       const std::chrono::duration<double> cost(static_cast<double>(bytes) / rate);
-      paid_until_ = begin + std::chrono::duration_cast<steady_clock::duration>(cost);
+      throttled_until_ = begin + std::chrono::duration_cast<steady_clock::duration>(cost);
     }
-    constexpr std::chrono::milliseconds kNap(100);  // stop() waits no longer
+    constexpr std::chrono::milliseconds kSleepMax(100);  // bounds how long stop() waits
     for (auto now = steady_clock::now(); now < begin && !stopping_ && rate_now() == rate; now = steady_clock::now())
-      std::this_thread::sleep_for(std::min<steady_clock::duration>(begin - now, kNap));
+      std::this_thread::sleep_for(std::min<steady_clock::duration>(begin - now, kSleepMax));
   }
   return !stopping_;
 }
@@ -244,39 +244,40 @@ void LogCleaner::load() {
   for (const auto& directory : logs_.directories()) {
     if (directory.offline) continue;
     const auto stored = read_checkpoint(fs_, directory.path, kCleanerCheckpoint);
-    if (!stored) {  // all is dirty
+    if (!stored) {  // treat all logs as fully dirty
       unwritten_.insert(directory.path);
       continue;
     }
     for (const auto& [tp, offset] : *stored) {
       auto log = logs_.find_log(tp);
       if (log && parent_directory(log->dir()) == directory.path && offset <= log->log_end_offset())
-        marks_[directory.path][tp] = {offset, log};
+        checkpoints_[directory.path][tp] = {offset, log};
     }
   }
-  logs_.before_cut = [weak = weak_from_this()](const std::string& log_dir, const TopicPartition& tp, Offset offset) {
+  logs_.before_truncation = [weak = weak_from_this()](const std::string& log_dir, const TopicPartition& tp, Offset offset) {
     const auto self = weak.lock();
-    return self ? self->lower(log_dir, tp, offset) : Status{};
+    return self ? self->lower_checkpoint(log_dir, tp, offset) : Status{};
   };
 }
 
-Status LogCleaner::lower(const std::string& log_dir, const TopicPartition& tp, Offset offset) {
+Status LogCleaner::lower_checkpoint(const std::string& log_dir, const TopicPartition& tp, Offset offset) {
   const std::string directory = parent_directory(log_dir);
   std::lock_guard lock(mutex_);
-  Marks& marks = marks_[directory];
-  const auto mark = marks.find(tp);
-  if (mark != marks.end() && mark->second.cleaned_to > offset) {
+  Checkpoints& checkpoints = checkpoints_[directory];
+  const auto checkpoint = checkpoints.find(tp);
+  if (checkpoint != checkpoints.end() && checkpoint->second.cleaned_to > offset) {
     unwritten_.insert(directory);
     if (offset > 0)
-      mark->second.cleaned_to = offset;
+      checkpoint->second.cleaned_to = offset;
     else
-      marks.erase(mark);
+      checkpoints.erase(checkpoint);
   }
   if (!unwritten_.contains(directory)) return {};
-  // Deleting a log is how people make room; without the file all is dirty.
-  Status told = write(directory);
-  if (!told && told.error().code == Errc::kDiskFull) told = fs_.remove(directory + "/" + kCleanerCheckpoint);
-  if (!told && told.error().code != Errc::kNotFound) return told;
+  // Operators delete logs to free space, so this must work on a full disk. Removing the checkpoint file is safe: it
+  // makes all logs fully dirty.
+  Status written = write(directory);
+  if (!written && written.error().code == Errc::kDiskFull) written = fs_.remove(directory + "/" + kCleanerCheckpoint);
+  if (!written && written.error().code != Errc::kNotFound) return written;
   KZ_CHECK(fs_.sync_directory(directory));
   unwritten_.erase(directory);
   return {};
@@ -284,9 +285,9 @@ Status LogCleaner::lower(const std::string& log_dir, const TopicPartition& tp, O
 
 Status LogCleaner::write(const std::string& directory) {
   log_state::OffsetCheckpoint entries;
-  Marks& marks = marks_[directory];
-  std::erase_if(marks, [](const auto& mark) { return mark.second.log.expired(); });
-  for (const auto& [tp, mark] : marks) entries[tp] = mark.cleaned_to;
+  Checkpoints& checkpoints = checkpoints_[directory];
+  std::erase_if(checkpoints, [](const auto& checkpoint) { return checkpoint.second.log.expired(); });
+  for (const auto& [tp, checkpoint] : checkpoints) entries[tp] = checkpoint.cleaned_to;
   return write_checkpoint(fs_, directory, kCleanerCheckpoint, entries);
 }
 

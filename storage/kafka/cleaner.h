@@ -1,8 +1,9 @@
-// LogCleaner: keeps the compacted logs of a broker short. Each worker takes the dirtiest log that is worth it, cleans
-// it (cleaner_pass.h), and looks for the next one. Source: LogCleaner.scala, LogCleanerManager.scala @ 3.4.0.
-// How far a log is clean is in cleaner-offset-checkpoint of its directory, written when all new segments are in place.
-// Before records are cut off or a log is deleted, its entry follows: it may be too low at any time, never too high, or
-// a tombstone would go while what it deletes stays.
+// LogCleaner compacts the logs of a broker. Each worker picks the dirtiest eligible log, cleans it (cleaner_pass.h),
+// and repeats. Source: LogCleaner.scala, LogCleanerManager.scala @ 3.4.0.
+//
+// Each log's first dirty offset is stored in cleaner-offset-checkpoint after all cleaned segments are in place. The
+// checkpoint is lowered before a log is truncated or deleted. It may be too low but never too high: otherwise a
+// tombstone could be removed while the record that it deletes remains.
 #pragma once
 #include <atomic>
 #include <chrono>
@@ -20,41 +21,42 @@
 
 namespace kz::storage {
 
-// log.cleaner.*
+// The log.cleaner.* settings.
 struct CleanerOptions {
   int threads = 1;
-  int64_t dedupe_buffer_bytes = 134217728;  // of all threads, as the next one
+  int64_t dedupe_buffer_bytes = 134217728;  // total for all threads, as is io_buffer_bytes
   int64_t io_buffer_bytes = 524288;
   double io_buffer_load_factor = 0.9;
-  double io_bytes_per_second_max = 1.7976931348623157E308;  // read and written, by all threads
+  double io_bytes_per_second_max = 1.7976931348623157E308;  // reads plus writes, total for all threads
   friend bool operator==(const CleanerOptions&, const CleanerOptions&) = default;
 };
 
-// Owned by a shared_ptr; the manager outlives it. Thread-safe but for load() and turn().
+// Must be owned by a shared_ptr. The LogManager must outlive it. Thread-safe, except for load() and wake_workers().
 class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
  public:
-  // seed: nobody who writes records may guess it. background false: everything runs in the caller's thread.
+  // `seed` keys the offset map's hash and must be unpredictable to producers. If `background` is false, all work runs
+  // in the caller's thread.
   LogCleaner(FileSystem& fs, LogManager& logs, const CleanerOptions& options, uint64_t seed, bool background = true);
   ~LogCleaner();
-  // Reads the checkpoints: when the logs are loaded and nobody changes them yet.
+  // Reads the checkpoints. Call it after the logs are loaded and before they are modified.
   void load();
-  // Has every idle worker look for work; from one thread, each log.cleaner.backoff.ms.
+  // Makes every idle worker look for a log to clean. Call it every log.cleaner.backoff.ms, always from one thread.
   void turn();
-  // From the next turn and the next cleaning on; the rate at once.
+  // The I/O rate limit applies immediately. Other options apply from the next wake_workers() or cleaning pass.
   void set_options(const CleanerOptions& options);
-  // What is under way ends soon, unfinished, and nothing begins any more.
+  // Aborts the passes in progress and prevents new ones.
   void stop();
 
  private:
   struct Mark {
     Offset cleaned_to = 0;
-    std::weak_ptr<Log> log;  // another one of the same name has nothing to do with it
+    std::weak_ptr<Log> log;  // a recreated log with the same name must not inherit the checkpoint
   };
   using Marks = std::map<TopicPartition, Mark>;
   struct Job;
   struct Worker {
-    std::shared_ptr<Job> job;        // while its log changes: what waits in a log's queue does not keep the log
-    std::unique_ptr<DiskPool> pool;  // of one thread; none without background
+    std::shared_ptr<Job> job;  // owned here during a segment swap; a reference in the log's queue would form a cycle
+    std::unique_ptr<DiskPool> pool;  // one thread; null if background_ is false
     std::atomic<bool> busy{false};
   };
 
@@ -67,7 +69,7 @@ class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
   void failed(const std::shared_ptr<Log>& log, const Error& error);
   bool pace(int64_t bytes);
   Status lower(const std::string& log_dir, const TopicPartition& tp, Offset offset);
-  Status write(const std::string& directory);  // under mutex_
+  Status write(const std::string& directory);  // requires mutex_
 
   FileSystem& fs_;
   LogManager& logs_;
@@ -78,12 +80,12 @@ class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
   std::mutex workers_mutex_;
   std::vector<std::unique_ptr<Worker>> workers_;
 
-  std::mutex mutex_;  // what follows; a log's job may wait for it, so it waits for none
+  std::mutex mutex_;  // guards the members below; log jobs lock it, so never wait for a log job while holding it
   CleanerOptions configured_;
-  CleanerOptions options_;  // the same within bounds
+  CleanerOptions options_;  // configured_, clamped to the limits
   Rng rng_;
-  std::map<std::string, Marks> marks_;  // by directory
-  std::set<std::string> unwritten_;     // directories whose checkpoint may say more than their marks
+  std::map<std::string, Marks> marks_;  // by log directory
+  std::set<std::string> unwritten_;  // directories whose checkpoint file may be ahead of checkpoints_
   std::set<TopicPartition> in_progress_;
   std::set<std::weak_ptr<Log>, std::owner_less<>> uncleanable_;
 
@@ -91,7 +93,7 @@ class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
   std::atomic<double> rate_max_;
   std::mutex pace_mutex_;
   std::chrono::steady_clock::time_point paid_until_;
-  double paid_rate_ = 0;  // by which that was reckoned
+  double paid_rate_ = 0;  // the rate with which throttled_until_ was computed
 };
 
 }  // namespace kz::storage

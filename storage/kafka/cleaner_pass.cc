@@ -10,7 +10,7 @@ namespace kz::storage {
 
 namespace {
 constexpr int64_t kSyncBytes = 32 << 20;
-constexpr size_t kWriteBytes = 32 << 10;  // the cleaner cannot make way inside a call
+constexpr size_t kWriteBytes = 32 << 10;  // small, because the cleaner cannot yield during a write
 }  // namespace
 
 CleaningPass::CleaningPass(FileSystem& fs, std::shared_ptr<Log> log, const log_state::CleaningRange& range,
@@ -26,8 +26,8 @@ CleaningPass::CleaningPass(FileSystem& fs, std::shared_ptr<Log> log, const log_s
       map_(limits.map_bytes, limits.map_load, secret, [this] { make_way(); }),
       end_(range.first_dirty) {}
 
-// Who waits for this processor with a client's request gets it within microseconds, and not at the end of a time slice.
-// Of a processor that is always wanted the cleaner keeps a tenth: with SCHED_IDLE, logs would grow for ever there.
+// Yields often, so that a thread with a client request gets the CPU within microseconds instead of after a time slice.
+// On a saturated CPU the cleaner still keeps a 10% share; with SCHED_IDLE, compacted logs would grow without bound.
 void CleaningPass::make_way() {
   const auto left = std::chrono::steady_clock::now();
   if (left < own_until_) return;
@@ -52,10 +52,10 @@ Status CleaningPass::for_each_batch(Segment& segment, int64_t position, Each eac
     if ((!read || !*read) && !log_->has(segment)) return fail(Errc::kCancelled, "deleted segment", segment.base());
     if (!read) return std::unexpected(read.error());
     const auto& batch = *read;
-    if (!batch) return fail(Errc::kCorrupt, "batch that is not whole", scan.position());
+    if (!batch) return fail(Errc::kCorrupt, "incomplete batch", scan.position());
     KZ_CHECK(pace(batch->info.size));
-    KZ_TRY(const bool go_on, each(batch->bytes));
-    if (!go_on) break;
+    KZ_TRY(const bool keep_going, each(batch->bytes));
+    if (!keep_going) break;
   }
   return {};
 }
@@ -64,31 +64,31 @@ Status CleaningPass::note_keys() {
   const auto& segments = view_.segments;
   log_state::KeyScan keys(map_, range_.first_dirty,
                           log_->aborted_entries(range_.first_dirty, range_.first_uncleanable));
-  bool room = true;
-  for (size_t i = 0; room && i + 1 < segments.size() && segments[i]->base() < range_.first_uncleanable; ++i) {
+  bool has_capacity = true;
+  for (size_t i = 0; has_capacity && i + 1 < segments.size() && segments[i]->base() < range_.first_uncleanable; ++i) {
     const Offset next = segments[i + 1]->base();
     if (next <= range_.first_dirty) continue;
     const int64_t from = segments[i]->offset_index().lookup(range_.first_dirty).position;
-    const auto note = [&](Bytes batch) -> Result<bool> {
-      KZ_TRY(room, keys.add(batch));
-      return room;
+    const auto add_keys = [&](Bytes batch) -> Result<bool> {
+      KZ_TRY(has_capacity, keys.add(batch));
+      return has_capacity;
     };
-    KZ_CHECK(for_each_batch(*segments[i], from, note));
-    if (room) keys.reached(next);  // offsets that are gone count as clean
+    KZ_CHECK(for_each_batch(*segments[i], from, add_keys));
+    if (has_capacity) keys.reached(next);  // offset gaps at the end of a segment are clean
   }
   end_ = keys.end();
 
-  std::vector<log_state::SegmentFacts> facts;
+  std::vector<log_state::SegmentFacts> summaries;
   for (const auto& segment : segments) {
     if (segment->base() >= end_ || segment->base() >= range_.first_uncleanable) break;
-    facts.push_back(
+    summaries.push_back(
         {.base = segment->base(),
          .bytes = segment->size(),
          .offset_index_bytes = static_cast<int64_t>(segment->offset_index().count() * OffsetIndex::kEntrySize),
          .time_index_bytes = static_cast<int64_t>(segment->time_index().count() * TimeIndex::kEntrySize)});
   }
   groups_ =
-      log_state::group_segments(facts, config_.segment_bytes, config_.segment_index_bytes, range_.first_uncleanable);
+      log_state::group_segments(summaries, config_.segment_bytes, config_.segment_index_bytes, range_.first_uncleanable);
   const log_state::CleaningRules rules{&map_, end_, now_ms_, config_.delete_retention_ms};
   batches_.emplace(rules, log_->aborted_entries(0, range_.first_uncleanable));
   return {};
@@ -101,7 +101,7 @@ Result<std::optional<CleanedSegment>> CleaningPass::next() {
   CleanedSegment out{{sources.begin(), sources.end()}, nullptr, view_.cuts};
   KZ_TRY(out.cleaned, Segment::create(fs_, log_->dir(), sources.front()->base(), now_ms_, 0, kCleanedSuffix));
   if (auto ok = clean_into(*out.cleaned, sources); !ok) {
-    (void)out.cleaned->remove_files();  // the next start does it where this fails
+    (void)out.cleaned->remove_files();  // if this fails, the next startup removes them
     return std::unexpected(ok.error());
   }
   return out;
@@ -124,7 +124,7 @@ Status CleaningPass::clean_into(Segment& cleaned, std::span<const std::shared_pt
   KZ_CHECK(cleaned.seal());
   cleaned.forget_recent();
   KZ_CHECK(cleaned.sync());
-  // Retention by time and ListOffsets of old clients go by it where records have no timestamps.
+  // If records have no timestamps, time-based retention uses the modification time. So does ListOffsets v0.
   return fs_.set_modified(cleaned.file().path(), sources.back()->modified_ms());
 }
 
@@ -132,7 +132,7 @@ Status CleaningPass::write(Segment& cleaned, Buffer& out) {
   for (const AbortedEntry& entry : batches_->take_aborted()) KZ_CHECK(cleaned.txn_index().append(entry));
   if (out.empty()) return {};
   const auto size = static_cast<int64_t>(out.size());
-  // Positions in indexes have 31 bits. Only a new delete horizon makes batches larger, by a few bytes a record.
+  // Index positions have 31 bits. A batch grows only when a delete horizon is set, by a few bytes per record.
   if (cleaned.size() + size > INT32_MAX) return fail(Errc::kTooLarge, "cleaned segment", cleaned.size() + size);
   KZ_CHECK(pace(size));
   std::vector<BatchInfo> infos;
@@ -143,7 +143,7 @@ Status CleaningPass::write(Segment& cleaned, Buffer& out) {
   KZ_CHECK(cleaned.append(out.bytes(), infos, config_.index_interval_bytes));
   totals_.bytes_written += size;
   out.clear();
-  // Piece by piece, so that nobody's sync waits behind a gigabyte.
+  // Sync incrementally, so that other syncs on this disk do not wait for a gigabyte of dirty pages.
   unsynced_bytes_ += size;
   if (unsynced_bytes_ < kSyncBytes) return {};
   unsynced_bytes_ = 0;

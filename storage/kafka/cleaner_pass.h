@@ -1,5 +1,6 @@
-// CleaningPass: one cleaning of one log. It notes the last offset of every key in the dirty part, then writes a new
-// segment for each group of old ones, from the beginning of the log on. Source: Cleaner in LogCleaner.scala @ 3.4.0.
+// CleaningPass compacts one log once. It first maps every key in the dirty section to its latest offset. Then, from the
+// start of the log, it rewrites each group of segments as one new segment.
+// Source: Cleaner in LogCleaner.scala @ 3.4.0.
 #pragma once
 #include <array>
 #include <chrono>
@@ -15,49 +16,50 @@
 namespace kz::storage {
 
 struct CleaningLimits {
-  int64_t map_bytes = 134217728;  // for the keys
-  double map_load = 0.9;          // how full they may make it
-  size_t io_bytes = 262144;       // read or written at once; one such buffer each
+  int64_t map_bytes = 134217728;  // memory for the offset map
+  double map_load = 0.9;  // maximum load factor of the offset map
+  size_t io_bytes = 262144;  // size of the read buffer and of the write buffer
 };
 
-// A cleaned segment and what it replaces (Log::replace_segments).
+// A cleaned segment and the segments that it replaces (see Log::replace_segments).
 struct CleanedSegment {
   std::vector<std::shared_ptr<Segment>> old;
   std::shared_ptr<Segment> cleaned;
   uint64_t cuts = 0;
 };
 
-// One thread at a time.
+// Not thread-safe.
 class CleaningPass {
  public:
-  // Called for bytes that were read or written; waits when there were too many. False: stop, with kCancelled.
+  // Called with the number of bytes read or written; sleeps to enforce the rate limit. Returning false aborts the pass
+  // with kCancelled.
   using Pace = std::function<bool(int64_t bytes)>;
 
   CleaningPass(FileSystem& fs, std::shared_ptr<Log> log, const log_state::CleaningRange& range,
                const CleaningLimits& limits, std::array<uint64_t, 2> secret, int64_t now_ms, Pace pace);
 
-  // First. kCorrupt, kChecksum, kMalformed: a batch is damaged (detail: its offset or position); the log cannot be
-  // cleaned. kIo and others: the disk.
+  // Call this first. kCorrupt, kChecksum and kMalformed mean that a batch is corrupt (detail: its offset or position)
+  // and the log cannot be cleaned. Other errors, such as kIo, come from the disk.
   Status note_keys();
-  // Then until it gives nothing: the next new segment, synced and not yet in the log.
+  // Returns the next cleaned segment, synced but not yet part of the log, or nullopt when the pass is complete.
   Result<std::optional<CleanedSegment>> next();
 
   Log& log() { return *log_; }
-  // The log is clean up to here when all its new segments are in place. Less than the range when there were more keys
-  // than memory: the next pass goes on.
+  // Returns the offset up to which the log is clean after all new segments are in place. If the offset map filled up,
+  // this is below the end of the range, and the next pass continues from here.
   Offset end() const { return end_; }
-  // No record was cut off since the pass began.
+  // Returns false if the log was truncated since the pass began.
   bool still_true() const { return !log_->cut_since(view_); }
   struct Totals {
-    int64_t bytes_read = 0;     // of the segments that were rewritten
-    int64_t bytes_written = 0;  // and what is left of them
+    int64_t bytes_read = 0;  // total size of the source segments
+    int64_t bytes_written = 0;  // total size of the cleaned segments
     int64_t records_read = 0;
     int64_t records_written = 0;
   };
   Totals totals() const;
 
  private:
-  // Every batch of a segment from `position` on, while `each` (Bytes -> Result<bool>) says so.
+  // Calls `each` (Bytes -> Result<bool>) for every batch of the segment from `position` on, until it returns false.
   template <class Each>
   Status for_each_batch(Segment& segment, int64_t position, Each each);
   void make_way();
@@ -76,12 +78,12 @@ class CleaningPass {
   log_state::OffsetMap map_;
   Offset end_;
   std::optional<log_state::BatchCleaner> batches_;
-  std::vector<size_t> groups_;  // sizes; known after note_keys()
+  std::vector<size_t> groups_;  // number of segments in each group; set by build_offset_map()
   size_t next_group_ = 0;
   size_t next_segment_ = 0;
   int64_t unpaced_bytes_ = 0;
   int64_t unsynced_bytes_ = 0;
-  std::chrono::steady_clock::time_point own_until_;  // the processor is not offered before
+  std::chrono::steady_clock::time_point own_until_;  // yield_cpu() does nothing before this time
   Totals totals_;
 };
 

@@ -19,7 +19,7 @@ Status IndexFile::open() {
 Status IndexFile::create(bool fresh) {
   std::lock_guard lock(mutex_);
   KZ_TRY(auto opened, fs_.open(file_.path(), OpenMode::kTruncate));
-  opened.reset();  // most logs never have an entry
+  opened.reset();  // close it: most indexes never get an entry
   in_file_ = 0;
   tail_.clear();
   block_.clear();
@@ -70,7 +70,7 @@ int64_t IndexFile::floor(Key key, int64_t target, MutableBytes entry) const {
     high = in_file_;
     cuts = cuts_;
   }
-  // Halve by single entries until one block holds the rest, then look at that block in memory.
+  // Binary search with single-entry reads until the range fits in one block, then search that block in memory.
   const size_t per_block = kBlockBytes / entry_size_;
   size_t low = 0;
   std::array<std::byte, kBlockBytes> block;
@@ -96,7 +96,7 @@ int64_t IndexFile::floor(Key key, int64_t target, MutableBytes entry) const {
   return found;
 }
 
-// Only a block that holds the entry and the one behind it can answer.
+// The cached block resolves a lookup only if it contains both the matching entry and its successor.
 int64_t IndexFile::floor_in_block(Key key, int64_t target, MutableBytes entry) const {
   const size_t count = block_.size() / entry_size_;
   if (count < 2 || key(block_.data()) > target || key(block_.data() + (count - 1) * entry_size_) <= target) return -1;
@@ -129,7 +129,7 @@ Status IndexFile::write_behind() {
   std::lock_guard lock(mutex_);
   if (tail_.size() < kBlockBytes) return {};
   auto ok = flush_locked(false);
-  return !ok && is_shortage(ok.error()) ? Status{} : ok;  // it stays in memory for longer
+  return !ok && is_shortage(ok.error()) ? Status{} : ok;  // keep the entries buffered
 }
 
 Status IndexFile::flush(bool sync) {

@@ -1,6 +1,6 @@
-// IndexFile: the entries of one index, all of one size, ascending. The tail is in memory and written behind; what is in
-// the file is read by pread (no mmap per segment: the kernel allows 65,530 maps). Unlike Kafka's the file is never
-// preallocated; after a clean shutdown both are trimmed to the same bytes.
+// IndexFile stores the fixed-size, ascending entries of one index. New entries are buffered in memory and written in
+// blocks. Older entries are read with pread instead of mmap, because the kernel allows only 65,530 mappings. Unlike in
+// Kafka, the file is never preallocated; after a clean shutdown both implementations leave identical files.
 #pragma once
 #include <memory>
 #include <mutex>
@@ -11,51 +11,52 @@
 
 namespace kz::storage {
 
-// Appends, truncation and flush: one thread at a time (the log's writer); floor() and count(): any thread.
+// Only the log's writer may append, truncate and flush. Any thread may call floor() and count().
 class IndexFile {
  public:
   static constexpr size_t kEntryMax = 16;
-  // entry_size <= kEntryMax. Touches no file.
+  // Requires entry_size <= kEntryMax. Performs no I/O.
   IndexFile(FileSystem& fs, std::string path, size_t entry_size)
       : fs_(fs), entry_size_(entry_size), file_(fs, std::move(path), OpenMode::kReadWrite) {}
 
-  // Takes over the file's entries. kNotFound; kCorrupt: size is no multiple of the entry (detail: size).
+  // Opens an existing index. Fails with kNotFound, or with kCorrupt (detail: the file size) if the size is not a
+  // multiple of the entry size.
   Status open();
-  // Creates the file, or empties what is there. fresh: nothing was there, so there is nothing to make durable.
+  // Creates or empties the file. `fresh` means that no file existed, so the empty file needs no sync.
   Status create(bool fresh);
 
   size_t count() const;
   void append(Bytes entry);
   Status read(size_t index, MutableBytes entry) const;
-  // The last entry whose key is <= target, or -1. Key: int64_t (*)(const std::byte*), ascending over the entries.
-  // Falls back to -1 (the caller scans from the start) when the file cannot be read.
+  // Finds the last entry whose key is <= target, copies it to `entry` and returns its index. Keys must ascend. Returns
+  // -1 if there is no such entry or the file cannot be read; the caller then scans from the start.
   using Key = int64_t (*)(const std::byte*);
   int64_t floor(Key key, int64_t target, MutableBytes entry) const;
   Status truncate(size_t count);
   Result<std::shared_ptr<File>> hold() { return file_.hold(); }
 
-  Status write_behind();          // the tail goes to the file when it is long enough
-  Status flush(bool sync);        // the whole tail goes to the file
-  void drop_memory();             // flushed and closed: the next read opens the file again
-  void moved(std::string path);   // the file was renamed
-  Status rename(std::string to);  // as CachedFile::rename
+  Status write_behind();  // writes the buffered entries if they fill a block
+  Status flush(bool sync);  // writes all buffered entries
+  void drop_memory();  // frees the buffer and closes the file, if it is flushed
+  void moved(std::string path);  // updates the path after an external rename
+  Status rename(std::string to);  // see CachedFile::rename
 
  private:
   static constexpr size_t kBlockBytes = 4096;
   Status flush_locked(bool sync);
-  int64_t floor_in_block(Key key, int64_t target, MutableBytes entry) const;  // under mutex_
+  int64_t floor_in_block(Key key, int64_t target, MutableBytes entry) const;  // requires mutex_
 
   FileSystem& fs_;
   const size_t entry_size_;
   mutable std::mutex mutex_;
   mutable CachedFile file_;
-  size_t in_file_ = 0;  // entries before the tail
+  size_t in_file_ = 0;  // number of entries in the file; tail_ holds the rest
   std::vector<std::byte> tail_;
   bool unsynced_ = false;
-  uint32_t cuts_ = 0;  // of the file: a block that was read before one is not kept
-  // The block of the file that the last lookup ended in: sequential readers stay there.
+  uint32_t cuts_ = 0;  // a block read before a truncation must not be cached
+  // Caches the block in which the last lookup ended. Sequential readers hit it repeatedly.
   mutable std::vector<std::byte> block_;
-  mutable size_t block_first_ = 0;  // index of its first entry
+  mutable size_t block_first_ = 0;  // index of the first entry in block_
 };
 
 }  // namespace kz::storage

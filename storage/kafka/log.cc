@@ -1,5 +1,3 @@
-// Log: construction, the numbers, epochs, flushing and closing. Appending, reading and truncation are in files of their
-// own beside it.
 #include "storage/kafka/log.h"
 
 #include <algorithm>
@@ -15,10 +13,10 @@ Log::Log(LogState state, std::shared_ptr<const LogEnvironment> environment, cons
     : tp_(std::move(state.tp)),
       tp_name_(partition_directory(tp_)),
       fs_(*environment->fs),
-      homes_{{std::move(environment),
+      log_dirs_{{std::move(environment),
               log::Logger("kafka.log.UnifiedLog",
                           fmt::format("UnifiedLog partition={}, dir={}", tp_name_, parent_directory(state.dir)))}},
-      home_(&homes_.front()),
+      log_dir_(&log_dirs_.front()),
       log_start_(state.log_start_offset),
       log_end_(state.log_end_offset),
       high_watermark_(state.log_start_offset),
@@ -31,7 +29,7 @@ Log::Log(LogState state, std::shared_ptr<const LogEnvironment> environment, cons
       recovery_point_(state.recovery_point),
       checkpointed_(state.checkpointed),
       last_snapshot_offset_(state.last_snapshot_offset),
-      directory_dirty_(!state.names_synced),
+      directory_dirty_(!state.directory_synced),
       parent_dirty_(state.created),
       set_aside_(state.set_aside) {
   KZ_ASSERT(!segments_.empty());
@@ -43,12 +41,17 @@ Log::Log(LogState state, std::shared_ptr<const LogEnvironment> environment, cons
 
 Log::~Log() = default;
 
+const std::shared_ptr<Segment>& Log::active() const {
+  KZ_ASSERT(!segments_.empty());
+  return segments_.rbegin()->second;
+}
+
 kafka::Uuid Log::topic_id() const {
   std::lock_guard lock(mutex_);
   return topic_id_;
 }
 
-// The file first: a log that has its id is not given it again.
+// Writes the file first. If that fails, the id stays unset, so that a later call tries again.
 Status Log::set_topic_id(kafka::Uuid id) {
   if (topic_id() == id || id.is_zero()) return {};
   KZ_CHECK(write_partition_metadata(fs_, dir(), id));
@@ -66,7 +69,7 @@ std::string Log::dir() const {
 void Log::set_config(const LogConfig& config) {
   std::lock_guard lock(mutex_);
   config_ = std::make_shared<const LogConfig>(config);
-  // Spreads the rolls of many logs; any value in [0, jitter) does, and the name's hash keeps it stable.
+  // The jitter keeps many logs from rolling at once. Deriving it from the partition name keeps it stable.
   const int64_t bound = std::min(config.segment_jitter_ms, config.segment_ms);
   roll_jitter_ms_ =
       bound <= 0 ? 0 : static_cast<int64_t>(std::hash<std::string>{}(tp_name_) % static_cast<uint64_t>(bound));
@@ -108,7 +111,7 @@ int64_t Log::size_bytes() const {
 }
 
 Offset Log::last_stable_offset() const {
-  // In this order: what a transaction wrote is known as unstable before the high watermark passes it.
+  // Read the high watermark first: a transaction is published as unstable before the high watermark can pass it.
   const Offset high = high_watermark();
   const Offset unstable = first_unstable_.load(std::memory_order_acquire);
   return unstable < 0 ? high : std::min(high, std::max(unstable, log_start_offset()));
@@ -160,33 +163,33 @@ void Log::set_producer_expiration(int64_t expiration_ms) {
 
 void Log::run_in_background(std::move_only_function<void()> job) {
   if (!env().background) return job();
-  // A full queue means that the disk is far behind; the job then runs here rather than not at all.
+  // If the queue is full, the disk is far behind. Run the job inline instead of dropping it.
   auto shared = std::make_shared<std::move_only_function<void()>>(std::move(job));
   if (!env().background([shared] { (*shared)(); })) (*shared)();
 }
 
-void LogEnvironment::tell_full(const std::string& why) const {
+void LogEnvironment::report_disk_full(const std::string& why) const {
   static const log::Logger logger("kafka.log.LogManager");
   if (!full.exchange(true))
-    logger.error("{}. What is there can be read; new records are refused until there is room", why);
+    logger.error("{}. Existing records remain readable; appends are rejected until disk space is freed", why);
 }
 
-bool Log::outlives_full_disk() const {
+bool Log::stays_online_when_full() const {
   return dir().ends_with(kFutureDirectorySuffix) || (env().is_only_in_sync_replica && env().is_only_in_sync_replica(tp_));
 }
 
 void Log::storage_failed(const Error& error, const char* doing) {
-  if (error.code != Errc::kCancelled) store_failed(error, doing);
+  if (error.code != Errc::kCancelled) handle_storage_error(error, doing);
 }
 
-AppendResult Log::store_failed(const Error& error, const char* doing) {
+AppendResult Log::handle_storage_error(const Error& error, const char* doing) {
   const auto why = fmt::format("Error while {} for {} in dir {}: {} ({}, {})", doing, tp_name_, parent_directory(dir()),
                                error_text(error), error.what, error.detail);
-  // The disk is well, and nothing was changed: whoever asked asks again.
-  if (error.code == Errc::kTooManyOpenFiles) return refuse(kafka::ErrorCode::kKafkaStorageError, why);
-  if (error.code == Errc::kDiskFull && outlives_full_disk()) {
-    env().tell_full(why);
-    return refuse(kafka::ErrorCode::kKafkaStorageError, why);
+  // The disk is healthy and the log is unchanged, so the caller can retry.
+  if (error.code == Errc::kTooManyOpenFiles) return reject(kafka::ErrorCode::kKafkaStorageError, why);
+  if (error.code == Errc::kDiskFull && stays_online_when_full()) {
+    env().report_disk_full(why);
+    return reject(kafka::ErrorCode::kKafkaStorageError, why);
   }
   offline_.store(true, std::memory_order_release);
   logger().error("{}", why);
@@ -195,18 +198,18 @@ AppendResult Log::store_failed(const Error& error, const char* doing) {
 }
 
 Status Log::write_epochs(bool sync) {
-  std::lock_guard one_writer(epochs_file_mutex_);  // they share the name of the temporary file
+  std::lock_guard one_writer(epochs_file_mutex_);  // concurrent writers would share the temporary file
   std::string text;
   std::string path;
   {
     std::lock_guard lock(mutex_);
-    if (!epochs_dirty_ || moved_) return {};
+    if (!epochs_dirty_ || renamed_for_deletion_) return {};
     epochs_dirty_ = false;
     directory_dirty_ = true;
     text = epochs_.to_text();
     path = dir_ + "/" + kEpochCheckpointName;
   }
-  if (auto ok = env().synced_together ? fs_.replace_file(path, text) : fs_.write_atomically(path, text, sync); !ok) {
+  if (auto ok = env().sync_whole_file_system ? fs_.replace_file(path, text) : fs_.write_atomically(path, text, sync); !ok) {
     std::lock_guard lock(mutex_);
     epochs_dirty_ = true;
     return ok;
@@ -227,7 +230,7 @@ Status Log::flush_if_due(Now now) {
 
 Status Log::flush() { return flush_to(log_end_offset(), false); }
 
-// The recovery point moves last: what lies below it - batches, indexes, epochs, names - is on the disk by then.
+// The recovery point advances last, after the batches, indexes, epochs and directory entries below it are durable.
 Status Log::flush_to(Offset offset, bool with_active) {
   std::lock_guard one_at_a_time(flush_mutex_);
   std::vector<std::shared_ptr<Segment>> segments;
@@ -237,7 +240,7 @@ Status Log::flush_to(Offset offset, bool with_active) {
   {
     std::lock_guard lock(mutex_);
     if (offline()) return fail(Errc::kIo, "log directory is offline");
-    if (moved_) return {};  // on its way to deletion
+    if (renamed_for_deletion_) return {};  // the log is about to be deleted
     offset = std::min(offset, log_end_.load());
     if (offset <= recovery_point_ && !with_active) return {};
     for (auto it = segments_.begin(); it != segments_.end(); ++it) {
@@ -251,11 +254,11 @@ Status Log::flush_to(Offset offset, bool with_active) {
     directory_dirty_ = false;  // a roll during the syncs sets it again
   }
   Status ok;
-  const bool together = env().synced_together;
+  const bool together = env().sync_whole_file_system;
   for (const auto& segment : segments) {
-    ok = together ? segment->write_out() : segment->sync();
-    // Retention and the cleaner do not wait for a flush.
-    if (!ok && ok.error().code == Errc::kNotFound && !has(*segment)) ok = {};
+    ok = together ? segment->write_buffered() : segment->sync();
+    // Retention or the cleaner may have deleted the segment during this flush.
+    if (!ok && ok.error().code == Errc::kNotFound && !has_segment(*segment)) ok = {};
     if (!ok) break;
   }
   if (ok) ok = write_epochs(false);
@@ -266,7 +269,7 @@ Status Log::flush_to(Offset offset, bool with_active) {
       std::lock_guard lock(mutex_);
       directory_dirty_ = true;
     }
-    store_failed(ok.error(), "flushing log");
+    handle_storage_error(ok.error(), "flushing log");
     return ok;
   }
   std::lock_guard lock(mutex_);
@@ -275,25 +278,25 @@ Status Log::flush_to(Offset offset, bool with_active) {
   return {};
 }
 
-// The directory is looked up when the job runs, and cannot be renamed for deletion meanwhile: a name of before might by
-// then be that of a new topic. Nor is it written once records were cut off: others take their place, and the next start
-// would believe it.
+// The job looks up the directory when it runs and blocks renames meanwhile, because the old path might belong to a
+// recreated topic by then. It skips the snapshot if the log was truncated, because the next startup would apply it to
+// different records.
 void Log::snapshot_producers_async(Offset offset) {
   std::string bytes;
-  uint64_t cuts = 0;
+  uint64_t truncation_count = 0;
   {
     std::lock_guard lock(mutex_);
     if (offset <= last_snapshot_offset_) return;
     last_snapshot_offset_ = offset;
     bytes = producers_.encode_snapshot();
-    cuts = cuts_;
+    truncation_count = truncation_count_;
   }
-  run_in_background([self = shared_from_this(), offset, cuts, bytes = std::move(bytes)] {
-    std::lock_guard not_renamed(self->flush_mutex_);
+  run_in_background([self = shared_from_this(), offset, truncation_count, bytes = std::move(bytes)] {
+    std::lock_guard no_rename(self->flush_mutex_);
     std::string directory;
     {
       std::lock_guard lock(self->mutex_);
-      if (self->moved_ || self->cuts_ != cuts) return;
+      if (self->renamed_for_deletion_ || self->truncation_count_ != truncation_count) return;
       directory = self->dir_;
     }
     if (auto ok = write_snapshot(self->fs_, directory, offset, bytes, true); !ok && !self->offline())
@@ -301,7 +304,7 @@ void Log::snapshot_producers_async(Offset offset) {
   });
 }
 
-bool Log::gone() const {
+bool Log::is_closed_or_offline() const {
   std::lock_guard lock(mutex_);
   return offline() || closed_;
 }
@@ -314,9 +317,9 @@ bool Log::unsynced() const {
 
 Status Log::close() {
   std::lock_guard no_job(job_mutex_);
-  if (gone()) return {};
+  if (is_closed_or_offline()) return {};
   KZ_CHECK(active()->seal());
-  // The snapshot lets the next start skip the replay. An empty one costs no sync: losing it loses nothing.
+  // The snapshot lets the next startup skip the producer replay. An empty snapshot is not worth a sync.
   const bool snapshot = log_end_ > last_snapshot_offset_;
   {
     std::lock_guard lock(mutex_);
@@ -324,7 +327,7 @@ Status Log::close() {
     directory_dirty_ = directory_dirty_ || snapshot;
   }
   if (snapshot) {
-    const bool sync = !producers_.empty() && !env().synced_together;
+    const bool sync = !producers_.empty() && !env().sync_whole_file_system;
     KZ_CHECK(write_snapshot(fs_, dir_, log_end_, producers_.encode_snapshot(), sync));
     last_snapshot_offset_ = log_end_;
   }
@@ -333,24 +336,24 @@ Status Log::close() {
 
 void Log::set_offline() { offline_.store(true, std::memory_order_release); }
 
-Result<std::string> Log::retire(const std::string& name) {
+Result<std::string> Log::rename_for_deletion(const std::string& name) {
   std::string to;
   const auto rename = [&]() -> Status {
     std::lock_guard no_job(job_mutex_);
     std::lock_guard no_flush(flush_mutex_);
     std::lock_guard no_epochs(epochs_file_mutex_);
-    KZ_CHECK(before_cut(0));
+    KZ_CHECK(before_truncation(0));
     std::lock_guard lock(mutex_);
     to = parent_directory(dir_) + "/" + name;
     KZ_CHECK(fs_.rename(dir_, to));
     dir_ = to;
     closed_ = true;
-    moved_ = true;
-    for (const auto& [base, segment] : segments_) segment->moved(to);
+    renamed_for_deletion_ = true;
+    for (const auto& [base, segment] : segments_) segment->on_renamed(to);
     return {};
   };
   if (auto ok = rename(); !ok) {
-    store_failed(ok.error(), "renaming the log for deletion");
+    handle_storage_error(ok.error(), "renaming the log for deletion");
     return std::unexpected(ok.error());
   }
   return to;

@@ -1,7 +1,9 @@
-// Log: one partition's log on disk, the PartitionLog that the broker uses. Source: UnifiedLog.scala, LocalLog.scala @
-// 3.4.0. Every change is a job in one queue (log_jobs.cc): whoever finds the log idle takes the writer's role, works
-// off what others queue meanwhile, and answers for them. Jobs that rename or create files, or wait for a sync, leave
-// for a disk thread, and those behind them follow.
+// Log is the on-disk log of one partition and implements PartitionLog.
+// Source: UnifiedLog.scala, LocalLog.scala @ 3.4.0.
+//
+// Every modification is a job in a per-log queue. The thread that finds the queue idle becomes the writer: it runs its
+// own job and any that other threads add meanwhile, and invokes their callbacks. A job that renames or deletes many
+// files or waits for a sync moves the writer role to a disk thread, where the following jobs also run.
 #pragma once
 #include <atomic>
 #include <chrono>
@@ -21,38 +23,39 @@
 #include "core/log/producer_state.h"
 #include "core/ports/log.h"
 #include "storage/kafka/producer_history.h"
+#include "storage/kafka/read_position_hints.h"
 #include "storage/kafka/segment.h"
 #include "storage/kafka/set_aside.h"
 
 namespace kz::storage {
 
-// What all logs of one directory share. Outlives them.
+// The services and state shared by all logs of one log directory.
 struct LogEnvironment {
   FileSystem* fs = nullptr;
-  // Runs a job on a disk thread; false: not taken. In place when empty (tests).
+  // Submits a job to a disk thread and returns false if it was rejected. If unset (tests), jobs run inline.
   std::function<bool(std::move_only_function<void()>)> background;
-  // Where appends run while the disk is slow, so that no reactor waits for it; a thread of its own, because
-  // `background` may be busy syncing for seconds. Not used when empty.
-  std::function<bool(std::move_only_function<void()>)> slow_lane;
-  // Writes of records that must be quick before appends run in their callers' threads again; 0 = the disk is calm.
+  // Runs appends while the disk is slow, so that reactors do not block. It has a dedicated thread, because `background`
+  // may be busy syncing for seconds. Optional.
+  std::function<bool(std::move_only_function<void()>)> slow_append_pool;
+  // The number of fast writes required before appends run on the calling thread again. 0 while the disk is fast.
   mutable std::atomic<int> slow_writes_left{0};
-  // Whether nobody else could serve the partition: on a full disk its log is read on, and takes no records until there
-  // is room. Others go offline with their directory. Any thread; empty: none is.
+  // Returns true if no other in-sync replica could serve the partition. On a full disk such a log stays readable and
+  // rejects appends; any other log takes its directory offline. Optional; called from any thread.
   std::function<bool(const TopicPartition&)> is_only_in_sync_replica;
-  mutable std::atomic<bool> full{false};  // there was no room, and people have been told
-  void tell_full(const std::string& why) const;
-  // All its logs are being closed: whoever does that syncs the file system behind them, once, and they do not.
-  std::atomic<bool> synced_together{false};
-  // The directory failed: it goes offline. Any thread.
+  mutable std::atomic<bool> full{false};  // the disk is full, and this has been logged
+  void report_disk_full(const std::string& why) const;
+  // Set during a shutdown that syncs the whole file system once. Logs then skip their own syncs.
+  std::atomic<bool> sync_whole_file_system{false};
+  // Takes the log directory offline. Called from any thread.
   std::function<void(const std::string& why)> on_failure;
-  // Runs a job after a while, on a disk thread. In place when empty (tests).
+  // Runs a job on a disk thread after a delay. If unset (tests), the job runs immediately.
   std::function<void(int64_t delay_ms, std::move_only_function<void()>)> later;
-  // Told before records from `offset` on go from a log in this directory, or all of it (offset 0): what was cleaned
-  // there is not clean any more. An error keeps the log as it is. May be empty.
-  std::function<Status(const std::string& log_dir, const TopicPartition&, Offset offset)> before_cut;
+  // Called before a log is truncated to `offset` or deleted (offset 0), so that the cleaner can lower its checkpoint.
+  // An error cancels the operation. Optional.
+  std::function<Status(const std::string& log_dir, const TopicPartition&, Offset offset)> before_truncation;
 };
 
-// What loading found (recovery.h), or an empty log.
+// The initial state of a Log, as returned by load_log() or create_log() (recovery.h).
 struct LogState {
   std::string dir;
   TopicPartition tp;
@@ -60,17 +63,18 @@ struct LogState {
   std::map<Offset, std::shared_ptr<Segment>> segments;  // at least one
   Offset log_start_offset = 0;
   Offset recovery_point = 0;
-  Offset checkpointed = 0;  // the recovery point that the next start would find
+  Offset checkpointed = 0;  // the recovery point in the checkpoint file
   Offset log_end_offset = 0;
   log_state::EpochCache epochs;
-  bool epochs_changed = false;  // they are not as their file says
+  bool epochs_changed = false;  // `epochs` differs from leader-epoch-checkpoint
   log_state::ProducerStateTable producers;
   Offset last_snapshot_offset = 0;
   SetAsideCounts set_aside;
   bool created = false;       // the directory is new
-  bool names_synced = false;  // the files are those that a clean stop has left
+  bool directory_synced = false;  // the directory is unchanged since a clean shutdown
 };
 
+// Must be owned by a shared_ptr. Thread-safe.
 class Log final : public PartitionLog, public std::enable_shared_from_this<Log> {
  public:
   Log(LogState state, std::shared_ptr<const LogEnvironment> environment, const LogConfig& config);
@@ -115,60 +119,64 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   bool offline() const override { return offline_.load(std::memory_order_acquire); }
   void storage_failed(const Error& error, const char* doing) override;
 
-  // ---- for the manager ----
+  // ---- For LogManager ----
   std::string dir() const;
   Offset recovery_point() const;
-  // flush.ms: flushes when records wait that long.
+  // Flushes the log if it has unflushed records and flush.ms has elapsed.
   Status flush_if_due(Now now);
   Offset first_segment_base() const;
   Status set_topic_id(kafka::Uuid id);  // writes partition.metadata
-  // Segments that the retention rules give up, oldest first. done (may be empty): how many went.
+  // Deletes the oldest segments according to the retention settings. `done` (optional) receives their number.
   void delete_old_segments(Now now, std::move_only_function<void(Result<int>)> done = {});
   void remove_expired_producers(int64_t now_ms);
   void set_producer_expiration(int64_t expiration_ms);
-  // Moves `path`, the directory of a deleted topic's log, into this log's directory (set_aside.h). Returns its new
-  // path.
-  Result<std::string> adopt_stale(const std::string& path, kafka::Uuid stale_id);
-  // Epoch file, if it changed.
+  // Moves `path`, the log of a deleted topic with the same name, into this log's directory (set_aside.h). Returns the
+  // new path.
+  Result<std::string> set_aside_stale_log(const std::string& path, kafka::Uuid stale_id);
+  // Writes leader-epoch-checkpoint if the epoch cache has changed.
   Status write_epochs(bool sync);
-  // ---- for the log cleaner (log_swap.cc) ----
+  // ---- For LogCleaner ----
   bool compacted() const;
-  // What it has to know to choose a log; segments before `cleaned_to` without timestamps. nullopt: not compacted, or
-  // given up.
+  // Returns the summary from which the cleaner chooses a log, or nullopt if the log is not compacted, closed or
+  // offline. Timestamps are omitted for segments below `cleaned_to`.
   std::optional<log_state::CleanableLog> cleanable(Offset cleaned_to) const;
-  // The segments, oldest first, and a number that changes when records are cut off.
+  // A snapshot of the segment list, oldest first, with a counter that changes on every truncation.
   struct View {
     std::vector<std::shared_ptr<Segment>> segments;
-    uint64_t cuts = 0;
+    uint64_t truncation_count = 0;
   };
   View view() const;
-  bool cut_since(const View& view) const;  // or being cut
-  // Otherwise its files may go at any moment.
-  bool has(const Segment& segment) const;
+  bool truncated_since(const View& view) const;  // also true during a truncation
+  // Returns whether the segment is still part of the log. If not, its files may be deleted at any time.
+  bool has_segment(const Segment& segment) const;
   log_state::LastRecords last_records() const;
   std::vector<AbortedEntry> aborted_entries(Offset from, Offset upper_bound) const;
-  // `cleaned`, sealed and synced in files with kCleanedSuffix, takes the place of `old`, neighbours of which none is
-  // active. kCancelled: they are not those of the view any more; the new files are gone then.
-  void replace_segments(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned, uint64_t cuts,
+  // Replaces `old`, a run of adjacent inactive segments, with `cleaned`, whose files are sealed, synced and named with
+  // kCleanedSuffix. If the log has changed since view(), deletes the new files and fails with kCancelled.
+  void replace_segments(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned, uint64_t truncation_count,
                         ChangeDone done);
-  bool gone() const;  // offline, closed or deleted
+  bool is_closed_or_offline() const;  // a deleted log is closed
 
-  // These two are no jobs: they come between two of them, at once, and what is queued is refused afterwards.
-  // flush, producer snapshot, epoch file, trimmed indexes; then nothing may be called but the destructor.
+  // close() and rename_for_deletion() bypass the job queue. They wait only for the running job; queued jobs are
+  // rejected afterwards.
+  //
+  // Flushes the log and writes the producer snapshot, the epoch checkpoint and the indexes. Only the destructor may be
+  // called afterwards.
   Status close();
-  bool unsynced() const;  // close() has to wait for the disk
-  // Renames the directory within its log directory, for deletion: no write, flush or checkpoint is under way then, and
-  // none comes after. Returns the new path.
-  Result<std::string> retire(const std::string& name);
-  // The directory is given up: every call fails from now on. No file is touched.
+  bool unsynced() const;  // whether close() would have to sync
+  // Closes the log and renames its directory to `name` within the log directory. No write, flush or checkpoint runs
+  // during or after the rename. Returns the new path.
+  Result<std::string> rename_for_deletion(const std::string& name);
+  // Makes all later operations fail, because the log directory has failed. Performs no I/O.
   void set_offline();
-  // The log goes on with the files of `copy`, a copy of it in another log directory, and `copy` is left with its own,
-  // closed: only retire() is of use there. A job: nothing else is written meanwhile, so the records that the copy lacks
-  // are added by it. done(false): they are more than rest_max_bytes, or what the copy has is not all of this log.
-  // place(): called when the copy is complete and on its disk; gives its directory the name of a log in use and returns
-  // the path. An error of it leaves both as they were.
-  using Place = std::function<Result<std::string>()>;
-  void exchange_files(std::shared_ptr<Log> copy, int64_t rest_max_bytes, Now now, Place place,
+  // Completes a move between log directories: this log takes over the files of `copy`, the future replica. `copy`
+  // receives the old files and is closed; only rename_for_deletion() may be called on it.
+  // Runs as a job, which first appends the records that `copy` still lacks. done(false) means that they exceed
+  // `rest_max_bytes` or that `copy` has diverged.
+  // `promote` is called when `copy` is complete and flushed. It renames the future directory and returns the new path.
+  // If it fails, the files are not exchanged.
+  using PromoteFuture = std::function<Result<std::string>()>;
+  void replace_with_future(std::shared_ptr<Log> copy, int64_t rest_max_bytes, Now now, PromoteFuture promote,
                       std::move_only_function<void(Result<bool>)> done);
 
  private:
@@ -180,34 +188,29 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
     AppendDone done;
   };
   using Finish = std::move_only_function<void()>;
-  // segment gets the one that was read, from_there_on (may be null) that and all later ones.
+  // Sets `segment` to the segment that was read, and `remaining_segments` (optional) to that one and all later ones.
   Result<LogReadInfo> read_from(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one,
                                 std::shared_ptr<Segment>& segment,
-                                std::vector<std::shared_ptr<Segment>>* from_there_on);
+                                std::vector<std::shared_ptr<Segment>>* remaining_segments);
   Result<TimestampOffset> search_timestamp(int64_t timestamp, std::shared_ptr<Segment>& in);
-  void tell_damage(Segment& segment, const Error& error, uint64_t layout);
-  template <class Look>
-  auto retry_if_segments_changed(Look look);
+  void report_corruption(Segment& segment, const Error& error, uint64_t layout);
+  template <class Lookup>
+  auto retry_if_segments_changed(Lookup lookup);
   struct Change {
-    std::move_only_function<Finish()> run;  // what it returns is called when the writer's role is free again
-    bool many_files = false;                // never on a reactor
+    std::move_only_function<Finish()> run;  // the returned callback is invoked after the job has completed
+    bool many_files = false;  // must not run on a reactor
   };
   using Job = std::variant<LeaderAppend, Change>;
   struct FetchedBatch {
-    BatchInfo info;  // position: in what was fetched
+    BatchInfo info;  // info.position is relative to the fetched bytes
     std::optional<log_state::ProducerBatchInfo> producer;
   };
-  struct Home {  // the log directory that the log lives in
+  struct LogDir {  // the log directory that contains this log
     std::shared_ptr<const LogEnvironment> env;
     log::Logger log;
   };
-  struct Spot {  // a batch boundary: where a sequential reader goes on
-    Offset offset = -1;
-    Offset segment = -1;
-    int64_t position = 0;
-  };
 
-  // done (may be empty) is called with what work() returns.
+  // Builds a job that calls `done` (optional) with the result of work().
   template <class Work, class Done>
   static Change change(Work work, Done done, bool many_files = false) {
     return {[work = std::move(work), done = std::move(done)]() mutable -> Finish {
@@ -217,63 +220,62 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
             },
             many_files};
   }
-  const LogEnvironment& env() const { return *home_.load(std::memory_order_acquire)->env; }
-  const log::Logger& logger() const { return home_.load(std::memory_order_acquire)->log; }
-  void settle_in(const Home& home);  // under mutex_
-  Result<bool> take_files(Log& copy, int64_t rest_max_bytes, Now now, const Place& place);
-  Result<bool> copy_rest(Log& copy, int64_t max_bytes, Now now);
+  const LogEnvironment& env() const { return *log_dir_.load(std::memory_order_acquire)->env; }
+  const log::Logger& logger() const { return log_dir_.load(std::memory_order_acquire)->log; }
+  void set_log_dir(const LogDir& target);  // requires mutex_
+  Result<bool> swap_files_with(Log& copy, int64_t rest_max_bytes, Now now, const PromoteFuture& promote);
+  Result<bool> catch_up_future(Log& copy, int64_t max_bytes, Now now);
   void enqueue(Job job);
   void drain_queue(bool on_disk_thread);
-  bool goes_on();
-  bool hand_over();
-  std::optional<AppendFailure> refused(LeaderEpoch epoch, bool as_leader) const;  // under mutex_
-  Status may_truncate(Offset offset, LeaderEpoch epoch) const;
+  bool has_more_jobs();
+  bool hand_off_to_disk_thread();
+  std::optional<AppendFailure> check_writable(LeaderEpoch epoch, bool as_leader) const;  // requires mutex_
+  Status check_truncation(Offset offset, LeaderEpoch epoch) const;
   Status set_aside_from(Offset offset);
   void review_set_aside(Now now);
   Status truncate(Offset offset);
-  Status past_return(const std::function<Status()>& cut);
-  Status sync_names();
-  Status restart_at(Offset offset);
+  Status run_irreversibly(const std::function<Status()>& truncate_files);
+  Status sync_directory_entries();
+  Status truncate_fully(Offset offset);
   Result<int> delete_by_retention(Now now);
 
-  static std::unexpected<AppendFailure> refuse(kafka::ErrorCode code, std::string message) {
+  static std::unexpected<AppendFailure> reject(kafka::ErrorCode code, std::string message) {
     return std::unexpected(AppendFailure{code, std::move(message), {}});
   }
-  void note_write(std::chrono::steady_clock::duration took) const;
-  struct Wants {
+  void record_write_latency(std::chrono::steady_clock::duration took) const;
+  struct AppendFollowUp {
     bool sync = false;
-    bool disk_thread = false;  // nothing is done yet: a look into the log may take long
+    bool disk_thread = false;  // nothing was written: retry on a disk thread, because the duplicate search may be slow
   };
-  AppendResult write_batch(LeaderAppend& p, Wants& wants, bool on_disk_thread);
-  Status note_aborted(Segment& segment, const log_state::CompletedTxn& txn);  // readers learn of it from the index
-  // Under mutex_: what to answer for a batch that is not to be written.
-  std::optional<AppendResult> judge(const log_state::ProducerBatchInfo& batch, AppendOrigin origin) const;
+  AppendResult write_batch(LeaderAppend& p, AppendFollowUp& follow_up, bool on_disk_thread);
+  // adds the entry that read_committed fetches use
+  Status index_aborted_txn(Segment& segment, const log_state::CompletedTxn& txn);
+  // Returns the result for a duplicate or rejected batch, or nullopt if it may be appended. Requires mutex_.
+  std::optional<AppendResult> validate_producer_state(const log_state::ProducerBatchInfo& batch, AppendOrigin origin) const;
   LogAppendInfo duplicate_of(const log_state::ProducerBatch& known) const;
   AppendResult write_fetched(const Slice& records, LeaderEpoch epoch, Now now);
   std::expected<std::vector<FetchedBatch>, AppendFailure> check_fetched(Bytes records) const;
   Status write_run(std::span<FetchedBatch> run, Bytes bytes, Now now);
-  bool outlives_full_disk() const;
-  AppendResult store_failed(const Error& error, const char* doing);
+  bool stays_online_when_full() const;
+  AppendResult handle_storage_error(const Error& error, const char* doing);
   std::expected<std::shared_ptr<Segment>, Error> roll_if_needed(size_t bytes, int64_t max_timestamp, Offset first,
                                                                 Offset last, int64_t now_ms);
   Status roll(Offset base, int64_t now_ms);
   void snapshot_producers_async(Offset offset);
   Status delete_segments(const std::vector<Offset>& bases, const char* reason);
-  Status discard(std::shared_ptr<Segment> segment, const char* reason);
+  Status delete_segment(std::shared_ptr<Segment> segment, const char* reason);
   void remove_later(std::shared_ptr<Segment> segment, int64_t delay_ms);
-  Status before_cut(Offset offset);
+  Status before_truncation(Offset offset);
   Status swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std::shared_ptr<Segment>& cleaned,
-                 uint64_t cuts);
+                 uint64_t truncation_count);
   Status raise_log_start(Offset offset);
   Result<log_state::ProducerStateTable> producers_before(Offset end);
-  void end_at(Offset offset);  // under mutex_
+  void finish_truncation(Offset offset);  // requires mutex_
   Status flush_to(Offset offset, bool with_active);
   void run_in_background(std::move_only_function<void()> job);
-  void publish_stable_offset();  // under mutex_
-  void note_spot(Spot spot);     // under mutex_
-  std::shared_ptr<Segment> active() const { return segments_.rbegin()->second; }
-  std::optional<int64_t> spot(Offset offset, Offset segment) const;  // under mutex_
-  void layout_changed();                                             // under mutex_
+  void publish_stable_offset();  // requires mutex_
+  const std::shared_ptr<Segment>& active() const;  // requires mutex_ or job_mutex_
+  void layout_changed();  // requires mutex_
   std::vector<std::shared_ptr<Segment>> segment_list() const;
   kafka::ValidationRules rules_for(const LogConfig& config, AppendOrigin origin, int16_t version, Now now) const;
   std::string name() const { return tp_name_; }
@@ -281,23 +283,23 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   const TopicPartition tp_;
   const std::string tp_name_;  // "topic-0"
   FileSystem& fs_;
-  // Homes of before stay, for who still speaks of them: there are as many as log directories.
-  std::list<Home> homes_;  // under mutex_
-  std::atomic<const Home*> home_;
+  // Previous entries are kept, because other threads may still reference them. There is at most one per log directory.
+  std::list<LogDir> log_dirs_;  // guarded by mutex_
+  std::atomic<const LogDir*> log_dir_;
 
   std::atomic<Offset> log_start_;
   std::atomic<Offset> log_end_;
   std::atomic<Offset> high_watermark_;
   std::atomic<Offset> first_unstable_{-1};
   std::atomic<bool> offline_{false};
-  std::atomic<uint64_t> layout_{0};  // changes, under mutex_, when segments go or are cut
+  std::atomic<uint64_t> layout_version_{0};  // incremented under mutex_ when segments are removed or truncated
 
-  HistoryBudget history_budget_;  // under job_mutex_
+  HistoryBudget history_budget_;  // guarded by job_mutex_
 
-  std::mutex job_mutex_;      // held while a job runs, by the writer; before all others
-  mutable std::mutex mutex_;  // what follows; held for short steps, never for a write of records
-  bool working_ = false;      // somebody has the writer's role
-  std::list<Job> jobs_;       // no memory while it is empty
+  std::mutex job_mutex_;  // held by the writer while a job runs; first in the lock order
+  mutable std::mutex mutex_;  // guards the members below; never held while records are written
+  bool writer_active_ = false;  // a thread has the writer role
+  std::list<Job> jobs_;  // a list allocates nothing while it is empty
   std::shared_ptr<const LogConfig> config_;
   int64_t roll_jitter_ms_ = 0;
   std::string dir_;
@@ -305,27 +307,26 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   std::map<Offset, std::shared_ptr<Segment>> segments_;
   log_state::EpochCache epochs_;
   bool epochs_dirty_ = false;
-  bool epoch_begun_ = false;  // the last one has no records yet: it is not worth a write
+  bool epoch_begun_ = false;  // the latest epoch has no records yet, so it need not be checkpointed
   log_state::ProducerStateTable producers_;
   Offset recovery_point_;
-  Offset checkpointed_;  // what the checkpoint may still have as recovery point, though records were cut off below it
+  Offset checkpointed_;  // the checkpoint file may still hold this recovery point after a truncation below it
   Offset last_snapshot_offset_;
   int64_t last_flush_ms_ = 0;
-  uint64_t cuts_ = 0;            // how often records were cut off at its end
-  int64_t active_size_ = 0;      // bytes of the active segment below the log end
-  bool directory_dirty_;         // names in it not synced
-  bool parent_dirty_ = false;    // its own name not synced
-  LeaderEpoch role_epoch_ = -1;  // of the latest order to lead or to follow: changes of older ones came too late
-  bool leads_ = false;
-  bool cutting_ = false;  // the files are ahead of segments_ and the offsets
+  uint64_t truncation_count_ = 0;  // changes on every truncation
+  int64_t active_size_ = 0;  // bytes of the active segment below the log end offset
+  bool directory_dirty_;  // the partition directory needs a sync
+  bool parent_dirty_ = false;  // the parent directory needs a sync
+  LeaderEpoch role_epoch_ = -1;  // epoch of the latest role change; jobs of older epochs are fenced
+  bool is_leader_ = false;
+  bool truncating_ = false;  // the files are being truncated; segments_ and the offsets are stale
   bool closed_ = false;
-  bool moved_ = false;  // renamed for deletion, or about to be
+  bool renamed_for_deletion_ = false;  // or about to be renamed
   SetAsideCounts set_aside_;
-  std::vector<Offset> damage_told_;  // bases of segments
-  std::array<Spot, 16> spots_;
-  size_t next_spot_ = 0;
-  std::mutex flush_mutex_;        // one flush at a time; after job_mutex_, before mutex_
-  std::mutex epochs_file_mutex_;  // after flush_mutex_, before mutex_
+  std::vector<Offset> corruption_reported_;  // base offsets of the segments already reported
+  ReadPositionHints hints_;
+  std::mutex flush_mutex_;  // serializes flushes; lock order: after job_mutex_, before mutex_
+  std::mutex epochs_file_mutex_;  // lock order: after flush_mutex_, before mutex_
 };
 
 }  // namespace kz::storage

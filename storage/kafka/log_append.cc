@@ -1,5 +1,6 @@
-// Log: appending as a leader, and rolling segments. Source: UnifiedLog.append @ 3.4.0. Order of checks: records (before
-// the queue), segment.bytes, roll, producer state, write.
+// ---- Leader appends and segment rolls ----
+// Source: UnifiedLog.append @ 3.4.0. An append validates the records (before it is queued), checks segment.bytes, rolls
+// if necessary, validates the producer state, and then writes.
 #include <algorithm>
 #include <chrono>
 
@@ -31,7 +32,7 @@ kafka::ValidationRules Log::rules_for(const LogConfig& config, AppendOrigin orig
   if (config.compression_type == "uncompressed")
     rules.target_codec = kafka::Codec::kNone;
   else
-    rules.target_codec = kafka::codec_from_name(config.compression_type);  // "producer": none
+    rules.target_codec = kafka::codec_from_name(config.compression_type);  // "producer" gives nullopt
   rules.produce_version = version;
   rules.now_ms = now.wall_ms;
   return rules;
@@ -60,14 +61,14 @@ bool Log::try_append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin or
   return true;
 }
 
-// After one write of more than 5 ms (write-back, a full journal) the directory's appends leave the reactors until 32 in
-// a row were quick.
+// After a write that takes more than 5 ms (write-back, a full journal), appends in this log directory run off the
+// reactors until 32 consecutive writes have been fast.
 void Log::note_write(std::chrono::steady_clock::duration took) const {
   constexpr auto kSlow = std::chrono::milliseconds(5);
-  constexpr int kQuickWritesToCalm = 32;
+  constexpr int kFastWritesRequired = 32;
   auto& left = env().slow_writes_left;
   if (took > kSlow)
-    left.store(kQuickWritesToCalm, std::memory_order_relaxed);
+    left.store(kFastWritesRequired, std::memory_order_relaxed);
   else if (const int n = left.load(std::memory_order_relaxed); n > 0)
     left.store(n - 1, std::memory_order_relaxed);
 }
@@ -82,7 +83,7 @@ LogAppendInfo Log::duplicate_of(const log_state::ProducerBatch& known) const {
   out.first_offset = known.first_offset();
   out.last_offset = known.last_offset;
   out.max_timestamp = known.timestamp;
-  out.log_append_time_ms = known.timestamp;  // Java answers a duplicate with the old batch's timestamp
+  out.log_append_time_ms = known.timestamp;  // like Kafka, return the timestamp of the first append
   out.log_start_offset = log_start_;
   out.log_end_offset = log_end_;
   out.duplicate = true;
@@ -129,17 +130,17 @@ AppendResult Log::write_batch(LeaderAppend& p, Wants& wants, bool on_disk_thread
     if (!info) return refuse(ErrorCode::kInvalidRecord, info.error().what);
     producer = *info;
     std::unique_lock lock(mutex_);
-    auto answer = judge(*producer, p.origin);
-    const auto kept = answer && !*answer ? producers_.kept_after(*producer) : std::nullopt;
+    auto result = judge(*producer, p.origin);
+    const auto kept = result && !*result ? producers_.kept_after(*producer) : std::nullopt;
     lock.unlock();
     if (kept && history_budget_.available(p.now.mono)) {
       wants.disk_thread = !on_disk_thread && env().background;
-      if (wants.disk_thread) return *answer;
+      if (wants.disk_thread) return *result;
       const auto known = find_batch(segment_list(), *producer, kept->first_offset(), history_budget_);
       if (!known) return store_failed(known.error(), "looking for a producer's batch");
-      if (*known) answer = duplicate_of(**known);
+      if (*known) result = duplicate_of(**known);
     }
-    if (answer) return *answer;
+    if (result) return *result;
   }
 
   const auto started = std::chrono::steady_clock::now();
@@ -149,18 +150,18 @@ AppendResult Log::write_batch(LeaderAppend& p, Wants& wants, bool on_disk_thread
     return store_failed(ok.error(), "appending records");
   note_write(std::chrono::steady_clock::now() - started);
   if (env().full.load(std::memory_order_relaxed) && env().full.exchange(false))
-    logger().info("There is room on the disk again");
+    logger().info("Disk space is available again; accepting appends");
 
   LogAppendInfo out;
   std::optional<log_state::CompletedTxn> ended;
   {
     std::lock_guard lock(mutex_);
     active_size_ = (*segment)->size();
-    note_spot({first, (*segment)->base(), active_size_ - static_cast<int64_t>(bytes.size())});
+    hints_.add({first, (*segment)->base(), active_size_ - static_cast<int64_t>(bytes.size())});
     if (producer) ended = producers_.apply(*producer);
     if (ended && !ended->aborted) producers_.complete(*ended);
     producers_.set_end_offset(last + 1);
-    KZ_ASSERT(log_end_ == first && last >= first);  // one writer
+    KZ_ASSERT(log_end_ == first && last >= first);  // there is only one writer
     log_end_.store(last + 1, std::memory_order_release);
     publish_stable_offset();
     out.log_start_offset = log_start_;
@@ -214,16 +215,17 @@ Status Log::roll(Offset base, int64_t now_ms) {
   std::shared_ptr<Segment> old;
   std::string directory;
   int64_t preallocate_bytes = 0;
-  bool trusted = false;
+  bool below_checkpoint = false;
   {
     std::lock_guard lock(mutex_);
     old = active();
-    trusted = base <= checkpointed_;
+    below_checkpoint = base <= checkpointed_;
     directory = dir_;
     preallocate_bytes = preallocation_of(*config_);
   }
   if (old->base() == base) {
-    // Only an empty segment can be rolled onto itself: its indexes are "full" with a tiny segment.index.bytes.
+    // Only an empty segment can roll to its own base offset. That happens when segment.index.bytes is so small that
+    // empty indexes are full.
     return old->size() == 0 ? Status{} : fail(Errc::kInternal, "segment with this base offset exists", base);
   }
   KZ_CHECK(old->seal());
@@ -237,8 +239,8 @@ Status Log::roll(Offset base, int64_t now_ms) {
   }
   logger().info("Rolled new log segment at offset {}", base);
   snapshot_producers_async(base);
-  // Below its recovery point the next start takes segments as they are.
-  if (trusted) return flush_to(base, false);
+  // The next startup skips recovery below the checkpointed recovery point, so flush such a segment now.
+  if (below_checkpoint) return flush_to(base, false);
   run_in_background([self = shared_from_this(), base] { (void)self->flush_to(base, false); });
   return {};
 }

@@ -1,6 +1,7 @@
-// Log: appending what a follower fetched. Source: UnifiedLog.appendAsFollower, Partition.appendRecordsToFollowerOr-
-// FutureReplica @ 3.4.0. Every header is read once and every checksum computed once, all of it before the first change:
-// what is refused leaves no byte behind, or the same bytes would come again behind them with the next fetch.
+// ---- Follower appends ----
+// Source: UnifiedLog.appendAsFollower, Partition.appendRecordsToFollowerOrFutureReplica @ 3.4.0. All headers and CRCs
+// are checked once, before anything is written. A rejected append must leave no bytes in the segment, because the next
+// fetch returns the same records again.
 #include <algorithm>
 
 #include "core/kafka/record/legacy.h"
@@ -27,11 +28,11 @@ std::expected<std::vector<Log::FetchedBatch>, AppendFailure> Log::check_fetched(
     if (!(info->magic == 2 ? kafka::BatchView(*bytes).crc_ok() : kafka::legacy_crc_ok(*bytes)))
       return refuse(ErrorCode::kCorruptMessage,
                     fmt::format("Record is corrupt at offset {} in topic partition {}.", info->base_offset, tp_name_));
-    // A batch of magic 0 or 1 names only its last offset.
+    // A batch of magic 0 or 1 stores only its last offset.
     if (info->last_offset <= previous_last || info->base_offset <= previous_last ||
         info->last_offset < info->base_offset)
       return refuse(ErrorCode::kOffsetOutOfRange,
-                    fmt::format("Out of order offsets found in append to {}: {} behind {}", tp_name_, info->base_offset,
+                    fmt::format("Out of order offsets found in append to {}: {} after {}", tp_name_, info->base_offset,
                                 previous_last));
     FetchedBatch batch{*info, std::nullopt};
     if (info->magic == 2 && kafka::BatchView(*bytes).has_producer_id()) {
@@ -56,11 +57,11 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
   auto checked = check_fetched(records);
   if (!checked) return std::unexpected(std::move(checked.error()));
   std::span<FetchedBatch> batches = *checked;
-  // An answer is sent from the leader's file, which may have been cut and filled again since it was read (KAFKA-18723).
-  // A copy for another log directory has no epoch.
+  // The leader sends a fetch response straight from its file, which may have been truncated and rewritten since the
+  // read (KAFKA-18723). Appends to a future replica have no epoch.
   const auto newer = std::ranges::find_if(batches, [&](const auto& batch) { return batch.info.leader_epoch > epoch; });
   if (epoch >= 0 && newer != batches.end()) {
-    logger().info("The leader of epoch {} sent offset {} of epoch {}: waiting for the controller to tell of that epoch",
+    logger().info("The leader of epoch {} sent offset {} of epoch {}: waiting for a LeaderAndIsr request with that epoch",
                   epoch, newer->info.base_offset, newer->info.leader_epoch);
     return refuse(ErrorCode::kFencedLeaderEpoch, "The leader epoch has changed.");
   }
@@ -69,7 +70,8 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
     out.first_offset = batches.front().info.base_offset;
     out.last_offset = batches.back().info.last_offset;
     if (out.first_offset < log_end_) {
-      // The leader's log start may lie inside a batch, which comes whole: an empty log then begins with that batch.
+      // The leader's log start offset may be inside a batch, which is fetched whole. An empty log then restarts at the
+      // base offset of that batch.
       if (log_start_ != log_end_ || batches.front().info.last_offset < log_end_)
         return refuse(ErrorCode::kOffsetOutOfRange,
                       fmt::format("Unexpected offset in append to {}. First offset {} is less than the next offset {}",
@@ -77,7 +79,7 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
       if (auto ok = restart_at(out.first_offset); !ok) return store_failed(ok.error(), "truncating log");
     }
   }
-  // One write, unless the batches do not fit one segment.
+  // Use a single write, unless the batches do not fit in one segment.
   while (!batches.empty()) {
     const BatchInfo& first = batches.front().info;
     size_t count = 1;
@@ -97,7 +99,7 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
 }
 
 Status Log::write_run(std::span<FetchedBatch> run, Bytes bytes, Now now) {
-  // Of magic 0 and 1 the first offset is not known; a segment that begins with them begins at the log end.
+  // The first offset of a magic 0 or 1 batch is unknown, so a segment rolled for it starts at the log end offset.
   const Offset first = run.front().info.magic == 2 ? run.front().info.base_offset : log_end_.load();
   const Offset end = run.back().info.last_offset + 1;
   int64_t max_timestamp = -1;
@@ -115,7 +117,8 @@ Status Log::write_run(std::span<FetchedBatch> run, Bytes bytes, Now now) {
   KZ_CHECK(segment->append(bytes, infos, index_interval_bytes));
   note_write(std::chrono::steady_clock::now() - started);
 
-  // Nothing of this is visible before the log end moves; the high watermark holds ended transactions back.
+  // None of this is visible until the log end offset advances. Completed transactions stay unstable until the high
+  // watermark passes their markers.
   std::vector<AbortedEntry> aborted;
   {
     std::lock_guard lock(mutex_);

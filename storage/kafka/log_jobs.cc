@@ -1,5 +1,6 @@
-// Log: the one door for its changes. A job waits in the queue or is worked off by the thread that brought it; no thread
-// ever waits for the writer's role, which may rest in the queue of a disk thread.
+// ---- The job queue ----
+// A thread that submits a job either becomes the writer or leaves the job in the queue. It never blocks for the writer
+// role, because that role may be waiting in a disk thread's queue.
 #include <list>
 #include <utility>
 
@@ -8,8 +9,8 @@
 namespace kz::storage {
 
 namespace {
-// A reactor has connections of its own: when others bring jobs without end, a disk thread goes on after these.
-constexpr int kJobsInTurn = 64;
+// A reactor must also serve its own connections, so it hands the queue to a disk thread after this many jobs.
+constexpr int kReactorJobsMax = 64;
 }  // namespace
 
 void Log::enqueue(Job job) {
@@ -26,23 +27,24 @@ void Log::enqueue(Job job) {
   drain_queue(false);
 }
 
-// After a job: whether the role is kept for the next one.
+// Called after each job. Releases the writer role and returns false if the queue is empty.
 bool Log::goes_on() {
   std::lock_guard lock(mutex_);
   working_ = !jobs_.empty();
   return working_;
 }
 
-// The writer's role goes to a disk thread, unless they have too much to do.
+// Passes the writer role to a disk thread. Returns false if the pool rejects the job.
 bool Log::hand_over() {
   return env().background([self = shared_from_this()] { self->drain_queue(true); });
 }
 
-// With the writer's role. The answers come after it was given back, so that whoever they wake finds the log idle.
+// Requires the writer role. The last job's callback runs after the role is released, so that a thread that it wakes
+// finds the log idle.
 void Log::drain_queue(bool on_disk_thread) {
   int jobs = 0;
   for (bool more = true; more;) {
-    if (!on_disk_thread && ++jobs > kJobsInTurn && env().background) {
+    if (!on_disk_thread && ++jobs > kReactorJobsMax && env().background) {
       if (hand_over()) return;
       jobs = 0;
     }
@@ -56,7 +58,7 @@ void Log::drain_queue(bool on_disk_thread) {
     }
     if (job.empty()) {
       if (hand_over()) return;
-      on_disk_thread = true;  // the disk is far behind: here rather than not at all
+      on_disk_thread = true;  // the pool is saturated, so run the job inline
       continue;
     }
     if (auto* append = std::get_if<LeaderAppend>(&job.front())) {
@@ -96,12 +98,12 @@ void Log::drain_queue(bool on_disk_thread) {
   }
 }
 
-// Fenced or closed: why a change may not happen any more.
+// Returns an error if the log is offline or closed, or if the job is fenced by a newer role.
 std::optional<AppendFailure> Log::refused(LeaderEpoch epoch, bool as_leader) const {
   using kafka::ErrorCode;
   if (offline()) return AppendFailure{ErrorCode::kKafkaStorageError, "The log directory is offline.", {}};
   if (closed_) return AppendFailure{ErrorCode::kNotLeaderOrFollower, "The log is closed.", {}};
-  // Begun before the replica's role changed: a client asks again, and its batch goes under the new epoch.
+  // A job submitted before a role change is rejected. The client retries, and its batch is appended in the new epoch.
   if (epoch < 0 || epoch > role_epoch_ || (epoch == role_epoch_ && as_leader == leads_)) return std::nullopt;
   return AppendFailure{
       as_leader ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kFencedLeaderEpoch, "The leader epoch has changed.", {}};

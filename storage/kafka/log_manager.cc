@@ -20,7 +20,7 @@ LogManager::LogManager(FileSystem& fs, LogManagerOptions options)
       rng_(options_.seed) {}
 
 LogManager::~LogManager() {
-  drain();  // jobs use the maps and each other's directories
+  drain();  // running jobs access the maps and other directories
 }
 
 int64_t LogManager::wall_ms() const {
@@ -29,24 +29,11 @@ int64_t LogManager::wall_ms() const {
       .count();
 }
 
-void LogManager::later(int64_t delay_ms, std::move_only_function<void()> job) {
-  std::lock_guard lock(due_mutex_);
-  due_.push_back({saturating_add(wall_ms(), delay_ms), std::move(job)});
+void LogManager::schedule_after(int64_t delay_ms, std::move_only_function<void()> job) {
+delayed_deletions_.add(saturating_add(wall_ms(), delay_ms), std::move(job));
 }
 
-void LogManager::remove_due(int64_t wall_ms) {
-  for (;;) {
-    std::move_only_function<void()> job;
-    {
-      std::lock_guard lock(due_mutex_);
-      const auto it = std::find_if(due_.begin(), due_.end(), [&](const Due& d) { return d.wall_ms <= wall_ms; });
-      if (it == due_.end()) return;
-      job = std::move(it->job);
-      due_.erase(it);
-    }
-    job();
-  }
-}
+void LogManager::remove_due(int64_t wall_ms) { delayed_deletions_.run_due(wall_ms); }
 
 bool LogManager::submit(DiskPool& pool, DiskPool::Job job) {
   std::lock_guard lock(submit_mutex_);
@@ -56,23 +43,23 @@ bool LogManager::submit(DiskPool& pool, DiskPool::Job job) {
 void LogManager::make_environment(Directory& directory, int sync_threads) {
   if (options_.background) {
     directory.pool = std::make_unique<DiskPool>("kafka-log-sync", static_cast<size_t>(sync_threads));
-    directory.slow_lane = std::make_unique<DiskPool>("kafka-log-write", 1);
+    directory.slow_append_pool = std::make_unique<DiskPool>("kafka-log-write", 1);
   }
   auto environment = std::make_shared<LogEnvironment>();
   environment->fs = &fs_;
   if (directory.pool) {
     DiskPool* pool = directory.pool.get();
-    DiskPool* lane = directory.slow_lane.get();
-    environment->slow_lane = [this, lane](DiskPool::Job job) { return submit(*lane, std::move(job)); };
+    DiskPool* append_threads = directory.slow_append_pool.get();
+    environment->slow_append_pool = [this, append_threads](DiskPool::Job job) { return submit(*append_threads, std::move(job)); };
     environment->background = [this, pool](DiskPool::Job job) { return submit(*pool, std::move(job)); };
   }
   environment->on_failure = [this, &directory](const std::string& why) { directory_failed(directory, why); };
   environment->is_only_in_sync_replica = [this](const TopicPartition& tp) { return is_only_in_sync_replica && is_only_in_sync_replica(tp); };
-  environment->later = [this](int64_t delay_ms, std::move_only_function<void()> job) {
-    later(delay_ms, std::move(job));
+  environment->schedule_after = [this](int64_t delay_ms, std::move_only_function<void()> job) {
+    schedule_after(delay_ms, std::move(job));
   };
-  environment->before_cut = [this](const std::string& log_dir, const TopicPartition& tp, Offset offset) {
-    return before_cut ? before_cut(log_dir, tp, offset) : Status{};
+  environment->before_truncation = [this](const std::string& log_dir, const TopicPartition& tp, Offset offset) {
+    return before_truncation ? before_truncation(log_dir, tp, offset) : Status{};
   };
   directory.environment = std::move(environment);
 }
@@ -92,7 +79,7 @@ Result<std::shared_ptr<PartitionLog>> LogManager::get_or_create(const TopicParti
     if (!topic_id.is_zero() && log->topic_id().is_zero()) KZ_CHECK(log->set_topic_id(topic_id));
     return log;
   }
-  // The partition may live in a directory that is offline: an empty log in its place would lose it.
+  // The partition's log may be in an offline directory. Creating an empty log in its place would lose the data.
   Directory* best = nullptr;
   size_t fewest = SIZE_MAX;
   for (auto& d : directories_) {
@@ -108,21 +95,21 @@ Result<std::shared_ptr<PartitionLog>> LogManager::get_or_create(const TopicParti
   if (best == nullptr) return fail(Errc::kIo, "no log directory is online");
   {
     std::lock_guard lock(mutex_);
-    if (const auto wish = wishes_.find(tp); wish != wishes_.end())
-      if (Directory* const wanted = online(wish->second)) best = wanted;
+    if (const auto preferred = preferred_dirs_.find(tp); preferred != preferred_dirs_.end())
+      if (Directory* const wanted = online(preferred->second)) best = wanted;
   }
   KZ_TRY(Entry created, create(*best, partition_directory(tp), tp, config, topic_id));
   std::lock_guard lock(mutex_);
-  wishes_.erase(tp);
+  preferred_dirs_.erase(tp);
   logs_.emplace(tp, created);
   return created.log;
 }
 
-// Counts it as one of the directory's, but puts it into no map.
+// Creates a log and adds it to the directory's log count. The caller inserts it into logs_ or futures_.
 Result<LogManager::Entry> LogManager::create(Directory& directory, const std::string& name, const TopicPartition& tp,
                                              const LogConfig& config, kafka::Uuid topic_id) {
   if (name.size() > kNameBytesMax)
-    return fail(Errc::kTooLarge, "its directory's name (255 bytes; take a shorter topic name) is", std::ssize(name));
+    return fail(Errc::kTooLarge, "partition directory name (limit 255 bytes; use a shorter topic name) is", std::ssize(name));
   const std::string path = directory.path + "/" + name;
   auto state = create_log(fs_, path, tp, wall_ms(), producer_expiration_ms_, preallocation_of(config));
   if (!state) {
@@ -152,33 +139,34 @@ LogManager::Entry LogManager::take(Entries& from, const TopicPartition& tp) {
   return std::move(node.mapped());
 }
 
-LogManager::Entry LogManager::unlist(const TopicPartition& tp) {
+LogManager::Entry LogManager::remove_from_maps(const TopicPartition& tp) {
   Entry entry;
   Entry future;
   {
     std::lock_guard lock(mutex_);
     entry = take(logs_, tp);
     future = take(futures_, tp);
-    wishes_.erase(tp);
+    preferred_dirs_.erase(tp);
   }
-  // A new log of this name would be taken for one that lost its records, after a crash, if the checkpoint still had it
-  // begin where this one does.
+  // Remove the log start offset from the checkpoint. Otherwise, after a crash, a new log with this name would appear to
+  // have lost its records.
   if (entry.log && entry.log->log_start_offset() > entry.log->first_segment_base())
     checkpoint(*entry.directory, CheckpointKind::kLogStarts);
-  if (future.log) (void)retire(future);  // first: alone it would take the place of the other at the next start
+  // Delete the future replica first. If only it remained after a crash, the next startup would promote it.
+  if (future.log) (void)schedule_deletion(future);
   return entry;
 }
 
 Status LogManager::remove(const TopicPartition& tp) {
   std::lock_guard one_at_a_time(create_mutex_);
-  const Entry entry = unlist(tp);
-  return entry.log ? retire(entry) : fail(Errc::kNotFound, "log");
+  const Entry entry = remove_from_maps(tp);
+  return entry.log ? schedule_deletion(entry) : fail(Errc::kNotFound, "log");
 }
 
 // A crash between the two renames deletes the old log instead of keeping it; its topic was deleted anyway.
 Result<std::shared_ptr<PartitionLog>> LogManager::replace_stale(const TopicPartition& tp, kafka::Uuid topic_id) {
   std::lock_guard one_at_a_time(create_mutex_);
-  const Entry stale = unlist(tp);
+  const Entry stale = remove_from_maps(tp);
   if (!stale.log) return fail(Errc::kNotFound, "log");
   KZ_TRY(const std::string renamed, rename_for_deletion(stale));
   checkpoint(*stale.directory);  // the old log's offsets must not be applied to the new one after a crash
@@ -188,7 +176,7 @@ Result<std::shared_ptr<PartitionLog>> LogManager::replace_stale(const TopicParti
     logs_.emplace(tp, created);
   }
   (void)fs_.set_modified(renamed, wall_ms());  // its retention starts now
-  const auto saved = created.log->adopt_stale(renamed, stale.log->topic_id());
+  const auto saved = created.log->set_aside_stale_log(renamed, stale.log->topic_id());
   log_.warn("The log of {} belonged to a deleted topic of the same name (topic id {}, now {}). It was moved to {}",
             partition_directory(tp), stale.log->topic_id().to_string(), topic_id.to_string(), saved.value_or(renamed));
   return created.log;
@@ -198,17 +186,17 @@ Result<std::string> LogManager::rename_for_deletion(const Entry& entry) {
   std::string name;
   {
     std::lock_guard lock(mutex_);
-    name = delete_directory(entry.log->topic_partition(), rng_);
+    name = deleted_directory_name(entry.log->topic_partition(), rng_);
   }
-  return entry.log->retire(name);
+  return entry.log->schedule_deletion(name);
 }
 
-Status LogManager::retire(const Entry& entry) {
+Status LogManager::schedule_deletion(const Entry& entry) {
   if (entry.directory->offline) return {};
   const TopicPartition& tp = entry.log->topic_partition();
   KZ_TRY(const std::string to, rename_for_deletion(entry));
   log_.info("Log for partition {} is renamed to {} and is scheduled for deletion", partition_directory(tp), to);
-  later(entry.log->config().file_delete_delay_ms, [this, to] {
+  schedule_after(entry.log->config().file_delete_delay_ms, [this, to] {
     if (auto ok = fs_.remove_tree(to); !ok) log_.warn("Cannot remove {}: {}", to, ok.error().what);
   });
   return {};
@@ -273,7 +261,7 @@ void LogManager::directory_failed(Directory& directory, const std::string& why) 
   log_.error("Stopping serving logs in dir {}: {}", directory.path, why);
   for (const auto& log : logs_of(directory)) log->set_offline();
   {
-    // What moved there stays where it is.
+    // Cancel the moves to this directory. The current replicas stay where they are.
     std::lock_guard lock(mutex_);
     std::erase_if(futures_, [&](const auto& future) { return future.second.directory == &directory; });
   }
@@ -281,16 +269,16 @@ void LogManager::directory_failed(Directory& directory, const std::string& why) 
 }
 
 void LogManager::failed(Directory& directory, const Error& error, const std::string& why) {
-  if (!is_shortage(error)) return directory_failed(directory, why);
-  if (error.code == Errc::kDiskFull) return directory.environment->tell_full(why);
-  log_.warn("{}; it will be tried again", why);
+  if (!is_resource_exhausted(error)) return directory_failed(directory, why);
+  if (error.code == Errc::kDiskFull) return directory.environment->report_disk_full(why);
+  log_.warn("{}; will retry", why);
 }
 
 void LogManager::enforce_retention(Now now) {
   remove_due(now.wall_ms);
   for (const auto& [log, directory] : logs()) {
     if (directory->offline) continue;
-    // A failure has taken the directory offline already.
+    // Errors can be ignored here, because the log has already reported them.
     (void)log->delete_old_segments(now);
   }
 }
@@ -322,7 +310,7 @@ Status LogManager::write_checkpoints(Directory& d, CheckpointKind kind) {
     if (due(CheckpointKind::kLogStarts) && log->log_start_offset() > log->first_segment_base())
       log_starts[tp] = log->log_start_offset();
     if (due(CheckpointKind::kHighWatermarks)) high_watermarks[tp] = log->high_watermark();
-    // Not more often: what lies behind the recovery point is found again in the records.
+    // Writing epochs only with the recovery point is enough: recovery rebuilds later epochs from the batches.
     if (due(CheckpointKind::kRecoveryPoints)) KZ_CHECK(log->write_epochs(false));
   }
   bool changed = false;
@@ -355,7 +343,7 @@ void LogManager::write_checkpoints(CheckpointKind kind) {
 std::vector<const DiskPool*> LogManager::pools() const {
   std::vector<const DiskPool*> out;
   for (const auto& d : directories_) {
-    if (d->pool) out.insert(out.end(), {d->pool.get(), d->slow_lane.get()});
+    if (d->pool) out.insert(out.end(), {d->pool.get(), d->slow_append_pool.get()});
   }
   return out;
 }
@@ -366,12 +354,12 @@ void LogManager::drain() {
     draining_ = true;
   }
   for (auto& d : directories_) {
-    if (d->slow_lane) d->slow_lane->drain();
+    if (d->slow_append_pool) d->slow_append_pool->drain();
     if (d->pool) d->pool->drain();
   }
 }
 
-// Every sync costs a turn of the disk: beyond so many logs it is quicker to have it write all that there is.
+// Above this number of unsynced logs, one syncfs() is faster than syncing each log.
 constexpr std::ptrdiff_t kSingleSyncsMax = 32;
 
 void LogManager::shutdown() {
@@ -383,15 +371,15 @@ void LogManager::shutdown() {
     const auto logs = logs_of(*d);
     const bool together =
         std::ranges::count_if(logs, [](const auto& log) { return log->unsynced(); }) > kSingleSyncsMax;
-    d->environment->synced_together = together;
+    d->environment->sync_whole_file_system = together;
     for (const auto& log : logs) {
       if (auto ok = log->close(); !ok) clean = false;
     }
-    // Recovery points must not say more than the disk has.
+    // The recovery points must not be ahead of the durable data.
     const bool synced = !together || fs_.sync_file_system(d->path);
     if (!synced || !write_checkpoints(*d, CheckpointKind::kAll)) clean = false;
     if (!clean || d->offline) {
-      log_.warn("Log directory {} was not closed cleanly; the next start recovers it", d->path);
+      log_.warn("Log directory {} was not closed cleanly; it will be recovered at the next startup", d->path);
       continue;
     }
     auto marker = fs_.open(d->path + "/" + kCleanShutdownName, OpenMode::kCreate);

@@ -1,5 +1,5 @@
-// LogManager: the start: directories locked, checkpoints read, every log opened. Source: LogManager.scala,
-// createAndValidateLogDirs, loadLogs @ 3.4.0.
+// ---- Startup ----
+// Source: createAndValidateLogDirs and loadLogs in LogManager.scala @ 3.4.0.
 #include <algorithm>
 #include <cstdlib>
 #include <set>
@@ -16,11 +16,12 @@ namespace {
 
 constexpr int64_t kLoadProgressMs = 5000;
 
-// Recovery reads much, and who has named a number may know the disk. After a clean stop a log is a few small files.
+// Recovery is I/O-heavy, so an explicit thread count is respected. After a clean shutdown only a few small files are
+// read per log, so more threads may be used.
 size_t loading_threads(const LogThreads& threads, bool clean) {
-  const auto named =
+  const auto configured =
       static_cast<size_t>(clamp_config(kDiskThreadsMax, "num.recovery.threads.per.data.dir", threads.recovery));
-  return named > 0 && !clean ? named : std::max<size_t>(named, std::clamp(threads.cores, 1u, 8u));
+  return configured > 0 && !clean ? configured : std::max<size_t>(configured, std::clamp(threads.cores, 1u, 8u));
 }
 
 }  // namespace
@@ -37,7 +38,7 @@ std::expected<void, std::string> LogManager::open() {
     if (!fs_.exists(path)) {
       log_.info("Log directory {} not found, creating it.", path);
       ok = fs_.create_directories(path);
-      if (ok) (void)fs_.sync_directory(parent_directory(path));  // which people may have closed to readers
+      if (ok) (void)fs_.sync_directory(parent_directory(path));  // the parent may not be readable
     }
     if (ok) {
       auto lock = fs_.lock(path + "/" + kLockName);
@@ -46,22 +47,22 @@ std::expected<void, std::string> LogManager::open() {
       else if (lock.error().code == Errc::kLocked)
         return std::unexpected(
             fmt::format("Failed to acquire lock on file .lock in {}. A Kafka instance in another "
-                        "process or thread is using this directory. Stop it, or give this broker log.dirs of its own",
+                        "process or thread is using this directory. Stop it, or give this broker different log.dirs",
                         path));
       else
         ok = std::unexpected(lock.error());
     }
-    std::string culprit = path;
+    std::string failed_path = path;
     if (ok) {
-      // Nobody could tell whose logs these are.
-      culprit += std::string("/") + kMetaPropertiesName;
-      if (const auto meta = fs_.read_file(culprit); !meta && meta.error().code != Errc::kNotFound)
+      // If meta.properties is unreadable, the owner of these logs cannot be verified.
+      failed_path += std::string("/") + kMetaPropertiesName;
+      if (const auto meta = fs_.read_file(failed_path); !meta && meta.error().code != Errc::kNotFound)
         ok = std::unexpected(meta.error());
     }
     if (!ok) {
-      log_.error("Failed to create or validate data directory {}: {} ({})", culprit, error_text(ok.error()),
+      log_.error("Failed to create or validate data directory {}: {} ({})", failed_path, error_text(ok.error()),
                  ok.error().what);
-      reasons += fmt::format("{}{}: {}", reasons.empty() ? "" : ", ", culprit, error_text(ok.error()));
+      reasons += fmt::format("{}{}: {}", reasons.empty() ? "" : ", ", failed_path, error_text(ok.error()));
       directory->offline = true;
     } else {
       ++usable;
@@ -73,7 +74,7 @@ std::expected<void, std::string> LogManager::open() {
     for (const auto& path : options_.dirs) list += (list.empty() ? "" : ", ") + path;
     return std::unexpected(
         fmt::format("Shutdown broker because none of the specified log dirs from {} can be created or validated ({}). "
-                    "log.dirs names directories that the broker's user may write to",
+                    "Set log.dirs to directories that the broker's user can write to",
                     list, reasons));
   }
   return {};
@@ -91,7 +92,7 @@ LogConfig LogManager::config_for(const std::string& topic) const {
 std::expected<void, std::string> LogManager::load(const LogThreads& threads) {
   for (auto& d : directories_) make_environment(*d, threads.sync);
   was_clean_ = true;
-  promote_futures();
+  promote_orphaned_futures();
   for (auto& d : directories_) {
     if (d->offline) continue;
     if (auto ok = load_directory(*d, threads); !ok) return ok;
@@ -100,7 +101,7 @@ std::expected<void, std::string> LogManager::load(const LogThreads& threads) {
   if (std::all_of(directories_.begin(), directories_.end(), [](const auto& d) { return d->offline.load(); }))
     return std::unexpected(std::string("Shutdown broker because all log dirs have failed"));
   std::erase_if(vanished_, [this](const TopicPartition& tp) { return logs_.contains(tp); });
-  return settle_doubles();
+  return resolve_duplicates();
 }
 
 void LogManager::load_failed(Directory& d, const Error& error, std::string_view doing) {
@@ -108,7 +109,7 @@ void LogManager::load_failed(Directory& d, const Error& error, std::string_view 
                                   error.detail));
 }
 
-Result<std::vector<LogManager::FoundLog>> LogManager::logs_among(const Directory& d, std::vector<std::string> names) {
+Result<std::vector<LogManager::FoundLog>> LogManager::find_logs(const Directory& d, std::vector<std::string> names) {
   std::vector<FoundLog> out;
   std::sort(names.begin(), names.end());
   for (const auto& name : names) {
@@ -116,7 +117,7 @@ Result<std::vector<LogManager::FoundLog>> LogManager::logs_among(const Directory
     if (!info && info.error().code != Errc::kNotFound) return std::unexpected(info.error());
     if (!info || !info->directory) continue;
     if (name.ends_with(kDeleteDirectorySuffix)) {
-      later(config_for({}).file_delete_delay_ms, [this, path = d.path + "/" + name] {
+      schedule_after(config_for({}).file_delete_delay_ms, [this, path = d.path + "/" + name] {
         if (auto ok = fs_.remove_tree(path); !ok) log_.warn("Cannot remove {}: {}", path, ok.error().what);
       });
       continue;
@@ -137,13 +138,13 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
     load_failed(d, e, doing);
     return {};
   };
-  // Gone before anything changes, durably: a crash from here on must be seen as one.
+  // Remove the marker durably before anything else changes, so that a crash from here on triggers recovery.
   const Status unmarked = fs_.remove(d.path + "/" + kCleanShutdownName);
   if (!unmarked && unmarked.error().code != Errc::kNotFound)
     return failed(unmarked.error(), "removing the clean shutdown marker");
   d.clean = unmarked.has_value();
-  // Also without a marker: names that a killed process made or removed here count from now on.
-  if (auto ok = fs_.sync_directory(d.path); !ok && (d.clean || !is_shortage(ok.error())))
+  // Sync even if there was no marker, to make the directory changes of a killed process durable.
+  if (auto ok = fs_.sync_directory(d.path); !ok && (d.clean || !is_resource_exhausted(ok.error())))
     return failed(ok.error(), "removing the clean shutdown marker");
   auto names = fs_.list(d.path);
   if (!names) return failed(names.error(), "listing");
@@ -154,7 +155,7 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
   const auto high_watermarks = read_checkpoint(fs_, d.path, kHighWatermarkCheckpoint);
   if (!high_watermarks) return failed(high_watermarks.error(), "reading checkpoints");
 
-  const auto found = logs_among(d, std::move(*names));
+  const auto found = find_logs(d, std::move(*names));
   if (!found) return failed(found.error(), "listing");
   for (const auto* checkpoint : {&*recovery_points, &*high_watermarks}) {
     for (const auto& [tp, offset] : *checkpoint) vanished_.insert(tp);  // load() removes those that are found
@@ -169,7 +170,7 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
   std::mutex result_mutex;
   std::optional<Error> first_error;
   size_t loaded = 0;
-  int64_t told_ms = wall_ms();
+  int64_t reported_ms = wall_ms();
   const auto run = [&](const FoundLog& job) {
     auto log = load_one(d, job.name, job.tp, *recovery_points, *log_starts, *high_watermarks);
     std::lock_guard lock(result_mutex);
@@ -177,15 +178,15 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
       if (!first_error) first_error = log.error();
       return;
     }
-    const int64_t now_ms = wall_ms();  // which may be set back
-    if (++loaded == jobs.size() || std::abs(now_ms - told_ms) >= kLoadProgressMs) {
-      told_ms = now_ms;
+    const int64_t now_ms = wall_ms();  // the wall clock may step backward
+    if (++loaded == jobs.size() || std::abs(now_ms - reported_ms) >= kLoadProgressMs) {
+      reported_ms = now_ms;
       log_.info("Loaded {} of {} logs in {}", loaded, jobs.size(), d.path);
     }
     std::lock_guard map_lock(mutex_);
     ++d.log_count;
     const Entry entry{*log, &d};
-    if (!(job.is_future ? futures_ : logs_).emplace(job.tp, entry).second) doubles_.push_back({entry, job.is_future});
+    if (!(job.is_future ? futures_ : logs_).emplace(job.tp, entry).second) duplicates_.push_back({entry, job.is_future});
   };
   const size_t loaders = std::min(loading_threads(threads, d.clean), jobs.size());
   if (loaders <= 1 || !options_.background) {

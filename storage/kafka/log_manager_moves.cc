@@ -1,8 +1,10 @@
-// LogManager: logs that move between log directories. Source: LogManager.scala, ReplicaManager.alterReplicaLogDirs @
-// 3.4.0; KIP-113.
-//
-// On disk a move is: T-P/ in the one directory, T-P.<id>-future/ in the other; then T-P/ in both, with the same records
-// and `moving` in the old one; then T-P.<id>-delete/ and T-P/. Apache's broker goes on with the first and the last. In
+// ---- Moving logs between log directories (KIP-113) ----
+// Source: LogManager.scala, ReplicaManager.alterReplicaLogDirs @ 3.4.0. A move has three states on disk:
+// 1. T-P/ in the source directory and T-P.<id>-future/ in the destination.
+// 2. T-P/ in both, with the same records. The source contains the file `moving`.
+// 3. T-P.<id>-delete/ in the source and T-P/ in the destination.
+// Apache Kafka can start from states 1 and 3, and in state 2 requires the operator to delete one directory. load()
+// resolves state 2 automatically.
 // between it asks the administrator which of the two to delete; load() finds out by itself.
 #include <algorithm>
 #include <map>
@@ -17,7 +19,7 @@ namespace kz::storage {
 
 namespace {
 
-// Whether a log has all records of another one that the same partition left.
+// Returns whether `log` contains every record of `other`, another log of the same partition.
 bool covers(const Log& log, const Log& other) {
   const kafka::Uuid id = log.topic_id();
   const kafka::Uuid other_id = other.topic_id();
@@ -46,37 +48,37 @@ Status LogManager::move_to(const TopicPartition& tp, const std::string& director
   std::lock_guard one_at_a_time(create_mutex_);
   Directory* const to = online(directory);
   if (to == nullptr) return fail(Errc::kIo, "the log directory is offline");
-  Entry now;
-  Entry other;  // a move to somewhere else
+  Entry current;
+  Entry other;  // an earlier move to a different directory
   bool moves = false;
   std::string name;
   {
     std::lock_guard lock(mutex_);
-    name = future_directory(tp, rng_);
+    name = future_directory_name(tp, rng_);
     if (name.size() > kNameBytesMax) return fail(Errc::kOutOfRange, "the topic's name is too long to move its logs");
     if (const auto it = futures_.find(tp); it != futures_.end()) {
       moves = it->second.directory == to;
       if (!moves) other = take(futures_, tp);
     }
     if (const auto it = logs_.find(tp); it != logs_.end())
-      now = it->second;
+      current = it->second;
     else
-      wishes_[tp] = directory;
+      preferred_dirs_[tp] = directory;
   }
   if (other.log) {
-    log_.info("Partition {} does not move to {} any more", partition_directory(tp), other.directory->path);
-    (void)retire(other);  // a failure is its directory's
+    log_.info("Canceled the move of partition {} to {}", partition_directory(tp), other.directory->path);
+    (void)schedule_deletion(other);  // errors are handled as failures of its directory
   }
-  if (!now.log) return fail(Errc::kNotFound, "log");
-  if (now.directory == to || moves) return {};
-  // A directory that is offline may have a future log of this partition as well.
-  if (!all_online()) return fail(Errc::kIo, "logs do not move while a log directory is offline");
+  if (!current.log) return fail(Errc::kNotFound, "log");
+  if (current.directory == to || moves) return {};
+  // An offline directory may also contain a future replica of this partition.
+  if (!all_online()) return fail(Errc::kIo, "cannot move a log while a log directory is offline");
   if (const std::string path = to->path + "/" + partition_directory(tp); fs_.exists(path)) {
-    log_.error("Partition {} cannot move: {} is in the way. Remove it, unless it is needed", partition_directory(tp),
+    log_.error("Cannot move partition {}: {} already exists. Remove it if it is not needed", partition_directory(tp),
                path);
-    return fail(Errc::kIo, "a directory is in the way");
+    return fail(Errc::kIo, "the destination directory already exists");
   }
-  KZ_TRY(Entry future, create(*to, name, tp, now.log->config(), now.log->topic_id()));
+  KZ_TRY(Entry future, create(*to, name, tp, current.log->config(), current.log->topic_id()));
   std::lock_guard lock(mutex_);
   futures_.emplace(tp, std::move(future));
   return {};
@@ -84,61 +86,61 @@ Status LogManager::move_to(const TopicPartition& tp, const std::string& director
 
 void LogManager::complete_move(const TopicPartition& tp, int64_t rest_max_bytes,
                           std::move_only_function<void(Result<bool>)> done) {
-  Entry now;
+  Entry current;
   Entry future;
   {
     std::lock_guard lock(mutex_);
-    if (const auto it = logs_.find(tp); it != logs_.end()) now = it->second;
+    if (const auto it = logs_.find(tp); it != logs_.end()) current = it->second;
     if (const auto it = futures_.find(tp); it != futures_.end()) future = it->second;
   }
-  if (!now.log || !future.log) return done(fail(Errc::kNotFound, "a log that moves"));
-  // What takes long comes before others have to wait for it.
+  if (!current.log || !future.log) return done(fail(Errc::kNotFound, "current or future replica"));
+  // Do the slow flush now, before the final step blocks appends.
   if (auto ok = future.log->flush(); !ok) return done(std::unexpected(ok.error()));
-  const std::string old = now.log->dir();
-  // It only says which of two equal ones was wanted: a full disk may do without.
+  const std::string old = current.log->dir();
+  // The marker only breaks the tie between two identical logs, so failing to create it (full disk) is harmless.
   if (fs_.open(old + "/" + kMovingName, OpenMode::kCreate)) (void)fs_.sync_directory(old);
   checkpoint(*future.directory);
-  auto place = [this, tp, now, future] { return settle(tp, now, future); };
-  auto finish = [this, tp, now, future, done = std::move(done)](Result<bool> moved) mutable {
-    if (moved && *moved) {
+  auto promote = [this, tp, current, future] { return promote_future(tp, current, future); };
+  auto finish = [this, tp, current, future, done = std::move(done)](Result<bool> replaced) mutable {
+    if (replaced && *replaced) {
       log_.info("The current replica is successfully replaced with the future replica for {}", partition_directory(tp));
-      (void)retire({future.log, now.directory});  // which has the old files
-      checkpoint(*now.directory);
+      (void)schedule_deletion({future.log, current.directory});  // future.log now holds the old files
+      checkpoint(*current.directory);
       checkpoint(*future.directory);
     }
-    done(moved);
+    done(replaced);
   };
-  now.log->exchange_files(future.log, rest_max_bytes, {{}, wall_ms()}, std::move(place), std::move(finish));
+  current.log->replace_with_future(future.log, rest_max_bytes, {{}, wall_ms()}, std::move(promote), std::move(finish));
 }
 
-// The maps first: whoever ends the move later finds it done, and a failure of the new directory is the log's from now
-// on.
-Result<std::string> LogManager::settle(const TopicPartition& tp, const Entry& now, const Entry& future) {
+// Renames the future directory to its final name. The maps are updated first, so that a concurrent call sees the move
+// as complete and a failure of the destination directory takes this log offline.
+Result<std::string> LogManager::promote_future(const TopicPartition& tp, const Entry& current, const Entry& future) {
   {
     std::lock_guard lock(mutex_);
-    // The new directory may be closed already, and marked as clean.
-    if (draining_) return fail(Errc::kCancelled, "the broker stops");
+    // The destination may already be closed and marked as cleanly shut down.
+    if (draining_) return fail(Errc::kCancelled, "the broker is shutting down");
     const auto log = logs_.find(tp);
     const auto copy = futures_.find(tp);
-    if (log == logs_.end() || log->second.log != now.log || copy == futures_.end() || copy->second.log != future.log)
-      return fail(Errc::kCancelled, "the log does not move any more");
+    if (log == logs_.end() || log->second.log != current.log || copy == futures_.end() || copy->second.log != future.log)
+      return fail(Errc::kCancelled, "the move was canceled");
     futures_.erase(copy);
     log->second.directory = future.directory;
-    --now.directory->log_count;
+    --current.directory->log_count;
   }
   const std::string from = future.log->dir();
   const std::string to = future.directory->path + "/" + partition_directory(tp);
   Status ok = fs_.rename(from, to);
   if (ok) {
-    ok = fs_.sync_directory(future.directory->path);  // before the old name goes
+    ok = fs_.sync_directory(future.directory->path);  // must be durable before the source is renamed
     if (ok) return to;
-    if (auto back = fs_.rename(to, from); !back) ok = back;  // the copy goes on under the name that it knows
+    if (auto back = fs_.rename(to, from); !back) ok = back;  // restore the path that the future log uses
   }
   {
     std::lock_guard lock(mutex_);
-    if (const auto log = logs_.find(tp); log != logs_.end() && log->second.log == now.log) {
-      log->second.directory = now.directory;
-      ++now.directory->log_count;
+    if (const auto log = logs_.find(tp); log != logs_.end() && log->second.log == current.log) {
+      log->second.directory = current.directory;
+      ++current.directory->log_count;
       if (!futures_.emplace(tp, future).second) --future.directory->log_count;
     }
   }
@@ -147,35 +149,36 @@ Result<std::string> LogManager::settle(const TopicPartition& tp, const Entry& no
   return std::unexpected(ok.error());
 }
 
-// A log moved away from a disk that was replaced since: as far as the copy came, it is what there is of it here.
-void LogManager::promote_futures() {
+// Promotes each future replica that has no current replica. This happens if the source disk was replaced during a move;
+// the partial copy is then all that this broker has.
+void LogManager::promote_orphaned_futures() {
   if (!all_online()) return;
   std::map<TopicPartition, std::pair<Directory*, std::string>> futures;
-  std::set<TopicPartition> there;
+  std::set<TopicPartition> existing;
   for (const auto& d : directories_) {
     const auto names = fs_.list(d->path);
     if (!names) return load_failed(*d, names.error(), "listing");
     for (const auto& name : *names) {
       if (const auto future = parse_future_directory(name)) futures.try_emplace(*future, d.get(), name);
-      if (const auto tp = parse_partition_directory(name)) there.insert(*tp);
+      if (const auto tp = parse_partition_directory(name)) existing.insert(*tp);
     }
   }
-  for (const auto& [tp, place] : futures) {
-    if (there.contains(tp)) continue;
-    const std::string from = place.first->path + "/" + place.second;
-    const std::string to = place.first->path + "/" + partition_directory(tp);
+  for (const auto& [tp, location] : futures) {
+    if (existing.contains(tp)) continue;
+    const std::string from = location.first->path + "/" + location.second;
+    const std::string to = location.first->path + "/" + partition_directory(tp);
     if (auto ok = fs_.rename(from, to); !ok) {
-      load_failed(*place.first, ok.error(), "renaming " + place.second);
+      load_failed(*location.first, ok.error(), "renaming " + location.second);
       continue;
     }
-    log_.warn("Partition {} was moving and its log is in no log directory any more: going on with the copy in {}",
+    log_.warn("Partition {} was being moved and its current replica is missing: promoted the future replica in {}",
               partition_directory(tp), to);
   }
 }
 
-// Two logs of one partition are what a move leaves that was interrupted at its end.
-std::expected<void, std::string> LogManager::settle_doubles() {
-  for (auto& [entry, is_future] : std::exchange(doubles_, {})) {
+// Resolves partitions with two logs, which result from a crash in the last step of a move.
+std::expected<void, std::string> LogManager::resolve_duplicates() {
+  for (auto& [entry, is_future] : std::exchange(duplicates_, {})) {
     const std::string name = partition_directory(entry.log->topic_partition());
     Entry& kept = (is_future ? futures_ : logs_).at(entry.log->topic_partition());
     const bool kept_has_all = covers(*kept.log, *entry.log);
@@ -189,20 +192,20 @@ std::expected<void, std::string> LogManager::settle_doubles() {
                       "directory that is known to have failed recently.",
                       name, kept.log->dir(), entry.log->dir()));
     if (!kept_has_all || (other_has_all && fs_.exists(kept.log->dir() + "/" + kMovingName))) std::swap(kept, entry);
-    log_.warn("Partition {} was moving when the broker ended: {} is kept, {} has nothing that it lacks", name,
+    log_.warn("Partition {} was being moved when the broker stopped: keeping {} and deleting the redundant copy {}", name,
               kept.log->dir(), entry.log->dir());
     --entry.directory->log_count;
-    (void)retire(entry);
+    (void)schedule_deletion(entry);
   }
   for (auto it = futures_.begin(); it != futures_.end();) {
-    const auto now = logs_.find(it->first);
+    const auto current = logs_.find(it->first);
     const Entry future = it->second;
     ++it;
-    if (now == logs_.end() || now->second.directory != future.directory) continue;
-    // It has arrived in another way.
+    if (current == logs_.end() || current->second.directory != future.directory) continue;
+    // The current replica is already in the destination directory.
     futures_.erase(future.log->topic_partition());
     --future.directory->log_count;
-    (void)retire(future);
+    (void)schedule_deletion(future);
   }
   return {};
 }

@@ -1,5 +1,6 @@
-// Log: reading and searching. Source: LocalLog.read, UnifiedLog.fetchOffsetByTimestamp @ 3.4.0. Unlike Kafka's, an
-// answer ends at a batch boundary: no byte is sent that the client would throw away.
+// ---- Reads and timestamp lookups ----
+// Source: LocalLog.read, UnifiedLog.fetchOffsetByTimestamp @ 3.4.0. Unlike in Kafka, a read always ends at a batch
+// boundary, so no partial batch is sent that the client would discard.
 #include <algorithm>
 
 #include "core/base/corruption.h"
@@ -8,54 +9,44 @@
 
 namespace kz::storage {
 
-std::optional<int64_t> Log::spot(Offset offset, Offset segment) const {
-  for (const Spot& s : spots_)
-    if (s.offset == offset && s.segment == segment) return s.position;
-  return std::nullopt;
-}
-
-void Log::note_spot(Spot spot) {
-  for (const Spot& s : spots_)
-    if (s.offset == spot.offset && s.segment == spot.segment) return;
-  spots_[next_spot_++ % spots_.size()] = spot;
-}
-
 void Log::layout_changed() {
-  spots_.fill({});
-  ++layout_;
+  hints_.clear();
+  ++layout_version_;
 }
 
-// Readers hold segments but no descriptors, and nobody waits for them. A file that went or was cut under one says
-// nothing about the disk: it looks again. kCancelled: the log is in the middle of a cut, or deleted.
-template <class Look>
-auto Log::retry_if_segments_changed(Look look) {
-  uint64_t layout = layout_;
-  std::shared_ptr<Segment> segment;  // the last one that was looked into
-  auto out = look(segment);
+// Readers reference segments but do not keep their files open, and writers do not wait for readers. A file that is
+// deleted or truncated during a read is therefore not a disk error, and the read is retried. Fails with kCancelled if
+// the log is being truncated or has been deleted.
+template <class Lookup>
+auto Log::retry_if_segments_changed(Lookup lookup) {
+  uint64_t layout = layout_version_;
+  std::shared_ptr<Segment> segment;  // the last segment accessed
+  auto out = lookup(segment);
   while (!out && (out.error().code == Errc::kNotFound || is_corruption(out.error()))) {
     {
       std::lock_guard lock(mutex_);
-      if (cutting_ || moved_) out = fail(Errc::kCancelled, "reading a log that is being cut or deleted");
-      if (layout == layout_) break;
-      layout = layout_;
+      if (truncating_ || renamed_for_deletion_) out = fail(Errc::kCancelled, "reading a log that is being truncated or deleted");
+      if (layout == layout_version_) break;
+      layout = layout_version_;
     }
-    out = look(segment);
+    out = lookup(segment);
   }
-  if (!out && is_corruption(out.error()) && segment) tell_damage(*segment, out.error(), layout);
+  if (!out && is_corruption(out.error()) && segment) report_corruption(*segment, out.error(), layout);
   return out;
 }
 
-// Once: readers come again at once. Not what looked so because the log was cut since `layout`.
-void Log::tell_damage(Segment& segment, const Error& error, uint64_t layout) {
+// Logs each corrupt segment only once, because clients retry immediately. Ignores errors that a truncation since
+// `layout` may have caused.
+void Log::report_corruption(Segment& segment, const Error& error, uint64_t layout) {
   {
     std::lock_guard lock(mutex_);
-    if (cutting_ || moved_ || layout != layout_ || std::ranges::count(damage_told_, segment.base()) > 0) return;
-    damage_told_.push_back(segment.base());
+    if (truncating_ || renamed_for_deletion_ || layout != layout_version_ || std::ranges::count(corruption_reported_, segment.base()) > 0) return;
+    corruption_reported_.push_back(segment.base());
   }
-  const std::string file = segment.file().path_now();
+  const std::string file = segment.file().current_path();
   logger().error(
-      "{} is damaged: {} at {}. `kz dump-log --files {}` shows what is whole. Where another replica is in sync, stop "
-      "this broker and remove {}: it is fetched anew. Else `kz delete-records` takes readers past the damage",
+      "{} is corrupt: {} at {}. Run `kz dump-log --files {}` to see the intact batches. If another replica is in sync, "
+      "stop this broker and remove {} to replicate it again. Otherwise use `kz delete-records` to skip the corruption",
       file, error.what, error.detail, file, parent_directory(file));
 }
 
@@ -70,15 +61,15 @@ std::vector<AbortedEntry> aborted_in(const Segments& segments, Offset from, Offs
   return found;
 }
 
-std::vector<AbortedTxn> without_ends(const std::vector<AbortedEntry>& entries) {
+std::vector<AbortedTxn> to_aborted_txns(const std::vector<AbortedEntry>& entries) {
   std::vector<AbortedTxn> out;
   out.reserve(entries.size());
   for (const auto& e : entries) out.push_back({e.producer_id, e.first_offset});
   return out;
 }
 
-// An answer keeps its files open until it is sent. Of the last descriptors it gets one, for its first records: the
-// other partitions have their turn in the next fetches.
+// A fetch response keeps its files open until it is sent. When file descriptors are scarce, only the first partition
+// with data gets one; the other partitions are served by later fetches.
 bool holds_scarce_descriptor(Chain& records) {
   return std::ranges::any_of(records.pieces(), [](const Chain::Piece& piece) {
     const auto* file = std::get_if<FileSlice>(&piece);
@@ -94,18 +85,18 @@ Result<LogReadInfo> Log::read(Offset from, int64_t max_bytes, Offset upper_bound
 
 Result<LogReadInfo> Log::read_committed(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) {
   Segments segments;
-  const auto look = [&](auto& in) { return read_from(from, max_bytes, upper_bound, at_least_one, in, &segments); };
-  KZ_TRY(LogReadInfo out, retry_if_segments_changed(look));
+  const auto lookup = [&](auto& in) { return read_from(from, max_bytes, upper_bound, at_least_one, in, &segments); };
+  KZ_TRY(LogReadInfo out, retry_if_segments_changed(lookup));
   if (out.records.empty()) return out;
   const Offset end = out.end_offset >= 0 ? std::min(out.end_offset, upper_bound) : upper_bound;
-  out.aborted = without_ends(aborted_in(segments, from, end));
+  out.aborted = to_aborted_txns(aborted_in(segments, from, end));
   return out;
 }
 
 Result<LogReadInfo> Log::read_from(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one,
-                                   std::shared_ptr<Segment>& segment, Segments* from_there_on) {
+                                   std::shared_ptr<Segment>& segment, Segments* remaining_segments) {
   LogReadInfo out;
-  const uint64_t layout = layout_;
+  const uint64_t layout = layout_version_;
   for (Offset seek = from;;) {
     std::optional<int64_t> start;
     std::optional<int64_t> limit;
@@ -125,16 +116,16 @@ Result<LogReadInfo> Log::read_from(Offset from, int64_t max_bytes, Offset upper_
       if (it != segments_.end()) next_base = it->first;
       last = it == segments_.end();
       segment = std::prev(it)->second;
-      if (from_there_on != nullptr) {
-        *from_there_on = {segment};
-        for (auto later = it; later != segments_.end(); ++later) from_there_on->push_back(later->second);
+      if (remaining_segments != nullptr) {
+        *remaining_segments = {segment};
+        for (auto later = it; later != segments_.end(); ++later) remaining_segments->push_back(later->second);
       }
-      // Bytes behind active_size_ are being written and not below the log end yet.
+      // Bytes after active_size_ are still being written and are not below the log end offset yet.
       size = last ? active_size_ : segment->size();
       if (upper >= next_base || upper == log_end_)
         limit = size;
       else
-        limit = spot(upper, segment->base());
+        limit = hints_.find(upper, segment->base());
       start = spot(seek, segment->base());
     }
     if (!limit) {
@@ -143,10 +134,10 @@ Result<LogReadInfo> Log::read_from(Offset from, int64_t max_bytes, Offset upper_
     }
     int64_t first_size = -1;
     if (!start) {
-      int64_t whole_to = *limit;
-      KZ_TRY(const auto first, segment->find(seek, *limit, &whole_to));
-      // As with Kafka, readers go on with the next segment.
-      if (whole_to < *limit) tell_damage(*segment, {Errc::kTruncated, "batch that is not whole", whole_to}, layout);
+      int64_t valid_end = *limit;
+      KZ_TRY(const auto first, segment->find(seek, *limit, &valid_end));
+      // As in Kafka, the read continues with the next segment.
+      if (valid_end < *limit) report_corruption(*segment, {Errc::kTruncated, "incomplete batch", valid_end}, layout);
       if (first) {
         start = first->position;
         first_size = first->size;
@@ -173,14 +164,14 @@ Result<LogReadInfo> Log::read_from(Offset from, int64_t max_bytes, Offset upper_
     }
     KZ_TRY(Chain records, segment->slice(*start, end.position - *start));
     if (!at_least_one && holds_scarce_descriptor(records)) {
-      segment->file().close();  // the number of its next descriptor tells whether they are scarce still
+      segment->file().close();  // the number of the next file descriptor shows whether they are still scarce
       return out;
     }
     out.records = std::move(records);
     out.end_offset = end.offset >= 0 ? end.offset : std::min(next_base, upper);
     if (end.offset >= 0 && end.offset < next_base) {
       std::lock_guard lock(mutex_);
-      if (layout == layout_) note_spot({end.offset, segment->base(), end.position});
+      if (layout == layout_version_) hints_.add({end.offset, segment->base(), end.position});
     }
     return out;
   }
@@ -198,7 +189,8 @@ Result<TimestampOffset> Log::search_timestamp(int64_t timestamp, std::shared_ptr
     if (largest < timestamp) continue;
     in = segment;
     KZ_TRY(const auto found, segment->find_by_timestamp(timestamp, log_start_offset(), segment->size()));
-    // As Kafka, only the first segment that is late enough counts; one whose time is not known may not be that one.
+    // As in Kafka, search only the first segment whose largest timestamp reaches the target. Continue only if that
+    // timestamp is unknown (INT64_MAX).
     if (found || largest != INT64_MAX) return found.value_or(TimestampOffset{});
   }
   return TimestampOffset{};
@@ -242,7 +234,7 @@ std::vector<AbortedEntry> Log::aborted_entries(Offset from, Offset upper_bound) 
 }
 
 std::vector<AbortedTxn> Log::aborted_transactions(Offset from, Offset upper_bound) {
-  return without_ends(aborted_entries(from, upper_bound));
+  return to_aborted_txns(aborted_entries(from, upper_bound));
 }
 
 }  // namespace kz::storage

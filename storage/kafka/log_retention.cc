@@ -1,5 +1,5 @@
-// Log: what makes it shorter - truncation, DeleteRecords, retention. Source: UnifiedLog.truncateTo, deleteOldSegments,
-// maybeIncrementLogStartOffset @ 3.4.0.
+// ---- Retention, DeleteRecords and truncation ----
+// Source: UnifiedLog.truncateTo, deleteOldSegments, maybeIncrementLogStartOffset @ 3.4.0.
 #include <algorithm>
 #include <ranges>
 
@@ -23,7 +23,7 @@ Status Log::delete_segments(const std::vector<Offset>& bases, const char* reason
   return {};
 }
 
-// Readers that hold the segment go on reading: names change now, the bytes go after file.delete.delay.ms.
+// Renames the files now and removes them after file.delete.delay.ms, so that reads in progress can finish.
 Status Log::discard(std::shared_ptr<Segment> segment, const char* reason) {
   int64_t delay_ms = 0;
   {
@@ -77,7 +77,7 @@ Result<int> Log::delete_by_retention(Now now) {
   const LogConfig config = this->config();
   struct Item {
     Offset base;
-    Offset next;  // base of the next segment, or the log end for the active one
+    Offset next;  // base offset of the next segment, or the log end offset
     std::shared_ptr<Segment> segment;
     bool active;
   };
@@ -92,45 +92,46 @@ Result<int> Log::delete_by_retention(Now now) {
     items.push_back({segment->base(), log_end_offset(), segment, true});
     total += segment->size();
   }
-  size_t gone = 0;
-  // Takes segments from the oldest on while `out` says so; never beyond the high watermark, never an empty active one.
-  const auto take = [&](const char* reason, auto&& out) -> Status {
+  size_t deleted = 0;
+  // Deletes the oldest segments while `expired` returns true. Stops at the high watermark or at an empty active
+  // segment.
+  const auto delete_while = [&](const char* reason, auto&& expired) -> Status {
     std::vector<Offset> bases;
-    while (gone < items.size() && high >= items[gone].next &&
-           !(items[gone].active && items[gone].segment->size() == 0) && out(items[gone])) {
-      // There is always a segment to append to: the last one goes only behind a new one.
-      if (items[gone].active) KZ_CHECK(roll(log_end_offset(), now.wall_ms));
-      bases.push_back(items[gone].base);
-      total -= items[gone].segment->size();
-      ++gone;
+    while (deleted < items.size() && high >= items[deleted].next &&
+           !(items[deleted].active && items[deleted].segment->size() == 0) && expired(items[deleted])) {
+      // The log must always have a segment, so roll before deleting the active one.
+      if (items[deleted].active) KZ_CHECK(roll(log_end_offset(), now.wall_ms));
+      bases.push_back(items[deleted].base);
+      total -= items[deleted].segment->size();
+      ++deleted;
     }
     if (bases.empty()) return {};
     KZ_CHECK(delete_segments(bases, reason));
     return raise_log_start(first_segment_base());
   };
-  Status ok = take("log start offset breach", [&](const Item& i) { return !i.active && i.next <= log_start_offset(); });
+  Status ok = delete_while("log start offset breach", [&](const Item& i) { return !i.active && i.next <= log_start_offset(); });
   if (ok && config.del && config.retention_bytes >= 0) {
     int64_t over = total - config.retention_bytes;
-    ok = take("retention size breach", [&](const Item& i) {
+    ok = delete_while("retention size breach", [&](const Item& i) {
       if (over - i.segment->size() < 0) return false;
       over -= i.segment->size();
       return true;
     });
   }
   if (ok && config.del && config.retention_ms >= 0)
-    ok = take("retention time breach",
+    ok = delete_while("retention time breach",
               [&](const Item& i) { return now.wall_ms - i.segment->largest_timestamp() > config.retention_ms; });
   if (!ok) {
     store_failed(ok.error(), "deleting segments");
     return std::unexpected(ok.error());
   }
-  return static_cast<int>(gone);
+  return static_cast<int>(deleted);
 }
 
 void Log::truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) {
   const auto work = [this, offset, epoch]() -> Status {
     KZ_CHECK(may_truncate(offset, epoch));
-    // A copy for another log directory has no epoch, and the original still has the records.
+    // A future replica (no epoch) needs no backup, because the current replica still has the records.
     const bool committed = std::max(offset, log_start_offset()) < high_watermark();
     if (committed && epoch >= 0 && !config().unclean_leader_election) KZ_CHECK(set_aside_from(offset));
     return offset < first_segment_base() ? restart_at(offset) : truncate(offset);
@@ -167,7 +168,7 @@ bool Log::has_set_aside_records() const {
   return set_aside_.truncations > 0;
 }
 
-// Applies retention to set-aside data, notices what the operator deleted, and reminds of the rest.
+// Applies retention to set-aside data, recounts it in case the operator deleted some, and warns about the rest.
 void Log::review_set_aside(Now now) {
   {
     std::lock_guard lock(mutex_);
@@ -201,27 +202,27 @@ Status Log::may_truncate(Offset offset, LeaderEpoch epoch) const {
   return refused(epoch, false) ? fail(Errc::kCancelled, "truncation for an old leader epoch", epoch) : Status{};
 }
 
-// Without a descriptor for it the next flush does it: the directory is marked.
+// If this fails for lack of resources, the next flush syncs the directory, because it is marked dirty.
 Status Log::sync_names() {
   auto ok = fs_.sync_directory(dir());
   return ok || is_shortage(ok.error()) ? Status{} : ok;
 }
 
-// Half a cut cannot be served or tried again, whatever has stopped it: the next start makes a log of it. A whole one is
-// followed by end_at().
-Status Log::past_return(const std::function<Status()>& cut) {
+// Runs the destructive part of a truncation. A partly truncated log can be neither served nor retried, so any error
+// becomes kIo, which takes the directory offline until recovery. On success, call finish_truncation().
+Status Log::past_return(const std::function<Status()>& truncate_files) {
   {
     std::lock_guard lock(mutex_);
     cutting_ = true;
   }
-  const Status done = cut();
+  const Status done = truncate_files();
   return done ? done : fail(Errc::kIo, done.error().what, done.error().detail);
 }
 
-// A cut is on the disk before others write in its place. A power loss could else bring the old records back, and the
-// epochs' file would say that they are the new ones.
-// What may find no descriptor comes first: the log is whole then, and whoever asked asks again. Segments, offsets and
-// producers change in one step at the end, for readers and the cleaner look at them meanwhile.
+// The truncation must be durable before new records are appended. Otherwise a power failure could restore the old
+// records, and the epoch checkpoint would attribute them to the new epoch.
+// Steps that may run out of file descriptors come first, while the log is intact and the caller can retry. Segments,
+// offsets and producer state change atomically at the end, because readers and the cleaner run concurrently.
 Status Log::truncate(Offset offset) {
   std::lock_guard no_flush(flush_mutex_);
   if (offset >= log_end_) {
@@ -233,8 +234,8 @@ Status Log::truncate(Offset offset) {
   const auto segments = segment_list();
   const std::span later(std::ranges::upper_bound(segments, offset, {}, &Segment::base), segments.end());
   Segment& target = *segments[segments.size() - later.size() - 1];
-  const auto cut = [&]() -> Status {
-    // From the end, so that no hole can be left.
+  const auto truncate_files = [&]() -> Status {
+    // Delete from the end, so that a crash cannot leave a gap.
     for (const auto& segment : std::views::reverse(later)) KZ_CHECK(discard(segment, "truncation"));
     if (!later.empty()) KZ_CHECK(sync_names());
     return target.truncate_to(offset, 0);
@@ -242,15 +243,15 @@ Status Log::truncate(Offset offset) {
   const auto work = [&]() -> Status {
     KZ_CHECK(before_cut(offset));
     KZ_TRY(auto producers, producers_before(offset));
-    KZ_TRY(const Segment::Held held, target.hold_files());
-    KZ_CHECK(past_return(cut));
+    KZ_TRY(const Segment::Held pinned, target.hold_files());
+    KZ_CHECK(past_return(truncate_files));
     {
       std::lock_guard lock(mutex_);
       segments_.erase(segments_.upper_bound(offset), segments_.end());
       producers.set_expiration(producers_.expiration_ms());
       producers_ = std::move(producers);
       if (epochs_.truncate_from_end(offset)) epochs_dirty_ = true;
-      end_at(offset);  // as Kafka: even when the cut fell between batches with a gap
+      end_at(offset);  // as in Kafka, even if `offset` is in a gap between batches
     }
     return target.sync();
   };
@@ -259,32 +260,32 @@ Status Log::truncate(Offset offset) {
   return ok;
 }
 
-// In the same order as truncate().
+// Deletes all records and restarts the log at `offset`. Orders its steps like truncate().
 Status Log::restart_at(Offset offset) {
   std::lock_guard no_flush(flush_mutex_);
-  logger().info("Truncating the whole log, which starts at offset {} now", offset);
+  logger().info("Truncating the whole log and restarting at offset {}", offset);
   const std::string directory = dir();
   const auto segments = segment_list();
   const auto same = std::ranges::find(segments, offset, &Segment::base);
-  std::shared_ptr<Segment> stays = same == segments.end() ? nullptr : *same;
-  const auto cut = [&](const std::vector<Offset>& snapshots) -> Status {
-    KZ_CHECK(stays->truncate_to(offset, 0));
+  std::shared_ptr<Segment> remaining = same == segments.end() ? nullptr : *same;
+  const auto truncate_files = [&](const std::vector<Offset>& snapshots) -> Status {
+    KZ_CHECK(remaining->truncate_to(offset, 0));
     for (const auto& segment : segments)
-      if (segment != stays) KZ_CHECK(discard(segment, "truncation of the whole log"));
+      if (segment != remaining) KZ_CHECK(discard(segment, "truncation of the whole log"));
     for (const Offset s : snapshots) KZ_CHECK(remove_snapshot(fs_, directory, s));
-    KZ_CHECK(stays->sync());
+    KZ_CHECK(remaining->sync());
     return sync_names();
   };
   const auto work = [&]() -> Status {
     KZ_CHECK(before_cut(0));
     KZ_TRY(const auto snapshots, list_snapshots(fs_, directory));
-    KZ_TRY(const Segment::Held held, stays ? stays->hold_files() : Segment::Held());
-    if (!stays) {
-      KZ_TRY(stays, Segment::create(fs_, directory, offset, 0, preallocation_of(config())));
+    KZ_TRY(const Segment::Held pinned, remaining ? remaining->hold_files() : Segment::Held());
+    if (!remaining) {
+      KZ_TRY(remaining, Segment::create(fs_, directory, offset, 0, preallocation_of(config())));
     }
-    KZ_CHECK(past_return([&] { return cut(snapshots); }));
+    KZ_CHECK(past_return([&] { return truncate_files(snapshots); }));
     std::lock_guard lock(mutex_);
-    segments_ = {{offset, stays}};
+    segments_ = {{offset, remaining}};
     producers_.clear(offset);
     last_snapshot_offset_ = 0;
     if (epochs_.clear()) epochs_dirty_ = true;
@@ -300,7 +301,7 @@ Status Log::restart_at(Offset offset) {
 }
 
 void Log::end_at(Offset offset) {
-  ++cuts_;  // a cleaning may have begun since before_cut()
+  ++cuts_;  // a cleaning pass may have begun since before_truncation()
   cutting_ = false;
   layout_changed();
   active_size_ = active()->size();
@@ -309,7 +310,7 @@ void Log::end_at(Offset offset) {
   high_watermark_.store(std::min<Offset>(high_watermark_, offset), std::memory_order_release);
   checkpointed_ = std::max(checkpointed_, recovery_point_);
   recovery_point_ = std::min(recovery_point_, offset);
-  // A replay cannot know whose markers are replicated, and the high watermark may have no reason to move again.
+  // Replay marks every completed transaction as unreplicated, and the high watermark may not advance again to fix that.
   producers_.on_high_watermark(high_watermark_);
   publish_stable_offset();
 }
@@ -318,7 +319,7 @@ Result<log_state::ProducerStateTable> Log::producers_before(Offset end) {
   std::lock_guard lock(mutex_);
   const Offset start = std::min<Offset>(log_start_, end);
   log_state::ProducerStateTable table(producers_.expiration_ms());
-  last_snapshot_offset_ = 0;  // later snapshots go, also when the rest fails
+  last_snapshot_offset_ = 0;  // later snapshots are deleted even if the rebuild fails
   KZ_TRY(const Offset used, rebuild_producers(fs_, dir_, segments_, start, end, INT64_MIN, table));
   if (used > start) last_snapshot_offset_ = used;
   return table;

@@ -1,10 +1,10 @@
-// Log: what the cleaner sees of it, and how cleaned segments take the place of the old ones.
-// Source: LocalLog.replaceSegments, LogLoader.removeTempFilesAndCollectSwapFiles @ 3.4.0. Files are named so that
-// either make finishes or undoes what a crash interrupted (recovery.cc, clear_leftovers):
-//   .cleaned          being written: goes at the next start, and so does a .swap beside it
-//   .swap             whole: at the next start it takes the place of the segments whose offsets it spans
-//   old -> .deleted   goes at the next start, or after file.delete.delay.ms
-//   .swap -> no suffix
+// ---- Log cleaner support ----
+// Source: LocalLog.replaceSegments, LogLoader.removeTempFilesAndCollectSwapFiles @ 3.4.0. A segment swap uses the same
+// file names as Kafka, so either implementation can recover from a crash at any step (see recovery.cc):
+// 1. The new segment is written as .cleaned. Startup deletes it, along with any partly renamed .swap files.
+// 2. It is renamed to .swap. Startup uses it to replace the segments in its offset range.
+// 3. The old segments are renamed to .deleted, and removed after file.delete.delay.ms or at startup.
+// 4. The .swap suffix is removed.
 #include <algorithm>
 
 #include "storage/kafka/log.h"
@@ -37,14 +37,14 @@ std::optional<log_state::CleanableLog> Log::cleanable(Offset cleaned_to) const {
   for (size_t i = 0; i < segments.size(); ++i) {
     Segment& segment = *segments[i];
     const bool dirty = i + 1 < segments.size() && segments[i + 1]->base() > cleaned_to;
-    log_state::SegmentFacts facts{.base = segment.base(), .bytes = segment.size()};
-    if (dirty && out.min_lag_ms > 0) facts.largest_timestamp = segment.largest_timestamp();
+    log_state::SegmentFacts summary{.base = segment.base(), .bytes = segment.size()};
+    if (dirty && out.min_lag_ms > 0) summary.largest_timestamp = segment.largest_timestamp();
     if (dirty && out.max_lag_ms != INT64_MAX) {
       HeaderScan headers(segment.file(), 0, segment.size());
       const auto first = headers.next();
-      if (first && *first) facts.first_timestamp = (*first)->max_timestamp;
+      if (first && *first) summary.first_timestamp = (*first)->max_timestamp;
     }
-    out.segments.push_back(facts);
+    out.segments.push_back(summary);
   }
   return out;
 }
@@ -72,17 +72,17 @@ log_state::LastRecords Log::last_records() const {
   return producers_.last_records();
 }
 
-// Counted on both sides, so that whoever looks in between, at the log or at what was cleaned of it, is wrong afterwards
-// and notices.
+// Increments the counter before and after the callback. This invalidates both the cleaning passes in progress and those
+// that read the cleaner checkpoint while it is being lowered.
 Status Log::before_cut(Offset offset) {
-  const auto count = [this] {
+  const auto increment = [this] {
     std::lock_guard lock(mutex_);
     ++cuts_;
   };
-  count();
-  const Status told = env().before_cut ? env().before_cut(dir(), tp_, offset) : Status{};
-  count();
-  return told;
+  increment();
+  const Status notified = env().before_cut ? env().before_cut(dir(), tp_, offset) : Status{};
+  increment();
+  return notified;
 }
 
 void Log::replace_segments(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned, uint64_t cuts,
@@ -96,7 +96,7 @@ Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std:
   KZ_ASSERT(!old.empty() && old.front()->base() == cleaned->base());
   std::string directory;
   int64_t delay_ms = 0;
-  const bool as_seen = [&] {
+  const bool unchanged = [&] {
     std::lock_guard lock(mutex_);
     directory = dir_;
     delay_ms = config_->file_delete_delay_ms;
@@ -106,14 +106,14 @@ Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std:
       if (it == segments_.end() || it->second != segment) return false;
       ++it;
     }
-    return it != segments_.end();  // the active one stays
+    return it != segments_.end();  // the active segment is never replaced
   }();
-  // Durable before anything else is renamed: a file system may keep later names and lose earlier ones.
+  // The .swap name must be durable before other renames, because a file system may persist renames out of order.
   Status ready =
-      as_seen ? cleaned->change_suffix(std::string(kSwapSuffix)) : fail(Errc::kCancelled, "segments to clean");
+      unchanged ? cleaned->change_suffix(std::string(kSwapSuffix)) : fail(Errc::kCancelled, "segments to clean");
   if (ready) ready = fs_.sync_directory(directory);
   if (!ready) {
-    // A .swap that stays would undo at the next start what happens to the log until then.
+    // A leftover .swap file would overwrite later changes to the log at the next startup.
     const Status removed = cleaned->remove_files();
     if (ready.error().code != Errc::kCancelled) store_failed(ready.error(), "replacing cleaned segments");
     if (!removed && !gone()) store_failed(removed.error(), "removing a cleaned segment");

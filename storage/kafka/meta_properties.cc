@@ -64,7 +64,7 @@ std::expected<MetaProperties, std::string> read_meta_properties(FileSystem& fs, 
     const auto text = fs.read_file(path);
     if (!text && text.error().code == Errc::kNotFound) continue;
     if (!text)
-      return std::unexpected(fmt::format("{} cannot be read: {}. Make it readable, or take {} out of log.dirs", path,
+      return std::unexpected(fmt::format("{} cannot be read: {}. Make it readable, or remove {} from log.dirs", path,
                                          error_text(text.error()), dir));
     const auto parsed = parse_meta_properties(*text);
     if (!parsed) return std::unexpected(fmt::format("{}: {}", path, parsed.error()));
@@ -80,8 +80,8 @@ std::expected<MetaProperties, std::string> read_meta_properties(FileSystem& fs, 
   if (!same)
     return std::unexpected(
         fmt::format("BrokerMetadata is not consistent across log.dirs. This could happen if multiple brokers shared a "
-                    "log directory (log.dirs) or partial data was manually copied from another broker. Found:\n{}Take "
-                    "out of log.dirs what is not this broker's",
+                    "log directory (log.dirs) or partial data was manually copied from another broker. Found:\n{}"
+                    "Remove the directories of other brokers from log.dirs",
                     listing));
   return found.front().second;
 }
@@ -92,13 +92,13 @@ std::expected<void, std::string> check_meta_properties(const MetaProperties& sto
     return std::unexpected(
         fmt::format("The Cluster ID {} doesn't match stored clusterId Some({}) in meta.properties. "
                     "The broker is trying to join the wrong cluster. Configured zookeeper.connect "
-                    "may be wrong. The data belongs to cluster {} by {}: {}",
+                    "may be wrong. The data belongs to cluster {} according to {}: {}",
                     cluster_id, stored.cluster_id, stored.cluster_id, files, kOtherClusterRemedy));
   if (stored.broker_id && configured >= 0 && *stored.broker_id != configured)
     return std::unexpected(
         fmt::format("Configured broker.id {} doesn't match stored broker.id Some({}) in meta.properties. If you moved "
-                    "your data, make sure your configured broker.id matches. The data is broker {}'s by {}: set "
-                    "broker.id={}. For a new broker, give log.dirs an empty directory",
+                    "your data, make sure your configured broker.id matches. The data belongs to broker {} "
+                    "according to {}: set broker.id={}. For a new broker, point log.dirs at an empty directory",
                     configured, *stored.broker_id, *stored.broker_id, files, *stored.broker_id));
   return {};
 }

@@ -1,5 +1,6 @@
-// meta.properties: which broker and which cluster a log directory belongs to. Source: BrokerMetadataCheckpoint.scala,
-// KafkaServer.scala @ 3.4.0.  Java properties: version=0, broker.id, cluster.id. version=1 (node.id) is KRaft's.
+// Reads and writes meta.properties, which records the broker and cluster that a log directory belongs to. It is a Java
+// properties file with version=0, broker.id and cluster.id; version=1 (node.id) is used by KRaft.
+// Source: BrokerMetadataCheckpoint.scala, KafkaServer.scala @ 3.4.0.
 #pragma once
 #include <expected>
 #include <optional>
@@ -20,23 +21,24 @@ struct MetaProperties {
 
 inline constexpr const char* kMetaPropertiesName = "meta.properties";
 
-// nullopt: no file. The error is a line for people.
+// Parses the content of meta.properties. The error is a message for the operator.
 std::expected<std::optional<MetaProperties>, std::string> parse_meta_properties(std::string_view text);
 std::string meta_properties_text(const MetaProperties& meta, std::string_view date);
 
-// What all directories agree on; empty when none has a file. Error: Kafka's text when they differ or cannot be read.
+// Returns the properties common to all directories, or empty ones if no directory has the file. Returns an error
+// message if the files differ or cannot be read.
 std::expected<MetaProperties, std::string> read_meta_properties(FileSystem& fs, const std::vector<std::string>& dirs);
-// What to do with data of another cluster. It must not be talked into a new one by removing meta.properties: the new
-// ZooKeeper gives topics other ids, and producers the same ids again, whose records are then taken for repeated ones.
+// Advice for a cluster id mismatch. It deliberately does not suggest deleting meta.properties: a new ZooKeeper ensemble
+// assigns different topic ids and reuses producer ids, so new records would be dropped as duplicates.
 inline constexpr std::string_view kOtherClusterRemedy =
-    "correct zookeeper.connect, or put ZooKeeper's old dataDir back if it has lost its data. For a new cluster, give "
-    "log.dirs an empty directory and keep this one";
+       "correct zookeeper.connect, or restore ZooKeeper's old dataDir if its data was lost. To start a new cluster, "
+    "point log.dirs at an empty directory and keep this one";
 
-// Against what is configured and what ZooKeeper says. configured -1: broker.id is not set. files: where `stored` was
-// found. Error: Kafka's text, and what to do.
+// Checks `stored` against the configured broker.id (-1 if unset) and the cluster id from ZooKeeper. `files` names where
+// `stored` was read. The error is Kafka's message followed by advice.
 std::expected<void, std::string> check_meta_properties(const MetaProperties& stored, BrokerId configured,
                                                        const std::string& cluster_id, const std::string& files);
-// Into every directory that lacks it or differs. wall_ms: for the date comment.
+// Writes the file in every directory where it is missing or different. `wall_ms` is used for the date comment.
 Status write_meta_properties(FileSystem& fs, const std::vector<std::string>& dirs, const MetaProperties& meta,
                              int64_t wall_ms);
 

@@ -24,23 +24,23 @@ inline constexpr const char* kEpochCheckpointName = "leader-epoch-checkpoint";
 inline constexpr const char* kPartitionMetadataName = "partition.metadata";
 inline constexpr const char* kCleanShutdownName = ".kafka_cleanshutdown";
 inline constexpr const char* kLockName = ".lock";
-// kz's own, empty, in a partition's directory: its log was about to move. Of two directories of one partition this is
-// the old one.
+// An empty marker file, specific to kz, in the directory of a partition that is about to move. If a partition has two
+// directories, the one with the marker is the source.
 inline constexpr const char* kMovingName = "moving";
 inline constexpr size_t kNameBytesMax = 255;
 
-// 20 digits and the suffix.
+// Returns the base offset, zero-padded to 20 digits, followed by the suffix.
 std::string segment_file_name(Offset base_offset, std::string_view suffix);
-// The number in front of the first '.', when there are only digits before it.
+// Parses the number before the first '.', or returns nullopt if that part is not a non-negative number.
 std::optional<Offset> offset_of_file(std::string_view name);
 
-// "topic-partition"; the last '-' separates. nullopt: not the name of a partition's directory.
+// Parses "topic-partition", splitting at the last '-'. Returns nullopt for any other name.
 std::optional<TopicPartition> parse_partition_directory(std::string_view name);
 std::string partition_directory(const TopicPartition& tp);
-// "topic-partition.<32 hex>-delete", the topic cut so that the whole stays within 255 bytes.
+// Returns "topic-partition.<32 hex>-delete". The topic name is shortened if the result would exceed 255 bytes.
 std::string delete_directory(const TopicPartition& tp, Rng& rng);
-// "topic-partition.<32 hex>-future": a log that copies the one in another log directory (KIP-113). Longer than a name
-// may be for topics beyond 200 bytes.
+// Returns "topic-partition.<32 hex>-future", the directory of a future replica (KIP-113). For topic names longer than
+// about 200 bytes, the result exceeds kNameBytesMax.
 std::string future_directory(const TopicPartition& tp, Rng& rng);
 std::optional<TopicPartition> parse_future_directory(std::string_view name);
 

@@ -13,8 +13,8 @@ namespace {
 using OffsetIndexEntry = std::array<std::byte, OffsetIndex::kEntrySize>;
 int64_t offset_of(const std::byte* p) { return load_be<int32_t>(p); }
 int64_t position_key(const std::byte* p) { return load_be<int32_t>(p + 4); }
-// A damaged entry must not lead before the file: a scan from its beginning finds the same.
-OffsetPosition place_of(const OffsetIndexEntry& e, Offset base) {
+// A corrupt entry may have a negative position. Fall back to the start of the file, which is always correct.
+OffsetPosition decode_entry(const OffsetIndexEntry& e, Offset base) {
   const int64_t position = position_key(e.data());
   return position < 0 ? OffsetPosition{base, 0} : OffsetPosition{base + offset_of(e.data()), position};
 }
@@ -54,12 +54,12 @@ Status OffsetIndex::append(Offset offset, int64_t position) {
 
 OffsetPosition OffsetIndex::lookup(Offset target) const {
   OffsetIndexEntry e;
-  return file_.floor(offset_of, target - base_, e) < 0 ? OffsetPosition{base_, 0} : place_of(e, base_);
+  return file_.floor(offset_of, target - base_, e) < 0 ? OffsetPosition{base_, 0} : decode_entry(e, base_);
 }
 
 OffsetPosition OffsetIndex::lookup_position(int64_t position) const {
   OffsetIndexEntry e;
-  return file_.floor(position_key, position, e) < 0 ? OffsetPosition{base_, 0} : place_of(e, base_);
+  return file_.floor(position_key, position, e) < 0 ? OffsetPosition{base_, 0} : decode_entry(e, base_);
 }
 
 Status OffsetIndex::truncate_to(Offset offset) {

@@ -8,7 +8,7 @@ std::string partition_metadata_text(kafka::Uuid id) { return "version: 0\ntopic_
 
 namespace {
 
-// "key: value" with any white space after the colon.
+// Parses "key: value", with one or more spaces or tabs after the colon.
 std::optional<std::string_view> value_of(std::string_view line, std::string_view key) {
   if (!line.starts_with(key)) return std::nullopt;
   line.remove_prefix(key.size());
@@ -45,8 +45,8 @@ Result<kafka::Uuid> read_partition_metadata(FileSystem& fs, const std::string& d
   return parse_partition_metadata(*text);
 }
 
-// Not synced one by one (50 of them at a start cost 25 ms and more): a file that a power loss emptied is written again
-// from the controller's topic id.
+// The file is not synced here, because 50 syncs add at least 25 ms to startup. If a power failure empties it, it is
+// rewritten with the topic id from the controller.
 Status write_partition_metadata(FileSystem& fs, const std::string& dir, kafka::Uuid id) {
   const std::string path = dir + "/" + kPartitionMetadataName;
   {

@@ -1,4 +1,4 @@
-// partition.metadata: the topic id of a partition's directory. Source: PartitionMetadataFile.scala @ 3.4.0; KIP-516.
+// Reads and writes partition.metadata, which stores the topic id. Source: PartitionMetadataFile.scala @ 3.4.0; KIP-516.
 //   "version: 0\ntopic_id: <22 characters>", no final newline
 #pragma once
 #include <optional>
@@ -11,7 +11,7 @@ namespace kz::storage {
 
 std::string partition_metadata_text(kafka::Uuid id);
 Result<kafka::Uuid> parse_partition_metadata(std::string_view text);
-// Zero when there is no file.
+// Returns the zero id if the file does not exist.
 Result<kafka::Uuid> read_partition_metadata(FileSystem& fs, const std::string& dir);
 Status write_partition_metadata(FileSystem& fs, const std::string& dir, kafka::Uuid id);
 

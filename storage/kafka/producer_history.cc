@@ -13,10 +13,10 @@ constexpr int64_t kStepMax = int64_t{16} << 20;
 
 struct Found {
   std::optional<log_state::ProducerBatch> batch;
-  bool passed = false;  // the producer's batches here are older
+  bool passed = false;  // the search has reached older batches of the producer
 };
 
-Result<Found> look(Segment& segment, int64_t from, int64_t to, const log_state::ProducerBatchInfo& wanted) {
+Result<Found> scan_range(Segment& segment, int64_t from, int64_t to, const log_state::ProducerBatchInfo& wanted) {
   Found out;
   HeaderScan scan(segment.file(), from, to);
   for (;;) {
@@ -55,11 +55,11 @@ Result<std::optional<log_state::ProducerBatch>> find_batch(std::span<const std::
     KZ_TRY(const auto next, segment->find(before, segment->size()));
     int64_t end = next ? next->position : segment->size();
     while (end > 0 && left > 0) {
-      // An index entry tells where a batch starts.
+      // Start at an index entry, because it is a known batch boundary.
       const int64_t start = segment->offset_index().lookup_position(std::max<int64_t>(end - step, 0)).position;
       if (start >= end) break;                          // a corrupt index must not stop the progress of this loop
       budget.spend(std::max(end - start, kFirstStep));  // opening a small segment takes time as well
-      KZ_TRY(const Found found, look(*segment, start, end, wanted));
+      KZ_TRY(const Found found, scan_range(*segment, start, end, wanted));
       if (found.batch || found.passed) return found.batch;
       left -= end - start;
       end = start;

@@ -1,7 +1,7 @@
-// Batches that a producer sends again and that its state no longer has. The state keeps the last five, and a snapshot
-// one of them (Kafka's format), while a producer may have more to repeat: those that it sent to the leader before, and
-// to the next one meanwhile. The log has them, near each other, so it is asked when such a batch comes: a start reads
-// nothing for it, and appends in order never do.
+// Finds duplicates of batches that are no longer in the producer state. The state holds the last five batches of each
+// producer, and Kafka's snapshot format holds only one. After a leader change a producer may retry more than that:
+// batches sent to the old leader and to the new one. These batches are close together in the log, so the log is
+// searched when such a retry arrives. Startup and in-order appends never search.
 #pragma once
 #include <memory>
 #include <optional>
@@ -13,11 +13,12 @@
 
 namespace kz::storage {
 
-// How much of one log may be searched. A search blocks the log's appends, and one request can ask for thousands.
-// Without budget an old batch is rejected as out of order, which is what Kafka always does.
+// A token bucket that limits how many bytes of one log are searched. A search blocks the log's appends, and one request
+// can trigger thousands. When the budget is exhausted, an old batch is rejected as out of order, which is what Kafka
+// always does.
 class HistoryBudget {
  public:
-  // Refills for the time that has passed, and tells whether a search may begin.
+  // Refills the budget for the elapsed time and returns whether a search may begin.
   bool available(TimePoint now);
   void spend(int64_t bytes) { left_ -= bytes; }
 
@@ -27,9 +28,9 @@ class HistoryBudget {
   TimePoint refilled_;
 };
 
-// The batch with the same producer, epoch and sequences, in front of offset `before`; nullopt: it is not there, or
-// further away than what one producer sends in one go. Reads headers, backwards, of at most 128 MiB of log.
-// `segments`: oldest first.
+// Searches backward from offset `before` for a batch with the same producer id, epoch and sequence numbers. Reads only
+// headers and covers at most 128 MiB of the log. Returns nullopt if there is no match. `segments` is ordered oldest
+// first.
 Result<std::optional<log_state::ProducerBatch>> find_batch(std::span<const std::shared_ptr<Segment>> segments,
                                                            const log_state::ProducerBatchInfo& wanted, Offset before,
                                                            HistoryBudget& budget);

@@ -21,9 +21,10 @@ const log::Logger& snapshot_log() {
   return instance;
 }
 
-// Nobody's records are given up because their producers cannot be told: whoever reads them meets the damage.
-void tell_damage(Segment& segment, const Error& error) {
-  snapshot_log().warn("{} is damaged at position {} ({}): producers of the batches behind that are not known",
+// Corruption found during replay is only logged. Records are not deleted just because their producer state cannot be
+// rebuilt; reads of those records report the corruption.
+void report_corruption(Segment& segment, const Error& error) {
+  snapshot_log().warn("{} is corrupt at position {} ({}): cannot rebuild the producer state from the rest of this segment",
                       segment.file().path(), error.detail, error.what);
 }
 
@@ -92,20 +93,20 @@ Result<Offset> rebuild_producers(FileSystem& fs, const std::string& dir, const S
     used = *it;
   }
   if (used < 0) table.clear(log_start);
-  // Batches behind the snapshot, segment by segment. A batch that spans `end` does not count.
+  // Replay the batches after the snapshot. A batch that spans `end` is not applied.
   for (auto it = segments.begin(); it != segments.end() && it->first < end; ++it) {
     const auto next = std::next(it);
     if (next != segments.end() && next->first <= table.end_offset()) continue;
     Segment& segment = *it->second;
     const auto first = segment.find(table.end_offset(), segment.size());
     if (!first && !is_corruption(first.error())) return std::unexpected(first.error());
-    if (!first) tell_damage(segment, first.error());
+    if (!first) report_corruption(segment, first.error());
     if (!first || !*first) continue;
     BatchScan scan(segment.file(), (*first)->position, segment.size());
     for (;;) {
       const auto found = scan.next(false);
       if (!found && !is_corruption(found.error())) return std::unexpected(found.error());
-      if (!found) tell_damage(segment, found.error());
+      if (!found) report_corruption(segment, found.error());
       if (!found || !*found || (*found)->info.last_offset >= end) break;
       const auto& batch = *found;
       if (auto ok = replay_batch(batch->info, batch->bytes, table); !ok)

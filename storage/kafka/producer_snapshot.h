@@ -1,6 +1,6 @@
-// Producer snapshot files (%020d.snapshot) and how a log's producer state is rebuilt from them and its batches.
-// Source: UnifiedLog.rebuildProducerState, ProducerStateManager.truncateAndReload @ 3.4.0. The bytes themselves:
-// core/log/producer_state.h.
+// Manages producer snapshot files (%020d.snapshot) and rebuilds the producer state from them and the log. The file
+// format is in core/log/producer_state.h.
+// Source: UnifiedLog.rebuildProducerState, ProducerStateManager.truncateAndReload @ 3.4.0.
 #pragma once
 #include <map>
 #include <memory>
@@ -14,22 +14,22 @@ namespace kz::storage {
 
 using SegmentMap = std::map<Offset, std::shared_ptr<Segment>>;
 
-// Offsets of the snapshot files in a directory, ascending.
+// Returns the offsets of the snapshot files in `dir`, in ascending order.
 Result<std::vector<Offset>> list_snapshots(FileSystem& fs, const std::string& dir);
 Status write_snapshot(FileSystem& fs, const std::string& dir, Offset offset, std::string_view bytes, bool sync);
 Status remove_snapshot(FileSystem& fs, const std::string& dir, Offset offset);
 
-// Brings `table` to the state just before `end`: newest usable snapshot in (log_start, end], then every batch behind
-// it. Snapshots outside that range and broken ones are removed. Returns the offset of the snapshot that was used
-// (log_start when none). Index entries are not written.
+// Rebuilds `table` as of offset `end` (exclusive): loads the newest valid snapshot in (log_start, end] and replays the
+// batches after it. Deletes corrupt snapshots and those outside that range. Does not update the transaction index.
+// Returns the offset of the snapshot used, or log_start if there was none.
 Result<Offset> rebuild_producers(FileSystem& fs, const std::string& dir, const SegmentMap& segments, Offset log_start,
                                  Offset end, int64_t now_ms, log_state::ProducerStateTable& table);
 
-// Applies a batch of the log to the table, as replication does. A transaction that it ended is completed there and,
-// when aborted, returned for the index.
+// Applies a batch to the table without validation. If the batch is a marker, completes its transaction; for an abort,
+// returns the entry for the transaction index.
 std::optional<AbortedEntry> replay_producer(const log_state::ProducerBatchInfo& batch,
                                             log_state::ProducerStateTable& table);
-// The same from the batch's bytes, whole.
+// Like replay_producer(), but takes the bytes of a whole batch and also advances the table's end offset.
 Result<std::optional<AbortedEntry>> replay_batch(const BatchInfo& info, Bytes batch,
                                                  log_state::ProducerStateTable& table);
 

@@ -8,8 +8,8 @@ namespace kz::storage {
 
 namespace {
 
-// The last offset of whole batches behind a bad one; -1: there are none.
-Offset last_offset_behind(File& file, int64_t bad, int64_t size) {
+// Returns the last offset of the valid batches that follow the corrupt batch at `bad`, or -1 if there are none.
+Offset last_valid_offset_after(File& file, int64_t bad, int64_t size) {
   HeaderScan headers(file, bad, size);
   const auto skipped = headers.next();
   if (!skipped || !*skipped) return -1;
@@ -27,13 +27,13 @@ const log::Logger& loader_log() {
 }
 
 Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, log_state::EpochCache& epochs,
-                                log_state::ProducerStateTable& producers, const std::function<Status()>& before_cut) {
+                                log_state::ProducerStateTable& producers, const std::function<Status()>& before_truncation) {
   KZ_CHECK(segment.reset_indexes());
   const int64_t size = segment.size();
   BatchScan scan(segment.file(), 0, size);
   int64_t good = 0;
   Offset next = segment.base();
-  std::string why = "a batch that is not whole";
+  std::string why = "incomplete batch";
   for (;;) {
     auto batch = scan.next(true);
     if (!batch) {
@@ -43,7 +43,7 @@ Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, lo
     }
     if (!*batch) break;
     const BatchInfo& info = (*batch)->info;
-    // A batch of magic 0 or 1 names only its last offset.
+    // A batch of magic 0 or 1 stores only its last offset.
     if ((info.magic == 2 && info.base_offset < next) || info.last_offset < next || !segment.fits(info.last_offset)) {
       why = fmt::format("offset {} out of order", info.base_offset);
       break;
@@ -56,7 +56,7 @@ Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, lo
     KZ_CHECK(segment.index_batch(info, options.config.index_interval_bytes));
     if (*aborted) KZ_CHECK(segment.txn_index().append(**aborted));
     if (info.magic == 2 && info.leader_epoch >= 0) {
-      // The file may be from before a truncation, and speak of records that are gone.
+      // The epoch checkpoint may predate a truncation and describe records that no longer exist.
       const auto latest = epochs.latest();
       const LeaderEpoch known = epochs.epoch_for(info.base_offset);
       if (!latest || info.leader_epoch > latest->epoch || (known >= 0 && known != info.leader_epoch))
@@ -68,14 +68,16 @@ Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, lo
   if (good < size) {
     loader_log().warn("Found invalid messages in log segment {} at byte offset {}: {}.", segment.file().path(), good,
                       why);
-    // Cut like the rest, as by Apache's broker; but it is no torn tail, and a copy elsewhere may have them.
-    if (const Offset last = last_offset_behind(segment.file(), good, size); last >= next)
-      loader_log().error("{} bytes are cut from {}, whole batches up to offset {} among them", size - good,
+    // Valid batches after the corrupt one are also truncated, as in Kafka. Log an error, because this is not just a
+    // torn write and the operator may want to restore them from another replica.
+    if (const Offset last = last_valid_offset_after(segment.file(), good, size); last >= next)
+      loader_log().error("Truncating {} bytes from {}, including valid batches up to offset {}", size - good,
                          segment.file().path(), last);
-    if (before_cut) KZ_CHECK(before_cut());
+    if (before_truncation) KZ_CHECK(before_truncation());
   }
-  KZ_CHECK(segment.cut_at(good));
-  if (auto ok = segment.seal(); !ok && !is_shortage(ok.error())) return std::unexpected(ok.error());  // in memory, then
+  KZ_CHECK(segment.truncate_file(good));
+  // If resources are exhausted, the index entries stay buffered in memory.
+  if (auto ok = segment.seal(); !ok && !is_resource_exhausted(ok.error())) return std::unexpected(ok.error());
   return size - good;
 }
 

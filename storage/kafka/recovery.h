@@ -1,5 +1,6 @@
-// Opening a partition's directory: clean starts trust what is there, unclean ones scan every segment from the one that
-// contains the recovery point on, cut at the first bad byte and rebuild indexes, epochs and producers.
+// Loads and recovers the log in a partition directory. After a clean shutdown the files are trusted. Otherwise every
+// segment from the recovery point on is scanned, the log is truncated at the first invalid batch, and the indexes,
+// leader epochs and producer state are rebuilt.
 // Source: LogLoader.scala, LogSegment.recover @ 3.4.0.
 #pragma once
 #include <functional>
@@ -18,21 +19,21 @@ struct LoadOptions {
   int64_t producer_expiration_ms = 86'400'000;
 };
 
-// The log in an existing directory; an empty directory gives an empty log. Storage errors are the caller's directory
-// failure; damaged content never fails.
+// Loads the log in an existing directory, which may be empty. Corrupt data is repaired and is not an error. The caller
+// should treat an I/O error as a log directory failure.
 Result<LogState> load_log(FileSystem& fs, const std::string& dir, const TopicPartition& tp, const LoadOptions& options);
 
-// A new, empty log; creates the directory.
+// Creates the directory and an empty log in it.
 Result<LogState> create_log(FileSystem& fs, const std::string& dir, const TopicPartition& tp, int64_t now_ms,
                             int64_t producer_expiration_ms, int64_t preallocate_bytes = 0);
 
-// Scans one segment, cuts it at the first batch that is not whole and right, and rebuilds its indexes. `producers`
-// stands at the segment's base before and at its end afterwards. Returns the bytes cut off.
+// Scans a segment, truncates it at the first incomplete or invalid batch, and rebuilds its indexes. Advances
+// `producers` from the segment's base offset to its end. Returns the number of bytes truncated.
 Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, log_state::EpochCache& epochs,
                                 log_state::ProducerStateTable& producers,
                                 const std::function<Status()>& before_cut = {});
 
-// What all of them tell the operator.
+// Returns the logger for loading and recovery.
 const log::Logger& loader_log();
 
 }  // namespace kz::storage

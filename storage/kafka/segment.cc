@@ -25,22 +25,23 @@ Segment::Segment(FileSystem& fs, const std::string& dir, Offset base, std::strin
 
 std::string Segment::path(std::string_view suffix) const {
   return dir_ + "/" + segment_file_name(base_, suffix) + file_suffix_ +
-         (index_withdrawn_ && suffix == kIndexSuffix ? ".tmp" : "");
+         (rebuilding_index_ && suffix == kIndexSuffix ? ".tmp" : "");
 }
 
 Result<std::shared_ptr<Segment>> Segment::create(FileSystem& fs, const std::string& dir, Offset base, int64_t now_ms,
                                                  int64_t preallocate_bytes, std::string_view suffix) {
   std::shared_ptr<Segment> s(new Segment(fs, dir, base, suffix));
   s->created_ms_ = now_ms;
-  const Status made = s->create_files(preallocate_bytes);
-  if (made) return s;
-  // The segment before may grow past `base` now, and the next start would have it end at a file of this name.
+  const Status created_files = s->create_files(preallocate_bytes);
+  if (created_files) return s;
+  // Remove the partial files. The previous segment may now grow past `base`, and at the next startup a leftover file
+  // would hide those records.
   KZ_CHECK(s->remove_files());
-  return std::unexpected(made.error());
+  return std::unexpected(created_files.error());
 }
 
 Status Segment::create_files(int64_t preallocate_bytes) {
-  // Closed again until somebody writes: most partitions of a large cluster are idle.
+  // The file is closed again until the first write, because most partitions of a large cluster are idle.
   KZ_TRY(auto file, fs_.open(file_.path(), OpenMode::kTruncate));
   if (preallocate_bytes > 0) {
     KZ_CHECK(file->truncate(preallocate_bytes));
@@ -62,7 +63,8 @@ Result<std::shared_ptr<Segment>> Segment::open(FileSystem& fs, const std::string
 
 Status Segment::open_indexes() {
   KZ_CHECK(offset_index_.open());
-  // The log's end is looked for from there on: outside of the file it would be the segment's beginning.
+  // The search for the log end starts at the last index entry. An entry past the end of the file would make the segment
+  // appear empty.
   const int64_t last = offset_index_.lookup(offset_index_.last_offset()).position;
   if (last != 0 && last >= size()) return fail(Errc::kCorrupt, "offset index", last);
   if (auto ok = time_index_.open(); !ok) {
@@ -70,14 +72,14 @@ Status Segment::open_indexes() {
     KZ_CHECK(time_index_.create(true));
   }
   KZ_CHECK(txn_index_.open(base_));
-  offset_index_.file().drop_memory();  // opened again when somebody looks something up
-  time_index_.file().drop_memory();
+  offset_index_.file().release_memory();  // reopened on the first lookup
+  time_index_.file().release_memory();
   std::lock_guard lock(mutex_);
   max_timestamp_ = time_index_.last();
   return {};
 }
 
-void Segment::note_append(const BatchInfo& batch) {
+void Segment::add_recent_batch(const BatchInfo& batch) {
   std::lock_guard lock(mutex_);
   recent_.resize(kRecent);
   recent_[recent_count_++ % kRecent] = batch;
@@ -102,9 +104,9 @@ Status Segment::append(Bytes records, Offset first, Offset last, int64_t max_tim
     bytes_since_index_entry_ = 0;
   }
   bytes_since_index_entry_ += static_cast<int64_t>(records.size());
-  // A set of several batches is found by its headers; the ring holds single ones.
+  // The ring buffer holds single batches. An append of several batches is found by scanning headers instead.
   if (kafka::batch_size_at(records) == static_cast<int64_t>(records.size()))
-    note_append({position, static_cast<int64_t>(records.size()), first, last, max_timestamp, -1, 2});
+    add_recent_batch({position, static_cast<int64_t>(records.size()), first, last, max_timestamp, -1, 2});
   size_.store(position + static_cast<int64_t>(records.size()), std::memory_order_release);
   return {};
 }
@@ -118,13 +120,13 @@ Status Segment::append(Bytes records, std::span<const BatchInfo> batches, int64_
   if (size() == 0) first_timestamp_ = batches.front().max_timestamp;
   for (const BatchInfo& batch : batches) {
     KZ_CHECK(index_batch(batch, index_interval_bytes));
-    note_append(batch);
+    add_recent_batch(batch);
   }
   size_.store(size() + static_cast<int64_t>(records.size()), std::memory_order_release);
   return {};
 }
 
-// The ring answers when it holds the batch before the wanted one too, or the wanted one itself.
+// Looks for the batch that contains `target` among the recently appended ones.
 std::optional<BatchInfo> Segment::recent(Offset target, int64_t limit) const {
   std::lock_guard lock(mutex_);
   const size_t have = std::min(recent_count_, kRecent);
@@ -136,13 +138,13 @@ std::optional<BatchInfo> Segment::recent(Offset target, int64_t limit) const {
   return std::nullopt;
 }
 
-Result<std::optional<BatchInfo>> Segment::find(Offset target, int64_t limit, int64_t* whole_to) {
+Result<std::optional<BatchInfo>> Segment::find(Offset target, int64_t limit, int64_t* valid_end) {
   if (auto hit = recent(target, limit)) return hit;
   const OffsetPosition start = offset_index_.lookup(target);
   HeaderScan scan(file_, start.position < limit ? start.position : 0, limit);
   for (;;) {
     KZ_TRY(const auto batch, scan.next());
-    if (!batch && whole_to != nullptr) *whole_to = scan.position();
+    if (!batch && valid_end != nullptr) *valid_end = scan.position();
     if (!batch || batch->last_offset >= target) return batch;
   }
 }
@@ -155,7 +157,7 @@ Result<OffsetPosition> Segment::last_boundary(int64_t from, int64_t position) {
   for (;;) {
     KZ_TRY(const auto batch, scan.next());
     if (!batch) {
-      // The batch that did not fit tells where the next reader starts, without another look at the file.
+      // The header of the batch that did not fit gives the next offset without another read.
       if (out.offset < 0 && out.position > from) out.offset = scan.last_seen_base();
       return out;
     }
@@ -166,7 +168,7 @@ Result<OffsetPosition> Segment::last_boundary(int64_t from, int64_t position) {
 Result<Chain> Segment::slice(int64_t position, int64_t size) {
   Chain out;
   if (size <= 0) return out;
-  KZ_TRY(auto file, file_.hold());
+  KZ_TRY(auto file, file_.pin());
   if (const int fd = file->fd(); fd >= 0) {
     out.append(FileSlice{fd, position, size, std::move(file)});
     return out;
@@ -178,7 +180,7 @@ Result<Chain> Segment::slice(int64_t position, int64_t size) {
 }
 
 Result<Offset> Segment::read_next_offset() {
-  // From the last index entry on: what lies behind it is at most an interval and a batch.
+  // Scan from the last index entry. At most one index interval and one batch follow it.
   const OffsetPosition start = offset_index_.lookup(offset_index_.last_offset());
   HeaderScan scan(file_, start.position, size());
   Offset next = base_;
@@ -191,8 +193,8 @@ Result<Offset> Segment::read_next_offset() {
 
 namespace {
 
-// The first record of a v2 batch that is not before `timestamp` and `from`. Decompresses through a small window: a
-// batch that a producer could append may be hundreds of megabytes uncompressed.
+// Returns the first record of a v2 batch at or after both `timestamp` and `from`. Decompresses through a small window,
+// because a valid batch may be hundreds of megabytes uncompressed.
 Result<std::optional<TimestampOffset>> first_record_at(const kafka::BatchView& batch, int64_t timestamp, Offset from) {
   kafka::Decompressor decompressor;
   KZ_CHECK(decompressor.open(batch.codec(), batch.body()));
@@ -247,13 +249,13 @@ TimeEntry Segment::max_timestamp() const {
 
 int64_t Segment::largest_timestamp() const {
   if (const TimeEntry t = max_timestamp(); t.timestamp >= 0) return t.timestamp;
-  const auto info = fs_.stat(file_.path_now());
+  const auto info = fs_.stat(file_.current_path());
   if (info) return info->mtime_ms;
   return info.error().code == Errc::kNotFound ? created_ms_ : INT64_MAX;
 }
 
 int64_t Segment::modified_ms() const {
-  const auto info = fs_.stat(file_.path_now());
+  const auto info = fs_.stat(file_.current_path());
   return info ? info->mtime_ms : created_ms_;
 }
 
@@ -269,7 +271,7 @@ bool Segment::should_roll(const LogConfig& config, int64_t jitter_ms, size_t inc
     const auto first = scan.next();
     first_timestamp_ = first && *first ? (*first)->max_timestamp : -1;
   }
-  const int64_t newest = std::max<int64_t>(incoming_max_timestamp, -1);  // a client's: any number
+  const int64_t newest = std::max<int64_t>(incoming_max_timestamp, -1);  // client-supplied, so it may be any value
   const int64_t waited = *first_timestamp_ >= 0 ? newest - *first_timestamp_ : now_ms - created_ms_;
   return waited > config.roll_ms() - jitter_ms;
 }
@@ -280,8 +282,8 @@ Status Segment::seal() {
   if (std::exchange(preallocated_, false)) KZ_CHECK(file_.truncate(size()));
   KZ_CHECK(offset_index_.file().flush(false));
   KZ_CHECK(time_index_.file().flush(false));
-  offset_index_.file().drop_memory();
-  time_index_.file().drop_memory();
+  offset_index_.file().release_memory();
+  time_index_.file().release_memory();
   return {};
 }
 
@@ -297,10 +299,10 @@ Status Segment::sync() {
   return txn_index_.sync();
 }
 
-Status Segment::write_out() {
+Status Segment::write_buffered() {
   KZ_CHECK(offset_index_.file().flush(false));
   KZ_CHECK(time_index_.file().flush(false));
-  return txn_index_.write_out();
+  return txn_index_.write_buffered();
 }
 
 Status Segment::load_max_timestamp() {
@@ -317,13 +319,13 @@ Status Segment::load_max_timestamp() {
   return {};
 }
 
-Result<Segment::Held> Segment::hold_files() {
-  Held held;
-  KZ_TRY(held[0], file_.hold());
-  KZ_TRY(held[1], offset_index_.file().hold());
-  KZ_TRY(held[2], time_index_.file().hold());
-  KZ_TRY(held[3], txn_index_.hold());
-  return held;
+Result<Segment::PinnedFiles> Segment::pin_files() {
+  PinnedFiles pinned;
+  KZ_TRY(pinned[0], file_.pin());
+  KZ_TRY(pinned[1], offset_index_.file().pin());
+  KZ_TRY(pinned[2], time_index_.file().pin());
+  KZ_TRY(pinned[3], txn_index_.pin());
+  return pinned;
 }
 
 Status Segment::truncate_to(Offset offset, int64_t now_ms) {
@@ -331,7 +333,7 @@ Status Segment::truncate_to(Offset offset, int64_t now_ms) {
   KZ_CHECK(offset_index_.truncate_to(offset));
   KZ_CHECK(time_index_.truncate_to(offset));
   KZ_CHECK(txn_index_.truncate_to(offset));
-  if (at) KZ_CHECK(cut_at(at->position));
+  if (at) KZ_CHECK(truncate_file(at->position));
   if (size() == 0) {
     created_ms_ = now_ms;
     first_timestamp_.reset();
@@ -340,30 +342,30 @@ Status Segment::truncate_to(Offset offset, int64_t now_ms) {
   return load_max_timestamp();
 }
 
-Status Segment::cut_at(int64_t size) {
+Status Segment::truncate_file(int64_t size) {
   {
     std::lock_guard lock(mutex_);
     recent_count_ = 0;
   }
-  // Also where recovery cuts nothing: what a killed process wrote may be in the page cache alone.
+  // Sync even if recovery truncates nothing: the writes of a killed process may only be in the page cache.
   if (size_ > 0) unsynced_ = true;
   if (size >= size_) return {};
   const int64_t before = size_.exchange(size);
   auto ok = file_.truncate(size);
-  if (!ok) size_ = before;  // there may have been no descriptor for it
+  if (!ok) size_ = before;  // for example, no file descriptor was available
   return ok;
 }
 
 Status Segment::change_suffix(std::string suffix) {
   file_suffix_ = std::move(suffix);
-  const auto there = [](Status ok) { return !ok && ok.error().code == Errc::kNotFound ? Status{} : ok; };
-  KZ_CHECK(there(file_.rename(path(kLogSuffix))));
-  KZ_CHECK(there(offset_index_.file().rename(path(kIndexSuffix))));
-  KZ_CHECK(there(time_index_.file().rename(path(kTimeIndexSuffix))));
-  return there(txn_index_.rename(path(kTxnIndexSuffix)));
+  const auto ignore_missing = [](Status ok) { return !ok && ok.error().code == Errc::kNotFound ? Status{} : ok; };
+  KZ_CHECK(ignore_missing(file_.rename(path(kLogSuffix))));
+  KZ_CHECK(ignore_missing(offset_index_.file().rename(path(kIndexSuffix))));
+  KZ_CHECK(ignore_missing(time_index_.file().rename(path(kTimeIndexSuffix))));
+  return ignore_missing(txn_index_.rename(path(kTxnIndexSuffix)));
 }
 
-void Segment::forget_recent() {
+void Segment::clear_recent_batches() {
   std::lock_guard lock(mutex_);
   recent_ = decltype(recent_)();
   recent_count_ = 0;
@@ -375,27 +377,27 @@ Status Segment::remove_files() {
   return {};
 }
 
-void Segment::moved(const std::string& dir) {
+void Segment::on_renamed(const std::string& dir) {
   dir_ = dir;
-  file_.moved(path(kLogSuffix));
-  offset_index_.file().moved(path(kIndexSuffix));
-  time_index_.file().moved(path(kTimeIndexSuffix));
-  txn_index_.moved(path(kTxnIndexSuffix));
+  file_.on_renamed(path(kLogSuffix));
+  offset_index_.file().on_renamed(path(kIndexSuffix));
+  time_index_.file().on_renamed(path(kTimeIndexSuffix));
+  txn_index_.on_renamed(path(kTxnIndexSuffix));
 }
 
-// Removed and not renamed, which takes room.
-Status Segment::withdraw_index() {
+// Removes the old index instead of renaming it, because a rename may need disk space.
+Status Segment::begin_index_rebuild() {
   if (auto ok = fs_.remove(path(kIndexSuffix)); !ok && ok.error().code != Errc::kNotFound) return ok;
-  index_withdrawn_ = true;
-  offset_index_.file().drop_memory();
-  offset_index_.file().moved(path(kIndexSuffix));
+  rebuilding_index_ = true;
+  offset_index_.file().release_memory();
+  offset_index_.file().on_renamed(path(kIndexSuffix));
   return {};
 }
 
-Status Segment::publish_index() {
+Status Segment::finish_index_rebuild() {
   KZ_CHECK(sync());
   KZ_CHECK(offset_index_.file().rename(dir_ + "/" + segment_file_name(base_, kIndexSuffix)));
-  index_withdrawn_ = false;
+  rebuilding_index_ = false;
   return {};
 }
 
@@ -409,7 +411,7 @@ Status Segment::reset_indexes() {
   return {};
 }
 
-// One entry per batch that lies an interval behind the last, as LogSegment.recover writes them.
+// Adds an index entry for a batch that is more than one interval after the previous entry, like LogSegment.recover.
 Status Segment::index_batch(const BatchInfo& batch, int64_t index_interval_bytes) {
   TimeEntry largest;
   {

@@ -1,4 +1,4 @@
-// One segment of a log: the batches from a base offset on, in one file, with its three indexes.
+// Segment is one file of a log, holding the batches from a base offset on, together with its three indexes.
 // Source: LogSegment.scala @ 3.4.0.
 #pragma once
 #include <array>
@@ -19,81 +19,84 @@
 
 namespace kz::storage {
 
-// The length that `preallocate` gives a new segment's file; 0 = none.
+// Returns the initial file size of a new segment: segment.bytes if `preallocate` is set, otherwise 0.
 inline int64_t preallocation_of(const LogConfig& config) { return config.preallocate ? config.segment_bytes : 0; }
 
-// Writing (append, truncate, recovery, renaming): one thread at a time, the log's writer. Reading: any thread. Files
-// are open while they are used (open_files.h); a FileSlice keeps the log file open when it is deleted or renamed.
+// Only the log's writer may append, truncate, recover or rename. Any thread may read. Files are opened on demand
+// (open_files.h). A FileSlice keeps the log file readable even after it is renamed or deleted.
 class Segment {
  public:
-  // New and empty; files that are in the way are removed first. preallocate_bytes: the file's length from the start,
-  // cut back when the segment is sealed; 0 = as long as what is in it. suffix: behind the names of its files.
+  // Creates an empty segment, overwriting any existing files. The log file is extended to `preallocate_bytes` and
+  // trimmed by seal(). `suffix` is appended to all file names.
   static Result<std::shared_ptr<Segment>> create(FileSystem& fs, const std::string& dir, Offset base, int64_t now_ms,
                                                  int64_t preallocate_bytes = 0, std::string_view suffix = {});
-  // An existing .log file; open_indexes() or rebuild comes next.
+  // Opens an existing .log file. The caller must then call open_indexes() or rebuild the indexes.
   static Result<std::shared_ptr<Segment>> open(FileSystem& fs, const std::string& dir, Offset base);
-  // Takes the index files as they are. kNotFound: no offset index; kCorrupt. A missing time index starts empty.
+  // Opens the index files. Fails with kCorrupt, or with kNotFound if the offset index is missing. A missing time index
+  // is created empty.
   Status open_indexes();
 
   Offset base() const { return base_; }
   int64_t size() const { return size_.load(std::memory_order_acquire); }
   CachedFile& file() { return file_; }
 
-  // Batches with offsets given. `first`/`last`: of the whole set; max_timestamp at offset_of_max.
+  // Appends records with assigned offsets [first, last]. `offset_of_max` is the offset that has `max_timestamp`.
   Status append(Bytes records, Offset first, Offset last, int64_t max_timestamp, Offset offset_of_max,
                 int64_t index_interval_bytes);
-  // Whole batches in one write; `batches` tell where each will lie in the file.
+  // Appends several batches in one write. `batches` gives the file position that each one will have.
   Status append(Bytes records, std::span<const BatchInfo> batches, int64_t index_interval_bytes);
 
-  // The first batch in [.., limit) whose last offset is >= target; nullopt when there is none.
-  // whole_to (may be null) gets, with nullopt, where whole batches end: before the limit in a damaged file.
-  Result<std::optional<BatchInfo>> find(Offset target, int64_t limit, int64_t* whole_to = nullptr);
-  // End of the last whole batch that ends at or before `position`, searching from `from` (a batch boundary), with the
-  // offset that follows it (-1 when that is not known). `from` itself and -1 when not one batch fits.
+  // Returns the first batch before position `limit` whose last offset is >= target. If there is none, returns nullopt
+  // and sets `valid_end` (optional) to the end of the last complete batch, which is below `limit` in a corrupt file.
+  Result<std::optional<BatchInfo>> find(Offset target, int64_t limit, int64_t* valid_end = nullptr);
+  // Returns the last batch boundary in [from, position] and the offset that starts there (-1 if unknown). `from` must
+  // be a batch boundary. Returns {-1, from} if no batch fits.
   Result<OffsetPosition> last_boundary(int64_t from, int64_t position);
-  // Bytes [position, position + size) of the file.
+  // Returns the bytes [position, position + size) of the file, without copying them if possible.
   Result<Chain> slice(int64_t position, int64_t size);
-  // The offset after the last whole batch; base when empty.
+  // Returns the offset after the last complete batch, or the base offset if the segment is empty.
   Result<Offset> read_next_offset();
-  // First record with timestamp and offset at or above the given ones.
+  // Returns the first record with a timestamp >= `timestamp` and an offset >= `from`.
   Result<std::optional<TimestampOffset>> find_by_timestamp(int64_t timestamp, Offset from, int64_t limit);
 
-  // Largest timestamp and the offset that has it, as far as known; -1 and base.
+  // Returns the largest known timestamp and its offset, or {-1, base} if there is none.
   TimeEntry max_timestamp() const;
-  // For retention: the largest timestamp, or the file's modification time when there is none. INT64_MAX while the
-  // disk does not tell that: it is no reason to delete.
+  // Returns the timestamp used for retention: the largest record timestamp, or else the file's modification time. If
+  // that cannot be read, returns INT64_MAX so that the segment is not deleted.
   int64_t largest_timestamp() const;
   int64_t modified_ms() const;  // of the log file
   bool should_roll(const LogConfig& config, int64_t jitter_ms, size_t incoming_bytes, int64_t incoming_max_timestamp,
                    Offset incoming_last, int64_t now_ms);
   bool fits(Offset offset) const { return offset >= base_ && offset - base_ <= INT32_MAX; }
 
-  // The segment is no longer written: the largest timestamp goes to the time index, indexes leave memory.
+  // Makes the segment inactive: appends the largest timestamp to the time index, trims the file, and writes the
+  // indexes.
   Status seal();
-  Status write_out();  // what is in memory, not durably
-  // Everything to the disk.
+  Status write_out();  // writes buffered index entries without syncing
+  // Makes the log file and all indexes durable.
   Status sync();
-  // While they are held, truncate_to() and sync() need no descriptor.
+  // While the files are pinned, truncate_to() and sync() cannot run out of file descriptors.
   using Held = std::array<std::shared_ptr<File>, 4>;
   Result<Held> hold_files();
-  // Batches with an offset >= the given one go.
+  // Removes all batches whose last offset is >= `offset`.
   Status truncate_to(Offset offset, int64_t now_ms);
-  // Renames its files, the log first: `suffix` takes the place of the one that they have. Readers notice nothing.
+  // Renames the files, the log file first, replacing their current suffix with `suffix`. Readers are not affected.
   Status change_suffix(std::string suffix);
   Status remove_files();
-  // The tail readers' memory goes: nobody has read what was written to a segment that is made in the background.
+  // Frees the cache of recent batches. A segment written by the cleaner has no readers at its tail.
   void forget_recent();
-  // The directory was renamed.
+  // Updates the file paths after the partition directory was renamed.
   void moved(const std::string& dir);
 
   OffsetIndex& offset_index() { return offset_index_; }
   TimeIndex& time_index() { return time_index_; }
   TxnIndex& txn_index() { return txn_index_; }
-  // For recovery, which rebuilds the indexes, and for followers: batch by batch.
+  // Used by recovery to rebuild the indexes one batch at a time.
   Status reset_indexes();
   Status index_batch(const BatchInfo& batch, int64_t index_interval_bytes);
   Status cut_at(int64_t size);
-  // Between these two the offset index has a name that no start accepts. The first drops it: reset_indexes() is next.
+  // Between these two calls the offset index has a temporary name, so that startup after a crash rebuilds it.
+  // begin_index_rebuild() deletes the index; call reset_indexes() next.
   Status withdraw_index();
   Status publish_index();
 
@@ -107,8 +110,8 @@ class Segment {
 
   FileSystem& fs_;
   std::string dir_;
-  std::string file_suffix_;       // behind all names: ".deleted", and before their time ".cleaned" and ".swap"
-  bool index_withdrawn_ = false;  // before the files, whose names depend on it
+  std::string file_suffix_;  // appended to all file names: ".cleaned", ".swap", ".deleted" or empty
+  bool index_withdrawn_ = false;  // declared before the files, because their paths depend on it
   const Offset base_;
   CachedFile file_;
   OffsetIndex offset_index_;
@@ -122,9 +125,9 @@ class Segment {
   std::optional<int64_t> first_timestamp_;  // of the first batch, for rolling by time
 
   static constexpr size_t kRecent = 64;
-  mutable std::mutex mutex_;  // what follows
+  mutable std::mutex mutex_;  // guards the members below
   TimeEntry max_timestamp_;
-  std::vector<BatchInfo> recent_;  // a ring, from the first append on: tail readers need no index
+  std::vector<BatchInfo> recent_;  // ring buffer of the latest batches, so that tail reads skip the index
   size_t recent_count_ = 0;
 };
 

@@ -2,7 +2,7 @@
 // in subdirectories of the partition's directory, which Apache Kafka ignores:
 //   set-aside-offsets-<first>-<end>/  segments that held the committed offsets [first, end) before a truncation
 //   set-aside-topic-<topic id>/       the whole log of a deleted topic that had the same name
-// A subdirectory is deleted retention.ms after it was made, with the replica, or by the operator.
+// A subdirectory is deleted retention.ms after it was created, with the replica, or by the operator.
 #pragma once
 #include <cstdint>
 #include <memory>
@@ -22,7 +22,7 @@ inline constexpr std::string_view kSetAsideTopicPrefix = "set-aside-topic-";
 struct SetAsideCounts {
   int32_t truncations = 0;
   int32_t topics = 0;
-  // Counts `name` if it is that of a set-aside subdirectory, and returns whether it is.
+  // Counts `name` if it names a set-aside subdirectory, and returns whether it does.
   bool add(std::string_view name);
 };
 
@@ -32,7 +32,7 @@ struct SetAsideCounts {
 Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir,
                                        std::span<const std::shared_ptr<Segment>> segments, Offset first, Offset end);
 
-// Deletes the set-aside subdirectories of `dir` that were made before `expire_before_ms` (wall clock; nullopt: none)
+// Deletes the set-aside subdirectories of `dir` that were created before `expire_before_ms` (wall clock; nullopt: none)
 // and counts the rest.
 Result<SetAsideCounts> expire_set_aside(FileSystem& fs, const std::string& dir,
                                         std::optional<int64_t> expire_before_ms);

@@ -1,5 +1,5 @@
-// TimeIndex (%020d.timeindex): largest timestamp so far and the offset that has it, sparse. Source: TimeIndex.scala @
-// 3.4.0. Entry of 12 bytes: int64 timestamp, int32 offset - base; both ascend.
+// TimeIndex (%020d.timeindex) is a sparse map from the largest timestamp so far to the offset that has it.
+// Source: TimeIndex.scala @ 3.4.0. An entry has 12 bytes: int64 timestamp, int32 offset - base. Both fields ascend.
 #pragma once
 #include "core/base/ids.h"
 #include "storage/kafka/index_file.h"
@@ -11,7 +11,7 @@ struct TimeEntry {
   Offset offset = 0;
 };
 
-// Thread rule of IndexFile.
+// Has the same thread rules as IndexFile.
 class TimeIndex {
  public:
   static constexpr size_t kEntrySize = 12;
@@ -19,16 +19,16 @@ class TimeIndex {
     last_ = {-1, base};
   }
 
-  // As IndexFile::open, and kCorrupt when the last entry lies before the first.
+  // Like IndexFile::open(). Also fails with kCorrupt if the last entry precedes the first one or the base offset.
   Status open();
   Status create(bool fresh);
-  // Appends when the timestamp is larger than the last one.
+  // Appends an entry if `timestamp` is greater than the last one.
   Status maybe_append(int64_t timestamp, Offset offset);
-  // The last entry with timestamp <= target; -1 and base when there is none.
+  // Returns the last entry at or before `timestamp`, or {-1, base} if there is none.
   TimeEntry lookup(int64_t timestamp) const;
   TimeEntry last() const { return last_; }
   size_t count() const { return file_.count(); }
-  // One slot is kept free for the entry that a roll forces.
+  // One slot is reserved for the entry that is written when the segment rolls.
   bool full(int64_t max_bytes) const { return count() + 1 >= static_cast<size_t>(max_bytes) / kEntrySize; }
   Status truncate_to(Offset offset);
   IndexFile& file() { return file_; }

@@ -1,6 +1,7 @@
-// TxnIndex (%020d.txnindex): the aborted transactions whose markers are in a segment; no file until there is one.
-// Source: TransactionIndex.scala @ 3.4.0. Entry of 34 bytes: int16 version 0, int64 producerId, int64 firstOffset,
-// int64 lastOffset, int64 lastStableOffset.
+// TxnIndex (%020d.txnindex) lists the aborted transactions whose markers are in a segment. The file is created with the
+// first entry. Source: TransactionIndex.scala @ 3.4.0.
+// An entry has 34 bytes: int16 version 0, int64 producerId, int64 firstOffset, int64 lastOffset, int64
+// lastStableOffset.
 #pragma once
 #include <memory>
 #include <mutex>
@@ -13,34 +14,35 @@ namespace kz::storage {
 
 using log_state::AbortedEntry;
 
-// Entries are few: all are in memory. Thread-safe.
+// Keeps all entries in memory, since there are few. Thread-safe.
 class TxnIndex {
  public:
   static constexpr size_t kEntrySize = 34;
   TxnIndex(FileSystem& fs, std::string path) : fs_(fs), file_(fs, std::move(path), OpenMode::kCreate) {}
-  // Reads what is there; no file is no entry. kCorrupt: bad version, order or size, or a marker before `base`.
+  // Reads the file, if it exists. Fails with kCorrupt for an unknown version or a marker offset below `base`.
   Status open(Offset base);
   Status append(const AbortedEntry& entry);
-  // Adds those that overlap [from, upper_bound). True: no later segment can hold more.
+  // Appends the transactions that overlap [from, upper_bound) to `out`. Returns true if later segments need not be
+  // searched.
   bool collect(Offset from, Offset upper_bound, std::vector<AbortedEntry>& out) const;
   Status truncate_to(Offset offset);
-  Status reset();                        // also of a file that was not read
-  Result<std::shared_ptr<File>> hold();  // null: neither a cut nor a sync needs the file
+  Status reset();  // empties the index, even if open() was not called
+  Result<std::shared_ptr<File>> hold();  // null if neither truncation nor sync would need the file
   Status sync();
-  Status write_out();  // entries for which there was no room or descriptor before; not durably
+  Status write_out();  // writes entries deferred by a full disk or a lack of file descriptors; does not sync
   std::vector<AbortedEntry> entries() const;
   void moved(std::string path) {
     std::lock_guard lock(mutex_);
     file_.moved(std::move(path));
   }
-  Status rename(std::string to) {  // as CachedFile::rename
+  Status rename(std::string to) {  // see CachedFile::rename
     std::lock_guard lock(mutex_);
     return file_.rename(std::move(to));
   }
 
  private:
-  Status write_rest();              // under mutex_
-  Status keep_first(size_t count);  // under mutex_
+  Status write_rest();  // requires mutex_
+  Status keep_first(size_t count);  // requires mutex_
   FileSystem& fs_;
   mutable std::mutex mutex_;
   CachedFile file_;

@@ -1,6 +1,6 @@
-// ApiVersions as brokers since Kafka 3.9 answer it to those who know version 4: with the features that may be at level
-// 0, which older clients would stumble over (KAFKA-17011). Otherwise message/api_versions.h. Source:
-// ApiVersionsRequest.json, ApiVersionsResponse.json @ 4.4.0. Sent by tools alone.
+// ApiVersions v4 (Kafka 3.9), whose response also lists features with minimum level 0, which older clients cannot
+// handle (KAFKA-17011). Otherwise the same as message/api_versions.h.
+// Source: ApiVersionsRequest.json, ApiVersionsResponse.json @ 4.4.0. Sent only by the tools.
 #pragma once
 #include "core/kafka/message/api_versions.h"
 

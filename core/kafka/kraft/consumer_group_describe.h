@@ -1,6 +1,6 @@
-// ConsumerGroupDescribe, api key 69: groups of the protocol in which the broker assigns partitions (KIP-848).
-// Source: ConsumerGroupDescribeRequest.json, ConsumerGroupDescribeResponse.json @ 4.4.0; version 1 only adds the kind
-// of member. Sent by tools alone.
+// ConsumerGroupDescribe, api key 69: describes groups that use the broker-side rebalance protocol (KIP-848).
+// Source: ConsumerGroupDescribeRequest.json, ConsumerGroupDescribeResponse.json @ 4.4.0. Version 1 only adds the member
+// type. Sent only by the tools.
 #pragma once
 #include "core/kafka/codec.h"
 #include "core/kafka/uuid.h"

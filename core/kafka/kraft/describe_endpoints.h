@@ -1,6 +1,6 @@
-// DescribeCluster, api key 60, as Kafka 4 knows it: brokers that are fenced (KIP-1073), and the controllers of a KRaft
-// cluster, who know no Metadata (KIP-919). Brokers with ZooKeeper answer version 0 (message/describe_cluster.h).
-// Source: DescribeClusterRequest.json, DescribeClusterResponse.json @ 4.4.0. Sent by tools alone.
+// DescribeCluster, api key 60, as of Kafka 4: adds fenced brokers (KIP-1073) and KRaft controllers, which do not serve
+// Metadata (KIP-919). ZooKeeper-mode brokers support only version 0 (message/describe_cluster.h).
+// Source: DescribeClusterRequest.json, DescribeClusterResponse.json @ 4.4.0. Sent only by the tools.
 #pragma once
 #include "core/kafka/codec.h"
 

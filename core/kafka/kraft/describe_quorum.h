@@ -1,6 +1,6 @@
-// DescribeQuorum, api key 55: who leads KRaft's metadata log, who votes and how far each replica is (KIP-595).
-// Source: DescribeQuorumRequest.json, DescribeQuorumResponse.json @ 3.4.0. Sent by tools alone.
-//   v1: when replicas fetched and had caught up (KIP-836).
+// DescribeQuorum, api key 55: describes the leader, voters and replica offsets of the KRaft metadata log (KIP-595).
+// Source: DescribeQuorumRequest.json, DescribeQuorumResponse.json @ 3.4.0. Sent only by the tools.
+//   v1: last fetch and last caught-up timestamps (KIP-836).
 #pragma once
 #include "core/kafka/codec.h"
 

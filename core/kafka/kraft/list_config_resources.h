@@ -1,6 +1,6 @@
-// ListConfigResources, api key 74: the names that have a configuration of their own (KIP-714, KIP-1142).
-// Source: ListConfigResourcesRequest.json, ListConfigResourcesResponse.json @ 4.4.0. Sent by tools alone.
-//   v0: client metrics alone, since Kafka 3.7.  v1: any type, since 4.1.
+// ListConfigResources, api key 74: lists the resources that have a configuration (KIP-714, KIP-1142).
+// Source: ListConfigResourcesRequest.json, ListConfigResourcesResponse.json @ 4.4.0. Sent only by the tools.
+//   v0: only client metrics, since Kafka 3.7.  v1: any type, since 4.1.
 #pragma once
 #include "core/kafka/codec.h"
 

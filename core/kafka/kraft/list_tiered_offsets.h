@@ -1,7 +1,7 @@
-// ListOffsets, api key 2, as brokers with tiered storage know it: the first offset on the broker's own disks (version
-// 8, KIP-405), the last one in remote storage (9, KIP-1005), the first one still to be copied there (11, KIP-1023).
-// Brokers with ZooKeeper answer at most version 7 (message/list_offsets.h).
-// Source: ListOffsetsRequest.json, ListOffsetsResponse.json @ 4.4.0. Sent by tools alone.
+// ListOffsets, api key 2, with the tiered storage lookups: earliest local offset (v8, KIP-405), latest tiered offset
+// (v9, KIP-1005) and earliest offset pending upload (v11, KIP-1023). ZooKeeper-mode brokers support at most version 7
+// (message/list_offsets.h).
+// Source: ListOffsetsRequest.json, ListOffsetsResponse.json @ 4.4.0. Sent only by the tools.
 #pragma once
 #include "core/kafka/message/list_offsets.h"
 
@@ -11,7 +11,7 @@ struct ListTieredOffsetsRequest {
   static constexpr const char* kName = "ListOffsetsRequest";
   static constexpr int16_t kApiKey = 2, kMinVersion = 8, kMaxVersion = 11, kFlexibleSince = 6;
 
-  // What `timestamp` says when it is no time; below ListOffsetsRequest's.
+  // Special values of `timestamp`, in addition to those of ListOffsetsRequest.
   static constexpr int64_t kEarliestLocal = -4, kLatestTiered = -5, kEarliestPendingUpload = -6;
 
   int32_t replica_id = 0;

@@ -1,6 +1,6 @@
-// ListGroups, api key 16, as brokers know it since Kafka 3.7: with the type of each group (KIP-848). Brokers with
-// ZooKeeper answer at most version 4 (message/list_groups.h).
-// Source: ListGroupsRequest.json, ListGroupsResponse.json @ 4.4.0. Sent by tools alone.
+// ListGroups, api key 16, as of Kafka 3.7: adds the type of each group (KIP-848). ZooKeeper-mode brokers support at
+// most version 4 (message/list_groups.h).
+// Source: ListGroupsRequest.json, ListGroupsResponse.json @ 4.4.0. Sent only by the tools.
 #pragma once
 #include "core/kafka/codec.h"
 

@@ -1,6 +1,5 @@
-// AddRaftVoter and RemoveRaftVoter, api keys 80 and 81: which controllers a KRaft cluster has
-// (KIP-853). Source: AddRaftVoterRequest.json, RemoveRaftVoterRequest.json and their
-// responses @ 4.4.0. Sent by tools alone.
+// AddRaftVoter and RemoveRaftVoter, api keys 80 and 81: change the controllers of a KRaft quorum (KIP-853).
+// Source: AddRaftVoterRequest.json, RemoveRaftVoterRequest.json and their responses @ 4.4.0. Sent only by the tools.
 #pragma once
 #include "core/kafka/codec.h"
 
@@ -13,7 +12,7 @@ struct AddRaftVoterRequest {
   struct Listener {
     std::string name{};
     std::string host{};
-    int16_t port = 0;  // the bits of an unsigned number
+    int16_t port = 0;  // a uint16 on the wire
 
     static constexpr void fields(auto&& visit, auto& m) {
       visit(m.name, "Name");

@@ -1,5 +1,5 @@
-// UnregisterBroker, api key 64: takes a broker that will not come back off the list of KRaft's controllers (KIP-631).
-// Source: UnregisterBrokerRequest.json, UnregisterBrokerResponse.json @ 3.4.0. Sent by tools alone.
+// UnregisterBroker, api key 64: removes the registration of a decommissioned broker from a KRaft cluster (KIP-631).
+// Source: UnregisterBrokerRequest.json, UnregisterBrokerResponse.json @ 3.4.0. Sent only by the tools.
 #pragma once
 #include "core/kafka/codec.h"
 

@@ -1,5 +1,5 @@
-// UnregisterController, api key 94: takes a controller that has left the quorum off the list of those registered.
-// Source: UnregisterControllerRequest.json, UnregisterControllerResponse.json @ 4.4.0. Sent by tools alone.
+// UnregisterController, api key 94: removes the registration of a controller that has left the quorum.
+// Source: UnregisterControllerRequest.json, UnregisterControllerResponse.json @ 4.4.0. Sent only by the tools.
 #pragma once
 #include "core/kafka/codec.h"
 

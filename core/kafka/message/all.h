@@ -1,5 +1,5 @@
-// Every message, for those who go through all of them (tests, fuzzing, the printer of request logs). Handlers and
-// clients include the one message that they need.
+// Includes every message, for code that handles all of them (tests, fuzzers, the request log). Handlers and clients
+// should include only the messages that they use.
 #pragma once
 #include "core/kafka/message/add_offsets_to_txn.h"
 #include "core/kafka/message/add_partitions_to_txn.h"

@@ -1,4 +1,4 @@
-// AllocateProducerIds, api key 67: a broker asks the controller for a block of producer ids (KIP-730).
+// AllocateProducerIds, api key 67: a broker requests a block of producer ids from the controller (KIP-730).
 // Source: AllocateProducerIdsRequest.json, AllocateProducerIdsResponse.json @ 3.4.0.
 //   v0: flexible.
 #pragma once

@@ -1,9 +1,9 @@
-// ApiVersions, api key 18: the versions that a broker speaks; the first request of most clients.
+// ApiVersions, api key 18: lists the API versions that a broker supports. Most clients send it first.
 // Source: ApiVersionsRequest.json, ApiVersionsResponse.json @ 3.4.0.
-//   v1: throttle time.  v2: answered before throttling (KIP-219).
-//   v3: flexible; the client's name and version (KIP-511), in the answer features in tags (KIP-584). The answer's
-//   header stays v0 in all versions. A version that the broker does not know is answered in v0 with
-//   UNSUPPORTED_VERSION and the range of this api.
+//   v1: throttle time.  v2: responds before throttling (KIP-219).
+// v3: flexible; client software name and version (KIP-511), features as tagged response fields (KIP-584).
+// The response header is v0 in all versions. If the request version is unsupported, the broker sends a v0 response with
+// UNSUPPORTED_VERSION and its version range for this API.
 #pragma once
 #include "core/kafka/codec.h"
 

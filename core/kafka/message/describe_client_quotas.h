@@ -1,4 +1,4 @@
-// DescribeClientQuotas, api key 48: quotas of users, clients and addresses (KIP-546).
+// DescribeClientQuotas, api key 48: describes quotas of users, clients and addresses (KIP-546).
 // Source: DescribeClientQuotasRequest.json, DescribeClientQuotasResponse.json @ 3.4.0.
 //   v1: flexible.
 #pragma once

@@ -1,6 +1,6 @@
-// DescribeLogDirs, api key 35: log directories of a broker and the replicas in them.
+// DescribeLogDirs, api key 35: describes log directories of a broker and the replicas in them.
 // Source: DescribeLogDirsRequest.json, DescribeLogDirsResponse.json @ 3.4.0.
-//   v1: answered before throttling (KIP-219).  v2: flexible.  v3: error of the whole (KIP-784).
+//   v1: responds before throttling (KIP-219).  v2: flexible.  v3: top-level error code (KIP-784).
 //   v4: size and free space of the volume (KIP-827).
 #pragma once
 #include "core/kafka/codec.h"

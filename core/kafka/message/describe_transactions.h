@@ -1,4 +1,4 @@
-// DescribeTransactions, api key 65: state of transactional ids (KIP-664).
+// DescribeTransactions, api key 65: describes state of transactional ids (KIP-664).
 // Source: DescribeTransactionsRequest.json, DescribeTransactionsResponse.json @ 3.4.0.
 //   v0: flexible.
 #pragma once

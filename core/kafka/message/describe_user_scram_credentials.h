@@ -1,4 +1,4 @@
-// DescribeUserScramCredentials, api key 50: SCRAM credentials without their secrets (KIP-554).
+// DescribeUserScramCredentials, api key 50: describes SCRAM credentials without their secrets (KIP-554).
 // Source: DescribeUserScramCredentialsRequest.json, DescribeUserScramCredentialsResponse.json @ 3.4.0.
 //   v0: flexible.
 #pragma once

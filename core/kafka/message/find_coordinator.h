@@ -1,13 +1,13 @@
-// FindCoordinator, api key 10: finds the broker that serves a group or a transactional id.
+// FindCoordinator, api key 10: finds the coordinator of a group or a transactional id.
 // Source: FindCoordinatorRequest.json, FindCoordinatorResponse.json @ 3.4.0.
-//   v1: key type, error message, throttle time (KIP-98).  v2: answered before throttling (KIP-219).  v3: flexible.
+//   v1: key type, error message, throttle time (KIP-98).  v2: responds before throttling (KIP-219).  v3: flexible.
 //   v4: several keys (KIP-699).
 #pragma once
 #include "core/kafka/codec.h"
 
 namespace kz::kafka {
 
-// What a key names. Source: FindCoordinatorRequest.java @ 3.4.0.
+// The key types. Source: FindCoordinatorRequest.java @ 3.4.0.
 enum class CoordinatorType : int8_t { kGroup = 0, kTransaction = 1 };
 
 struct FindCoordinatorRequest {

@@ -1,7 +1,7 @@
-// InitProducerId, api key 22: gives a producer its id and epoch.
+// InitProducerId, api key 22: assigns a producer id and epoch.
 // Source: InitProducerIdRequest.json, InitProducerIdResponse.json @ 3.4.0.
-//   v1: answered before throttling (KIP-219).  v2: flexible.
-//   v3: id and epoch in hand, to go on after a fatal error (KIP-360).  v4: may answer PRODUCER_FENCED (KIP-588).
+//   v1: responds before throttling (KIP-219).  v2: flexible.
+//   v3: current id and epoch, to recover from a fatal error (KIP-360).  v4: may return PRODUCER_FENCED (KIP-588).
 #pragma once
 #include "core/kafka/codec.h"
 

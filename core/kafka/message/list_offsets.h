@@ -1,8 +1,8 @@
-// ListOffsets, api key 2: the offset of a timestamp, of the log's start or of its end.
+// ListOffsets, api key 2: looks up the earliest offset, the latest offset, or the offset for a timestamp.
 // Source: ListOffsetsRequest.json, ListOffsetsResponse.json @ 3.4.0.
 //   v0: several offsets, by segment.  v1: one offset with its timestamp (KIP-79).
-//   v2: isolation level (KIP-98), throttle time.  v3: answered before throttling (KIP-219).
-//   v4: leader epoch (KIP-320).  v5: may answer OFFSET_NOT_AVAILABLE (KIP-207).  v6: flexible.
+//   v2: isolation level (KIP-98), throttle time.  v3: responds before throttling (KIP-219).
+//   v4: leader epoch (KIP-320).  v5: may return OFFSET_NOT_AVAILABLE (KIP-207).  v6: flexible.
 //   v7: the offset of the largest timestamp, -3 (KIP-734).
 #pragma once
 #include "core/kafka/codec.h"
@@ -13,7 +13,7 @@ struct ListOffsetsRequest {
   static constexpr const char* kName = "ListOffsetsRequest";
   static constexpr int16_t kApiKey = 2, kMinVersion = 0, kMaxVersion = 7, kFlexibleSince = 6;
 
-  // What `timestamp` says when it is no time.
+  // Special values of `timestamp`.
   static constexpr int64_t kLatest = -1, kEarliest = -2, kMaxTimestamp = -3;
 
   struct ListOffsetsPartition {

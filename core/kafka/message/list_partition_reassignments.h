@@ -1,4 +1,4 @@
-// ListPartitionReassignments, api key 46: reassignments under way (KIP-455).
+// ListPartitionReassignments, api key 46: lists the reassignments in progress (KIP-455).
 // Source: ListPartitionReassignmentsRequest.json, ListPartitionReassignmentsResponse.json @ 3.4.0.
 //   v0: flexible.
 #pragma once

@@ -1,4 +1,4 @@
-// ListTransactions, api key 66: the transactional ids that a broker coordinates (KIP-664).
+// ListTransactions, api key 66: lists the transactional ids that a broker coordinates (KIP-664).
 // Source: ListTransactionsRequest.json, ListTransactionsResponse.json @ 3.4.0.
 //   v0: flexible.
 #pragma once

@@ -1,7 +1,7 @@
-// SyncGroup, api key 14: the group's leader hands in the assignment, each member fetches its own.
+// SyncGroup, api key 14: the group leader submits the assignment, and each member receives its part.
 // Source: SyncGroupRequest.json, SyncGroupResponse.json @ 3.4.0.
-//   v1: throttle time.  v2: answered before throttling (KIP-219).  v3: group instance id (KIP-345).  v4: flexible.
-//   v5: protocol type and name, which must be the group's (KIP-559).
+//   v1: throttle time.  v2: responds before throttling (KIP-219).  v3: group instance id (KIP-345).  v4: flexible.
+//   v5: protocol type and name, which must match the group (KIP-559).
 #pragma once
 #include "core/kafka/codec.h"
 

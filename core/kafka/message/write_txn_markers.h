@@ -1,4 +1,4 @@
-// WriteTxnMarkers, api key 27: the coordinator has the leaders write the end of a transaction.
+// WriteTxnMarkers, api key 27: the coordinator instructs partition leaders to write commit or abort markers.
 // Source: WriteTxnMarkersRequest.json, WriteTxnMarkersResponse.json @ 3.4.0.
 //   v1: flexible. Since 0.11 (KIP-98).
 #pragma once

@@ -35,7 +35,7 @@ uint32_t BatchView::compute_crc() const {
 void MutableBatch::set_max_timestamp(bool append_time, int64_t timestamp) {
   if (log_append_time() == append_time && max_timestamp() == timestamp) return;
   const int16_t old = attributes();
-  // As Java, which rewrites only the low byte's known flags and leaves the second byte zero.
+  // Like Java, keep only the known flags of the low byte and clear the high byte.
   set_attributes(static_cast<int16_t>((old & 0x77) | (append_time ? 0x08 : 0)));
   detail::store_be<int64_t>(p_ + 35, timestamp);
   update_crc();
@@ -53,7 +53,7 @@ RecordIterator::RecordIterator(const BatchView& batch, Bytes body)
 
 namespace {
 
-// A nullable length-prefixed field inside [p, end).
+// Reads a nullable, length-prefixed field from [p, end).
 [[gnu::always_inline]] inline bool read_field(const std::byte*& p, const std::byte* end, bool& present, Bytes& out) {
   int32_t size = 0;
   if (!detail::read_varint(p, end, size)) return false;
@@ -73,10 +73,10 @@ namespace {
 bool RecordIterator::next(RecordView& out) {
   if (error_ != nullptr) return false;
   if (count_ < 0) return bad("negative record count");
-  if (read_ == count_) return count_ > 0 && p_ != end_ ? bad("records remain after the declared count") : false;
+  if (read_ == count_) return count_ > 0 && p_ != end_ ? bad("records remain after the declared count", RecordProblem::kTrailingBytes) : false;
   int32_t size = 0;
-  if (!detail::read_varint(p_, end_, size)) return bad("records end before the declared count");
-  if (size < 0 || size > end_ - p_) return bad("record longer than its batch");
+  if (!detail::read_varint(p_, end_, size)) return bad("records end before the declared count", RecordProblem::kTooFewRecords);
+  if (size < 0 || size > end_ - p_) return bad("record longer than its batch", RecordProblem::kRecordTooLong);
   const std::byte* end = p_ + size;
   const std::byte* p = p_;
   if (p == end) return bad("empty record");

@@ -1,5 +1,5 @@
-// Record batch v2 (magic 2) over bytes: accessors, the in-place edits a broker makes, and walks over batches and
-// records without allocation. Source: DefaultRecordBatch.java, DefaultRecord.java @ 3.4.0; KIP-98.
+// Views of a record batch v2 (magic 2): header accessors, in-place edits, and allocation-free iterators over batches
+// and records. Source: DefaultRecordBatch.java, DefaultRecord.java @ 3.4.0; KIP-98.
 //   int64 baseOffset, int32 batchLength, int32 partitionLeaderEpoch, int8 magic, uint32 crc, int16 attributes,
 //   int32 lastOffsetDelta, int64 baseTimestamp, int64 maxTimestamp, int64 producerId, int16 producerEpoch,
 //   int32 baseSequence, int32 recordCount, records. crc is CRC-32C of everything from attributes on.
@@ -17,34 +17,34 @@ namespace kz::kafka {
 
 enum class Codec : uint8_t { kNone = 0, kGzip = 1, kSnappy = 2, kLz4 = 3, kZstd = 4 };
 
-// "none", "gzip", "snappy", "lz4", "zstd"; anything else (and 5..7) is empty.
+// Returns "none", "gzip", "snappy", "lz4" or "zstd", or an empty string for an unknown codec.
 std::string_view codec_name(Codec codec);
 std::optional<Codec> codec_from_name(std::string_view name);
 
-constexpr size_t kLogOverhead = 12;        // baseOffset and batchLength, in front of every magic
-constexpr size_t kMagicPosition = 16;      // the same in every magic
+constexpr size_t kLogOverhead = 12;  // baseOffset and batchLength, in every format
+constexpr size_t kMagicPosition = 16;  // the same in every format
 constexpr size_t kBatchHeaderSize = 61;    // v2
 constexpr size_t kLegacyMinimumSize = 26;  // a whole magic 0 message with null key and value, 12 + 14
 constexpr int64_t kNoTimestamp = -1;
 constexpr int64_t kNoProducerId = -1;
 constexpr int16_t kNoProducerEpoch = -1;
 constexpr int32_t kNoSequence = -1;
-// Bits of a v2 batch's attributes, above the codec's three.
+// Flags in the attributes of a v2 batch. The low three bits hold the codec.
 constexpr int kAppendTimeFlag = 0x08;
 constexpr int kTransactionalFlag = 0x10;
 constexpr int kControlFlag = 0x20;
-constexpr int kDeleteHorizonFlag = 0x40;  // KIP-534: the base timestamp says when tombstones and markers may go
+constexpr int kDeleteHorizonFlag = 0x40;  // KIP-534: the base timestamp is the delete horizon
 
 // Sequence arithmetic: 2147483647 wraps to 0.
 constexpr int32_t increment_sequence(int32_t sequence, int32_t increment) {
-  const int64_t sum = int64_t{sequence} + increment;  // a hostile batch may name any increment
+  const int64_t sum = int64_t{sequence} + increment;  // a malicious batch may have any increment
   return static_cast<int32_t>(sum > INT32_MAX ? sum - INT32_MAX - 1 : sum);
 }
 constexpr int32_t decrement_sequence(int32_t sequence, int32_t decrement) {
   const int64_t difference = int64_t{sequence} - decrement;
   return static_cast<int32_t>(difference < 0 ? difference + INT32_MAX + 1 : difference);
 }
-// Whether `sequence` was given before `other`, the nearer way round.
+// Returns whether `sequence` precedes `other`, allowing for wraparound.
 constexpr bool sequence_before(int32_t sequence, int32_t other) {
   const int32_t distance = decrement_sequence(other, sequence);
   return distance > 0 && distance <= INT32_MAX / 2;
@@ -69,8 +69,8 @@ void store_be(std::byte* p, T v) {
 }
 }  // namespace detail
 
-// The fixed header of a v2 batch. Borrows at least kBatchHeaderSize bytes (a header alone is enough for all accessors
-// but body() and crc_ok()); the caller has checked magic() == 2 where it matters.
+// A view of the header of a v2 batch. Borrows at least kBatchHeaderSize bytes; only body() and the CRC functions need
+// the whole batch. The caller must check that magic() == 2.
 class BatchView {
  public:
   explicit BatchView(Bytes bytes) : p_(bytes.data()), available_(bytes.size()) {}
@@ -95,7 +95,7 @@ class BatchView {
   }
   int32_t count() const { return detail::load_be<int32_t>(p_ + 57); }
 
-  // Values 5..7 are codecs nobody has; they fail in decompression.
+  // May return the undefined values 5 to 7, which fail in decompression.
   Codec codec() const { return static_cast<Codec>(attributes() & 0x07); }
   bool log_append_time() const { return (attributes() & kAppendTimeFlag) != 0; }
   bool transactional() const { return (attributes() & kTransactionalFlag) != 0; }
@@ -104,9 +104,9 @@ class BatchView {
   bool has_producer_id() const { return producer_id() > kNoProducerId; }
 
   bool whole() const { return size() >= static_cast<int64_t>(kBatchHeaderSize) && size() <= ssize(); }
-  // The records section, compressed as stored. whole() only.
+  // Returns the records section as stored, possibly compressed. Requires whole().
   Bytes body() const { return {p_ + kBatchHeaderSize, static_cast<size_t>(size()) - kBatchHeaderSize}; }
-  // whole() only.
+  // Requires whole().
   bool crc_ok() const { return crc() == compute_crc(); }
   uint32_t compute_crc() const;
   Bytes bytes() const { return {p_, available_}; }
@@ -117,16 +117,16 @@ class BatchView {
   size_t available_;
 };
 
-// The edits a broker makes in place. base offset and leader epoch lie before the CRC'd region and need no new CRC.
+// Edits a batch in place. Base offset and leader epoch lie before the CRC'd region and need no new CRC.
 class MutableBatch : public BatchView {
  public:
   explicit MutableBatch(MutableBytes bytes) : BatchView(bytes), p_(bytes.data()) {}
   void set_base_offset(Offset offset) { detail::store_be<int64_t>(p_, offset); }
   void set_last_offset(Offset offset) { set_base_offset(offset - last_offset_delta()); }
   void set_leader_epoch(LeaderEpoch epoch) { detail::store_be<int32_t>(p_ + 12, epoch); }
-  // Sets type and value and, if either changed, the CRC.
+  // Sets the timestamp type and the max timestamp, and updates the CRC if either changed.
   void set_max_timestamp(bool append_time, int64_t timestamp);
-  // For builders: any header field, then update_crc().
+  // After using the following setters, call update_crc().
   void set_attributes(int16_t attributes) { detail::store_be<int16_t>(p_ + 21, attributes); }
   void set_length(int32_t length) { detail::store_be<int32_t>(p_ + 8, length); }
   void set_timestamps(int64_t base, int64_t max) {
@@ -145,11 +145,11 @@ class MutableBatch : public BatchView {
   std::byte* p_;
 };
 
-// A decoded record; everything points into the (decompressed) body.
+// A decoded record. All views point into the uncompressed body.
 struct RecordView {
   int32_t offset_delta = 0;
   Offset offset = 0;
-  int64_t timestamp = kNoTimestamp;  // of the batch when it is LogAppendTime
+  int64_t timestamp = kNoTimestamp;  // the batch's max timestamp with LogAppendTime
   int32_t sequence = kNoSequence;
   int8_t attributes = 0;
   bool has_key = false;
@@ -157,22 +157,34 @@ struct RecordView {
   Bytes key;
   Bytes value;
   int32_t header_count = 0;
-  Bytes headers;  // checked; walk with for_each_header
+  Bytes headers;  // already validated; read with HeaderIterator
 };
 
-// Walks the records of an uncompressed body (BatchView::body() or what decompression gave). Checks structure: every
-// length inside its record, the declared count exactly filling the body. status() tells why next() ended early.
+// Why RecordIterator stopped before the end of a batch.
+enum class RecordProblem : uint8_t {
+kNone,
+kTrailingBytes,  // bytes remain after the declared number of records
+kTooFewRecords,  // the body ends before the declared number of records
+kRecordTooLong,  // a record's size is negative or exceeds the rest of the body
+kInvalidStructure,
+};
+
+// Iterates over the records of an uncompressed body. Checks that every length stays within its record and that the
+// declared number of records fills the body exactly. After next() returns false, check status().
 class RecordIterator {
  public:
-  // body is borrowed and must outlive the views.
+  // `body` is borrowed and must outlive the returned views.
   RecordIterator(const BatchView& batch, Bytes body);
   bool next(RecordView& out);
+  // Returns kMalformed (detail: the number of valid records) if iteration stopped on invalid data.
   Status status() const { return error_ == nullptr ? Status{} : fail(Errc::kMalformed, error_, read_); }
-  // In the body: behind the record that was read last.
+  RecordProblem problem() const { return problem_; }
+  // Returns the position in the body after the last record read.
   const std::byte* position() const { return p_; }
 
  private:
-  bool bad(const char* why) {
+  bool bad(const char* why, RecordProblem kind = RecordProblem::kInvalidStructure) {
+  problem_ = kind;
     error_ = why;
     return false;
   }
@@ -185,7 +197,7 @@ class RecordIterator {
   int32_t base_sequence_;
   int32_t count_;
   int32_t read_ = 0;
-  const char* error_ = nullptr;
+  const char* error_ = nullptr; RecordProblem problem_ = RecordProblem::kNone;
 };
 
 struct HeaderView {
@@ -193,7 +205,7 @@ struct HeaderView {
   bool has_value = false;
   Bytes value;
 };
-// Walks a record's headers, which RecordIterator has checked.
+// Iterates over the headers of a record that RecordIterator has validated.
 class HeaderIterator {
  public:
   explicit HeaderIterator(const RecordView& record)
@@ -206,22 +218,23 @@ class HeaderIterator {
   int32_t left_;
 };
 
-// Walks back-to-back batches of any magic. Stops at the end or at the first one that is not whole.
+// Iterates over consecutive batches of any magic. Stops at the end or at the first incomplete batch.
 class BatchIterator {
  public:
   explicit BatchIterator(Bytes bytes) : rest_(bytes) {}
-  // The next whole batch's bytes.
+  // Returns the bytes of the next complete batch.
   std::optional<Bytes> next();
-  // Bytes not consumed: a partial batch, or garbage with an impossible length.
+  // Returns the number of bytes not consumed, such as a partial batch or data with an invalid length.
   size_t remaining() const { return rest_.size(); }
 
  private:
   Bytes rest_;
 };
 
-// Size of the batch (any magic) that starts here; nullopt when fewer than 12 bytes or a negative or tiny length.
+// Returns the size of the batch (any magic) at the start of `bytes`, or nullopt if there are fewer than 12 bytes or the
+// declared length is too small.
 std::optional<int64_t> batch_size_at(Bytes bytes);
-// The magic of the batch that starts here; -1 with fewer than 17 bytes.
+// Returns the magic of the batch at the start of `bytes`, or -1 if there are fewer than 17 bytes.
 inline int8_t magic_at(Bytes bytes) {
   return bytes.size() > kMagicPosition ? static_cast<int8_t>(bytes[kMagicPosition]) : int8_t{-1};
 }

@@ -32,7 +32,7 @@ void BatchBuilder::begin_record(int32_t offset_delta, int64_t timestamp, size_t 
   KZ_ASSERT(offset_delta > last_delta_);
   if (count_ == 0) base_timestamp_ = timestamp;
   max_timestamp_ = std::max(max_timestamp_, timestamp);
-  // Clients' numbers, when a batch is built anew: it wraps, as the reader's sum does.
+  // Timestamps may come from clients, so the subtraction wraps around, matching the addition in the reader.
   const auto timestamp_delta =
       static_cast<int64_t>(static_cast<uint64_t>(timestamp) - static_cast<uint64_t>(base_timestamp_));
   const size_t body = 1 + varint_size(timestamp_delta) + varint_size(offset_delta) + body_after_offsets;

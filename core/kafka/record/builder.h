@@ -1,4 +1,4 @@
-// BatchBuilder: makes one v2 batch, as a producer or a coordinator does. Source: MemoryRecordsBuilder.java @ 3.4.0.
+// BatchBuilder builds v2 batches for producers and coordinators. Source: MemoryRecordsBuilder.java @ 3.4.0.
 #pragma once
 #include <algorithm>
 #include <optional>
@@ -30,40 +30,41 @@ struct BatchOptions {
   std::optional<int64_t> log_append_time_ms = std::nullopt;  // LogAppendTime batches
 };
 
-// Collects records and gives the finished batch. Reusable after build(). Not thread-safe.
+// Collects records into a batch. Reusable after build(). Not thread-safe.
 class BatchBuilder {
  public:
   explicit BatchBuilder(BatchOptions options = {}) : options_(options) {}
 
-  // Copies the fields. nullopt is Kafka's null. The offset is the previous one + 1.
+  // Appends a record at the next offset, copying its fields. nullopt encodes a null key or value.
   void append(int64_t timestamp, std::optional<Bytes> key, std::optional<Bytes> value,
               std::span<const HeaderField> headers = {});
-  // The same, at an offset of its own (>= the previous + 1), relative to base_offset.
+  // Like append(), but at base_offset + offset_delta, which must be greater than the previous record's offset.
   void append_at(int32_t offset_delta, int64_t timestamp, std::optional<Bytes> key, std::optional<Bytes> value,
                  std::span<const HeaderField> headers = {});
-  // A decoded record, headers as they are.
+  // Appends a decoded record, copying its headers verbatim.
   void append_view(int32_t offset_delta, const RecordView& record);
 
   int32_t count() const { return count_; }
   bool empty() const { return count_ == 0; }
-  // Of the batch so far if it were not compressed, in bytes.
+  // Returns the current size of the batch in bytes, before compression.
   size_t uncompressed_size() const { return records_.size; }
-  // Room for a batch of so many bytes, which is copied at each doubling otherwise.
+  // Reserves space for a batch of this size, to avoid copying as the buffer grows.
   void reserve(size_t bytes) { records_.reserve(bytes); }
   int64_t max_timestamp() const { return max_timestamp_; }
   BatchOptions& options() { return options_; }
 
-  // Header, CRC, compressed body. The builder is empty afterwards; options stay. Result: kInternal if a codec fails.
+  // Returns the finished batch, compressed and with its CRC. Resets the builder but keeps the options. Fails with
+  // kInternal if compression fails.
   Result<Slice> build();
-  // build() for codecs that cannot fail; asserts.
+  // Like build(), but asserts that compression succeeds.
   Slice finish();
 
-  // Upper bound of a record's size in a batch of its own (Java's estimate), header included.
+  // Returns Java's upper bound for the size of a batch that contains only this record.
   static size_t size_upper_bound(std::optional<Bytes> key, std::optional<Bytes> value,
                                  std::span<const HeaderField> headers);
 
  private:
-  // The records behind room for the header: a block that is full becomes the batch without a copy.
+  // The encoded records, preceded by space for the batch header. A nearly full buffer becomes the batch without a copy.
   struct Records : WriterOps<Records> {
     Records() = default;
     Records(Records&& o) noexcept : block(std::move(o.block)), size(std::exchange(o.size, kBatchHeaderSize)) {}

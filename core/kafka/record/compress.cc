@@ -18,7 +18,8 @@ namespace {
 constexpr std::array<uint8_t, 16> kXerialHeader = {0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0, 0, 0, 0, 1, 0, 0, 0, 1};
 constexpr size_t kXerialMagic = 8;
 constexpr size_t kXerialBlock = 32 * 1024;
-// No snappy element unfolds to more than 64 bytes out of 3, so a larger claim is a lie (and a way to take memory).
+// A 3-byte snappy element expands to at most 64 bytes. A larger declared ratio is invalid and must not cause a large
+// allocation.
 constexpr size_t kSnappyRatio = 32;
 
 bool starts_xerial(Bytes in) {
@@ -33,7 +34,7 @@ LZ4F_preferences_t lz4_preferences() {
   return prefs;
 }
 
-// A zstd frame of a few bytes can ask for a window of 128 MiB. Levels up to 19 need at most 8 MiB.
+// A zstd frame of a few bytes can request a 128 MiB window. Levels up to 19 need at most 8 MiB.
 constexpr int kZstdSmallWindowLog = 23;
 constexpr size_t kZstdSmallWindow = size_t{1} << kZstdSmallWindowLog;
 
@@ -47,16 +48,16 @@ struct Decompressor::State {
   bool ended = true;
   size_t budget = SIZE_MAX;
   bool over_budget = false;
-  bool small_window = false;  // zstd: larger windows count as over budget
+  bool small_window = false;  // zstd: a larger window exceeds the budget
 
   z_stream gzip{};
   bool gzip_ready = false;
   LZ4F_dctx* lz4 = nullptr;
   ZSTD_DCtx* zstd = nullptr;
-  std::array<std::byte, LZ4F_HEADER_SIZE_MAX> lz4_header{};  // magic 0: the header with its checksum mended
-  Bytes lz4_mended;
+  std::array<std::byte, LZ4F_HEADER_SIZE_MAX> lz4_header{};  // magic 0: header with a corrected checksum
+  Bytes lz4_fixed_header;
   bool xerial = false;
-  std::vector<std::byte> block;  // snappy: the block being handed out
+  std::vector<std::byte> block;  // snappy: the current decompressed block
   size_t block_at = 0;
 
   ~State() {
@@ -115,16 +116,16 @@ Status Decompressor::State::open_lz4(int8_t magic) {
   if (lz4 == nullptr && LZ4F_isError(LZ4F_createDecompressionContext(&lz4, LZ4F_VERSION)))
     return fail(Errc::kInternal, "lz4 context");
   LZ4F_resetDecompressionContext(lz4);
-  lz4_mended = {};
+  lz4_fixed_header = {};
   if (in.size() < LZ4F_HEADER_SIZE_MIN) return fail(Errc::kMalformed, "lz4 frame header");
   uint32_t frame_magic = 0;
   std::memcpy(&frame_magic, in.data(), 4);
   const auto flg = static_cast<uint32_t>(in[4]);
-  // What Java's reader refuses may not enter a log: linked blocks (bit 5 clear), dictionaries and reserved bits.
+  // Reject what Java consumers cannot read: linked blocks (bit 5 clear), dictionaries and reserved bits.
   if (frame_magic != kLz4Magic || (flg >> 6) != 1 || (flg & 0x20) == 0 || (flg & 3) != 0)
     return fail(Errc::kMalformed, "lz4 frame descriptor", flg);
   if (magic != 0) return {};
-  // Writes the same descriptor with the library, which computes the checksum that the old clients got wrong.
+  // Old clients computed the header checksum incorrectly. Let the library regenerate the same header with a valid one.
   LZ4F_preferences_t prefs{};
   prefs.frameInfo.blockSizeID = static_cast<LZ4F_blockSizeID_t>((static_cast<uint32_t>(in[5]) >> 4) & 7);
   prefs.frameInfo.blockMode = LZ4F_blockIndependent;
@@ -141,7 +142,7 @@ Status Decompressor::State::open_lz4(int8_t magic) {
   const size_t size = LZ4F_compressBegin(writer, lz4_header.data(), lz4_header.size(), &prefs);
   LZ4F_freeCompressionContext(writer);
   if (LZ4F_isError(size) || size > in.size()) return fail(Errc::kMalformed, "lz4 frame header");
-  lz4_mended = {lz4_header.data(), size};
+  lz4_fixed_header = {lz4_header.data(), size};
   in = in.subspan(size);
   return {};
 }
@@ -181,7 +182,7 @@ Result<size_t> Decompressor::State::read_gzip(MutableBytes out) {
   while (gzip.avail_out > 0 && !ended) {
     const int rc = inflate(&gzip, Z_NO_FLUSH);
     if (rc == Z_STREAM_END) {
-      // Another member may follow; anything else behind the end is ignored, as Java's reader does.
+      // Another gzip member may follow. Any other trailing bytes are ignored, as in Java.
       if (gzip.avail_in >= 2 && gzip.next_in[0] == 0x1f && gzip.next_in[1] == 0x8b)
         inflateReset(&gzip);
       else
@@ -196,7 +197,7 @@ Result<size_t> Decompressor::State::read_gzip(MutableBytes out) {
 Result<size_t> Decompressor::State::read_lz4(MutableBytes out) {
   size_t done = 0;
   while (done < out.size() && !ended) {
-    Bytes& source = lz4_mended.empty() ? in : lz4_mended;
+    Bytes& source = lz4_fixed_header.empty() ? in : lz4_fixed_header;
     size_t produced = out.size() - done;
     size_t consumed = source.size();
     const size_t rc = LZ4F_decompress(lz4, out.data() + done, &produced, source.data(), &consumed, nullptr);
@@ -297,7 +298,7 @@ Result<size_t> Decompressor::State::read(MutableBytes out) {
 
 Result<size_t> Decompressor::read(MutableBytes out) {
   if (over_budget()) return state_->exceed_budget();
-  // One byte more than the budget shows that it is exceeded.
+  // Read one byte more than the budget, to detect that it is exceeded.
   KZ_TRY(const size_t n, state_->read(out.size() > budget() ? out.first(budget() + 1) : out));
   KZ_CHECK(spend(n));
   return n;
@@ -308,7 +309,7 @@ Result<Slice> Decompressor::all(Codec codec, Bytes body, size_t limit, int8_t ma
   std::vector<std::byte> out;
   size_t size = 0;
   for (;;) {
-    // One byte more than allowed tells "exactly the limit" from "more".
+    // One extra byte distinguishes output of exactly `limit` bytes from larger output.
     out.resize(std::min(limit + 1, std::max<size_t>({4096, body.size() * 4, out.size() * 2})));
     KZ_TRY(const size_t n, read(MutableBytes(out).subspan(size)));
     size += n;

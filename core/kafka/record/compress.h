@@ -1,5 +1,5 @@
-// The five codecs of record batches: gzip (zlib), snappy (xerial framing or raw), lz4 frames, zstd. Decompression
-// streams, so that a walk over records needs one small window however large a bomb unfolds to.
+// The compression codecs of record batches: gzip (zlib), snappy (xerial framing or raw), lz4 frames and zstd.
+// Decompression is streaming, so iterating over records needs only a small window, even for a compression bomb.
 // Source: CompressionType.java, KafkaLZ4BlockOutputStream.java @ 3.4.0, SnappyOutputStream of snappy-java.
 #pragma once
 #include <memory>
@@ -11,10 +11,10 @@
 
 namespace kz::kafka {
 
-// The cost of rewriting one byte of records in the units of a Decompressor's budget: compression is slower.
+// The budget cost of recompressing one byte, relative to decompressing it.
 inline constexpr size_t kRewriteCost = 4;
 
-// Decompresses one body after another; its contexts and buffers are reused. Not thread-safe: one per thread.
+// Decompresses one body at a time, reusing its contexts and buffers. Not thread-safe: use one per thread.
 class Decompressor {
  public:
   Decompressor();
@@ -22,22 +22,23 @@ class Decompressor {
   Decompressor(const Decompressor&) = delete;
   Decompressor& operator=(const Decompressor&) = delete;
 
-  // Limits the work from now on: every decompressed byte, and whatever is spend()-ed, counts against `bytes`. Beyond
-  // it calls fail with kTooLarge and over_budget() is true. Without this call there is no limit.
+  // Limits further work to `bytes`. Every decompressed byte and every spend() is charged. When the budget is exceeded,
+  // calls fail with kTooLarge and over_budget() returns true. There is no limit by default.
   void set_budget(size_t bytes);
-  size_t budget() const;  // what is left
+  size_t budget() const;  // remaining bytes
   bool over_budget() const;
-  // Counts other work against the budget, such as compressing the records again.
+  // Charges other work, such as recompression, to the budget.
   Status spend(size_t bytes);
-  // Frees the buffers that an unusually large body has left behind.
+  // Frees buffers that grew for an unusually large body.
   void trim();
 
-  // Starts on a body, which is borrowed until the end. magic 0 skips the lz4 header checksum (KAFKA-3160).
-  // kMalformed: not this codec; kUnsupportedVersion: a codec id above 4.
+  // Starts decompressing `body`, which is borrowed until it has been read. Magic 0 ignores the lz4 header checksum
+  // (KAFKA-3160). Fails with kMalformed for an invalid header, and with kUnsupportedVersion for a codec id above 4.
   Status open(Codec codec, Bytes body, int8_t magic = 2);
-  // Fills `out` with what comes next; fewer bytes only at the end, 0 after it. kMalformed: corrupt or cut off.
+  // Fills `out` and returns the number of bytes, which is smaller only at the end of the stream. Fails with kMalformed
+  // if the data is corrupt or truncated.
   Result<size_t> read(MutableBytes out);
-  // The whole body, in a slab of its own (with kNone: a copy). kTooLarge above `limit` bytes.
+  // Decompresses the whole body into a new slab; kNone copies it. Fails with kTooLarge above `limit` bytes.
   Result<Slice> all(Codec codec, Bytes body, size_t limit, int8_t magic = 2);
 
  private:
@@ -45,10 +46,10 @@ class Decompressor {
   std::unique_ptr<State> state_;
 };
 
-// The records section of a whole v2 batch, uncompressed: a sub-slice of `batch`, or a fresh slab of at most `limit`.
+// Returns the uncompressed records of a whole v2 batch: a sub-slice of `batch`, or a new slab of at most `limit` bytes.
 Result<Slice> uncompressed_body(const Slice& batch, Decompressor& decompressor, size_t limit);
 
-// Compresses `in` behind what `out` holds, in the framing that Java reads: snappy xerial with 32 KiB blocks, lz4 with
+// Compresses `in` and appends it to `out`, framed as Java expects: snappy xerial with 32 KiB blocks, lz4 with
 // independent 64 KiB blocks and no content size, gzip and zstd at their default levels.
 Status compress(Codec codec, Bytes in, Buffer& out);
 

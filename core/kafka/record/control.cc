@@ -36,7 +36,7 @@ Result<ControlType> control_type(const RecordView& record) {
 
 Result<EndTxnMarker> parse_end_txn_marker(const RecordView& record) {
   KZ_TRY(const ControlType type, control_type(record));
-  if (type == ControlType::kUnknown) return fail(Errc::kMalformed, "no end-transaction marker");
+  if (type == ControlType::kUnknown) return fail(Errc::kMalformed, "not an end-transaction marker");
   if (!record.has_value || record.value.size() < 6) return fail(Errc::kMalformed, "end-transaction marker value");
   Reader r(record.value);
   if (r.i16() < 0) return fail(Errc::kMalformed, "end-transaction marker version");

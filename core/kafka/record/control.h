@@ -1,5 +1,6 @@
-// Control records: the markers that end a transaction. Source: ControlRecordType.java, EndTransactionMarker.java @
-// 3.4.0.  key = int16 version 0, int16 type (0 abort, 1 commit); value = int16 version 0, int32 coordinatorEpoch
+// Builds and parses the control records that end a transaction.
+// Source: ControlRecordType.java, EndTransactionMarker.java @ 3.4.0.
+// key := int16 version 0, int16 type (0 abort, 1 commit); value := int16 version 0, int32 coordinatorEpoch
 #pragma once
 #include <optional>
 
@@ -14,13 +15,13 @@ struct EndTxnMarker {
   int32_t coordinator_epoch = 0;
 };
 
-// A whole control batch of one marker record.
+// Returns a control batch that contains one marker record.
 Slice build_end_txn_marker(Offset base_offset, int64_t timestamp, LeaderEpoch leader_epoch, int64_t producer_id,
                            int16_t producer_epoch, EndTxnMarker marker);
 
-// The type that a control record's key names; kUnknown for types of the future. kMalformed: no such key.
+// Returns the type in a control record's key, or kUnknown for other types. Fails with kMalformed for an invalid key.
 Result<ControlType> control_type(const RecordView& record);
-// kMalformed when it is no end-transaction marker, or its version is negative.
+// Fails with kMalformed if the record is not an end-transaction marker or its version is negative.
 Result<EndTxnMarker> parse_end_txn_marker(const RecordView& record);
 
 }  // namespace kz::kafka

@@ -92,7 +92,7 @@ Status for_each_legacy_record(Bytes message, Decompressor& decompressor, size_t 
     rest = rest.subspan(one.size());
   }
   if (records.empty()) return fail(Errc::kMalformed, "compressed message without records");
-  // A producer may leave the wrapper's offset at 0; the inner ones then stand as they are, as in Java.
+  // A producer may leave the wrapper's offset at 0. As in Java, the inner offsets are then used unchanged.
   const Offset shift = wrapper.magic == 1 ? std::max<Offset>(wrapper.offset - records.back().offset, 0) : 0;
   for (auto& record : records) {
     record.offset += shift;
@@ -144,7 +144,7 @@ Status convert_v2(const BatchView& view, int8_t magic, Offset from, Decompressor
     if (messages.empty() && codec != Codec::kNone && magic == 1) base = r.offset;  // inner offsets are relative
     write_legacy(messages, magic, r.offset - base, r.timestamp, view.log_append_time(), optional_of(r.has_key, r.key),
                  optional_of(r.has_value, r.value));
-    // A record of 7 bytes becomes a message of 34.
+    // Conversion can expand the data: a 7-byte record becomes a 34-byte message.
     if (messages.size() > limit) return fail(Errc::kTooLarge, "converted records", static_cast<int64_t>(limit));
     last = r.offset;
     max_timestamp = std::max(max_timestamp, r.timestamp);
@@ -154,7 +154,7 @@ Status convert_v2(const BatchView& view, int8_t magic, Offset from, Decompressor
   return append_messages(messages, magic, codec, attributes, last, max_timestamp, decompressor, out);
 }
 
-// Magic 1 for a magic 0 fetcher.
+// Converts a magic 1 message to magic 0.
 Status convert_v1(Bytes message, Offset from, Decompressor& decompressor, size_t limit, Buffer& out) {
   KZ_TRY(const LegacyRecord wrapper, parse_legacy(message));
   Buffer messages;

@@ -1,9 +1,9 @@
-// Message sets of magic 0 and 1, which old clients produce and old logs hold: reading, and writing for old fetchers.
+// Reads and writes message sets of magic 0 and 1, which are used by old clients and found in old logs.
 // Source: LegacyRecord.java, AbstractLegacyRecordBatch.java, RecordsUtil.downConvert @ 3.4.0; KIP-31, KIP-32.
 //   int64 offset, int32 size, uint32 crc (CRC-32 of magic..end), int8 magic, int8 attributes, [v1: int64 timestamp],
 //   int32 keyLength (-1 null) key, int32 valueLength (-1 null) value
-// Compressed: one wrapper whose value is an inner set; v0 inner offsets are absolute, v1's relative, and the wrapper
-// carries the last one.
+// A compressed set is one wrapper message whose value holds the inner messages. Inner offsets are absolute in v0 and
+// relative in v1. The wrapper has the offset of the last inner message.
 #pragma once
 #include <functional>
 #include <optional>
@@ -18,22 +18,21 @@ struct LegacyRecord {
   int8_t magic = 0;
   Codec codec = Codec::kNone;
   bool append_time = false;
-  int64_t timestamp = kNoTimestamp;  // magic 0: none
+  int64_t timestamp = kNoTimestamp;  // magic 0 has no timestamp
   bool has_key = false;
   bool has_value = false;
   Bytes key;
   Bytes value;
-  Bytes message;  // as it stands, with its length and CRC
+  Bytes message;  // the raw message, including length and CRC
 };
 
-// One whole message, as it stands (a wrapper is not opened). kMalformed: lengths do not fit; the CRC is not checked.
+// Parses one whole message without decompressing it or checking its CRC. Fails with kMalformed for invalid lengths.
 Result<LegacyRecord> parse_legacy(Bytes message);
-// The stored CRC matches. Needs a whole message.
+// Returns whether the stored CRC matches. Requires a whole message.
 bool legacy_crc_ok(Bytes message);
 
-// Calls `each` for every record of one shallow message, inner ones included, with absolute offsets and effective
-// timestamps; stops early when it returns false. Inner CRCs are checked unless told otherwise: kChecksum. Inner bytes
-// are bounded by `limit`.
+// Calls `each` for every record of one shallow message, with absolute offsets and effective timestamps, until it
+// returns false. With `check_crcs`, an inner CRC mismatch is kChecksum. `limit` bounds the decompressed size.
 Status for_each_legacy_record(Bytes message, Decompressor& decompressor, size_t limit,
                               const std::function<bool(const LegacyRecord&)>& each, bool check_crcs = true);
 
@@ -41,11 +40,12 @@ Status for_each_legacy_record(Bytes message, Decompressor& decompressor, size_t 
 void write_legacy(Buffer& out, int8_t magic, Offset offset, int64_t timestamp, bool append_time,
                   std::optional<Bytes> key, std::optional<Bytes> value);
 
-// v2 (and newer legacy) batches for a fetcher that understands no more than `to_magic`: headers go, control batches are
-// skipped, compressed batches stay compressed. Records below `from` are dropped, as Kafka does.
-// kUnsupportedVersion: a zstd batch comes first, which no old client reads; a later one ends the answer.
-// The conversion counts against the decompressor's budget. kTooLarge: the first batch exceeds that budget, or `limit`
-// bytes uncompressed or converted; a later one ends the output, as does reaching `enough` bytes.
+// Down-converts batches for a consumer that supports at most `to_magic`. Drops record headers, control batches and,
+// like Kafka, records below `from`. Compressed batches stay compressed. The work is charged to the decompressor's
+// budget, and the output ends after it reaches `enough` bytes.
+// Fails with kUnsupportedVersion if the first batch uses zstd, which old clients cannot read. Fails with kTooLarge if
+// the first batch exceeds the budget, or exceeds `limit` bytes when decompressed or converted. In a later batch, either
+// problem just ends the output.
 Result<Slice> down_convert(Bytes batches, int8_t to_magic, Offset from, Decompressor& decompressor, size_t limit,
                            size_t enough = SIZE_MAX);
 

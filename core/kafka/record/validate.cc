@@ -11,11 +11,11 @@ namespace kz::kafka {
 
 namespace {
 
-// A megabyte of zstd can hold hundreds of millions of records: beyond these, invalid ones are only counted.
+// A megabyte of zstd can hold hundreds of millions of records. Invalid records beyond this number are only counted.
 constexpr size_t kRecordErrorsMax = 10'000;
 
-// The walk takes no memory, but the time of a thread that others wait for.
-size_t unfolded_bytes_max(const ValidationRules& rules) {
+// Streaming validation needs no memory, but it blocks a shared thread, so the decompressed size is limited.
+size_t decompressed_bytes_max(const ValidationRules& rules) {
   constexpr size_t kRatioMax = 256;
   return std::max(size_t{256} << 20, kRatioMax * static_cast<size_t>(rules.max_message_bytes));
 }
@@ -27,7 +27,7 @@ std::unexpected<ValidationFailure> invalid(std::string message) {
   return refuse(ErrorCode::kInvalidRecord, std::move(message));
 }
 
-// What does not unpack is no invalid record to Java's broker but an error of its own (KafkaException).
+// Kafka reports a decompression failure as a KafkaException (UNKNOWN_SERVER_ERROR), not as an invalid record.
 std::unexpected<ValidationFailure> undecodable(const ValidationRules& rules) {
   return refuse(ErrorCode::kUnknownServerError,
                 fmt::format("Failed to decompress record stream in topic partition {}", rules.topic_partition));
@@ -47,7 +47,7 @@ bool too_far(int64_t a, int64_t b, int64_t limit) {
   return distance > static_cast<uint64_t>(limit);
 }
 
-// The header rules that need no record. Source: LogValidator.validateBatch.
+// Runs the checks that need only the batch header. Source: LogValidator.validateBatch.
 std::optional<std::string> header_problem(const BatchView& b, const ValidationRules& rules) {
   if (!rules.client) return std::nullopt;
   const int64_t range = static_cast<int64_t>(b.last_offset_delta()) + 1;
@@ -112,7 +112,7 @@ const char* BatchValidator::walk(Records& records, const BatchView& batch, const
   const auto base = static_cast<uint64_t>(batch.base_timestamp());
   const bool append_time = batch.log_append_time();
   const int64_t batch_time = batch.max_timestamp();
-  // With no limit on timestamps the subtraction cannot fail; the common case compares nothing but the key flag.
+  // In the common case timestamps are unrestricted, and only the presence of the key is checked per record.
   const bool bounded =
       !rules.append_time && std::min(rules.timestamp_before_max_ms, rules.timestamp_after_max_ms) != INT64_MAX;
   WalkedRecord record;
@@ -256,14 +256,14 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_v2(Slice b
     why = walk(records, view, rules, walked);
   } else if (view.count() > 0) {
     if (!decompressor_.open(codec, view.body())) return undecodable(rules);
-    StreamWalk records(decompressor_, window_, unfolded_bytes_max(rules));
+    StreamWalk records(decompressor_, window_, decompressed_bytes_max(rules));
     why = walk(records, view, rules, walked);
     if (records.failed()) return undecodable(rules);
     if (records.too_large())
       return refuse(ErrorCode::kMessageTooLarge,
-                    fmt::format("The record batch in the append to {} unpacks to more than {} bytes: send smaller "
+                    fmt::format("The record batch in the append to {} decompresses to more than {} bytes: send smaller "
                                 "batches, or raise max.message.bytes.",
-                                rules.topic_partition, unfolded_bytes_max(rules)));
+                                rules.topic_partition, decompressed_bytes_max(rules)));
   }
   if (why != nullptr) return invalid(why);
   if (auto failure = record_failure(walked.errors, walked.error_count, walked.timestamp_error))
@@ -277,7 +277,7 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_v2(Slice b
   view.set_max_timestamp(rules.append_time, max_timestamp);
   if (view.last_offset_delta() == INT32_MAX) return invalid("Found a record batch whose offsets do not fit");
   const int32_t range = view.last_offset_delta() + 1;
-  // The uncompressed path knows which record has the largest timestamp; the others say the last one, as Java does.
+  // As in Java, only the uncompressed path reports the record with the max timestamp. Other paths report the last one.
   const bool exact = !compressed_path && !rules.append_time && walked.max_index >= 0;
   return ValidBatch{std::move(batch), range, max_timestamp, exact ? walked.max_index : range - 1, false};
 }
@@ -311,7 +311,7 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::rebuild(const Slice
   return ValidBatch{std::move(*rebuilt), count, max_timestamp, count - 1, true};
 }
 
-// Old messages become one v2 batch: the log holds v2 only from inter-broker protocol 3.0 on.
+// Up-converts legacy messages to one v2 batch. Since inter-broker protocol 3.0, only v2 is written to the log.
 std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_legacy(Bytes records,
                                                                              const ValidationRules& rules) {
   BatchOptions options;
@@ -325,7 +325,7 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_legacy(Byt
     builder.options().codec = rules.target_codec.value_or(wrapper->codec);
     const auto each = [&](const LegacyRecord& r) {
       const WalkedRecord record{0, 0, r.has_key};
-      // A view whose header says what the legacy attributes say; only the timestamp type is asked of it.
+      // check_record() needs a v2 header but reads only the timestamp type and base offset, so synthesize one.
       std::byte header[kBatchHeaderSize]{};
       if (r.append_time) header[22] = std::byte{0x08};
       note_record_error(rules, BatchView(Bytes(header)), record, r.timestamp, walked);

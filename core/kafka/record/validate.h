@@ -1,6 +1,6 @@
-// What a leader checks before it appends: batch headers, CRC, every record, timestamps, keys on compacted topics; and
-// the rewriting that LogAppendTime, another codec or an old message format need. Nothing here depends on the log's
-// state, so all of it runs before the log is asked for an offset.
+// Validates produced records before the leader appends them: batch headers, CRC, record structure, timestamps, and keys
+// on compacted topics. Also rewrites batches for LogAppendTime, a different codec or an old message format. Nothing
+// here depends on the log's state, so it runs before offsets are assigned.
 // Source: LogValidator.scala, UnifiedLog.analyzeAndValidateRecords, ProduceRequest.validateRecords @ 3.4.0.
 #pragma once
 #include <expected>
@@ -18,18 +18,18 @@ namespace kz::kafka {
 struct WalkedRecord;
 
 struct ValidationRules {
-  std::string_view topic_partition;  // "topic-0", for messages
-  bool client = true;                // from a producer; false: from a coordinator of this broker
+  std::string_view topic_partition;  // such as "topic-0"; used in error messages
+  bool client = true;  // false if a coordinator on this broker wrote the batch
   bool compacted = false;
   bool append_time = false;  // message.timestamp.type=LogAppendTime
   int64_t timestamp_before_max_ms = INT64_MAX;
   int64_t timestamp_after_max_ms = INT64_MAX;
   int64_t max_message_bytes = 1048588;
-  std::optional<Codec> target_codec;  // compression.type; nullopt = producer
+  std::optional<Codec> target_codec;  // compression.type; nullopt means "producer"
   int16_t produce_version = 9;        // 3 and above: exactly one v2 batch
   int64_t now_ms = 0;                 // wall clock
-  size_t budget_bytes = SIZE_MAX;     // for decompressing and rewriting: Decompressor::set_budget
-  // A batch that has to be rewritten is held in memory: its largest uncompressed size. Java has no bound but its heap.
+  size_t budget_bytes = SIZE_MAX;  // see Decompressor::set_budget
+  // The maximum uncompressed size of a batch that must be rewritten in memory. Java is limited only by its heap.
   size_t rewrite_bytes_max = size_t{256} << 20;
 };
 
@@ -42,24 +42,24 @@ struct ValidationFailure {
   ErrorCode code = ErrorCode::kInvalidRecord;
   std::string message;
   std::vector<InvalidRecord> records;  // only for record errors
-  bool over_budget = false;            // the records are unchanged and may be valid: budget_bytes was too small to tell
+  bool over_budget = false;  // validation ran out of budget_bytes; the records are unchanged and may be valid
 };
 
-// One v2 batch, whole and ready but for base offset and leader epoch (both lie before the CRC and are set in place).
+// A validated v2 batch. Only the base offset and leader epoch remain to be set, which does not affect the CRC.
 struct ValidBatch {
   Slice batch;
-  int32_t count = 0;                // offsets it takes
+  int32_t count = 0;  // number of offsets in the batch
   int64_t max_timestamp = -1;       // as in the header
-  int32_t max_timestamp_delta = 0;  // offset of the record with it, relative to the first (the last if not known)
+  int32_t max_timestamp_delta = 0;  // offset delta of the record with max_timestamp, or of the last record if unknown
   bool rewritten = false;
 };
 
-// Validates; reuses its buffers. Not thread-safe: one per thread.
+// Reuses its buffers between calls. Not thread-safe: use one per thread.
 class BatchValidator {
  public:
-  // `records` may be edited in place (and must not be shared): max timestamp and CRC.
+  // May update the max timestamp and CRC of `records` in place, so the bytes must not be shared.
   std::expected<ValidBatch, ValidationFailure> validate(Slice records, const ValidationRules& rules);
-  // What the last call has left of its budget_bytes.
+  // Returns the part of budget_bytes that the last call did not use.
   size_t budget_left() const { return decompressor_.budget(); }
 
  private:

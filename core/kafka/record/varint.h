@@ -1,18 +1,18 @@
-// Unchecked-bounds-free varint reads for the record walks: one branch per byte, no state. Source: ByteUtils.java @
-// 3.4.0, whose readers drop the bits of a fifth (tenth) byte that do not fit.
+// Stateless, bounds-checked varint decoding for the record iterators. Source: ByteUtils.java @ 3.4.0. As in Java,
+// excess bits in the fifth byte (tenth for a varlong) are dropped.
 #pragma once
 #include <cstddef>
 #include <cstdint>
 
 namespace kz::kafka::detail {
 
-// As Java adds: what is read may be anything, and nothing follows from a sum that is too large.
+// Adds with wraparound, as Java does. The operands come from untrusted data, so overflow must be defined.
 constexpr int64_t wrapping_add(int64_t a, int64_t b) {
   return static_cast<int64_t>(static_cast<uint64_t>(a) + static_cast<uint64_t>(b));
 }
 
-// Both move p behind the number; false when the bytes end inside it or it is longer than its type allows.
-// Left to itself g++ makes calls of them, six a record.
+// Both functions advance `p` past the number. They return false if it is truncated or too long for its type.
+// Without always_inline, g++ emits six calls per record.
 [[gnu::always_inline]] inline bool read_varint(const std::byte*& p, const std::byte* end, int32_t& out) {
   uint32_t value = 0;
   for (unsigned shift = 0; shift <= 28; shift += 7) {

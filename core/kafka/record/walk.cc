@@ -59,7 +59,7 @@ bool StreamWalk::skip(int64_t& left, int64_t count) {
   return true;
 }
 
-// A record that does not fit the window: its head is parsed and the rest skipped piece by piece.
+// Handles a record that is larger than the window by parsing its lengths and skipping the data incrementally.
 const char* StreamWalk::next_large(int64_t size, WalkedRecord& out) {
   constexpr const char* kStructure = "Found invalid record structure";
   constexpr size_t kHeadMax = 32;

@@ -1,5 +1,5 @@
-// The lean walk over the records of a v2 batch that validation needs: structure, count, timestamps, key presence. Over
-// memory, or over a decompressing stream through a small window. No allocation per record.
+// Minimal record iterators for validation. They check the structure and extract only the deltas and the presence of a
+// key. They read from memory or from a decompression stream, and do not allocate per record.
 // Source: DefaultRecord.readPartiallyFrom, DefaultRecordBatch.RecordIterator @ 3.4.0.
 #pragma once
 #include <vector>
@@ -9,7 +9,7 @@
 
 namespace kz::kafka {
 
-// What the walk sees of one record.
+// The fields of a record that validation needs.
 struct WalkedRecord {
   int64_t timestamp_delta = 0;
   int32_t offset_delta = 0;
@@ -18,7 +18,7 @@ struct WalkedRecord {
 
 namespace detail {
 
-// The fields of one record's body, [p, end). False when a length leads outside or bytes are left over.
+// Parses one record body in [p, end). Returns false if a length is out of bounds or bytes remain.
 inline bool walk_body(const std::byte* p, const std::byte* end, WalkedRecord& out) {
   int32_t n = 0;
   if (p == end) return false;
@@ -51,11 +51,11 @@ inline bool walk_body(const std::byte* p, const std::byte* end, WalkedRecord& ou
 
 }  // namespace detail
 
-// Records in memory.
+// Iterates over uncompressed records in memory.
 class MemoryWalk {
  public:
   explicit MemoryWalk(Bytes body) : p_(body.data()), end_(body.data() + body.size()) {}
-  // Null when a record was read, else why not.
+  // Reads the next record. Returns null on success, or else Kafka's error message.
   const char* next(WalkedRecord& out) {
     int32_t size = 0;
     if (!detail::read_varint(p_, end_, size)) return "Incorrect declared batch size, premature EOF reached";
@@ -73,7 +73,7 @@ class MemoryWalk {
   const std::byte* end_;
 };
 
-// Records in a compressed body. The decompressor has been opened on it; the window is borrowed and reused.
+// Iterates over a compressed body. `source` must already be open on it. `window` is borrowed and can be reused.
 class StreamWalk {
  public:
   static constexpr size_t kWindow = 64 * 1024;
@@ -84,13 +84,13 @@ class StreamWalk {
   }
   const char* next(WalkedRecord& out);
   const char* finish();
-  // The stream itself is damaged, not what it unpacks to.
+  // Returns true if decompression failed, as opposed to the decompressed records being invalid.
   bool failed() const { return failed_; }
-  // It unfolds to more than bytes_max, and was not read to its end.
+  // Returns true if reading stopped because the data decompresses to more than bytes_max.
   bool too_large() const { return bytes_ > bytes_max_; }
 
  private:
-  bool fill(size_t need);  // at least `need` bytes in the window, or false at the end of the stream
+  bool fill(size_t need);  // buffers at least `need` bytes; false at the end of the stream
   const char* next_large(int64_t size, WalkedRecord& out);
   bool varint(int64_t& left, int32_t& out);
   bool skip(int64_t& left, int64_t count);

@@ -6,8 +6,8 @@
 namespace kz::kafka::schema {
 namespace {
 
-// Whoever acts on a message makes something of each entry of its lists, often with a copy of the names that it stands
-// under: a topic's for each partition. So an entry weighs that much, however short it is on the wire.
+// A handler typically builds an object for each array entry, often with a copy of the enclosing names, such as the
+// topic name for each partition. Each entry is charged for that, however small it is on the wire.
 constexpr size_t kEntryWeight = 128;
 
 class Decoder {
@@ -17,7 +17,7 @@ class Decoder {
 
   size_t weight() const { return weight_; }
 
-  // A response is as large as what its reader has asked for.
+  // Responses are exempt from the limit, because their size follows from the client's own request.
   bool too_heavy() const {
     return weight_ > limits_.weight_max && !std::string_view(message_.name).ends_with("Response");
   }
@@ -99,7 +99,7 @@ class Decoder {
       }
     }
   }
-  // What follows its own length: a string, bytes or an array. A negative length, null, is not for these.
+  // Decodes a string, bytes or array value of length `n`. A negative length (null) is invalid here.
   void sized(const Type& type, std::byte* at, int64_t n, const Versions& in) {
     if (n < 0) return r_.set_failed();
     const auto count = static_cast<size_t>(n);
@@ -119,7 +119,7 @@ class Decoder {
   }
   void elements(const Type& type, std::byte* at, size_t count, const Versions& in) {
     const Type& element = *type.element;
-    // A count that the bytes left cannot hold is refused before memory is taken for it.
+    // Reject a count that the remaining bytes cannot hold before allocating memory for it.
     if (count > r_.remaining() / bytes_min(element) || !weigh(element, count)) {
       type.renew(at, 0);
       return r_.set_failed();
@@ -133,7 +133,8 @@ class Decoder {
     names_ = outer;
   }
   bool weigh(const Type& element, size_t count) {
-    // Numbers beside a name are its partitions; others, such as a partition's replicas, stay numbers.
+    // An int32 array next to a name is a partition list, and each element is charged as an entry. Other int32 arrays,
+    // such as replica lists, are charged at their actual size.
     weight_ += count * (element.kind != Kind::kInt32 || names_.own ? kEntryWeight + names_.bytes : sizeof(int32_t));
     return !too_heavy();
   }
@@ -143,7 +144,7 @@ class Decoder {
     ids.reset(static_cast<size_t>(n));
     for (BrokerId& id : ids) id = r_.i32();
   }
-  // The least that one value takes on the wire in this version.
+  // Returns the minimum encoded size of one value in this version.
   size_t bytes_min(const Type& type) const {
     switch (type.kind) {
       case Kind::kStruct: {
@@ -158,10 +159,10 @@ class Decoder {
       case Kind::kOptional:
         return flexible_ ? 1 : 2;
       default:
-        return type.size;  // numbers and UUIDs are as long there as here
+        return type.size;  // numbers and UUIDs have the same size on the wire and in memory
     }
   }
-  // -1 is null; what is impossible fails and gives 0.
+  // Reads a length, where -1 means null. An invalid length fails the reader and returns 0.
   int64_t length(const Type& type) {
     const bool is_string = type.kind == Kind::kString;
     const int64_t n = flexible_ ? int64_t{r_.uvarint()} - 1 : is_string ? r_.i16() : r_.i32();
@@ -170,10 +171,10 @@ class Decoder {
     return 0;
   }
 
-  // The strings so far of the entry that is being read, and of those around it.
+  // The total size of the strings decoded so far in the current entry and the entries that enclose it.
   struct Names {
     size_t bytes = 0;
-    bool own = false;  // one is the entry's own
+    bool own = false;  // the current entry itself has a string
   };
 
   const Message& message_;
@@ -199,7 +200,7 @@ Status decode_request_body(const Message& message, std::byte* value, Reader& rea
   decoder.object(*message.fields, value);
   decoding.weight = decoder.weight();
   if (decoder.too_heavy())
-    return fail(Errc::kTooLarge, "a message's entries, each with its names, take too much memory: send fewer at once",
+    return fail(Errc::kTooLarge, "the decoded message would use too much memory: send fewer entries per request",
                 static_cast<int64_t>(decoding.weight_max));
   if (!reader.ok()) return fail(Errc::kMalformed, message.name, version);
   return {};

@@ -1,5 +1,5 @@
-// Makes a message's description from its field lists, and the macro by which each message's .cc does so. Included by
-// those files alone.
+// Builds the schema of a message from its field lists, and defines KZ_MESSAGE. Only the .cc files of messages should
+// include this header.
 #pragma once
 #include <concepts>
 #include <type_traits>
@@ -14,7 +14,7 @@ concept FieldList = requires { &T::template fields<int, T>; };
 template <class T>
 concept Tagged = requires { &T::template tagged_fields<int, T>; };
 
-// Collects the fields of one struct; `object` is the value whose members it is shown.
+// Collects the fields of one struct. Member offsets are computed relative to `object`.
 class Collector {
  public:
   Collector(Struct& out, const std::byte* object) : out_(out), object_(object) {}
@@ -32,7 +32,7 @@ const Type& type_of();
 template <FieldList T>
 const Struct& struct_of() {
   static const T defaults{};
-  static const Struct made = [] {
+  static const Struct description = [] {
     Struct out{.fields = {}, .tagged = {}, .defaults = address_of(defaults)};
     Collector collector(out, out.defaults);
     T::fields([&]<class F>(const F& x, const char* name,
@@ -47,7 +47,7 @@ const Struct& struct_of() {
     }
     return out;
   }();
-  return made;
+  return description;
 }
 
 template <class T>
@@ -100,7 +100,7 @@ struct TypeOf<std::vector<T>> {
 };
 template <class T>
 struct TypeOf<std::optional<T>> {
-  static_assert(!FieldList<T>, "a struct that may be null is written in another way: a byte in front of it");
+  static_assert(!FieldList<T>, "nullable structs are not supported: they are encoded with a presence byte");
   static Values values(const std::byte* value) {
     const auto& v = value_at<std::optional<T>>(value);
     return v ? Values{address_of(*v), 1} : Values{nullptr, 0};

@@ -1,5 +1,5 @@
-// Field lists in the normal form of tests/golden/kafka_schema: one line a field with its indent, name, type, versions
-// clipped to those of the parent, then nullable, tag, default, ignorable.
+// Prints a schema in the normal form of tests/golden/kafka_schema. Each line describes one field: indentation, name,
+// type, versions (clipped to the parent's), nullable versions, tag, default and ignorable.
 #include <algorithm>
 #include <limits>
 
@@ -49,7 +49,7 @@ std::string type_name(const Type& type, const Versions& in) {
   return {};
 }
 
-// Zero and empty are not shown; of a struct, the nested fields say theirs.
+// Zero and empty defaults are omitted. A struct's defaults are printed with its nested fields.
 void default_value(std::string& out, const Type& type, const std::byte* at) {
   int64_t number = 0;
   switch (type.kind) {

@@ -1,4 +1,4 @@
-// Size and bytes of a message: one walk over two sinks, so that they cannot disagree.
+// Encodes messages. The same traversal computes the size and writes the bytes, so the two cannot disagree.
 #include "core/base/broker_ids.h"
 #include "core/base/check.h"
 #include "core/bytes/writer.h"
@@ -26,10 +26,10 @@ class CountSink {
   size_t linked_ = 0;
 };
 
-// Where linked record data goes: after `at` bytes of the block.
+// Data that is referenced instead of copied. It is inserted after `at` bytes of the block.
 struct Link {
   size_t at;
-  const Chain* chain;  // null: the slice
+  const Chain* chain;  // if null, `slice` is used
   const Slice* slice;
 };
 
@@ -130,7 +130,7 @@ class Encoder {
       }
       case Kind::kOptional: {
         const Values values = type.values(at);
-        return values.count > 0 ? value(*type.element, values.first, in) : nothing(*type.element, in);
+        return values.count > 0 ? value(*type.element, values.first, in) : null_or_empty(*type.element, in);
       }
     }
   }
@@ -150,8 +150,8 @@ class Encoder {
     else
       sink_.link(v.chain());
   }
-  // Null; empty in versions without null.
-  void nothing(const Type& type, const Versions& in) {
+  // Writes null, or an empty value in non-nullable versions.
+  void null_or_empty(const Type& type, const Versions& in) {
     const bool is_string = type.kind == Kind::kString;
     if (!in.nullable(version_)) return is_string ? string({}) : length(0);
     if (is_string && !flexible_) return sink_.number(int16_t{-1});
@@ -200,7 +200,7 @@ void write_request_header(WriteSink& sink, int16_t header_version, const Request
   if (header_version >= 2) sink.uvarint(0);
 }
 
-// The block with the linked chains in their places.
+// Splices the linked data into the block.
 Chain assemble(Slice block, const std::vector<Link>& links) {
   if (links.empty()) return Chain(std::move(block));
   Chain out;
@@ -214,7 +214,7 @@ Chain assemble(Slice block, const std::vector<Link>& links) {
   return out;
 }
 
-// The same in one block, copied; all pieces must be in memory.
+// Copies a chain into one block. All pieces must be in memory.
 Slice flatten(const Chain& chain) {
   Slice out = Slice::allocate(chain.size());
   Writer w(out.mutable_bytes());
@@ -231,7 +231,7 @@ struct Encoded {
   std::vector<Link> links;
 };
 
-// A block for `front` bytes, which write_front(sink) writes, and the message behind them.
+// Encodes the message after a prefix of `front` bytes, which write_front(sink) writes.
 template <class WriteFront>
 Encoded encode(const Message& message, const std::byte* value, int16_t version, size_t front,
                const WriteFront& write_front) {

@@ -1,4 +1,4 @@
-// Values as JSON, in the form of Kafka's JsonConverter @ 3.4.0.
+// Prints messages as JSON, in the format of Kafka's JsonConverter classes @ 3.4.0.
 #include "core/base/broker_ids.h"
 #include "core/kafka/json_text.h"
 #include "core/kafka/schema/schema.h"
@@ -42,7 +42,7 @@ class Printer {
     else
       value(*f.type, at);
   }
-  // Record data is printed as its size, under a name that says so.
+  // Record data is printed as its size, and the key gets the suffix "SizeInBytes".
   void records(bool null, size_t size, const char* name) {
     json_key(out_, name, null ? "" : "SizeInBytes");
     if (null)
@@ -82,7 +82,7 @@ class Printer {
       case Kind::kBytes:
         return json_bytes(out_, value_at<Slice>(at).bytes());
       case Kind::kRecords:
-        return;  // named() has seen to them
+        return;  // handled by named()
       case Kind::kBrokerIds: {
         static constexpr Type kId{.kind = Kind::kInt32, .size = sizeof(BrokerId)};
         const auto& ids = value_at<BrokerIds>(at);

@@ -1,6 +1,6 @@
-// What messages consist of, as data: made at first use from the field lists of codec.h (describe.h), walked by
-// encode.cc, decode.cc, check.cc and print.cc. One walker for all messages, instead of a handful of templates for each
-// of them, keeps the program small and quick to build.
+// The runtime description of a message. describe.h builds it from the field lists on first use, and encode.cc,
+// decode.cc, check.cc and print.cc interpret it. Using one interpreter instead of templates for each message keeps the
+// binary small and the build fast.
 #pragma once
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +18,7 @@ enum class Kind : uint8_t {
   kInt32,
   kInt64,
   kDouble,
-  kErrorCode,  // on the wire an int16
+  kErrorCode,  // an int16 on the wire
   kUuid,
   kString,
   kBytes,      // Slice
@@ -26,12 +26,12 @@ enum class Kind : uint8_t {
   kBrokerIds,  // an array of int32
   kStruct,
   kArray,     // std::vector
-  kOptional,  // std::optional of a string, bytes or an array: a sequence of at most one
+  kOptional,  // std::optional of a string, bytes or array; treated as a sequence of 0 or 1 values
 };
 
 struct Struct;
 
-// Values of one type that follow each other in memory.
+// A contiguous sequence of values of one type.
 struct Values {
   const std::byte* first;
   size_t count;
@@ -39,10 +39,11 @@ struct Values {
 
 struct Type {
   Kind kind;
-  uint32_t size;                   // of a value in memory
-  const Struct* fields = nullptr;  // of a struct
+  uint32_t size;  // sizeof the C++ type
+  const Struct* fields = nullptr;  // set for kStruct
 
-  // Of arrays and optionals: what they hold, how to look at it, and how to put `count` default values in its place.
+  // Set for kArray and kOptional: the element type, an accessor, and a function that replaces the content with `count`
+  // default values.
   const Type* element = nullptr;
   Values (*values)(const std::byte* value) = nullptr;
   std::byte* (*renew)(std::byte* value, size_t count) = nullptr;
@@ -51,7 +52,7 @@ struct Type {
 struct Field {
   const Type* type;
   size_t offset;  // within its struct
-  uint32_t tag;   // of tagged fields
+  uint32_t tag;  // tagged fields only
   const char* name;
   Versions in;
 };
@@ -59,12 +60,12 @@ struct Field {
 struct Struct {
   std::vector<Field> fields;  // in wire order
   std::vector<Field> tagged;
-  const std::byte* defaults;  // a value as declared
+  const std::byte* defaults;  // a default-constructed instance
 };
 
 struct Message {
   const char* name;
-  int16_t api_key;  // -1: of stored records, which have none
+  int16_t api_key;  // -1 for stored records
   int16_t first, last, flexible_since;
   const Struct* fields;
 
@@ -85,15 +86,15 @@ const std::byte* address_of(const T& value) {
   return reinterpret_cast<const std::byte*>(&value);
 }
 
-// Values alike, as far as encoding shows it.
+// Compares two values field by field. Record data is compared by size only.
 bool equal(const Type& type, const std::byte* a, const std::byte* b);
 bool equal(const Struct& fields, const std::byte* a, const std::byte* b);
 bool is_default(const Struct& fields, const Field& field, const std::byte* value);
 
-// A part of a message, as to_json of codec.h prints the whole.
+// Like to_json() in codec.h, but for a nested struct.
 std::string to_json(const Struct& fields, const std::byte* value, int16_t version);
 
-// Bytes on the wire.
+// Returns the encoded size in bytes.
 size_t size_of(const Struct& fields, const std::byte* value, int16_t version, bool flexible);
 
 }  // namespace kz::kafka::schema

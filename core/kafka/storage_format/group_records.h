@@ -1,9 +1,9 @@
-// Records of __consumer_offsets: an int16 version, then the body; the key's version tells what the record is (0 and 1:
-// a committed offset, 2: a group). A null value is a tombstone. Java writes keys 1 and 2, offset values 3 and group
-// values 3, or older ones while inter.broker.protocol.version is old.
+// The records of __consumer_offsets. Keys and values are an int16 version followed by the body. The key version gives
+// the record type: 0 and 1 for a committed offset, 2 for group metadata. A null value is a tombstone. Kafka writes key
+// versions 1 and 2 and value version 3, or older values with an old inter.broker.protocol.version.
 // Source: OffsetCommit{Key,Value}.json, GroupMetadata{Key,Value}.json, GroupMetadataManager.scala @ 3.4.0.
-//   offset value v1: expire timestamp, in v1 alone (explicit retention).  v2: none (KIP-211).  v3: epoch (KIP-320).
-//   group value v1: rebalance timeout (KIP-62).  v2: time of the state (KIP-211).  v3: group instance id (KIP-345).
+//   offset value v1: expire timestamp.  v2: removes it again (KIP-211).  v3: leader epoch (KIP-320).
+//   group value v1: rebalance timeout (KIP-62).  v2: state timestamp (KIP-211).  v3: group instance id (KIP-345).
 #pragma once
 #include <variant>
 
@@ -97,7 +97,7 @@ struct GroupMetadataValue {
   }
 };
 
-// What a key of __consumer_offsets names. kUnsupportedVersion for keys of versions to come (skip and log them).
+// A decoded key of __consumer_offsets. Unknown versions fail with kUnsupportedVersion; log and skip those records.
 using GroupRecordKey = std::variant<OffsetCommitKey, GroupMetadataKey>;
 Result<GroupRecordKey> decode_group_key(const Slice& key);
 

@@ -12,7 +12,7 @@ namespace {
 
 enum FieldType : uint8_t { kBool, kInt8, kInt16, kUint16, kInt32, kInt64, kFloat64, kUuid, kString, kBytes, kStruct };
 
-// One field of a schema. All records are of the flexible kind: lengths are compact, and fields with a tag come last.
+// One field of a schema. All metadata records are flexible: lengths are compact, and tagged fields come last.
 struct Field {
   const char* name;
   FieldType type;
@@ -20,7 +20,7 @@ struct Field {
   bool is_list = false;
   bool is_nullable = false;
   int8_t tag = -1;
-  const char* left_out = "";  // a tagged field that has this value is not shown
+  const char* default_json = "";  // a tagged field with this value is not printed
   std::span<const Field> fields{};
 
   constexpr Field(const char* n, FieldType t) : name(n), type(t) {}
@@ -40,10 +40,10 @@ struct Field {
     f.is_nullable = true;
     return f;
   }
-  constexpr Field tagged(int8_t number, const char* usual) const {
+  constexpr Field tagged(int8_t number, const char* default_text) const {
     Field f = *this;
     f.tag = number;
-    f.left_out = usual;
+    f.default_json = default_text;
     return f;
   }
 };
@@ -176,14 +176,14 @@ class RecordPrinter {
     for (uint32_t count = r_.uvarint(); count > 0 && r_.ok(); --count) {
       const uint32_t tag = r_.uvarint();
       const uint32_t size = r_.uvarint();
-      const size_t behind = r_.position() + size;
+      const size_t field_end = r_.position() + size;
       size_t i = 0;
       while (i < fields.size() && (fields[i].tag < 0 || static_cast<uint32_t>(fields[i].tag) != tag)) ++i;
       if (i < fields.size() && has(fields[i])) {
         values[i].clear();
         value(fields[i], values[i]);
-        if (r_.ok() && r_.position() != behind) r_.set_failed();
-        if (values[i] == fields[i].left_out) values[i].clear();
+        if (r_.ok() && r_.position() != field_end) r_.set_failed();
+        if (values[i] == fields[i].default_json) values[i].clear();
       } else {
         r_.skip(size);
       }
@@ -201,7 +201,7 @@ class RecordPrinter {
  private:
   bool has(const Field& f) const { return version_ >= static_cast<uint32_t>(f.first_version); }
 
-  // The length of something compact; -1 = null.
+  // Reads a compact length, where -1 means null.
   int64_t length(const Field& f) {
     const int64_t n = int64_t{r_.uvarint()} - 1;
     if (n < 0 && !f.is_nullable) r_.set_failed();
@@ -215,7 +215,7 @@ class RecordPrinter {
       return;
     }
     out += '[';
-    // Every element takes a byte at least, so that a count that lies ends with the bytes.
+    // Every element consumes at least one byte, so an inflated count stops at the end of the input.
     for (bool first = true; n > 0 && r_.ok(); --n, first = false) {
       if (!first) out += ',';
       element(f, out);
@@ -266,7 +266,7 @@ class RecordPrinter {
   uint32_t version_;
 };
 
-// RegisterBrokerRecord: REGISTER_BROKER_RECORD.
+// Converts "RegisterBrokerRecord" to "REGISTER_BROKER_RECORD".
 std::string constant_name(const char* name) {
   std::string out;
   for (const char* c = name; *c != 0; ++c) {

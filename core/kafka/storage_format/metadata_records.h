@@ -1,4 +1,4 @@
-// Records of __cluster_metadata, the log of a KRaft controller. kz has no such controller: they are read to be shown.
+// Prints the records of __cluster_metadata, the KRaft metadata log. kz does not implement KRaft; dump-log uses this.
 // Source: the schemas of metadata/src/main/resources/common/metadata, AbstractApiMessageSerde.java, up to 4.0.
 //   record := frameVersion uvarint (1), apiKey uvarint, version uvarint, body
 #pragma once
@@ -8,8 +8,8 @@
 
 namespace kz::kafka {
 
-// Appends {"type":"TOPIC_RECORD","version":0,"data":{...}}. What is returned is the text of Java's exception; `out` is
-// as it was then.
+// Appends {"type":"TOPIC_RECORD","version":0,"data":{...}} to `out` and returns an empty string. On failure, returns
+// the message of Java's exception and leaves `out` unchanged.
 std::string metadata_record_json(Bytes record, std::string& out);
 
 }  // namespace kz::kafka

@@ -60,7 +60,7 @@ std::string remote_text(const RemotePartitionDeleteRecord& r) {
 template <class Record>
 std::expected<std::string, std::string> remote_text_of(Reader& reader) {
   const auto record = decode_body<Record>(reader, 0);
-  if (!record) return std::unexpected("the record is cut off");
+  if (!record) return std::unexpected("the record is truncated");
   return remote_text(*record);
 }
 
@@ -77,7 +77,7 @@ std::expected<std::string, std::string> remote_log_text(Bytes record) {
     return std::unexpected("Could not deserialize metadata record due to unknown frame version " +
                            std::to_string(frame) + "(only frame version 1 is supported)");
   }
-  if (!reader.ok()) return std::unexpected("the record is cut off");
+  if (!reader.ok()) return std::unexpected("the record is truncated");
   if (version != 0) return std::unexpected("the record has version " + std::to_string(version) + ", not 0");
   if (api_key == RemoteSegmentRecord::kApiKey) return remote_text_of<RemoteSegmentRecord>(reader);
   if (api_key == RemoteSegmentUpdateRecord::kApiKey) return remote_text_of<RemoteSegmentUpdateRecord>(reader);

@@ -1,7 +1,7 @@
-// Records of __remote_log_metadata, by which Kafka with tiered storage remembers what is in remote storage. kz has no
-// such storage: they are read to be shown. Source: RemoteLogSegmentMetadataRecord.json,
-// RemoteLogSegmentMetadataUpdateRecord.json, RemotePartitionDeleteMetadataRecord.json, RemoteLogMetadataSerde.java
-// @ 4.4.0; KIP-405.
+// The records of __remote_log_metadata, in which Kafka tracks segments in tiered storage (KIP-405). kz does not
+// implement tiered storage; dump-log uses these. Source: RemoteLogSegmentMetadataRecord.json,
+// RemoteLogSegmentMetadataUpdateRecord.json, RemotePartitionDeleteMetadataRecord.json, RemoteLogMetadataSerde.java @
+// 4.4.0.
 //   record := frameVersion uvarint (1), apiKey uvarint, version uvarint, body
 #pragma once
 #include <expected>
@@ -110,7 +110,7 @@ struct RemotePartitionDeleteRecord {
   }
 };
 
-// As Java prints it: "RemoteLogSegmentMetadata{remoteLogSegmentId=...}". The error is what is wrong.
+// Formats a record as Java does, "RemoteLogSegmentMetadata{remoteLogSegmentId=...}", or returns an error message.
 std::expected<std::string, std::string> remote_log_text(Bytes record);
 
 }  // namespace kz::kafka

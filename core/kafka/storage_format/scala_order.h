@@ -1,5 +1,5 @@
-// The order in which Apache's tools print members and partitions of internal records: that of the hash tables in which
-// Scala 2.13 holds them.
+// Reproduces the order in which Apache's tools print the members and partitions of internal records, which is the
+// iteration order of Scala 2.13 hash tables.
 #pragma once
 #include <algorithm>
 #include <cstdint>
@@ -16,8 +16,8 @@ namespace kz::kafka {
 // TopicPartition.hashCode().
 uint32_t partition_hash(const TopicPartition& tp);
 
-// The order of scala.collection.mutable.HashMap and HashSet @ 2.13: buckets of a table that starts at 16 and doubles at
-// three quarters, within a bucket by hash.
+// Sorts items in the iteration order of scala.collection.mutable.HashMap and HashSet @ 2.13: by bucket, then by hash.
+// The table starts with 16 buckets and doubles at a load factor of 0.75.
 template <class T, class Hash>
 void scala_order(std::vector<T>& items, Hash hash) {
   uint32_t buckets = 16;
@@ -31,9 +31,9 @@ void scala_order(std::vector<T>& items, Hash hash) {
 }
 
 void order_members(std::vector<GroupMetadataValue::MemberMetadata>& members);
-// Of a transaction that has begun; none before.
+// Returns the partitions of a transaction, or none if its state is Empty.
 std::vector<TopicPartition> ordered_partitions(const TransactionLogValue& value);
-// "Ongoing"...; empty for states that nobody knows.
+// Returns a name such as "Ongoing", or an empty string for an unknown state.
 std::string_view transaction_state_name(int8_t state);
 
 }  // namespace kz::kafka

@@ -5,13 +5,13 @@
 namespace kz::kafka {
 namespace {
 
-constexpr const char* kTooShort = "the record is cut off";
+constexpr const char* kTooShort = "the record is truncated";
 
 std::string json_field(const char* name, int64_t value) {
   return ",\"" + std::string(name) + "\":" + std::to_string(value);
 }
 
-// Java has tagged fields where the schema has them.
+// Java prints tagged fields at their position in the schema instead of last, so the JSON is assembled by hand.
 template <class Value>
 std::string end_of_json(const Value& v) {
   std::string out;

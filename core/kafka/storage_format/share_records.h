@@ -1,5 +1,5 @@
-// Records of __share_group_state, by which Kafka 4 remembers how far share groups are: an int16 type, then the key; an
-// int16 version, then the value. kz has no share groups: they are read to be shown.
+// The records of __share_group_state, in which Kafka 4 stores the progress of share groups. A key starts with an int16
+// type and a value with an int16 version. kz does not implement share groups; dump-log uses these.
 // Source: Share{Snapshot,Update}{Key,Value}.json, ShareCoordinatorRecordSerde.java @ 4.4.0; KIP-932.
 #pragma once
 #include <expected>
@@ -13,7 +13,7 @@ struct ShareStateKey {
   static constexpr const char* kName = "ShareSnapshotKey";
   static constexpr int16_t kMinVersion = 0, kMaxVersion = 0, kFlexibleSince = kNeverFlexible;
 
-  static constexpr int16_t kSnapshot = 0, kUpdate = 1;  // types
+  static constexpr int16_t kSnapshot = 0, kUpdate = 1;  // record types
 
   std::string group_id{};
   Uuid topic_id{};
@@ -88,9 +88,9 @@ struct ShareUpdateValue {
   }
 };
 
-// The type of a key; none: it is too short.
+// Returns the record type, or nullopt if the key is too short.
 std::optional<int16_t> share_key_type(Bytes key);
-// {"type":"0","data":{...}} and {"version":"0","data":{...}}, for the types above. The error is what is wrong.
+// These return {"type":"0","data":{...}} and {"version":"0","data":{...}} for the types above, or an error message.
 std::expected<std::string, std::string> share_key_json(Bytes key);
 std::expected<std::string, std::string> share_value_json(int16_t type, Bytes value);
 

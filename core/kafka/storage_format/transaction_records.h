@@ -1,5 +1,5 @@
-// Records of __transaction_state: an int16 version, then the body. A null value is a tombstone.
-// Source: TransactionLog{Key,Value}.json, TransactionLog.scala @ 3.4.0; KIP-98. Version 0 alone exists.
+// The records of __transaction_state: an int16 version followed by the body. A null value is a tombstone.
+// Source: TransactionLog{Key,Value}.json, TransactionLog.scala @ 3.4.0; KIP-98. Only version 0 exists.
 #pragma once
 #include "core/kafka/codec.h"
 

@@ -1,4 +1,4 @@
-// A log as lines of JSON: an object for each batch, and one for each record behind it.
+// Formats a log as JSON Lines: one object per batch, followed by one object per record.
 #include "core/kafka/json_text.h"
 #include "core/kafka/record/control.h"
 #include "core/kafka/record/varint.h"

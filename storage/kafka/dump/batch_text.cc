@@ -11,8 +11,8 @@ namespace kz::storage {
 namespace {
 
 constexpr const char* kInvalidRecord = "org.apache.kafka.common.InvalidRecordException";
-// What a batch may unfold to: the largest segment there is.
-constexpr size_t kUnpackedMax = size_t{1} << 31;
+// The limit for a decompressed batch, equal to the maximum segment size.
+constexpr size_t kDecompressedMax = size_t{1} << 31;
 
 std::string_view time_type(bool append_time) { return append_time ? "LogAppendTime" : "CreateTime"; }
 
@@ -20,8 +20,8 @@ std::unexpected<Thrown> unknown_codec(int id) {
   return thrown("java.lang.IllegalArgumentException", "Unknown compression type id: " + std::to_string(id));
 }
 
-// Of the record behind so many whole ones: the size that it claims, and what is left for it.
-std::pair<int32_t, std::ptrdiff_t> claimed_size(Bytes body, int64_t whole_records) {
+// Returns the declared size of the record after the first `whole_records` ones, and the number of bytes left for it.
+std::pair<int32_t, std::ptrdiff_t> declared_size(Bytes body, int64_t whole_records) {
   const std::byte* p = body.data();
   const std::byte* end = p + body.size();
   int32_t size = 0;
@@ -30,23 +30,23 @@ std::pair<int32_t, std::ptrdiff_t> claimed_size(Bytes body, int64_t whole_record
   return {size, end - p};
 }
 
-// Java's words for what RecordIterator found.
-std::unexpected<Thrown> broken_records(const kafka::BatchView& batch, Bytes body, const Error& e) {
-  const std::string_view what = e.what;
+// Translates a RecordIterator error into the exception that Java throws.
+std::unexpected<Thrown> invalid_records(const kafka::BatchView& batch, Bytes body, kafka::RecordProblem problem, int64_t whole_records) {
+using enum kafka::RecordProblem;
   if (batch.count() < 0) {
     return thrown(kInvalidRecord, "Found invalid record count " + std::to_string(batch.count()) + " in magic v" +
                                       std::to_string(batch.magic()) + " batch");
   }
-  if (what.starts_with("records remain")) {
+  if (problem == kTrailingBytes) {
     return thrown(kInvalidRecord, "Incorrect declared batch size, records still remaining in file");
   }
-  if (what.starts_with("record longer") && batch.codec() == kafka::Codec::kNone) {
-    const auto [size, left] = claimed_size(body, e.detail);
+  if (problem == kRecordTooLong && batch.codec() == kafka::Codec::kNone) {
+    const auto [size, left] = declared_size(body, whole_records);
     return thrown(kInvalidRecord, "Invalid record size: expected " + std::to_string(size) +
                                       " bytes in record payload, but instead the buffer has only " +
                                       std::to_string(left) + " remaining bytes.");
   }
-  if (what.starts_with("records end") || what.starts_with("record longer")) {
+  if (problem == kTooFewRecords || problem == kRecordTooLong) {
     return thrown(kInvalidRecord, "Incorrect declared batch size, premature EOF reached");
   }
   return thrown(kInvalidRecord, "Found invalid record structure");
@@ -86,17 +86,17 @@ std::expected<void, Thrown> BatchText::add(Bytes batch, int64_t position) {
 
 std::expected<Bytes, Thrown> BatchText::body(const kafka::BatchView& batch) {
   if (batch.codec() == kafka::Codec::kNone) return batch.body();
-  const auto damaged = [] {
+  const auto corrupt = [] {
     return thrown("org.apache.kafka.common.KafkaException", "Failed to decompress record stream");
   };
-  if (!decompressor_.open(batch.codec(), batch.body())) return damaged();
+  if (!decompressor_.open(batch.codec(), batch.body())) return corrupt();
   if (unpacked_.empty()) unpacked_.resize(size_t{1} << 20);
   for (size_t size = 0;;) {
     const auto more = decompressor_.read(MutableBytes(unpacked_).subspan(size));
-    if (!more) return damaged();
+    if (!more) return corrupt();
     size += *more;
     if (size < unpacked_.size()) return Bytes(unpacked_).first(size);
-    if (size >= kUnpackedMax) return damaged();
+    if (size >= kDecompressedMax) return corrupt();
     unpacked_.resize(size * 2);
   }
 }
@@ -105,7 +105,7 @@ std::expected<void, Thrown> BatchText::add_records(const kafka::BatchView& batch
   if (batch.count() == 0) return {};
   const auto unpacked = body(batch);
   if (!unpacked) return std::unexpected(unpacked.error());
-  // The original reads a compressed batch to its end before it prints the first record.
+  // Apache's tool decodes a whole compressed batch before it prints any record, so an error discards the lines.
   const size_t before = out_.size();
   const std::string_view time = time_type(batch.log_append_time());
   const bool contents = options_.contents && !batch.control();
@@ -146,12 +146,12 @@ std::expected<void, Thrown> BatchText::add_records(const kafka::BatchView& batch
   }
   if (const Status ok = records.status(); !ok) {
     if (batch.codec() != kafka::Codec::kNone) out_.truncate(before);
-    return broken_records(batch, *unpacked, ok.error());
+    return invalid_records(batch, *unpacked, records.problem(), ok.error().detail);
   }
   return {};
 }
 
-// A marker of a transaction, or what a KRaft quorum writes for itself.
+// Formats a transaction marker or a KRaft control record.
 std::expected<void, Thrown> BatchText::add_control(const kafka::RecordView& record) {
   Reader key(record.key);
   key.i16();
@@ -203,7 +203,7 @@ std::expected<void, Thrown> BatchText::add_legacy(Bytes batch, int64_t position)
   const auto wrapper = kafka::parse_legacy(batch);
   if (!wrapper) {
     return thrown("java.nio.BufferUnderflowException", {},
-                  "the message at position " + std::to_string(position) + " is damaged: " + wrapper.error().what);
+                  "the message at position " + std::to_string(position) + " is corrupt: " + wrapper.error().what);
   }
   const auto time = [&](bool append_time) {
     return wrapper->magic == 0 ? std::string_view("NoTimestampType") : time_type(append_time);
@@ -229,7 +229,7 @@ std::expected<void, Thrown> BatchText::add_legacy(Bytes batch, int64_t position)
       return result.has_value();
     }
     if (options_.record_lines) {
-      // The brace without a partner is the original's.
+      // The unmatched brace is also in Apache's output.
       out_.put("| offset: ", r.offset, " ", time(wrapper->append_time), ": ", r.timestamp,
                " keySize: ", r.has_key ? static_cast<int64_t>(r.key.size()) : -1,
                " valueSize: ", r.has_value ? static_cast<int64_t>(r.value.size()) : -1,
@@ -239,7 +239,7 @@ std::expected<void, Thrown> BatchText::add_legacy(Bytes batch, int64_t position)
     if (result) out_.put("\n");
     return result.has_value();
   };
-  const Status read = kafka::for_each_legacy_record(batch, decompressor_, kUnpackedMax, each, false);
+  const Status read = kafka::for_each_legacy_record(batch, decompressor_, kDecompressedMax, each, false);
   if (result && !read) return thrown(kInvalidRecord, "Found invalid compressed record set", read.error().what);
   return result;
 }

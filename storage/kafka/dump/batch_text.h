@@ -1,6 +1,6 @@
-// The lines that kafka-dump-log prints of a log's batches and their records. Source: DumpLogSegments.dumpLog,
-// printBatchLevel @ 3.4.0.
-// Budget: 500 MB/s of a compressed log, unpacked, on one core: 60 ns for a record's line.
+// Formats batches and their records as kafka-dump-log prints them.
+// Source: DumpLogSegments.dumpLog, printBatchLevel @ 3.4.0.
+// Performance target: 500 MB/s of decompressed data on one core, or about 60 ns per record line.
 #pragma once
 #include <memory>
 #include <optional>
@@ -19,10 +19,10 @@ struct BatchTextOptions {
   bool records = false;      // --deep-iteration
   bool contents = false;     // --print-data-log
   bool record_lines = true;  // not --skip-record-metadata
-  bool json = false;         // an object in each line instead
+  bool json = false;  // print JSON Lines instead of Kafka's text
 };
 
-// The offsets of records in order, and where one does not follow the one before it.
+// Tracks a sequence of record offsets and collects the places where they are not consecutive.
 class OffsetRun {
  public:
   void add(Offset offset) {
@@ -33,7 +33,7 @@ class OffsetRun {
     }
     last_ = offset;
   }
-  // The run that comes behind this one.
+  // Appends the sequence that follows this one.
   void join(const OffsetRun& next) {
     if (next.first_ < 0) return;
     add(next.first_);
@@ -51,14 +51,14 @@ class OffsetRun {
 // Not thread-safe; its buffers are reused.
 class BatchText {
  public:
-  // decoder: for `contents`; borrowed.
+  // `decoder` is borrowed. It is used only with options.contents.
   BatchText(BatchTextOptions options, RecordDecoder* decoder) : options_(options), decoder_(decoder) {}
 
-  // One whole batch (26 bytes at least) that lies at this position of its file. After an error the text ends where the
-  // original's output does.
+  // Formats one whole batch (at least 26 bytes) located at `position` in its file. After an error, the text ends where
+  // the output of Apache's tool ends.
   std::expected<void, Thrown> add(Bytes batch, int64_t position);
   std::string_view text() const { return out_.text(); }
-  bool wrong_checksum() const { return wrong_checksum_; }  // of any batch that was added as JSON
+  bool wrong_checksum() const { return wrong_checksum_; }  // tracked only for JSON output
   const OffsetRun& offsets() const { return offsets_; }
   void clear() {
     out_.clear();
@@ -71,7 +71,7 @@ class BatchText {
   std::expected<Bytes, Thrown> body(const kafka::BatchView& batch);
   std::expected<void, Thrown> add_control(const kafka::RecordView& record);
   std::expected<void, Thrown> add_contents(const RecordParts& parts);
-  // batch_json.cc
+  // Defined in batch_json.cc.
   void add_json(const kafka::BatchView& batch, int64_t position);
   void add_json(const kafka::LegacyRecord& wrapper, Bytes batch, int64_t position);
   std::expected<void, Thrown> add_json(const kafka::RecordView& record, bool control);

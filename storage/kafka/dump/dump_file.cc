@@ -17,7 +17,7 @@
 namespace kz::storage {
 namespace {
 
-// java.io.File takes doubled slashes and the last one away.
+// Normalizes a path like java.io.File: collapses repeated slashes and removes a trailing one.
 std::string java_file(const std::string& path) {
   std::string out;
   for (const char c : path) {
@@ -36,7 +36,7 @@ DumpFindings::Pairs& DumpFindings::of(ByFile& files, const std::string& file) {
   return known != files.end() ? known->second : files.emplace_back(file, Pairs{}).second;
 }
 
-// The original puts new findings of these two in front of the others.
+// Apache's tool lists index mismatches and gaps in reverse order of discovery.
 void DumpFindings::index_mismatch(const std::string& file, Offset in_index, Offset in_log) {
   Pairs& pairs = of(index_mismatches_, file);
   pairs.insert(pairs.begin(), {in_index, in_log});
@@ -85,7 +85,7 @@ std::expected<Offset, Thrown> base_offset_of(const std::string& file) {
   const auto offset = offset_of_file(name);
   if (offset) return *offset;
   return thrown("java.lang.NumberFormatException", "For input string: \"" + name.substr(0, name.find('.')) + "\"",
-                "files of a log are named by its first offset, 00000000000000000000.log");
+                "segment files are named after their base offset, such as 00000000000000000000.log");
 }
 
 std::unexpected<Thrown> cannot_read(const std::string& file, const Error& error) {
@@ -101,7 +101,7 @@ std::expected<void, Thrown> dump_txn_index(FileSystem& fs, const std::string& fi
   if (!text) return cannot_read(file, text.error());
   Reader r(as_bytes(*text));
   while (r.remaining() >= TxnIndex::kEntrySize) {
-    // The original reads one byte of the two and so never sees a version but 0.
+    // Apache's tool reads only the high byte of the version, so it sees 0 for all versions below 256.
     const auto version = static_cast<int8_t>(r.i16() >> 8);
     if (version > 0) {
       return thrown(

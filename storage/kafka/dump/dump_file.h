@@ -1,5 +1,5 @@
-// What kafka-dump-log prints of each kind of file in a partition's directory. Source: DumpLogSegments.scala @ 3.4.0.
-// Files may be damaged in any way, and may be those of a running broker.
+// Prints each kind of file in a partition directory as kafka-dump-log does. The files may be arbitrarily corrupt or in
+// use by a running broker. Source: DumpLogSegments.scala @ 3.4.0.
 #pragma once
 #include <functional>
 #include <initializer_list>
@@ -18,25 +18,25 @@ struct DumpOptions {
   BatchTextOptions batches;
   DecoderChoice decoder;
   bool index_sanity_only = false;
-  bool verify_only = false;  // indexes are compared with the log and not printed
+  bool verify_only = false;  // check indexes against the log without printing them
   int32_t message_size_max = 5 * 1024 * 1024;
-  int32_t bytes_max = INT32_MAX;  // of a log
+  int32_t bytes_max = INT32_MAX;  // per log file
 };
 
-// What does not fit together, of all files: the original tells it at its end, on standard error.
+// Collects the inconsistencies found in all files. Like Apache's tool, dump-log prints them last, on standard error.
 class DumpFindings {
  public:
   using Pairs = std::vector<std::pair<int64_t, int64_t>>;
-  // Each by the absolute path of a file.
+  // `file` is an absolute path.
   void index_mismatch(const std::string& file, Offset in_index, Offset in_log);
   void gaps(const std::string& file, const Pairs& pairs);
   void time_mismatch(const std::string& file, int64_t in_index, int64_t in_log);
   void time_out_of_order(const std::string& file, int64_t timestamp, int64_t before);
   void offset_not_found(const std::string& file, Offset in_index, Offset in_log);
-  // What the dump has shown where it lies: a wrong checksum, bytes that are no batch.
+  // Records corruption that the dump has already printed inline: a CRC mismatch or invalid trailing bytes.
   void damage_shown() { damage_shown_ = true; }
   std::string text() const;
-  // Something is wrong with the files. Gaps are not: compaction leaves them.
+  // Returns whether any file is corrupt. Offset gaps are not corruption, because compaction creates them.
   bool damage() const {
     return damage_shown_ || !index_mismatches_.empty() || !time_mismatches_.empty() || !out_of_order_.empty() ||
            !not_found_.empty();
@@ -51,11 +51,12 @@ class DumpFindings {
 
 using TextSink = std::function<void(std::string_view)>;
 
-// Prints one file to `out`, and to `err` what the original has there at once. The exception is what ends the tool.
+// Prints one file to `out`, and the messages that Apache's tool writes immediately to standard error to `err`. A
+// returned exception terminates the tool.
 std::expected<void, Thrown> dump_file(FileSystem& fs, const std::string& path, const DumpOptions& options,
                                       const TextSink& out, const TextSink& err, DumpFindings& findings);
 
-// Its parts; file: the path as java.io.File prints it.
+// The printers for each file type. `file` is the path as java.io.File prints it.
 std::expected<void, Thrown> dump_log(FileSystem& fs, const std::string& file, const DumpOptions& options,
                                      const TextSink& out, DumpFindings& findings);
 std::expected<void, Thrown> dump_offset_index(FileSystem& fs, const std::string& file, const DumpOptions& options,
@@ -66,12 +67,12 @@ std::expected<void, Thrown> dump_txn_index(FileSystem& fs, const std::string& fi
                                            const TextSink& out);
 std::expected<void, Thrown> dump_snapshot(FileSystem& fs, const std::string& file, const DumpOptions& options,
                                           const TextSink& out, const TextSink& err);
-// {"kind":"KIND","name":1,...}
+// Returns the line {"kind":"KIND","name":1,...}.
 std::string json_line(std::string_view kind, std::initializer_list<std::pair<const char*, int64_t>> fields);
 
-// The number in front of a file's name, or Java's NumberFormatException.
+// Parses the base offset from a file name, or returns Java's NumberFormatException.
 std::expected<Offset, Thrown> base_offset_of(const std::string& file);
-// What Java throws when a file cannot be opened or read.
+// Returns the exception that Java throws if a file cannot be opened or read.
 std::unexpected<Thrown> cannot_read(const std::string& file, const Error& error);
 
 }  // namespace kz::storage

@@ -1,4 +1,4 @@
-// The sparse indexes of a log, entry by entry, each compared with the log beside it.
+// Prints the offset index and the time index, and checks each entry against the segment's log file.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -15,7 +15,7 @@
 namespace kz::storage {
 namespace {
 
-// An index and the log that it is of.
+// An index and its log file.
 struct IndexAndLog {
   Offset base = 0;
   std::string index;
@@ -24,13 +24,13 @@ struct IndexAndLog {
   int64_t log_size = 0;
 };
 
-std::string beside(const std::string& file, std::string_view suffix) {
+std::string sibling_file(const std::string& file, std::string_view suffix) {
   const std::string path = absolute_path(file);
   const size_t name = path.rfind('/') + 1;
   return path.substr(0, std::min(path.find('.', name), path.size())) + std::string(suffix);
 }
 
-// Java creates an index that is not there, and fails on its size; nothing is created here.
+// Apache's tool creates a missing index and then fails on its size. This returns the same error but creates nothing.
 std::expected<std::string, Thrown> read_index(FileSystem& fs, const std::string& file) {
   auto text = fs.read_file(file);
   if (text) return std::move(*text);
@@ -43,7 +43,7 @@ std::expected<IndexAndLog, Thrown> open_both(FileSystem& fs, const std::string& 
   const auto base = base_offset_of(file);
   if (!base) return std::unexpected(base.error());
   out.base = *base;
-  out.log_file = beside(file, kLogSuffix);
+  out.log_file = sibling_file(file, kLogSuffix);
   auto log = fs.open(out.log_file, OpenMode::kRead);
   if (!log) return cannot_read(out.log_file, log.error());
   out.log = std::move(*log);
@@ -58,14 +58,14 @@ std::expected<IndexAndLog, Thrown> open_both(FileSystem& fs, const std::string& 
 
 std::unexpected<Thrown> corrupt_index(std::string message) {
   return thrown("kafka.log.CorruptIndexException", std::move(message),
-                "a broker rebuilds such an index when it starts");
+                "the broker rebuilds a corrupt index at startup");
 }
 std::unexpected<Thrown> corrupt_log(const IndexAndLog& files, const Error& e) {
   return thrown("org.apache.kafka.common.errors.CorruptRecordException",
                 fmt::format("Found no record batch at position {} of file {}.", e.detail, files.log_file));
 }
 
-// FileRecords.slice of an offset index's entry.
+// Checks the position of an offset index entry as FileRecords.slice does.
 std::expected<void, Thrown> check_position(const IndexAndLog& files, int64_t position) {
   if (position >= 0 && position <= files.log_size) return {};
   const std::string records =
@@ -73,14 +73,14 @@ std::expected<void, Thrown> check_position(const IndexAndLog& files, int64_t pos
   return thrown("java.lang.IllegalArgumentException",
                 position < 0 ? fmt::format("Invalid position: {} in read from {}", position, records)
                              : fmt::format("Slice from position {} exceeds end position of {}", position, records),
-                "the index does not belong to this log; a broker rebuilds it when it is deleted");
+                "the index does not match this log; delete it and the broker rebuilds it at startup");
 }
 
 struct OffsetEntry {
   Offset offset = 0;
   int64_t position = 0;
 };
-// Up to the zeroes with which a running broker fills an index.
+// Parses the entries, stopping at the zero padding of an index that a running broker has preallocated.
 std::vector<OffsetEntry> offset_entries(const std::string& index, Offset base) {
   std::vector<OffsetEntry> out;
   Reader r(as_bytes(index));
@@ -93,7 +93,7 @@ std::vector<OffsetEntry> offset_entries(const std::string& index, Offset base) {
   return out;
 }
 
-// The largest timestamp of a batch's records, one by one.
+// Returns the largest timestamp among the records of a batch, ignoring the value in its header.
 int64_t largest_timestamp(Bytes batch, kafka::Decompressor& decompressor) {
   constexpr size_t kRecordBytesMax = size_t{1} << 30;
   int64_t largest = kafka::kNoTimestamp;
@@ -122,7 +122,7 @@ std::expected<void, Thrown> dump_offset_index(FileSystem& fs, const std::string&
   const auto files = open_both(fs, file);
   if (!files) return std::unexpected(files.error());
   const std::vector<OffsetEntry> entries = offset_entries(files->index, files->base);
-  // An index without entries that a running broker has filled with zeroes is empty, too; the original fails there.
+  // A preallocated index that contains only zeros is also reported as empty. Apache's tool fails on it.
   if (entries.empty() || (files->log_size == 0 && entries.size() == 1 && entries[0].position == 0)) {
     if (!options.batches.json) out(file + " is empty.\n");
     return {};
@@ -155,7 +155,7 @@ std::expected<void, Thrown> dump_offset_index(FileSystem& fs, const std::string&
     if (!batch) return corrupt_log(*files, batch.error());
     if (!*batch) {
       return thrown("java.util.NoSuchElementException", {},
-                    fmt::format("the index names position {} of {}, where no whole batch of at most --max-message-size "
+                    fmt::format("the index points to position {} of {}, where no complete batch of at most --max-message-size "
                                 "({}) bytes begins",
                                 entry.position, files->log_file, options.message_size_max));
     }
@@ -174,7 +174,7 @@ std::expected<void, Thrown> dump_time_index(FileSystem& fs, const std::string& f
   auto opened = open_both(fs, file);
   if (!opened) return std::unexpected(opened.error());
   const IndexAndLog& files = *opened;
-  const auto offset_index = read_index(fs, beside(file, kIndexSuffix));
+  const auto offset_index = read_index(fs, sibling_file(file, kIndexSuffix));
   if (!offset_index) return std::unexpected(offset_index.error());
   const std::vector<OffsetEntry> positions = offset_entries(*offset_index, files.base);
   const std::string path = absolute_path(file);
@@ -228,7 +228,7 @@ std::expected<void, Thrown> dump_time_index(FileSystem& fs, const std::string& f
       std::vector<std::byte> bytes(static_cast<size_t>(batch->size));
       const auto read = files.log->pread(bytes, batch->position);
       if (!read) return cannot_read(files.log_file, read.error());
-      if (*read < bytes.size()) break;  // cut off meanwhile
+      if (*read < bytes.size()) break;  // the file was truncated concurrently
       const int64_t largest = largest_timestamp(bytes, decompressor);
       if (largest != entry.timestamp) findings.time_mismatch(path, entry.timestamp, largest);
       if (before >= entry.timestamp) findings.time_out_of_order(path, entry.timestamp, before);

@@ -1,4 +1,5 @@
-// A log in pieces of whole batches: the processors turn them into text side by side, and they are printed in order.
+// Prints a log file. The file is split into chunks of whole batches, which are formatted in parallel and printed in
+// order.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,22 +12,22 @@
 namespace kz::storage {
 namespace {
 
-constexpr size_t kPieceBytes = size_t{1} << 20;
+constexpr size_t kChunkBytes = size_t{1} << 20;
 constexpr int64_t kHeaderUpToMagic = 17;
-constexpr unsigned kLanesMax = 8;
+constexpr unsigned kWorkersMax = 8;
 
-// One processor's work.
-struct Lane {
-  explicit Lane(std::unique_ptr<RecordDecoder> d, const BatchTextOptions& options)
+// Reads and formats one chunk at a time.
+struct ChunkWorker {
+  explicit ChunkWorker(std::unique_ptr<RecordDecoder> d, const BatchTextOptions& options)
       : decoder(std::move(d)), text(options, decoder.get()) {}
 
-  // Takes the whole batches that lie at `position`, as many as fit, or one that is larger. used is 0 at the end of what
-  // is whole; damaged says what the original throws behind them.
+  // Reads as many whole batches at `position` as fit in a chunk, or a single larger batch. Sets `used` to 0 if no
+  // complete batch remains. Sets `corrupt` to the exception that Apache's tool throws after these batches, if any.
   std::expected<void, Thrown> read(File& file, const std::string& name, int64_t position, int64_t end) {
     at = position;
     used = 0;
-    damaged.reset();
-    size_t want = kPieceBytes;
+    corrupt.reset();
+    size_t want = kChunkBytes;
     for (;;) {
       want = std::min(want, static_cast<size_t>(end - position));
       if (bytes.size() < want) bytes.resize(want);
@@ -45,7 +46,7 @@ struct Lane {
       result = text.add(Bytes(bytes).subspan(i, size), at + static_cast<int64_t>(i));
       i += size;
     }
-    if (result && damaged) result = std::unexpected(*damaged);
+    if (result && corrupt) result = std::unexpected(*corrupt);
   }
 
   std::unique_ptr<RecordDecoder> decoder;
@@ -53,38 +54,39 @@ struct Lane {
   std::vector<std::byte> bytes;
   int64_t at = 0;
   size_t used = 0;
-  std::optional<Thrown> damaged;
+  std::optional<Thrown> corrupt;
   std::expected<void, Thrown> result;
-  std::future<void> done;  // the last member: its end is waited for before the others go
+  std::future<void> done;  // declared last, so that its destructor waits before the other members are destroyed
 
  private:
-  // Counts whole batches into `used`. Returns the size of the first one when it needs more bytes than these; 0: no.
+  // Adds the sizes of the whole batches in `piece` to `used`. If even the first batch does not fit, returns its size;
+  // otherwise returns 0.
   int64_t scan(Bytes piece, const std::string& name, int64_t left) {
     for (;;) {
       const Bytes rest = piece.subspan(used);
-      const int64_t behind = left - static_cast<int64_t>(used);
-      if (behind <= kHeaderUpToMagic) return 0;
+      const int64_t remaining = left - static_cast<int64_t>(used);
+      if (remaining <= kHeaderUpToMagic) return 0;
       if (rest.size() < kafka::kLogOverhead) return 0;
       const auto size = kafka::batch_size_at(rest);
       if (!size) {
         const auto claimed = kafka::detail::load_be<int32_t>(rest.data() + 8);
-        damaged = Thrown{
+        corrupt = Thrown{
             "org.apache.kafka.common.errors.CorruptRecordException",
             fmt::format("Found record size {} smaller than minimum record overhead (14) in file {}.", claimed, name),
             {},
-            fmt::format("the batches before position {} are whole; zeroes behind them are room that a "
-                        "running broker has taken (preallocate)",
+            fmt::format("the batches before position {} are intact; trailing zeros are space that a "
+                        "running broker has preallocated",
                         at + static_cast<int64_t>(used))};
         return 0;
       }
-      if (*size > behind) return 0;
+      if (*size > remaining) return 0;
       if (*size > static_cast<int64_t>(rest.size())) return used == 0 ? *size : 0;
       used += static_cast<size_t>(*size);
     }
   }
 };
 
-// Of the names of snapshots in KRaft: 20 digits, '-', 10 digits.
+// KRaft snapshots are named with 20 digits (end offset), '-' and 10 digits (epoch).
 std::expected<std::string, Thrown> snapshot_title(const std::string& file) {
   const std::string name = file.substr(file.rfind('/') + 1);
   if (name == "bootstrap.checkpoint") return "KRaft bootstrap snapshot\n";
@@ -125,37 +127,37 @@ std::expected<void, Thrown> dump_log(FileSystem& fs, const std::string& file, co
   const int64_t end = std::min<int64_t>(*size, options.bytes_max);
 
   const unsigned count =
-      end <= static_cast<int64_t>(kPieceBytes) ? 1 : std::clamp(std::thread::hardware_concurrency(), 1u, kLanesMax);
-  std::vector<std::unique_ptr<Lane>> lanes;
-  while (lanes.size() < count) {
-    if (!lanes.empty()) decoder = make_record_decoder(options.decoder);
-    lanes.push_back(std::make_unique<Lane>(std::move(*decoder), options.batches));
+      end <= static_cast<int64_t>(kChunkBytes) ? 1 : std::clamp(std::thread::hardware_concurrency(), 1u, kWorkersMax);
+  std::vector<std::unique_ptr<ChunkWorker>> workers;
+  while (workers.size() < count) {
+    if (!workers.empty()) decoder = make_record_decoder(options.decoder);
+    workers.push_back(std::make_unique<ChunkWorker>(std::move(*decoder), options.batches));
   }
   OffsetRun offsets;
-  const auto finish = [&](Lane& lane) {
-    if (!lane.done.valid()) return true;
-    lane.done.get();
-    out(lane.text.text());
-    offsets.join(lane.text.offsets());
-    if (lane.text.wrong_checksum()) findings.damage_shown();
-    return lane.result.has_value();
+  const auto finish = [&](ChunkWorker& worker) {
+    if (!worker.done.valid()) return true;
+    worker.done.get();
+    out(worker.text.text());
+    offsets.join(worker.text.offsets());
+    if (worker.text.wrong_checksum()) findings.damage_shown();
+    return worker.result.has_value();
   };
   int64_t position = 0;
   std::expected<void, Thrown> result;
   size_t next = 0;
   for (bool whole = true; whole && result; ++next) {
-    Lane& lane = *lanes[next % count];
-    if (!finish(lane)) return lane.result;
-    result = lane.read(**log, file, position, end);
-    whole = lane.used > 0;
-    if (result && (whole || lane.damaged)) {
-      position += static_cast<int64_t>(lane.used);
-      lane.done = std::async(count > 1 ? std::launch::async : std::launch::deferred, [&lane] { lane.render(); });
+    ChunkWorker& worker = *workers[next % count];
+    if (!finish(worker)) return worker.result;
+    result = worker.read(**log, file, position, end);
+    whole = worker.used > 0;
+    if (result && (whole || worker.corrupt)) {
+      position += static_cast<int64_t>(worker.used);
+      worker.done = std::async(count > 1 ? std::launch::async : std::launch::deferred, [&worker] { worker.render(); });
     }
   }
   for (size_t i = 0; i < count; ++i, ++next) {
-    Lane& lane = *lanes[next % count];
-    if (!finish(lane)) return lane.result;
+    ChunkWorker& worker = *workers[next % count];
+    if (!finish(worker)) return worker.result;
   }
   if (!result) return result;
   findings.gaps(absolute_path(file), offsets.gaps());

@@ -32,7 +32,7 @@ class ClassDecoder {
     }
     return thrown("java.lang.ClassNotFoundException", name,
                   "the decoders are kafka.serializer.StringDecoder, LongDecoder, IntegerDecoder and DefaultDecoder; "
-                  "classes of Java cannot be loaded");
+                  "Java classes cannot be loaded");
   }
 
   std::expected<std::string_view, Thrown> text(Bytes bytes) {
@@ -46,7 +46,7 @@ class ClassDecoder {
     }
     Reader r(bytes);
     const int64_t number = size_ == 8 ? r.i64() : r.i32();
-    if (!r.ok()) return thrown("java.nio.BufferUnderflowException", {}, "a field is shorter than its decoder's number");
+    if (!r.ok()) return thrown("java.nio.BufferUnderflowException", {}, "the key or value is too short for the numeric decoder");
     text_ = std::to_string(number);
     return text_;
   }
@@ -80,7 +80,7 @@ class ClassesDecoder final : public RecordDecoder {
   ClassDecoder key_, value_;
 };
 
-// BigInteger's hexadecimal digits: none in front that are zero.
+// Formats bytes as Java's BigInteger does in hexadecimal, without leading zeros.
 std::string java_hex(Bytes bytes) {
   constexpr char kDigits[] = "0123456789ABCDEF";
   std::string out;
@@ -165,7 +165,7 @@ class TransactionsDecoder final : public RecordDecoder {
   Shown show(const RecordParts& record) override {
     if (!record.key)
       return thrown("java.lang.NullPointerException", {},
-                    "a record without key: is this a log of "
+                    "a record has no key: is this a log of "
                     "__transaction_state?");
     const auto key = kafka::decode_versioned<kafka::TransactionLogKey>(Slice::copy_of(*record.key));
     if (!key) return unreadable(key.error(), "Unknown version from the transaction log message: ");
@@ -194,7 +194,7 @@ class TransactionsDecoder final : public RecordDecoder {
   std::string key_, payload_;
 };
 
-// What cannot be read is told in the record's place, and the next one follows.
+// Prints an error in place of a record that cannot be decoded, and continues with the next record.
 class ClusterMetadataDecoder final : public RecordDecoder {
  public:
   Shown show(const RecordParts& record) override {

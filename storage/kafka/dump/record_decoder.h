@@ -1,6 +1,6 @@
-// How kafka-dump-log shows keys and values. Source: the MessageParsers of DumpLogSegments.scala, Decoder.scala,
-// formatRecordKeyAndValue in GroupMetadataManager.scala and TransactionLog.scala @ 3.4.0;
-// those of share groups and remote logs: DumpLogSegments.java @ 4.4.0.
+// Decodes record keys and values for kafka-dump-log. Source: the MessageParsers of DumpLogSegments.scala,
+// Decoder.scala, formatRecordKeyAndValue in GroupMetadataManager.scala and TransactionLog.scala @ 3.4.0. For share
+// groups and remote logs: DumpLogSegments.java @ 4.4.0.
 #pragma once
 #include <memory>
 #include <optional>
@@ -17,7 +17,7 @@ struct RecordParts {
   Offset offset = 0;
   std::optional<Bytes> key, value;
 };
-// What is printed of them; views that live until the next call.
+// The text to print for a record. The views are valid until the next call of the decoder.
 struct ShownRecord {
   std::optional<std::string_view> key, payload;
 };
@@ -32,7 +32,7 @@ class RecordDecoder {
 enum class DecoderKind : uint8_t { kClasses, kOffsets, kTransactions, kClusterMetadata, kShareState, kRemoteLog };
 struct DecoderChoice {
   DecoderKind kind = DecoderKind::kClasses;
-  // Of kClasses: those of kafka.serializer (org.apache.kafka.tools.api since 4.0).
+  // Used with kClasses: class names in kafka.serializer (org.apache.kafka.tools.api since 4.0).
   std::string key_class = "kafka.serializer.StringDecoder";
   std::string value_class = "kafka.serializer.StringDecoder";
 };

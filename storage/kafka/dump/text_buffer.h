@@ -1,4 +1,4 @@
-// TextBuffer: text that is put together from names and numbers, some hundred million pieces a second.
+// TextBuffer concatenates strings and integers quickly, at a few hundred million pieces per second.
 #pragma once
 #include <charconv>
 #include <concepts>
@@ -9,13 +9,13 @@
 
 namespace kz::storage {
 
-// As Java prints a boolean.
+// Formats a boolean as Java does.
 inline std::string_view truth(bool value) { return value ? "true" : "false"; }
 
 // Not thread-safe. Keeps its memory when cleared.
 class TextBuffer {
  public:
-  // Appends texts and whole numbers, one behind the other.
+  // Appends strings and integers in order.
   template <class... Parts>
   void put(const Parts&... parts) {
     reserve((bound(parts) + ...));

@@ -1,17 +1,15 @@
-// Where Apache's tool ends with a Java exception, because a file is damaged or cannot be read.
+// Builds the Java exception with which Apache's tool exits when a file is corrupt or unreadable.
 #pragma once
 #include <expected>
 #include <string>
 #include <utility>
 
+#include "cmd/kafka/common/client_config.h"
+#include <utility>
+
 namespace kz::storage {
 
-struct Thrown {
-  std::string exception;  // full class name
-  std::string message;
-  std::string cause;  // "CLASS: MESSAGE", or empty
-  std::string hint;   // what is wrong and what to do, where the message does not say it
-};
+// `exception` is the full class name. `hint` explains the problem and the fix, if the message does not.
 inline std::unexpected<Thrown> thrown(std::string exception, std::string message = {}, std::string hint = {}) {
   return std::unexpected(Thrown{std::move(exception), std::move(message), {}, std::move(hint)});
 }
