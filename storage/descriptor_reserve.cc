@@ -5,11 +5,11 @@
 
 namespace kz::storage {
 
-DescriptorReserve::~DescriptorReserve() {
+FileDescriptorReserve::~FileDescriptorReserve() {
   for (const int fd : held_) ::close(fd);
 }
 
-void DescriptorReserve::fill(size_t count) {
+void FileDescriptorReserve::fill(size_t count) {
   std::lock_guard lock(mutex_);
   wanted_ = count;
   for (; held_.size() > count; held_.pop_back()) ::close(held_.back());
@@ -21,13 +21,13 @@ void DescriptorReserve::fill(size_t count) {
   }
 }
 
-size_t DescriptorReserve::held() const {
+size_t FileDescriptorReserve::held() const {
   std::lock_guard lock(mutex_);
   return held_.size();
 }
 
 // The first file descriptor is never released, because the others are duplicated from it.
-bool DescriptorReserve::lend() {
+bool FileDescriptorReserve::release_one() {
   std::lock_guard lock(mutex_);
   if (held_.size() < 2) return false;
   ::close(held_.back());
@@ -35,7 +35,7 @@ bool DescriptorReserve::lend() {
   return true;
 }
 
-void DescriptorReserve::close(int fd) {
+void FileDescriptorReserve::close(int fd) {
   std::lock_guard lock(mutex_);
   if (!held_.empty() && held_.size() < wanted_ && ::dup3(held_[0], fd, O_CLOEXEC) >= 0)
     held_.push_back(fd);
@@ -43,8 +43,8 @@ void DescriptorReserve::close(int fd) {
     ::close(fd);
 }
 
-DescriptorReserve& descriptor_reserve() {
-  static auto* const reserve = new DescriptorReserve;  // leaked, so that it outlives every file
+FileDescriptorReserve& file_descriptor_reserve() {
+  static auto* const reserve = new FileDescriptorReserve;  // leaked, so that it outlives every file
   return *reserve;
 }
 

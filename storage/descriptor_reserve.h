@@ -8,14 +8,14 @@
 namespace kz::storage {
 
 // Thread-safe.
-class DescriptorReserve {
+class FileDescriptorReserve {
  public:
-  ~DescriptorReserve();
+  ~FileDescriptorReserve();
   // Grows or shrinks the reserve to `count` file descriptors. Holds fewer if the process has reached its limit.
   void fill(size_t count);
   size_t held() const;
   // Releases one file descriptor for an open() that follows. Returns false if the reserve is exhausted.
-  bool lend();
+  bool release_one();
   // Closes the file. If the reserve is below its target size, it takes over `fd` atomically.
   void close(int fd);
 
@@ -26,6 +26,6 @@ class DescriptorReserve {
 };
 
 // Returns the process-wide reserve, which posix_fs() uses.
-DescriptorReserve& descriptor_reserve();
+FileDescriptorReserve& file_descriptor_reserve();
 
 }  // namespace kz::storage

@@ -6,13 +6,13 @@
 
 namespace kz::storage {
 
-DiskPool::DiskPool(const std::string& name, size_t threads, size_t queue_max, Share share)
+DiskPool::DiskPool(const std::string& name, size_t threads, size_t queue_max, Priority priority)
     : name_(name), queue_max_(queue_max) {
   for (size_t i = 0; i < threads; ++i) {
-    threads_.emplace_back([this, share] {
+    threads_.emplace_back([this, priority] {
       constexpr int kNice = 10;
       // On Linux the nice value applies to this thread only. On failure the thread keeps normal priority.
-      if (share == Share::kLeftOver) (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), kNice);
+      if (priority == Priority::kLow) (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), kNice);
       work();
     });
     ::pthread_setname_np(threads_.back().native_handle(), name.substr(0, 15).c_str());

@@ -24,10 +24,10 @@ namespace kz::storage {
 class DiskPool {
  public:
   using Job = std::move_only_function<void()>;
-  enum class Share : uint8_t { kEqual, kLeftOver };  // CPU scheduling priority of the threads
+  enum class Priority : uint8_t { kNormal, kLow };  // CPU scheduling priority of the threads
   // `name` is the thread name that ps and top show (at most 15 characters). A pool with one thread runs jobs in
   // submission order.
-  DiskPool(const std::string& name, size_t threads, size_t queue_max = 65536, Share share = Share::kEqual);
+  DiskPool(const std::string& name, size_t threads, size_t queue_max = 65536, Priority priority = Priority::kNormal);
   ~DiskPool();
   DiskPool(const DiskPool&) = delete;
   DiskPool& operator=(const DiskPool&) = delete;

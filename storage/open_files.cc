@@ -6,14 +6,14 @@ namespace kz::storage {
 
 CachedFile::~CachedFile() { fs_.open_files().closed(*this); }
 
-Result<std::shared_ptr<File>> CachedFile::hold() {
+Result<std::shared_ptr<File>> CachedFile::pin() {
   std::lock_guard lock(mutex_);
   recent_.store(true, std::memory_order_relaxed);
   if (!file_) {
-    file_ = held_.lock();
+    file_ = pinned_.lock();
     if (!file_) {
       KZ_TRY(file_, fs_.open(path_, mode_));
-      held_ = file_;
+      pinned_ = file_;
     }
     fs_.open_files().opened(*this);
   }
@@ -26,12 +26,12 @@ void CachedFile::close() {
   fs_.open_files().closed(*this);
 }
 
-void CachedFile::moved(std::string path) {
+void CachedFile::on_renamed(std::string path) {
   std::lock_guard lock(mutex_);
   path_ = std::move(path);
 }
 
-std::string CachedFile::path_now() const {
+std::string CachedFile::current_path() const {
   std::lock_guard lock(mutex_);
   return path_;
 }
@@ -44,27 +44,27 @@ Status CachedFile::rename(std::string to) {
 }
 
 Result<size_t> CachedFile::pread(MutableBytes into, int64_t position) {
-  KZ_TRY(const auto file, hold());
+  KZ_TRY(const auto file, pin());
   return file->pread(into, position);
 }
 
 Status CachedFile::pwritev(std::span<const Bytes> pieces, int64_t position) {
-  KZ_TRY(const auto file, hold());
+  KZ_TRY(const auto file, pin());
   return file->pwritev(pieces, position);
 }
 
 Status CachedFile::sync() {
-  KZ_TRY(const auto file, hold());
+  KZ_TRY(const auto file, pin());
   return file->sync();
 }
 
 Status CachedFile::truncate(int64_t size) {
-  KZ_TRY(const auto file, hold());
+  KZ_TRY(const auto file, pin());
   return file->truncate(size);
 }
 
 Result<int64_t> CachedFile::size() {
-  KZ_TRY(const auto file, hold());
+  KZ_TRY(const auto file, pin());
   return file->size();
 }
 

@@ -25,9 +25,9 @@ class CachedFile final : public File {
 
   // Opens the file if necessary and returns it. It stays open while the pointer is held, even if it is deleted or
   // evicted, so operations on it cannot run out of file descriptors.
-  Result<std::shared_ptr<File>> hold();
+  Result<std::shared_ptr<File>> pin();
   void close();
-  void moved(std::string path);  // updates the path after an external rename
+  void on_renamed(std::string path);  // updates the path after an external rename
   // Renames the file, excluding concurrent opens by the old name. Returns kNotFound if the file does not exist yet; it
   // is then created under the new name.
   Status rename(std::string to);
@@ -39,7 +39,7 @@ class CachedFile final : public File {
   Result<int64_t> size() override;
   int fd() const override { return -1; }  // use pin()->fd()
   const std::string& path() const override { return path_; }
-  std::string path_now() const;  // like path(), but safe during a concurrent rename
+  std::string current_path() const;  // like path(), but safe during a concurrent rename
 
  private:
   friend class OpenFiles;
@@ -48,7 +48,7 @@ class CachedFile final : public File {
   mutable std::mutex mutex_;  // lock order: before OpenFiles::mutex_
   std::string path_;
   std::shared_ptr<File> file_;
-  std::weak_ptr<File> held_;  // same file as file_; outlives eviction while it is pinned
+  std::weak_ptr<File> pinned_;  // same file as file_; outlives eviction while it is pinned
   size_t slot_ = SIZE_MAX;  // index in OpenFiles::open_, guarded by OpenFiles::mutex_
   std::atomic<bool> recent_{false};  // CLOCK reference bit
 };

@@ -85,7 +85,7 @@ class BatchCleaner {
   // buffered until a v2 batch arrives or finish() is called.
   Status clean(Bytes batch, Buffer& out);
   Status finish(Buffer& out);
-  std::vector<AbortedEntry> take_aborted() { return transactions_.take_kept(); }
+  std::vector<AbortedEntry> take_aborted() { return transactions_.take_retained(); }
   int64_t records_read() const { return records_read_; }
   int64_t records_kept() const { return records_kept_; }
 

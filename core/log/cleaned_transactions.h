@@ -22,7 +22,7 @@ class CleanedTransactions {
   bool on_marker(const kafka::BatchView& batch);
   // Returns the aborted transactions whose markers were retained since the last call. They are the entries of the
   // cleaned segment's transaction index.
-  std::vector<AbortedEntry> take_kept() { return std::exchange(kept_, {}); }
+  std::vector<AbortedEntry> take_retained() { return std::exchange(kept_, {}); }
 
  private:
   struct Ongoing {

@@ -9,14 +9,14 @@ namespace kz::log_state {
 namespace {
 
 // Returns the index of the segment that contains `offset`, or 0 if the offset precedes all segments.
-size_t segment_of(std::span<const SegmentFacts> segments, Offset offset) {
-  const auto after = std::ranges::upper_bound(segments, offset, {}, &SegmentFacts::base);
+size_t segment_of(std::span<const SegmentSummary> segments, Offset offset) {
+  const auto after = std::ranges::upper_bound(segments, offset, {}, &SegmentSummary::base);
   return after == segments.begin() ? 0 : static_cast<size_t>(after - segments.begin()) - 1;
 }
 
-int64_t bytes_of(std::span<const SegmentFacts> segments) {
+int64_t bytes_of(std::span<const SegmentSummary> segments) {
   int64_t sum = 0;
-  for (const SegmentFacts& s : segments) sum += s.bytes;
+  for (const SegmentSummary& s : segments) sum += s.bytes;
   return sum;
 }
 
@@ -24,18 +24,18 @@ int64_t bytes_of(std::span<const SegmentFacts> segments) {
 
 CleaningRange cleaning_range(const CleanableLog& log, std::optional<Offset> cleaned_to, int64_t now_ms) {
   KZ_ASSERT(!log.segments.empty());
-  const std::span<const SegmentFacts> all = log.segments;
+  const std::span<const SegmentSummary> all = log.segments;
   const size_t active = all.size() - 1;
   CleaningRange out;
   out.first_dirty = cleaned_to.value_or(log.log_start);
-  out.checkpoint_lost = out.first_dirty < log.log_start || out.first_dirty > log.log_end;
-  if (out.checkpoint_lost) out.first_dirty = log.log_start;
+  out.checkpoint_invalid = out.first_dirty < log.log_start || out.first_dirty > log.log_end;
+  if (out.checkpoint_invalid) out.first_dirty = log.log_start;
 
   const size_t first_dirty = segment_of(all, out.first_dirty);
   // Only whole segments are cleanable. They must be inactive, below the last stable offset, and older than min_lag_ms.
   size_t end = std::min(active, segment_of(all, log.last_stable));
   if (log.min_lag_ms > 0) {
-    const auto young = [&](const SegmentFacts& s) { return s.largest_timestamp > now_ms - log.min_lag_ms; };
+    const auto young = [&](const SegmentSummary& s) { return s.largest_timestamp > now_ms - log.min_lag_ms; };
     for (size_t i = first_dirty; i < end; ++i)
       if (young(all[i])) end = i;
   }
@@ -53,18 +53,18 @@ CleaningRange cleaning_range(const CleanableLog& log, std::optional<Offset> clea
   return out;
 }
 
-bool worth_cleaning(const CleanableLog& log, const CleaningRange& range) {
+bool needs_cleaning(const CleanableLog& log, const CleaningRange& range) {
   return range.dirty_bytes > 0 && (range.overdue || range.dirty_ratio() > log.min_dirty_ratio);
 }
 
-std::vector<size_t> group_segments(std::span<const SegmentFacts> segments, int64_t segment_bytes_max,
+std::vector<size_t> group_segments(std::span<const SegmentSummary> segments, int64_t segment_bytes_max,
                                    int64_t index_bytes_max, Offset end) {
   std::vector<size_t> groups;
   for (size_t i = 0; i < segments.size();) {
     const size_t first = i;
-    SegmentFacts sum = segments[i++];
+    SegmentSummary sum = segments[i++];
     for (; i < segments.size(); ++i) {
-      const SegmentFacts& next = segments[i];
+      const SegmentSummary& next = segments[i];
       const Offset next_end = i + 1 < segments.size() ? segments[i + 1].base : end;
       sum.bytes += next.bytes;
       sum.offset_index_bytes += next.offset_index_bytes;

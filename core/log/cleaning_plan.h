@@ -11,7 +11,7 @@
 
 namespace kz::log_state {
 
-struct SegmentFacts {
+struct SegmentSummary {
   Offset base = 0;
   int64_t bytes = 0;
   int64_t offset_index_bytes = 0;
@@ -22,7 +22,7 @@ struct SegmentFacts {
 
 // The properties of a compacted log that the cleaner's decisions depend on.
 struct CleanableLog {
-  std::vector<SegmentFacts> segments;  // oldest first and never empty; the last one is active
+  std::vector<SegmentSummary> segments;  // oldest first and never empty; the last one is active
   Offset log_start = 0;
   Offset log_end = 0;
   Offset last_stable = 0;
@@ -38,7 +38,7 @@ struct CleaningRange {
   int64_t clean_bytes = 0;
   int64_t dirty_bytes = 0;
   bool overdue = false;          // max.compaction.lag.ms has passed
-  bool checkpoint_lost = false;  // the checkpoint is out of range, so the whole log is dirty
+  bool checkpoint_invalid = false;  // the checkpoint is out of range, so the whole log is dirty
 
   double dirty_ratio() const {
     const int64_t all = clean_bytes + dirty_bytes;
@@ -48,11 +48,11 @@ struct CleaningRange {
 
 // `cleaned_to` is the log's entry in cleaner-offset-checkpoint, if it has one.
 CleaningRange cleaning_range(const CleanableLog& log, std::optional<Offset> cleaned_to, int64_t now_ms);
-bool worth_cleaning(const CleanableLog& log, const CleaningRange& range);
+bool needs_cleaning(const CleanableLog& log, const CleaningRange& range);
 
 // Groups consecutive segments so that each group fits the size limits, and returns the number of segments in each
 // group. `end` is an upper bound for the end offset of the last segment.
-std::vector<size_t> group_segments(std::span<const SegmentFacts> segments, int64_t segment_bytes_max,
+std::vector<size_t> group_segments(std::span<const SegmentSummary> segments, int64_t segment_bytes_max,
                                    int64_t index_bytes_max, Offset end);
 
 }  // namespace kz::log_state

@@ -20,7 +20,7 @@ void ProducerState::add(const ProducerBatch& batch) {
   batches[batch_count++] = batch;
 }
 
-void ProducerState::take_epoch(int16_t to) {
+void ProducerState::update_epoch(int16_t to) {
   if (epoch == to) return;
   epoch = to;
   batch_count = 0;
@@ -59,7 +59,7 @@ std::optional<ProducerBatch> ProducerStateTable::find_duplicate(const ProducerBa
   return std::nullopt;
 }
 
-std::optional<ProducerBatch> ProducerStateTable::kept_after(const ProducerBatchInfo& batch) const {
+std::optional<ProducerBatch> ProducerStateTable::oldest_batch_after(const ProducerBatchInfo& batch) const {
   const ProducerState* s = find(batch.producer_id);
   if (s == nullptr || s->epoch != batch.epoch || s->batch_count == 0 || batch.marker) return std::nullopt;
   const ProducerBatch& earliest = s->batches[0];
@@ -67,20 +67,20 @@ std::optional<ProducerBatch> ProducerStateTable::kept_after(const ProducerBatchI
   return earliest;
 }
 
-std::optional<ProducerRefusal> ProducerStateTable::check(const ProducerBatchInfo& batch, AppendOrigin origin,
+std::optional<ProducerRejection> ProducerStateTable::check(const ProducerBatchInfo& batch, AppendOrigin origin,
                                                          std::string_view topic_partition) const {
   if (batch.empty_control) return std::nullopt;
   static const ProducerState kUnknown;
   const ProducerState* known = find(batch.producer_id);
   const ProducerState& s = known != nullptr ? *known : kUnknown;
   if (batch.epoch < s.epoch && origin != AppendOrigin::kReplication)
-    return ProducerRefusal{ErrorCode::kInvalidProducerEpoch,
+    return ProducerRejection{ErrorCode::kInvalidProducerEpoch,
                            fmt::format("Epoch of producer {} at offset {} in {} is {}, which is smaller than the last "
                                        "seen epoch {}",
                                        batch.producer_id, batch.first_offset, topic_partition, batch.epoch, s.epoch)};
   if (batch.marker) {
     if (s.coordinator_epoch > batch.marker->coordinator_epoch && origin != AppendOrigin::kReplication)
-      return ProducerRefusal{
+      return ProducerRejection{
           ErrorCode::kTransactionCoordinatorFenced,
           fmt::format("Invalid coordinator epoch for producerId {} at offset {} in partition {}: {} (zombie), {} "
                       "(current)",
@@ -91,7 +91,7 @@ std::optional<ProducerRefusal> ProducerStateTable::check(const ProducerBatchInfo
   if (origin == AppendOrigin::kClient) {
     if (batch.epoch != s.epoch) {
       if (batch.first_sequence != 0 && s.epoch != kafka::kNoProducerEpoch)
-        return ProducerRefusal{
+        return ProducerRejection{
             ErrorCode::kOutOfOrderSequenceNumber,
             fmt::format("Invalid sequence number for new epoch of producer {} at offset {} in partition {}: {} "
                         "(request epoch), {} (seq. number), {} (current producer epoch)",
@@ -102,7 +102,7 @@ std::optional<ProducerRefusal> ProducerStateTable::check(const ProducerBatchInfo
       const bool next =
           batch.first_sequence == static_cast<int64_t>(last) + 1 || (batch.first_sequence == 0 && last == INT32_MAX);
       if (!next)
-        return ProducerRefusal{
+        return ProducerRejection{
             ErrorCode::kOutOfOrderSequenceNumber,
             fmt::format("Out of order sequence number for producer {} at offset {} in partition {}: {} (incoming seq. "
                         "number), {} (current end sequence number)",
@@ -110,7 +110,7 @@ std::optional<ProducerRefusal> ProducerStateTable::check(const ProducerBatchInfo
     }
   }
   if (s.current_txn_first_offset >= 0 && !batch.transactional)
-    return ProducerRefusal{ErrorCode::kInvalidTxnState,
+    return ProducerRejection{ErrorCode::kInvalidTxnState,
                            fmt::format("Expected transactional write from producer {} at offset {} in partition {}",
                                        batch.producer_id, batch.first_offset, topic_partition)};
   return std::nullopt;
@@ -124,13 +124,13 @@ std::optional<CompletedTxn> ProducerStateTable::apply(const ProducerBatchInfo& b
     if (s.current_txn_first_offset >= 0)
       completed = CompletedTxn{batch.producer_id, s.current_txn_first_offset, batch.first_offset,
                                batch.marker->type == kafka::ControlType::kAbort};
-    s.take_epoch(batch.epoch);
+    s.update_epoch(batch.epoch);
     s.current_txn_first_offset = -1;
     s.coordinator_epoch = batch.marker->coordinator_epoch;
     s.last_timestamp = batch.timestamp;
     return completed;
   }
-  s.take_epoch(batch.epoch);
+  s.update_epoch(batch.epoch);
   s.add({batch.last_sequence, batch.last_offset, static_cast<int32_t>(batch.last_offset - batch.first_offset),
          batch.timestamp});
   s.last_timestamp = batch.timestamp;

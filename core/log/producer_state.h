@@ -44,7 +44,7 @@ struct ProducerState {
     return batch_count == 0 ? kafka::kNoSequence : batches[batch_count - 1u].last_sequence;
   }
   void add(const ProducerBatch& batch);
-  void take_epoch(int16_t to);  // an epoch change clears the batches
+  void update_epoch(int16_t to);  // an epoch change clears the batches
 };
 
 // A committed or aborted transaction. Aborted ones are added to the transaction index.
@@ -78,7 +78,7 @@ struct LastRecord {
 };
 using LastRecords = boost::unordered_flat_map<int64_t, LastRecord>;  // by producer id
 
-struct ProducerRefusal {
+struct ProducerRejection {
   kafka::ErrorCode code;
   std::string message;
 };
@@ -106,9 +106,9 @@ class ProducerStateTable {
   std::optional<ProducerBatch> find_duplicate(const ProducerBatchInfo& batch) const;
   // If `batch` precedes all cached batches of its epoch, returns the oldest of them. The log may then contain a
   // duplicate before that batch.
-  std::optional<ProducerBatch> kept_after(const ProducerBatchInfo& batch) const;
+  std::optional<ProducerBatch> oldest_batch_after(const ProducerBatchInfo& batch) const;
   // Returns the reason to reject the batch, if any. Epoch checks are skipped for replicated batches.
-  std::optional<ProducerRefusal> check(const ProducerBatchInfo& batch, AppendOrigin origin,
+  std::optional<ProducerRejection> check(const ProducerBatchInfo& batch, AppendOrigin origin,
                                        std::string_view topic_partition) const;
   // Applies a written batch. If it ends a transaction, returns that transaction; call complete() after its index entry
   // has been written.

@@ -41,18 +41,18 @@ class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
   // Reads the checkpoints. Call it after the logs are loaded and before they are modified.
   void load();
   // Makes every idle worker look for a log to clean. Call it every log.cleaner.backoff.ms, always from one thread.
-  void turn();
+  void wake_workers();
   // The I/O rate limit applies immediately. Other options apply from the next wake_workers() or cleaning pass.
   void set_options(const CleanerOptions& options);
   // Aborts the passes in progress and prevents new ones.
   void stop();
 
  private:
-  struct Mark {
+  struct Checkpoint {
     Offset cleaned_to = 0;
     std::weak_ptr<Log> log;  // a recreated log with the same name must not inherit the checkpoint
   };
-  using Marks = std::map<TopicPartition, Mark>;
+  using Checkpoints = std::map<TopicPartition, Checkpoint>;
   struct Job;
   struct Worker {
     std::shared_ptr<Job> job;  // owned here during a segment swap; a reference in the log's queue would form a cycle
@@ -62,13 +62,13 @@ class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
 
   void run(Worker& worker, std::move_only_function<void()> step);
   void look_for_work(Worker& worker);
-  std::shared_ptr<Job> choose(Worker& worker);
-  void go_on(const std::shared_ptr<Job>& job);
+  std::shared_ptr<Job> choose_dirtiest_log(Worker& worker);
+  void resume(const std::shared_ptr<Job>& job);
   void finish(const std::shared_ptr<Job>& job, Status result);
   void report(const Job& job) const;
   void failed(const std::shared_ptr<Log>& log, const Error& error);
-  bool pace(int64_t bytes);
-  Status lower(const std::string& log_dir, const TopicPartition& tp, Offset offset);
+  bool throttle(int64_t bytes);
+  Status lower_checkpoint(const std::string& log_dir, const TopicPartition& tp, Offset offset);
   Status write(const std::string& directory);  // requires mutex_
 
   FileSystem& fs_;
@@ -84,16 +84,16 @@ class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
   CleanerOptions configured_;
   CleanerOptions options_;  // configured_, clamped to the limits
   Rng rng_;
-  std::map<std::string, Marks> marks_;  // by log directory
+  std::map<std::string, Checkpoints> checkpoints_;  // by log directory
   std::set<std::string> unwritten_;  // directories whose checkpoint file may be ahead of checkpoints_
   std::set<TopicPartition> in_progress_;
   std::set<std::weak_ptr<Log>, std::owner_less<>> uncleanable_;
 
-  std::atomic<bool> told_of_shortage_{false};
+  std::atomic<bool> exhaustion_logged_{false};
   std::atomic<double> rate_max_;
-  std::mutex pace_mutex_;
-  std::chrono::steady_clock::time_point paid_until_;
-  double paid_rate_ = 0;  // the rate with which throttled_until_ was computed
+  std::mutex throttle_mutex_;
+  std::chrono::steady_clock::time_point throttled_until_;
+  double throttled_rate_ = 0;  // the rate with which throttled_until_ was computed
 };
 
 }  // namespace kz::storage

@@ -14,53 +14,53 @@ constexpr size_t kWriteBytes = 32 << 10;  // small, because the cleaner cannot y
 }  // namespace
 
 CleaningPass::CleaningPass(FileSystem& fs, std::shared_ptr<Log> log, const log_state::CleaningRange& range,
-                           const CleaningLimits& limits, std::array<uint64_t, 2> secret, int64_t now_ms, Pace pace)
+                           const CleaningLimits& limits, std::array<uint64_t, 2> secret, int64_t now_ms, Throttle throttle)
     : fs_(fs),
       log_(std::move(log)),
       range_(range),
       limits_(limits),
       now_ms_(now_ms),
-      pace_(std::move(pace)),
+      throttle_(std::move(throttle)),
       config_(log_->config()),
       view_(log_->view()),
-      map_(limits.map_bytes, limits.map_load, secret, [this] { make_way(); }),
+      map_(limits.map_bytes, limits.map_load, secret, [this] { yield_cpu(); }),
       end_(range.first_dirty) {}
 
 // Yields often, so that a thread with a client request gets the CPU within microseconds instead of after a time slice.
 // On a saturated CPU the cleaner still keeps a 10% share; with SCHED_IDLE, compacted logs would grow without bound.
-void CleaningPass::make_way() {
+void CleaningPass::yield_cpu() {
   const auto left = std::chrono::steady_clock::now();
-  if (left < own_until_) return;
+  if (left < next_yield_) return;
   std::this_thread::yield();
   const auto back = std::chrono::steady_clock::now();
-  own_until_ = back + std::max<Duration>((back - left) / 9, std::chrono::microseconds(15));
+  next_yield_ = back + std::max<Duration>((back - left) / 9, std::chrono::microseconds(15));
 }
 
-Status CleaningPass::pace(int64_t bytes) {
-  make_way();
-  unpaced_bytes_ += bytes;
-  if (unpaced_bytes_ < static_cast<int64_t>(limits_.io_bytes)) return {};
-  return pace_(std::exchange(unpaced_bytes_, 0)) ? Status{} : fail(Errc::kCancelled, "cleaning");
+Status CleaningPass::throttle(int64_t bytes) {
+  yield_cpu();
+  unthrottled_bytes_ += bytes;
+  if (unthrottled_bytes_ < static_cast<int64_t>(limits_.io_bytes)) return {};
+  return throttle_(std::exchange(unthrottled_bytes_, 0)) ? Status{} : fail(Errc::kCancelled, "cleaning");
 }
 
 template <class Each>
 Status CleaningPass::for_each_batch(Segment& segment, int64_t position, Each each) {
   const int64_t size = segment.size();
-  BatchScan scan(segment.file(), position, size, limits_.io_bytes, [this] { make_way(); });
+  BatchScan scan(segment.file(), position, size, limits_.io_bytes, [this] { yield_cpu(); });
   while (scan.position() < size) {
     const auto read = scan.next(true);
-    if ((!read || !*read) && !log_->has(segment)) return fail(Errc::kCancelled, "deleted segment", segment.base());
+    if ((!read || !*read) && !log_->has_segment(segment)) return fail(Errc::kCancelled, "deleted segment", segment.base());
     if (!read) return std::unexpected(read.error());
     const auto& batch = *read;
     if (!batch) return fail(Errc::kCorrupt, "incomplete batch", scan.position());
-    KZ_CHECK(pace(batch->info.size));
+    KZ_CHECK(throttle(batch->info.size));
     KZ_TRY(const bool keep_going, each(batch->bytes));
     if (!keep_going) break;
   }
   return {};
 }
 
-Status CleaningPass::note_keys() {
+Status CleaningPass::build_offset_map() {
   const auto& segments = view_.segments;
   log_state::KeyScan keys(map_, range_.first_dirty,
                           log_->aborted_entries(range_.first_dirty, range_.first_uncleanable));
@@ -78,7 +78,7 @@ Status CleaningPass::note_keys() {
   }
   end_ = keys.end();
 
-  std::vector<log_state::SegmentFacts> summaries;
+  std::vector<log_state::SegmentSummary> summaries;
   for (const auto& segment : segments) {
     if (segment->base() >= end_ || segment->base() >= range_.first_uncleanable) break;
     summaries.push_back(
@@ -98,7 +98,7 @@ Result<std::optional<CleanedSegment>> CleaningPass::next() {
   if (next_group_ == groups_.size()) return std::nullopt;
   const auto sources = std::span(view_.segments).subspan(next_segment_, groups_[next_group_]);
   next_segment_ += groups_[next_group_++];
-  CleanedSegment out{{sources.begin(), sources.end()}, nullptr, view_.cuts};
+  CleanedSegment out{{sources.begin(), sources.end()}, nullptr, view_.truncation_count};
   KZ_TRY(out.cleaned, Segment::create(fs_, log_->dir(), sources.front()->base(), now_ms_, 0, kCleanedSuffix));
   if (auto ok = clean_into(*out.cleaned, sources); !ok) {
     (void)out.cleaned->remove_files();  // if this fails, the next startup removes them
@@ -122,7 +122,7 @@ Status CleaningPass::clean_into(Segment& cleaned, std::span<const std::shared_pt
   }
   KZ_CHECK(write(cleaned, out));
   KZ_CHECK(cleaned.seal());
-  cleaned.forget_recent();
+  cleaned.clear_recent_batches();
   KZ_CHECK(cleaned.sync());
   // If records have no timestamps, time-based retention uses the modification time. So does ListOffsets v0.
   return fs_.set_modified(cleaned.file().path(), sources.back()->modified_ms());
@@ -134,7 +134,7 @@ Status CleaningPass::write(Segment& cleaned, Buffer& out) {
   const auto size = static_cast<int64_t>(out.size());
   // Index positions have 31 bits. A batch grows only when a delete horizon is set, by a few bytes per record.
   if (cleaned.size() + size > INT32_MAX) return fail(Errc::kTooLarge, "cleaned segment", cleaned.size() + size);
-  KZ_CHECK(pace(size));
+  KZ_CHECK(throttle(size));
   std::vector<BatchInfo> infos;
   for (size_t at = 0; at < out.size(); at += static_cast<size_t>(infos.back().size)) {
     KZ_TRY(const BatchInfo info, parse_batch_info(out.bytes().subspan(at), cleaned.size() + static_cast<int64_t>(at)));

@@ -25,7 +25,7 @@ struct CleaningLimits {
 struct CleanedSegment {
   std::vector<std::shared_ptr<Segment>> old;
   std::shared_ptr<Segment> cleaned;
-  uint64_t cuts = 0;
+  uint64_t truncation_count = 0;
 };
 
 // Not thread-safe.
@@ -33,14 +33,14 @@ class CleaningPass {
  public:
   // Called with the number of bytes read or written; sleeps to enforce the rate limit. Returning false aborts the pass
   // with kCancelled.
-  using Pace = std::function<bool(int64_t bytes)>;
+  using Throttle = std::function<bool(int64_t bytes)>;
 
   CleaningPass(FileSystem& fs, std::shared_ptr<Log> log, const log_state::CleaningRange& range,
-               const CleaningLimits& limits, std::array<uint64_t, 2> secret, int64_t now_ms, Pace pace);
+               const CleaningLimits& limits, std::array<uint64_t, 2> secret, int64_t now_ms, Throttle throttle);
 
   // Call this first. kCorrupt, kChecksum and kMalformed mean that a batch is corrupt (detail: its offset or position)
   // and the log cannot be cleaned. Other errors, such as kIo, come from the disk.
-  Status note_keys();
+  Status build_offset_map();
   // Returns the next cleaned segment, synced but not yet part of the log, or nullopt when the pass is complete.
   Result<std::optional<CleanedSegment>> next();
 
@@ -49,7 +49,7 @@ class CleaningPass {
   // this is below the end of the range, and the next pass continues from here.
   Offset end() const { return end_; }
   // Returns false if the log was truncated since the pass began.
-  bool still_true() const { return !log_->cut_since(view_); }
+  bool still_valid() const { return !log_->truncated_since(view_); }
   struct Totals {
     int64_t bytes_read = 0;  // total size of the source segments
     int64_t bytes_written = 0;  // total size of the cleaned segments
@@ -62,8 +62,8 @@ class CleaningPass {
   // Calls `each` (Bytes -> Result<bool>) for every batch of the segment from `position` on, until it returns false.
   template <class Each>
   Status for_each_batch(Segment& segment, int64_t position, Each each);
-  void make_way();
-  Status pace(int64_t bytes);
+  void yield_cpu();
+  Status throttle(int64_t bytes);
   Status clean_into(Segment& cleaned, std::span<const std::shared_ptr<Segment>> sources);
   Status write(Segment& cleaned, Buffer& out);
 
@@ -72,7 +72,7 @@ class CleaningPass {
   const log_state::CleaningRange range_;
   const CleaningLimits limits_;
   const int64_t now_ms_;
-  const Pace pace_;
+  const Throttle throttle_;
   const LogConfig config_;
   const Log::View view_;
   log_state::OffsetMap map_;
@@ -81,9 +81,9 @@ class CleaningPass {
   std::vector<size_t> groups_;  // number of segments in each group; set by build_offset_map()
   size_t next_group_ = 0;
   size_t next_segment_ = 0;
-  int64_t unpaced_bytes_ = 0;
+  int64_t unthrottled_bytes_ = 0;
   int64_t unsynced_bytes_ = 0;
-  std::chrono::steady_clock::time_point own_until_;  // yield_cpu() does nothing before this time
+  std::chrono::steady_clock::time_point next_yield_;  // yield_cpu() does nothing before this time
   Totals totals_;
 };
 

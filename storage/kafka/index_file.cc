@@ -51,7 +51,7 @@ Status IndexFile::read(size_t index, MutableBytes entry) const {
 
 int64_t IndexFile::floor(Key key, int64_t target, MutableBytes entry) const {
   size_t high = 0;  // entries in the file to search: [0, high)
-  uint32_t cuts = 0;
+  uint32_t truncation_count = 0;
   {
     std::lock_guard lock(mutex_);
     const size_t tail_count = tail_.size() / entry_size_;
@@ -68,7 +68,7 @@ int64_t IndexFile::floor(Key key, int64_t target, MutableBytes entry) const {
     if (in_file_ == 0) return -1;
     if (const int64_t hit = floor_in_block(key, target, entry); hit >= 0) return hit;
     high = in_file_;
-    cuts = cuts_;
+    truncation_count = truncation_count_;
   }
   // Binary search with single-entry reads until the range fits in one block, then search that block in memory.
   const size_t per_block = kBlockBytes / entry_size_;
@@ -89,7 +89,7 @@ int64_t IndexFile::floor(Key key, int64_t target, MutableBytes entry) const {
   if (found < 0) return -1;
   std::memcpy(entry.data(), block.data() + (static_cast<size_t>(found) - low) * entry_size_, entry_size_);
   std::lock_guard lock(mutex_);
-  if (cuts == cuts_) {
+  if (truncation_count == truncation_count_) {
     block_.assign(block.begin(), block.begin() + static_cast<std::ptrdiff_t>(bytes));
     block_first_ = low;
   }
@@ -118,7 +118,7 @@ Status IndexFile::truncate(size_t count) {
   }
   tail_.clear();
   block_.clear();
-  ++cuts_;
+  ++truncation_count_;
   KZ_CHECK(file_.truncate(static_cast<int64_t>(count * entry_size_)));
   in_file_ = count;
   unsynced_ = true;
@@ -129,7 +129,7 @@ Status IndexFile::write_behind() {
   std::lock_guard lock(mutex_);
   if (tail_.size() < kBlockBytes) return {};
   auto ok = flush_locked(false);
-  return !ok && is_shortage(ok.error()) ? Status{} : ok;  // keep the entries buffered
+  return !ok && is_resource_exhausted(ok.error()) ? Status{} : ok;  // keep the entries buffered
 }
 
 Status IndexFile::flush(bool sync) {
@@ -151,16 +151,16 @@ Status IndexFile::flush_locked(bool sync) {
   return {};
 }
 
-void IndexFile::drop_memory() {
+void IndexFile::release_memory() {
   std::lock_guard lock(mutex_);
   if (!tail_.empty()) return;
   tail_.shrink_to_fit();
   file_.close();
 }
 
-void IndexFile::moved(std::string path) {
+void IndexFile::on_renamed(std::string path) {
   std::lock_guard lock(mutex_);
-  file_.moved(std::move(path));
+  file_.on_renamed(std::move(path));
 }
 
 Status IndexFile::rename(std::string to) {

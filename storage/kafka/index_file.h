@@ -33,12 +33,12 @@ class IndexFile {
   using Key = int64_t (*)(const std::byte*);
   int64_t floor(Key key, int64_t target, MutableBytes entry) const;
   Status truncate(size_t count);
-  Result<std::shared_ptr<File>> hold() { return file_.hold(); }
+  Result<std::shared_ptr<File>> pin() { return file_.pin(); }
 
   Status write_behind();  // writes the buffered entries if they fill a block
   Status flush(bool sync);  // writes all buffered entries
-  void drop_memory();  // frees the buffer and closes the file, if it is flushed
-  void moved(std::string path);  // updates the path after an external rename
+  void release_memory();  // frees the buffer and closes the file, if it is flushed
+  void on_renamed(std::string path);  // updates the path after an external rename
   Status rename(std::string to);  // see CachedFile::rename
 
  private:
@@ -53,7 +53,7 @@ class IndexFile {
   size_t in_file_ = 0;  // number of entries in the file; tail_ holds the rest
   std::vector<std::byte> tail_;
   bool unsynced_ = false;
-  uint32_t cuts_ = 0;  // a block read before a truncation must not be cached
+  uint32_t truncation_count_ = 0;  // a block read before a truncation must not be cached
   // Caches the block in which the last lookup ended. Sequential readers hit it repeatedly.
   mutable std::vector<std::byte> block_;
   mutable size_t block_first_ = 0;  // index of the first entry in block_

@@ -63,7 +63,7 @@ bool Log::try_append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin or
 
 // After a write that takes more than 5 ms (write-back, a full journal), appends in this log directory run off the
 // reactors until 32 consecutive writes have been fast.
-void Log::note_write(std::chrono::steady_clock::duration took) const {
+void Log::record_write_latency(std::chrono::steady_clock::duration took) const {
   constexpr auto kSlow = std::chrono::milliseconds(5);
   constexpr int kFastWritesRequired = 32;
   auto& left = env().slow_writes_left;
@@ -90,16 +90,16 @@ LogAppendInfo Log::duplicate_of(const log_state::ProducerBatch& known) const {
   return out;
 }
 
-std::optional<AppendResult> Log::judge(const log_state::ProducerBatchInfo& batch, AppendOrigin origin) const {
+std::optional<AppendResult> Log::validate_producer_state(const log_state::ProducerBatchInfo& batch, AppendOrigin origin) const {
   if (origin == AppendOrigin::kClient) {
     if (const auto known = producers_.find_duplicate(batch)) return duplicate_of(*known);
   }
   if (auto rejection = producers_.check(batch, origin, tp_name_))
-    return refuse(rejection->code, std::move(rejection->message));
+    return reject(rejection->code, std::move(rejection->message));
   return std::nullopt;
 }
 
-AppendResult Log::write_batch(LeaderAppend& p, Wants& wants, bool on_disk_thread) {
+AppendResult Log::write_batch(LeaderAppend& p, AppendFollowUp& follow_up, bool on_disk_thread) {
   Slice& bytes = p.batch.batch;
   std::shared_ptr<const LogConfig> config;
   const Offset first = log_end_;
@@ -109,7 +109,7 @@ AppendResult Log::write_batch(LeaderAppend& p, Wants& wants, bool on_disk_thread
   batch.set_leader_epoch(p.epoch);
   {
     std::lock_guard lock(mutex_);
-    if (auto why = refused(p.epoch, true)) return std::unexpected(std::move(*why));
+    if (auto why = check_writable(p.epoch, true)) return std::unexpected(std::move(*why));
     config = config_;
     if (p.epoch >= 0 && (epochs_.assign(p.epoch, first) || epoch_begun_)) {
       epochs_dirty_ = true;
@@ -117,27 +117,27 @@ AppendResult Log::write_batch(LeaderAppend& p, Wants& wants, bool on_disk_thread
     }
   }
   if (static_cast<int64_t>(bytes.size()) > config->segment_bytes)
-    return refuse(ErrorCode::kRecordListTooLarge,
+    return reject(ErrorCode::kRecordListTooLarge,
                   fmt::format("Message batch size is {} bytes in append to partition {}, which exceeds the maximum "
                               "configured segment size of {}.",
                               bytes.size(), tp_name_, config->segment_bytes));
   auto segment = roll_if_needed(bytes.size(), p.batch.max_timestamp, first, last, p.now.wall_ms);
-  if (!segment) return store_failed(segment.error(), "rolling log segment");
+  if (!segment) return handle_storage_error(segment.error(), "rolling log segment");
 
   std::optional<log_state::ProducerBatchInfo> producer;
   if (batch.has_producer_id()) {
     auto info = log_state::producer_batch_info(bytes);
-    if (!info) return refuse(ErrorCode::kInvalidRecord, info.error().what);
+    if (!info) return reject(ErrorCode::kInvalidRecord, info.error().what);
     producer = *info;
     std::unique_lock lock(mutex_);
-    auto result = judge(*producer, p.origin);
-    const auto kept = result && !*result ? producers_.kept_after(*producer) : std::nullopt;
+    auto result = validate_producer_state(*producer, p.origin);
+    const auto kept = result && !*result ? producers_.oldest_batch_after(*producer) : std::nullopt;
     lock.unlock();
     if (kept && history_budget_.available(p.now.mono)) {
-      wants.disk_thread = !on_disk_thread && env().background;
-      if (wants.disk_thread) return *result;
+      follow_up.disk_thread = !on_disk_thread && env().background;
+      if (follow_up.disk_thread) return *result;
       const auto known = find_batch(segment_list(), *producer, kept->first_offset(), history_budget_);
-      if (!known) return store_failed(known.error(), "looking for a producer's batch");
+      if (!known) return handle_storage_error(known.error(), "looking for a producer's batch");
       if (*known) result = duplicate_of(**known);
     }
     if (result) return *result;
@@ -147,8 +147,8 @@ AppendResult Log::write_batch(LeaderAppend& p, Wants& wants, bool on_disk_thread
   if (auto ok = (*segment)->append(bytes, first, last, p.batch.max_timestamp, first + p.batch.max_timestamp_delta,
                                    config->index_interval_bytes);
       !ok)
-    return store_failed(ok.error(), "appending records");
-  note_write(std::chrono::steady_clock::now() - started);
+    return handle_storage_error(ok.error(), "appending records");
+  record_write_latency(std::chrono::steady_clock::now() - started);
   if (env().full.load(std::memory_order_relaxed) && env().full.exchange(false))
     logger().info("Disk space is available again; accepting appends");
 
@@ -165,11 +165,11 @@ AppendResult Log::write_batch(LeaderAppend& p, Wants& wants, bool on_disk_thread
     log_end_.store(last + 1, std::memory_order_release);
     publish_stable_offset();
     out.log_start_offset = log_start_;
-    wants.sync = last + 1 - recovery_point_ >= config->flush_messages;
+    follow_up.sync = last + 1 - recovery_point_ >= config->flush_messages;
   }
   if (ended && ended->aborted) {
-    if (auto ok = note_aborted(**segment, *ended); !ok)
-      return store_failed(ok.error(), "writing the transaction index");
+    if (auto ok = index_aborted_txn(**segment, *ended); !ok)
+      return handle_storage_error(ok.error(), "writing the transaction index");
   }
   out.ended_txn = ended.has_value();
   out.first_offset = first;
@@ -180,7 +180,7 @@ AppendResult Log::write_batch(LeaderAppend& p, Wants& wants, bool on_disk_thread
   return out;
 }
 
-Status Log::note_aborted(Segment& segment, const log_state::CompletedTxn& txn) {
+Status Log::index_aborted_txn(Segment& segment, const log_state::CompletedTxn& txn) {
   AbortedEntry entry{txn.producer_id, txn.first_offset, txn.last_offset, 0};
   {
     std::lock_guard lock(mutex_);

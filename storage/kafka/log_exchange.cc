@@ -9,25 +9,25 @@
 
 namespace kz::storage {
 
-void Log::exchange_files(std::shared_ptr<Log> copy, int64_t rest_max_bytes, Now now, Place promote,
+void Log::replace_with_future(std::shared_ptr<Log> copy, int64_t rest_max_bytes, Now now, PromoteFuture promote,
                          std::move_only_function<void(Result<bool>)> done) {
   auto work = [this, copy = std::move(copy), rest_max_bytes, now, promote = std::move(promote)] {
-    return take_files(*copy, rest_max_bytes, now, promote);
+    return swap_files_with(*copy, rest_max_bytes, now, promote);
   };
   enqueue(change(std::move(work), std::move(done), true));
 }
 
-Result<bool> Log::take_files(Log& copy, int64_t rest_max_bytes, Now now, const Place& promote) {
+Result<bool> Log::swap_files_with(Log& copy, int64_t rest_max_bytes, Now now, const PromoteFuture& promote) {
   std::lock_guard no_job(copy.job_mutex_);
-  if (gone() || copy.gone()) return fail(Errc::kCancelled, "the log was closed during the move");
-  KZ_TRY(const bool complete, copy_rest(copy, rest_max_bytes, now));
+  if (is_closed_or_offline() || copy.is_closed_or_offline()) return fail(Errc::kCancelled, "the log was closed during the move");
+  KZ_TRY(const bool complete, catch_up_future(copy, rest_max_bytes, now));
   if (!complete) return false;
   // Retention may have advanced the copy's log start offset. This fails only if this log was truncated since.
   if (!raise_log_start(copy.log_start_offset())) return false;
   // Records that were durable on the old disk must be durable on the new one.
   KZ_CHECK(copy.flush_to(copy.log_end_offset(), false));
   // The cleaner checkpoint of the old files does not apply to the copy.
-  KZ_CHECK(before_cut(0));
+  KZ_CHECK(before_truncation(0));
   {
     std::scoped_lock no_flush(flush_mutex_, copy.flush_mutex_);
     std::scoped_lock no_epochs(epochs_file_mutex_, copy.epochs_file_mutex_);
@@ -35,20 +35,20 @@ Result<bool> Log::take_files(Log& copy, int64_t rest_max_bytes, Now now, const P
     std::scoped_lock lock(mutex_, copy.mutex_);
     copy.dir_ = std::exchange(dir_, dir);
     segments_.swap(copy.segments_);
-    for (const auto& [base, segment] : segments_) segment->moved(dir);
-    const Home& from = *home_.load();
-    settle_in(*copy.home_.load());
-    copy.settle_in(from);
+    for (const auto& [base, segment] : segments_) segment->on_renamed(dir);
+    const LogDir& from = *log_dir_.load();
+    set_log_dir(*copy.log_dir_.load());
+    copy.set_log_dir(from);
     std::swap(recovery_point_, copy.recovery_point_);
     std::swap(checkpointed_, copy.checkpointed_);
     last_snapshot_offset_ = copy.last_snapshot_offset_;
     active_size_ = active()->size();
-    ++cuts_;  // a cleaning pass may have begun since before_truncation()
+    ++truncation_count_;  // a cleaning pass may have begun since before_truncation()
     layout_changed();
     epochs_dirty_ = true;
     directory_dirty_ = true;
     parent_dirty_ = false;
-    copy.closed_ = copy.moved_ = true;
+    copy.closed_ = copy.renamed_for_deletion_ = true;
     KZ_ASSERT(segments_.begin()->first <= log_start_ && recovery_point_ <= log_end_);
   }
   // The copy's snapshots lack the producers whose records were deleted before they could be copied.
@@ -58,7 +58,7 @@ Result<bool> Log::take_files(Log& copy, int64_t rest_max_bytes, Now now, const P
 
 // Appends the remaining records to the copy while other writes are blocked. Otherwise the copy of a busy log might
 // never catch up.
-Result<bool> Log::copy_rest(Log& copy, int64_t max_bytes, Now now) {
+Result<bool> Log::catch_up_future(Log& copy, int64_t max_bytes, Now now) {
   for (;;) {
     const Offset have = copy.log_end_offset();
     if (log_state::find_divergence(*this, copy) != have || have < log_start_offset()) return false;
@@ -73,11 +73,11 @@ Result<bool> Log::copy_rest(Log& copy, int64_t max_bytes, Now now) {
   }
 }
 
-void Log::settle_in(const Home& target) {
-  for (const Home& known : homes_) {
-    if (known.env == target.env) return home_.store(&known, std::memory_order_release);
+void Log::set_log_dir(const LogDir& target) {
+  for (const LogDir& known : log_dirs_) {
+    if (known.env == target.env) return log_dir_.store(&known, std::memory_order_release);
   }
-  home_.store(&homes_.emplace_back(target), std::memory_order_release);
+  log_dir_.store(&log_dirs_.emplace_back(target), std::memory_order_release);
 }
 
 }  // namespace kz::storage

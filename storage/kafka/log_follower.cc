@@ -24,20 +24,20 @@ std::expected<std::vector<Log::FetchedBatch>, AppendFailure> Log::check_fetched(
   int64_t position = 0;
   while (const auto bytes = it.next()) {
     const auto info = parse_batch_info(*bytes, position);
-    if (!info) return refuse(ErrorCode::kCorruptMessage, info.error().what);
+    if (!info) return reject(ErrorCode::kCorruptMessage, info.error().what);
     if (!(info->magic == 2 ? kafka::BatchView(*bytes).crc_ok() : kafka::legacy_crc_ok(*bytes)))
-      return refuse(ErrorCode::kCorruptMessage,
+      return reject(ErrorCode::kCorruptMessage,
                     fmt::format("Record is corrupt at offset {} in topic partition {}.", info->base_offset, tp_name_));
     // A batch of magic 0 or 1 stores only its last offset.
     if (info->last_offset <= previous_last || info->base_offset <= previous_last ||
         info->last_offset < info->base_offset)
-      return refuse(ErrorCode::kOffsetOutOfRange,
+      return reject(ErrorCode::kOffsetOutOfRange,
                     fmt::format("Out of order offsets found in append to {}: {} after {}", tp_name_, info->base_offset,
                                 previous_last));
     FetchedBatch batch{*info, std::nullopt};
     if (info->magic == 2 && kafka::BatchView(*bytes).has_producer_id()) {
       auto producer = log_state::producer_batch_info(*bytes);
-      if (!producer) return refuse(ErrorCode::kCorruptMessage, producer.error().what);
+      if (!producer) return reject(ErrorCode::kCorruptMessage, producer.error().what);
       batch.producer = *producer;
     }
     previous_last = info->last_offset;
@@ -51,7 +51,7 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
   int64_t segment_bytes = 0;
   {
     std::lock_guard lock(mutex_);
-    if (auto why = refused(epoch, false)) return std::unexpected(std::move(*why));
+    if (auto why = check_writable(epoch, false)) return std::unexpected(std::move(*why));
     segment_bytes = config_->segment_bytes;
   }
   auto checked = check_fetched(records);
@@ -63,7 +63,7 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
   if (epoch >= 0 && newer != batches.end()) {
     logger().info("The leader of epoch {} sent offset {} of epoch {}: waiting for a LeaderAndIsr request with that epoch",
                   epoch, newer->info.base_offset, newer->info.leader_epoch);
-    return refuse(ErrorCode::kFencedLeaderEpoch, "The leader epoch has changed.");
+    return reject(ErrorCode::kFencedLeaderEpoch, "The leader epoch has changed.");
   }
   LogAppendInfo out;
   if (!batches.empty()) {
@@ -73,10 +73,10 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
       // The leader's log start offset may be inside a batch, which is fetched whole. An empty log then restarts at the
       // base offset of that batch.
       if (log_start_ != log_end_ || batches.front().info.last_offset < log_end_)
-        return refuse(ErrorCode::kOffsetOutOfRange,
+        return reject(ErrorCode::kOffsetOutOfRange,
                       fmt::format("Unexpected offset in append to {}. First offset {} is less than the next offset {}",
                                   tp_name_, out.first_offset, log_end_.load()));
-      if (auto ok = restart_at(out.first_offset); !ok) return store_failed(ok.error(), "truncating log");
+      if (auto ok = truncate_fully(out.first_offset); !ok) return handle_storage_error(ok.error(), "truncating log");
     }
   }
   // Use a single write, unless the batches do not fit in one segment.
@@ -88,7 +88,7 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
            batches[count].info.last_offset - first.base_offset <= INT32_MAX)
       bytes += batches[count++].info.size;
     const Bytes run = records.bytes().subspan(static_cast<size_t>(first.position), static_cast<size_t>(bytes));
-    if (auto ok = write_run(batches.first(count), run, now); !ok) return store_failed(ok.error(), "appending records");
+    if (auto ok = write_run(batches.first(count), run, now); !ok) return handle_storage_error(ok.error(), "appending records");
     for (const auto& batch : batches.first(count))
       out.max_timestamp = std::max(out.max_timestamp, batch.info.max_timestamp);
     batches = batches.subspan(count);
@@ -115,7 +115,7 @@ Status Log::write_run(std::span<FetchedBatch> run, Bytes bytes, Now now) {
   const int64_t index_interval_bytes = config().index_interval_bytes;
   const auto started = std::chrono::steady_clock::now();
   KZ_CHECK(segment->append(bytes, infos, index_interval_bytes));
-  note_write(std::chrono::steady_clock::now() - started);
+  record_write_latency(std::chrono::steady_clock::now() - started);
 
   // None of this is visible until the log end offset advances. Completed transactions stay unstable until the high
   // watermark passes their markers.

@@ -19,23 +19,23 @@ void Log::enqueue(Job job) {
   {
     std::lock_guard lock(mutex_);
     jobs_.splice(jobs_.end(), one);
-    if (std::exchange(working_, true)) return;
+    if (std::exchange(writer_active_, true)) return;
   }
-  if (env().slow_writes_left.load(std::memory_order_relaxed) > 0 && env().slow_lane &&
-      env().slow_lane([self = shared_from_this()] { self->drain_queue(true); }))
+  if (env().slow_writes_left.load(std::memory_order_relaxed) > 0 && env().slow_append_pool &&
+      env().slow_append_pool([self = shared_from_this()] { self->drain_queue(true); }))
     return;
   drain_queue(false);
 }
 
 // Called after each job. Releases the writer role and returns false if the queue is empty.
-bool Log::goes_on() {
+bool Log::has_more_jobs() {
   std::lock_guard lock(mutex_);
-  working_ = !jobs_.empty();
-  return working_;
+  writer_active_ = !jobs_.empty();
+  return writer_active_;
 }
 
 // Passes the writer role to a disk thread. Returns false if the pool rejects the job.
-bool Log::hand_over() {
+bool Log::hand_off_to_disk_thread() {
   return env().background([self = shared_from_this()] { self->drain_queue(true); });
 }
 
@@ -45,39 +45,39 @@ void Log::drain_queue(bool on_disk_thread) {
   int jobs = 0;
   for (bool more = true; more;) {
     if (!on_disk_thread && ++jobs > kReactorJobsMax && env().background) {
-      if (hand_over()) return;
+      if (hand_off_to_disk_thread()) return;
       jobs = 0;
     }
     std::list<Job> job;
     {
       std::lock_guard lock(mutex_);
-      KZ_ASSERT(working_ && !jobs_.empty());
+      KZ_ASSERT(writer_active_ && !jobs_.empty());
       const auto* change = std::get_if<Change>(&jobs_.front());
       if (change == nullptr || !change->many_files || on_disk_thread || !env().background)
         job.splice(job.begin(), jobs_, jobs_.begin());
     }
     if (job.empty()) {
-      if (hand_over()) return;
+      if (hand_off_to_disk_thread()) return;
       on_disk_thread = true;  // the pool is saturated, so run the job inline
       continue;
     }
     if (auto* append = std::get_if<LeaderAppend>(&job.front())) {
-      Wants wants;
+      AppendFollowUp follow_up;
       AppendResult result = [&] {
         std::lock_guard running(job_mutex_);
-        return write_batch(*append, wants, on_disk_thread);
+        return write_batch(*append, follow_up, on_disk_thread);
       }();
-      if (wants.disk_thread) {
+      if (follow_up.disk_thread) {
         {
           std::lock_guard lock(mutex_);
           jobs_.splice(jobs_.begin(), job);
         }
-        if (hand_over()) return;
+        if (hand_off_to_disk_thread()) return;
         on_disk_thread = true;
         continue;
       }
-      more = goes_on();
-      if (!wants.sync || !result) {
+      more = has_more_jobs();
+      if (!follow_up.sync || !result) {
         append->done(std::move(result));
         continue;
       }
@@ -92,19 +92,19 @@ void Log::drain_queue(bool on_disk_thread) {
         std::lock_guard running(job_mutex_);
         return std::get<Change>(job.front()).run();
       }();
-      more = goes_on();
+      more = has_more_jobs();
       finish();
     }
   }
 }
 
 // Returns an error if the log is offline or closed, or if the job is fenced by a newer role.
-std::optional<AppendFailure> Log::refused(LeaderEpoch epoch, bool as_leader) const {
+std::optional<AppendFailure> Log::check_writable(LeaderEpoch epoch, bool as_leader) const {
   using kafka::ErrorCode;
   if (offline()) return AppendFailure{ErrorCode::kKafkaStorageError, "The log directory is offline.", {}};
   if (closed_) return AppendFailure{ErrorCode::kNotLeaderOrFollower, "The log is closed.", {}};
   // A job submitted before a role change is rejected. The client retries, and its batch is appended in the new epoch.
-  if (epoch < 0 || epoch > role_epoch_ || (epoch == role_epoch_ && as_leader == leads_)) return std::nullopt;
+  if (epoch < 0 || epoch > role_epoch_ || (epoch == role_epoch_ && as_leader == is_leader_)) return std::nullopt;
   return AppendFailure{
       as_leader ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kFencedLeaderEpoch, "The leader epoch has changed.", {}};
 }
@@ -114,7 +114,7 @@ void Log::begin_leader_epoch(LeaderEpoch epoch, OffsetDone done) {
     std::lock_guard lock(mutex_);
     if (epoch >= role_epoch_) {
       role_epoch_ = epoch;
-      leads_ = true;
+      is_leader_ = true;
     }
   }
   const auto work = [this, epoch] {
@@ -130,7 +130,7 @@ void Log::fence(LeaderEpoch epoch, OffsetDone done) {
     std::lock_guard lock(mutex_);
     if (epoch >= role_epoch_) {
       role_epoch_ = epoch;
-      leads_ = false;
+      is_leader_ = false;
     }
   }
   enqueue(change([this] { return log_end_.load(); }, std::move(done)));

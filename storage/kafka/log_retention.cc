@@ -18,13 +18,13 @@ Status Log::delete_segments(const std::vector<Offset>& bases, const char* reason
       segment = std::move(segments_.extract(base).mapped());
       layout_changed();
     }
-    KZ_CHECK(discard(std::move(segment), reason));
+    KZ_CHECK(delete_segment(std::move(segment), reason));
   }
   return {};
 }
 
 // Renames the files now and removes them after file.delete.delay.ms, so that reads in progress can finish.
-Status Log::discard(std::shared_ptr<Segment> segment, const char* reason) {
+Status Log::delete_segment(std::shared_ptr<Segment> segment, const char* reason) {
   int64_t delay_ms = 0;
   {
     std::lock_guard lock(mutex_);
@@ -72,7 +72,7 @@ void Log::delete_old_segments(Now now, std::move_only_function<void(Result<int>)
 }
 
 Result<int> Log::delete_by_retention(Now now) {
-  if (gone()) return 0;
+  if (is_closed_or_offline()) return 0;
   review_set_aside(now);
   const LogConfig config = this->config();
   struct Item {
@@ -122,7 +122,7 @@ Result<int> Log::delete_by_retention(Now now) {
     ok = delete_while("retention time breach",
               [&](const Item& i) { return now.wall_ms - i.segment->largest_timestamp() > config.retention_ms; });
   if (!ok) {
-    store_failed(ok.error(), "deleting segments");
+    handle_storage_error(ok.error(), "deleting segments");
     return std::unexpected(ok.error());
   }
   return static_cast<int>(deleted);
@@ -130,11 +130,11 @@ Result<int> Log::delete_by_retention(Now now) {
 
 void Log::truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) {
   const auto work = [this, offset, epoch]() -> Status {
-    KZ_CHECK(may_truncate(offset, epoch));
+    KZ_CHECK(check_truncation(offset, epoch));
     // A future replica (no epoch) needs no backup, because the current replica still has the records.
     const bool committed = std::max(offset, log_start_offset()) < high_watermark();
     if (committed && epoch >= 0 && !config().unclean_leader_election) KZ_CHECK(set_aside_from(offset));
-    return offset < first_segment_base() ? restart_at(offset) : truncate(offset);
+    return offset < first_segment_base() ? truncate_fully(offset) : truncate(offset);
   };
   enqueue(change(work, std::move(done), true));
 }
@@ -154,7 +154,7 @@ Status Log::set_aside_from(Offset offset) {
   return {};
 }
 
-Result<std::string> Log::adopt_stale(const std::string& path, kafka::Uuid stale_id) {
+Result<std::string> Log::set_aside_stale_log(const std::string& path, kafka::Uuid stale_id) {
   const std::string target = fmt::format("{}/{}{}", dir(), kSetAsideTopicPrefix, stale_id.to_string());
   KZ_CHECK(fs_.rename(path, target));
   std::lock_guard lock(mutex_);
@@ -189,31 +189,31 @@ void Log::review_set_aside(Now now) {
 
 void Log::truncate_fully_and_start_at(Offset offset, LeaderEpoch epoch, ChangeDone done) {
   const auto work = [this, offset, epoch]() -> Status {
-    KZ_CHECK(may_truncate(offset, epoch));
-    return restart_at(offset);
+    KZ_CHECK(check_truncation(offset, epoch));
+    return truncate_fully(offset);
   };
   enqueue(change(work, std::move(done), true));
 }
 
-Status Log::may_truncate(Offset offset, LeaderEpoch epoch) const {
+Status Log::check_truncation(Offset offset, LeaderEpoch epoch) const {
   if (offset < 0) return fail(Errc::kInvalidArgument, "truncation offset", offset);
   std::lock_guard lock(mutex_);
   if (offline()) return fail(Errc::kIo, "log directory is offline");
-  return refused(epoch, false) ? fail(Errc::kCancelled, "truncation for an old leader epoch", epoch) : Status{};
+  return check_writable(epoch, false) ? fail(Errc::kCancelled, "truncation for an old leader epoch", epoch) : Status{};
 }
 
 // If this fails for lack of resources, the next flush syncs the directory, because it is marked dirty.
-Status Log::sync_names() {
+Status Log::sync_directory_entries() {
   auto ok = fs_.sync_directory(dir());
-  return ok || is_shortage(ok.error()) ? Status{} : ok;
+  return ok || is_resource_exhausted(ok.error()) ? Status{} : ok;
 }
 
 // Runs the destructive part of a truncation. A partly truncated log can be neither served nor retried, so any error
 // becomes kIo, which takes the directory offline until recovery. On success, call finish_truncation().
-Status Log::past_return(const std::function<Status()>& truncate_files) {
+Status Log::run_irreversibly(const std::function<Status()>& truncate_files) {
   {
     std::lock_guard lock(mutex_);
-    cutting_ = true;
+    truncating_ = true;
   }
   const Status done = truncate_files();
   return done ? done : fail(Errc::kIo, done.error().what, done.error().detail);
@@ -236,32 +236,32 @@ Status Log::truncate(Offset offset) {
   Segment& target = *segments[segments.size() - later.size() - 1];
   const auto truncate_files = [&]() -> Status {
     // Delete from the end, so that a crash cannot leave a gap.
-    for (const auto& segment : std::views::reverse(later)) KZ_CHECK(discard(segment, "truncation"));
-    if (!later.empty()) KZ_CHECK(sync_names());
+    for (const auto& segment : std::views::reverse(later)) KZ_CHECK(delete_segment(segment, "truncation"));
+    if (!later.empty()) KZ_CHECK(sync_directory_entries());
     return target.truncate_to(offset, 0);
   };
   const auto work = [&]() -> Status {
-    KZ_CHECK(before_cut(offset));
+    KZ_CHECK(before_truncation(offset));
     KZ_TRY(auto producers, producers_before(offset));
-    KZ_TRY(const Segment::Held pinned, target.hold_files());
-    KZ_CHECK(past_return(truncate_files));
+    KZ_TRY(const Segment::PinnedFiles pinned, target.pin_files());
+    KZ_CHECK(run_irreversibly(truncate_files));
     {
       std::lock_guard lock(mutex_);
       segments_.erase(segments_.upper_bound(offset), segments_.end());
       producers.set_expiration(producers_.expiration_ms());
       producers_ = std::move(producers);
       if (epochs_.truncate_from_end(offset)) epochs_dirty_ = true;
-      end_at(offset);  // as in Kafka, even if `offset` is in a gap between batches
+      finish_truncation(offset);  // as in Kafka, even if `offset` is in a gap between batches
     }
     return target.sync();
   };
   auto ok = work();
-  if (!ok) store_failed(ok.error(), "truncating log");
+  if (!ok) handle_storage_error(ok.error(), "truncating log");
   return ok;
 }
 
 // Deletes all records and restarts the log at `offset`. Orders its steps like truncate().
-Status Log::restart_at(Offset offset) {
+Status Log::truncate_fully(Offset offset) {
   std::lock_guard no_flush(flush_mutex_);
   logger().info("Truncating the whole log and restarting at offset {}", offset);
   const std::string directory = dir();
@@ -271,38 +271,38 @@ Status Log::restart_at(Offset offset) {
   const auto truncate_files = [&](const std::vector<Offset>& snapshots) -> Status {
     KZ_CHECK(remaining->truncate_to(offset, 0));
     for (const auto& segment : segments)
-      if (segment != remaining) KZ_CHECK(discard(segment, "truncation of the whole log"));
+      if (segment != remaining) KZ_CHECK(delete_segment(segment, "truncation of the whole log"));
     for (const Offset s : snapshots) KZ_CHECK(remove_snapshot(fs_, directory, s));
     KZ_CHECK(remaining->sync());
-    return sync_names();
+    return sync_directory_entries();
   };
   const auto work = [&]() -> Status {
-    KZ_CHECK(before_cut(0));
+    KZ_CHECK(before_truncation(0));
     KZ_TRY(const auto snapshots, list_snapshots(fs_, directory));
-    KZ_TRY(const Segment::Held pinned, remaining ? remaining->hold_files() : Segment::Held());
+    KZ_TRY(const Segment::PinnedFiles pinned, remaining ? remaining->pin_files() : Segment::PinnedFiles());
     if (!remaining) {
       KZ_TRY(remaining, Segment::create(fs_, directory, offset, 0, preallocation_of(config())));
     }
-    KZ_CHECK(past_return([&] { return truncate_files(snapshots); }));
+    KZ_CHECK(run_irreversibly([&] { return truncate_files(snapshots); }));
     std::lock_guard lock(mutex_);
     segments_ = {{offset, remaining}};
     producers_.clear(offset);
     last_snapshot_offset_ = 0;
     if (epochs_.clear()) epochs_dirty_ = true;
-    end_at(offset);
+    finish_truncation(offset);
     log_start_.store(offset, std::memory_order_release);
     high_watermark_.store(offset, std::memory_order_release);
     recovery_point_ = offset;
     return {};
   };
   auto ok = work();
-  if (!ok) store_failed(ok.error(), "truncating log");
+  if (!ok) handle_storage_error(ok.error(), "truncating log");
   return ok;
 }
 
-void Log::end_at(Offset offset) {
-  ++cuts_;  // a cleaning pass may have begun since before_truncation()
-  cutting_ = false;
+void Log::finish_truncation(Offset offset) {
+  ++truncation_count_;  // a cleaning pass may have begun since before_truncation()
+  truncating_ = false;
   layout_changed();
   active_size_ = active()->size();
   log_end_.store(offset, std::memory_order_release);

@@ -37,7 +37,7 @@ std::optional<log_state::CleanableLog> Log::cleanable(Offset cleaned_to) const {
   for (size_t i = 0; i < segments.size(); ++i) {
     Segment& segment = *segments[i];
     const bool dirty = i + 1 < segments.size() && segments[i + 1]->base() > cleaned_to;
-    log_state::SegmentFacts summary{.base = segment.base(), .bytes = segment.size()};
+    log_state::SegmentSummary summary{.base = segment.base(), .bytes = segment.size()};
     if (dirty && out.min_lag_ms > 0) summary.largest_timestamp = segment.largest_timestamp();
     if (dirty && out.max_lag_ms != INT64_MAX) {
       HeaderScan headers(segment.file(), 0, segment.size());
@@ -51,17 +51,17 @@ std::optional<log_state::CleanableLog> Log::cleanable(Offset cleaned_to) const {
 
 Log::View Log::view() const {
   std::lock_guard lock(mutex_);
-  View out{{}, cuts_};
+  View out{{}, truncation_count_};
   for (const auto& [base, segment] : segments_) out.segments.push_back(segment);
   return out;
 }
 
-bool Log::cut_since(const View& view) const {
+bool Log::truncated_since(const View& view) const {
   std::lock_guard lock(mutex_);
-  return cutting_ || cuts_ != view.cuts;
+  return truncating_ || truncation_count_ != view.truncation_count;
 }
 
-bool Log::has(const Segment& segment) const {
+bool Log::has_segment(const Segment& segment) const {
   std::lock_guard lock(mutex_);
   const auto it = segments_.find(segment.base());
   return it != segments_.end() && it->second.get() == &segment;
@@ -74,25 +74,25 @@ log_state::LastRecords Log::last_records() const {
 
 // Increments the counter before and after the callback. This invalidates both the cleaning passes in progress and those
 // that read the cleaner checkpoint while it is being lowered.
-Status Log::before_cut(Offset offset) {
+Status Log::before_truncation(Offset offset) {
   const auto increment = [this] {
     std::lock_guard lock(mutex_);
-    ++cuts_;
+    ++truncation_count_;
   };
   increment();
-  const Status notified = env().before_cut ? env().before_cut(dir(), tp_, offset) : Status{};
+  const Status notified = env().before_truncation ? env().before_truncation(dir(), tp_, offset) : Status{};
   increment();
   return notified;
 }
 
-void Log::replace_segments(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned, uint64_t cuts,
+void Log::replace_segments(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned, uint64_t truncation_count,
                            ChangeDone done) {
-  auto work = [this, old = std::move(old), cleaned = std::move(cleaned), cuts] { return swap_in(old, cleaned, cuts); };
+  auto work = [this, old = std::move(old), cleaned = std::move(cleaned), truncation_count] { return swap_in(old, cleaned, truncation_count); };
   enqueue(change(std::move(work), std::move(done), true));
 }
 
 Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std::shared_ptr<Segment>& cleaned,
-                    uint64_t cuts) {
+                    uint64_t truncation_count) {
   KZ_ASSERT(!old.empty() && old.front()->base() == cleaned->base());
   std::string directory;
   int64_t delay_ms = 0;
@@ -100,7 +100,7 @@ Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std:
     std::lock_guard lock(mutex_);
     directory = dir_;
     delay_ms = config_->file_delete_delay_ms;
-    if (offline() || closed_ || cuts != cuts_) return false;
+    if (offline() || closed_ || truncation_count != truncation_count_) return false;
     auto it = segments_.find(old.front()->base());
     for (const auto& segment : old) {
       if (it == segments_.end() || it->second != segment) return false;
@@ -115,8 +115,8 @@ Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std:
   if (!ready) {
     // A leftover .swap file would overwrite later changes to the log at the next startup.
     const Status removed = cleaned->remove_files();
-    if (ready.error().code != Errc::kCancelled) store_failed(ready.error(), "replacing cleaned segments");
-    if (!removed && !gone()) store_failed(removed.error(), "removing a cleaned segment");
+    if (ready.error().code != Errc::kCancelled) handle_storage_error(ready.error(), "replacing cleaned segments");
+    if (!removed && !is_closed_or_offline()) handle_storage_error(removed.error(), "removing a cleaned segment");
     return ready;
   }
   {
@@ -134,7 +134,7 @@ Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std:
     return cleaned->change_suffix({});
   };
   if (auto ok = rename(); !ok) {
-    store_failed(ok.error(), "replacing cleaned segments");
+    handle_storage_error(ok.error(), "replacing cleaned segments");
     return ok;
   }
   for (const auto& segment : old) remove_later(segment, delay_ms);

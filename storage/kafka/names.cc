@@ -30,12 +30,12 @@ std::optional<TopicPartition> parse_partition_directory(std::string_view name) {
   return TopicPartition{std::string(name.substr(0, dash)), partition};
 }
 
-std::string delete_directory(const TopicPartition& tp, Rng& rng) {
+std::string deleted_directory_name(const TopicPartition& tp, Rng& rng) {
   const std::string tail = fmt::format("-{}.{:016x}{:016x}{}", tp.partition, rng(), rng(), kDeleteDirectorySuffix);
   return tp.topic.substr(0, std::min(tp.topic.size(), kNameBytesMax - tail.size())) + tail;
 }
 
-std::string future_directory(const TopicPartition& tp, Rng& rng) {
+std::string future_directory_name(const TopicPartition& tp, Rng& rng) {
   return fmt::format("{}.{:016x}{:016x}{}", partition_directory(tp), rng(), rng(), kFutureDirectorySuffix);
 }
 

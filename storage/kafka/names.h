@@ -38,10 +38,10 @@ std::optional<Offset> offset_of_file(std::string_view name);
 std::optional<TopicPartition> parse_partition_directory(std::string_view name);
 std::string partition_directory(const TopicPartition& tp);
 // Returns "topic-partition.<32 hex>-delete". The topic name is shortened if the result would exceed 255 bytes.
-std::string delete_directory(const TopicPartition& tp, Rng& rng);
+std::string deleted_directory_name(const TopicPartition& tp, Rng& rng);
 // Returns "topic-partition.<32 hex>-future", the directory of a future replica (KIP-113). For topic names longer than
 // about 200 bytes, the result exceeds kNameBytesMax.
-std::string future_directory(const TopicPartition& tp, Rng& rng);
+std::string future_directory_name(const TopicPartition& tp, Rng& rng);
 std::optional<TopicPartition> parse_future_directory(std::string_view name);
 
 }  // namespace kz::storage

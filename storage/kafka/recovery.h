@@ -31,7 +31,7 @@ Result<LogState> create_log(FileSystem& fs, const std::string& dir, const TopicP
 // `producers` from the segment's base offset to its end. Returns the number of bytes truncated.
 Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, log_state::EpochCache& epochs,
                                 log_state::ProducerStateTable& producers,
-                                const std::function<Status()>& before_cut = {});
+                                const std::function<Status()>& before_truncation = {});
 
 // Returns the logger for loading and recovery.
 const log::Logger& loader_log();

@@ -72,21 +72,21 @@ class Segment {
   // Makes the segment inactive: appends the largest timestamp to the time index, trims the file, and writes the
   // indexes.
   Status seal();
-  Status write_out();  // writes buffered index entries without syncing
+  Status write_buffered();  // writes buffered index entries without syncing
   // Makes the log file and all indexes durable.
   Status sync();
   // While the files are pinned, truncate_to() and sync() cannot run out of file descriptors.
-  using Held = std::array<std::shared_ptr<File>, 4>;
-  Result<Held> hold_files();
+  using PinnedFiles = std::array<std::shared_ptr<File>, 4>;
+  Result<PinnedFiles> pin_files();
   // Removes all batches whose last offset is >= `offset`.
   Status truncate_to(Offset offset, int64_t now_ms);
   // Renames the files, the log file first, replacing their current suffix with `suffix`. Readers are not affected.
   Status change_suffix(std::string suffix);
   Status remove_files();
   // Frees the cache of recent batches. A segment written by the cleaner has no readers at its tail.
-  void forget_recent();
+  void clear_recent_batches();
   // Updates the file paths after the partition directory was renamed.
-  void moved(const std::string& dir);
+  void on_renamed(const std::string& dir);
 
   OffsetIndex& offset_index() { return offset_index_; }
   TimeIndex& time_index() { return time_index_; }
@@ -94,16 +94,16 @@ class Segment {
   // Used by recovery to rebuild the indexes one batch at a time.
   Status reset_indexes();
   Status index_batch(const BatchInfo& batch, int64_t index_interval_bytes);
-  Status cut_at(int64_t size);
+  Status truncate_file(int64_t size);
   // Between these two calls the offset index has a temporary name, so that startup after a crash rebuilds it.
   // begin_index_rebuild() deletes the index; call reset_indexes() next.
-  Status withdraw_index();
-  Status publish_index();
+  Status begin_index_rebuild();
+  Status finish_index_rebuild();
 
  private:
   Segment(FileSystem& fs, const std::string& dir, Offset base, std::string_view suffix = {});
   std::string path(std::string_view suffix) const;
-  void note_append(const BatchInfo& batch);
+  void add_recent_batch(const BatchInfo& batch);
   std::optional<BatchInfo> recent(Offset target, int64_t limit) const;
   Status create_files(int64_t preallocate_bytes);
   Status load_max_timestamp();
@@ -111,7 +111,7 @@ class Segment {
   FileSystem& fs_;
   std::string dir_;
   std::string file_suffix_;  // appended to all file names: ".cleaned", ".swap", ".deleted" or empty
-  bool index_withdrawn_ = false;  // declared before the files, because their paths depend on it
+  bool rebuilding_index_ = false;  // declared before the files, because their paths depend on it
   const Offset base_;
   CachedFile file_;
   OffsetIndex offset_index_;

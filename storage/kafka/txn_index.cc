@@ -36,7 +36,7 @@ Status TxnIndex::append(const AbortedEntry& e) {
   entries_.push_back(e);
   unsynced_ = true;
   auto ok = write_rest();
-  return !ok && is_shortage(ok.error()) ? Status{} : ok;  // the next sync writes it
+  return !ok && is_resource_exhausted(ok.error()) ? Status{} : ok;  // the next sync writes it
 }
 
 Status TxnIndex::write_rest() {
@@ -77,10 +77,10 @@ Status TxnIndex::reset() {
   return info || !entries_.empty() ? keep_first(0) : Status{};
 }
 
-Result<std::shared_ptr<File>> TxnIndex::hold() {
+Result<std::shared_ptr<File>> TxnIndex::pin() {
   std::lock_guard lock(mutex_);
   if (entries_.empty() && !unsynced_) return nullptr;
-  return file_.hold();
+  return file_.pin();
 }
 
 Status TxnIndex::keep_first(size_t count) {
@@ -100,7 +100,7 @@ Status TxnIndex::sync() {
   return {};
 }
 
-Status TxnIndex::write_out() {
+Status TxnIndex::write_buffered() {
   std::lock_guard lock(mutex_);
   return write_rest();
 }

@@ -27,13 +27,13 @@ class TxnIndex {
   bool collect(Offset from, Offset upper_bound, std::vector<AbortedEntry>& out) const;
   Status truncate_to(Offset offset);
   Status reset();  // empties the index, even if open() was not called
-  Result<std::shared_ptr<File>> hold();  // null if neither truncation nor sync would need the file
+  Result<std::shared_ptr<File>> pin();  // null if neither truncation nor sync would need the file
   Status sync();
-  Status write_out();  // writes entries deferred by a full disk or a lack of file descriptors; does not sync
+  Status write_buffered();  // writes entries deferred by a full disk or a lack of file descriptors; does not sync
   std::vector<AbortedEntry> entries() const;
-  void moved(std::string path) {
+  void on_renamed(std::string path) {
     std::lock_guard lock(mutex_);
-    file_.moved(std::move(path));
+    file_.on_renamed(std::move(path));
   }
   Status rename(std::string to) {  // see CachedFile::rename
     std::lock_guard lock(mutex_);

@@ -70,7 +70,7 @@ int main(int argc, char** argv) {
   cleaner->load();
   const auto begun = std::chrono::steady_clock::now();
   const std::clock_t cpu = std::clock();
-  cleaner->turn();
+  cleaner->wake_workers();
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count();
   const double megabytes = static_cast<double>(before - active) / (1 << 20);
   std::printf("{\"mb\": %.1f, \"mb_left\": %.1f, \"seconds\": %.3f, \"mb_per_second\": %.1f, \"cpu_seconds\": %.3f}\n",

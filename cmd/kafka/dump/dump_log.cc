@@ -151,7 +151,7 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
     from = comma + 1;
   }
   printer.finish();
-  const int status = finish_output(out, options.batches.json && (complained || findings.damage()) ? 1 : 0);
+  const int status = finish_output(out, options.batches.json && (complained || findings.has_corruption()) ? 1 : 0);
   complain(findings.text());
   return status;
 }

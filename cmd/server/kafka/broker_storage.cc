@@ -88,7 +88,7 @@ class BrokerStorage::Impl {
     const int64_t pause_ms = std::max(cleaner_backoff_ms_.load(), kPauseMin);
     cleaner_timer_ = executor_->after(ms(pause_ms), [this, alive = std::weak_ptr<int>(alive_)] {
       if (alive.expired()) return;
-      [[maybe_unused]] const bool taken = housekeeping_->submit([this] { cleaner_->turn(); });
+      [[maybe_unused]] const bool taken = housekeeping_->submit([this] { cleaner_->wake_workers(); });
       clean_again();
     });
   }

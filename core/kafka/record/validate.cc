@@ -20,21 +20,21 @@ size_t decompressed_bytes_max(const ValidationRules& rules) {
   return std::max(size_t{256} << 20, kRatioMax * static_cast<size_t>(rules.max_message_bytes));
 }
 
-std::unexpected<ValidationFailure> refuse(ErrorCode code, std::string message) {
+std::unexpected<ValidationFailure> reject(ErrorCode code, std::string message) {
   return std::unexpected(ValidationFailure{code, std::move(message), {}});
 }
 std::unexpected<ValidationFailure> invalid(std::string message) {
-  return refuse(ErrorCode::kInvalidRecord, std::move(message));
+  return reject(ErrorCode::kInvalidRecord, std::move(message));
 }
 
 // Kafka reports a decompression failure as a KafkaException (UNKNOWN_SERVER_ERROR), not as an invalid record.
 std::unexpected<ValidationFailure> undecodable(const ValidationRules& rules) {
-  return refuse(ErrorCode::kUnknownServerError,
+  return reject(ErrorCode::kUnknownServerError,
                 fmt::format("Failed to decompress record stream in topic partition {}", rules.topic_partition));
 }
 
 std::unexpected<ValidationFailure> too_large_to_rewrite(const ValidationRules& rules) {
-  return refuse(ErrorCode::kMessageTooLarge,
+  return reject(ErrorCode::kMessageTooLarge,
                 fmt::format("The batch for {} must be rewritten and is larger than {} bytes uncompressed: send smaller "
                             "batches.",
                             rules.topic_partition, rules.rewrite_bytes_max));
@@ -84,7 +84,7 @@ struct BatchValidator::Walk {
   }
 };
 
-void BatchValidator::note_record_error(const ValidationRules& rules, const BatchView& batch, const WalkedRecord& record,
+void BatchValidator::check_record(const ValidationRules& rules, const BatchView& batch, const WalkedRecord& record,
                                        int64_t timestamp, Walk& out) const {
   if (rules.compacted && !record.has_key) {
     out.add_error("Compacted topic cannot accept message without key in topic partition {}.", rules.topic_partition);
@@ -126,7 +126,7 @@ const char* BatchValidator::walk(Records& records, const BatchView& batch, const
     }
     if (record.offset_delta != out.index) out.in_order = false;
     if ((rules.compacted && !record.has_key) || bounded || append_time)
-      note_record_error(rules, batch, record, timestamp, out);
+      check_record(rules, batch, record, timestamp, out);
   }
   return count > 0 ? records.finish() : nullptr;
 }
@@ -154,11 +154,11 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_batches(Sl
     const int32_t length = detail::load_be<int32_t>(rest.data() + 8);
     constexpr int32_t kMinLength = 14;
     if (length < kMinLength)
-      return refuse(ErrorCode::kCorruptMessage,
+      return reject(ErrorCode::kCorruptMessage,
                     fmt::format("Record size {} is less than the minimum record overhead ({})", length, kMinLength));
     const int8_t magic = magic_at(rest);
     if (magic < 0 || magic > 2)
-      return refuse(ErrorCode::kCorruptMessage, fmt::format("Invalid magic found in record: {}", magic));
+      return reject(ErrorCode::kCorruptMessage, fmt::format("Invalid magic found in record: {}", magic));
     const size_t size = kLogOverhead + static_cast<size_t>(length);
     if (size > rest.size()) break;
     const Bytes bytes = rest.first(size);
@@ -181,9 +181,9 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_batches(Sl
     if (magic == 2) {
       const BatchView view(bytes);
       if (size < kBatchHeaderSize)
-        return refuse(ErrorCode::kCorruptMessage, fmt::format("Record is corrupt in topic partition {}.", tp));
+        return reject(ErrorCode::kCorruptMessage, fmt::format("Record is corrupt in topic partition {}.", tp));
       if (rules.client && rules.produce_version < 7 && view.codec() == Codec::kZstd)
-        return refuse(ErrorCode::kUnsupportedCompressionType,
+        return reject(ErrorCode::kUnsupportedCompressionType,
                       fmt::format("Produce requests with version {} are not allowed to use ZStandard compression",
                                   rules.produce_version));
       if (rules.client && view.base_offset() != 0)
@@ -191,7 +191,7 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_batches(Sl
                                    tp, view.base_offset()));
     }
     if (static_cast<int64_t>(size) > rules.max_message_bytes)
-      return refuse(ErrorCode::kMessageTooLarge,
+      return reject(ErrorCode::kMessageTooLarge,
                     fmt::format("The record batch size in the append to {} is {} bytes which exceeds the maximum "
                                 "configured value of {}.",
                                 tp, size, rules.max_message_bytes));
@@ -207,7 +207,7 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_batches(Sl
       compressed = compressed || (static_cast<int>(bytes[kAttributes]) & 7) != 0;
     }
     if (!crc_ok)
-      return refuse(ErrorCode::kCorruptMessage,
+      return reject(ErrorCode::kCorruptMessage,
                     fmt::format("Record is corrupt (stored crc = {}) in topic partition {}.", stored_crc, tp));
     ++batches;
     valid += size;
@@ -260,7 +260,7 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_v2(Slice b
     why = walk(records, view, rules, walked);
     if (records.failed()) return undecodable(rules);
     if (records.too_large())
-      return refuse(ErrorCode::kMessageTooLarge,
+      return reject(ErrorCode::kMessageTooLarge,
                     fmt::format("The record batch in the append to {} decompresses to more than {} bytes: send smaller "
                                 "batches, or raise max.message.bytes.",
                                 rules.topic_partition, decompressed_bytes_max(rules)));
@@ -301,9 +301,9 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::rebuild(const Slice
   if (!records.status()) return invalid("Found invalid record structure");
   const int32_t count = builder.count();
   auto rebuilt = builder.build();
-  if (!rebuilt) return refuse(ErrorCode::kUnknownServerError, "The batch cannot be compressed.");
+  if (!rebuilt) return reject(ErrorCode::kUnknownServerError, "The batch cannot be compressed.");
   if (static_cast<int64_t>(rebuilt->size()) > rules.max_message_bytes)
-    return refuse(ErrorCode::kMessageTooLarge,
+    return reject(ErrorCode::kMessageTooLarge,
                   fmt::format("Message batch size is {} bytes in append to partition {} which exceeds the maximum "
                               "configured size of {}.",
                               rebuilt->size(), rules.topic_partition, rules.max_message_bytes));
@@ -321,14 +321,14 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_legacy(Byt
   BatchBuilder builder(options);
   while (auto message = shallow.next()) {
     const auto wrapper = parse_legacy(*message);
-    if (!wrapper) return refuse(ErrorCode::kCorruptMessage, wrapper.error().what);
+    if (!wrapper) return reject(ErrorCode::kCorruptMessage, wrapper.error().what);
     builder.options().codec = rules.target_codec.value_or(wrapper->codec);
     const auto each = [&](const LegacyRecord& r) {
       const WalkedRecord record{0, 0, r.has_key};
       // check_record() needs a v2 header but reads only the timestamp type and base offset, so synthesize one.
       std::byte header[kBatchHeaderSize]{};
       if (r.append_time) header[22] = std::byte{0x08};
-      note_record_error(rules, BatchView(Bytes(header)), record, r.timestamp, walked);
+      check_record(rules, BatchView(Bytes(header)), record, r.timestamp, walked);
       ++walked.index;
       builder.append(r.timestamp, r.has_key ? std::optional(r.key) : std::nullopt,
                      r.has_value ? std::optional(r.value) : std::nullopt);
@@ -340,7 +340,7 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_legacy(Byt
       if (packed && !decompressor_.all(wrapper->codec, wrapper->value, rules.rewrite_bytes_max, wrapper->magic)) {
         return undecodable(rules);
       }
-      return refuse(ok.error().code == Errc::kChecksum ? ErrorCode::kCorruptMessage : ErrorCode::kInvalidRecord,
+      return reject(ok.error().code == Errc::kChecksum ? ErrorCode::kCorruptMessage : ErrorCode::kInvalidRecord,
                     fmt::format("{} in topic partition {}.", ok.error().what, rules.topic_partition));
     }
   }
@@ -350,7 +350,7 @@ std::expected<ValidBatch, ValidationFailure> BatchValidator::validate_legacy(Byt
     return too_large_to_rewrite(rules);
   const int32_t count = builder.count();
   auto batch = builder.build();
-  if (!batch) return refuse(ErrorCode::kUnknownServerError, "The batch cannot be compressed.");
+  if (!batch) return reject(ErrorCode::kUnknownServerError, "The batch cannot be compressed.");
   const int64_t max_timestamp = BatchView(batch->bytes()).max_timestamp();
   return ValidBatch{std::move(*batch), count, max_timestamp, count - 1, true};
 }

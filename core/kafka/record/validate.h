@@ -67,7 +67,7 @@ class BatchValidator {
   struct Walk;
   template <class Records>
   const char* walk(Records& records, const BatchView& batch, const ValidationRules& rules, Walk& out);
-  void note_record_error(const ValidationRules& rules, const BatchView& batch, const WalkedRecord& record,
+  void check_record(const ValidationRules& rules, const BatchView& batch, const WalkedRecord& record,
                          int64_t timestamp, Walk& out) const;
   std::expected<ValidBatch, ValidationFailure> validate_v2(Slice batch, const ValidationRules& rules);
   std::expected<ValidBatch, ValidationFailure> rebuild(const Slice& batch, Codec target, const ValidationRules& rules);

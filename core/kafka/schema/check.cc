@@ -16,13 +16,13 @@ class Checker {
  private:
   Status field(const Struct& fields, const Field& f, const std::byte* at) const {
     if (f.in.has(version_)) return value(*f.type, at + f.offset, f);
-    if (!f.in.can_skip && !is_default(fields, f, at)) return refuse(Errc::kUnsupportedVersion, f);
+    if (!f.in.can_skip && !is_default(fields, f, at)) return reject(Errc::kUnsupportedVersion, f);
     return {};
   }
   Status value(const Type& type, const std::byte* at, const Field& f) const {
     switch (type.kind) {
       case Kind::kString:
-        if (value_at<std::string>(at).size() > kStringBytesMax) return refuse(Errc::kTooLarge, f);
+        if (value_at<std::string>(at).size() > kStringBytesMax) return reject(Errc::kTooLarge, f);
         return {};
       case Kind::kStruct:
         return object(*type.fields, at);
@@ -30,7 +30,7 @@ class Checker {
       case Kind::kOptional: {
         const Values values = type.values(at);
         if (type.kind == Kind::kOptional && values.count == 0 && !f.in.nullable(version_)) {
-          return refuse(Errc::kUnsupportedVersion, f);
+          return reject(Errc::kUnsupportedVersion, f);
         }
         for (size_t i = 0; i < values.count; ++i) {
           KZ_CHECK(value(*type.element, values.first + i * type.element->size, f));
@@ -41,7 +41,7 @@ class Checker {
         return {};
     }
   }
-  Status refuse(Errc code, const Field& f) const { return fail(code, f.name, version_); }
+  Status reject(Errc code, const Field& f) const { return fail(code, f.name, version_); }
 
   int16_t version_;
 };

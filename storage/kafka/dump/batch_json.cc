@@ -25,11 +25,11 @@ void BatchText::add_json(const kafka::BatchView& b, int64_t position) {
            ",\"base_offset\":", b.base_offset(),
            ",\"last_offset\":", kafka::detail::wrapping_add(b.base_offset(), b.last_offset_delta()),
            ",\"records\":", b.count(), ",\"codec\":\"", kafka::codec_name(b.codec()),
-           "\",\"max_timestamp\":", b.max_timestamp(), ",\"log_append_time\":", truth(b.log_append_time()),
+           "\",\"max_timestamp\":", b.max_timestamp(), ",\"log_append_time\":", bool_text(b.log_append_time()),
            ",\"leader_epoch\":", b.leader_epoch(), ",\"producer_id\":", b.producer_id(),
            ",\"producer_epoch\":", b.producer_epoch(), ",\"base_sequence\":", b.base_sequence(),
-           ",\"transactional\":", truth(b.transactional()), ",\"control\":", truth(b.control()), ",\"crc\":", b.crc(),
-           ",\"valid\":", truth(valid), "}\n");
+           ",\"transactional\":", bool_text(b.transactional()), ",\"control\":", bool_text(b.control()), ",\"crc\":", b.crc(),
+           ",\"valid\":", bool_text(valid), "}\n");
 }
 
 void BatchText::add_json(const kafka::LegacyRecord& wrapper, Bytes batch, int64_t position) {
@@ -37,8 +37,8 @@ void BatchText::add_json(const kafka::LegacyRecord& wrapper, Bytes batch, int64_
   wrong_checksum_ |= !valid;
   out_.put("{\"kind\":\"batch\",\"position\":", position, ",\"size\":", batch.size(), ",\"magic\":", int{wrapper.magic},
            ",\"last_offset\":", wrapper.offset, ",\"codec\":\"", kafka::codec_name(wrapper.codec),
-           "\",\"max_timestamp\":", wrapper.timestamp, ",\"log_append_time\":", truth(wrapper.append_time),
-           ",\"valid\":", truth(valid), "}\n");
+           "\",\"max_timestamp\":", wrapper.timestamp, ",\"log_append_time\":", bool_text(wrapper.append_time),
+           ",\"valid\":", bool_text(valid), "}\n");
 }
 
 std::expected<void, Thrown> BatchText::add_json(const kafka::RecordView& r, bool control) {

@@ -17,7 +17,7 @@ constexpr size_t kDecompressedMax = size_t{1} << 31;
 std::string_view time_type(bool append_time) { return append_time ? "LogAppendTime" : "CreateTime"; }
 
 std::unexpected<Thrown> unknown_codec(int id) {
-  return thrown("java.lang.IllegalArgumentException", "Unknown compression type id: " + std::to_string(id));
+  return dump_error("java.lang.IllegalArgumentException", "Unknown compression type id: " + std::to_string(id));
 }
 
 // Returns the declared size of the record after the first `whole_records` ones, and the number of bytes left for it.
@@ -34,22 +34,22 @@ std::pair<int32_t, std::ptrdiff_t> declared_size(Bytes body, int64_t whole_recor
 std::unexpected<Thrown> invalid_records(const kafka::BatchView& batch, Bytes body, kafka::RecordProblem problem, int64_t whole_records) {
 using enum kafka::RecordProblem;
   if (batch.count() < 0) {
-    return thrown(kInvalidRecord, "Found invalid record count " + std::to_string(batch.count()) + " in magic v" +
+    return dump_error(kInvalidRecord, "Found invalid record count " + std::to_string(batch.count()) + " in magic v" +
                                       std::to_string(batch.magic()) + " batch");
   }
   if (problem == kTrailingBytes) {
-    return thrown(kInvalidRecord, "Incorrect declared batch size, records still remaining in file");
+    return dump_error(kInvalidRecord, "Incorrect declared batch size, records still remaining in file");
   }
   if (problem == kRecordTooLong && batch.codec() == kafka::Codec::kNone) {
     const auto [size, left] = declared_size(body, whole_records);
-    return thrown(kInvalidRecord, "Invalid record size: expected " + std::to_string(size) +
+    return dump_error(kInvalidRecord, "Invalid record size: expected " + std::to_string(size) +
                                       " bytes in record payload, but instead the buffer has only " +
                                       std::to_string(left) + " remaining bytes.");
   }
   if (problem == kTooFewRecords || problem == kRecordTooLong) {
-    return thrown(kInvalidRecord, "Incorrect declared batch size, premature EOF reached");
+    return dump_error(kInvalidRecord, "Incorrect declared batch size, premature EOF reached");
   }
-  return thrown(kInvalidRecord, "Found invalid record structure");
+  return dump_error(kInvalidRecord, "Found invalid record structure");
 }
 
 }  // namespace
@@ -57,7 +57,7 @@ using enum kafka::RecordProblem;
 std::expected<void, Thrown> BatchText::add(Bytes batch, int64_t position) {
   if (kafka::magic_at(batch) < 2) return add_legacy(batch, position);
   if (batch.size() < kafka::kBatchHeaderSize) {
-    return thrown("java.lang.IndexOutOfBoundsException", {},
+    return dump_error("java.lang.IndexOutOfBoundsException", {},
                   "the batch at position " + std::to_string(position) + " is shorter than its header");
   }
   const kafka::BatchView b(batch);
@@ -70,7 +70,7 @@ std::expected<void, Thrown> BatchText::add(Bytes batch, int64_t position) {
            " lastOffset: ", kafka::detail::wrapping_add(b.base_offset(), b.last_offset_delta()), " count: ", b.count(),
            " baseSequence: ", b.base_sequence(), " lastSequence: ", b.last_sequence(), " producerId: ", b.producer_id(),
            " producerEpoch: ", b.producer_epoch(), " partitionLeaderEpoch: ", b.leader_epoch(),
-           " isTransactional: ", truth(b.transactional()), " isControl: ", truth(b.control()));
+           " isTransactional: ", bool_text(b.transactional()), " isControl: ", bool_text(b.control()));
   if (b.has_delete_horizon()) {
     out_.put(" deleteHorizonMs: OptionalLong[", b.base_timestamp(), "]");
   } else {
@@ -79,7 +79,7 @@ std::expected<void, Thrown> BatchText::add(Bytes batch, int64_t position) {
   const std::string_view codec = kafka::codec_name(b.codec());
   if (codec.empty()) return unknown_codec(static_cast<int>(b.codec()));
   out_.put(" position: ", position, " ", time_type(b.log_append_time()), ": ", b.max_timestamp(), " size: ", b.size(),
-           " magic: ", int{b.magic()}, " compresscodec: ", codec, " crc: ", b.crc(), " isvalid: ", truth(b.crc_ok()),
+           " magic: ", int{b.magic()}, " compresscodec: ", codec, " crc: ", b.crc(), " isvalid: ", bool_text(b.crc_ok()),
            "\n");
   return options_.records ? add_records(b) : std::expected<void, Thrown>();
 }
@@ -87,7 +87,7 @@ std::expected<void, Thrown> BatchText::add(Bytes batch, int64_t position) {
 std::expected<Bytes, Thrown> BatchText::body(const kafka::BatchView& batch) {
   if (batch.codec() == kafka::Codec::kNone) return batch.body();
   const auto corrupt = [] {
-    return thrown("org.apache.kafka.common.KafkaException", "Failed to decompress record stream");
+    return dump_error("org.apache.kafka.common.KafkaException", "Failed to decompress record stream");
   };
   if (!decompressor_.open(batch.codec(), batch.body())) return corrupt();
   if (unpacked_.empty()) unpacked_.resize(size_t{1} << 20);
@@ -157,7 +157,7 @@ std::expected<void, Thrown> BatchText::add_control(const kafka::RecordView& reco
   key.i16();
   const int16_t type = key.i16();
   if (!key.ok()) {
-    return thrown(kInvalidRecord,
+    return dump_error(kInvalidRecord,
                   "Invalid value size found for end control record key. Must have at least 4 bytes, but found only " +
                       std::to_string(record.key.size()));
   }
@@ -166,7 +166,7 @@ std::expected<void, Thrown> BatchText::add_control(const kafka::RecordView& reco
     case 1: {
       const auto marker = kafka::parse_end_txn_marker(record);
       if (!marker) {
-        return thrown(
+        return dump_error(
             kInvalidRecord,
             "Invalid value size found for end transaction marker. Must have at least 6 bytes, but found only " +
                 std::to_string(record.value.size()));
@@ -202,7 +202,7 @@ std::expected<void, Thrown> BatchText::add_contents(const RecordParts& parts) {
 std::expected<void, Thrown> BatchText::add_legacy(Bytes batch, int64_t position) {
   const auto wrapper = kafka::parse_legacy(batch);
   if (!wrapper) {
-    return thrown("java.nio.BufferUnderflowException", {},
+    return dump_error("java.nio.BufferUnderflowException", {},
                   "the message at position " + std::to_string(position) + " is corrupt: " + wrapper.error().what);
   }
   const auto time = [&](bool append_time) {
@@ -216,7 +216,7 @@ std::expected<void, Thrown> BatchText::add_legacy(Bytes batch, int64_t position)
   } else {
     out_.put("offset: ", wrapper->offset, " position: ", position, " ", time(wrapper->append_time), ": ",
              wrapper->timestamp, " size: ", batch.size(), " magic: ", int{wrapper->magic}, " compresscodec: ", codec,
-             " crc: ", crc(batch), " isvalid: ", truth(kafka::legacy_crc_ok(batch)), "\n");
+             " crc: ", crc(batch), " isvalid: ", bool_text(kafka::legacy_crc_ok(batch)), "\n");
   }
   if (!options_.records) return {};
   std::expected<void, Thrown> result;
@@ -233,14 +233,14 @@ std::expected<void, Thrown> BatchText::add_legacy(Bytes batch, int64_t position)
       out_.put("| offset: ", r.offset, " ", time(wrapper->append_time), ": ", r.timestamp,
                " keySize: ", r.has_key ? static_cast<int64_t>(r.key.size()) : -1,
                " valueSize: ", r.has_value ? static_cast<int64_t>(r.value.size()) : -1,
-               " isValid: ", truth(kafka::legacy_crc_ok(r.message)), " crc: ", crc(r.message), "}");
+               " isValid: ", bool_text(kafka::legacy_crc_ok(r.message)), " crc: ", crc(r.message), "}");
     }
     if (options_.contents) result = add_contents(parts);
     if (result) out_.put("\n");
     return result.has_value();
   };
   const Status read = kafka::for_each_legacy_record(batch, decompressor_, kDecompressedMax, each, false);
-  if (result && !read) return thrown(kInvalidRecord, "Found invalid compressed record set", read.error().what);
+  if (result && !read) return dump_error(kInvalidRecord, "Found invalid compressed record set", read.error().what);
   return result;
 }
 

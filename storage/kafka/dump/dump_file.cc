@@ -84,13 +84,13 @@ std::expected<Offset, Thrown> base_offset_of(const std::string& file) {
   const std::string name = name_of(file);
   const auto offset = offset_of_file(name);
   if (offset) return *offset;
-  return thrown("java.lang.NumberFormatException", "For input string: \"" + name.substr(0, name.find('.')) + "\"",
+  return dump_error("java.lang.NumberFormatException", "For input string: \"" + name.substr(0, name.find('.')) + "\"",
                 "segment files are named after their base offset, such as 00000000000000000000.log");
 }
 
-std::unexpected<Thrown> cannot_read(const std::string& file, const Error& error) {
-  if (error.code == Errc::kNotFound) return thrown("java.nio.file.NoSuchFileException", file);
-  return thrown("java.io.IOException", file, error_text(error));
+std::unexpected<Thrown> io_exception(const std::string& file, const Error& error) {
+  if (error.code == Errc::kNotFound) return dump_error("java.nio.file.NoSuchFileException", file);
+  return dump_error("java.io.IOException", file, error_text(error));
 }
 
 std::expected<void, Thrown> dump_txn_index(FileSystem& fs, const std::string& file, const DumpOptions& options,
@@ -98,13 +98,13 @@ std::expected<void, Thrown> dump_txn_index(FileSystem& fs, const std::string& fi
   if (auto base = base_offset_of(file); !base) return std::unexpected(base.error());
   const auto text = fs.read_file(file);
   if (!text && text.error().code == Errc::kNotFound) return {};
-  if (!text) return cannot_read(file, text.error());
+  if (!text) return io_exception(file, text.error());
   Reader r(as_bytes(*text));
   while (r.remaining() >= TxnIndex::kEntrySize) {
     // Apache's tool reads only the high byte of the version, so it sees 0 for all versions below 256.
     const auto version = static_cast<int8_t>(r.i16() >> 8);
     if (version > 0) {
-      return thrown(
+      return dump_error(
           "org.apache.kafka.common.KafkaException",
           fmt::format("Unexpected aborted transaction version {} in transaction index {}, current version is 0",
                       version, absolute_path(file)));
@@ -125,7 +125,7 @@ std::expected<void, Thrown> dump_txn_index(FileSystem& fs, const std::string& fi
 std::expected<void, Thrown> dump_snapshot(FileSystem& fs, const std::string& file, const DumpOptions& options,
                                           const TextSink& out, const TextSink& err) {
   const auto text = fs.read_file(file);
-  if (!text) return cannot_read(file, text.error());
+  if (!text) return io_exception(file, text.error());
   auto snapshot = log_state::SnapshotReader::open(*text);
   if (!snapshot) {
     const Bytes bytes = as_bytes(*text);
@@ -185,12 +185,12 @@ std::expected<void, Thrown> dump_file(FileSystem& fs, const std::string& path, c
   const std::string name = name_of(file);
   const size_t dot = name.rfind('.');
   if (dot == std::string::npos) {
-    return thrown("java.lang.StringIndexOutOfBoundsException",
+    return dump_error("java.lang.StringIndexOutOfBoundsException",
                   fmt::format("begin -1, end {}, length {}", name.size(), name.size()),
                   "--files takes the files of a partition's directory: .log, .index, .timeindex, .txnindex, .snapshot");
   }
   const std::string_view suffix = std::string_view(name).substr(dot);
-  if (suffix == kLogSuffix || suffix == ".checkpoint") return dump_log(fs, file, options, out, findings);
+  if (suffix == kLogSuffix || suffix == ".checkpoint") return dump_segment(fs, file, options, out, findings);
   if (suffix == kIndexSuffix) return dump_offset_index(fs, file, options, out, findings);
   if (suffix == kTimeIndexSuffix) return dump_time_index(fs, file, options, out, findings);
   if (suffix == kSnapshotSuffix) return dump_snapshot(fs, file, options, out, err);

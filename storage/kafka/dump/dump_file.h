@@ -34,11 +34,11 @@ class DumpFindings {
   void time_out_of_order(const std::string& file, int64_t timestamp, int64_t before);
   void offset_not_found(const std::string& file, Offset in_index, Offset in_log);
   // Records corruption that the dump has already printed inline: a CRC mismatch or invalid trailing bytes.
-  void damage_shown() { damage_shown_ = true; }
+  void mark_corrupt() { corrupt_ = true; }
   std::string text() const;
   // Returns whether any file is corrupt. Offset gaps are not corruption, because compaction creates them.
-  bool damage() const {
-    return damage_shown_ || !index_mismatches_.empty() || !time_mismatches_.empty() || !out_of_order_.empty() ||
+  bool has_corruption() const {
+    return corrupt_ || !index_mismatches_.empty() || !time_mismatches_.empty() || !out_of_order_.empty() ||
            !not_found_.empty();
   }
 
@@ -46,7 +46,7 @@ class DumpFindings {
   using ByFile = std::vector<std::pair<std::string, Pairs>>;
   static Pairs& of(ByFile& files, const std::string& file);
   ByFile index_mismatches_, gaps_, time_mismatches_, out_of_order_, not_found_;
-  bool damage_shown_ = false;
+  bool corrupt_ = false;
 };
 
 using TextSink = std::function<void(std::string_view)>;
@@ -57,7 +57,7 @@ std::expected<void, Thrown> dump_file(FileSystem& fs, const std::string& path, c
                                       const TextSink& out, const TextSink& err, DumpFindings& findings);
 
 // The printers for each file type. `file` is the path as java.io.File prints it.
-std::expected<void, Thrown> dump_log(FileSystem& fs, const std::string& file, const DumpOptions& options,
+std::expected<void, Thrown> dump_segment(FileSystem& fs, const std::string& file, const DumpOptions& options,
                                      const TextSink& out, DumpFindings& findings);
 std::expected<void, Thrown> dump_offset_index(FileSystem& fs, const std::string& file, const DumpOptions& options,
                                               const TextSink& out, DumpFindings& findings);
@@ -73,6 +73,6 @@ std::string json_line(std::string_view kind, std::initializer_list<std::pair<con
 // Parses the base offset from a file name, or returns Java's NumberFormatException.
 std::expected<Offset, Thrown> base_offset_of(const std::string& file);
 // Returns the exception that Java throws if a file cannot be opened or read.
-std::unexpected<Thrown> cannot_read(const std::string& file, const Error& error);
+std::unexpected<Thrown> io_exception(const std::string& file, const Error& error);
 
 }  // namespace kz::storage

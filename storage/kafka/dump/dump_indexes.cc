@@ -34,8 +34,8 @@ std::string sibling_file(const std::string& file, std::string_view suffix) {
 std::expected<std::string, Thrown> read_index(FileSystem& fs, const std::string& file) {
   auto text = fs.read_file(file);
   if (text) return std::move(*text);
-  if (text.error().code != Errc::kNotFound) return cannot_read(file, text.error());
-  return thrown("java.lang.IllegalArgumentException", "Invalid max index size: -1", "there is no file " + file);
+  if (text.error().code != Errc::kNotFound) return io_exception(file, text.error());
+  return dump_error("java.lang.IllegalArgumentException", "Invalid max index size: -1", "there is no file " + file);
 }
 
 std::expected<IndexAndLog, Thrown> open_both(FileSystem& fs, const std::string& file) {
@@ -45,10 +45,10 @@ std::expected<IndexAndLog, Thrown> open_both(FileSystem& fs, const std::string& 
   out.base = *base;
   out.log_file = sibling_file(file, kLogSuffix);
   auto log = fs.open(out.log_file, OpenMode::kRead);
-  if (!log) return cannot_read(out.log_file, log.error());
+  if (!log) return io_exception(out.log_file, log.error());
   out.log = std::move(*log);
   const auto size = out.log->size();
-  if (!size) return cannot_read(out.log_file, size.error());
+  if (!size) return io_exception(out.log_file, size.error());
   out.log_size = *size;
   auto index = read_index(fs, file);
   if (!index) return std::unexpected(index.error());
@@ -57,11 +57,11 @@ std::expected<IndexAndLog, Thrown> open_both(FileSystem& fs, const std::string& 
 }
 
 std::unexpected<Thrown> corrupt_index(std::string message) {
-  return thrown("kafka.log.CorruptIndexException", std::move(message),
+  return dump_error("kafka.log.CorruptIndexException", std::move(message),
                 "the broker rebuilds a corrupt index at startup");
 }
 std::unexpected<Thrown> corrupt_log(const IndexAndLog& files, const Error& e) {
-  return thrown("org.apache.kafka.common.errors.CorruptRecordException",
+  return dump_error("org.apache.kafka.common.errors.CorruptRecordException",
                 fmt::format("Found no record batch at position {} of file {}.", e.detail, files.log_file));
 }
 
@@ -70,7 +70,7 @@ std::expected<void, Thrown> check_position(const IndexAndLog& files, int64_t pos
   if (position >= 0 && position <= files.log_size) return {};
   const std::string records =
       fmt::format("FileRecords(size={}, file={}, start=0, end={})", files.log_size, files.log_file, INT32_MAX);
-  return thrown("java.lang.IllegalArgumentException",
+  return dump_error("java.lang.IllegalArgumentException",
                 position < 0 ? fmt::format("Invalid position: {} in read from {}", position, records)
                              : fmt::format("Slice from position {} exceeds end position of {}", position, records),
                 "the index does not match this log; delete it and the broker rebuilds it at startup");
@@ -154,7 +154,7 @@ std::expected<void, Thrown> dump_offset_index(FileSystem& fs, const std::string&
     const auto batch = scan.next();
     if (!batch) return corrupt_log(*files, batch.error());
     if (!*batch) {
-      return thrown("java.util.NoSuchElementException", {},
+      return dump_error("java.util.NoSuchElementException", {},
                     fmt::format("the index points to position {} of {}, where no complete batch of at most --max-message-size "
                                 "({}) bytes begins",
                                 entry.position, files->log_file, options.message_size_max));
@@ -227,7 +227,7 @@ std::expected<void, Thrown> dump_time_index(FileSystem& fs, const std::string& f
     } else {
       std::vector<std::byte> bytes(static_cast<size_t>(batch->size));
       const auto read = files.log->pread(bytes, batch->position);
-      if (!read) return cannot_read(files.log_file, read.error());
+      if (!read) return io_exception(files.log_file, read.error());
       if (*read < bytes.size()) break;  // the file was truncated concurrently
       const int64_t largest = largest_timestamp(bytes, decompressor);
       if (largest != entry.timestamp) findings.time_mismatch(path, entry.timestamp, largest);

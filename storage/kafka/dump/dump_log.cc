@@ -32,7 +32,7 @@ struct ChunkWorker {
       want = std::min(want, static_cast<size_t>(end - position));
       if (bytes.size() < want) bytes.resize(want);
       const auto size = file.pread(MutableBytes(bytes).first(want), position);
-      if (!size) return cannot_read(name, size.error());
+      if (!size) return io_exception(name, size.error());
       const int64_t more = scan(Bytes(bytes).first(*size), name, end - position);
       if (used > 0 || more == 0 || *size < want) return {};
       want = static_cast<size_t>(more);
@@ -94,7 +94,7 @@ std::expected<std::string, Thrown> snapshot_title(const std::string& file) {
   const auto offset = offset_of_file(name.substr(0, dash));
   const auto epoch = dash == std::string::npos ? std::nullopt : offset_of_file(name.substr(dash + 1));
   if (!offset || !epoch) {
-    return thrown("java.lang.NumberFormatException", "For input string: \"" + name.substr(0, 20) + "\"",
+    return dump_error("java.lang.NumberFormatException", "For input string: \"" + name.substr(0, 20) + "\"",
                   "snapshots are named OFFSET-EPOCH.checkpoint");
   }
   return fmt::format("Snapshot end offset: {}, epoch: {}\n", *offset, *epoch);
@@ -102,7 +102,7 @@ std::expected<std::string, Thrown> snapshot_title(const std::string& file) {
 
 }  // namespace
 
-std::expected<void, Thrown> dump_log(FileSystem& fs, const std::string& file, const DumpOptions& options,
+std::expected<void, Thrown> dump_segment(FileSystem& fs, const std::string& file, const DumpOptions& options,
                                      const TextSink& out, DumpFindings& findings) {
   auto decoder = make_record_decoder(options.decoder);
   if (!decoder) return std::unexpected(decoder.error());
@@ -116,11 +116,11 @@ std::expected<void, Thrown> dump_log(FileSystem& fs, const std::string& file, co
     if (!options.batches.json) out(*title);
   }
   const auto log = fs.open(file, OpenMode::kRead);
-  if (!log) return cannot_read(file, log.error());
+  if (!log) return io_exception(file, log.error());
   const auto size = (*log)->size();
-  if (!size) return cannot_read(file, size.error());
+  if (!size) return io_exception(file, size.error());
   if (*size > INT32_MAX) {
-    return thrown("org.apache.kafka.common.KafkaException",
+    return dump_error("org.apache.kafka.common.KafkaException",
                   fmt::format("The size of segment {} ({}) is larger than the maximum allowed segment size of {}", file,
                               *size, INT32_MAX));
   }
@@ -139,7 +139,7 @@ std::expected<void, Thrown> dump_log(FileSystem& fs, const std::string& file, co
     worker.done.get();
     out(worker.text.text());
     offsets.join(worker.text.offsets());
-    if (worker.text.wrong_checksum()) findings.damage_shown();
+    if (worker.text.wrong_checksum()) findings.mark_corrupt();
     return worker.result.has_value();
   };
   int64_t position = 0;
@@ -162,7 +162,7 @@ std::expected<void, Thrown> dump_log(FileSystem& fs, const std::string& file, co
   if (!result) return result;
   findings.gaps(absolute_path(file), offsets.gaps());
   if (end > position && options.bytes_max == INT32_MAX) {
-    findings.damage_shown();
+    findings.mark_corrupt();
     out(options.batches.json ? json_line("invalid_bytes", {{"position", position}, {"size", end - position}})
                              : fmt::format("Found {} invalid bytes at the end of {}\n", end - position,
                                            file.substr(file.rfind('/') + 1)));

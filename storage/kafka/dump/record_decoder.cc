@@ -30,7 +30,7 @@ class ClassDecoder {
     for (const auto& [known, size] : kSizes) {
       if (plain == known && plain != name) return ClassDecoder(size);
     }
-    return thrown("java.lang.ClassNotFoundException", name,
+    return dump_error("java.lang.ClassNotFoundException", name,
                   "the decoders are kafka.serializer.StringDecoder, LongDecoder, IntegerDecoder and DefaultDecoder; "
                   "Java classes cannot be loaded");
   }
@@ -46,7 +46,7 @@ class ClassDecoder {
     }
     Reader r(bytes);
     const int64_t number = size_ == 8 ? r.i64() : r.i32();
-    if (!r.ok()) return thrown("java.nio.BufferUnderflowException", {}, "the key or value is too short for the numeric decoder");
+    if (!r.ok()) return dump_error("java.nio.BufferUnderflowException", {}, "the key or value is too short for the numeric decoder");
     text_ = std::to_string(number);
     return text_;
   }
@@ -94,8 +94,8 @@ std::string java_hex(Bytes bytes) {
 }
 
 std::unexpected<Thrown> unreadable(const Error& e, const char* unknown_version) {
-  if (e.code != Errc::kUnsupportedVersion) return thrown("java.nio.BufferUnderflowException", {}, e.what);
-  return thrown("java.lang.IllegalStateException", unknown_version + std::to_string(e.detail));
+  if (e.code != Errc::kUnsupportedVersion) return dump_error("java.nio.BufferUnderflowException", {}, e.what);
+  return dump_error("java.lang.IllegalStateException", unknown_version + std::to_string(e.detail));
 }
 
 std::string member_text(const kafka::GroupMetadataValue::MemberMetadata& member, bool consumer) {
@@ -117,7 +117,7 @@ class OffsetsDecoder final : public RecordDecoder {
  public:
   Shown show(const RecordParts& record) override {
     if (!record.key) {
-      return thrown("org.apache.kafka.common.KafkaException",
+      return dump_error("org.apache.kafka.common.KafkaException",
                     "Failed to decode message using offset topic decoder (message had a missing key)");
     }
     const auto key = kafka::decode_group_key(Slice::copy_of(*record.key));
@@ -164,7 +164,7 @@ class TransactionsDecoder final : public RecordDecoder {
  public:
   Shown show(const RecordParts& record) override {
     if (!record.key)
-      return thrown("java.lang.NullPointerException", {},
+      return dump_error("java.lang.NullPointerException", {},
                     "a record has no key: is this a log of "
                     "__transaction_state?");
     const auto key = kafka::decode_versioned<kafka::TransactionLogKey>(Slice::copy_of(*record.key));
@@ -175,7 +175,7 @@ class TransactionsDecoder final : public RecordDecoder {
     if (!value) return unreadable(value.error(), "Unknown version from the transaction log message value: ");
     const std::string_view state = kafka::transaction_state_name(value->transaction_status);
     if (state.empty()) {
-      return thrown("java.lang.IllegalStateException", "Unknown transaction state id " +
+      return dump_error("java.lang.IllegalStateException", "Unknown transaction state id " +
                                                            std::to_string(value->transaction_status) +
                                                            " from the transaction status message");
     }
@@ -214,7 +214,7 @@ class ShareStateDecoder final : public RecordDecoder {
   Shown show(const RecordParts& record) override {
     const std::string at = " at offset " + std::to_string(record.offset);
     if (!record.key) {
-      return thrown("java.lang.RuntimeException",
+      return dump_error("java.lang.RuntimeException",
                     "Failed to decode message" + at + " using the specified decoder (message had a missing key)");
     }
     const auto type = kafka::share_key_type(*record.key);

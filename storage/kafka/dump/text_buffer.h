@@ -10,7 +10,7 @@
 namespace kz::storage {
 
 // Formats a boolean as Java does.
-inline std::string_view truth(bool value) { return value ? "true" : "false"; }
+inline std::string_view bool_text(bool value) { return value ? "true" : "false"; }
 
 // Not thread-safe. Keeps its memory when cleared.
 class TextBuffer {

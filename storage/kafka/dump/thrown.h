@@ -10,7 +10,7 @@
 namespace kz::storage {
 
 // `exception` is the full class name. `hint` explains the problem and the fix, if the message does not.
-inline std::unexpected<Thrown> thrown(std::string exception, std::string message = {}, std::string hint = {}) {
+inline std::unexpected<Thrown> dump_error(std::string exception, std::string message = {}, std::string hint = {}) {
   return std::unexpected(Thrown{std::move(exception), std::move(message), {}, std::move(hint)});
 }
 

@@ -29,7 +29,7 @@ Duration work_time(const Pool& pool) {
 
 }  // namespace
 
-DiskPool::DiskPool(const std::string& name, size_t, size_t queue_max, Share) : name_(name), queue_max_(queue_max) {
+DiskPool::DiskPool(const std::string& name, size_t, size_t queue_max, Priority) : name_(name), queue_max_(queue_max) {
   pools()[this] = {sim::Process::current()->shared_from_this(), name == "kz-zk-sync", {}};
 }
 

@@ -50,7 +50,7 @@ TEST_CASE("what may be cleaned ends with whole segments that are decided and old
     CHECK(range.first_uncleanable == c.first_uncleanable);
     CHECK(range.clean_bytes == c.clean_bytes);
     CHECK(range.dirty_bytes == c.dirty_bytes);
-    CHECK(range.checkpoint_lost == (c.cleaned_to == 99));
+    CHECK(range.checkpoint_invalid == (c.cleaned_to == 99));
   }
 }
 
@@ -58,28 +58,28 @@ TEST_CASE("a checkpoint below the log's start begins there") {
   CleanableLog log = log_of(5);
   log.log_start = 12;
   const CleaningRange range = cleaning_range(log, 3, 5000);
-  CHECK(range.checkpoint_lost);
+  CHECK(range.checkpoint_invalid);
   CHECK(range.first_dirty == 12);
 }
 
 TEST_CASE("a log is worth cleaning when it is dirtier than asked, or something waits too long") {
   CleanableLog log = log_of(5);
   log.min_dirty_ratio = 0.5;
-  CHECK(!worth_cleaning(log, cleaning_range(log, 20, 5000)));  // exactly half
-  CHECK(worth_cleaning(log, cleaning_range(log, 10, 5000)));
+  CHECK(!needs_cleaning(log, cleaning_range(log, 20, 5000)));  // exactly half
+  CHECK(needs_cleaning(log, cleaning_range(log, 10, 5000)));
   log.max_lag_ms = 2001;
-  CHECK(!worth_cleaning(log, cleaning_range(log, 20, 5000)));
+  CHECK(!needs_cleaning(log, cleaning_range(log, 20, 5000)));
   log.max_lag_ms = 1999;  // its first record is from 3000
-  CHECK(worth_cleaning(log, cleaning_range(log, 20, 5000)));
+  CHECK(needs_cleaning(log, cleaning_range(log, 20, 5000)));
   // What waits is in the active segment or above the last stable offset.
   log.last_stable = 15;
-  CHECK(!worth_cleaning(log, cleaning_range(log, 20, 5000)));
+  CHECK(!needs_cleaning(log, cleaning_range(log, 20, 5000)));
   log.min_dirty_ratio = 0;
-  CHECK(!worth_cleaning(log, cleaning_range(log, 40, 5000)));
+  CHECK(!needs_cleaning(log, cleaning_range(log, 40, 5000)));
 }
 
 TEST_CASE("small segments become one as far as bytes, indexes and offsets fit") {
-  const auto groups = [](std::vector<SegmentFacts> s, Offset end = 1000) { return group_segments(s, 100, 80, end); };
+  const auto groups = [](std::vector<SegmentSummary> s, Offset end = 1000) { return group_segments(s, 100, 80, end); };
   using Sizes = std::vector<size_t>;
   CHECK(groups({}) == Sizes{});
   CHECK(groups({{0, 40}, {10, 40}, {20, 20}, {30, 1}, {40, 99}}) == Sizes{3, 2});

@@ -18,7 +18,7 @@ struct Replica : LogFixture {
   Replica() {
     // The disk is slow: appends wait in the queue of its thread, which run() works off.
     environment->slow_writes_left = 1000;
-    environment->slow_lane = [this](std::move_only_function<void()> job) {
+    environment->slow_append_pool = [this](std::move_only_function<void()> job) {
       lane.push_back(std::move(job));
       return true;
     };

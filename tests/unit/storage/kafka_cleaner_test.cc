@@ -14,15 +14,15 @@ TEST_CASE("a cleaning leaves the last record of each key below the active segmen
   f.write(40);
   const size_t segments = f.log->segment_count();
   REQUIRE(segments > 5);
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   CHECK(f.contents() == f.compacted(f.active_base()));
   CHECK(f.checkpoint() == f.entry(f.active_base()));
   // Nothing is dirty now; what comes is cleaned with what was left, and the small segments become one.
   const int64_t size = f.log->size_bytes();
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   CHECK(f.log->size_bytes() == size);
   f.write(10);
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   CHECK(f.contents() == f.compacted(f.active_base()));
   CHECK(f.log->segment_count() < segments);
   // The old files go after their delay, and nothing else is left over.
@@ -48,7 +48,7 @@ TEST_CASE("nothing above the high watermark is cleaned") {
   f.write(40);
   const Offset undecided = f.log->view().segments[3]->base();
   f.log->set_high_watermark(undecided + 1);
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   CHECK(f.contents() == f.compacted(undecided));
   CHECK(f.checkpoint() == f.entry(undecided));
 }
@@ -58,7 +58,7 @@ TEST_CASE("more keys than memory take several passes") {
   f.options.dedupe_buffer_bytes = 24 * 4;  // three keys of seven
   f.start();
   f.write(40);
-  f.cleaner->turn();  // goes on by itself until the log is clean
+  f.cleaner->wake_workers();  // goes on by itself until the log is clean
   CHECK(f.contents() == f.compacted(f.active_base()));
   CHECK(f.checkpoint() == f.entry(f.active_base()));
 }
@@ -71,7 +71,7 @@ TEST_CASE("a power loss or a kill at any step of a cleaning loses nothing") {
       CleanerFixture f(static_cast<uint64_t>(n));
       f.start();
       f.write(24);
-      f.cleaner->turn();  // leaves small segments, which become one
+      f.cleaner->wake_workers();  // leaves small segments, which become one
       f.write(18);
       REQUIRE(f.log->flush());
       f.logs->write_checkpoints();
@@ -79,7 +79,7 @@ TEST_CASE("a power loss or a kill at any step of a cleaning loses nothing") {
       const Offset end = f.log->log_end_offset();
       const Offset cleaned = f.active_base();
       f.disk.cut_power_at(n);
-      f.cleaner->turn();
+      f.cleaner->wake_workers();
       finished = !f.disk.dark();
       f.log.reset();
       f.cleaner.reset();
@@ -96,7 +96,7 @@ TEST_CASE("a power loss or a kill at any step of a cleaning loses nothing") {
       for (const auto& [offset, record] : left) REQUIRE(record == f.all.at(offset));
       for (const auto& [offset, record] : f.compacted(cleaned)) REQUIRE(left.contains(offset));
       f.write(1);  // the producer's sequence goes on
-      f.cleaner->turn();
+      f.cleaner->wake_workers();
       REQUIRE(f.contents() == f.compacted(f.active_base()));
       REQUIRE(f.failures.empty());
     }
@@ -110,7 +110,7 @@ TEST_CASE("an error of the disk takes the directory offline, a full one does not
   const Contents before = f.contents();
   SUBCASE("error") {
     f.disk.fail_paths(".cleaned", Errc::kIo, EIO);
-    f.cleaner->turn();
+    f.cleaner->wake_workers();
     CHECK(f.failures.size() == 1);
     f.disk.fail_paths("");
     f.crash();
@@ -118,12 +118,12 @@ TEST_CASE("an error of the disk takes the directory offline, a full one does not
   }
   SUBCASE("full") {
     f.disk.fail_paths(".cleaned", Errc::kDiskFull, ENOSPC);
-    f.cleaner->turn();
+    f.cleaner->wake_workers();
     CHECK(f.failures.empty());
     CHECK(f.contents() == before);
     f.disk.fail_paths("");
   }
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   CHECK(f.contents() == f.compacted(f.active_base()));
 }
 
@@ -138,8 +138,8 @@ TEST_CASE("a damaged log is left as it is, and said so once") {
   log::set_sink([](const log::Line& line) {
     if (line.level >= log::Level::kWarn) warnings.emplace_back(line.message);
   });
-  f.cleaner->turn();
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
+  f.cleaner->wake_workers();
   log::set_sink(nullptr);
   CHECK(f.log->size_bytes() == size);
   CHECK(f.failures.empty());
@@ -151,7 +151,7 @@ TEST_CASE("what is cut off is not clean any more, before it is gone") {
   CleanerFixture f;
   f.start();
   f.write(40);
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   const Offset clean = f.active_base();
   REQUIRE(f.checkpoint() == f.entry(clean));
   const Offset cut = clean - 4;
@@ -169,7 +169,7 @@ TEST_CASE("segments that changed since they were read are not replaced") {
   REQUIRE(facts);
   CleaningPass pass(f.disk, f.log, log_state::cleaning_range(*facts, {}, kTime), {}, {1, 2}, kTime,
                     [](int64_t) { return true; });
-  REQUIRE(pass.note_keys());
+  REQUIRE(pass.build_offset_map());
   auto next = pass.next();
   REQUIRE(next);
   REQUIRE(*next);
@@ -180,7 +180,7 @@ TEST_CASE("segments that changed since they were read are not replaced") {
   }
   const size_t segments = f.log->segment_count();
   std::optional<Status> placed;
-  f.log->replace_segments((*next)->old, (*next)->cleaned, (*next)->cuts, [&](Status ok) { placed = ok; });
+  f.log->replace_segments((*next)->old, (*next)->cleaned, (*next)->truncation_count, [&](Status ok) { placed = ok; });
   REQUIRE(placed);
   REQUIRE(!*placed);
   CHECK(placed->error().code == Errc::kCancelled);
@@ -204,12 +204,12 @@ TEST_CASE("tombstones go after delete.retention.ms, and what they delete stays g
   f.write(10);
   const Offset tombstone = put(std::nullopt);
   f.write(10);
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   CHECK(f.contents() == f.compacted(f.active_base()));
   REQUIRE(f.contents().contains(tombstone));
   f.wall += f.config.delete_retention_ms;
   f.write(10);
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   Contents expected = f.compacted(f.active_base());
   expected.erase(tombstone);
   CHECK(f.contents() == expected);
@@ -223,7 +223,7 @@ TEST_CASE("a replica that copies a cleaned log knows the same producers") {
   REQUIRE(append(*f.log, batch_of(2, kTime, rare)));
   REQUIRE(append(*f.log, batch_of(2, kTime)));
   f.write(20);
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   LogFixture other;
   const auto copy = other.create();
   for (Offset next = 0; next < f.log->log_end_offset(); next = copy->log_end_offset())
@@ -245,7 +245,7 @@ TEST_CASE("a cleaning is no faster than log.cleaner.io.max.bytes.per.second") {
   // All is read twice, which leaves room for the active segment and the last payment, for which nobody waits.
   const double seconds_min = static_cast<double>(f.log->size_bytes()) / f.options.io_bytes_per_second_max;
   const auto begun = std::chrono::steady_clock::now();
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   CHECK(std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count() >= seconds_min);
   CHECK(f.contents() == f.compacted(f.active_base()));
 }
@@ -263,7 +263,7 @@ TEST_CASE("a cleaning that waits for its rate goes on when that is raised") {
     f.options.io_bytes_per_second_max = 1e9;
     f.cleaner->set_options(f.options);
   });
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   CHECK(raised.load());
   CHECK(f.contents() == f.compacted(f.active_base()));
 }
@@ -277,7 +277,7 @@ TEST_CASE("compact,delete: what a cleaning has left expires by the age of its re
     f.start();
     f.write(40);
     f.wall = kTime + 5000;  // new files do not make records younger
-    f.cleaner->turn();
+    f.cleaner->wake_workers();
     const Offset active = f.active_base();
     delete_old_segments(*f.log, f.wall);
     CHECK(f.contents() == f.compacted(active));
@@ -287,7 +287,7 @@ TEST_CASE("compact,delete: what a cleaning has left expires by the age of its re
     if (del) f.all.erase(f.all.begin(), f.all.find(active));
     CHECK(f.contents() == f.compacted(active));
     f.write(20);
-    f.cleaner->turn();
+    f.cleaner->wake_workers();
     CHECK(f.contents() == f.compacted(f.active_base()));
     CHECK(f.checkpoint() == f.entry(f.active_base()));
   }
@@ -302,7 +302,7 @@ TEST_CASE("delete.retention.ms and file.delete.delay.ms of Long.MaxValue are for
   REQUIRE(append(*f.log, b.finish()));
   for (int i = 0; i < 2; ++i) {
     f.write(10);
-    f.cleaner->turn();
+    f.cleaner->wake_workers();
   }
   CHECK(f.contents().at(0) == Stored{"gone", "", true, kTime});
   f.logs->remove_due(kTime + 60'000);

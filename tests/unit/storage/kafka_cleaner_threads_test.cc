@@ -51,11 +51,11 @@ TEST_CASE("readers and writers go on while segments are replaced") {
       REQUIRE(written.get_future().get());
     }
     f.log->set_high_watermark(f.log->log_end_offset());
-    f.cleaner->turn();
+    f.cleaner->wake_workers();
     f.logs->remove_due(kTime + 1);
     if (!wrong.empty()) break;
   }
-  while (wrong.empty() && f.log->size_bytes() > 50'000) f.cleaner->turn();  // of 400,000 that were written
+  while (wrong.empty() && f.log->size_bytes() > 50'000) f.cleaner->wake_workers();  // of 400,000 that were written
   over = true;
   reader.join();
   CHECK(wrong.empty());
@@ -118,7 +118,7 @@ TEST_CASE("who reads committed records sees no aborted one while the log is clea
     const auto type = committed ? kafka::ControlType::kCommit : kafka::ControlType::kAbort;
     write(kafka::build_end_txn_marker(0, kTime, 0, 9, 0, {type, 0}), AppendOrigin::kCoordinator);
     f.log->set_high_watermark(f.log->log_end_offset());
-    if (i % 10 == 9) f.cleaner->turn();
+    if (i % 10 == 9) f.cleaner->wake_workers();
     f.logs->remove_due(kTime + 1);
   }
   over = true;
@@ -134,7 +134,7 @@ TEST_CASE("the cleaner starts no more threads than its bound") {
   f.start();
   const auto before = threads();
   f.cleaner->set_options({.threads = 1000});
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   CHECK(threads() - before <= storage::kDiskThreadsMax);
   f.cleaner->stop();
 }

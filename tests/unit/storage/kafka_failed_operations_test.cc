@@ -182,12 +182,12 @@ TEST_CASE("failed operations: the end of a move") {
     const std::string written = seen_of(f.log());
     REQUIRE(f.m->move_to(kSwept, "/b"));
     const auto end = [&] {
-      const Answer<Result<bool>> moved;
-      f.m->complete_move(kSwept, INT64_MAX, moved.take());
-      return moved.get().value_or(false);
+      const Answer<Result<bool>> on_renamed;
+      f.m->complete_move(kSwept, INT64_MAX, on_renamed.take());
+      return on_renamed.get().value_or(false);
     };
-    const bool moved = fault.during(f.disk, end);
-    if (!moved && fault.code == Errc::kTooManyOpenFiles) REQUIRE(end());
+    const bool on_renamed = fault.during(f.disk, end);
+    if (!on_renamed && fault.code == Errc::kTooManyOpenFiles) REQUIRE(end());
     f.start_again();
     REQUIRE(seen_of(f.log()) == written);
   });
@@ -198,7 +198,7 @@ TEST_CASE("failed operations: the cleaner's checkpoint does not stay above a cut
     CleanerFixture f;
     f.start();
     f.write(15);
-    f.cleaner->turn();
+    f.cleaner->wake_workers();
     const std::string high = f.checkpoint();
     f.cleaner = std::make_shared<LogCleaner>(f.disk, *f.logs, f.options, 7, false);
     const Status cut = fault.during(f.disk, [&] {
@@ -271,7 +271,7 @@ TEST_CASE("failed operations: an index that is rebuilt on a full disk serves und
   REQUIRE(state);
   Segment& segment = *state->segments.at(0);
   REQUIRE(f.disk.rename(f.dir, "/data/moved"));
-  segment.moved("/data/moved");
+  segment.on_renamed("/data/moved");
   full.open_files().close_idle(SIZE_MAX);
   CHECK(segment.offset_index().lookup(2).offset == 2);
   CHECK(!f.disk.present("/data/moved/" + segment_file_name(0, kIndexSuffix)));

@@ -15,7 +15,7 @@ namespace {
 struct SlowDisk : LogFixture {
   SlowDisk() {
     environment->slow_writes_left = 1000;
-    environment->slow_lane = [this](std::move_only_function<void()> job) {
+    environment->slow_append_pool = [this](std::move_only_function<void()> job) {
       lane.push_back(std::move(job));
       return true;
     };

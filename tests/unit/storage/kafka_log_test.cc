@@ -403,7 +403,7 @@ TEST_CASE("a producer snapshot that waits while its topic is deleted and made ag
   auto old = f.create();
   for (int i = 0; i < 2; ++i) REQUIRE(append(*old, batch_of(1, kTime, {}, 1000)));
   REQUIRE(old->segment_count() == 2);
-  REQUIRE(old->retire("t-0.0123-delete"));
+  REQUIRE(old->rename_for_deletion("t-0.0123-delete"));
   const auto fresh = f.create();
   for (auto& job : jobs) job();
   const auto names = f.disk.list(f.dir);

@@ -35,10 +35,10 @@ struct Raced : CleanerFixture {
 TEST_CASE("races: retention takes segments that are being cleaned") {
   Raced f;
   once(f.watched.after_read, [&] { f.delete_sealed(); });
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   REQUIRE(f.failures.empty());
   f.write(20);
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   CHECK(f.checkpoint() == f.entry(f.active_base()));
 }
 
@@ -47,7 +47,7 @@ TEST_CASE("races: a file that the log has not given up is missed") {
   REQUIRE(f.disk.remove("/a/t-0/" + segment_file_name(0, kLogSuffix)));
   f.remove_deleted();
   CHECK(f.log->read(0, 100, INT64_MAX, true).error().code == Errc::kNotFound);
-  f.cleaner->turn();
+  f.cleaner->wake_workers();
   CHECK(f.failures.size() == 1);
 }
 
@@ -55,7 +55,7 @@ TEST_CASE("races: a cleaning and a reader begin in the middle of a cut") {
   Raced f;
   once(f.watched.before_sync, [&] {
     f.remove_deleted();
-    f.cleaner->turn();
+    f.cleaner->wake_workers();
     const auto read = f.log->read(40, 100, INT64_MAX, true);
     REQUIRE(!read);
     f.log->storage_failed(read.error(), "reading");
@@ -77,7 +77,7 @@ TEST_CASE("races: a reader of a deleted log does not fail the directory") {
 TEST_CASE("races: a reader whose segment is replaced reads the new one") {
   Raced f;
   once(f.watched.after_read, [&] {
-    f.cleaner->turn();
+    f.cleaner->wake_workers();
     f.remove_deleted();
   });
   SUBCASE("fetch") { CHECK(f.log->read(0, 100, INT64_MAX, true)); }
@@ -152,5 +152,5 @@ TEST_CASE("races: no log moves into a directory that is being closed") {
   once(f.watched.before_sync, [&] { m->complete_move(tp, INT64_MAX, [](Result<bool>) {}); });
   m->shutdown();
   CHECK(f.disk.present("/a/.kafka_cleanshutdown"));
-  CHECK(log->gone());
+  CHECK(log->is_closed_or_offline());
 }

@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "core/base/file_descriptors.h"
-#include "storage/descriptor_reserve.h"
+#include "storage/file_descriptor_reserve.h"
 #include "storage/kafka/log_manager.h"
 #include "storage/kafka/names.h"
 #include "storage/open_files.h"
@@ -77,10 +77,10 @@ TEST_CASE("beyond the limit the files that are not used are closed, and open aga
     CHECK(text.substr(0, *got) == std::to_string(i));
     REQUIRE(files[static_cast<size_t>(i)]->sync());
   }
-  const auto held = files[3]->hold();
+  const auto held = files[3]->pin();
   REQUIRE(held);
   REQUIRE(disk.rename("/3", "/three"));
-  files[3]->moved("/three");
+  files[3]->on_renamed("/three");
   CHECK(disk.open_files().close_idle(100) == 4);
   CHECK(disk.open_files().count() == 0);
   CHECK((*held)->size() == 1);
@@ -102,7 +102,7 @@ TEST_CASE("partitions that nobody uses take no descriptors") {
 TEST_CASE("with every descriptor taken files are still written, and no directory fails") {
   const Directory dir;
   auto m = dir.manager(posix_fs());
-  descriptor_reserve().fill(8);
+  file_descriptor_reserve().fill(8);
   int failed = 0;
   m->on_directory_failed = [&](const std::string&, const std::string&) { ++failed; };
   for (int32_t p = 0; p < 20; ++p) REQUIRE(m->get_or_create({"t", p}, {}, kafka::Uuid{}, true));
@@ -122,8 +122,8 @@ TEST_CASE("with every descriptor taken files are still written, and no directory
   CHECK(failed == 0);
   m->shutdown();
   m.reset();
-  CHECK(descriptor_reserve().held() == 8);
-  descriptor_reserve().fill(0);
+  CHECK(file_descriptor_reserve().held() == 8);
+  file_descriptor_reserve().fill(0);
 }
 
 TEST_CASE("a partition that was passed over for want of descriptors is read when there are some again") {
