@@ -3,7 +3,7 @@
 // producer snapshot.
 #include <cstdint>
 
-#include "storage/kafka/dump/dump_file.h"
+#include "cmd/kafka/dump/dump_file.h"
 #include "tests/fuzz/memory_fs.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
@@ -14,9 +14,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const size_t log_size = (size - 2) * data[1] / 255;
   const std::string rest(reinterpret_cast<const char*>(data) + 2, size - 2);
   const std::string stem = "/l/00000000000000000000", behind = rest.substr(log_size);
-  storage::DumpOptions options;
+  cmd::DumpOptions options;
   options.batches = {.records = true, .contents = true, .record_lines = (data[0] & 4) != 0};
-  options.decoder.kind = static_cast<storage::DecoderKind>(data[0] & 3);
+  options.decoder.kind = static_cast<cmd::DecoderKind>(data[0] & 3);
   if ((data[0] & 8) != 0) options.decoder.value_class = "kafka.serializer.LongDecoder";
   options.batches.json = (data[0] & 32) != 0;
   options.index_sanity_only = (data[0] & 16) != 0;
@@ -26,9 +26,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
                      {stem + ".txnindex", behind},
                      {stem + ".snapshot", behind}});
   const auto ignore = [](std::string_view) {};
-  storage::DumpFindings findings;
+  cmd::DumpFindings findings;
   for (const char* suffix : {".log", ".index", ".timeindex", ".txnindex", ".snapshot"}) {
-    (void)storage::dump_file(fs, stem + suffix, options, ignore, ignore, findings);
+    (void)cmd::dump_file(fs, stem + suffix, options, ignore, ignore, findings);
   }
   (void)findings.text();
   return 0;

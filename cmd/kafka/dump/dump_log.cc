@@ -10,7 +10,7 @@
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/process/logging.h"
 #include "cmd/terminal/output.h"
-#include "storage/kafka/dump/dump_file.h"
+#include "cmd/kafka/dump/dump_file.h"
 #include "storage/kafka/names.h"
 
 namespace kz::cmd {
@@ -59,21 +59,21 @@ constexpr Option kDumpLogOptions[] = {
     kOutputOption,
 };
 
-storage::DumpOptions read_dump_options(const Parsed& parsed) {
-  storage::DumpOptions o;
+DumpOptions read_dump_options(const Parsed& parsed) {
+  DumpOptions o;
   const auto decoder = [&](const char* name) {
     const std::string given = parsed.get(name);
     return given.empty() ? kStringDecoder : given;
   };
   o.decoder.key_class = decoder("key-decoder-class");
   o.decoder.value_class = decoder("value-decoder-class");
-  o.decoder.kind = parsed.has("offsets-decoder")               ? storage::DecoderKind::kOffsets
-                   : parsed.has("share-group-state-decoder")   ? storage::DecoderKind::kShareState
-                   : parsed.has("remote-log-metadata-decoder") ? storage::DecoderKind::kRemoteLog
-                   : parsed.has("transaction-log-decoder")     ? storage::DecoderKind::kTransactions
-                   : parsed.has("cluster-metadata-decoder")    ? storage::DecoderKind::kClusterMetadata
-                                                               : storage::DecoderKind::kClasses;
-  o.batches.contents = parsed.has("print-data-log") || o.decoder.kind != storage::DecoderKind::kClasses ||
+  o.decoder.kind = parsed.has("offsets-decoder")               ? DecoderKind::kOffsets
+                   : parsed.has("share-group-state-decoder")   ? DecoderKind::kShareState
+                   : parsed.has("remote-log-metadata-decoder") ? DecoderKind::kRemoteLog
+                   : parsed.has("transaction-log-decoder")     ? DecoderKind::kTransactions
+                   : parsed.has("cluster-metadata-decoder")    ? DecoderKind::kClusterMetadata
+                                                               : DecoderKind::kClasses;
+  o.batches.contents = parsed.has("print-data-log") || o.decoder.kind != DecoderKind::kClasses ||
                        parsed.has("key-decoder-class") || parsed.has("value-decoder-class");
   o.batches.records = parsed.has("deep-iteration") || o.batches.contents;
   o.batches.record_lines = !parsed.has("skip-record-metadata");
@@ -110,7 +110,7 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
                          "debugging a seemingly corrupt log segment.");
   }
   if (!parsed.has("files")) return usage_and_die(invocation, "Missing required argument \"[files]\"");
-  const storage::DumpOptions options = read_dump_options(parsed);
+  const DumpOptions options = read_dump_options(parsed);
   storage::FileSystem& fs = storage::posix_fs();
   Output out;
   DumpPrinter printer(format_of(parsed.get("output")), out);
@@ -121,7 +121,7 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
     out.flush();
     std::fwrite(text.data(), 1, text.size(), stderr);
   };
-  storage::DumpFindings findings;
+  DumpFindings findings;
   const std::string files = parsed.get("files");
   for (size_t from = 0; from <= files.size();) {
     const size_t comma = std::min(files.find(',', from), files.size());
@@ -137,8 +137,8 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
       return status;
     }
     for (const std::string& file : named) {
-      if (const auto done = storage::dump_file(fs, file, options, print, complain, findings); !done) {
-        const storage::Thrown& e = done.error();
+      if (const auto done = dump_file(fs, file, options, print, complain, findings); !done) {
+        const JavaException& e = done.error();
         printer.finish();
         const int status = finish_output(out, 1);
         // Java's words for a name without a dot.

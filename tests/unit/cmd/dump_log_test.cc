@@ -8,11 +8,10 @@
 #include "core/kafka/record/legacy.h"
 #include "core/kafka/storage_format/group_records.h"
 #include "core/kafka/storage_format/transaction_records.h"
-#include "storage/kafka/dump/dump_file.h"
+#include "cmd/kafka/dump/dump_file.h"
 #include "tests/fuzz/memory_fs.h"
 
-using namespace kz;
-using namespace kz::storage;
+namespace kz::cmd::dump_log_test {
 
 namespace {
 
@@ -23,7 +22,7 @@ struct Dumped {
   DumpFindings findings;
 };
 
-Dumped dump(FileSystem& fs, const std::string& file, const DumpOptions& options) {
+Dumped dump(storage::FileSystem& fs, const std::string& file, const DumpOptions& options) {
   Dumped d;
   const auto done = dump_file(
       fs, file, options, [&](std::string_view text) { d.out += text; }, [&](std::string_view text) { d.err += text; },
@@ -305,3 +304,5 @@ TEST_CASE("indexes that do not fit their log") {
   CHECK(dump(fs, index, sanity).out.ends_with(index + " passed sanity check.\n"));
   CHECK(dump(fs, times, sanity).thrown.starts_with("kafka.log.CorruptIndexException: Corrupt time index found"));
 }
+
+}  // namespace kz::cmd::dump_log_test

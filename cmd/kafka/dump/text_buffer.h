@@ -7,7 +7,7 @@
 #include <memory>
 #include <string_view>
 
-namespace kz::storage {
+namespace kz::cmd {
 
 // Formats a boolean as Java does.
 inline std::string_view bool_text(bool value) { return value ? "true" : "false"; }
@@ -56,4 +56,4 @@ class TextBuffer {
   size_t capacity_ = 0;
 };
 
-}  // namespace kz::storage
+}  // namespace kz::cmd

@@ -1,4 +1,4 @@
-#include "storage/kafka/dump/dump_file.h"
+#include "cmd/kafka/dump/dump_file.h"
 
 #include <fmt/format.h>
 
@@ -14,7 +14,7 @@
 #include "storage/kafka/names.h"
 #include "storage/kafka/txn_index.h"
 
-namespace kz::storage {
+namespace kz::cmd {
 namespace {
 
 // Normalizes a path like java.io.File: collapses repeated slashes and removes a trailing one.
@@ -80,34 +80,34 @@ std::string json_line(std::string_view kind, std::initializer_list<std::pair<con
   return out + "}\n";
 }
 
-std::expected<Offset, Thrown> base_offset_of(const std::string& file) {
+std::expected<Offset, JavaException> base_offset_of(const std::string& file) {
   const std::string name = name_of(file);
-  const auto offset = offset_of_file(name);
+  const auto offset = storage::offset_of_file(name);
   if (offset) return *offset;
   return dump_error("java.lang.NumberFormatException", "For input string: \"" + name.substr(0, name.find('.')) + "\"",
                 "segment files are named after their base offset, such as 00000000000000000000.log");
 }
 
-std::unexpected<Thrown> io_exception(const std::string& file, const Error& error) {
+std::unexpected<JavaException> io_exception(const std::string& file, const Error& error) {
   if (error.code == Errc::kNotFound) return dump_error("java.nio.file.NoSuchFileException", file);
   return dump_error("java.io.IOException", file, error_text(error));
 }
 
-std::expected<void, Thrown> dump_txn_index(FileSystem& fs, const std::string& file, const DumpOptions& options,
+std::expected<void, JavaException> dump_txn_index(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
                                            const TextSink& out) {
   if (auto base = base_offset_of(file); !base) return std::unexpected(base.error());
   const auto text = fs.read_file(file);
   if (!text && text.error().code == Errc::kNotFound) return {};
   if (!text) return io_exception(file, text.error());
   Reader r(as_bytes(*text));
-  while (r.remaining() >= TxnIndex::kEntrySize) {
+  while (r.remaining() >= storage::TxnIndex::kEntrySize) {
     // Apache's tool reads only the high byte of the version, so it sees 0 for all versions below 256.
     const auto version = static_cast<int8_t>(r.i16() >> 8);
     if (version > 0) {
       return dump_error(
           "org.apache.kafka.common.KafkaException",
           fmt::format("Unexpected aborted transaction version {} in transaction index {}, current version is 0",
-                      version, absolute_path(file)));
+                      version, storage::absolute_path(file)));
     }
     const int64_t producer = r.i64(), first = r.i64(), last = r.i64(), stable = r.i64();
     if (options.batches.json) {
@@ -122,7 +122,7 @@ std::expected<void, Thrown> dump_txn_index(FileSystem& fs, const std::string& fi
   return {};
 }
 
-std::expected<void, Thrown> dump_snapshot(FileSystem& fs, const std::string& file, const DumpOptions& options,
+std::expected<void, JavaException> dump_snapshot(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
                                           const TextSink& out, const TextSink& err) {
   const auto text = fs.read_file(file);
   if (!text) return io_exception(file, text.error());
@@ -172,7 +172,7 @@ std::expected<void, Thrown> dump_snapshot(FileSystem& fs, const std::string& fil
   return {};
 }
 
-std::expected<void, Thrown> dump_file(FileSystem& fs, const std::string& path, const DumpOptions& options,
+std::expected<void, JavaException> dump_file(storage::FileSystem& fs, const std::string& path, const DumpOptions& options,
                                       const TextSink& out, const TextSink& err, DumpFindings& findings) {
   const std::string file = java_file(path);
   if (options.batches.json) {
@@ -190,13 +190,13 @@ std::expected<void, Thrown> dump_file(FileSystem& fs, const std::string& path, c
                   "--files takes the files of a partition's directory: .log, .index, .timeindex, .txnindex, .snapshot");
   }
   const std::string_view suffix = std::string_view(name).substr(dot);
-  if (suffix == kLogSuffix || suffix == ".checkpoint") return dump_segment(fs, file, options, out, findings);
-  if (suffix == kIndexSuffix) return dump_offset_index(fs, file, options, out, findings);
-  if (suffix == kTimeIndexSuffix) return dump_time_index(fs, file, options, out, findings);
-  if (suffix == kSnapshotSuffix) return dump_snapshot(fs, file, options, out, err);
-  if (suffix == kTxnIndexSuffix) return dump_txn_index(fs, file, options, out);
+  if (suffix == storage::kLogSuffix || suffix == ".checkpoint") return dump_segment(fs, file, options, out, findings);
+  if (suffix == storage::kIndexSuffix) return dump_offset_index(fs, file, options, out, findings);
+  if (suffix == storage::kTimeIndexSuffix) return dump_time_index(fs, file, options, out, findings);
+  if (suffix == storage::kSnapshotSuffix) return dump_snapshot(fs, file, options, out, err);
+  if (suffix == storage::kTxnIndexSuffix) return dump_txn_index(fs, file, options, out);
   err("Ignoring unknown file " + file + "\n");
   return {};
 }
 
-}  // namespace kz::storage
+}  // namespace kz::cmd

@@ -9,9 +9,9 @@
 
 #include "core/base/ids.h"
 #include "core/bytes/slab.h"
-#include "storage/kafka/dump/thrown.h"
+#include "cmd/kafka/dump/dump_error.h"
 
-namespace kz::storage {
+namespace kz::cmd {
 
 struct RecordParts {
   Offset offset = 0;
@@ -26,7 +26,7 @@ struct ShownRecord {
 class RecordDecoder {
  public:
   virtual ~RecordDecoder() = default;
-  virtual std::expected<ShownRecord, Thrown> show(const RecordParts& record) = 0;
+  virtual std::expected<ShownRecord, JavaException> show(const RecordParts& record) = 0;
 };
 
 enum class DecoderKind : uint8_t { kClasses, kOffsets, kTransactions, kClusterMetadata, kShareState, kRemoteLog };
@@ -36,6 +36,6 @@ struct DecoderChoice {
   std::string key_class = "kafka.serializer.StringDecoder";
   std::string value_class = "kafka.serializer.StringDecoder";
 };
-std::expected<std::unique_ptr<RecordDecoder>, Thrown> make_record_decoder(const DecoderChoice& choice);
+std::expected<std::unique_ptr<RecordDecoder>, JavaException> make_record_decoder(const DecoderChoice& choice);
 
-}  // namespace kz::storage
+}  // namespace kz::cmd

@@ -6,10 +6,10 @@
 #include <future>
 #include <thread>
 
-#include "storage/kafka/dump/dump_file.h"
+#include "cmd/kafka/dump/dump_file.h"
 #include "storage/kafka/names.h"
 
-namespace kz::storage {
+namespace kz::cmd {
 namespace {
 
 constexpr size_t kChunkBytes = size_t{1} << 20;
@@ -23,7 +23,7 @@ struct ChunkWorker {
 
   // Reads as many whole batches at `position` as fit in a chunk, or a single larger batch. Sets `used` to 0 if no
   // complete batch remains. Sets `corrupt` to the exception that Apache's tool throws after these batches, if any.
-  std::expected<void, Thrown> read(File& file, const std::string& name, int64_t position, int64_t end) {
+  std::expected<void, JavaException> read(storage::File& file, const std::string& name, int64_t position, int64_t end) {
     at = position;
     used = 0;
     corrupt.reset();
@@ -54,8 +54,8 @@ struct ChunkWorker {
   std::vector<std::byte> bytes;
   int64_t at = 0;
   size_t used = 0;
-  std::optional<Thrown> corrupt;
-  std::expected<void, Thrown> result;
+  std::optional<JavaException> corrupt;
+  std::expected<void, JavaException> result;
   std::future<void> done;  // declared last, so that its destructor waits before the other members are destroyed
 
  private:
@@ -70,7 +70,7 @@ struct ChunkWorker {
       const auto size = kafka::batch_size_at(rest);
       if (!size) {
         const auto claimed = kafka::detail::load_be<int32_t>(rest.data() + 8);
-        corrupt = Thrown{
+        corrupt = JavaException{
             "org.apache.kafka.common.errors.CorruptRecordException",
             fmt::format("Found record size {} smaller than minimum record overhead (14) in file {}.", claimed, name),
             {},
@@ -87,12 +87,12 @@ struct ChunkWorker {
 };
 
 // KRaft snapshots are named with 20 digits (end offset), '-' and 10 digits (epoch).
-std::expected<std::string, Thrown> snapshot_title(const std::string& file) {
+std::expected<std::string, JavaException> snapshot_title(const std::string& file) {
   const std::string name = file.substr(file.rfind('/') + 1);
   if (name == "bootstrap.checkpoint") return "KRaft bootstrap snapshot\n";
   const size_t dash = name.find('-');
-  const auto offset = offset_of_file(name.substr(0, dash));
-  const auto epoch = dash == std::string::npos ? std::nullopt : offset_of_file(name.substr(dash + 1));
+  const auto offset = storage::offset_of_file(name.substr(0, dash));
+  const auto epoch = dash == std::string::npos ? std::nullopt : storage::offset_of_file(name.substr(dash + 1));
   if (!offset || !epoch) {
     return dump_error("java.lang.NumberFormatException", "For input string: \"" + name.substr(0, 20) + "\"",
                   "snapshots are named OFFSET-EPOCH.checkpoint");
@@ -102,11 +102,11 @@ std::expected<std::string, Thrown> snapshot_title(const std::string& file) {
 
 }  // namespace
 
-std::expected<void, Thrown> dump_segment(FileSystem& fs, const std::string& file, const DumpOptions& options,
+std::expected<void, JavaException> dump_segment(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
                                      const TextSink& out, DumpFindings& findings) {
   auto decoder = make_record_decoder(options.decoder);
   if (!decoder) return std::unexpected(decoder.error());
-  if (file.ends_with(kLogSuffix)) {
+  if (file.ends_with(storage::kLogSuffix)) {
     const auto base = base_offset_of(file);
     if (!base) return std::unexpected(base.error());
     if (!options.batches.json) out(fmt::format("Log starting offset: {}\n", *base));
@@ -115,7 +115,7 @@ std::expected<void, Thrown> dump_segment(FileSystem& fs, const std::string& file
     if (!title) return std::unexpected(title.error());
     if (!options.batches.json) out(*title);
   }
-  const auto log = fs.open(file, OpenMode::kRead);
+  const auto log = fs.open(file, storage::OpenMode::kRead);
   if (!log) return io_exception(file, log.error());
   const auto size = (*log)->size();
   if (!size) return io_exception(file, size.error());
@@ -143,7 +143,7 @@ std::expected<void, Thrown> dump_segment(FileSystem& fs, const std::string& file
     return worker.result.has_value();
   };
   int64_t position = 0;
-  std::expected<void, Thrown> result;
+  std::expected<void, JavaException> result;
   size_t next = 0;
   for (bool whole = true; whole && result; ++next) {
     ChunkWorker& worker = *workers[next % count];
@@ -160,7 +160,7 @@ std::expected<void, Thrown> dump_segment(FileSystem& fs, const std::string& file
     if (!finish(worker)) return worker.result;
   }
   if (!result) return result;
-  findings.gaps(absolute_path(file), offsets.gaps());
+  findings.gaps(storage::absolute_path(file), offsets.gaps());
   if (end > position && options.bytes_max == INT32_MAX) {
     findings.mark_corrupt();
     out(options.batches.json ? json_line("invalid_bytes", {{"position", position}, {"size", end - position}})
@@ -170,4 +170,4 @@ std::expected<void, Thrown> dump_segment(FileSystem& fs, const std::string& file
   return {};
 }
 
-}  // namespace kz::storage
+}  // namespace kz::cmd

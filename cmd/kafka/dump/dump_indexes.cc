@@ -7,44 +7,44 @@
 #include "core/bytes/reader.h"
 #include "core/kafka/record/varint.h"
 #include "storage/kafka/batch_scan.h"
-#include "storage/kafka/dump/dump_file.h"
+#include "cmd/kafka/dump/dump_file.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/offset_index.h"
 #include "storage/kafka/time_index.h"
 
-namespace kz::storage {
+namespace kz::cmd {
 namespace {
 
 // An index and its log file.
 struct IndexAndLog {
   Offset base = 0;
   std::string index;
-  std::unique_ptr<File> log;
+  std::unique_ptr<storage::File> log;
   std::string log_file;
   int64_t log_size = 0;
 };
 
 std::string sibling_file(const std::string& file, std::string_view suffix) {
-  const std::string path = absolute_path(file);
+  const std::string path = storage::absolute_path(file);
   const size_t name = path.rfind('/') + 1;
   return path.substr(0, std::min(path.find('.', name), path.size())) + std::string(suffix);
 }
 
 // Apache's tool creates a missing index and then fails on its size. This returns the same error but creates nothing.
-std::expected<std::string, Thrown> read_index(FileSystem& fs, const std::string& file) {
+std::expected<std::string, JavaException> read_index(storage::FileSystem& fs, const std::string& file) {
   auto text = fs.read_file(file);
   if (text) return std::move(*text);
   if (text.error().code != Errc::kNotFound) return io_exception(file, text.error());
   return dump_error("java.lang.IllegalArgumentException", "Invalid max index size: -1", "there is no file " + file);
 }
 
-std::expected<IndexAndLog, Thrown> open_both(FileSystem& fs, const std::string& file) {
+std::expected<IndexAndLog, JavaException> open_both(storage::FileSystem& fs, const std::string& file) {
   IndexAndLog out;
   const auto base = base_offset_of(file);
   if (!base) return std::unexpected(base.error());
   out.base = *base;
-  out.log_file = sibling_file(file, kLogSuffix);
-  auto log = fs.open(out.log_file, OpenMode::kRead);
+  out.log_file = sibling_file(file, storage::kLogSuffix);
+  auto log = fs.open(out.log_file, storage::OpenMode::kRead);
   if (!log) return io_exception(out.log_file, log.error());
   out.log = std::move(*log);
   const auto size = out.log->size();
@@ -56,17 +56,17 @@ std::expected<IndexAndLog, Thrown> open_both(FileSystem& fs, const std::string& 
   return out;
 }
 
-std::unexpected<Thrown> corrupt_index(std::string message) {
+std::unexpected<JavaException> corrupt_index(std::string message) {
   return dump_error("kafka.log.CorruptIndexException", std::move(message),
                 "the broker rebuilds a corrupt index at startup");
 }
-std::unexpected<Thrown> corrupt_log(const IndexAndLog& files, const Error& e) {
+std::unexpected<JavaException> corrupt_log(const IndexAndLog& files, const Error& e) {
   return dump_error("org.apache.kafka.common.errors.CorruptRecordException",
                 fmt::format("Found no record batch at position {} of file {}.", e.detail, files.log_file));
 }
 
 // Checks the position of an offset index entry as FileRecords.slice does.
-std::expected<void, Thrown> check_position(const IndexAndLog& files, int64_t position) {
+std::expected<void, JavaException> check_position(const IndexAndLog& files, int64_t position) {
   if (position >= 0 && position <= files.log_size) return {};
   const std::string records =
       fmt::format("FileRecords(size={}, file={}, start=0, end={})", files.log_size, files.log_file, INT32_MAX);
@@ -84,7 +84,7 @@ struct OffsetEntry {
 std::vector<OffsetEntry> offset_entries(const std::string& index, Offset base) {
   std::vector<OffsetEntry> out;
   Reader r(as_bytes(index));
-  while (r.remaining() >= OffsetIndex::kEntrySize) {
+  while (r.remaining() >= storage::OffsetIndex::kEntrySize) {
     const int32_t relative = r.i32();
     const int32_t position = r.i32();
     if (relative == 0 && !out.empty()) break;
@@ -117,7 +117,7 @@ int64_t largest_timestamp(Bytes batch, kafka::Decompressor& decompressor) {
 
 }  // namespace
 
-std::expected<void, Thrown> dump_offset_index(FileSystem& fs, const std::string& file, const DumpOptions& options,
+std::expected<void, JavaException> dump_offset_index(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
                                               const TextSink& out, DumpFindings& findings) {
   const auto files = open_both(fs, file);
   if (!files) return std::unexpected(files.error());
@@ -128,28 +128,28 @@ std::expected<void, Thrown> dump_offset_index(FileSystem& fs, const std::string&
     return {};
   }
   if (options.index_sanity_only) {
-    const size_t count = files->index.size() / OffsetIndex::kEntrySize;
-    const std::byte* end = as_bytes(files->index).data() + count * OffsetIndex::kEntrySize;
+    const size_t count = files->index.size() / storage::OffsetIndex::kEntrySize;
+    const std::byte* end = as_bytes(files->index).data() + count * storage::OffsetIndex::kEntrySize;
     const Offset last =
-        kafka::detail::wrapping_add(files->base, kafka::detail::load_be<int32_t>(end - OffsetIndex::kEntrySize));
+        kafka::detail::wrapping_add(files->base, kafka::detail::load_be<int32_t>(end - storage::OffsetIndex::kEntrySize));
     if (last < files->base) {
       return corrupt_index(
           fmt::format("Corrupt index found, index file ({}) has non-zero size but the last offset is {} "
                       "which is less than the base offset {}.",
-                      absolute_path(file), last, files->base));
+                      storage::absolute_path(file), last, files->base));
     }
-    if (files->index.size() % OffsetIndex::kEntrySize != 0) {
+    if (files->index.size() % storage::OffsetIndex::kEntrySize != 0) {
       return corrupt_index(
           fmt::format("Index file {} is corrupt, found {} bytes which is neither positive nor a multiple "
                       "of {}.",
-                      absolute_path(file), files->index.size(), OffsetIndex::kEntrySize));
+                      storage::absolute_path(file), files->index.size(), storage::OffsetIndex::kEntrySize));
     }
     out(options.batches.json ? json_line("sound_index", {}) : file + " passed sanity check.\n");
     return {};
   }
   for (const OffsetEntry& entry : entries) {
     if (auto ok = check_position(*files, entry.position); !ok) return ok;
-    HeaderScan scan(*files->log, entry.position,
+    storage::HeaderScan scan(*files->log, entry.position,
                     std::min(files->log_size, entry.position + int64_t{options.message_size_max}));
     const auto batch = scan.next();
     if (!batch) return corrupt_log(*files, batch.error());
@@ -160,7 +160,7 @@ std::expected<void, Thrown> dump_offset_index(FileSystem& fs, const std::string&
                                 entry.position, files->log_file, options.message_size_max));
     }
     if ((*batch)->last_offset != entry.offset) {
-      findings.index_mismatch(absolute_path(file), entry.offset, (*batch)->last_offset);
+      findings.index_mismatch(storage::absolute_path(file), entry.offset, (*batch)->last_offset);
     }
     if (options.verify_only) continue;
     out(options.batches.json ? json_line("index_entry", {{"offset", entry.offset}, {"position", entry.position}})
@@ -169,24 +169,24 @@ std::expected<void, Thrown> dump_offset_index(FileSystem& fs, const std::string&
   return {};
 }
 
-std::expected<void, Thrown> dump_time_index(FileSystem& fs, const std::string& file, const DumpOptions& options,
+std::expected<void, JavaException> dump_time_index(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
                                             const TextSink& out, DumpFindings& findings) {
   auto opened = open_both(fs, file);
   if (!opened) return std::unexpected(opened.error());
   const IndexAndLog& files = *opened;
-  const auto offset_index = read_index(fs, sibling_file(file, kIndexSuffix));
+  const auto offset_index = read_index(fs, sibling_file(file, storage::kIndexSuffix));
   if (!offset_index) return std::unexpected(offset_index.error());
   const std::vector<OffsetEntry> positions = offset_entries(*offset_index, files.base);
-  const std::string path = absolute_path(file);
+  const std::string path = storage::absolute_path(file);
   const Bytes index = as_bytes(files.index);
-  const size_t count = index.size() / TimeIndex::kEntrySize;
+  const size_t count = index.size() / storage::TimeIndex::kEntrySize;
   const auto entry_at = [&](size_t i) {
-    const std::byte* p = index.data() + i * TimeIndex::kEntrySize;
-    return TimeEntry{kafka::detail::load_be<int64_t>(p),
+    const std::byte* p = index.data() + i * storage::TimeIndex::kEntrySize;
+    return storage::TimeEntry{kafka::detail::load_be<int64_t>(p),
                      kafka::detail::wrapping_add(files.base, kafka::detail::load_be<int32_t>(p + 8))};
   };
   if (options.index_sanity_only) {
-    const TimeEntry last = count > 0 ? entry_at(count - 1) : TimeEntry{};
+    const storage::TimeEntry last = count > 0 ? entry_at(count - 1) : storage::TimeEntry{};
     std::string problem;
     if (count > 0 && last.timestamp < entry_at(0).timestamp) {
       problem = fmt::format("timestamp is {} which is less than the first timestamp {}", last.timestamp,
@@ -198,11 +198,11 @@ std::expected<void, Thrown> dump_time_index(FileSystem& fs, const std::string& f
       return corrupt_index(fmt::format(
           "Corrupt time index found, time index file ({}) has non-zero size but the last {}", path, problem));
     }
-    if (index.size() % TimeIndex::kEntrySize != 0) {
+    if (index.size() % storage::TimeIndex::kEntrySize != 0) {
       return corrupt_index(
           fmt::format("Time index file {} is corrupt, found {} bytes which is neither positive nor a "
                       "multiple of {}.",
-                      path, index.size(), TimeIndex::kEntrySize));
+                      path, index.size(), storage::TimeIndex::kEntrySize));
     }
     out(options.batches.json ? json_line("sound_index", {}) : file + " passed sanity check.\n");
     return {};
@@ -210,13 +210,13 @@ std::expected<void, Thrown> dump_time_index(FileSystem& fs, const std::string& f
   kafka::Decompressor decompressor;
   int64_t before = kafka::kNoTimestamp;
   for (size_t i = 0; i < count; ++i) {
-    const TimeEntry entry = entry_at(i);
+    const storage::TimeEntry entry = entry_at(i);
     if (entry.offset == files.base && i > 0) break;
     const auto above = std::ranges::upper_bound(positions, entry.offset, {}, &OffsetEntry::offset);
     const int64_t from = above == positions.begin() ? 0 : std::prev(above)->position;
     if (auto ok = check_position(files, from); !ok) return ok;
-    HeaderScan scan(*files.log, from, files.log_size);
-    std::optional<BatchInfo> batch;
+    storage::HeaderScan scan(*files.log, from, files.log_size);
+    std::optional<storage::BatchInfo> batch;
     do {
       const auto next = scan.next();
       if (!next) return corrupt_log(files, next.error());
@@ -241,4 +241,4 @@ std::expected<void, Thrown> dump_time_index(FileSystem& fs, const std::string& f
   return {};
 }
 
-}  // namespace kz::storage
+}  // namespace kz::cmd

@@ -2,9 +2,9 @@
 #include "core/kafka/json_text.h"
 #include "core/kafka/record/control.h"
 #include "core/kafka/record/varint.h"
-#include "storage/kafka/dump/batch_text.h"
+#include "cmd/kafka/dump/batch_text.h"
 
-namespace kz::storage {
+namespace kz::cmd {
 namespace {
 
 void json_field(std::string& out, const char* name, const std::optional<std::string_view>& text) {
@@ -41,7 +41,7 @@ void BatchText::add_json(const kafka::LegacyRecord& wrapper, Bytes batch, int64_
            ",\"valid\":", bool_text(valid), "}\n");
 }
 
-std::expected<void, Thrown> BatchText::add_json(const kafka::RecordView& r, bool control) {
+std::expected<void, JavaException> BatchText::add_json(const kafka::RecordView& r, bool control) {
   std::string more = ",\"sequence\":" + std::to_string(r.sequence) + ",\"headers\":[";
   kafka::HeaderIterator headers(r);
   kafka::HeaderView header;
@@ -72,7 +72,7 @@ std::expected<void, Thrown> BatchText::add_json(const kafka::RecordView& r, bool
   return {};
 }
 
-std::expected<void, Thrown> BatchText::add_json_record(const RecordParts& parts, int64_t timestamp,
+std::expected<void, JavaException> BatchText::add_json_record(const RecordParts& parts, int64_t timestamp,
                                                        std::string_view more) {
   json_.clear();
   if (options_.contents) {
@@ -87,4 +87,4 @@ std::expected<void, Thrown> BatchText::add_json_record(const RecordParts& parts,
   return {};
 }
 
-}  // namespace kz::storage
+}  // namespace kz::cmd

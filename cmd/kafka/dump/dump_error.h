@@ -7,11 +7,11 @@
 #include "cmd/kafka/common/client_config.h"
 #include <utility>
 
-namespace kz::storage {
+namespace kz::cmd {
 
 // `exception` is the full class name. `hint` explains the problem and the fix, if the message does not.
-inline std::unexpected<Thrown> dump_error(std::string exception, std::string message = {}, std::string hint = {}) {
-  return std::unexpected(Thrown{std::move(exception), std::move(message), {}, std::move(hint)});
+inline std::unexpected<JavaException> dump_error(std::string exception, std::string message = {}, std::string hint = {}) {
+  return std::unexpected(JavaException{std::move(exception), std::move(message), {}, std::move(hint)});
 }
 
-}  // namespace kz::storage
+}  // namespace kz::cmd

@@ -1,4 +1,4 @@
-#include "storage/kafka/dump/batch_text.h"
+#include "cmd/kafka/dump/batch_text.h"
 
 #include <algorithm>
 
@@ -7,7 +7,7 @@
 #include "core/kafka/record/control.h"
 #include "core/kafka/record/varint.h"
 
-namespace kz::storage {
+namespace kz::cmd {
 namespace {
 
 constexpr const char* kInvalidRecord = "org.apache.kafka.common.InvalidRecordException";
@@ -16,7 +16,7 @@ constexpr size_t kDecompressedMax = size_t{1} << 31;
 
 std::string_view time_type(bool append_time) { return append_time ? "LogAppendTime" : "CreateTime"; }
 
-std::unexpected<Thrown> unknown_codec(int id) {
+std::unexpected<JavaException> unknown_codec(int id) {
   return dump_error("java.lang.IllegalArgumentException", "Unknown compression type id: " + std::to_string(id));
 }
 
@@ -31,7 +31,7 @@ std::pair<int32_t, std::ptrdiff_t> declared_size(Bytes body, int64_t whole_recor
 }
 
 // Translates a RecordIterator error into the exception that Java throws.
-std::unexpected<Thrown> invalid_records(const kafka::BatchView& batch, Bytes body, kafka::RecordProblem problem, int64_t whole_records) {
+std::unexpected<JavaException> invalid_records(const kafka::BatchView& batch, Bytes body, kafka::RecordProblem problem, int64_t whole_records) {
 using enum kafka::RecordProblem;
   if (batch.count() < 0) {
     return dump_error(kInvalidRecord, "Found invalid record count " + std::to_string(batch.count()) + " in magic v" +
@@ -54,7 +54,7 @@ using enum kafka::RecordProblem;
 
 }  // namespace
 
-std::expected<void, Thrown> BatchText::add(Bytes batch, int64_t position) {
+std::expected<void, JavaException> BatchText::add(Bytes batch, int64_t position) {
   if (kafka::magic_at(batch) < 2) return add_legacy(batch, position);
   if (batch.size() < kafka::kBatchHeaderSize) {
     return dump_error("java.lang.IndexOutOfBoundsException", {},
@@ -64,7 +64,7 @@ std::expected<void, Thrown> BatchText::add(Bytes batch, int64_t position) {
   if (options_.json) {
     if (kafka::codec_name(b.codec()).empty()) return unknown_codec(static_cast<int>(b.codec()));
     add_json(b, position);
-    return options_.records ? add_records(b) : std::expected<void, Thrown>();
+    return options_.records ? add_records(b) : std::expected<void, JavaException>();
   }
   out_.put("baseOffset: ", b.base_offset(),
            " lastOffset: ", kafka::detail::wrapping_add(b.base_offset(), b.last_offset_delta()), " count: ", b.count(),
@@ -81,10 +81,10 @@ std::expected<void, Thrown> BatchText::add(Bytes batch, int64_t position) {
   out_.put(" position: ", position, " ", time_type(b.log_append_time()), ": ", b.max_timestamp(), " size: ", b.size(),
            " magic: ", int{b.magic()}, " compresscodec: ", codec, " crc: ", b.crc(), " isvalid: ", bool_text(b.crc_ok()),
            "\n");
-  return options_.records ? add_records(b) : std::expected<void, Thrown>();
+  return options_.records ? add_records(b) : std::expected<void, JavaException>();
 }
 
-std::expected<Bytes, Thrown> BatchText::body(const kafka::BatchView& batch) {
+std::expected<Bytes, JavaException> BatchText::body(const kafka::BatchView& batch) {
   if (batch.codec() == kafka::Codec::kNone) return batch.body();
   const auto corrupt = [] {
     return dump_error("org.apache.kafka.common.KafkaException", "Failed to decompress record stream");
@@ -101,7 +101,7 @@ std::expected<Bytes, Thrown> BatchText::body(const kafka::BatchView& batch) {
   }
 }
 
-std::expected<void, Thrown> BatchText::add_records(const kafka::BatchView& batch) {
+std::expected<void, JavaException> BatchText::add_records(const kafka::BatchView& batch) {
   if (batch.count() == 0) return {};
   const auto unpacked = body(batch);
   if (!unpacked) return std::unexpected(unpacked.error());
@@ -152,7 +152,7 @@ std::expected<void, Thrown> BatchText::add_records(const kafka::BatchView& batch
 }
 
 // Formats a transaction marker or a KRaft control record.
-std::expected<void, Thrown> BatchText::add_control(const kafka::RecordView& record) {
+std::expected<void, JavaException> BatchText::add_control(const kafka::RecordView& record) {
   Reader key(record.key);
   key.i16();
   const int16_t type = key.i16();
@@ -191,7 +191,7 @@ std::expected<void, Thrown> BatchText::add_control(const kafka::RecordView& reco
   }
 }
 
-std::expected<void, Thrown> BatchText::add_contents(const RecordParts& parts) {
+std::expected<void, JavaException> BatchText::add_contents(const RecordParts& parts) {
   const auto shown = decoder_->show(parts);
   if (!shown) return std::unexpected(shown.error());
   if (shown->key) out_.put(options_.record_lines ? " key: " : "| key: ", *shown->key);
@@ -199,7 +199,7 @@ std::expected<void, Thrown> BatchText::add_contents(const RecordParts& parts) {
   return {};
 }
 
-std::expected<void, Thrown> BatchText::add_legacy(Bytes batch, int64_t position) {
+std::expected<void, JavaException> BatchText::add_legacy(Bytes batch, int64_t position) {
   const auto wrapper = kafka::parse_legacy(batch);
   if (!wrapper) {
     return dump_error("java.nio.BufferUnderflowException", {},
@@ -219,7 +219,7 @@ std::expected<void, Thrown> BatchText::add_legacy(Bytes batch, int64_t position)
              " crc: ", crc(batch), " isvalid: ", bool_text(kafka::legacy_crc_ok(batch)), "\n");
   }
   if (!options_.records) return {};
-  std::expected<void, Thrown> result;
+  std::expected<void, JavaException> result;
   const auto each = [&](const kafka::LegacyRecord& r) {
     offsets_.add(r.offset);
     const RecordParts parts{r.offset, r.has_key ? std::optional(r.key) : std::nullopt,
@@ -244,4 +244,4 @@ std::expected<void, Thrown> BatchText::add_legacy(Bytes batch, int64_t position)
   return result;
 }
 
-}  // namespace kz::storage
+}  // namespace kz::cmd

@@ -10,10 +10,10 @@
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/compress.h"
 #include "core/kafka/record/legacy.h"
-#include "storage/kafka/dump/record_decoder.h"
-#include "storage/kafka/dump/text_buffer.h"
+#include "cmd/kafka/dump/record_decoder.h"
+#include "cmd/kafka/dump/text_buffer.h"
 
-namespace kz::storage {
+namespace kz::cmd {
 
 struct BatchTextOptions {
   bool records = false;      // --deep-iteration
@@ -56,7 +56,7 @@ class BatchText {
 
   // Formats one whole batch (at least 26 bytes) located at `position` in its file. After an error, the text ends where
   // the output of Apache's tool ends.
-  std::expected<void, Thrown> add(Bytes batch, int64_t position);
+  std::expected<void, JavaException> add(Bytes batch, int64_t position);
   std::string_view text() const { return out_.text(); }
   bool wrong_checksum() const { return wrong_checksum_; }  // tracked only for JSON output
   const OffsetRun& offsets() const { return offsets_; }
@@ -66,16 +66,16 @@ class BatchText {
   }
 
  private:
-  std::expected<void, Thrown> add_legacy(Bytes batch, int64_t position);
-  std::expected<void, Thrown> add_records(const kafka::BatchView& batch);
-  std::expected<Bytes, Thrown> body(const kafka::BatchView& batch);
-  std::expected<void, Thrown> add_control(const kafka::RecordView& record);
-  std::expected<void, Thrown> add_contents(const RecordParts& parts);
+  std::expected<void, JavaException> add_legacy(Bytes batch, int64_t position);
+  std::expected<void, JavaException> add_records(const kafka::BatchView& batch);
+  std::expected<Bytes, JavaException> body(const kafka::BatchView& batch);
+  std::expected<void, JavaException> add_control(const kafka::RecordView& record);
+  std::expected<void, JavaException> add_contents(const RecordParts& parts);
   // Defined in batch_json.cc.
   void add_json(const kafka::BatchView& batch, int64_t position);
   void add_json(const kafka::LegacyRecord& wrapper, Bytes batch, int64_t position);
-  std::expected<void, Thrown> add_json(const kafka::RecordView& record, bool control);
-  std::expected<void, Thrown> add_json_record(const RecordParts& parts, int64_t timestamp, std::string_view more);
+  std::expected<void, JavaException> add_json(const kafka::RecordView& record, bool control);
+  std::expected<void, JavaException> add_json_record(const RecordParts& parts, int64_t timestamp, std::string_view more);
 
   BatchTextOptions options_;
   RecordDecoder* decoder_;
@@ -87,4 +87,4 @@ class BatchText {
   bool wrong_checksum_ = false;
 };
 
-}  // namespace kz::storage
+}  // namespace kz::cmd

@@ -1,4 +1,4 @@
-#include "storage/descriptor_reserve.h"
+#include "storage/file_descriptor_reserve.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "storage/kafka/dump/record_decoder.h"
+#include "cmd/kafka/dump/record_decoder.h"
 
 #include <algorithm>
 #include <utility>
@@ -12,15 +12,15 @@
 #include "core/kafka/storage_format/scala_order.h"
 #include "core/kafka/storage_format/share_records.h"
 
-namespace kz::storage {
+namespace kz::cmd {
 namespace {
 
-using Shown = std::expected<ShownRecord, Thrown>;
+using Shown = std::expected<ShownRecord, JavaException>;
 
 // The decoders of kafka.serializer.
 class ClassDecoder {
  public:
-  static std::expected<ClassDecoder, Thrown> parse(const std::string& name) {
+  static std::expected<ClassDecoder, JavaException> parse(const std::string& name) {
     static constexpr std::pair<std::string_view, int> kSizes[] = {
         {"StringDecoder", kText}, {"DefaultDecoder", kBytes}, {"LongDecoder", 8}, {"IntegerDecoder", 4}};
     std::string_view plain = name;
@@ -35,7 +35,7 @@ class ClassDecoder {
                   "Java classes cannot be loaded");
   }
 
-  std::expected<std::string_view, Thrown> text(Bytes bytes) {
+  std::expected<std::string_view, JavaException> text(Bytes bytes) {
     switch (size_) {
       case kText:
         return repair_utf8(as_text(bytes), text_) ? std::string_view(text_) : as_text(bytes);
@@ -93,7 +93,7 @@ std::string java_hex(Bytes bytes) {
   return out.empty() && !bytes.empty() ? "0" : out;
 }
 
-std::unexpected<Thrown> unreadable(const Error& e, const char* unknown_version) {
+std::unexpected<JavaException> unreadable(const Error& e, const char* unknown_version) {
   if (e.code != Errc::kUnsupportedVersion) return dump_error("java.nio.BufferUnderflowException", {}, e.what);
   return dump_error("java.lang.IllegalStateException", unknown_version + std::to_string(e.detail));
 }
@@ -254,7 +254,7 @@ class RemoteLogDecoder final : public RecordDecoder {
 
 }  // namespace
 
-std::expected<std::unique_ptr<RecordDecoder>, Thrown> make_record_decoder(const DecoderChoice& choice) {
+std::expected<std::unique_ptr<RecordDecoder>, JavaException> make_record_decoder(const DecoderChoice& choice) {
   switch (choice.kind) {
     case DecoderKind::kOffsets:
       return std::make_unique<OffsetsDecoder>();
@@ -276,4 +276,4 @@ std::expected<std::unique_ptr<RecordDecoder>, Thrown> make_record_decoder(const 
   return std::make_unique<ClassesDecoder>(std::move(*key), std::move(*value));
 }
 
-}  // namespace kz::storage
+}  // namespace kz::cmd
