@@ -1,11 +1,23 @@
+// Implements Log. The sections are: state, flushing and closing; the job queue; leader appends; follower appends;
+// reads; retention and truncation; log cleaner support; moving to another log directory.
 #include "storage/kafka/log.h"
 
 #include <algorithm>
+#include <chrono>
+#include <list>
+#include <ranges>
+#include <utility>
 
+#include "core/base/corruption.h"
+#include "core/base/file_descriptors.h"
 #include "core/base/error_text.h"
+#include "core/kafka/record/legacy.h"
+#include "core/log/log_divergence.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/partition_metadata.h"
+#include "storage/kafka/producer_history.h"
 #include "storage/kafka/producer_snapshot.h"
+#include "storage/read_chain.h"
 
 namespace kz::storage {
 
@@ -357,6 +369,1271 @@ Result<std::string> Log::rename_for_deletion(const std::string& name) {
     return std::unexpected(ok.error());
   }
   return to;
+}
+
+// ---- The job queue ----
+// A thread that submits a job either becomes the writer or leaves the job in the queue. It never blocks for the writer
+// role, because that role may be waiting in a disk thread's queue.
+
+namespace {
+// A reactor must also serve its own connections, so it hands the queue to a disk thread after this many jobs.
+constexpr int kReactorJobsMax = 64;
+}  // namespace
+
+void Log::enqueue(Job job) {
+  std::list<Job> one;  // allocated outside the lock
+  one.push_back(std::move(job));
+  {
+    std::lock_guard lock(mutex_);
+    jobs_.splice(jobs_.end(), one);
+    if (std::exchange(writer_active_, true)) return;
+  }
+  if (env().slow_writes_left.load(std::memory_order_relaxed) > 0 && env().slow_append_pool &&
+      env().slow_append_pool([self = shared_from_this()] { self->drain_queue(true); }))
+    return;
+  drain_queue(false);
+}
+
+// Called after each job. Releases the writer role and returns false if the queue is empty.
+bool Log::has_more_jobs() {
+  std::lock_guard lock(mutex_);
+  writer_active_ = !jobs_.empty();
+  return writer_active_;
+}
+
+// Passes the writer role to a disk thread. Returns false if the pool rejects the job.
+bool Log::hand_off_to_disk_thread() {
+  return env().background([self = shared_from_this()] { self->drain_queue(true); });
+}
+
+// Requires the writer role. The last job's callback runs after the role is released, so that a thread that it wakes
+// finds the log idle.
+void Log::drain_queue(bool on_disk_thread) {
+  int jobs = 0;
+  for (bool more = true; more;) {
+    if (!on_disk_thread && ++jobs > kReactorJobsMax && env().background) {
+      if (hand_off_to_disk_thread()) return;
+      jobs = 0;
+    }
+    std::list<Job> job;
+    {
+      std::lock_guard lock(mutex_);
+      KZ_ASSERT(writer_active_ && !jobs_.empty());
+      const auto* change = std::get_if<Change>(&jobs_.front());
+      if (change == nullptr || !change->many_files || on_disk_thread || !env().background)
+        job.splice(job.begin(), jobs_, jobs_.begin());
+    }
+    if (job.empty()) {
+      if (hand_off_to_disk_thread()) return;
+      on_disk_thread = true;  // the pool is saturated, so run the job inline
+      continue;
+    }
+    if (auto* append = std::get_if<LeaderAppend>(&job.front())) {
+      AppendFollowUp follow_up;
+      AppendResult result = [&] {
+        std::lock_guard running(job_mutex_);
+        return write_batch(*append, follow_up, on_disk_thread);
+      }();
+      if (follow_up.disk_thread) {
+        {
+          std::lock_guard lock(mutex_);
+          jobs_.splice(jobs_.begin(), job);
+        }
+        if (hand_off_to_disk_thread()) return;
+        on_disk_thread = true;
+        continue;
+      }
+      more = has_more_jobs();
+      if (!follow_up.sync || !result) {
+        append->done(std::move(result));
+        continue;
+      }
+      run_in_background([self = shared_from_this(), result = *result, done = std::move(append->done)]() mutable {
+        if (auto ok = self->flush_to(result.last_offset + 1, false); !ok)
+          done(std::unexpected(AppendFailure{kafka::ErrorCode::kKafkaStorageError, "flush failed", {}}));
+        else
+          done(result);
+      });
+    } else {
+      Finish finish = [&] {
+        std::lock_guard running(job_mutex_);
+        return std::get<Change>(job.front()).run();
+      }();
+      more = has_more_jobs();
+      finish();
+    }
+  }
+}
+
+// Returns an error if the log is offline or closed, or if the job is fenced by a newer role.
+std::optional<AppendFailure> Log::check_writable(LeaderEpoch epoch, bool as_leader) const {
+  using kafka::ErrorCode;
+  if (offline()) return AppendFailure{ErrorCode::kKafkaStorageError, "The log directory is offline.", {}};
+  if (closed_) return AppendFailure{ErrorCode::kNotLeaderOrFollower, "The log is closed.", {}};
+  // A job submitted before a role change is rejected. The client retries, and its batch is appended in the new epoch.
+  if (epoch < 0 || epoch > role_epoch_ || (epoch == role_epoch_ && as_leader == is_leader_)) return std::nullopt;
+  return AppendFailure{
+      as_leader ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kFencedLeaderEpoch, "The leader epoch has changed.", {}};
+}
+
+void Log::begin_leader_epoch(LeaderEpoch epoch, OffsetDone done) {
+  {
+    std::lock_guard lock(mutex_);
+    if (epoch >= role_epoch_) {
+      role_epoch_ = epoch;
+      is_leader_ = true;
+    }
+  }
+  const auto work = [this, epoch] {
+    std::lock_guard lock(mutex_);
+    if (epoch >= 0 && epochs_.assign(epoch, log_end_)) epoch_begun_ = true;
+    return log_end_.load();
+  };
+  enqueue(change(work, std::move(done)));
+}
+
+void Log::fence(LeaderEpoch epoch, OffsetDone done) {
+  {
+    std::lock_guard lock(mutex_);
+    if (epoch >= role_epoch_) {
+      role_epoch_ = epoch;
+      is_leader_ = false;
+    }
+  }
+  enqueue(change([this] { return log_end_.load(); }, std::move(done)));
+}
+
+// ---- Leader appends and segment rolls ----
+// Source: UnifiedLog.append @ 3.4.0. An append validates the records (before it is queued), checks segment.bytes, rolls
+// if necessary, validates the producer state, and then writes.
+
+using kafka::ErrorCode;
+
+namespace {
+
+kafka::BatchValidator& validator() {
+  thread_local kafka::BatchValidator instance;
+  return instance;
+}
+
+}  // namespace
+
+kafka::ValidationRules Log::rules_for(const LogConfig& config, AppendOrigin origin, int16_t version, Now now) const {
+  kafka::ValidationRules rules;
+  rules.topic_partition = tp_name_;
+  rules.client = origin == AppendOrigin::kClient;
+  rules.compacted = config.compact;
+  rules.append_time = config.message_timestamp_is_append_time;
+  rules.timestamp_before_max_ms = config.message_timestamp_before_max_ms;
+  rules.timestamp_after_max_ms = config.message_timestamp_after_max_ms;
+  rules.max_message_bytes = config.max_message_bytes;
+  if (config.compression_type == "uncompressed")
+    rules.target_codec = kafka::Codec::kNone;
+  else
+    rules.target_codec = kafka::codec_from_name(config.compression_type);  // "producer" gives nullopt
+  rules.produce_version = version;
+  rules.now_ms = now.wall_ms;
+  return rules;
+}
+
+bool Log::try_append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin origin, int16_t produce_version, Now now,
+                               CodecBudget& budget, AppendDone done) {
+  std::shared_ptr<const LogConfig> config;
+  {
+    std::lock_guard lock(mutex_);
+    config = config_;
+  }
+  kafka::ValidationRules rules = rules_for(*config, origin, produce_version, now);
+  rules.budget_bytes = budget.bytes;
+  rules.rewrite_bytes_max = budget.rewrite_bytes_max;
+  auto valid = validator().validate(std::move(records), rules);
+  budget.bytes = validator().budget_left();
+  if (!valid) {
+    if (valid.error().over_budget) return false;
+    AppendFailure failure{valid.error().code, std::move(valid.error().message), {}};
+    for (auto& r : valid.error().records) failure.record_errors.push_back({r.batch_index, std::move(r.message)});
+    done(std::unexpected(std::move(failure)));
+    return true;
+  }
+  enqueue(LeaderAppend{std::move(*valid), epoch, origin, now, std::move(done)});
+  return true;
+}
+
+// After a write that takes more than 5 ms (write-back, a full journal), appends in this log directory run off the
+// reactors until 32 consecutive writes have been fast.
+void Log::record_write_latency(std::chrono::steady_clock::duration took) const {
+  constexpr auto kSlow = std::chrono::milliseconds(5);
+  constexpr int kFastWritesRequired = 32;
+  auto& left = env().slow_writes_left;
+  if (took > kSlow)
+    left.store(kFastWritesRequired, std::memory_order_relaxed);
+  else if (const int n = left.load(std::memory_order_relaxed); n > 0)
+    left.store(n - 1, std::memory_order_relaxed);
+}
+
+bool Log::has_producer(int64_t producer_id) const {
+  std::lock_guard lock(mutex_);
+  return producers_.find(producer_id) != nullptr;
+}
+
+LogAppendInfo Log::duplicate_of(const log_state::ProducerBatch& known) const {
+  LogAppendInfo out;
+  out.first_offset = known.first_offset();
+  out.last_offset = known.last_offset;
+  out.max_timestamp = known.timestamp;
+  out.log_append_time_ms = known.timestamp;  // like Kafka, return the timestamp of the first append
+  out.log_start_offset = log_start_;
+  out.log_end_offset = log_end_;
+  out.duplicate = true;
+  return out;
+}
+
+std::optional<AppendResult> Log::validate_producer_state(const log_state::ProducerBatchInfo& batch, AppendOrigin origin) const {
+  if (origin == AppendOrigin::kClient) {
+    if (const auto known = producers_.find_duplicate(batch)) return duplicate_of(*known);
+  }
+  if (auto rejection = producers_.check(batch, origin, tp_name_))
+    return reject(rejection->code, std::move(rejection->message));
+  return std::nullopt;
+}
+
+AppendResult Log::write_batch(LeaderAppend& p, AppendFollowUp& follow_up, bool on_disk_thread) {
+  Slice& bytes = p.batch.batch;
+  std::shared_ptr<const LogConfig> config;
+  const Offset first = log_end_;
+  const Offset last = first + p.batch.count - 1;
+  kafka::MutableBatch batch(bytes.mutable_bytes());
+  batch.set_base_offset(first);
+  batch.set_leader_epoch(p.epoch);
+  {
+    std::lock_guard lock(mutex_);
+    if (auto why = check_writable(p.epoch, true)) return std::unexpected(std::move(*why));
+    config = config_;
+    if (p.epoch >= 0 && (epochs_.assign(p.epoch, first) || epoch_begun_)) {
+      epochs_dirty_ = true;
+      epoch_begun_ = false;
+    }
+  }
+  if (static_cast<int64_t>(bytes.size()) > config->segment_bytes)
+    return reject(ErrorCode::kRecordListTooLarge,
+                  fmt::format("Message batch size is {} bytes in append to partition {}, which exceeds the maximum "
+                              "configured segment size of {}.",
+                              bytes.size(), tp_name_, config->segment_bytes));
+  auto segment = roll_if_needed(bytes.size(), p.batch.max_timestamp, first, last, p.now.wall_ms);
+  if (!segment) return handle_storage_error(segment.error(), "rolling log segment");
+
+  std::optional<log_state::ProducerBatchInfo> producer;
+  if (batch.has_producer_id()) {
+    auto info = log_state::producer_batch_info(bytes);
+    if (!info) return reject(ErrorCode::kInvalidRecord, info.error().what);
+    producer = *info;
+    std::unique_lock lock(mutex_);
+    auto result = validate_producer_state(*producer, p.origin);
+    const auto kept = result && !*result ? producers_.oldest_batch_after(*producer) : std::nullopt;
+    lock.unlock();
+    if (kept && history_budget_.available(p.now.mono)) {
+      follow_up.disk_thread = !on_disk_thread && env().background;
+      if (follow_up.disk_thread) return *result;
+      const auto known = find_batch(segment_list(), *producer, kept->first_offset(), history_budget_);
+      if (!known) return handle_storage_error(known.error(), "looking for a producer's batch");
+      if (*known) result = duplicate_of(**known);
+    }
+    if (result) return *result;
+  }
+
+  const auto started = std::chrono::steady_clock::now();
+  if (auto ok = (*segment)->append(bytes, first, last, p.batch.max_timestamp, first + p.batch.max_timestamp_delta,
+                                   config->index_interval_bytes);
+      !ok)
+    return handle_storage_error(ok.error(), "appending records");
+  record_write_latency(std::chrono::steady_clock::now() - started);
+  if (env().full.load(std::memory_order_relaxed) && env().full.exchange(false))
+    logger().info("Disk space is available again; accepting appends");
+
+  LogAppendInfo out;
+  std::optional<log_state::CompletedTxn> ended;
+  {
+    std::lock_guard lock(mutex_);
+    active_size_ = (*segment)->size();
+    hints_.add({first, (*segment)->base(), active_size_ - static_cast<int64_t>(bytes.size())});
+    if (producer) ended = producers_.apply(*producer);
+    if (ended && !ended->aborted) producers_.complete(*ended);
+    producers_.set_end_offset(last + 1);
+    KZ_ASSERT(log_end_ == first && last >= first);  // there is only one writer
+    log_end_.store(last + 1, std::memory_order_release);
+    publish_stable_offset();
+    out.log_start_offset = log_start_;
+    follow_up.sync = last + 1 - recovery_point_ >= config->flush_messages;
+  }
+  if (ended && ended->aborted) {
+    if (auto ok = index_aborted_txn(**segment, *ended); !ok)
+      return handle_storage_error(ok.error(), "writing the transaction index");
+  }
+  out.ended_txn = ended.has_value();
+  out.first_offset = first;
+  out.last_offset = last;
+  out.log_end_offset = last + 1;
+  out.max_timestamp = p.batch.max_timestamp;
+  if (config->message_timestamp_is_append_time) out.log_append_time_ms = p.batch.max_timestamp;
+  return out;
+}
+
+Status Log::index_aborted_txn(Segment& segment, const log_state::CompletedTxn& txn) {
+  AbortedEntry entry{txn.producer_id, txn.first_offset, txn.last_offset, 0};
+  {
+    std::lock_guard lock(mutex_);
+    entry.last_stable_offset = producers_.last_stable_offset(txn);
+  }
+  KZ_CHECK(segment.txn_index().append(entry));
+  std::lock_guard lock(mutex_);
+  producers_.complete(txn);
+  producers_.on_high_watermark(high_watermark_);  // it may have passed the marker while the index was written
+  publish_stable_offset();
+  return {};
+}
+
+std::expected<std::shared_ptr<Segment>, Error> Log::roll_if_needed(size_t bytes, int64_t max_timestamp, Offset first,
+                                                                   Offset last, int64_t now_ms) {
+  std::shared_ptr<const LogConfig> config;
+  std::shared_ptr<Segment> segment;
+  int64_t jitter = 0;
+  {
+    std::lock_guard lock(mutex_);
+    config = config_;
+    segment = active();
+    jitter = roll_jitter_ms_;
+  }
+  if (!segment->should_roll(*config, jitter, bytes, max_timestamp, last, now_ms)) return segment;
+  KZ_CHECK(roll(std::max(first, log_end_.load()), now_ms));
+  std::lock_guard lock(mutex_);
+  return active();
+}
+
+Status Log::roll(Offset base, int64_t now_ms) {
+  std::shared_ptr<Segment> old;
+  std::string directory;
+  int64_t preallocate_bytes = 0;
+  bool below_checkpoint = false;
+  {
+    std::lock_guard lock(mutex_);
+    old = active();
+    below_checkpoint = base <= checkpointed_;
+    directory = dir_;
+    preallocate_bytes = preallocation_of(*config_);
+  }
+  if (old->base() == base) {
+    // Only an empty segment can roll to its own base offset. That happens when segment.index.bytes is so small that
+    // empty indexes are full.
+    return old->size() == 0 ? Status{} : fail(Errc::kInternal, "segment with this base offset exists", base);
+  }
+  KZ_CHECK(old->seal());
+  KZ_TRY(auto segment, Segment::create(fs_, directory, base, now_ms, preallocate_bytes));
+  {
+    std::lock_guard lock(mutex_);
+    segments_.emplace(base, std::move(segment));
+    active_size_ = 0;
+    directory_dirty_ = true;
+    producers_.set_end_offset(base);
+  }
+  logger().info("Rolled new log segment at offset {}", base);
+  snapshot_producers_async(base);
+  // The next startup skips recovery below the checkpointed recovery point, so flush such a segment now.
+  if (below_checkpoint) return flush_to(base, false);
+  run_in_background([self = shared_from_this(), base] { (void)self->flush_to(base, false); });
+  return {};
+}
+
+// ---- Follower appends ----
+// Source: UnifiedLog.appendAsFollower, Partition.appendRecordsToFollowerOrFutureReplica @ 3.4.0. All headers and CRCs
+// are checked once, before anything is written. A rejected append must leave no bytes in the segment, because the next
+// fetch returns the same records again.
+
+void Log::append_as_follower(Slice records, LeaderEpoch epoch, Now now, AppendDone done) {
+  auto work = [this, records = std::move(records), epoch, now] { return write_fetched(records, epoch, now); };
+  enqueue(change(std::move(work), std::move(done)));
+}
+
+std::expected<std::vector<Log::FetchedBatch>, AppendFailure> Log::check_fetched(Bytes records) const {
+  std::vector<FetchedBatch> batches;
+  kafka::BatchIterator it(records);
+  Offset previous_last = -1;
+  int64_t position = 0;
+  while (const auto bytes = it.next()) {
+    const auto info = parse_batch_info(*bytes, position);
+    if (!info) return reject(ErrorCode::kCorruptMessage, info.error().what);
+    if (!(info->magic == 2 ? kafka::BatchView(*bytes).crc_ok() : kafka::legacy_crc_ok(*bytes)))
+      return reject(ErrorCode::kCorruptMessage,
+                    fmt::format("Record is corrupt at offset {} in topic partition {}.", info->base_offset, tp_name_));
+    // A batch of magic 0 or 1 stores only its last offset.
+    if (info->last_offset <= previous_last || info->base_offset <= previous_last ||
+        info->last_offset < info->base_offset)
+      return reject(ErrorCode::kOffsetOutOfRange,
+                    fmt::format("Out of order offsets found in append to {}: {} after {}", tp_name_, info->base_offset,
+                                previous_last));
+    FetchedBatch batch{*info, std::nullopt};
+    if (info->magic == 2 && kafka::BatchView(*bytes).has_producer_id()) {
+      auto producer = log_state::producer_batch_info(*bytes);
+      if (!producer) return reject(ErrorCode::kCorruptMessage, producer.error().what);
+      batch.producer = *producer;
+    }
+    previous_last = info->last_offset;
+    position += info->size;
+    batches.push_back(batch);
+  }
+  return batches;
+}
+
+AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now) {
+  int64_t segment_bytes = 0;
+  {
+    std::lock_guard lock(mutex_);
+    if (auto why = check_writable(epoch, false)) return std::unexpected(std::move(*why));
+    segment_bytes = config_->segment_bytes;
+  }
+  auto checked = check_fetched(records);
+  if (!checked) return std::unexpected(std::move(checked.error()));
+  std::span<FetchedBatch> batches = *checked;
+  // The leader sends a fetch response straight from its file, which may have been truncated and rewritten since the
+  // read (KAFKA-18723). Appends to a future replica have no epoch.
+  const auto newer = std::ranges::find_if(batches, [&](const auto& batch) { return batch.info.leader_epoch > epoch; });
+  if (epoch >= 0 && newer != batches.end()) {
+    logger().info("The leader of epoch {} sent offset {} of epoch {}: waiting for a LeaderAndIsr request with that epoch",
+                  epoch, newer->info.base_offset, newer->info.leader_epoch);
+    return reject(ErrorCode::kFencedLeaderEpoch, "The leader epoch has changed.");
+  }
+  LogAppendInfo out;
+  if (!batches.empty()) {
+    out.first_offset = batches.front().info.base_offset;
+    out.last_offset = batches.back().info.last_offset;
+    if (out.first_offset < log_end_) {
+      // The leader's log start offset may be inside a batch, which is fetched whole. An empty log then restarts at the
+      // base offset of that batch.
+      if (log_start_ != log_end_ || batches.front().info.last_offset < log_end_)
+        return reject(ErrorCode::kOffsetOutOfRange,
+                      fmt::format("Unexpected offset in append to {}. First offset {} is less than the next offset {}",
+                                  tp_name_, out.first_offset, log_end_.load()));
+      if (auto ok = truncate_fully(out.first_offset); !ok) return handle_storage_error(ok.error(), "truncating log");
+    }
+  }
+  // Use a single write, unless the batches do not fit in one segment.
+  while (!batches.empty()) {
+    const BatchInfo& first = batches.front().info;
+    size_t count = 1;
+    int64_t bytes = first.size;
+    while (count < batches.size() && bytes + batches[count].info.size <= segment_bytes &&
+           batches[count].info.last_offset - first.base_offset <= INT32_MAX)
+      bytes += batches[count++].info.size;
+    const Bytes run = records.bytes().subspan(static_cast<size_t>(first.position), static_cast<size_t>(bytes));
+    if (auto ok = write_run(batches.first(count), run, now); !ok) return handle_storage_error(ok.error(), "appending records");
+    for (const auto& batch : batches.first(count))
+      out.max_timestamp = std::max(out.max_timestamp, batch.info.max_timestamp);
+    batches = batches.subspan(count);
+  }
+  out.log_start_offset = log_start_;
+  out.log_end_offset = log_end_;
+  return out;
+}
+
+Status Log::write_run(std::span<FetchedBatch> run, Bytes bytes, Now now) {
+  // The first offset of a magic 0 or 1 batch is unknown, so a segment rolled for it starts at the log end offset.
+  const Offset first = run.front().info.magic == 2 ? run.front().info.base_offset : log_end_.load();
+  const Offset end = run.back().info.last_offset + 1;
+  int64_t max_timestamp = -1;
+  for (const auto& batch : run) max_timestamp = std::max(max_timestamp, batch.info.max_timestamp);
+  KZ_TRY(const auto segment, roll_if_needed(bytes.size(), max_timestamp, first, end - 1, now.wall_ms));
+  const int64_t position = segment->size();
+  std::vector<BatchInfo> infos;
+  infos.reserve(run.size());
+  for (const auto& batch : run) {
+    infos.push_back(batch.info);
+    infos.back().position += position - run.front().info.position;
+  }
+  const int64_t index_interval_bytes = config().index_interval_bytes;
+  const auto started = std::chrono::steady_clock::now();
+  KZ_CHECK(segment->append(bytes, infos, index_interval_bytes));
+  record_write_latency(std::chrono::steady_clock::now() - started);
+
+  // None of this is visible until the log end offset advances. Completed transactions stay unstable until the high
+  // watermark passes their markers.
+  std::vector<AbortedEntry> aborted;
+  {
+    std::lock_guard lock(mutex_);
+    for (const auto& batch : run) {
+      if (batch.info.leader_epoch >= 0 && epochs_.assign(batch.info.leader_epoch, batch.info.base_offset))
+        epochs_dirty_ = true;
+      if (!batch.producer) continue;
+      if (const auto entry = replay_producer(*batch.producer, producers_)) aborted.push_back(*entry);
+    }
+    producers_.set_end_offset(end);
+  }
+  for (const AbortedEntry& entry : aborted) KZ_CHECK(segment->txn_index().append(entry));
+  std::lock_guard lock(mutex_);
+  active_size_ = segment->size();
+  KZ_ASSERT(log_end_ <= first && first < end);
+  log_end_.store(end, std::memory_order_release);
+  publish_stable_offset();
+  return {};
+}
+
+// ---- Reads and timestamp lookups ----
+// Source: LocalLog.read, UnifiedLog.fetchOffsetByTimestamp @ 3.4.0. Unlike in Kafka, a read always ends at a batch
+// boundary, so no partial batch is sent that the client would discard.
+
+void Log::layout_changed() {
+  hints_.clear();
+  ++layout_version_;
+}
+
+// Readers reference segments but do not keep their files open, and writers do not wait for readers. A file that is
+// deleted or truncated during a read is therefore not a disk error, and the read is retried. Fails with kCancelled if
+// the log is being truncated or has been deleted.
+template <class Lookup>
+auto Log::retry_if_segments_changed(Lookup lookup) {
+  uint64_t layout = layout_version_;
+  std::shared_ptr<Segment> segment;  // the last segment accessed
+  auto out = lookup(segment);
+  while (!out && (out.error().code == Errc::kNotFound || is_corruption(out.error()))) {
+    {
+      std::lock_guard lock(mutex_);
+      if (truncating_ || renamed_for_deletion_) out = fail(Errc::kCancelled, "reading a log that is being truncated or deleted");
+      if (layout == layout_version_) break;
+      layout = layout_version_;
+    }
+    out = lookup(segment);
+  }
+  if (!out && is_corruption(out.error()) && segment) report_corruption(*segment, out.error(), layout);
+  return out;
+}
+
+// Logs each corrupt segment only once, because clients retry immediately. Ignores errors that a truncation since
+// `layout` may have caused.
+void Log::report_corruption(Segment& segment, const Error& error, uint64_t layout) {
+  {
+    std::lock_guard lock(mutex_);
+    if (truncating_ || renamed_for_deletion_ || layout != layout_version_ || std::ranges::count(corruption_reported_, segment.base()) > 0) return;
+    corruption_reported_.push_back(segment.base());
+  }
+  const std::string file = segment.file().current_path();
+  logger().error(
+      "{} is corrupt: {} at {}. Run `kz dump-log --files {}` to see the intact batches. If another replica is in sync, "
+      "stop this broker and remove {} to replicate it again. Otherwise use `kz delete-records` to skip the corruption",
+      file, error.what, error.detail, file, parent_directory(file));
+}
+
+namespace {
+
+using Segments = std::vector<std::shared_ptr<Segment>>;
+
+std::vector<AbortedEntry> aborted_in(const Segments& segments, Offset from, Offset upper_bound) {
+  std::vector<AbortedEntry> found;
+  for (const auto& segment : segments)
+    if (segment->txn_index().collect(from, upper_bound, found)) break;
+  return found;
+}
+
+std::vector<AbortedTxn> to_aborted_txns(const std::vector<AbortedEntry>& entries) {
+  std::vector<AbortedTxn> out;
+  out.reserve(entries.size());
+  for (const auto& e : entries) out.push_back({e.producer_id, e.first_offset});
+  return out;
+}
+
+// A fetch response keeps its files open until it is sent. When file descriptors are scarce, only the first partition
+// with data gets one; the other partitions are served by later fetches.
+bool holds_scarce_descriptor(Chain& records) {
+  return std::ranges::any_of(records.pieces(), [](const Chain::Piece& piece) {
+    const auto* file = std::get_if<FileSlice>(&piece);
+    return file != nullptr && descriptors().scarce(file->fd);
+  });
+}
+
+}  // namespace
+
+Result<LogReadInfo> Log::read(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) {
+  return retry_if_segments_changed([&](auto& in) { return read_from(from, max_bytes, upper_bound, at_least_one, in, nullptr); });
+}
+
+Result<LogReadInfo> Log::read_committed(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) {
+  Segments segments;
+  const auto lookup = [&](auto& in) { return read_from(from, max_bytes, upper_bound, at_least_one, in, &segments); };
+  KZ_TRY(LogReadInfo out, retry_if_segments_changed(lookup));
+  if (out.records.empty()) return out;
+  const Offset end = out.end_offset >= 0 ? std::min(out.end_offset, upper_bound) : upper_bound;
+  out.aborted = to_aborted_txns(aborted_in(segments, from, end));
+  return out;
+}
+
+Result<LogReadInfo> Log::read_from(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one,
+                                   std::shared_ptr<Segment>& segment, Segments* remaining_segments) {
+  LogReadInfo out;
+  const uint64_t layout = layout_version_;
+  for (Offset seek = from;;) {
+    std::optional<int64_t> start;
+    std::optional<int64_t> limit;
+    bool last = false;
+    Offset next_base = INT64_MAX;
+    Offset upper = upper_bound;
+    int64_t size = 0;
+    {
+      std::lock_guard lock(mutex_);
+      if (offline()) return fail(Errc::kIo, "log directory is offline");
+      if (from < log_start_ || from > log_end_) return fail(Errc::kOutOfRange, "fetch offset", from);
+      out.next_offset = log_end_;
+      upper = std::min<Offset>(upper, log_end_);
+      if (from >= upper) return out;
+      auto it = segments_.upper_bound(seek);
+      if (it == segments_.begin()) return fail(Errc::kOutOfRange, "fetch offset", from);
+      if (it != segments_.end()) next_base = it->first;
+      last = it == segments_.end();
+      segment = std::prev(it)->second;
+      if (remaining_segments != nullptr) {
+        *remaining_segments = {segment};
+        for (auto later = it; later != segments_.end(); ++later) remaining_segments->push_back(later->second);
+      }
+      // Bytes after active_size_ are still being written and are not below the log end offset yet.
+      size = last ? active_size_ : segment->size();
+      if (upper >= next_base || upper == log_end_)
+        limit = size;
+      else
+        limit = hints_.find(upper, segment->base());
+      start = spot(seek, segment->base());
+    }
+    if (!limit) {
+      KZ_TRY(const auto bound, segment->find(upper, size));
+      limit = bound ? bound->position : size;
+    }
+    int64_t first_size = -1;
+    if (!start) {
+      int64_t valid_end = *limit;
+      KZ_TRY(const auto first, segment->find(seek, *limit, &valid_end));
+      // As in Kafka, the read continues with the next segment.
+      if (valid_end < *limit) report_corruption(*segment, {Errc::kTruncated, "incomplete batch", valid_end}, layout);
+      if (first) {
+        start = first->position;
+        first_size = first->size;
+      }
+    }
+    if (!start || *start >= *limit) {
+      if (last || next_base >= upper) return out;
+      seek = next_base;
+      continue;
+    }
+    OffsetPosition end{upper >= next_base ? next_base : upper, *limit};
+    if (*limit - *start > max_bytes) {
+      KZ_TRY(end, segment->last_boundary(*start, *start + std::max<int64_t>(max_bytes, 0)));
+      if (end.position == *start) {
+        if (!at_least_one) return out;
+        if (first_size < 0) {
+          HeaderScan scan(segment->file(), *start, *limit);
+          KZ_TRY(const auto first, scan.next());
+          if (!first) return fail(Errc::kCorrupt, "batch header", *start);
+          first_size = first->size;
+        }
+        end = {-1, *start + first_size};
+      }
+    }
+    KZ_TRY(Chain records, segment->slice(*start, end.position - *start));
+    if (!at_least_one && holds_scarce_descriptor(records)) {
+      segment->file().close();  // the number of the next file descriptor shows whether they are still scarce
+      return out;
+    }
+    out.records = std::move(records);
+    out.end_offset = end.offset >= 0 ? end.offset : std::min(next_base, upper);
+    if (end.offset >= 0 && end.offset < next_base) {
+      std::lock_guard lock(mutex_);
+      if (layout == layout_version_) hints_.add({end.offset, segment->base(), end.position});
+    }
+    return out;
+  }
+}
+
+Result<TimestampOffset> Log::find_by_timestamp(int64_t timestamp) {
+  return retry_if_segments_changed([&](auto& in) { return search_timestamp(timestamp, in); });
+}
+
+Result<TimestampOffset> Log::search_timestamp(int64_t timestamp, std::shared_ptr<Segment>& in) {
+  if (offline()) return fail(Errc::kIo, "log directory is offline");
+  const auto segments = segment_list();
+  for (const auto& segment : segments) {
+    const int64_t largest = segment->largest_timestamp();
+    if (largest < timestamp) continue;
+    in = segment;
+    KZ_TRY(const auto found, segment->find_by_timestamp(timestamp, log_start_offset(), segment->size()));
+    // As in Kafka, search only the first segment whose largest timestamp reaches the target. Continue only if that
+    // timestamp is unknown (INT64_MAX).
+    if (found || largest != INT64_MAX) return found.value_or(TimestampOffset{});
+  }
+  return TimestampOffset{};
+}
+
+Result<TimestampOffset> Log::find_max_timestamp() {
+  return retry_if_segments_changed([&](std::shared_ptr<Segment>& in) -> Result<TimestampOffset> {
+    if (offline()) return fail(Errc::kIo, "log directory is offline");
+    TimestampOffset best;
+    for (const auto& segment : segment_list()) {
+      const TimeEntry t = segment->max_timestamp();
+      if (t.timestamp <= best.timestamp) continue;
+      best = {t.timestamp, t.offset, -1};
+      in = segment;
+    }
+    if (best.timestamp < 0) return best;
+    // The time index identifies only the batch: its offset is often that of the batch's last record (KAFKA-16310).
+    KZ_TRY(const auto record, in->find_by_timestamp(best.timestamp, in->base(), in->size()));
+    if (record) return *record;
+    best.leader_epoch = epoch_for_offset(best.offset);
+    return best;
+  });
+}
+
+std::vector<SegmentTime> Log::segment_times() const {
+  const Offset start = log_start_offset();
+  std::vector<SegmentTime> out;
+  for (const auto& segment : segment_list()) out.push_back({std::max(segment->base(), start), segment->modified_ms()});
+  return out;
+}
+
+std::vector<AbortedEntry> Log::aborted_entries(Offset from, Offset upper_bound) const {
+  Segments segments;
+  {
+    std::lock_guard lock(mutex_);
+    auto it = segments_.upper_bound(from);
+    if (it != segments_.begin()) --it;
+    for (; it != segments_.end(); ++it) segments.push_back(it->second);
+  }
+  return aborted_in(segments, from, upper_bound);
+}
+
+std::vector<AbortedTxn> Log::aborted_transactions(Offset from, Offset upper_bound) {
+  return to_aborted_txns(aborted_entries(from, upper_bound));
+}
+
+// ---- Retention, DeleteRecords and truncation ----
+// Source: UnifiedLog.truncateTo, deleteOldSegments, maybeIncrementLogStartOffset @ 3.4.0.
+
+Status Log::delete_segments(const std::vector<Offset>& bases, const char* reason) {
+  for (const Offset base : bases) {
+    std::shared_ptr<Segment> segment;
+    {
+      std::lock_guard lock(mutex_);
+      segment = std::move(segments_.extract(base).mapped());
+      layout_changed();
+    }
+    KZ_CHECK(delete_segment(std::move(segment), reason));
+  }
+  return {};
+}
+
+// Renames the files now and removes them after file.delete.delay.ms, so that reads in progress can finish.
+Status Log::delete_segment(std::shared_ptr<Segment> segment, const char* reason) {
+  int64_t delay_ms = 0;
+  {
+    std::lock_guard lock(mutex_);
+    delay_ms = config_->file_delete_delay_ms;
+    directory_dirty_ = true;
+  }
+  logger().info("Deleting segment at base offset {} ({} bytes) due to {}", segment->base(), segment->size(), reason);
+  KZ_CHECK(segment->change_suffix(std::string(kDeletedSuffix)));
+  KZ_CHECK(remove_snapshot(fs_, dir(), segment->base()));
+  remove_later(std::move(segment), delay_ms);
+  return {};
+}
+
+void Log::remove_later(std::shared_ptr<Segment> segment, int64_t delay_ms) {
+  auto remove = [segment = std::move(segment), logger = logger()] {
+    if (auto ok = segment->remove_files(); !ok)
+      logger.warn("Cannot remove a deleted segment at base offset {}: {}", segment->base(), ok.error().what);
+  };
+  if (env().later)
+    env().later(delay_ms, std::move(remove));
+  else
+    remove();
+}
+
+Status Log::raise_log_start(Offset offset) {
+  std::lock_guard lock(mutex_);
+  if (offset > high_watermark_) return fail(Errc::kOutOfRange, "log start above the high watermark", offset);
+  if (offset <= log_start_) return {};
+  log_start_.store(offset, std::memory_order_release);
+  if (recovery_point_ < offset) recovery_point_ = offset;
+  if (epochs_.truncate_from_start(offset)) epochs_dirty_ = true;
+  producers_.on_log_start(offset);
+  publish_stable_offset();
+  logger().info("Incremented log start offset to {}", offset);
+  return {};
+}
+
+Status Log::set_log_start_offset(Offset offset) {
+  if (offline()) return fail(Errc::kIo, "log directory is offline");
+  return raise_log_start(offset);
+}
+
+void Log::delete_old_segments(Now now, std::move_only_function<void(Result<int>)> done) {
+  enqueue(change([this, now] { return delete_by_retention(now); }, std::move(done), true));
+}
+
+Result<int> Log::delete_by_retention(Now now) {
+  if (is_closed_or_offline()) return 0;
+  review_set_aside(now);
+  const LogConfig config = this->config();
+  struct Item {
+    Offset base;
+    Offset next;  // base offset of the next segment, or the log end offset
+    std::shared_ptr<Segment> segment;
+    bool active;
+  };
+  std::vector<Item> items;
+  int64_t total = 0;
+  const Offset high = high_watermark();
+  for (const auto& segment : segment_list()) {
+    if (!items.empty()) {
+      items.back().next = segment->base();
+      items.back().active = false;
+    }
+    items.push_back({segment->base(), log_end_offset(), segment, true});
+    total += segment->size();
+  }
+  size_t deleted = 0;
+  // Deletes the oldest segments while `expired` returns true. Stops at the high watermark or at an empty active
+  // segment.
+  const auto delete_while = [&](const char* reason, auto&& expired) -> Status {
+    std::vector<Offset> bases;
+    while (deleted < items.size() && high >= items[deleted].next &&
+           !(items[deleted].active && items[deleted].segment->size() == 0) && expired(items[deleted])) {
+      // The log must always have a segment, so roll before deleting the active one.
+      if (items[deleted].active) KZ_CHECK(roll(log_end_offset(), now.wall_ms));
+      bases.push_back(items[deleted].base);
+      total -= items[deleted].segment->size();
+      ++deleted;
+    }
+    if (bases.empty()) return {};
+    KZ_CHECK(delete_segments(bases, reason));
+    return raise_log_start(first_segment_base());
+  };
+  Status ok = delete_while("log start offset breach", [&](const Item& i) { return !i.active && i.next <= log_start_offset(); });
+  if (ok && config.del && config.retention_bytes >= 0) {
+    int64_t over = total - config.retention_bytes;
+    ok = delete_while("retention size breach", [&](const Item& i) {
+      if (over - i.segment->size() < 0) return false;
+      over -= i.segment->size();
+      return true;
+    });
+  }
+  if (ok && config.del && config.retention_ms >= 0)
+    ok = delete_while("retention time breach",
+              [&](const Item& i) { return now.wall_ms - i.segment->largest_timestamp() > config.retention_ms; });
+  if (!ok) {
+    handle_storage_error(ok.error(), "deleting segments");
+    return std::unexpected(ok.error());
+  }
+  return static_cast<int>(deleted);
+}
+
+void Log::truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) {
+  const auto work = [this, offset, epoch]() -> Status {
+    KZ_CHECK(check_truncation(offset, epoch));
+    // A future replica (no epoch) needs no backup, because the current replica still has the records.
+    const bool committed = std::max(offset, log_start_offset()) < high_watermark();
+    if (committed && epoch >= 0 && !config().unclean_leader_election) KZ_CHECK(set_aside_from(offset));
+    return offset < first_segment_base() ? truncate_fully(offset) : truncate(offset);
+  };
+  enqueue(change(work, std::move(done), true));
+}
+
+Status Log::set_aside_from(Offset offset) {
+  const auto segments = segment_list();
+  auto first = std::ranges::upper_bound(segments, offset, {}, &Segment::base);
+  if (first != segments.begin()) --first;
+  KZ_TRY(const std::string path, set_aside_segments(fs_, dir(), {first, segments.end()}, offset, log_end_offset()));
+  logger().error(
+      "Possible data loss: the leader does not have offsets {} to {}, which were committed (the leader lost part of "
+      "its log, or was elected uncleanly). This replica's copy is saved in {}. Read it with `kz dump-log "
+      "--print-data-log --files`, produce what you need again, then delete that directory",
+      offset, high_watermark() - 1, path);
+  std::lock_guard lock(mutex_);
+  ++set_aside_.truncations;
+  return {};
+}
+
+Result<std::string> Log::set_aside_stale_log(const std::string& path, kafka::Uuid stale_id) {
+  const std::string target = fmt::format("{}/{}{}", dir(), kSetAsideTopicPrefix, stale_id.to_string());
+  KZ_CHECK(fs_.rename(path, target));
+  std::lock_guard lock(mutex_);
+  ++set_aside_.topics;
+  directory_dirty_ = true;
+  return target;
+}
+
+bool Log::has_set_aside_records() const {
+  std::lock_guard lock(mutex_);
+  return set_aside_.truncations > 0;
+}
+
+// Applies retention to set-aside data, recounts it in case the operator deleted some, and warns about the rest.
+void Log::review_set_aside(Now now) {
+  {
+    std::lock_guard lock(mutex_);
+    if (set_aside_.truncations + set_aside_.topics == 0) return;
+  }
+  const LogConfig config = this->config();
+  std::optional<int64_t> expire_before_ms;
+  if (config.del && config.retention_ms >= 0) expire_before_ms = now.wall_ms - config.retention_ms;
+  const auto left = expire_set_aside(fs_, dir(), expire_before_ms);
+  if (!left) return logger().warn("Cannot check the set-aside data in {}: {}", dir(), error_text(left.error()));
+  if (left->truncations > 0) {
+    logger().warn("Committed records that the leader lost are saved in {}/{}*: recover what you need, then delete them",
+                  dir(), kSetAsideOffsetsPrefix);
+  }
+  std::lock_guard lock(mutex_);
+  set_aside_ = *left;
+}
+
+void Log::truncate_fully_and_start_at(Offset offset, LeaderEpoch epoch, ChangeDone done) {
+  const auto work = [this, offset, epoch]() -> Status {
+    KZ_CHECK(check_truncation(offset, epoch));
+    return truncate_fully(offset);
+  };
+  enqueue(change(work, std::move(done), true));
+}
+
+Status Log::check_truncation(Offset offset, LeaderEpoch epoch) const {
+  if (offset < 0) return fail(Errc::kInvalidArgument, "truncation offset", offset);
+  std::lock_guard lock(mutex_);
+  if (offline()) return fail(Errc::kIo, "log directory is offline");
+  return check_writable(epoch, false) ? fail(Errc::kCancelled, "truncation for an old leader epoch", epoch) : Status{};
+}
+
+// If this fails for lack of resources, the next flush syncs the directory, because it is marked dirty.
+Status Log::sync_directory_entries() {
+  auto ok = fs_.sync_directory(dir());
+  return ok || is_resource_exhausted(ok.error()) ? Status{} : ok;
+}
+
+// Runs the destructive part of a truncation. A partly truncated log can be neither served nor retried, so any error
+// becomes kIo, which takes the directory offline until recovery. On success, call finish_truncation().
+Status Log::run_irreversibly(const std::function<Status()>& truncate_files) {
+  {
+    std::lock_guard lock(mutex_);
+    truncating_ = true;
+  }
+  const Status done = truncate_files();
+  return done ? done : fail(Errc::kIo, done.error().what, done.error().detail);
+}
+
+// The truncation must be durable before new records are appended. Otherwise a power failure could restore the old
+// records, and the epoch checkpoint would attribute them to the new epoch.
+// Steps that may run out of file descriptors come first, while the log is intact and the caller can retry. Segments,
+// offsets and producer state change atomically at the end, because readers and the cleaner run concurrently.
+Status Log::truncate(Offset offset) {
+  std::lock_guard no_flush(flush_mutex_);
+  if (offset >= log_end_) {
+    std::lock_guard lock(mutex_);
+    if (epochs_.truncate_from_end(log_end_)) epochs_dirty_ = true;
+    return {};
+  }
+  logger().info("Truncating to offset {}", offset);
+  const auto segments = segment_list();
+  const std::span later(std::ranges::upper_bound(segments, offset, {}, &Segment::base), segments.end());
+  Segment& target = *segments[segments.size() - later.size() - 1];
+  const auto truncate_files = [&]() -> Status {
+    // Delete from the end, so that a crash cannot leave a gap.
+    for (const auto& segment : std::views::reverse(later)) KZ_CHECK(delete_segment(segment, "truncation"));
+    if (!later.empty()) KZ_CHECK(sync_directory_entries());
+    return target.truncate_to(offset, 0);
+  };
+  const auto work = [&]() -> Status {
+    KZ_CHECK(before_truncation(offset));
+    KZ_TRY(auto producers, producers_before(offset));
+    KZ_TRY(const Segment::PinnedFiles pinned, target.pin_files());
+    KZ_CHECK(run_irreversibly(truncate_files));
+    {
+      std::lock_guard lock(mutex_);
+      segments_.erase(segments_.upper_bound(offset), segments_.end());
+      producers.set_expiration(producers_.expiration_ms());
+      producers_ = std::move(producers);
+      if (epochs_.truncate_from_end(offset)) epochs_dirty_ = true;
+      finish_truncation(offset);  // as in Kafka, even if `offset` is in a gap between batches
+    }
+    return target.sync();
+  };
+  auto ok = work();
+  if (!ok) handle_storage_error(ok.error(), "truncating log");
+  return ok;
+}
+
+// Deletes all records and restarts the log at `offset`. Orders its steps like truncate().
+Status Log::truncate_fully(Offset offset) {
+  std::lock_guard no_flush(flush_mutex_);
+  logger().info("Truncating the whole log and restarting at offset {}", offset);
+  const std::string directory = dir();
+  const auto segments = segment_list();
+  const auto same = std::ranges::find(segments, offset, &Segment::base);
+  std::shared_ptr<Segment> remaining = same == segments.end() ? nullptr : *same;
+  const auto truncate_files = [&](const std::vector<Offset>& snapshots) -> Status {
+    KZ_CHECK(remaining->truncate_to(offset, 0));
+    for (const auto& segment : segments)
+      if (segment != remaining) KZ_CHECK(delete_segment(segment, "truncation of the whole log"));
+    for (const Offset s : snapshots) KZ_CHECK(remove_snapshot(fs_, directory, s));
+    KZ_CHECK(remaining->sync());
+    return sync_directory_entries();
+  };
+  const auto work = [&]() -> Status {
+    KZ_CHECK(before_truncation(0));
+    KZ_TRY(const auto snapshots, list_snapshots(fs_, directory));
+    KZ_TRY(const Segment::PinnedFiles pinned, remaining ? remaining->pin_files() : Segment::PinnedFiles());
+    if (!remaining) {
+      KZ_TRY(remaining, Segment::create(fs_, directory, offset, 0, preallocation_of(config())));
+    }
+    KZ_CHECK(run_irreversibly([&] { return truncate_files(snapshots); }));
+    std::lock_guard lock(mutex_);
+    segments_ = {{offset, remaining}};
+    producers_.clear(offset);
+    last_snapshot_offset_ = 0;
+    if (epochs_.clear()) epochs_dirty_ = true;
+    finish_truncation(offset);
+    log_start_.store(offset, std::memory_order_release);
+    high_watermark_.store(offset, std::memory_order_release);
+    recovery_point_ = offset;
+    return {};
+  };
+  auto ok = work();
+  if (!ok) handle_storage_error(ok.error(), "truncating log");
+  return ok;
+}
+
+void Log::finish_truncation(Offset offset) {
+  ++truncation_count_;  // a cleaning pass may have begun since before_truncation()
+  truncating_ = false;
+  layout_changed();
+  active_size_ = active()->size();
+  log_end_.store(offset, std::memory_order_release);
+  log_start_.store(std::min<Offset>(log_start_, offset), std::memory_order_release);
+  high_watermark_.store(std::min<Offset>(high_watermark_, offset), std::memory_order_release);
+  checkpointed_ = std::max(checkpointed_, recovery_point_);
+  recovery_point_ = std::min(recovery_point_, offset);
+  // Replay marks every completed transaction as unreplicated, and the high watermark may not advance again to fix that.
+  producers_.on_high_watermark(high_watermark_);
+  publish_stable_offset();
+}
+
+Result<log_state::ProducerStateTable> Log::producers_before(Offset end) {
+  std::lock_guard lock(mutex_);
+  const Offset start = std::min<Offset>(log_start_, end);
+  log_state::ProducerStateTable table(producers_.expiration_ms());
+  last_snapshot_offset_ = 0;  // later snapshots are deleted even if the rebuild fails
+  KZ_TRY(const Offset used, rebuild_producers(fs_, dir_, segments_, start, end, INT64_MIN, table));
+  if (used > start) last_snapshot_offset_ = used;
+  return table;
+}
+
+// ---- Log cleaner support ----
+// Source: LocalLog.replaceSegments, LogLoader.removeTempFilesAndCollectSwapFiles @ 3.4.0. A segment swap uses the same
+// file names as Kafka, so either implementation can recover from a crash at any step (see recovery.cc):
+// 1. The new segment is written as .cleaned. Startup deletes it, along with any partly renamed .swap files.
+// 2. It is renamed to .swap. Startup uses it to replace the segments in its offset range.
+// 3. The old segments are renamed to .deleted, and removed after file.delete.delay.ms or at startup.
+// 4. The .swap suffix is removed.
+
+bool Log::compacted() const {
+  std::lock_guard lock(mutex_);
+  return config_->compact;
+}
+
+std::optional<log_state::CleanableLog> Log::cleanable(Offset cleaned_to) const {
+  log_state::CleanableLog out;
+  std::vector<std::shared_ptr<Segment>> segments;
+  {
+    std::lock_guard lock(mutex_);
+    if (!config_->compact || offline() || closed_) return std::nullopt;
+    segments.reserve(segments_.size());
+    for (const auto& [base, segment] : segments_) segments.push_back(segment);
+    out.min_lag_ms = config_->min_compaction_lag_ms;
+    out.max_lag_ms = config_->max_compaction_lag_ms;
+    out.min_dirty_ratio = config_->min_cleanable_dirty_ratio;
+    out.log_start = log_start_;
+    out.log_end = log_end_;
+  }
+  out.last_stable = last_stable_offset();
+  out.segments.reserve(segments.size());
+  for (size_t i = 0; i < segments.size(); ++i) {
+    Segment& segment = *segments[i];
+    const bool dirty = i + 1 < segments.size() && segments[i + 1]->base() > cleaned_to;
+    log_state::SegmentSummary summary{.base = segment.base(), .bytes = segment.size()};
+    if (dirty && out.min_lag_ms > 0) summary.largest_timestamp = segment.largest_timestamp();
+    if (dirty && out.max_lag_ms != INT64_MAX) {
+      HeaderScan headers(segment.file(), 0, segment.size());
+      const auto first = headers.next();
+      if (first && *first) summary.first_timestamp = (*first)->max_timestamp;
+    }
+    out.segments.push_back(summary);
+  }
+  return out;
+}
+
+Log::View Log::view() const {
+  std::lock_guard lock(mutex_);
+  View out{{}, truncation_count_};
+  for (const auto& [base, segment] : segments_) out.segments.push_back(segment);
+  return out;
+}
+
+bool Log::truncated_since(const View& view) const {
+  std::lock_guard lock(mutex_);
+  return truncating_ || truncation_count_ != view.truncation_count;
+}
+
+bool Log::has_segment(const Segment& segment) const {
+  std::lock_guard lock(mutex_);
+  const auto it = segments_.find(segment.base());
+  return it != segments_.end() && it->second.get() == &segment;
+}
+
+log_state::LastRecords Log::last_records() const {
+  std::lock_guard lock(mutex_);
+  return producers_.last_records();
+}
+
+// Increments the counter before and after the callback. This invalidates both the cleaning passes in progress and those
+// that read the cleaner checkpoint while it is being lowered.
+Status Log::before_truncation(Offset offset) {
+  const auto increment = [this] {
+    std::lock_guard lock(mutex_);
+    ++truncation_count_;
+  };
+  increment();
+  const Status notified = env().before_truncation ? env().before_truncation(dir(), tp_, offset) : Status{};
+  increment();
+  return notified;
+}
+
+void Log::replace_segments(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned, uint64_t truncation_count,
+                           ChangeDone done) {
+  auto work = [this, old = std::move(old), cleaned = std::move(cleaned), truncation_count] { return swap_in(old, cleaned, truncation_count); };
+  enqueue(change(std::move(work), std::move(done), true));
+}
+
+Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std::shared_ptr<Segment>& cleaned,
+                    uint64_t truncation_count) {
+  KZ_ASSERT(!old.empty() && old.front()->base() == cleaned->base());
+  std::string directory;
+  int64_t delay_ms = 0;
+  const bool unchanged = [&] {
+    std::lock_guard lock(mutex_);
+    directory = dir_;
+    delay_ms = config_->file_delete_delay_ms;
+    if (offline() || closed_ || truncation_count != truncation_count_) return false;
+    auto it = segments_.find(old.front()->base());
+    for (const auto& segment : old) {
+      if (it == segments_.end() || it->second != segment) return false;
+      ++it;
+    }
+    return it != segments_.end();  // the active segment is never replaced
+  }();
+  // The .swap name must be durable before other renames, because a file system may persist renames out of order.
+  Status ready =
+      unchanged ? cleaned->change_suffix(std::string(kSwapSuffix)) : fail(Errc::kCancelled, "segments to clean");
+  if (ready) ready = fs_.sync_directory(directory);
+  if (!ready) {
+    // A leftover .swap file would overwrite later changes to the log at the next startup.
+    const Status removed = cleaned->remove_files();
+    if (ready.error().code != Errc::kCancelled) handle_storage_error(ready.error(), "replacing cleaned segments");
+    if (!removed && !is_closed_or_offline()) handle_storage_error(removed.error(), "removing a cleaned segment");
+    return ready;
+  }
+  {
+    std::lock_guard lock(mutex_);
+    for (const auto& segment : old) segments_.erase(segment->base());
+    segments_.emplace(cleaned->base(), cleaned);
+    layout_changed();
+    directory_dirty_ = true;
+  }
+  const auto rename = [&]() -> Status {
+    for (const auto& segment : old) {
+      KZ_CHECK(segment->change_suffix(std::string(kDeletedSuffix)));
+      if (segment != old.front()) KZ_CHECK(remove_snapshot(fs_, directory, segment->base()));
+    }
+    return cleaned->change_suffix({});
+  };
+  if (auto ok = rename(); !ok) {
+    handle_storage_error(ok.error(), "replacing cleaned segments");
+    return ok;
+  }
+  for (const auto& segment : old) remove_later(segment, delay_ms);
+  return {};
+}
+
+// ---- Moving to another log directory (KIP-113) ----
+// Source: LogManager.replaceCurrentWithFutureLog, Partition.maybeReplaceCurrentWithFutureReplica @ 3.4.0. The Log
+// object stays the same, so references to it remain valid; only its files are exchanged.
+
+void Log::replace_with_future(std::shared_ptr<Log> copy, int64_t rest_max_bytes, Now now, PromoteFuture promote,
+                         std::move_only_function<void(Result<bool>)> done) {
+  auto work = [this, copy = std::move(copy), rest_max_bytes, now, promote = std::move(promote)] {
+    return swap_files_with(*copy, rest_max_bytes, now, promote);
+  };
+  enqueue(change(std::move(work), std::move(done), true));
+}
+
+Result<bool> Log::swap_files_with(Log& copy, int64_t rest_max_bytes, Now now, const PromoteFuture& promote) {
+  std::lock_guard no_job(copy.job_mutex_);
+  if (is_closed_or_offline() || copy.is_closed_or_offline()) return fail(Errc::kCancelled, "the log was closed during the move");
+  KZ_TRY(const bool complete, catch_up_future(copy, rest_max_bytes, now));
+  if (!complete) return false;
+  // Retention may have advanced the copy's log start offset. This fails only if this log was truncated since.
+  if (!raise_log_start(copy.log_start_offset())) return false;
+  // Records that were durable on the old disk must be durable on the new one.
+  KZ_CHECK(copy.flush_to(copy.log_end_offset(), false));
+  // The cleaner checkpoint of the old files does not apply to the copy.
+  KZ_CHECK(before_truncation(0));
+  {
+    std::scoped_lock no_flush(flush_mutex_, copy.flush_mutex_);
+    std::scoped_lock no_epochs(epochs_file_mutex_, copy.epochs_file_mutex_);
+    KZ_TRY(const std::string dir, promote());
+    std::scoped_lock lock(mutex_, copy.mutex_);
+    copy.dir_ = std::exchange(dir_, dir);
+    segments_.swap(copy.segments_);
+    for (const auto& [base, segment] : segments_) segment->on_renamed(dir);
+    const LogDir& from = *log_dir_.load();
+    set_log_dir(*copy.log_dir_.load());
+    copy.set_log_dir(from);
+    std::swap(recovery_point_, copy.recovery_point_);
+    std::swap(checkpointed_, copy.checkpointed_);
+    last_snapshot_offset_ = copy.last_snapshot_offset_;
+    active_size_ = active()->size();
+    ++truncation_count_;  // a cleaning pass may have begun since before_truncation()
+    layout_changed();
+    epochs_dirty_ = true;
+    directory_dirty_ = true;
+    parent_dirty_ = false;
+    copy.closed_ = copy.renamed_for_deletion_ = true;
+    KZ_ASSERT(segments_.begin()->first <= log_start_ && recovery_point_ <= log_end_);
+  }
+  // The copy's snapshots lack the producers whose records were deleted before they could be copied.
+  if (!producers().empty()) snapshot_producers_async(log_end_);
+  return true;
+}
+
+// Appends the remaining records to the copy while other writes are blocked. Otherwise the copy of a busy log might
+// never catch up.
+Result<bool> Log::catch_up_future(Log& copy, int64_t max_bytes, Now now) {
+  for (;;) {
+    const Offset have = copy.log_end_offset();
+    if (log_state::find_divergence(*this, copy) != have || have < log_start_offset()) return false;
+    if (have == log_end_offset()) return true;
+    KZ_TRY(const LogReadInfo rest, read(have, max_bytes, INT64_MAX, true));
+    if (rest.records.empty()) return true;  // only an offset gap remains
+    if (static_cast<int64_t>(rest.records.size()) > max_bytes) return false;
+    KZ_TRY(const Slice bytes, read_chain(rest.records));
+    if (const auto written = copy.write_fetched(bytes, -1, now); !written)
+      return fail(Errc::kIo, "failed to append to the future replica");
+    max_bytes -= static_cast<int64_t>(bytes.size());
+  }
+}
+
+void Log::set_log_dir(const LogDir& target) {
+  for (const LogDir& known : log_dirs_) {
+    if (known.env == target.env) return log_dir_.store(&known, std::memory_order_release);
+  }
+  log_dir_.store(&log_dirs_.emplace_back(target), std::memory_order_release);
 }
 
 }  // namespace kz::storage

@@ -1,7 +1,12 @@
 #include "storage/kafka/recovery.h"
 
+#include <algorithm>
+#include <set>
+
 #include "core/base/corruption.h"
 #include "core/base/error_text.h"
+#include "storage/kafka/names.h"
+#include "storage/kafka/partition_metadata.h"
 #include "storage/kafka/producer_snapshot.h"
 
 namespace kz::storage {
@@ -92,6 +97,338 @@ Result<LogState> create_log(FileSystem& fs, const std::string& dir, const TopicP
   out.producers = log_state::ProducerStateTable(producer_expiration_ms);
   out.created = true;
   return out;
+}
+
+// load_log() removes the files of interrupted operations, reads the metadata files, opens and recovers the segments,
+// finds the log end offset, and rebuilds the producer state.
+
+namespace {
+
+Status remove_if_exists(FileSystem& fs, const std::string& path) {
+  auto ok = fs.remove(path);
+  return !ok && ok.error().code == Errc::kNotFound ? Status{} : ok;
+}
+
+// A full disk must not prevent a log from loading.
+Status sync_if_possible(FileSystem& fs, const std::string& dir) {
+  const Status synced = fs.sync_directory(dir);
+  return synced || is_resource_exhausted(synced.error()) ? Status{} : synced;
+}
+
+// Removes deleted files, and completes or rolls back an interrupted segment swap. Returns the remaining file names.
+Result<std::set<std::string>> remove_temporary_files(FileSystem& fs, const std::string& dir) {
+  KZ_TRY(const auto listed, fs.list(dir));
+  std::set<std::string> names(listed.begin(), listed.end());
+  const auto drop = [&](const std::string& name) -> Status {
+    names.erase(name);
+    return remove_if_exists(fs, dir + "/" + name);
+  };
+  // A .swap file causes segments to be deleted, so its name must be durable first. A killed process may not have synced
+  // the directory.
+  if (std::ranges::any_of(listed, [](const auto& name) { return name.ends_with(kSwapSuffix); }))
+    KZ_CHECK(sync_if_possible(fs, dir));
+  Offset min_cleaned = INT64_MAX;
+  for (const auto& name : listed)
+    if (name.ends_with(kCleanedSuffix)) min_cleaned = std::min(min_cleaned, offset_of_file(name).value_or(INT64_MAX));
+  for (const auto& name : listed) {
+    const bool incomplete_swap = name.ends_with(kSwapSuffix) && offset_of_file(name).value_or(0) >= min_cleaned;
+    if (name.ends_with(kDeletedSuffix) || name.ends_with(".tmp") || incomplete_swap) KZ_CHECK(drop(name));
+  }
+  // Remove .cleaned files last: after another crash, they show that the .swap files are incomplete.
+  for (const auto& name : listed)
+    if (name.ends_with(kCleanedSuffix)) KZ_CHECK(drop(name));
+  // The remaining .swap files are complete. They replace the segments in their offset range.
+  Offset from = INT64_MAX;
+  Offset to = INT64_MIN;
+  const std::set<std::string> now = names;
+  for (const auto& name : now) {
+    if (!name.ends_with(".log.swap")) continue;
+    KZ_TRY(auto file, fs.open(dir + "/" + name, OpenMode::kRead));
+    KZ_TRY(const int64_t size, file->size());
+    HeaderScan scan(*file, 0, size);
+    const Offset base = offset_of_file(name).value_or(0);
+    from = std::min(from, base);
+    to = std::max(to, base + 1);
+    for (;;) {
+      const auto batch = scan.next();
+      if (!batch && !is_corruption(batch.error())) return std::unexpected(batch.error());
+      if (!batch || !*batch) break;
+      to = std::max(to, (*batch)->last_offset + 1);
+    }
+  }
+  for (const auto& name : now) {
+    const auto offset = offset_of_file(name);
+    // Compaction does not change the producer state, so snapshots stay.
+    if (name.ends_with(kSwapSuffix) || name.ends_with(kSnapshotSuffix)) continue;
+    if (offset && *offset >= from && *offset < to) KZ_CHECK(drop(name));
+  }
+  for (const auto& name : now) {
+    if (!name.ends_with(kSwapSuffix)) continue;
+    const std::string final_name = name.substr(0, name.size() - kSwapSuffix.size());
+    KZ_CHECK(fs.rename(dir + "/" + name, dir + "/" + final_name));
+    names.erase(name);
+    names.insert(final_name);
+  }
+  return names;
+}
+
+Status remove_segment(FileSystem& fs, const std::string& dir, Segment& segment) {
+  KZ_CHECK(segment.remove_files());
+  return remove_snapshot(fs, dir, segment.base());
+}
+
+class LogLoader {
+ public:
+  LogLoader(FileSystem& fs, const std::string& dir, const TopicPartition& tp, const LoadOptions& options)
+      : fs_(fs),
+        dir_(dir),
+        options_(options),
+        start_(options.log_start_checkpoint),
+        recovery_point_(options.recovery_point),
+        clean_(options.clean_shutdown) {
+    out_.dir = dir;
+    out_.tp = tp;
+    out_.producers = log_state::ProducerStateTable(options.producer_expiration_ms);
+  }
+
+  Result<LogState> run() {
+    KZ_TRY(names_, remove_temporary_files(fs_, dir_));
+    // Check this before recovery deletes any snapshots. Only a log that had none may skip the producer replay.
+    had_snapshots_ = std::ranges::any_of(names_, [](const auto& n) { return n.ends_with(kSnapshotSuffix); });
+    for (const std::string& name : names_) out_.set_aside.add(name);
+    KZ_CHECK(read_topic_id());
+    KZ_CHECK(read_epochs());
+    KZ_CHECK(open_segments());
+    KZ_CHECK(recover_segments());
+    KZ_CHECK(drop_gap_at_end());
+    KZ_CHECK(find_end());
+    derive_offsets();
+    KZ_CHECK(load_producers());
+    return std::move(out_);
+  }
+
+ private:
+  Status read_topic_id() {
+    if (!names_.contains(kPartitionMetadataName)) return {};
+    auto id = read_partition_metadata(fs_, dir_);
+    if (id)
+      out_.topic_id = *id;
+    else if (!is_corruption(id.error()))
+      return std::unexpected(id.error());
+    else
+      loader_log().warn("Ignoring {}/{}: {}", dir_, kPartitionMetadataName, id.error().what);
+    return {};
+  }
+
+  Status read_epochs() {
+    if (!names_.contains(kEpochCheckpointName)) return {};
+    KZ_TRY(const std::string text, fs_.read_file(dir_ + "/" + kEpochCheckpointName));
+    if (auto epochs = log_state::EpochCache::parse(text)) {
+      out_.epochs = std::move(*epochs);
+      epochs_on_disk_ = out_.epochs;
+    } else {
+      loader_log().warn("{}/{} is corrupt ({} in line {}); scanning the whole log to rebuild the leader epoch cache", dir_,
+                        kEpochCheckpointName, epochs.error().what, epochs.error().detail);
+      epochs_corrupt_ = true;
+      clean_ = false;
+      recovery_point_ = 0;
+    }
+    return {};
+  }
+
+  // Opens the segments in offset order. A missing or corrupt index is rebuilt later, even below the recovery point.
+  Status open_segments() {
+    for (const auto& name : names_) {
+      const auto base = offset_of_file(name);
+      if (!base) continue;
+      if (name.ends_with(kLogSuffix)) {
+        KZ_CHECK(open_segment(*base));
+      } else if (name.ends_with(kIndexSuffix) || name.ends_with(kTimeIndexSuffix) || name.ends_with(kTxnIndexSuffix)) {
+        if (names_.contains(segment_file_name(*base, kLogSuffix))) continue;
+        loader_log().warn("Found an orphaned index file {}/{}, with no corresponding log file.", dir_, name);
+        KZ_CHECK(remove_if_exists(fs_, dir_ + "/" + name));
+      }
+    }
+    return {};
+  }
+
+  Status open_segment(Offset base) {
+    KZ_TRY(auto segment, Segment::open(fs_, dir_, base));
+    if (auto ok = segment->open_indexes(); !ok) {
+      if (ok.error().code != Errc::kNotFound && !is_corruption(ok.error())) return std::unexpected(ok.error());
+      if (clean_ || base < recovery_point_)
+        loader_log().warn("The index of {} is missing or corrupt ({}); rebuilding it", segment->file().path(),
+                          ok.error().what);
+      corrupt_indexes_.insert(base);
+    }
+    out_.segments.emplace(base, std::move(segment));
+    return {};
+  }
+
+  // Recovers unflushed segments and those with a corrupt index. If an unflushed segment is truncated, all later
+  // segments are deleted.
+  Status recover_segments() {
+    bool producers_ready = false;  // the producer state is at the end of the previous segment
+    for (auto it = out_.segments.begin(); it != out_.segments.end(); ++it) {
+      const bool last = std::next(it) == out_.segments.end();
+      const Offset next_base = last ? INT64_MAX : std::next(it)->first;
+      const bool unflushed = !clean_ && (last || next_base > recovery_point_);
+      if (!unflushed && !corrupt_indexes_.contains(it->first)) {
+        producers_ready = false;
+        continue;
+      }
+      if (unflushed)
+        loader_log().info("Recovering unflushed segment {} of {}", it->first, partition_directory(out_.tp));
+      if (!producers_ready) KZ_CHECK(replay_until(it->first));
+      const auto drop_rest = [&] { return remove_segments_after(it->first); };
+      KZ_TRY(const int64_t truncated_bytes, unflushed
+                                    ? recover_segment(*it->second, options_, out_.epochs, out_.producers, drop_rest)
+                                    : rebuild_flushed_segment(*it->second));
+      producers_ready = true;
+      // A power failure can lose whole batches at the end of a segment and still keep the next segment. Below the
+      // checkpointed recovery point that cannot happen, so a gap there comes from earlier compaction.
+      const bool gap = unflushed && !last && next_base > options_.recovery_point && !options_.config.compact &&
+                        out_.producers.end_offset() < next_base;
+      if (gap) KZ_CHECK(drop_rest());
+      if (gap && truncated_bytes == 0)
+        loader_log().warn("Segment {} of {} ends at offset {}, before the next one begins", it->first,
+                          partition_directory(out_.tp), out_.producers.end_offset());
+      if (truncated_bytes > 0)
+        loader_log().warn("Corruption found in segment {} of {}, truncated to offset {}", it->first,
+                          partition_directory(out_.tp), out_.producers.end_offset());
+    }
+    return {};
+  }
+
+  // Deletes all segments after `base`. This must be durable before the corrupt segment is truncated; otherwise the next
+  // startup would mistake the gap for a result of compaction.
+  Status remove_segments_after(Offset base) {
+    auto it = out_.segments.upper_bound(base);
+    if (it == out_.segments.end()) return {};
+    for (; it != out_.segments.end(); it = out_.segments.erase(it)) {
+      loader_log().warn("Deleting segment {} because an earlier segment was truncated", it->second->file().path());
+      KZ_CHECK(remove_segment(fs_, dir_, *it->second));
+    }
+    return sync_if_possible(fs_, dir_);
+  }
+
+  // Compaction never removes the last record, so a gap followed only by an empty segment means that data was lost.
+  Status drop_gap_at_end() {
+    while (!clean_ && options_.config.compact && out_.segments.size() > 1) {
+      const Segment& last = *out_.segments.rbegin()->second;
+      if (last.size() > 0 || last.base() <= std::max(options_.recovery_point, start_)) break;
+      Segment& before = *std::next(out_.segments.rbegin())->second;
+      KZ_TRY(const Offset end, before.read_next_offset());
+      if (end >= last.base()) break;
+      KZ_CHECK(remove_segments_after(before.base()));
+    }
+    return {};
+  }
+
+  // Rebuilds the indexes of a flushed segment. The next startup would trust half-written indexes and miss aborted
+  // transactions, so the offset index has a temporary name until all indexes are complete.
+  Result<int64_t> rebuild_flushed_segment(Segment& segment) {
+    KZ_CHECK(segment.begin_index_rebuild());
+    KZ_TRY(const int64_t truncated_bytes, recover_segment(segment, options_, out_.epochs, out_.producers));
+    const Status done = segment.finish_index_rebuild();
+    if (!done && !is_resource_exhausted(done.error())) return std::unexpected(done.error());
+    return truncated_bytes;
+  }
+
+  // Rebuilds the producer state as of `end`, which is the base offset of a segment.
+  Status replay_until(Offset end) {
+    KZ_CHECK(rebuild_producers(fs_, dir_, out_.segments, std::max(start_, out_.segments.begin()->first), end,
+                               options_.now_ms, out_.producers));
+    return {};
+  }
+
+  Status find_end() {
+    if (!out_.segments.empty()) {
+      KZ_TRY(out_.log_end_offset, end_of(*out_.segments.rbegin()->second));
+      if (out_.log_end_offset >= start_) return {};
+      loader_log().warn("Deleting all segments of {} because its end {} is smaller than its start {}",
+                        partition_directory(out_.tp), out_.log_end_offset, start_);
+      for (const auto& [base, segment] : out_.segments) KZ_CHECK(remove_segment(fs_, dir_, *segment));
+      out_.segments.clear();
+      out_.epochs.clear();
+    }
+    KZ_TRY(auto segment, Segment::create(fs_, dir_, start_, options_.now_ms, preallocation_of(options_.config)));
+    out_.segments.emplace(start_, std::move(segment));
+    created_segment_ = true;
+    out_.log_end_offset = start_;
+    out_.producers.clear(start_);
+    return {};
+  }
+
+  // Returns the end offset of the last segment. If its tail is corrupt, recovers it even after a clean shutdown.
+  Result<Offset> end_of(Segment& last) {
+    auto end = last.read_next_offset();
+    const bool possible = end && *end >= last.base() && (*end == last.base() || last.fits(*end - 1));
+    if (end ? possible : end.error().code != Errc::kCorrupt) return end;
+    loader_log().warn("The end of {} is corrupt; recovering the segment", last.file().path());
+    clean_ = false;
+    KZ_CHECK(replay_until(last.base()));
+    KZ_CHECK(recover_segment(last, options_, out_.epochs, out_.producers));
+    return last.read_next_offset();
+  }
+
+  // Derives the recovery point and the log start offset, and trims the leader epoch cache to the log's range.
+  void derive_offsets() {
+    out_.checkpointed = options_.recovery_point;
+    out_.recovery_point = clean_ ? out_.log_end_offset : std::min(recovery_point_, out_.log_end_offset);
+    out_.log_start_offset = std::max(start_, out_.segments.begin()->first);
+    out_.epochs.truncate_from_end(out_.log_end_offset);
+    out_.epochs.truncate_from_start(out_.log_start_offset);
+    epochs_on_disk_.truncate_from_end(out_.log_end_offset);  // epochs without records may stay in the file
+    out_.epochs_changed = epochs_corrupt_ || out_.epochs.entries() != epochs_on_disk_.entries();
+    out_.directory_synced = options_.clean_shutdown && clean_ && corrupt_indexes_.empty() && !created_segment_;
+  }
+
+  Status load_producers() {
+    // Delete snapshots that match no segment, except the newest, which a clean shutdown writes at the log end offset.
+    if (had_snapshots_) {
+      KZ_TRY(auto snapshots, list_snapshots(fs_, dir_));
+      for (size_t i = 0; i + 1 < snapshots.size(); ++i)
+        if (!out_.segments.contains(snapshots[i])) KZ_CHECK(remove_snapshot(fs_, dir_, snapshots[i]));
+    }
+    if (!had_snapshots_ && clean_) {
+      // Either no idempotent producer wrote here, or the log predates snapshots. Like Kafka, skip the full scan.
+      out_.producers.clear(out_.log_end_offset);
+      out_.last_snapshot_offset = 0;
+    } else {
+      KZ_TRY(const Offset used, rebuild_producers(fs_, dir_, out_.segments, out_.log_start_offset, out_.log_end_offset,
+                                                  options_.now_ms, out_.producers));
+      out_.last_snapshot_offset = used > out_.log_start_offset ? used : 0;
+    }
+    if (!clean_ && out_.log_end_offset > out_.last_snapshot_offset && !out_.producers.empty()) {
+      if (auto ok = write_snapshot(fs_, dir_, out_.log_end_offset, out_.producers.encode_snapshot(), false); ok)
+        out_.last_snapshot_offset = out_.log_end_offset;
+      else if (!is_resource_exhausted(ok.error()))
+        return std::unexpected(ok.error());
+    }
+    return {};
+  }
+
+  FileSystem& fs_;
+  const std::string& dir_;
+  const LoadOptions& options_;
+  const Offset start_;
+  Offset recovery_point_;
+  bool clean_;  // the files can be trusted without recovery
+  LogState out_;
+  std::set<std::string> names_;  // file names in the directory
+  std::set<Offset> corrupt_indexes_;     // segments without a usable index
+  log_state::EpochCache epochs_on_disk_;
+  bool epochs_corrupt_ = false;
+  bool had_snapshots_ = false;
+  bool created_segment_ = false;  // loading created a new, empty segment
+};
+
+}  // namespace
+
+Result<LogState> load_log(FileSystem& fs, const std::string& dir, const TopicPartition& tp,
+                          const LoadOptions& options) {
+  return LogLoader(fs, dir, tp, options).run();
 }
 
 }  // namespace kz::storage
