@@ -48,8 +48,8 @@ class CachedFile final : public File {
   mutable std::mutex mutex_;  // lock order: before OpenFiles::mutex_
   std::string path_;
   std::shared_ptr<File> file_;
-  std::weak_ptr<File> pinned_;  // same file as file_; outlives eviction while it is pinned
-  size_t slot_ = SIZE_MAX;  // index in OpenFiles::open_, guarded by OpenFiles::mutex_
+  std::weak_ptr<File> pinned_;       // same file as file_; outlives eviction while it is pinned
+  size_t slot_ = SIZE_MAX;           // index in OpenFiles::open_, guarded by OpenFiles::mutex_
   std::atomic<bool> recent_{false};  // CLOCK reference bit
 };
 
@@ -69,7 +69,7 @@ class OpenFiles {
   void opened(CachedFile& file);
   void closed(CachedFile& file);
   void forget(CachedFile& file);  // requires mutex_
-  size_t evict(size_t count);  // requires mutex_
+  size_t evict(size_t count);     // requires mutex_
 
   std::atomic<size_t> limit_{kDefaultLimit};
   mutable std::mutex mutex_;

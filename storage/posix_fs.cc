@@ -329,8 +329,7 @@ class PosixFs final : public FileSystem {
       const int error = errno;
       if (!warned_.exchange(true))
         log::Logger("kafka.utils.CoreUtils")
-            .warn("{}: closing idle files. Raise the open file limit (ulimit -n) to avoid this.",
-                  std::strerror(error));
+            .warn("{}: closing idle files. Raise the open file limit (ulimit -n) to avoid this.", std::strerror(error));
       if (open_files().close_idle(kEvictionBatch) > 0 || file_descriptor_reserve().release_one()) continue;
       const auto now = std::chrono::steady_clock::now();
       if (wait > kWaitMax) no_waits_until_ = now + std::chrono::seconds(1);

@@ -38,7 +38,7 @@ enum class AclOperation : int8_t {
 enum class AclPermission : int8_t { kUnknown = 0, kAny = 1, kDeny = 2, kAllow = 3 };
 
 inline constexpr std::string_view kClusterName = "kafka-cluster";  // the only valid name of a kCluster resource
-inline constexpr std::string_view kAnyResource = "*";  // the literal name that matches every resource
+inline constexpr std::string_view kAnyResource = "*";              // the literal name that matches every resource
 
 // *_name() returns the form "TransactionalId" and *_constant() the form "TRANSACTIONAL_ID". Values out of range are
 // treated as kUnknown.

@@ -86,10 +86,10 @@ enum class ApiKey : int16_t {
 struct ApiInfo {
   int16_t key;
   std::string_view name;
-  int16_t max_version;  // in Kafka 3.4.0
+  int16_t max_version;      // in Kafka 3.4.0
   int16_t max_version_2_7;  // in Kafka 2.7.1; -1 if unsupported
-  int16_t flexible_since;  // first flexible version, or kNeverFlexible
-  bool broker_to_broker;  // sent by brokers; some, such as Fetch, also by clients
+  int16_t flexible_since;   // first flexible version, or kNeverFlexible
+  bool broker_to_broker;    // sent by brokers; some, such as Fetch, also by clients
 };
 
 inline constexpr ApiInfo kApis[] = {

@@ -31,9 +31,9 @@ struct Versions {
   int16_t first = 0;
   int16_t last = kVersionMax;
   int16_t nullable_first = 0;  // applies to std::optional fields, within first..last
-  bool can_skip = false;  // "ignorable": silently omitted in versions that lack it
+  bool can_skip = false;       // "ignorable": silently omitted in versions that lack it
   bool secret = false;         // printed as ***
-  bool records = false;  // holds record batches; printed as their size
+  bool records = false;        // holds record batches; printed as their size
 
   constexpr bool has(int16_t version) const { return version >= first && version <= last; }
   constexpr bool nullable(int16_t version) const { return version >= nullable_first; }

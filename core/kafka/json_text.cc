@@ -3,9 +3,9 @@
 #include <charconv>
 #include <cmath>
 
+#include "core/bytes/base64.h"
 #include "core/text/java_number.h"
 #include "core/text/utf8.h"
-#include "core/bytes/base64.h"
 
 namespace kz::kafka {
 

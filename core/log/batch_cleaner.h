@@ -111,7 +111,7 @@ class BatchCleaner {
   BodyReader bodies_;
   std::vector<Record> batch_;
   std::vector<Bytes> runs_;  // retained records; adjacent ones are merged
-  Buffer records_;  // input for recompression
+  Buffer records_;           // input for recompression
   std::optional<kafka::BatchBuilder> legacy_;
   Offset legacy_last_ = -1;
   int64_t records_read_ = 0;

@@ -32,7 +32,7 @@ class CleanedTransactions {
   void begin_up_to(Offset offset);
 
   std::vector<AbortedEntry> aborted_;  // sorted by first offset
-  size_t next_ = 0;  // index into aborted_
+  size_t next_ = 0;                    // index into aborted_
   boost::unordered_flat_map<int64_t, Ongoing> ongoing_aborted_;
   boost::unordered_flat_set<int64_t> ongoing_committed_;
   std::vector<AbortedEntry> kept_;

@@ -40,6 +40,7 @@ CleaningRange cleaning_range(const CleanableLog& log, std::optional<Offset> clea
       if (young(all[i])) end = i;
   }
   end = std::max(end, std::min(first_dirty, active));
+  KZ_ASSERT(first_dirty <= end && end <= active);  // the active segment is never cleaned
   out.first_uncleanable = all[end].base;
 
   // As in Kafka, the segment in which the dirty section begins is counted as both clean and dirty.

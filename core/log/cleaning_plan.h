@@ -17,7 +17,7 @@ struct SegmentSummary {
   int64_t offset_index_bytes = 0;
   int64_t time_index_bytes = 0;
   int64_t largest_timestamp = -1;  // needed only with min_lag_ms
-  int64_t first_timestamp = -1;  // of the first batch; needed only with max_lag_ms
+  int64_t first_timestamp = -1;    // of the first batch; needed only with max_lag_ms
 };
 
 // The properties of a compacted log that the cleaner's decisions depend on.
@@ -37,7 +37,7 @@ struct CleaningRange {
   Offset first_uncleanable = 0;  // always the base offset of a segment
   int64_t clean_bytes = 0;
   int64_t dirty_bytes = 0;
-  bool overdue = false;          // max.compaction.lag.ms has passed
+  bool overdue = false;             // max.compaction.lag.ms has passed
   bool checkpoint_invalid = false;  // the checkpoint is out of range, so the whole log is dirty
 
   double dirty_ratio() const {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/base/check.h"
 #include "core/log/checkpoint_text.h"
 
 namespace kz::log_state {
@@ -12,6 +13,7 @@ bool EpochCache::assign(LeaderEpoch epoch, Offset start_offset) {
   if (!entries_.empty() && entries_.back().epoch == epoch && entries_.back().start_offset <= start_offset) return false;
   while (!entries_.empty() && (entries_.back().epoch >= epoch || entries_.back().start_offset >= start_offset))
     entries_.pop_back();
+  KZ_ASSERT(entries_.empty() || (entries_.back().epoch < epoch && entries_.back().start_offset < start_offset));
   entries_.push_back({epoch, start_offset});
   return true;
 }
@@ -27,6 +29,7 @@ EpochEnd EpochCache::end_offset_for(LeaderEpoch epoch, Offset log_end_offset) co
                                        [](LeaderEpoch e, const EpochEntry& entry) { return e < entry.epoch; });
   if (higher == entries_.end()) return {};
   if (higher == entries_.begin()) return {epoch, higher->start_offset};
+  KZ_ASSERT(std::prev(higher)->epoch <= epoch && std::prev(higher)->start_offset < higher->start_offset);
   return {std::prev(higher)->epoch, higher->start_offset};
 }
 
@@ -50,6 +53,7 @@ bool EpochCache::truncate_from_start(Offset start_offset) {
   if (keep == entries_.begin() + 1 && entries_.front() == in_force) return false;
   entries_.erase(entries_.begin(), keep);
   entries_.insert(entries_.begin(), in_force);
+  KZ_ASSERT(entries_.size() == 1 || (in_force.epoch < entries_[1].epoch && start_offset < entries_[1].start_offset));
   return true;
 }
 

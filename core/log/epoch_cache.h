@@ -31,7 +31,7 @@ class EpochCache {
   // Returns the epoch of the record at `offset`, or -1 if it is unknown.
   LeaderEpoch epoch_for(Offset offset) const;
   // These return true if the cache changed.
-  bool truncate_from_end(Offset end_offset);  // removes entries that start at or after end_offset
+  bool truncate_from_end(Offset end_offset);      // removes entries that start at or after end_offset
   bool truncate_from_start(Offset start_offset);  // makes the first entry start at start_offset
   bool clear();
   bool empty() const { return entries_.empty(); }

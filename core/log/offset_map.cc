@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
+
 namespace kz::log_state {
 
 namespace {
@@ -127,6 +129,7 @@ bool OffsetMap::put(const Hash128& key, Offset offset) {
     }
     entry->key = key;
     ++size_;
+    KZ_ASSERT(size_ < table_.slots);  // probing needs an empty slot
   }
   supersede(std::exchange(entry->next, offset + 1) - 1, offset);
   return true;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/bytes/checksum.h"
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
@@ -13,6 +14,7 @@ namespace kz::log_state {
 using kafka::ErrorCode;
 
 void ProducerState::add(const ProducerBatch& batch) {
+  KZ_ASSERT(batch_count <= kBatchesKept);
   if (batch_count == kBatchesKept) {
     std::move(batches.begin() + 1, batches.end(), batches.begin());
     --batch_count;
@@ -68,16 +70,17 @@ std::optional<ProducerBatch> ProducerStateTable::oldest_batch_after(const Produc
 }
 
 std::optional<ProducerRejection> ProducerStateTable::check(const ProducerBatchInfo& batch, AppendOrigin origin,
-                                                         std::string_view topic_partition) const {
+                                                           std::string_view topic_partition) const {
   if (batch.empty_control) return std::nullopt;
   static const ProducerState kUnknown;
   const ProducerState* known = find(batch.producer_id);
   const ProducerState& s = known != nullptr ? *known : kUnknown;
   if (batch.epoch < s.epoch && origin != AppendOrigin::kReplication)
-    return ProducerRejection{ErrorCode::kInvalidProducerEpoch,
-                           fmt::format("Epoch of producer {} at offset {} in {} is {}, which is smaller than the last "
-                                       "seen epoch {}",
-                                       batch.producer_id, batch.first_offset, topic_partition, batch.epoch, s.epoch)};
+    return ProducerRejection{
+        ErrorCode::kInvalidProducerEpoch,
+        fmt::format("Epoch of producer {} at offset {} in {} is {}, which is smaller than the last "
+                    "seen epoch {}",
+                    batch.producer_id, batch.first_offset, topic_partition, batch.epoch, s.epoch)};
   if (batch.marker) {
     if (s.coordinator_epoch > batch.marker->coordinator_epoch && origin != AppendOrigin::kReplication)
       return ProducerRejection{
@@ -111,8 +114,8 @@ std::optional<ProducerRejection> ProducerStateTable::check(const ProducerBatchIn
   }
   if (s.current_txn_first_offset >= 0 && !batch.transactional)
     return ProducerRejection{ErrorCode::kInvalidTxnState,
-                           fmt::format("Expected transactional write from producer {} at offset {} in partition {}",
-                                       batch.producer_id, batch.first_offset, topic_partition)};
+                             fmt::format("Expected transactional write from producer {} at offset {} in partition {}",
+                                         batch.producer_id, batch.first_offset, topic_partition)};
   return std::nullopt;
 }
 
@@ -230,6 +233,7 @@ std::string ProducerStateTable::encode_snapshot() const {
     w.i32(s.coordinator_epoch);
     w.i64(s.current_txn_first_offset);
   }
+  KZ_ASSERT(w.size() == kSnapshotHeaderSize + ids.size() * kSnapshotEntrySize);  // SnapshotReader requires this
   w.patch_i32(2, static_cast<int32_t>(crc32c(w.bytes().subspan(kSnapshotCrcFrom))));
   return std::move(w.text());
 }

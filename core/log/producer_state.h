@@ -66,7 +66,7 @@ struct ProducerBatchInfo {
   int64_t timestamp = -1;  // the batch's max timestamp, or the marker's timestamp
   bool transactional = false;
   std::optional<kafka::EndTxnMarker> marker;  // set for control batches
-  bool empty_control = false;  // a control batch emptied by compaction; has no effect
+  bool empty_control = false;                 // a control batch emptied by compaction; has no effect
 };
 // Parses a whole v2 batch that has a producer id. Fails with kMalformed for a control batch without a valid marker.
 Result<ProducerBatchInfo> producer_batch_info(Bytes batch);
@@ -109,7 +109,7 @@ class ProducerStateTable {
   std::optional<ProducerBatch> oldest_batch_after(const ProducerBatchInfo& batch) const;
   // Returns the reason to reject the batch, if any. Epoch checks are skipped for replicated batches.
   std::optional<ProducerRejection> check(const ProducerBatchInfo& batch, AppendOrigin origin,
-                                       std::string_view topic_partition) const;
+                                         std::string_view topic_partition) const;
   // Applies a written batch. If it ends a transaction, returns that transaction; call complete() after its index entry
   // has been written.
   std::optional<CompletedTxn> apply(const ProducerBatchInfo& batch);

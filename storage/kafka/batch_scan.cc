@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/legacy.h"
 #include "core/kafka/record/varint.h"
@@ -62,6 +63,7 @@ Result<std::optional<BatchInfo>> HeaderScan::next() {
 }
 
 Result<Bytes> BatchScan::window(size_t need) {
+  KZ_ASSERT(position_ < end_);
   const auto offset = static_cast<size_t>(position_ - buffer_at_);
   if (position_ >= buffer_at_ && offset + need <= buffer_size_)
     return Bytes(buffer_).subspan(offset, buffer_size_ - offset);

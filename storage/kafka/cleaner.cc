@@ -123,13 +123,15 @@ std::shared_ptr<LogCleaner::Job> LogCleaner::choose_dirtiest_log(Worker& worker)
     std::optional<Offset> cleaned_to;
     Checkpoints& checkpoints = checkpoints_[parent_directory(log->dir())];
     const auto checkpoint = checkpoints.find(tp);
-    if (checkpoint != checkpoints.end() && checkpoint->second.log.lock() == log) cleaned_to = checkpoint->second.cleaned_to;
+    if (checkpoint != checkpoints.end() && checkpoint->second.log.lock() == log)
+      cleaned_to = checkpoint->second.cleaned_to;
     const auto summary = log->cleanable(cleaned_to.value_or(0));
     if (!summary) continue;
     const auto found = log_state::cleaning_range(*summary, cleaned_to, now_ms);
     // Drop an invalid checkpoint now, because it would look valid again after the log has grown past it.
     if (found.checkpoint_invalid) checkpoints.erase(tp);
-    if (!log_state::needs_cleaning(*summary, found) || (dirtiest && found.dirty_ratio() <= range.dirty_ratio())) continue;
+    if (!log_state::needs_cleaning(*summary, found) || (dirtiest && found.dirty_ratio() <= range.dirty_ratio()))
+      continue;
     dirtiest = std::move(log);
     range = found;
   }
@@ -254,7 +256,8 @@ void LogCleaner::load() {
         checkpoints_[directory.path][tp] = {offset, log};
     }
   }
-  logs_.before_truncation = [weak = weak_from_this()](const std::string& log_dir, const TopicPartition& tp, Offset offset) {
+  logs_.before_truncation = [weak = weak_from_this()](const std::string& log_dir, const TopicPartition& tp,
+                                                      Offset offset) {
     const auto self = weak.lock();
     return self ? self->lower_checkpoint(log_dir, tp, offset) : Status{};
   };

@@ -85,7 +85,7 @@ class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
   CleanerOptions options_;  // configured_, clamped to the limits
   Rng rng_;
   std::map<std::string, Checkpoints> checkpoints_;  // by log directory
-  std::set<std::string> unwritten_;  // directories whose checkpoint file may be ahead of checkpoints_
+  std::set<std::string> unwritten_;                 // directories whose checkpoint file may be ahead of checkpoints_
   std::set<TopicPartition> in_progress_;
   std::set<std::weak_ptr<Log>, std::owner_less<>> uncleanable_;
 

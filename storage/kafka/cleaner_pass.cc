@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "core/base/check.h"
 #include "core/base/planted_bugs.h"
 #include "storage/kafka/names.h"
 
@@ -14,7 +15,8 @@ constexpr size_t kWriteBytes = 32 << 10;  // small, because the cleaner cannot y
 }  // namespace
 
 CleaningPass::CleaningPass(FileSystem& fs, std::shared_ptr<Log> log, const log_state::CleaningRange& range,
-                           const CleaningLimits& limits, std::array<uint64_t, 2> secret, int64_t now_ms, Throttle throttle)
+                           const CleaningLimits& limits, std::array<uint64_t, 2> secret, int64_t now_ms,
+                           Throttle throttle)
     : fs_(fs),
       log_(std::move(log)),
       range_(range),
@@ -49,7 +51,8 @@ Status CleaningPass::for_each_batch(Segment& segment, int64_t position, Each eac
   BatchScan scan(segment.file(), position, size, limits_.io_bytes, [this] { yield_cpu(); });
   while (scan.position() < size) {
     const auto read = scan.next(true);
-    if ((!read || !*read) && !log_->has_segment(segment)) return fail(Errc::kCancelled, "deleted segment", segment.base());
+    if ((!read || !*read) && !log_->has_segment(segment))
+      return fail(Errc::kCancelled, "deleted segment", segment.base());
     if (!read) return std::unexpected(read.error());
     const auto& batch = *read;
     if (!batch) return fail(Errc::kCorrupt, "incomplete batch", scan.position());
@@ -87,8 +90,8 @@ Status CleaningPass::build_offset_map() {
          .offset_index_bytes = static_cast<int64_t>(segment->offset_index().count() * OffsetIndex::kEntrySize),
          .time_index_bytes = static_cast<int64_t>(segment->time_index().count() * TimeIndex::kEntrySize)});
   }
-  groups_ =
-      log_state::group_segments(summaries, config_.segment_bytes, config_.segment_index_bytes, range_.first_uncleanable);
+  groups_ = log_state::group_segments(summaries, config_.segment_bytes, config_.segment_index_bytes,
+                                      range_.first_uncleanable);
   const log_state::CleaningRules rules{&map_, end_, now_ms_, config_.delete_retention_ms};
   batches_.emplace(rules, log_->aborted_entries(0, range_.first_uncleanable));
   return {};
@@ -96,6 +99,7 @@ Status CleaningPass::build_offset_map() {
 
 Result<std::optional<CleanedSegment>> CleaningPass::next() {
   if (next_group_ == groups_.size()) return std::nullopt;
+  KZ_ASSERT(next_segment_ + groups_[next_group_] <= view_.segments.size());
   const auto sources = std::span(view_.segments).subspan(next_segment_, groups_[next_group_]);
   next_segment_ += groups_[next_group_++];
   CleanedSegment out{{sources.begin(), sources.end()}, nullptr, view_.truncation_count};

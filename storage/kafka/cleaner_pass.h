@@ -17,8 +17,8 @@ namespace kz::storage {
 
 struct CleaningLimits {
   int64_t map_bytes = 134217728;  // memory for the offset map
-  double map_load = 0.9;  // maximum load factor of the offset map
-  size_t io_bytes = 262144;  // size of the read buffer and of the write buffer
+  double map_load = 0.9;          // maximum load factor of the offset map
+  size_t io_bytes = 262144;       // size of the read buffer and of the write buffer
 };
 
 // A cleaned segment and the segments that it replaces (see Log::replace_segments).
@@ -51,7 +51,7 @@ class CleaningPass {
   // Returns false if the log was truncated since the pass began.
   bool still_valid() const { return !log_->truncated_since(view_); }
   struct Totals {
-    int64_t bytes_read = 0;  // total size of the source segments
+    int64_t bytes_read = 0;     // total size of the source segments
     int64_t bytes_written = 0;  // total size of the cleaned segments
     int64_t records_read = 0;
     int64_t records_written = 0;

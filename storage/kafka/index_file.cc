@@ -4,6 +4,8 @@
 #include <array>
 #include <cstring>
 
+#include "core/base/check.h"
+
 namespace kz::storage {
 
 Status IndexFile::open() {
@@ -33,11 +35,13 @@ size_t IndexFile::count() const {
 }
 
 void IndexFile::append(Bytes entry) {
+  KZ_ASSERT(entry.size() == entry_size_);
   std::lock_guard lock(mutex_);
   tail_.insert(tail_.end(), entry.begin(), entry.end());
 }
 
 Status IndexFile::read(size_t index, MutableBytes entry) const {
+  KZ_ASSERT(entry.size() >= entry_size_);
   std::lock_guard lock(mutex_);
   if (index >= in_file_) {
     const size_t at = (index - in_file_) * entry_size_;
@@ -138,6 +142,7 @@ Status IndexFile::flush(bool sync) {
 }
 
 Status IndexFile::flush_locked(bool sync) {
+  KZ_ASSERT(tail_.size() % entry_size_ == 0);  // only whole entries reach the file
   if (!tail_.empty()) {
     KZ_CHECK(file_.pwrite(tail_, static_cast<int64_t>(in_file_ * entry_size_)));
     in_file_ += tail_.size() / entry_size_;

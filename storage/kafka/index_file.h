@@ -35,11 +35,11 @@ class IndexFile {
   Status truncate(size_t count);
   Result<std::shared_ptr<File>> pin() { return file_.pin(); }
 
-  Status write_behind();  // writes the buffered entries if they fill a block
-  Status flush(bool sync);  // writes all buffered entries
-  void release_memory();  // frees the buffer and closes the file, if it is flushed
+  Status write_behind();              // writes the buffered entries if they fill a block
+  Status flush(bool sync);            // writes all buffered entries
+  void release_memory();              // frees the buffer and closes the file, if it is flushed
   void on_renamed(std::string path);  // updates the path after an external rename
-  Status rename(std::string to);  // see CachedFile::rename
+  Status rename(std::string to);      // see CachedFile::rename
 
  private:
   static constexpr size_t kBlockBytes = 4096;

@@ -8,6 +8,7 @@
 #include <ranges>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/corruption.h"
 #include "core/base/file_descriptors.h"
 #include "core/base/error_text.h"
@@ -26,8 +27,8 @@ Log::Log(LogState state, std::shared_ptr<const LogEnvironment> environment, cons
       tp_name_(partition_directory(tp_)),
       fs_(*environment->fs),
       log_dirs_{{std::move(environment),
-              log::Logger("kafka.log.UnifiedLog",
-                          fmt::format("UnifiedLog partition={}, dir={}", tp_name_, parent_directory(state.dir)))}},
+                 log::Logger("kafka.log.UnifiedLog",
+                             fmt::format("UnifiedLog partition={}, dir={}", tp_name_, parent_directory(state.dir)))}},
       log_dir_(&log_dirs_.front()),
       log_start_(state.log_start_offset),
       log_end_(state.log_end_offset),
@@ -47,6 +48,7 @@ Log::Log(LogState state, std::shared_ptr<const LogEnvironment> environment, cons
   KZ_ASSERT(!segments_.empty());
   KZ_ASSERT(segments_.begin()->first <= log_start_ && log_start_ <= log_end_ && recovery_point_ <= log_end_);
   active_size_ = active()->size();
+  KZ_ASSERT(segments_.rbegin()->first <= log_end_);
   set_config(config);
   publish_stable_offset();
 }
@@ -104,6 +106,7 @@ size_t Log::segment_count() const {
 
 Offset Log::first_segment_base() const {
   std::lock_guard lock(mutex_);
+  KZ_ASSERT(!segments_.empty());
   return segments_.begin()->first;
 }
 
@@ -221,7 +224,8 @@ Status Log::write_epochs(bool sync) {
     text = epochs_.to_text();
     path = dir_ + "/" + kEpochCheckpointName;
   }
-  if (auto ok = env().sync_whole_file_system ? fs_.replace_file(path, text) : fs_.write_atomically(path, text, sync); !ok) {
+  if (auto ok = env().sync_whole_file_system ? fs_.replace_file(path, text) : fs_.write_atomically(path, text, sync);
+      !ok) {
     std::lock_guard lock(mutex_);
     epochs_dirty_ = true;
     return ok;
@@ -397,6 +401,7 @@ void Log::enqueue(Job job) {
 // Called after each job. Releases the writer role and returns false if the queue is empty.
 bool Log::has_more_jobs() {
   std::lock_guard lock(mutex_);
+  KZ_ASSERT(writer_active_);
   writer_active_ = !jobs_.empty();
   return writer_active_;
 }
@@ -588,7 +593,8 @@ LogAppendInfo Log::duplicate_of(const log_state::ProducerBatch& known) const {
   return out;
 }
 
-std::optional<AppendResult> Log::validate_producer_state(const log_state::ProducerBatchInfo& batch, AppendOrigin origin) const {
+std::optional<AppendResult> Log::validate_producer_state(const log_state::ProducerBatchInfo& batch,
+                                                         AppendOrigin origin) const {
   if (origin == AppendOrigin::kClient) {
     if (const auto known = producers_.find_duplicate(batch)) return duplicate_of(*known);
   }
@@ -654,6 +660,7 @@ AppendResult Log::write_batch(LeaderAppend& p, AppendFollowUp& follow_up, bool o
   std::optional<log_state::CompletedTxn> ended;
   {
     std::lock_guard lock(mutex_);
+    KZ_ASSERT(*segment == active());
     active_size_ = (*segment)->size();
     hints_.add({first, (*segment)->base(), active_size_ - static_cast<int64_t>(bytes.size())});
     if (producer) ended = producers_.apply(*producer);
@@ -767,9 +774,8 @@ std::expected<std::vector<Log::FetchedBatch>, AppendFailure> Log::check_fetched(
     // A batch of magic 0 or 1 stores only its last offset.
     if (info->last_offset <= previous_last || info->base_offset <= previous_last ||
         info->last_offset < info->base_offset)
-      return reject(ErrorCode::kOffsetOutOfRange,
-                    fmt::format("Out of order offsets found in append to {}: {} after {}", tp_name_, info->base_offset,
-                                previous_last));
+      return reject(ErrorCode::kOffsetOutOfRange, fmt::format("Out of order offsets found in append to {}: {} after {}",
+                                                              tp_name_, info->base_offset, previous_last));
     FetchedBatch batch{*info, std::nullopt};
     if (info->magic == 2 && kafka::BatchView(*bytes).has_producer_id()) {
       auto producer = log_state::producer_batch_info(*bytes);
@@ -797,8 +803,9 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
   // read (KAFKA-18723). Appends to a future replica have no epoch.
   const auto newer = std::ranges::find_if(batches, [&](const auto& batch) { return batch.info.leader_epoch > epoch; });
   if (epoch >= 0 && newer != batches.end()) {
-    logger().info("The leader of epoch {} sent offset {} of epoch {}: waiting for a LeaderAndIsr request with that epoch",
-                  epoch, newer->info.base_offset, newer->info.leader_epoch);
+    logger().info(
+        "The leader of epoch {} sent offset {} of epoch {}: waiting for a LeaderAndIsr request with that epoch", epoch,
+        newer->info.base_offset, newer->info.leader_epoch);
     return reject(ErrorCode::kFencedLeaderEpoch, "The leader epoch has changed.");
   }
   LogAppendInfo out;
@@ -824,7 +831,8 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
            batches[count].info.last_offset - first.base_offset <= INT32_MAX)
       bytes += batches[count++].info.size;
     const Bytes run = records.bytes().subspan(static_cast<size_t>(first.position), static_cast<size_t>(bytes));
-    if (auto ok = write_run(batches.first(count), run, now); !ok) return handle_storage_error(ok.error(), "appending records");
+    if (auto ok = write_run(batches.first(count), run, now); !ok)
+      return handle_storage_error(ok.error(), "appending records");
     for (const auto& batch : batches.first(count))
       out.max_timestamp = std::max(out.max_timestamp, batch.info.max_timestamp);
     batches = batches.subspan(count);
@@ -868,6 +876,7 @@ Status Log::write_run(std::span<FetchedBatch> run, Bytes bytes, Now now) {
   }
   for (const AbortedEntry& entry : aborted) KZ_CHECK(segment->txn_index().append(entry));
   std::lock_guard lock(mutex_);
+  KZ_ASSERT(segment == active());
   active_size_ = segment->size();
   KZ_ASSERT(log_end_ <= first && first < end);
   log_end_.store(end, std::memory_order_release);
@@ -895,7 +904,8 @@ auto Log::retry_if_segments_changed(Lookup lookup) {
   while (!out && (out.error().code == Errc::kNotFound || is_corruption(out.error()))) {
     {
       std::lock_guard lock(mutex_);
-      if (truncating_ || renamed_for_deletion_) out = fail(Errc::kCancelled, "reading a log that is being truncated or deleted");
+      if (truncating_ || renamed_for_deletion_)
+        out = fail(Errc::kCancelled, "reading a log that is being truncated or deleted");
       if (layout == layout_version_) break;
       layout = layout_version_;
     }
@@ -910,7 +920,9 @@ auto Log::retry_if_segments_changed(Lookup lookup) {
 void Log::report_corruption(Segment& segment, const Error& error, uint64_t layout) {
   {
     std::lock_guard lock(mutex_);
-    if (truncating_ || renamed_for_deletion_ || layout != layout_version_ || std::ranges::count(corruption_reported_, segment.base()) > 0) return;
+    if (truncating_ || renamed_for_deletion_ || layout != layout_version_ ||
+        std::ranges::count(corruption_reported_, segment.base()) > 0)
+      return;
     corruption_reported_.push_back(segment.base());
   }
   const std::string file = segment.file().current_path();
@@ -950,7 +962,8 @@ bool holds_scarce_descriptor(Chain& records) {
 }  // namespace
 
 Result<LogReadInfo> Log::read(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) {
-  return retry_if_segments_changed([&](auto& in) { return read_from(from, max_bytes, upper_bound, at_least_one, in, nullptr); });
+  return retry_if_segments_changed(
+      [&](auto& in) { return read_from(from, max_bytes, upper_bound, at_least_one, in, nullptr); });
 }
 
 Result<LogReadInfo> Log::read_committed(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) {
@@ -996,7 +1009,7 @@ Result<LogReadInfo> Log::read_from(Offset from, int64_t max_bytes, Offset upper_
         limit = size;
       else
         limit = hints_.find(upper, segment->base());
-      start = spot(seek, segment->base());
+      start = hints_.find(seek, segment->base());
     }
     if (!limit) {
       KZ_TRY(const auto bound, segment->find(upper, size));
@@ -1032,6 +1045,7 @@ Result<LogReadInfo> Log::read_from(Offset from, int64_t max_bytes, Offset upper_
         end = {-1, *start + first_size};
       }
     }
+    KZ_ASSERT(end.position > *start);  // a read returns at least one batch
     KZ_TRY(Chain records, segment->slice(*start, end.position - *start));
     if (!at_least_one && holds_scarce_descriptor(records)) {
       segment->file().close();  // the number of the next file descriptor shows whether they are still scarce
@@ -1115,6 +1129,7 @@ Status Log::delete_segments(const std::vector<Offset>& bases, const char* reason
     std::shared_ptr<Segment> segment;
     {
       std::lock_guard lock(mutex_);
+      KZ_ASSERT(segments_.contains(base) && segments_.size() > 1);
       segment = std::move(segments_.extract(base).mapped());
       layout_changed();
     }
@@ -1153,6 +1168,7 @@ Status Log::raise_log_start(Offset offset) {
   std::lock_guard lock(mutex_);
   if (offset > high_watermark_) return fail(Errc::kOutOfRange, "log start above the high watermark", offset);
   if (offset <= log_start_) return {};
+  KZ_ASSERT(offset <= log_end_);  // the high watermark never exceeds the log end offset
   log_start_.store(offset, std::memory_order_release);
   if (recovery_point_ < offset) recovery_point_ = offset;
   if (epochs_.truncate_from_start(offset)) epochs_dirty_ = true;
@@ -1209,7 +1225,8 @@ Result<int> Log::delete_by_retention(Now now) {
     KZ_CHECK(delete_segments(bases, reason));
     return raise_log_start(first_segment_base());
   };
-  Status ok = delete_while("log start offset breach", [&](const Item& i) { return !i.active && i.next <= log_start_offset(); });
+  Status ok =
+      delete_while("log start offset breach", [&](const Item& i) { return !i.active && i.next <= log_start_offset(); });
   if (ok && config.del && config.retention_bytes >= 0) {
     int64_t over = total - config.retention_bytes;
     ok = delete_while("retention size breach", [&](const Item& i) {
@@ -1219,8 +1236,9 @@ Result<int> Log::delete_by_retention(Now now) {
     });
   }
   if (ok && config.del && config.retention_ms >= 0)
-    ok = delete_while("retention time breach",
-              [&](const Item& i) { return now.wall_ms - i.segment->largest_timestamp() > config.retention_ms; });
+    ok = delete_while("retention time breach", [&](const Item& i) {
+      return now.wall_ms - i.segment->largest_timestamp() > config.retention_ms;
+    });
   if (!ok) {
     handle_storage_error(ok.error(), "deleting segments");
     return std::unexpected(ok.error());
@@ -1333,6 +1351,7 @@ Status Log::truncate(Offset offset) {
   logger().info("Truncating to offset {}", offset);
   const auto segments = segment_list();
   const std::span later(std::ranges::upper_bound(segments, offset, {}, &Segment::base), segments.end());
+  KZ_ASSERT(later.size() < segments.size());  // offsets below the first segment need truncate_fully()
   Segment& target = *segments[segments.size() - later.size() - 1];
   const auto truncate_files = [&]() -> Status {
     // Delete from the end, so that a crash cannot leave a gap.
@@ -1348,6 +1367,7 @@ Status Log::truncate(Offset offset) {
     {
       std::lock_guard lock(mutex_);
       segments_.erase(segments_.upper_bound(offset), segments_.end());
+      KZ_ASSERT(active().get() == &target && target.base() <= offset);
       producers.set_expiration(producers_.expiration_ms());
       producers_ = std::move(producers);
       if (epochs_.truncate_from_end(offset)) epochs_dirty_ = true;
@@ -1402,6 +1422,7 @@ Status Log::truncate_fully(Offset offset) {
 
 void Log::finish_truncation(Offset offset) {
   ++truncation_count_;  // a cleaning pass may have begun since before_truncation()
+  KZ_ASSERT(truncating_ && active()->base() <= offset);
   truncating_ = false;
   layout_changed();
   active_size_ = active()->size();
@@ -1410,6 +1431,7 @@ void Log::finish_truncation(Offset offset) {
   high_watermark_.store(std::min<Offset>(high_watermark_, offset), std::memory_order_release);
   checkpointed_ = std::max(checkpointed_, recovery_point_);
   recovery_point_ = std::min(recovery_point_, offset);
+  KZ_ASSERT(epochs_.empty() || epochs_.latest()->start_offset < offset);
   // Replay marks every completed transaction as unreplicated, and the high watermark may not advance again to fix that.
   producers_.on_high_watermark(high_watermark_);
   publish_stable_offset();
@@ -1505,9 +1527,11 @@ Status Log::before_truncation(Offset offset) {
   return notified;
 }
 
-void Log::replace_segments(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned, uint64_t truncation_count,
-                           ChangeDone done) {
-  auto work = [this, old = std::move(old), cleaned = std::move(cleaned), truncation_count] { return swap_in(old, cleaned, truncation_count); };
+void Log::replace_segments(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned,
+                           uint64_t truncation_count, ChangeDone done) {
+  auto work = [this, old = std::move(old), cleaned = std::move(cleaned), truncation_count] {
+    return swap_in(old, cleaned, truncation_count);
+  };
   enqueue(change(std::move(work), std::move(done), true));
 }
 
@@ -1543,6 +1567,7 @@ Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std:
     std::lock_guard lock(mutex_);
     for (const auto& segment : old) segments_.erase(segment->base());
     segments_.emplace(cleaned->base(), cleaned);
+    KZ_ASSERT(cleaned != active() && segments_.at(cleaned->base()) == cleaned);
     layout_changed();
     directory_dirty_ = true;
   }
@@ -1566,7 +1591,7 @@ Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std:
 // object stays the same, so references to it remain valid; only its files are exchanged.
 
 void Log::replace_with_future(std::shared_ptr<Log> copy, int64_t rest_max_bytes, Now now, PromoteFuture promote,
-                         std::move_only_function<void(Result<bool>)> done) {
+                              std::move_only_function<void(Result<bool>)> done) {
   auto work = [this, copy = std::move(copy), rest_max_bytes, now, promote = std::move(promote)] {
     return swap_files_with(*copy, rest_max_bytes, now, promote);
   };
@@ -1575,7 +1600,8 @@ void Log::replace_with_future(std::shared_ptr<Log> copy, int64_t rest_max_bytes,
 
 Result<bool> Log::swap_files_with(Log& copy, int64_t rest_max_bytes, Now now, const PromoteFuture& promote) {
   std::lock_guard no_job(copy.job_mutex_);
-  if (is_closed_or_offline() || copy.is_closed_or_offline()) return fail(Errc::kCancelled, "the log was closed during the move");
+  if (is_closed_or_offline() || copy.is_closed_or_offline())
+    return fail(Errc::kCancelled, "the log was closed during the move");
   KZ_TRY(const bool complete, catch_up_future(copy, rest_max_bytes, now));
   if (!complete) return false;
   // Retention may have advanced the copy's log start offset. This fails only if this log was truncated since.

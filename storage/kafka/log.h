@@ -70,7 +70,7 @@ struct LogState {
   log_state::ProducerStateTable producers;
   Offset last_snapshot_offset = 0;
   SetAsideCounts set_aside;
-  bool created = false;       // the directory is new
+  bool created = false;           // the directory is new
   bool directory_synced = false;  // the directory is unchanged since a clean shutdown
 };
 
@@ -153,8 +153,8 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   std::vector<AbortedEntry> aborted_entries(Offset from, Offset upper_bound) const;
   // Replaces `old`, a run of adjacent inactive segments, with `cleaned`, whose files are sealed, synced and named with
   // kCleanedSuffix. If the log has changed since view(), deletes the new files and fails with kCancelled.
-  void replace_segments(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned, uint64_t truncation_count,
-                        ChangeDone done);
+  void replace_segments(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned,
+                        uint64_t truncation_count, ChangeDone done);
   bool is_closed_or_offline() const;  // a deleted log is closed
 
   // close() and rename_for_deletion() bypass the job queue. They wait only for the running job; queued jobs are
@@ -177,7 +177,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   // If it fails, the files are not exchanged.
   using PromoteFuture = std::function<Result<std::string>()>;
   void replace_with_future(std::shared_ptr<Log> copy, int64_t rest_max_bytes, Now now, PromoteFuture promote,
-                      std::move_only_function<void(Result<bool>)> done);
+                           std::move_only_function<void(Result<bool>)> done);
 
  private:
   struct LeaderAppend {
@@ -198,7 +198,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   auto retry_if_segments_changed(Lookup lookup);
   struct Change {
     std::move_only_function<Finish()> run;  // the returned callback is invoked after the job has completed
-    bool many_files = false;  // must not run on a reactor
+    bool many_files = false;                // must not run on a reactor
   };
   using Job = std::variant<LeaderAppend, Change>;
   struct FetchedBatch {
@@ -251,7 +251,8 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   // adds the entry that read_committed fetches use
   Status index_aborted_txn(Segment& segment, const log_state::CompletedTxn& txn);
   // Returns the result for a duplicate or rejected batch, or nullopt if it may be appended. Requires mutex_.
-  std::optional<AppendResult> validate_producer_state(const log_state::ProducerBatchInfo& batch, AppendOrigin origin) const;
+  std::optional<AppendResult> validate_producer_state(const log_state::ProducerBatchInfo& batch,
+                                                      AppendOrigin origin) const;
   LogAppendInfo duplicate_of(const log_state::ProducerBatch& known) const;
   AppendResult write_fetched(const Slice& records, LeaderEpoch epoch, Now now);
   std::expected<std::vector<FetchedBatch>, AppendFailure> check_fetched(Bytes records) const;
@@ -273,9 +274,9 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   void finish_truncation(Offset offset);  // requires mutex_
   Status flush_to(Offset offset, bool with_active);
   void run_in_background(std::move_only_function<void()> job);
-  void publish_stable_offset();  // requires mutex_
+  void publish_stable_offset();                    // requires mutex_
   const std::shared_ptr<Segment>& active() const;  // requires mutex_ or job_mutex_
-  void layout_changed();  // requires mutex_
+  void layout_changed();                           // requires mutex_
   std::vector<std::shared_ptr<Segment>> segment_list() const;
   kafka::ValidationRules rules_for(const LogConfig& config, AppendOrigin origin, int16_t version, Now now) const;
   std::string name() const { return tp_name_; }
@@ -296,10 +297,10 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
 
   HistoryBudget history_budget_;  // guarded by job_mutex_
 
-  std::mutex job_mutex_;  // held by the writer while a job runs; first in the lock order
-  mutable std::mutex mutex_;  // guards the members below; never held while records are written
+  std::mutex job_mutex_;        // held by the writer while a job runs; first in the lock order
+  mutable std::mutex mutex_;    // guards the members below; never held while records are written
   bool writer_active_ = false;  // a thread has the writer role
-  std::list<Job> jobs_;  // a list allocates nothing while it is empty
+  std::list<Job> jobs_;         // a list allocates nothing while it is empty
   std::shared_ptr<const LogConfig> config_;
   int64_t roll_jitter_ms_ = 0;
   std::string dir_;
@@ -314,10 +315,10 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   Offset last_snapshot_offset_;
   int64_t last_flush_ms_ = 0;
   uint64_t truncation_count_ = 0;  // changes on every truncation
-  int64_t active_size_ = 0;  // bytes of the active segment below the log end offset
-  bool directory_dirty_;  // the partition directory needs a sync
-  bool parent_dirty_ = false;  // the parent directory needs a sync
-  LeaderEpoch role_epoch_ = -1;  // epoch of the latest role change; jobs of older epochs are fenced
+  int64_t active_size_ = 0;        // bytes of the active segment below the log end offset
+  bool directory_dirty_;           // the partition directory needs a sync
+  bool parent_dirty_ = false;      // the parent directory needs a sync
+  LeaderEpoch role_epoch_ = -1;    // epoch of the latest role change; jobs of older epochs are fenced
   bool is_leader_ = false;
   bool truncating_ = false;  // the files are being truncated; segments_ and the offsets are stale
   bool closed_ = false;
@@ -325,7 +326,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   SetAsideCounts set_aside_;
   std::vector<Offset> corruption_reported_;  // base offsets of the segments already reported
   ReadPositionHints hints_;
-  std::mutex flush_mutex_;  // serializes flushes; lock order: after job_mutex_, before mutex_
+  std::mutex flush_mutex_;        // serializes flushes; lock order: after job_mutex_, before mutex_
   std::mutex epochs_file_mutex_;  // lock order: after flush_mutex_, before mutex_
 };
 

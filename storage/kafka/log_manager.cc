@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 
+#include "core/base/check.h"
 #include "core/base/error_text.h"
 #include "core/base/saturating_add.h"
 #include "core/log/log_divergence.h"
@@ -37,7 +38,7 @@ int64_t LogManager::wall_ms() const {
 }
 
 void LogManager::schedule_after(int64_t delay_ms, std::move_only_function<void()> job) {
-delayed_deletions_.add(saturating_add(wall_ms(), delay_ms), std::move(job));
+  delayed_deletions_.add(saturating_add(wall_ms(), delay_ms), std::move(job));
 }
 
 void LogManager::remove_due(int64_t wall_ms) { delayed_deletions_.run_due(wall_ms); }
@@ -57,7 +58,9 @@ void LogManager::make_environment(Directory& directory, int sync_threads) {
   if (directory.pool) {
     DiskPool* pool = directory.pool.get();
     DiskPool* append_threads = directory.slow_append_pool.get();
-    environment->slow_append_pool = [this, append_threads](DiskPool::Job job) { return submit(*append_threads, std::move(job)); };
+    environment->slow_append_pool = [this, append_threads](DiskPool::Job job) {
+      return submit(*append_threads, std::move(job));
+    };
     environment->background = [this, pool](DiskPool::Job job) { return submit(*pool, std::move(job)); };
   }
   environment->on_failure = [this, &directory](const std::string& why) { directory_failed(directory, why); };
@@ -107,6 +110,7 @@ Result<std::shared_ptr<PartitionLog>> LogManager::get_or_create(const TopicParti
   }
   KZ_TRY(Entry created, create(*best, partition_directory(tp), tp, config, topic_id));
   std::lock_guard lock(mutex_);
+  KZ_ASSERT(!logs_.contains(tp));  // create_mutex_ is held
   preferred_dirs_.erase(tp);
   logs_.emplace(tp, created);
   return created.log;
@@ -116,7 +120,8 @@ Result<std::shared_ptr<PartitionLog>> LogManager::get_or_create(const TopicParti
 Result<LogManager::Entry> LogManager::create(Directory& directory, const std::string& name, const TopicPartition& tp,
                                              const LogConfig& config, kafka::Uuid topic_id) {
   if (name.size() > kNameBytesMax)
-    return fail(Errc::kTooLarge, "partition directory name (limit 255 bytes; use a shorter topic name) is", std::ssize(name));
+    return fail(Errc::kTooLarge, "partition directory name (limit 255 bytes; use a shorter topic name) is",
+                std::ssize(name));
   const std::string path = directory.path + "/" + name;
   auto state = create_log(fs_, path, tp, wall_ms(), producer_expiration_ms_, preallocation_of(config));
   if (!state) {
@@ -195,7 +200,7 @@ Result<std::string> LogManager::rename_for_deletion(const Entry& entry) {
     std::lock_guard lock(mutex_);
     name = deleted_directory_name(entry.log->topic_partition(), rng_);
   }
-  return entry.log->schedule_deletion(name);
+  return entry.log->rename_for_deletion(name);
 }
 
 Status LogManager::schedule_deletion(const Entry& entry) {
@@ -573,7 +578,8 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
     std::lock_guard map_lock(mutex_);
     ++d.log_count;
     const Entry entry{*log, &d};
-    if (!(job.is_future ? futures_ : logs_).emplace(job.tp, entry).second) duplicates_.push_back({entry, job.is_future});
+    if (!(job.is_future ? futures_ : logs_).emplace(job.tp, entry).second)
+      duplicates_.push_back({entry, job.is_future});
   };
   const size_t loaders = std::min(loading_threads(threads, d.clean), jobs.size());
   if (loaders <= 1 || !options_.background) {
@@ -723,7 +729,8 @@ Result<std::string> LogManager::promote_future(const TopicPartition& tp, const E
     if (draining_) return fail(Errc::kCancelled, "the broker is shutting down");
     const auto log = logs_.find(tp);
     const auto copy = futures_.find(tp);
-    if (log == logs_.end() || log->second.log != current.log || copy == futures_.end() || copy->second.log != future.log)
+    if (log == logs_.end() || log->second.log != current.log || copy == futures_.end() ||
+        copy->second.log != future.log)
       return fail(Errc::kCancelled, "the move was canceled");
     futures_.erase(copy);
     log->second.directory = future.directory;
@@ -793,8 +800,8 @@ std::expected<void, std::string> LogManager::resolve_duplicates() {
                       "directory that is known to have failed recently.",
                       name, kept.log->dir(), entry.log->dir()));
     if (!kept_has_all || (other_has_all && fs_.exists(kept.log->dir() + "/" + kMovingName))) std::swap(kept, entry);
-    log_.warn("Partition {} was being moved when the broker stopped: keeping {} and deleting the redundant copy {}", name,
-              kept.log->dir(), entry.log->dir());
+    log_.warn("Partition {} was being moved when the broker stopped: keeping {} and deleting the redundant copy {}",
+              name, kept.log->dir(), entry.log->dir());
     --entry.directory->log_count;
     (void)schedule_deletion(entry);
   }

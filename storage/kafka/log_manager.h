@@ -22,7 +22,7 @@ namespace kz::storage {
 
 struct LogManagerOptions {
   std::vector<std::string> dirs;  // log.dirs
-  LogConfig defaults;  // used if config_of is not set
+  LogConfig defaults;             // used if config_of is not set
   int64_t producer_expiration_ms = 86'400'000;
   // The clock for creation times and delayed deletion. Defaults to the system clock.
   std::function<int64_t()> wall_ms;
@@ -97,12 +97,12 @@ class LogManager final : public LogStore {
     std::string path;
     std::unique_ptr<FileLock> lock;
     std::shared_ptr<LogEnvironment> environment;
-    std::unique_ptr<DiskPool> pool;       // syncs, snapshots, removals
+    std::unique_ptr<DiskPool> pool;              // syncs, snapshots, removals
     std::unique_ptr<DiskPool> slow_append_pool;  // appends while the disk is slow
     std::atomic<bool> offline{false};
     std::atomic<size_t> log_count{0};
     bool clean = false;
-    std::mutex checkpoint_mutex;  // serializes checkpoint writes
+    std::mutex checkpoint_mutex;                     // serializes checkpoint writes
     std::map<std::string, std::string> checkpoints;  // last text written, by file name
   };
   struct Entry {

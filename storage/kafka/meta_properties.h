@@ -31,7 +31,7 @@ std::expected<MetaProperties, std::string> read_meta_properties(FileSystem& fs, 
 // Advice for a cluster id mismatch. It deliberately does not suggest deleting meta.properties: a new ZooKeeper ensemble
 // assigns different topic ids and reuses producer ids, so new records would be dropped as duplicates.
 inline constexpr std::string_view kOtherClusterRemedy =
-       "correct zookeeper.connect, or restore ZooKeeper's old dataDir if its data was lost. To start a new cluster, "
+    "correct zookeeper.connect, or restore ZooKeeper's old dataDir if its data was lost. To start a new cluster, "
     "point log.dirs at an empty directory and keep this one";
 
 // Checks `stored` against the configured broker.id (-1 if unset) and the cluster id from ZooKeeper. `files` names where

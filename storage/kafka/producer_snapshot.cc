@@ -24,8 +24,9 @@ const log::Logger& snapshot_log() {
 // Corruption found during replay is only logged. Records are not deleted just because their producer state cannot be
 // rebuilt; reads of those records report the corruption.
 void report_corruption(Segment& segment, const Error& error) {
-  snapshot_log().warn("{} is corrupt at position {} ({}): cannot rebuild the producer state from the rest of this segment",
-                      segment.file().path(), error.detail, error.what);
+  snapshot_log().warn(
+      "{} is corrupt at position {} ({}): cannot rebuild the producer state from the rest of this segment",
+      segment.file().path(), error.detail, error.what);
 }
 
 }  // namespace

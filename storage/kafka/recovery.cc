@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/base/check.h"
 #include "core/base/corruption.h"
 #include "core/base/error_text.h"
 #include "storage/kafka/names.h"
@@ -32,7 +33,8 @@ const log::Logger& loader_log() {
 }
 
 Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, log_state::EpochCache& epochs,
-                                log_state::ProducerStateTable& producers, const std::function<Status()>& before_truncation) {
+                                log_state::ProducerStateTable& producers,
+                                const std::function<Status()>& before_truncation) {
   KZ_CHECK(segment.reset_indexes());
   const int64_t size = segment.size();
   BatchScan scan(segment.file(), 0, size);
@@ -70,6 +72,7 @@ Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, lo
     good = info.position + info.size;
     next = info.last_offset + 1;
   }
+  KZ_ASSERT(good <= size);
   if (good < size) {
     loader_log().warn("Found invalid messages in log segment {} at byte offset {}: {}.", segment.file().path(), good,
                       why);
@@ -83,6 +86,7 @@ Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, lo
   KZ_CHECK(segment.truncate_file(good));
   // If resources are exhausted, the index entries stay buffered in memory.
   if (auto ok = segment.seal(); !ok && !is_resource_exhausted(ok.error())) return std::unexpected(ok.error());
+  KZ_ASSERT(segment.size() == good);
   return size - good;
 }
 
@@ -227,8 +231,8 @@ class LogLoader {
       out_.epochs = std::move(*epochs);
       epochs_on_disk_ = out_.epochs;
     } else {
-      loader_log().warn("{}/{} is corrupt ({} in line {}); scanning the whole log to rebuild the leader epoch cache", dir_,
-                        kEpochCheckpointName, epochs.error().what, epochs.error().detail);
+      loader_log().warn("{}/{} is corrupt ({} in line {}); scanning the whole log to rebuild the leader epoch cache",
+                        dir_, kEpochCheckpointName, epochs.error().what, epochs.error().detail);
       epochs_corrupt_ = true;
       clean_ = false;
       recovery_point_ = 0;
@@ -281,14 +285,14 @@ class LogLoader {
         loader_log().info("Recovering unflushed segment {} of {}", it->first, partition_directory(out_.tp));
       if (!producers_ready) KZ_CHECK(replay_until(it->first));
       const auto drop_rest = [&] { return remove_segments_after(it->first); };
-      KZ_TRY(const int64_t truncated_bytes, unflushed
-                                    ? recover_segment(*it->second, options_, out_.epochs, out_.producers, drop_rest)
-                                    : rebuild_flushed_segment(*it->second));
+      KZ_TRY(const int64_t truncated_bytes,
+             unflushed ? recover_segment(*it->second, options_, out_.epochs, out_.producers, drop_rest)
+                       : rebuild_flushed_segment(*it->second));
       producers_ready = true;
       // A power failure can lose whole batches at the end of a segment and still keep the next segment. Below the
       // checkpointed recovery point that cannot happen, so a gap there comes from earlier compaction.
       const bool gap = unflushed && !last && next_base > options_.recovery_point && !options_.config.compact &&
-                        out_.producers.end_offset() < next_base;
+                       out_.producers.end_offset() < next_base;
       if (gap) KZ_CHECK(drop_rest());
       if (gap && truncated_bytes == 0)
         loader_log().warn("Segment {} of {} ends at offset {}, before the next one begins", it->first,
@@ -374,6 +378,7 @@ class LogLoader {
 
   // Derives the recovery point and the log start offset, and trims the leader epoch cache to the log's range.
   void derive_offsets() {
+    KZ_ASSERT(!out_.segments.empty());
     out_.checkpointed = options_.recovery_point;
     out_.recovery_point = clean_ ? out_.log_end_offset : std::min(recovery_point_, out_.log_end_offset);
     out_.log_start_offset = std::max(start_, out_.segments.begin()->first);
@@ -416,8 +421,8 @@ class LogLoader {
   Offset recovery_point_;
   bool clean_;  // the files can be trusted without recovery
   LogState out_;
-  std::set<std::string> names_;  // file names in the directory
-  std::set<Offset> corrupt_indexes_;     // segments without a usable index
+  std::set<std::string> names_;       // file names in the directory
+  std::set<Offset> corrupt_indexes_;  // segments without a usable index
   log_state::EpochCache epochs_on_disk_;
   bool epochs_corrupt_ = false;
   bool had_snapshots_ = false;

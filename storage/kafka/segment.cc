@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/corruption.h"
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/compress.h"
@@ -113,6 +114,7 @@ Status Segment::append(Bytes records, Offset first, Offset last, int64_t max_tim
 
 Status Segment::append(Bytes records, std::span<const BatchInfo> batches, int64_t index_interval_bytes) {
   KZ_ASSERT(!batches.empty() && batches.front().position == size());
+  KZ_ASSERT(batches.back().position + batches.back().size == size() + std::ssize(records));
   if (!fits(batches.back().last_offset))
     return fail(Errc::kOutOfRange, "offset in segment", batches.back().last_offset);
   KZ_CHECK(file_.pwrite(records, size()));
@@ -343,6 +345,7 @@ Status Segment::truncate_to(Offset offset, int64_t now_ms) {
 }
 
 Status Segment::truncate_file(int64_t size) {
+  KZ_ASSERT(size >= 0);
   {
     std::lock_guard lock(mutex_);
     recent_count_ = 0;

@@ -110,7 +110,7 @@ class Segment {
 
   FileSystem& fs_;
   std::string dir_;
-  std::string file_suffix_;  // appended to all file names: ".cleaned", ".swap", ".deleted" or empty
+  std::string file_suffix_;        // appended to all file names: ".cleaned", ".swap", ".deleted" or empty
   bool rebuilding_index_ = false;  // declared before the files, because their paths depend on it
   const Offset base_;
   CachedFile file_;

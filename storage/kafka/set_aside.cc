@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "core/base/check.h"
 #include "core/base/log.h"
 #include "storage/kafka/names.h"
 
@@ -17,6 +18,7 @@ bool SetAsideCounts::add(std::string_view name) {
 
 Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir,
                                        std::span<const std::shared_ptr<Segment>> segments, Offset first, Offset end) {
+  KZ_ASSERT(!segments.empty() && segments.front() != nullptr);
   // An earlier truncation of the same offsets may have saved other records.
   const std::string stem = fmt::format("{}/{}{}-{}", dir, kSetAsideOffsetsPrefix, first, end);
   std::string target = stem;

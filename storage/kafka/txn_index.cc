@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "core/base/check.h"
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
 
@@ -40,6 +41,7 @@ Status TxnIndex::append(const AbortedEntry& e) {
 }
 
 Status TxnIndex::write_rest() {
+  KZ_ASSERT(written_ <= entries_.size());
   for (; written_ < entries_.size(); ++written_) {
     const AbortedEntry& e = entries_[written_];
     std::array<std::byte, kEntrySize> bytes;
@@ -84,6 +86,7 @@ Result<std::shared_ptr<File>> TxnIndex::pin() {
 }
 
 Status TxnIndex::keep_first(size_t count) {
+  KZ_ASSERT(count <= entries_.size());
   written_ = std::min(written_, count);
   KZ_CHECK(file_.truncate(static_cast<int64_t>(written_ * kEntrySize)));
   entries_.resize(count);

@@ -26,7 +26,7 @@ class TxnIndex {
   // searched.
   bool collect(Offset from, Offset upper_bound, std::vector<AbortedEntry>& out) const;
   Status truncate_to(Offset offset);
-  Status reset();  // empties the index, even if open() was not called
+  Status reset();                       // empties the index, even if open() was not called
   Result<std::shared_ptr<File>> pin();  // null if neither truncation nor sync would need the file
   Status sync();
   Status write_buffered();  // writes entries deferred by a full disk or a lack of file descriptors; does not sync
@@ -41,7 +41,7 @@ class TxnIndex {
   }
 
  private:
-  Status write_rest();  // requires mutex_
+  Status write_rest();              // requires mutex_
   Status keep_first(size_t count);  // requires mutex_
   FileSystem& fs_;
   mutable std::mutex mutex_;

@@ -66,12 +66,12 @@ def test_data_of_another_cluster(dev, tmp_path):
     assert "The data belongs to cluster AAAAAAAAAAAAAAAAAAAAAA" in problem and str(meta) in problem
     # The broker reports the same file, cluster ID and fix.
     p = kzlib.run(dev.kz, "kafka-server-start", path, check=1)
-    remedy = "correct zookeeper.connect, or put ZooKeeper's old dataDir back"
+    remedy = "correct zookeeper.connect, or restore ZooKeeper's old dataDir"
     assert remedy in problem and remedy in p.stderr
     assert "doesn't match stored clusterId Some(AAAAAAAAAAAAAAAAAAAAAA)" in p.stderr and str(meta) in p.stderr
     meta.write_text("version=0\nbroker.id=7\n")
     p = kzlib.run(dev.kz, "kafka-server-start", path, check=1)
-    assert f"The data is broker 7's by {meta}: set broker.id=7" in p.stderr
+    assert f"The data belongs to broker 7 according to {meta}: set broker.id=7" in p.stderr
 
 
 def test_running_broker_is_not_reported_as_a_conflict(dev):

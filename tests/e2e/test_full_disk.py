@@ -107,7 +107,7 @@ def test_full_disk_serves_fetches_and_rejects_produce_requests(broker, small_dis
     check()
     fill(small_disk)  # truncating a partially written batch freed some space
     assert produce(1)
-    assert "refused until there is room" in broker.process.output()
+    assert "rejected until disk space is freed" in broker.process.output()
     subprocess.run(["mount", "-o", "remount,size=96m", str(small_disk)], check=True)
     assert not produce(10, kzlib.LIMIT)
     check()

@@ -213,7 +213,7 @@ def test_long_polls_do_not_pin_the_budget_for_requests(broker):
 @needs_memory_limit
 def test_a_request_is_limited_by_the_memory_of_the_broker(broker):
     assert broker.client.ask("DescribeLogDirs", 1, Topics=[{"Topic": "t" * 30000, "Partitions": list(range(2000))}]) is None
-    broker.logged("take too much memory: send fewer at once")
+    broker.logged("would use too much memory: send fewer entries per request")
 
 
 @needs_memory_limit

@@ -151,7 +151,7 @@ def test_failed_start_does_not_cause_log_recovery(cluster):
     assert len(lines(broker, "after clean shutdown")) == 2
 
 
-@pytest.mark.parametrize("length, code, what", [(-1, 2, "batch header"), (1 << 30, 0, "batch that is not whole")])
+@pytest.mark.parametrize("length, code, what", [(-1, 2, "batch header"), (1 << 30, 0, "incomplete batch")])
 def test_corruption_found_by_a_fetch_is_logged_once(own_dev, length, code, what):
     dev, batch = own_dev, kafkawire.batch((None, b"v" * 900, 1))
     dev.create_topic("t", 1, "--config", f"segment.bytes={30 * len(batch)}", "--config", "retention.ms=-1")
@@ -174,7 +174,7 @@ def test_corruption_found_by_a_fetch_is_logged_once(own_dev, length, code, what)
         assert [read(offset)["ErrorCode"] for offset in (2, 32) * 3] == [code] * 6
     dev.stop()
     for segment in segments:
-        assert (dev.data / "kz-dev.log").read_text().count(f"{segment} is damaged: {what} at {2 * len(batch)}.") == 1
+        assert (dev.data / "kz-dev.log").read_text().count(f"{segment} is corrupt: {what} at {2 * len(batch)}.") == 1
 
 
 def test_session_expiry_logs_at_most_one_warning(kz, tmp_path):

@@ -1,8 +1,8 @@
 // Formats a log as JSON Lines: one object per batch, followed by one object per record.
+#include "cmd/kafka/dump/batch_text.h"
 #include "core/kafka/json_text.h"
 #include "core/kafka/record/control.h"
 #include "core/kafka/record/varint.h"
-#include "cmd/kafka/dump/batch_text.h"
 
 namespace kz::cmd {
 namespace {
@@ -28,8 +28,8 @@ void BatchText::add_json(const kafka::BatchView& b, int64_t position) {
            "\",\"max_timestamp\":", b.max_timestamp(), ",\"log_append_time\":", bool_text(b.log_append_time()),
            ",\"leader_epoch\":", b.leader_epoch(), ",\"producer_id\":", b.producer_id(),
            ",\"producer_epoch\":", b.producer_epoch(), ",\"base_sequence\":", b.base_sequence(),
-           ",\"transactional\":", bool_text(b.transactional()), ",\"control\":", bool_text(b.control()), ",\"crc\":", b.crc(),
-           ",\"valid\":", bool_text(valid), "}\n");
+           ",\"transactional\":", bool_text(b.transactional()), ",\"control\":", bool_text(b.control()),
+           ",\"crc\":", b.crc(), ",\"valid\":", bool_text(valid), "}\n");
 }
 
 void BatchText::add_json(const kafka::LegacyRecord& wrapper, Bytes batch, int64_t position) {
@@ -73,7 +73,7 @@ std::expected<void, JavaException> BatchText::add_json(const kafka::RecordView& 
 }
 
 std::expected<void, JavaException> BatchText::add_json_record(const RecordParts& parts, int64_t timestamp,
-                                                       std::string_view more) {
+                                                              std::string_view more) {
   json_.clear();
   if (options_.contents) {
     const auto shown = decoder_->show(parts);

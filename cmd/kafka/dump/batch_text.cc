@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "core/text/utf8.h"
 #include "core/bytes/reader.h"
 #include "core/kafka/record/control.h"
 #include "core/kafka/record/varint.h"
+#include "core/text/utf8.h"
 
 namespace kz::cmd {
 namespace {
@@ -31,11 +31,12 @@ std::pair<int32_t, std::ptrdiff_t> declared_size(Bytes body, int64_t whole_recor
 }
 
 // Translates a RecordIterator error into the exception that Java throws.
-std::unexpected<JavaException> invalid_records(const kafka::BatchView& batch, Bytes body, kafka::RecordProblem problem, int64_t whole_records) {
-using enum kafka::RecordProblem;
+std::unexpected<JavaException> invalid_records(const kafka::BatchView& batch, Bytes body, kafka::RecordProblem problem,
+                                               int64_t whole_records) {
+  using enum kafka::RecordProblem;
   if (batch.count() < 0) {
     return dump_error(kInvalidRecord, "Found invalid record count " + std::to_string(batch.count()) + " in magic v" +
-                                      std::to_string(batch.magic()) + " batch");
+                                          std::to_string(batch.magic()) + " batch");
   }
   if (problem == kTrailingBytes) {
     return dump_error(kInvalidRecord, "Incorrect declared batch size, records still remaining in file");
@@ -43,8 +44,8 @@ using enum kafka::RecordProblem;
   if (problem == kRecordTooLong && batch.codec() == kafka::Codec::kNone) {
     const auto [size, left] = declared_size(body, whole_records);
     return dump_error(kInvalidRecord, "Invalid record size: expected " + std::to_string(size) +
-                                      " bytes in record payload, but instead the buffer has only " +
-                                      std::to_string(left) + " remaining bytes.");
+                                          " bytes in record payload, but instead the buffer has only " +
+                                          std::to_string(left) + " remaining bytes.");
   }
   if (problem == kTooFewRecords || problem == kRecordTooLong) {
     return dump_error(kInvalidRecord, "Incorrect declared batch size, premature EOF reached");
@@ -58,7 +59,7 @@ std::expected<void, JavaException> BatchText::add(Bytes batch, int64_t position)
   if (kafka::magic_at(batch) < 2) return add_legacy(batch, position);
   if (batch.size() < kafka::kBatchHeaderSize) {
     return dump_error("java.lang.IndexOutOfBoundsException", {},
-                  "the batch at position " + std::to_string(position) + " is shorter than its header");
+                      "the batch at position " + std::to_string(position) + " is shorter than its header");
   }
   const kafka::BatchView b(batch);
   if (options_.json) {
@@ -79,8 +80,8 @@ std::expected<void, JavaException> BatchText::add(Bytes batch, int64_t position)
   const std::string_view codec = kafka::codec_name(b.codec());
   if (codec.empty()) return unknown_codec(static_cast<int>(b.codec()));
   out_.put(" position: ", position, " ", time_type(b.log_append_time()), ": ", b.max_timestamp(), " size: ", b.size(),
-           " magic: ", int{b.magic()}, " compresscodec: ", codec, " crc: ", b.crc(), " isvalid: ", bool_text(b.crc_ok()),
-           "\n");
+           " magic: ", int{b.magic()}, " compresscodec: ", codec, " crc: ", b.crc(),
+           " isvalid: ", bool_text(b.crc_ok()), "\n");
   return options_.records ? add_records(b) : std::expected<void, JavaException>();
 }
 
@@ -157,9 +158,10 @@ std::expected<void, JavaException> BatchText::add_control(const kafka::RecordVie
   key.i16();
   const int16_t type = key.i16();
   if (!key.ok()) {
-    return dump_error(kInvalidRecord,
-                  "Invalid value size found for end control record key. Must have at least 4 bytes, but found only " +
-                      std::to_string(record.key.size()));
+    return dump_error(
+        kInvalidRecord,
+        "Invalid value size found for end control record key. Must have at least 4 bytes, but found only " +
+            std::to_string(record.key.size()));
   }
   switch (type) {
     case 0:
@@ -203,7 +205,7 @@ std::expected<void, JavaException> BatchText::add_legacy(Bytes batch, int64_t po
   const auto wrapper = kafka::parse_legacy(batch);
   if (!wrapper) {
     return dump_error("java.nio.BufferUnderflowException", {},
-                  "the message at position " + std::to_string(position) + " is corrupt: " + wrapper.error().what);
+                      "the message at position " + std::to_string(position) + " is corrupt: " + wrapper.error().what);
   }
   const auto time = [&](bool append_time) {
     return wrapper->magic == 0 ? std::string_view("NoTimestampType") : time_type(append_time);

@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
+#include "cmd/kafka/dump/record_decoder.h"
+#include "cmd/kafka/dump/text_buffer.h"
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/compress.h"
 #include "core/kafka/record/legacy.h"
-#include "cmd/kafka/dump/record_decoder.h"
-#include "cmd/kafka/dump/text_buffer.h"
 
 namespace kz::cmd {
 
@@ -19,7 +19,7 @@ struct BatchTextOptions {
   bool records = false;      // --deep-iteration
   bool contents = false;     // --print-data-log
   bool record_lines = true;  // not --skip-record-metadata
-  bool json = false;  // print JSON Lines instead of Kafka's text
+  bool json = false;         // print JSON Lines instead of Kafka's text
 };
 
 // Tracks a sequence of record offsets and collects the places where they are not consecutive.
@@ -75,7 +75,8 @@ class BatchText {
   void add_json(const kafka::BatchView& batch, int64_t position);
   void add_json(const kafka::LegacyRecord& wrapper, Bytes batch, int64_t position);
   std::expected<void, JavaException> add_json(const kafka::RecordView& record, bool control);
-  std::expected<void, JavaException> add_json_record(const RecordParts& parts, int64_t timestamp, std::string_view more);
+  std::expected<void, JavaException> add_json_record(const RecordParts& parts, int64_t timestamp,
+                                                     std::string_view more);
 
   BatchTextOptions options_;
   RecordDecoder* decoder_;

@@ -4,13 +4,14 @@
 #include <string>
 #include <utility>
 
-#include "cmd/kafka/common/client_config.h"
 #include <utility>
+#include "cmd/kafka/common/client_config.h"
 
 namespace kz::cmd {
 
 // `exception` is the full class name. `hint` explains the problem and the fix, if the message does not.
-inline std::unexpected<JavaException> dump_error(std::string exception, std::string message = {}, std::string hint = {}) {
+inline std::unexpected<JavaException> dump_error(std::string exception, std::string message = {},
+                                                 std::string hint = {}) {
   return std::unexpected(JavaException{std::move(exception), std::move(message), {}, std::move(hint)});
 }
 

@@ -5,12 +5,12 @@
 #include <algorithm>
 
 #include "core/base/error_text.h"
-#include "core/text/utf8.h"
 #include "core/bytes/checksum.h"
 #include "core/bytes/reader.h"
 #include "core/kafka/json_text.h"
 #include "core/kafka/storage_format/scala_order.h"
 #include "core/log/producer_state.h"
+#include "core/text/utf8.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/txn_index.h"
 
@@ -85,7 +85,7 @@ std::expected<Offset, JavaException> base_offset_of(const std::string& file) {
   const auto offset = storage::offset_of_file(name);
   if (offset) return *offset;
   return dump_error("java.lang.NumberFormatException", "For input string: \"" + name.substr(0, name.find('.')) + "\"",
-                "segment files are named after their base offset, such as 00000000000000000000.log");
+                    "segment files are named after their base offset, such as 00000000000000000000.log");
 }
 
 std::unexpected<JavaException> io_exception(const std::string& file, const Error& error) {
@@ -93,8 +93,8 @@ std::unexpected<JavaException> io_exception(const std::string& file, const Error
   return dump_error("java.io.IOException", file, error_text(error));
 }
 
-std::expected<void, JavaException> dump_txn_index(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
-                                           const TextSink& out) {
+std::expected<void, JavaException> dump_txn_index(storage::FileSystem& fs, const std::string& file,
+                                                  const DumpOptions& options, const TextSink& out) {
   if (auto base = base_offset_of(file); !base) return std::unexpected(base.error());
   const auto text = fs.read_file(file);
   if (!text && text.error().code == Errc::kNotFound) return {};
@@ -122,8 +122,8 @@ std::expected<void, JavaException> dump_txn_index(storage::FileSystem& fs, const
   return {};
 }
 
-std::expected<void, JavaException> dump_snapshot(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
-                                          const TextSink& out, const TextSink& err) {
+std::expected<void, JavaException> dump_snapshot(storage::FileSystem& fs, const std::string& file,
+                                                 const DumpOptions& options, const TextSink& out, const TextSink& err) {
   const auto text = fs.read_file(file);
   if (!text) return io_exception(file, text.error());
   auto snapshot = log_state::SnapshotReader::open(*text);
@@ -172,8 +172,9 @@ std::expected<void, JavaException> dump_snapshot(storage::FileSystem& fs, const 
   return {};
 }
 
-std::expected<void, JavaException> dump_file(storage::FileSystem& fs, const std::string& path, const DumpOptions& options,
-                                      const TextSink& out, const TextSink& err, DumpFindings& findings) {
+std::expected<void, JavaException> dump_file(storage::FileSystem& fs, const std::string& path,
+                                             const DumpOptions& options, const TextSink& out, const TextSink& err,
+                                             DumpFindings& findings) {
   const std::string file = java_file(path);
   if (options.batches.json) {
     std::string quoted;
@@ -185,9 +186,10 @@ std::expected<void, JavaException> dump_file(storage::FileSystem& fs, const std:
   const std::string name = name_of(file);
   const size_t dot = name.rfind('.');
   if (dot == std::string::npos) {
-    return dump_error("java.lang.StringIndexOutOfBoundsException",
-                  fmt::format("begin -1, end {}, length {}", name.size(), name.size()),
-                  "--files takes the files of a partition's directory: .log, .index, .timeindex, .txnindex, .snapshot");
+    return dump_error(
+        "java.lang.StringIndexOutOfBoundsException",
+        fmt::format("begin -1, end {}, length {}", name.size(), name.size()),
+        "--files takes the files of a partition's directory: .log, .index, .timeindex, .txnindex, .snapshot");
   }
   const std::string_view suffix = std::string_view(name).substr(dot);
   if (suffix == storage::kLogSuffix || suffix == ".checkpoint") return dump_segment(fs, file, options, out, findings);

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "storage/fs.h"
 #include "cmd/kafka/dump/batch_text.h"
 #include "cmd/kafka/dump/record_decoder.h"
+#include "storage/fs.h"
 
 namespace kz::cmd {
 
@@ -53,20 +53,24 @@ using TextSink = std::function<void(std::string_view)>;
 
 // Prints one file to `out`, and the messages that Apache's tool writes immediately to standard error to `err`. A
 // returned exception terminates the tool.
-std::expected<void, JavaException> dump_file(storage::FileSystem& fs, const std::string& path, const DumpOptions& options,
-                                      const TextSink& out, const TextSink& err, DumpFindings& findings);
+std::expected<void, JavaException> dump_file(storage::FileSystem& fs, const std::string& path,
+                                             const DumpOptions& options, const TextSink& out, const TextSink& err,
+                                             DumpFindings& findings);
 
 // The printers for each file type. `file` is the path as java.io.File prints it.
-std::expected<void, JavaException> dump_segment(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
-                                     const TextSink& out, DumpFindings& findings);
-std::expected<void, JavaException> dump_offset_index(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
-                                              const TextSink& out, DumpFindings& findings);
-std::expected<void, JavaException> dump_time_index(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
-                                            const TextSink& out, DumpFindings& findings);
-std::expected<void, JavaException> dump_txn_index(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
-                                           const TextSink& out);
-std::expected<void, JavaException> dump_snapshot(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
-                                          const TextSink& out, const TextSink& err);
+std::expected<void, JavaException> dump_segment(storage::FileSystem& fs, const std::string& file,
+                                                const DumpOptions& options, const TextSink& out,
+                                                DumpFindings& findings);
+std::expected<void, JavaException> dump_offset_index(storage::FileSystem& fs, const std::string& file,
+                                                     const DumpOptions& options, const TextSink& out,
+                                                     DumpFindings& findings);
+std::expected<void, JavaException> dump_time_index(storage::FileSystem& fs, const std::string& file,
+                                                   const DumpOptions& options, const TextSink& out,
+                                                   DumpFindings& findings);
+std::expected<void, JavaException> dump_txn_index(storage::FileSystem& fs, const std::string& file,
+                                                  const DumpOptions& options, const TextSink& out);
+std::expected<void, JavaException> dump_snapshot(storage::FileSystem& fs, const std::string& file,
+                                                 const DumpOptions& options, const TextSink& out, const TextSink& err);
 // Returns the line {"kind":"KIND","name":1,...}.
 std::string json_line(std::string_view kind, std::initializer_list<std::pair<const char*, int64_t>> fields);
 

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <optional>
 
+#include "cmd/kafka/dump/dump_file.h"
 #include "core/bytes/reader.h"
 #include "core/kafka/record/varint.h"
 #include "storage/kafka/batch_scan.h"
-#include "cmd/kafka/dump/dump_file.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/offset_index.h"
 #include "storage/kafka/time_index.h"
@@ -58,11 +58,11 @@ std::expected<IndexAndLog, JavaException> open_both(storage::FileSystem& fs, con
 
 std::unexpected<JavaException> corrupt_index(std::string message) {
   return dump_error("kafka.log.CorruptIndexException", std::move(message),
-                "the broker rebuilds a corrupt index at startup");
+                    "the broker rebuilds a corrupt index at startup");
 }
 std::unexpected<JavaException> corrupt_log(const IndexAndLog& files, const Error& e) {
   return dump_error("org.apache.kafka.common.errors.CorruptRecordException",
-                fmt::format("Found no record batch at position {} of file {}.", e.detail, files.log_file));
+                    fmt::format("Found no record batch at position {} of file {}.", e.detail, files.log_file));
 }
 
 // Checks the position of an offset index entry as FileRecords.slice does.
@@ -71,9 +71,9 @@ std::expected<void, JavaException> check_position(const IndexAndLog& files, int6
   const std::string records =
       fmt::format("FileRecords(size={}, file={}, start=0, end={})", files.log_size, files.log_file, INT32_MAX);
   return dump_error("java.lang.IllegalArgumentException",
-                position < 0 ? fmt::format("Invalid position: {} in read from {}", position, records)
-                             : fmt::format("Slice from position {} exceeds end position of {}", position, records),
-                "the index does not match this log; delete it and the broker rebuilds it at startup");
+                    position < 0 ? fmt::format("Invalid position: {} in read from {}", position, records)
+                                 : fmt::format("Slice from position {} exceeds end position of {}", position, records),
+                    "the index does not match this log; delete it and the broker rebuilds it at startup");
 }
 
 struct OffsetEntry {
@@ -117,8 +117,9 @@ int64_t largest_timestamp(Bytes batch, kafka::Decompressor& decompressor) {
 
 }  // namespace
 
-std::expected<void, JavaException> dump_offset_index(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
-                                              const TextSink& out, DumpFindings& findings) {
+std::expected<void, JavaException> dump_offset_index(storage::FileSystem& fs, const std::string& file,
+                                                     const DumpOptions& options, const TextSink& out,
+                                                     DumpFindings& findings) {
   const auto files = open_both(fs, file);
   if (!files) return std::unexpected(files.error());
   const std::vector<OffsetEntry> entries = offset_entries(files->index, files->base);
@@ -130,8 +131,8 @@ std::expected<void, JavaException> dump_offset_index(storage::FileSystem& fs, co
   if (options.index_sanity_only) {
     const size_t count = files->index.size() / storage::OffsetIndex::kEntrySize;
     const std::byte* end = as_bytes(files->index).data() + count * storage::OffsetIndex::kEntrySize;
-    const Offset last =
-        kafka::detail::wrapping_add(files->base, kafka::detail::load_be<int32_t>(end - storage::OffsetIndex::kEntrySize));
+    const Offset last = kafka::detail::wrapping_add(
+        files->base, kafka::detail::load_be<int32_t>(end - storage::OffsetIndex::kEntrySize));
     if (last < files->base) {
       return corrupt_index(
           fmt::format("Corrupt index found, index file ({}) has non-zero size but the last offset is {} "
@@ -150,14 +151,15 @@ std::expected<void, JavaException> dump_offset_index(storage::FileSystem& fs, co
   for (const OffsetEntry& entry : entries) {
     if (auto ok = check_position(*files, entry.position); !ok) return ok;
     storage::HeaderScan scan(*files->log, entry.position,
-                    std::min(files->log_size, entry.position + int64_t{options.message_size_max}));
+                             std::min(files->log_size, entry.position + int64_t{options.message_size_max}));
     const auto batch = scan.next();
     if (!batch) return corrupt_log(*files, batch.error());
     if (!*batch) {
-      return dump_error("java.util.NoSuchElementException", {},
-                    fmt::format("the index points to position {} of {}, where no complete batch of at most --max-message-size "
-                                "({}) bytes begins",
-                                entry.position, files->log_file, options.message_size_max));
+      return dump_error(
+          "java.util.NoSuchElementException", {},
+          fmt::format("the index points to position {} of {}, where no complete batch of at most --max-message-size "
+                      "({}) bytes begins",
+                      entry.position, files->log_file, options.message_size_max));
     }
     if ((*batch)->last_offset != entry.offset) {
       findings.index_mismatch(storage::absolute_path(file), entry.offset, (*batch)->last_offset);
@@ -169,8 +171,9 @@ std::expected<void, JavaException> dump_offset_index(storage::FileSystem& fs, co
   return {};
 }
 
-std::expected<void, JavaException> dump_time_index(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
-                                            const TextSink& out, DumpFindings& findings) {
+std::expected<void, JavaException> dump_time_index(storage::FileSystem& fs, const std::string& file,
+                                                   const DumpOptions& options, const TextSink& out,
+                                                   DumpFindings& findings) {
   auto opened = open_both(fs, file);
   if (!opened) return std::unexpected(opened.error());
   const IndexAndLog& files = *opened;
@@ -183,7 +186,7 @@ std::expected<void, JavaException> dump_time_index(storage::FileSystem& fs, cons
   const auto entry_at = [&](size_t i) {
     const std::byte* p = index.data() + i * storage::TimeIndex::kEntrySize;
     return storage::TimeEntry{kafka::detail::load_be<int64_t>(p),
-                     kafka::detail::wrapping_add(files.base, kafka::detail::load_be<int32_t>(p + 8))};
+                              kafka::detail::wrapping_add(files.base, kafka::detail::load_be<int32_t>(p + 8))};
   };
   if (options.index_sanity_only) {
     const storage::TimeEntry last = count > 0 ? entry_at(count - 1) : storage::TimeEntry{};

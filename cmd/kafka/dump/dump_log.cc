@@ -5,12 +5,12 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/plain_error.h"
-#include "cmd/kafka/dump/dump_printer.h"
 #include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/common/value_errors.h"
+#include "cmd/kafka/dump/dump_file.h"
+#include "cmd/kafka/dump/dump_printer.h"
 #include "cmd/process/logging.h"
 #include "cmd/terminal/output.h"
-#include "cmd/kafka/dump/dump_file.h"
 #include "storage/kafka/names.h"
 
 namespace kz::cmd {

@@ -95,15 +95,16 @@ std::expected<std::string, JavaException> snapshot_title(const std::string& file
   const auto epoch = dash == std::string::npos ? std::nullopt : storage::offset_of_file(name.substr(dash + 1));
   if (!offset || !epoch) {
     return dump_error("java.lang.NumberFormatException", "For input string: \"" + name.substr(0, 20) + "\"",
-                  "snapshots are named OFFSET-EPOCH.checkpoint");
+                      "snapshots are named OFFSET-EPOCH.checkpoint");
   }
   return fmt::format("Snapshot end offset: {}, epoch: {}\n", *offset, *epoch);
 }
 
 }  // namespace
 
-std::expected<void, JavaException> dump_segment(storage::FileSystem& fs, const std::string& file, const DumpOptions& options,
-                                     const TextSink& out, DumpFindings& findings) {
+std::expected<void, JavaException> dump_segment(storage::FileSystem& fs, const std::string& file,
+                                                const DumpOptions& options, const TextSink& out,
+                                                DumpFindings& findings) {
   auto decoder = make_record_decoder(options.decoder);
   if (!decoder) return std::unexpected(decoder.error());
   if (file.ends_with(storage::kLogSuffix)) {
@@ -121,8 +122,8 @@ std::expected<void, JavaException> dump_segment(storage::FileSystem& fs, const s
   if (!size) return io_exception(file, size.error());
   if (*size > INT32_MAX) {
     return dump_error("org.apache.kafka.common.KafkaException",
-                  fmt::format("The size of segment {} ({}) is larger than the maximum allowed segment size of {}", file,
-                              *size, INT32_MAX));
+                      fmt::format("The size of segment {} ({}) is larger than the maximum allowed segment size of {}",
+                                  file, *size, INT32_MAX));
   }
   const int64_t end = std::min<int64_t>(*size, options.bytes_max);
 

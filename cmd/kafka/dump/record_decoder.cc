@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/text/utf8.h"
 #include "core/bytes/reader.h"
 #include "core/kafka/consumer_protocol.h"
 #include "core/kafka/json_text.h"
@@ -11,6 +10,7 @@
 #include "core/kafka/storage_format/remote_log_records.h"
 #include "core/kafka/storage_format/scala_order.h"
 #include "core/kafka/storage_format/share_records.h"
+#include "core/text/utf8.h"
 
 namespace kz::cmd {
 namespace {
@@ -30,9 +30,10 @@ class ClassDecoder {
     for (const auto& [known, size] : kSizes) {
       if (plain == known && plain != name) return ClassDecoder(size);
     }
-    return dump_error("java.lang.ClassNotFoundException", name,
-                  "the decoders are kafka.serializer.StringDecoder, LongDecoder, IntegerDecoder and DefaultDecoder; "
-                  "Java classes cannot be loaded");
+    return dump_error(
+        "java.lang.ClassNotFoundException", name,
+        "the decoders are kafka.serializer.StringDecoder, LongDecoder, IntegerDecoder and DefaultDecoder; "
+        "Java classes cannot be loaded");
   }
 
   std::expected<std::string_view, JavaException> text(Bytes bytes) {
@@ -46,7 +47,9 @@ class ClassDecoder {
     }
     Reader r(bytes);
     const int64_t number = size_ == 8 ? r.i64() : r.i32();
-    if (!r.ok()) return dump_error("java.nio.BufferUnderflowException", {}, "the key or value is too short for the numeric decoder");
+    if (!r.ok())
+      return dump_error("java.nio.BufferUnderflowException", {},
+                        "the key or value is too short for the numeric decoder");
     text_ = std::to_string(number);
     return text_;
   }
@@ -118,7 +121,7 @@ class OffsetsDecoder final : public RecordDecoder {
   Shown show(const RecordParts& record) override {
     if (!record.key) {
       return dump_error("org.apache.kafka.common.KafkaException",
-                    "Failed to decode message using offset topic decoder (message had a missing key)");
+                        "Failed to decode message using offset topic decoder (message had a missing key)");
     }
     const auto key = kafka::decode_group_key(Slice::copy_of(*record.key));
     if (!key) return unreadable(key.error(), "Unknown group metadata message version: ");
@@ -165,8 +168,8 @@ class TransactionsDecoder final : public RecordDecoder {
   Shown show(const RecordParts& record) override {
     if (!record.key)
       return dump_error("java.lang.NullPointerException", {},
-                    "a record has no key: is this a log of "
-                    "__transaction_state?");
+                        "a record has no key: is this a log of "
+                        "__transaction_state?");
     const auto key = kafka::decode_versioned<kafka::TransactionLogKey>(Slice::copy_of(*record.key));
     if (!key) return unreadable(key.error(), "Unknown version from the transaction log message: ");
     key_ = "transaction_metadata::transactionalId=" + key->transactional_id;
@@ -176,8 +179,8 @@ class TransactionsDecoder final : public RecordDecoder {
     const std::string_view state = kafka::transaction_state_name(value->transaction_status);
     if (state.empty()) {
       return dump_error("java.lang.IllegalStateException", "Unknown transaction state id " +
-                                                           std::to_string(value->transaction_status) +
-                                                           " from the transaction status message");
+                                                               std::to_string(value->transaction_status) +
+                                                               " from the transaction status message");
     }
     payload_ = "producerId:" + std::to_string(value->producer_id) +
                ",producerEpoch:" + std::to_string(value->producer_epoch) + ",state=" + std::string(state) +
@@ -215,7 +218,7 @@ class ShareStateDecoder final : public RecordDecoder {
     const std::string at = " at offset " + std::to_string(record.offset);
     if (!record.key) {
       return dump_error("java.lang.RuntimeException",
-                    "Failed to decode message" + at + " using the specified decoder (message had a missing key)");
+                        "Failed to decode message" + at + " using the specified decoder (message had a missing key)");
     }
     const auto type = kafka::share_key_type(*record.key);
     if (type && *type != kafka::ShareStateKey::kSnapshot && *type != kafka::ShareStateKey::kUpdate) {

@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
+#include "cmd/kafka/dump/dump_error.h"
 #include "core/base/ids.h"
 #include "core/bytes/slab.h"
-#include "cmd/kafka/dump/dump_error.h"
 
 namespace kz::cmd {
 

@@ -4,8 +4,8 @@
 //   v1: null requests all topics and an empty list none; racks, controller, internal flag (KIP-4, KIP-36).
 //   v2: cluster id (KIP-78).  v3: throttle time.  v4: may forbid auto-creation.  v5: offline replicas (KIP-112).
 //   v6: responds before throttling (KIP-219).  v7: leader epoch (KIP-320).  v8: authorized operations (KIP-430).
-//   v9: flexible.  v10: topic ids in the response (KIP-516).  v11: no cluster operations, see DescribeCluster (KIP-700).
-//   v12: topics may be requested by id.
+//   v9: flexible.  v10: topic ids in the response (KIP-516).  v11: no cluster operations, see DescribeCluster
+//   (KIP-700). v12: topics may be requested by id.
 #pragma once
 #include "core/base/broker_ids.h"
 #include "core/kafka/codec.h"

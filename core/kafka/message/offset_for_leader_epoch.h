@@ -1,7 +1,7 @@
 // OffsetForLeaderEpoch, api key 23: returns the end offset of a leader epoch. Followers and consumers use it to detect
 // log divergence. Source: OffsetForLeaderEpochRequest.json, OffsetForLeaderEpochResponse.json @ 3.4.0.
-//   v1: leader epoch in the response (KIP-279).  v2: current leader epoch, throttle time (KIP-320).  v3: replica id (KIP-392).
-//   v4: flexible.
+//   v1: leader epoch in the response (KIP-279).  v2: current leader epoch, throttle time (KIP-320).  v3: replica id
+//   (KIP-392). v4: flexible.
 #pragma once
 #include "core/kafka/codec.h"
 

@@ -73,9 +73,12 @@ namespace {
 bool RecordIterator::next(RecordView& out) {
   if (error_ != nullptr) return false;
   if (count_ < 0) return bad("negative record count");
-  if (read_ == count_) return count_ > 0 && p_ != end_ ? bad("records remain after the declared count", RecordProblem::kTrailingBytes) : false;
+  if (read_ == count_)
+    return count_ > 0 && p_ != end_ ? bad("records remain after the declared count", RecordProblem::kTrailingBytes)
+                                    : false;
   int32_t size = 0;
-  if (!detail::read_varint(p_, end_, size)) return bad("records end before the declared count", RecordProblem::kTooFewRecords);
+  if (!detail::read_varint(p_, end_, size))
+    return bad("records end before the declared count", RecordProblem::kTooFewRecords);
   if (size < 0 || size > end_ - p_) return bad("record longer than its batch", RecordProblem::kRecordTooLong);
   const std::byte* end = p_ + size;
   const std::byte* p = p_;

@@ -21,8 +21,8 @@ enum class Codec : uint8_t { kNone = 0, kGzip = 1, kSnappy = 2, kLz4 = 3, kZstd 
 std::string_view codec_name(Codec codec);
 std::optional<Codec> codec_from_name(std::string_view name);
 
-constexpr size_t kLogOverhead = 12;  // baseOffset and batchLength, in every format
-constexpr size_t kMagicPosition = 16;  // the same in every format
+constexpr size_t kLogOverhead = 12;        // baseOffset and batchLength, in every format
+constexpr size_t kMagicPosition = 16;      // the same in every format
 constexpr size_t kBatchHeaderSize = 61;    // v2
 constexpr size_t kLegacyMinimumSize = 26;  // a whole magic 0 message with null key and value, 12 + 14
 constexpr int64_t kNoTimestamp = -1;
@@ -162,11 +162,11 @@ struct RecordView {
 
 // Why RecordIterator stopped before the end of a batch.
 enum class RecordProblem : uint8_t {
-kNone,
-kTrailingBytes,  // bytes remain after the declared number of records
-kTooFewRecords,  // the body ends before the declared number of records
-kRecordTooLong,  // a record's size is negative or exceeds the rest of the body
-kInvalidStructure,
+  kNone,
+  kTrailingBytes,  // bytes remain after the declared number of records
+  kTooFewRecords,  // the body ends before the declared number of records
+  kRecordTooLong,  // a record's size is negative or exceeds the rest of the body
+  kInvalidStructure,
 };
 
 // Iterates over the records of an uncompressed body. Checks that every length stays within its record and that the
@@ -184,7 +184,7 @@ class RecordIterator {
 
  private:
   bool bad(const char* why, RecordProblem kind = RecordProblem::kInvalidStructure) {
-  problem_ = kind;
+    problem_ = kind;
     error_ = why;
     return false;
   }
@@ -197,7 +197,8 @@ class RecordIterator {
   int32_t base_sequence_;
   int32_t count_;
   int32_t read_ = 0;
-  const char* error_ = nullptr; RecordProblem problem_ = RecordProblem::kNone;
+  const char* error_ = nullptr;
+  RecordProblem problem_ = RecordProblem::kNone;
 };
 
 struct HeaderView {

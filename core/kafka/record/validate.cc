@@ -85,7 +85,7 @@ struct BatchValidator::Walk {
 };
 
 void BatchValidator::check_record(const ValidationRules& rules, const BatchView& batch, const WalkedRecord& record,
-                                       int64_t timestamp, Walk& out) const {
+                                  int64_t timestamp, Walk& out) const {
   if (rules.compacted && !record.has_key) {
     out.add_error("Compacted topic cannot accept message without key in topic partition {}.", rules.topic_partition);
   } else if (!rules.append_time && timestamp != kNoTimestamp &&

@@ -19,7 +19,7 @@ struct WalkedRecord;
 
 struct ValidationRules {
   std::string_view topic_partition;  // such as "topic-0"; used in error messages
-  bool client = true;  // false if a coordinator on this broker wrote the batch
+  bool client = true;                // false if a coordinator on this broker wrote the batch
   bool compacted = false;
   bool append_time = false;  // message.timestamp.type=LogAppendTime
   int64_t timestamp_before_max_ms = INT64_MAX;
@@ -28,7 +28,7 @@ struct ValidationRules {
   std::optional<Codec> target_codec;  // compression.type; nullopt means "producer"
   int16_t produce_version = 9;        // 3 and above: exactly one v2 batch
   int64_t now_ms = 0;                 // wall clock
-  size_t budget_bytes = SIZE_MAX;  // see Decompressor::set_budget
+  size_t budget_bytes = SIZE_MAX;     // see Decompressor::set_budget
   // The maximum uncompressed size of a batch that must be rewritten in memory. Java is limited only by its heap.
   size_t rewrite_bytes_max = size_t{256} << 20;
 };
@@ -42,13 +42,13 @@ struct ValidationFailure {
   ErrorCode code = ErrorCode::kInvalidRecord;
   std::string message;
   std::vector<InvalidRecord> records;  // only for record errors
-  bool over_budget = false;  // validation ran out of budget_bytes; the records are unchanged and may be valid
+  bool over_budget = false;            // validation ran out of budget_bytes; the records are unchanged and may be valid
 };
 
 // A validated v2 batch. Only the base offset and leader epoch remain to be set, which does not affect the CRC.
 struct ValidBatch {
   Slice batch;
-  int32_t count = 0;  // number of offsets in the batch
+  int32_t count = 0;                // number of offsets in the batch
   int64_t max_timestamp = -1;       // as in the header
   int32_t max_timestamp_delta = 0;  // offset delta of the record with max_timestamp, or of the last record if unknown
   bool rewritten = false;
@@ -67,8 +67,8 @@ class BatchValidator {
   struct Walk;
   template <class Records>
   const char* walk(Records& records, const BatchView& batch, const ValidationRules& rules, Walk& out);
-  void check_record(const ValidationRules& rules, const BatchView& batch, const WalkedRecord& record,
-                         int64_t timestamp, Walk& out) const;
+  void check_record(const ValidationRules& rules, const BatchView& batch, const WalkedRecord& record, int64_t timestamp,
+                    Walk& out) const;
   std::expected<ValidBatch, ValidationFailure> validate_v2(Slice batch, const ValidationRules& rules);
   std::expected<ValidBatch, ValidationFailure> rebuild(const Slice& batch, Codec target, const ValidationRules& rules);
   std::expected<ValidBatch, ValidationFailure> validate_legacy(Bytes records, const ValidationRules& rules);

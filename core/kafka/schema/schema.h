@@ -39,7 +39,7 @@ struct Values {
 
 struct Type {
   Kind kind;
-  uint32_t size;  // sizeof the C++ type
+  uint32_t size;                   // sizeof the C++ type
   const Struct* fields = nullptr;  // set for kStruct
 
   // Set for kArray and kOptional: the element type, an accessor, and a function that replaces the content with `count`
@@ -52,7 +52,7 @@ struct Type {
 struct Field {
   const Type* type;
   size_t offset;  // within its struct
-  uint32_t tag;  // tagged fields only
+  uint32_t tag;   // tagged fields only
   const char* name;
   Versions in;
 };

@@ -239,7 +239,7 @@ TEST_CASE("the cause of a cluster id mismatch comes before the start-up error") 
   const Findings wiped = broker_file_findings(facts);
   REQUIRE(wiped.size() == 2);
   CHECK(wiped[0].what.starts_with("ZooKeeper holds nothing of cluster two"));
-  CHECK(wiped[0].remedy.contains("put ZooKeeper's old dataDir back"));
+  CHECK(wiped[0].remedy.contains("restore ZooKeeper's old dataDir"));
   facts.registry->other_clusters = {{"/kafka", "two", {}}};
   CHECK(broker_file_findings(facts)[0].remedy == "set zookeeper.connect=z:2181/kafka");
 }

@@ -4,11 +4,11 @@
 
 #include <map>
 
+#include "cmd/kafka/dump/dump_file.h"
 #include "core/kafka/record/builder.h"
 #include "core/kafka/record/legacy.h"
 #include "core/kafka/storage_format/group_records.h"
 #include "core/kafka/storage_format/transaction_records.h"
-#include "cmd/kafka/dump/dump_file.h"
 #include "tests/fuzz/memory_fs.h"
 
 namespace kz::cmd::dump_log_test {
@@ -67,12 +67,12 @@ std::string big(int32_t value) {
 TEST_CASE("every file of a real broker is printed as Apache's tool prints it") {
   for (const char* partition : {"t-0", "x-0"}) {
     const auto expected =
-        posix_fs().read_file(std::string(KZ_SOURCE_DIR "/tests/golden/kafka_dump/") + partition + ".txt");
+        storage::posix_fs().read_file(std::string(KZ_SOURCE_DIR "/tests/golden/kafka_dump/") + partition + ".txt");
     REQUIRE(expected);
     std::string printed;
     for (size_t at = 0; (at = expected->find("Dumping ", at)) != std::string::npos; ++at) {
       const std::string file = expected->substr(at + 8, expected->find('\n', at) - at - 8);
-      const Dumped d = dump(posix_fs(), file, everything());
+      const Dumped d = dump(storage::posix_fs(), file, everything());
       printed += d.out;
       CHECK(d.err + d.thrown + d.findings.text() == "");
     }

@@ -144,7 +144,7 @@ TEST_CASE("a damaged log is left as it is, and said so once") {
   CHECK(f.log->size_bytes() == size);
   CHECK(f.failures.empty());
   REQUIRE(warnings.size() == 1);
-  CHECK(warnings[0].starts_with("Log t-0 in /a is not cleaned any more until the broker starts again: "));
+  CHECK(warnings[0].starts_with("Marking log t-0 in /a as uncleanable until the broker restarts: "));
 }
 
 TEST_CASE("what is cut off is not clean any more, before it is gone") {

@@ -54,12 +54,12 @@ TEST_CASE("a directory has one owner, and none is named twice") {
   REQUIRE(!locked);
   CHECK(locked.error() ==
         "Failed to acquire lock on file .lock in /b. A Kafka instance in another process or thread is using this "
-        "directory. Stop it, or give this broker log.dirs of its own");
+        "directory. Stop it, or give this broker different log.dirs");
   CHECK(f.manager({"/c", "/c"})->open().error() == "Duplicate log directory found: /c");
   f.disk.fail_paths("/d");
   CHECK(f.manager({"/d"})->open().error() ==
         "Shutdown broker because none of the specified log dirs from /d can be created or validated (/d: Input/output "
-        "error). log.dirs names directories that the broker's user may write to");
+        "error). Set log.dirs to directories that the broker's user can write to");
 }
 
 TEST_CASE("deletion renames at once, removes after the delay, and goes on after a restart") {
@@ -244,11 +244,11 @@ TEST_CASE("meta.properties is read as Java wrote it and mismatches are named in 
   const std::string other_id = check_meta_properties(*read, 5, "abc", file).error();
   CHECK(other_id.starts_with("Configured broker.id 5 doesn't match stored broker.id Some(4) in meta.properties."));
   CHECK(
-      other_id.ends_with("The data is broker 4's by /a/meta.properties: set broker.id=4. For a new broker, give "
-                         "log.dirs an empty directory"));
+      other_id.ends_with("The data belongs to broker 4 according to /a/meta.properties: set broker.id=4. "
+                         "For a new broker, point log.dirs at an empty directory"));
   const std::string other_cluster = check_meta_properties(*read, 4, "xyz", file).error();
   CHECK(other_cluster.starts_with("The Cluster ID xyz doesn't match stored clusterId Some(abc) in meta.properties."));
-  CHECK(other_cluster.find("by /a/meta.properties: correct zookeeper.connect") != std::string::npos);
+  CHECK(other_cluster.find("according to /a/meta.properties: correct zookeeper.connect") != std::string::npos);
   REQUIRE(write_meta_properties(disk, {"/a", "/b"}, *read, kTime));
   CHECK(disk.contents("/b/meta.properties") ==
         "#\n#Tue Nov 14 22:13:20 UTC 2023\ncluster.id=abc\nbroker.id=4\nversion=0\n");
@@ -257,8 +257,8 @@ TEST_CASE("meta.properties is read as Java wrote it and mismatches are named in 
   const std::string differ = read_meta_properties(disk, {"/a", "/b"}).error();
   CHECK(differ.starts_with("BrokerMetadata is not consistent across log.dirs"));
   CHECK(
-      differ.ends_with("- /b -> {broker.id=5, cluster.id=abc, version=0}\nTake out of log.dirs what is not this "
-                       "broker's"));
+      differ.ends_with("- /b -> {broker.id=5, cluster.id=abc, version=0}\nRemove the directories of other "
+                       "brokers from log.dirs"));
   disk.put("/b/meta.properties", "version=1\nnode.id=5\ncluster.id=abc\n");
   CHECK(read_meta_properties(disk, {"/b"}).error().find("KRaft") != std::string::npos);
 }

@@ -150,8 +150,8 @@ TEST_CASE("whole batches behind a damaged one are cut, and the log says up to wh
   f.disk.flip_bit(segment(0), static_cast<int64_t>(batch + 70), 0);
   CHECK(f.load(false)->log_end_offset() == 2);
   log::set_sink(nullptr);
-  CHECK(errors ==
-        std::to_string(4 * batch) + " bytes are cut from " + segment(0) + ", whole batches up to offset 9 among them");
+  CHECK(errors == "Truncating " + std::to_string(4 * batch) + " bytes from " + segment(0) +
+                      ", including valid batches up to offset 9");
 }
 
 TEST_CASE("a segment that lost its last batches whole leaves no hole in the log") {
