@@ -19,8 +19,8 @@ CleanerOptions within_bounds(CleanerOptions options) {
   constexpr int64_t kMapBytesMax = int64_t{2} << 30;  // per thread, as in Kafka
   constexpr int64_t kIoBytesMax = int64_t{256} << 20;
   options.threads = clamp_config(kDiskThreadsMax, "log.cleaner.threads", options.threads);
-  options.dedupe_buffer_bytes = clamp_config(kMapBytesMax * std::max(options.threads, 1), "log.cleaner.dedupe.buffer.size",
-                                        options.dedupe_buffer_bytes);
+  options.dedupe_buffer_bytes = clamp_config(kMapBytesMax * std::max(options.threads, 1),
+                                             "log.cleaner.dedupe.buffer.size", options.dedupe_buffer_bytes);
   options.io_buffer_bytes = clamp_config(kIoBytesMax, "log.cleaner.io.buffer.size", options.io_buffer_bytes);
   return options;
 }

@@ -10,8 +10,8 @@
 
 #include "core/base/check.h"
 #include "core/base/corruption.h"
-#include "core/base/file_descriptors.h"
 #include "core/base/error_text.h"
+#include "core/base/file_descriptors.h"
 #include "core/kafka/record/legacy.h"
 #include "core/log/log_divergence.h"
 #include "storage/kafka/names.h"
@@ -190,7 +190,8 @@ void LogEnvironment::report_disk_full(const std::string& why) const {
 }
 
 bool Log::stays_online_when_full() const {
-  return dir().ends_with(kFutureDirectorySuffix) || (env().is_only_in_sync_replica && env().is_only_in_sync_replica(tp_));
+  return dir().ends_with(kFutureDirectorySuffix) ||
+         (env().is_only_in_sync_replica && env().is_only_in_sync_replica(tp_));
 }
 
 void Log::storage_failed(const Error& error, const char* doing) {
@@ -1158,8 +1159,8 @@ void Log::remove_later(std::shared_ptr<Segment> segment, int64_t delay_ms) {
     if (auto ok = segment->remove_files(); !ok)
       logger.warn("Cannot remove a deleted segment at base offset {}: {}", segment->base(), ok.error().what);
   };
-  if (env().later)
-    env().later(delay_ms, std::move(remove));
+  if (env().schedule_after)
+    env().schedule_after(delay_ms, std::move(remove));
   else
     remove();
 }

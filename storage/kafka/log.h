@@ -49,7 +49,7 @@ struct LogEnvironment {
   // Takes the log directory offline. Called from any thread.
   std::function<void(const std::string& why)> on_failure;
   // Runs a job on a disk thread after a delay. If unset (tests), the job runs immediately.
-  std::function<void(int64_t delay_ms, std::move_only_function<void()>)> later;
+  std::function<void(int64_t delay_ms, std::move_only_function<void()>)> schedule_after;
   // Called before a log is truncated to `offset` or deleted (offset 0), so that the cleaner can lower its checkpoint.
   // An error cancels the operation. Optional.
   std::function<Status(const std::string& log_dir, const TopicPartition&, Offset offset)> before_truncation;

@@ -64,7 +64,9 @@ void LogManager::make_environment(Directory& directory, int sync_threads) {
     environment->background = [this, pool](DiskPool::Job job) { return submit(*pool, std::move(job)); };
   }
   environment->on_failure = [this, &directory](const std::string& why) { directory_failed(directory, why); };
-  environment->is_only_in_sync_replica = [this](const TopicPartition& tp) { return is_only_in_sync_replica && is_only_in_sync_replica(tp); };
+  environment->is_only_in_sync_replica = [this](const TopicPartition& tp) {
+    return is_only_in_sync_replica && is_only_in_sync_replica(tp);
+  };
   environment->schedule_after = [this](int64_t delay_ms, std::move_only_function<void()> job) {
     schedule_after(delay_ms, std::move(job));
   };
@@ -692,7 +694,7 @@ Status LogManager::move_to(const TopicPartition& tp, const std::string& director
 }
 
 void LogManager::complete_move(const TopicPartition& tp, int64_t rest_max_bytes,
-                          std::move_only_function<void(Result<bool>)> done) {
+                               std::move_only_function<void(Result<bool>)> done) {
   Entry current;
   Entry future;
   {

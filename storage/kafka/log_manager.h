@@ -70,7 +70,7 @@ class LogManager final : public LogStore {
   FutureLog future_of(const TopicPartition& tp) const override;
   Status move_to(const TopicPartition& tp, const std::string& directory) override;
   void complete_move(const TopicPartition& tp, int64_t rest_max_bytes,
-                std::move_only_function<void(Result<bool>)> done) override;
+                     std::move_only_function<void(Result<bool>)> done) override;
   Result<Slice> load(const Chain& records) const override;
   std::vector<DirInfo> directories() const override;
   void enforce_retention(Now now) override;

@@ -22,7 +22,7 @@ std::shared_ptr<storage::Log> open_log(sim::SimDisk& disk, bool clean) {
   auto environment = std::make_shared<storage::LogEnvironment>();
   environment->fs = &disk;
   environment->on_failure = [](const std::string&) {};
-  environment->later = [](int64_t, std::move_only_function<void()>) {};
+  environment->schedule_after = [](int64_t, std::move_only_function<void()>) {};
   storage::LoadOptions options;
   options.clean_shutdown = clean;
   options.now_ms = kNow;

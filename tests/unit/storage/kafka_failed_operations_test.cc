@@ -296,7 +296,7 @@ TEST_CASE("while a log starts anew, others see it as it was") {
   const auto log = f.create();
   REQUIRE(append(*log, batch_of(1)));
   size_t segments = 0;
-  f.environment->later = [&](int64_t, std::move_only_function<void()>) { segments = log->segment_count(); };
+  f.environment->schedule_after = [&](int64_t, std::move_only_function<void()>) { segments = log->segment_count(); };
   REQUIRE(restart(*log, 9));
   CHECK(segments == 1);
 }

@@ -38,7 +38,9 @@ struct LogFixture {
     environment = std::make_shared<storage::LogEnvironment>();
     environment->fs = &disk;
     environment->on_failure = [this](const std::string& why) { failures.push_back(why); };
-    environment->later = [this](int64_t, std::move_only_function<void()> job) { later.push_back(std::move(job)); };
+    environment->schedule_after = [this](int64_t, std::move_only_function<void()> job) {
+      later.push_back(std::move(job));
+    };
     disk.put("/data/x", "");
     REQUIRE(disk.remove("/data/x"));
   }
