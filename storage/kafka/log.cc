@@ -956,7 +956,7 @@ std::vector<AbortedTxn> to_aborted_txns(const std::vector<AbortedEntry>& entries
 bool holds_scarce_descriptor(Chain& records) {
   return std::ranges::any_of(records.pieces(), [](const Chain::Piece& piece) {
     const auto* file = std::get_if<FileSlice>(&piece);
-    return file != nullptr && descriptors().scarce(file->fd);
+    return file != nullptr && file_descriptor_budget().scarce(file->fd);
   });
 }
 
