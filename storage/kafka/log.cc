@@ -426,7 +426,7 @@ void Log::drain_queue(bool on_disk_thread) {
       std::lock_guard lock(mutex_);
       KZ_ASSERT(writer_active_ && !jobs_.empty());
       const auto* change = std::get_if<Change>(&jobs_.front());
-      if (change == nullptr || !change->many_files || on_disk_thread || !env().background)
+      if (change == nullptr || !change->may_block || on_disk_thread || !env().background)
         job.splice(job.begin(), jobs_, jobs_.begin());
     }
     if (job.empty()) {
@@ -626,6 +626,11 @@ AppendResult Log::write_batch(LeaderAppend& p, AppendFollowUp& follow_up, bool o
                   fmt::format("Message batch size is {} bytes in append to partition {}, which exceeds the maximum "
                               "configured segment size of {}.",
                               bytes.size(), tp_name_, config->segment_bytes));
+  if (config->compact && !on_disk_thread && env().background &&
+      should_roll(bytes.size(), p.batch.max_timestamp, last, p.now.wall_ms)) {
+    follow_up.disk_thread = true;  // the roll syncs the old segment
+    return LogAppendInfo{};
+  }
   auto segment = roll_if_needed(bytes.size(), p.batch.max_timestamp, first, last, p.now.wall_ms);
   if (!segment) return handle_storage_error(segment.error(), "rolling log segment");
 
@@ -700,8 +705,7 @@ Status Log::index_aborted_txn(Segment& segment, const log_state::CompletedTxn& t
   return {};
 }
 
-std::expected<std::shared_ptr<Segment>, Error> Log::roll_if_needed(size_t bytes, int64_t max_timestamp, Offset first,
-                                                                   Offset last, int64_t now_ms) {
+bool Log::should_roll(size_t bytes, int64_t max_timestamp, Offset last, int64_t now_ms) const {
   std::shared_ptr<const LogConfig> config;
   std::shared_ptr<Segment> segment;
   int64_t jitter = 0;
@@ -711,13 +715,21 @@ std::expected<std::shared_ptr<Segment>, Error> Log::roll_if_needed(size_t bytes,
     segment = active();
     jitter = roll_jitter_ms_;
   }
-  if (!segment->should_roll(*config, jitter, bytes, max_timestamp, last, now_ms)) return segment;
-  KZ_CHECK(roll(std::max(first, log_end_.load()), now_ms));
+  return segment->should_roll(*config, jitter, bytes, max_timestamp, last, now_ms);
+}
+
+std::expected<std::shared_ptr<Segment>, Error> Log::roll_if_needed(size_t bytes, int64_t max_timestamp, Offset first,
+                                                                   Offset last, int64_t now_ms) {
+  if (should_roll(bytes, max_timestamp, last, now_ms)) {
+    // A power failure can lose the end of an unsynced segment and keep the next one. Recovery truncates at such a gap,
+    // but in a compacted log it cannot tell it from one that compaction left. So there the gap must not arise.
+    KZ_CHECK(roll(std::max(first, log_end_.load()), now_ms, compacted()));
+  }
   std::lock_guard lock(mutex_);
   return active();
 }
 
-Status Log::roll(Offset base, int64_t now_ms) {
+Status Log::roll(Offset base, int64_t now_ms, bool sync_first) {
   std::shared_ptr<Segment> old;
   std::string directory;
   int64_t preallocate_bytes = 0;
@@ -735,6 +747,7 @@ Status Log::roll(Offset base, int64_t now_ms) {
     return old->size() == 0 ? Status{} : fail(Errc::kInternal, "segment with this base offset exists", base);
   }
   KZ_CHECK(old->seal());
+  if (sync_first) KZ_CHECK(flush_to(base, false));
   KZ_TRY(auto segment, Segment::create(fs_, directory, base, now_ms, preallocate_bytes));
   {
     std::lock_guard lock(mutex_);
@@ -757,8 +770,13 @@ Status Log::roll(Offset base, int64_t now_ms) {
 // fetch returns the same records again.
 
 void Log::append_as_follower(Slice records, LeaderEpoch epoch, Now now, AppendDone done) {
+  // A compacted log syncs its active segment before a roll. This misses a roll by age, whose segment is not busy.
+  const bool syncs = [&] {
+    std::lock_guard lock(mutex_);
+    return config_->compact && active_size_ + std::ssize(records.bytes()) > config_->segment_bytes;
+  }();
   auto work = [this, records = std::move(records), epoch, now] { return write_fetched(records, epoch, now); };
-  enqueue(change(std::move(work), std::move(done)));
+  enqueue(change(std::move(work), std::move(done), syncs));
 }
 
 std::expected<std::vector<Log::FetchedBatch>, AppendFailure> Log::check_fetched(Bytes records) const {
@@ -1217,7 +1235,7 @@ Result<int> Log::delete_by_retention(Now now) {
     while (deleted < items.size() && high >= items[deleted].next &&
            !(items[deleted].active && items[deleted].segment->size() == 0) && expired(items[deleted])) {
       // The log must always have a segment, so roll before deleting the active one.
-      if (items[deleted].active) KZ_CHECK(roll(log_end_offset(), now.wall_ms));
+      if (items[deleted].active) KZ_CHECK(roll(log_end_offset(), now.wall_ms, false));
       bases.push_back(items[deleted].base);
       total -= items[deleted].segment->size();
       ++deleted;

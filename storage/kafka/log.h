@@ -198,7 +198,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   auto retry_if_segments_changed(Lookup lookup);
   struct Change {
     std::move_only_function<Finish()> run;  // the returned callback is invoked after the job has completed
-    bool many_files = false;                // must not run on a reactor
+    bool may_block = false;                 // must not run on a reactor
   };
   using Job = std::variant<LeaderAppend, Change>;
   struct FetchedBatch {
@@ -212,13 +212,13 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
 
   // Builds a job that calls `done` (optional) with the result of work().
   template <class Work, class Done>
-  static Change change(Work work, Done done, bool many_files = false) {
+  static Change change(Work work, Done done, bool may_block = false) {
     return {[work = std::move(work), done = std::move(done)]() mutable -> Finish {
               return [result = work(), done = std::move(done)]() mutable {
                 if (done) done(std::move(result));
               };
             },
-            many_files};
+            may_block};
   }
   const LogEnvironment& env() const { return *log_dir_.load(std::memory_order_acquire)->env; }
   const log::Logger& logger() const { return log_dir_.load(std::memory_order_acquire)->log; }
@@ -245,7 +245,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   void record_write_latency(std::chrono::steady_clock::duration took) const;
   struct AppendFollowUp {
     bool sync = false;
-    bool disk_thread = false;  // nothing was written: retry on a disk thread, because the duplicate search may be slow
+    bool disk_thread = false;  // nothing was written: retry on a disk thread, because the append may block
   };
   AppendResult write_batch(LeaderAppend& p, AppendFollowUp& follow_up, bool on_disk_thread);
   // adds the entry that read_committed fetches use
@@ -261,7 +261,9 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   AppendResult handle_storage_error(const Error& error, const char* doing);
   std::expected<std::shared_ptr<Segment>, Error> roll_if_needed(size_t bytes, int64_t max_timestamp, Offset first,
                                                                 Offset last, int64_t now_ms);
-  Status roll(Offset base, int64_t now_ms);
+  bool should_roll(size_t bytes, int64_t max_timestamp, Offset last, int64_t now_ms) const;
+  // sync_first: makes the old segment durable before the new one is created.
+  Status roll(Offset base, int64_t now_ms, bool sync_first);
   void snapshot_producers_async(Offset offset);
   Status delete_segments(const std::vector<Offset>& bases, const char* reason);
   Status delete_segment(std::shared_ptr<Segment> segment, const char* reason);

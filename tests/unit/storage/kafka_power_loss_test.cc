@@ -168,3 +168,38 @@ TEST_CASE("after a power loss no record that was cut off is where others took it
     }
   }
 }
+
+// Recovery takes a gap between the segments of a compacted log for the result of compaction. A replica with such a gap
+// would rejoin the ISR without the lost records.
+TEST_CASE("a power failure leaves no gap between the segments of a compacted log") {
+  for (uint64_t seed = 1; seed <= 40; ++seed) {
+    LogFixture f(seed);
+    f.config.compact = true;
+    f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size()) * 2;
+    std::vector<std::move_only_function<void()>> disk_jobs;
+    f.environment->background = [&](std::move_only_function<void()> job) {
+      disk_jobs.push_back(std::move(job));
+      return true;
+    };
+    {
+      const auto log = f.create();
+      f.disk.sync_all();
+      for (int i = 0; i < 8; ++i) {
+        bool done = false;
+        log->append_as_leader(batch_of(1), 0, AppendOrigin::kClient, 9, at(kTime),
+                              [&](const AppendResult& result) { done = result.has_value(); });
+        const bool rolls = i > 0 && i % 2 == 0;
+        REQUIRE(done == !rolls);  // the caller is a reactor and must not wait for the sync
+        if (rolls) std::exchange(disk_jobs, {}).back()();
+        REQUIRE(done);
+        disk_jobs.clear();  // the flush that follows a roll comes too late
+      }
+    }
+    f.environment->background = nullptr;
+    f.disk.power_loss();
+    const auto log = f.load(false);
+    CHECK(log->log_end_offset() >= 6);
+    for (Offset offset = 0; offset < log->log_end_offset(); ++offset)
+      REQUIRE(read_bases(*log, offset, 1) == std::vector{offset});
+  }
+}
