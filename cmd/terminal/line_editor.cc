@@ -19,10 +19,10 @@
 namespace kz::cmd {
 namespace {
 
-constexpr int kHistoryLines = 500;      // as JLine's MemoryHistory
-constexpr size_t kListedUnasked = 100;  // candidates; more are listed after a question, as in JLine
+constexpr int kHistoryLines = 500;                   // same as JLine's MemoryHistory
+constexpr size_t kCandidatesWithoutPromptMax = 100;  // like JLine, ask before listing more candidates than this
 
-std::atomic<int> g_interrupt_fd = -1;  // where the SIGINT handler writes; -1 outside read()
+std::atomic<int> g_interrupt_fd = -1;  // the SIGINT handler writes to this pipe; -1 outside read()
 
 void on_interrupt(int) {
   const int saved = errno;
@@ -43,8 +43,8 @@ size_t terminal_width() {
   return ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
 }
 
-// Text is UTF-8 in files and on the wire, and on terminals too, whatever language the environment names or lacks.
-void read_as_utf8() {
+// Selects a UTF-8 locale regardless of the environment, because text in files and on the wire is UTF-8.
+void select_utf8_locale() {
   for (const char* locale : {"", "C.UTF-8", "en_US.UTF-8"}) {
     if (std::setlocale(LC_CTYPE, locale) != nullptr && std::string_view(::nl_langinfo(CODESET)) == "UTF-8") return;
   }
@@ -67,7 +67,7 @@ struct LineEditor::Impl {
   History* history = nullptr;
   int wake[2] = {-1, -1};
   std::mutex mutex;
-  std::string above;  // guarded: text to be shown
+  std::string above;  // text waiting to be printed; guarded by `mutex`
   bool interrupted = false;
   mbstate_t decoder{};
 
@@ -76,13 +76,13 @@ struct LineEditor::Impl {
     el_get(el, EL_CLIENTDATA, &data);
     return *static_cast<Impl*>(data);
   }
-  static char* give_prompt(EditLine* el) {
+  static char* prompt_callback(EditLine* el) {
     Impl& self = of(el);
     self.prompt_text = self.prompt();
     return self.prompt_text.data();
   }
 
-  // Moves to the beginning of what is edited, however many rows it takes, and clears from there.
+  // Moves the cursor to the start of the edited line, which may span several rows, and clears the screen from there.
   void clear_edited() {
     const LineInfo* line = el_line(el);
     const size_t before =
@@ -102,7 +102,7 @@ struct LineEditor::Impl {
     el_set(el, EL_REFRESH);
   }
 
-  // The next character; text from other threads is shown while waiting for it.
+  // Reads the next character. Prints text from other threads while it waits.
   static int next_character(EditLine* el, wchar_t* out) {
     Impl& self = of(el);
     while (true) {
@@ -121,10 +121,10 @@ struct LineEditor::Impl {
       const ssize_t n = ::read(STDIN_FILENO, &byte, 1);
       if (n < 0 && (errno == EINTR || errno == EAGAIN)) continue;
       if (n <= 0) return static_cast<int>(n);
-      // Ctrl-D that was typed before libedit had the terminal (it shows the prompt first) reads as zero.
+      // libedit prints the prompt before it switches the terminal mode. A Ctrl-D typed in between is read as NUL.
       if (byte == '\0') byte = kEndOfTransmission;
       const size_t used = std::mbrtowc(out, &byte, 1, &self.decoder);
-      if (used == static_cast<size_t>(-2)) continue;  // more bytes to come
+      if (used == static_cast<size_t>(-2)) continue;  // incomplete multibyte sequence
       if (used == static_cast<size_t>(-1)) {
         self.decoder = {};
         *out = L'?';
@@ -143,17 +143,17 @@ struct LineEditor::Impl {
     const bool only = found.candidates.size() == 1;
     const std::string word = before.substr(std::min(found.from, before.size()));
     if (common.size() > word.size() || only) {
-      // Every candidate begins with the word.
+      // Every candidate starts with `word`.
       el_insertstr(el, (common.substr(word.size()) + (only && found.space_after ? " " : "")).c_str());
       if (only) return CC_REFRESH;
     }
     write_all("\n");
-    if (wants_all(el, found.candidates.size())) write_all(in_columns(found.candidates, terminal_width()));
+    if (confirm_list_all(el, found.candidates.size())) write_all(in_columns(found.candidates, terminal_width()));
     return CC_REDISPLAY;
   }
 
-  static bool wants_all(EditLine* el, size_t count) {
-    if (count <= kListedUnasked) return true;
+  static bool confirm_list_all(EditLine* el, size_t count) {
+    if (count <= kCandidatesWithoutPromptMax) return true;
     write_all("Display all " + std::to_string(count) + " possibilities? (y or n)");
     wchar_t answer = 0;
     while (answer != L'y' && answer != L'n') {
@@ -165,7 +165,7 @@ struct LineEditor::Impl {
 };
 
 LineEditor::LineEditor(const char* program, Prompt prompt, Completer completer) : impl_(std::make_unique<Impl>()) {
-  read_as_utf8();
+  select_utf8_locale();
   Impl& self = *impl_;
   self.prompt = std::move(prompt);
   self.completer = std::move(completer);
@@ -173,7 +173,7 @@ LineEditor::LineEditor(const char* program, Prompt prompt, Completer completer) 
   self.el = el_init_fd(program, stdin, stdout, stderr, STDIN_FILENO, STDOUT_FILENO,
                        STDERR_FILENO);  // fileno(stderr) may be -1
   el_set(self.el, EL_CLIENTDATA, impl_.get());
-  el_set(self.el, EL_PROMPT, &Impl::give_prompt);
+  el_set(self.el, EL_PROMPT, &Impl::prompt_callback);
   el_set(self.el, EL_EDITOR, "emacs");
   el_set(self.el, EL_SIGNAL, 1);
   el_set(self.el, EL_GETCFN, &Impl::next_character);
@@ -181,7 +181,7 @@ LineEditor::LineEditor(const char* program, Prompt prompt, Completer completer) 
   HistEvent event;
   history(self.history, &event, H_SETSIZE, kHistoryLines);
   el_set(self.el, EL_HIST, history, self.history);
-  // The wide form keeps the strings; the narrow one copies them and never lets go.
+  // el_wset keeps pointers to the strings, whereas el_set would copy and leak them.
   el_wset(self.el, EL_ADDFN, L"kz-complete", L"complete the word", &Impl::complete);
   constexpr std::pair<const char*, const char*> kKeys[] = {
       {"^I", "kz-complete"},        {"^R", "em-inc-search-prev"}, {"\\e[3~", "ed-delete-next-char"},
@@ -213,7 +213,7 @@ LineEditor::Result LineEditor::read(std::string& line) {
   const char* text = el_gets(self.el, &length);
   sigaction(SIGINT, &before, nullptr);
   g_interrupt_fd = -1;
-  // What came after the last key belongs to nobody's line any more.
+  // Print any text that arrived after the last keystroke.
   std::string rest;
   {
     std::lock_guard lock(self.mutex);
@@ -229,7 +229,7 @@ LineEditor::Result LineEditor::read(std::string& line) {
 
 void LineEditor::add_history(const std::string& line) {
   HistEvent event;
-  // A line twice in a row is kept once, as in JLine.
+  // Like JLine, skip consecutive duplicates.
   if (history(impl_->history, &event, H_FIRST) == 0 && event.str != nullptr && line == event.str) return;
   history(impl_->history, &event, H_ENTER, line.c_str());
 }
@@ -261,7 +261,7 @@ std::string common_prefix(const std::vector<std::string>& words) {
     while (n < prefix.size() && n < word.size() && prefix[n] == word[n]) ++n;
     prefix.resize(n);
   }
-  // Not in the middle of a character.
+  // Do not split a multibyte character.
   while (!prefix.empty() && prefix.size() < words[0].size() && (words[0][prefix.size()] & 0xc0) == 0x80)
     prefix.pop_back();
   return prefix;

@@ -1,5 +1,6 @@
-// A line from a terminal, with editing, history, completion, and text from other threads that may appear above the
-// line while it is edited. Wraps libedit (histedit.h). read() is for one thread, show_above() for any.
+// LineEditor reads lines from a terminal, with editing, history and completion. Other threads can print text above the
+// line that is being edited. Wraps libedit (histedit.h).
+// Only one thread may call read(); show_above() is thread-safe.
 #pragma once
 #include <functional>
 #include <memory>
@@ -13,24 +14,24 @@ class LineEditor {
  public:
   enum class Result { kLine, kEnd, kInterrupted };
   struct Completion {
-    size_t from = 0;  // where in the text before the cursor the completed word begins
+    size_t from = 0;  // start of the word being completed, as an index into the text before the cursor
     std::vector<std::string> candidates;
-    bool space_after = true;  // behind the only candidate
+    bool space_after = true;  // append a space if there is exactly one candidate
   };
   using Completer = std::function<Completion(const std::string& before_cursor)>;
   using Prompt = std::function<std::string()>;
 
-  // prompt is asked again whenever the line is drawn anew.
+  // `prompt` is called each time the line is redrawn.
   LineEditor(const char* program, Prompt prompt, Completer completer);
   ~LineEditor();
   LineEditor(const LineEditor&) = delete;
   LineEditor& operator=(const LineEditor&) = delete;
 
-  // kEnd: Ctrl-D on an empty line, or the terminal is gone. kInterrupted: Ctrl-C.
+  // Returns kEnd after Ctrl-D on an empty line or when the terminal is closed, and kInterrupted after Ctrl-C.
   Result read(std::string& line);
   void add_history(const std::string& line);
   void load_history(const std::string& file);
-  void save_history(const std::string& file);  // readable by the owner alone
+  void save_history(const std::string& file);  // creates the file with mode 0600
   void show_above(const std::string& text);
 
  private:
@@ -38,9 +39,9 @@ class LineEditor {
   std::unique_ptr<Impl> impl_;
 };
 
-// Longest common beginning.
+// Returns the longest common prefix that ends on a UTF-8 character boundary.
 std::string common_prefix(const std::vector<std::string>& words);
-// Words in columns, down first, for a terminal of this width; each line ends in "\n".
+// Lays out the words column by column for a terminal of the given width. Each line ends in "\n".
 std::string in_columns(const std::vector<std::string>& words, size_t width);
 
 }  // namespace kz::cmd

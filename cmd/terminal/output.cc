@@ -48,7 +48,8 @@ int finish_output(Output& out, int status) {
   return status == 0 ? 1 : status;
 }
 
-// Error messages quote names, and are printed in many places. glibc allows the standard streams to be replaced.
+// Error messages contain client-chosen names and are printed in many places, so the escaping is done in the stream
+// itself. glibc allows the standard streams to be replaced.
 void escape_stderr_on_terminal() {
   if (isatty(STDERR_FILENO) == 0) return;
   cookie_io_functions_t functions{};

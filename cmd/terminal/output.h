@@ -1,4 +1,4 @@
-// Standard output of a tool: buffered, and aware of a reader that has gone.
+// Buffered standard output for tools, with detection of a closed pipe.
 #pragma once
 #include <cstddef>
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace kz::cmd {
 
-// Of one thread. After a failed write nothing more is written and failed() tells.
+// Not thread-safe. After a write fails, further output is discarded and failed() returns true.
 class Output {
  public:
   explicit Output(int fd = 1, size_t capacity = 64 * 1024);
@@ -30,7 +30,7 @@ class Output {
     put("\n");
   }
   void flush();
-  // Nothing is written until take(), which gives what was put meanwhile to be shown otherwise.
+  // Captures all further output instead of writing it. take() returns the captured text and ends the capture.
   void hold() {
     flush();
     held_ = true;
@@ -41,7 +41,7 @@ class Output {
   }
   bool failed() const { return error_ != 0; }
   int error() const { return error_; }  // errno of the write that failed
-  // Whether the reader of a pipe has gone, without writing. Then failed() is true as well.
+  // Checks, without writing, whether the read end of the pipe is closed. If it is, failed() becomes true.
   bool reader_gone();
 
  private:
@@ -55,8 +55,9 @@ class Output {
   bool held_ = false;
 };
 
-// The end of a tool: flushes. A reader that has seen enough is no failure, so that `kafka-topics.sh --list | grep -q x`
-// holds under `set -o pipefail` as with the original; /dev/full is an error line and status 1.
+// Flushes the output and returns the tool's exit status. A closed pipe is not a failure, so that `kafka-topics.sh
+// --list | grep -q x` succeeds under `set -o pipefail`, as it does with Apache's tool. Any other write error is printed
+// and turns status 0 into 1.
 int finish_output(Output& out, int status);
 
 // If standard error is a terminal, makes the C stream `stderr` escape control characters, as Output does. To be called

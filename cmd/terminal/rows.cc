@@ -26,7 +26,7 @@ bool is_scalar(const json::value& v) { return !v.is_object() && !v.is_array(); }
 // JSON and YAML must be UTF-8; names and records need not be.
 std::string json_quoted(std::string_view text) { return valid_utf8(json::serialize(json::string(text))); }
 
-// In one line. Boost's own text of 12.5 is 1.25E1.
+// Serializes JSON on one line. Boost's serializer would print 12.5 as 1.25E1.
 std::string compact(const json::value& v) {
   std::string out;
   if (const auto* list = v.if_array()) {
@@ -43,8 +43,9 @@ std::string compact(const json::value& v) {
   return v.is_double() ? fmt::format("{}", v.get_double()) : json::serialize(v);
 }
 
-// Of what JSON may leave as it is, YAML's parsers refuse DEL, the C1 controls, U+FFFE and U+FFFF, and take
-// U+2028 and U+2029 for line breaks; terminals obey C1. Their size in bytes where the text begins with one, else 0.
+// Returns the size in bytes of the first character if it must be escaped although JSON allows it, and 0 otherwise. YAML
+// parsers reject DEL, the C1 controls, U+FFFE and U+FFFF, and treat U+2028 and U+2029 as line breaks. Terminals
+// interpret the C1 controls.
 size_t unprintable_size(std::string_view text) {
   if (text[0] == '\x7f') return 1;
   if (text[0] == '\xc2') return text.size() > 1 && (text[1] & 0xE0) == 0x80 ? 2 : 0;
@@ -87,12 +88,12 @@ std::string title(std::string_view key) {
   return out;
 }
 
-// Characters, not bytes.
+// Counts characters, not bytes.
 size_t width_of(std::string_view text) {
   return static_cast<size_t>(std::count_if(text.begin(), text.end(), [](char c) { return (c & 0xC0) != 0x80; }));
 }
 
-// Lists of objects have a line for each, and so has each member of the document itself.
+// Prints one line per top-level member, and one line per element in an array of objects.
 void json_text(std::string& out, const json::value& v, size_t indent) {
   const std::string margin(indent + 2, ' ');
   const char* separator = "\n";
@@ -114,21 +115,21 @@ void json_text(std::string& out, const json::value& v, size_t indent) {
   }
 }
 
-// Plain where YAML 1.1 and 1.2 read nothing else than this string.
+// Omits the quotes only if both YAML 1.1 and 1.2 parse the plain scalar as this same string.
 std::string yaml_string(std::string_view text) {
   static constexpr std::string_view kWords[] = {"true", "false", "yes", "no", "on", "off", "null", "y", "n"};
-  const std::string small = lower(text);
+  const std::string lowercase = lower(text);
   const auto letter = [](char c) { return c >= 'a' && c <= 'z'; };
   const bool plain =
-      !small.empty() && letter(small[0]) &&
-      std::find(std::begin(kWords), std::end(kWords), small) == std::end(kWords) &&
-      std::all_of(small.begin(), small.end(), [&](char c) {
+      !lowercase.empty() && letter(lowercase[0]) &&
+      std::find(std::begin(kWords), std::end(kWords), lowercase) == std::end(kWords) &&
+      std::all_of(lowercase.begin(), lowercase.end(), [&](char c) {
         return letter(c) || (c >= '0' && c <= '9') || std::string_view("._-/").find(c) != std::string_view::npos;
       });
   return plain ? std::string(text) : printable(json_quoted(text));
 }
 
-// Lists of scalars and what is empty stay on their line, as in JSON.
+// Arrays of scalars and empty collections use flow style.
 void yaml_text(std::string& out, const json::value& v, size_t indent) {
   const auto* map = v.if_object();
   const auto* list = v.if_array();
@@ -160,7 +161,7 @@ std::string toned(Tone tone, std::string_view text) {
   return kCodes[static_cast<size_t>(tone)] + std::string(text) + "\x1b[0m";
 }
 
-// A cell of a table, in a text of many.
+// A table cell. Cells are packed into a string as: tone (1 byte), size (4 bytes), text.
 struct Cell {
   Tone tone;
   std::string_view text;
@@ -194,7 +195,7 @@ Format format_of(std::string_view name) {
   return Format::kClassic;
 }
 
-bool colours(int fd) {
+bool use_color(int fd) {
   const char* off = std::getenv("NO_COLOR");
   const char* terminal = std::getenv("TERM");
   return (off == nullptr || *off == '\0') && isatty(fd) == 1 && terminal != nullptr &&
@@ -202,10 +203,10 @@ bool colours(int fd) {
 }
 
 void put_toned(Output& out, Tone tone, std::string_view text) {
-  colours() ? out.put_verbatim(toned(tone, escape_controls(text))) : out.put(text);
+  use_color() ? out.put_verbatim(toned(tone, escape_controls(text))) : out.put(text);
 }
 
-std::string on_one_line(std::string text) {
+std::string escape_to_one_line(std::string text) {
   const char* const end = text.data() + text.size();
   for (const char* p = text.data(); p != end; ++p) {
     const auto c = static_cast<unsigned char>(*p);
@@ -228,7 +229,7 @@ Rows::Rows(Format format, std::span<const Column> columns)
   }
 }
 
-// Where the next row's text is added.
+// Returns the chunk to which the next row is appended.
 std::string& Rows::text() {
   constexpr size_t kPart = 16 << 10;
   if (text_.empty() || text_.back().size() >= kPart) text_.emplace_back().reserve(kPart + kPart / 8);
@@ -239,7 +240,7 @@ void Rows::add_values(json::array row) {
   KZ_ASSERT(row.size() == columns_.size());
   ++count_;
   std::string& text = this->text();
-  if (format_ <= Format::kWide) return keep_cells(text, row);
+  if (format_ <= Format::kWide) return store_cells(text, row);
   json::object object;
   for (size_t i = 0; i < columns_.size(); ++i) object.emplace(columns_[i].key, std::move(row[i]));
   const json::value item(std::move(object));
@@ -251,51 +252,51 @@ void Rows::add_values(json::array row) {
   } else {
     text += compact(item) + "\n";
   }
-  if (early_ != nullptr) pass_on(*early_);
+  if (early_ != nullptr) flush_rows(*early_);
 }
 
-void Rows::keep_cells(std::string& cells, const json::array& row) {
-  for (Shown& s : shown_) {
+void Rows::store_cells(std::string& cells, const json::array& row) {
+  for (TableColumn& s : shown_) {
     const Column& column = columns_[s.index];
     const json::value& value = row[s.index];
     const bool bar = terminal_ && column.bar && value.is_int64();
-    std::string text = bar ? progress_bar(value.get_int64()) : on_one_line(cell_text(value));
-    if (text.empty()) text = "-";      // awk counts the columns of each line alike
-    constexpr size_t kWidthMax = 512;  // one long record must not make every line as long
+    std::string text = bar ? progress_bar(value.get_int64()) : escape_to_one_line(cell_text(value));
+    if (text.empty()) text = "-";      // keeps the number of fields per line constant for awk
+    constexpr size_t kWidthMax = 512;  // one long record must not widen every line
     if (const size_t width = width_of(text); width <= kWidthMax) s.width = std::max(s.width, width);
     s.right = s.right && (is_number(value) || value.is_null());
     put_cell(cells, {column.tone == nullptr ? Tone::kPlain : column.tone(value), text});
   }
 }
 
-void Rows::pass_on(Output& out) {
+void Rows::flush_rows(Output& out) {
   for (const std::string& part : text_) out.put(part);
   text_.clear();
 }
 
 void Rows::print(Output& out) {
   if (format_ <= Format::kWide) return print_table(out);
-  pass_on(out);
+  flush_rows(out);
   if (format_ == Format::kJson && count_ > 0) out.put("\n]\n");
   if (format_ != Format::kJsonLines && count_ == 0) out.put("[]\n");
 }
 
 void Rows::print_table(Output& out) const {
-  const bool coloured = colours();
+  const bool colored = use_color();
   std::string line;
   const auto print_line = [&](const std::vector<Cell>& cells) {
     line.clear();
     for (size_t i = 0; i < shown_.size(); ++i) {
       const size_t padding = shown_[i].width - std::min(shown_[i].width, width_of(cells[i].text));
       line.append((i == 0 ? 0 : 2) + (shown_[i].right ? padding : 0), ' ');
-      line += coloured ? std::string_view(toned(cells[i].tone, cells[i].text)) : cells[i].text;
+      line += colored ? std::string_view(toned(cells[i].tone, cells[i].text)) : cells[i].text;
       if (!shown_[i].right && i + 1 < shown_.size()) line.append(padding, ' ');
     }
     line.erase(line.find_last_not_of(' ') + 1);
-    out.put_verbatim(line + "\n");  // on_one_line has escaped the cells
+    out.put_verbatim(line + "\n");  // escape_to_one_line has escaped the cells
   };
   std::vector<std::string> titles;
-  for (const Shown& s : shown_) titles.push_back(title(columns_[s.index].key));
+  for (const TableColumn& s : shown_) titles.push_back(title(columns_[s.index].key));
   std::vector<Cell> cells;
   for (const std::string& text : titles) cells.push_back({Tone::kDim, text});
   print_line(cells);

@@ -1,4 +1,4 @@
-// What a tool lists or describes, printed for people or for programs from one description of its columns.
+// Prints a tool's results as a table, JSON or YAML, based on a single definition of the columns.
 #pragma once
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
@@ -17,41 +17,42 @@ namespace kz::cmd {
 
 // The values of --output.
 enum class Format : uint8_t {
-  kClassic,    // not given: the tool prints what the original prints
+  kClassic,    // no --output option: same output as Apache's tool
   kTable,      // aligned columns
-  kWide,       // all columns
+  kWide,       // a table with all columns
   kJson,       // one array of objects
-  kJsonLines,  // an object a line
+  kJsonLines,  // one object per line
   kYaml,
 };
 inline constexpr const char* kFormatNames = "table|wide|json|jsonl|yaml";
 Format format_of(std::string_view name);  // "" = kClassic
 
 enum class Tone : uint8_t { kPlain, kGood, kWarning, kBad, kDim };
-// Whether text for this descriptor is to be coloured: terminals only, and never with NO_COLOR (https://no-color.org).
-bool colours(int fd = 1);
-// Puts the text, in the tone's color if colours() says so.
+// Whether to use color on this file descriptor: only on a terminal, and never if NO_COLOR is set
+// (https://no-color.org).
+bool use_color(int fd = 1);
+// Writes the text, in the tone's color if color is enabled.
 void put_toned(Output& out, Tone tone, std::string_view text);
-// Names and records are anybody's text: one with line breaks or a terminal's controls is quoted as in JSON.
-// Bytes that are not UTF-8 become \xXX.
-std::string on_one_line(std::string text);
+// Makes untrusted text safe to print on one line. Text with line breaks or terminal control characters is quoted as a
+// JSON string. Bytes that are not valid UTF-8 become \xXX.
+std::string escape_to_one_line(std::string text);
 
 struct Column {
-  const char* key;    // "log_end_offset": for good, programs read it; tables have LOG-END-OFFSET
-  bool wide = false;  // in tables with Format::kWide alone; JSON and YAML always have it
-  Tone (*tone)(const boost::json::value&) = nullptr;  // on terminals
-  bool bar = false;                                   // percents: on terminals with a bar
+  const char* key;    // stable JSON key, e.g. "log_end_offset"; the table header is LOG-END-OFFSET
+  bool wide = false;  // tables show it only with Format::kWide; JSON and YAML always include it
+  Tone (*tone)(const boost::json::value&) = nullptr;  // chooses the color of a cell on a terminal
+  bool bar = false;  // the value is a percentage, shown as a progress bar on a terminal
 };
-// "#####-----  50"
+// Formats a percentage as "#####-----  50".
 std::string progress_bar(int64_t percent);
 
-// Rows become text at once, which is kept until print(): a column is as wide as its widest value, and what fails on the
-// way prints nothing.
+// Formats each row when it is added and buffers the text until print(). This lets a column be as wide as its widest
+// value, and a command that fails halfway prints no partial result.
 class Rows {
  public:
   Rows(Format format, std::span<const Column> columns);
-  // One value a column, in their order: numbers, strings, vectors, maps; nullptr or an empty optional where there is
-  // none.
+  // Adds a row with one value per column, in column order. A value is a number, string, vector or map. Use nullptr or
+  // an empty optional for a missing value.
   template <class... Values>
   void add(const Values&... values) {
     boost::json::array row;
@@ -60,32 +61,32 @@ class Rows {
     add_values(std::move(row));
   }
   void add_values(boost::json::array row);
-  // For long lists, once nothing can fail any more: rows leave as they come, but for a table's, whose columns may still
-  // get wider. print() is to have the same out.
-  void print_early(Output& out) { early_ = &out; }
+  // Streams rows to `out` as they are added. Use this for long lists, after the last step that can fail. Tables are
+  // still buffered, because their columns may widen. Pass the same Output to print().
+  void stream_to(Output& out) { early_ = &out; }
   void print(Output& out);
 
  private:
-  struct Shown {  // a column of a table
+  struct TableColumn {  // a column that the table displays
     size_t index;
     size_t width;
-    bool right = true;  // only numbers
+    bool right = true;  // right-aligned, because all values are numbers
   };
   std::string& text();
-  void keep_cells(std::string& cells, const boost::json::array& row);
-  void pass_on(Output& out);
+  void store_cells(std::string& cells, const boost::json::array& row);
+  void flush_rows(Output& out);
   void print_table(Output& out) const;
 
   Format format_;
   std::span<const Column> columns_;
-  std::vector<Shown> shown_;
+  std::vector<TableColumn> shown_;
   bool terminal_;
   Output* early_ = nullptr;
   size_t count_ = 0;
-  std::deque<std::string> text_;  // some rows each, since a long text would be copied as it grows
+  std::deque<std::string> text_;  // chunks of several rows, to avoid reallocating one large string
 };
 
-// What is no list of rows, as JSON or YAML (format is one of these three).
+// Prints a result that is not a list of rows. `format` must be kJson, kJsonLines or kYaml.
 void print_document(Output& out, Format format, const boost::json::value& document);
 
 }  // namespace kz::cmd

@@ -8,17 +8,17 @@
 namespace kz::cmd {
 namespace {
 
-constexpr std::string_view kHome = "\x1b[H", kClearLine = "\x1b[K", kClearBelow = "\x1b[J", kPlainAgain = "\x1b[0m";
+constexpr std::string_view kHome = "\x1b[H", kClearLine = "\x1b[K", kClearBelow = "\x1b[J", kResetColor = "\x1b[0m";
 
-std::string cut_line(std::string_view line, size_t columns) {
+std::string truncate_line(std::string_view line, size_t columns) {
   std::string out;
   size_t width = 0;
-  bool coloured = false;
+  bool colored = false;
   for (size_t i = 0; i < line.size(); ++i) {
     if (line[i] == '\x1b') {
       const size_t end = std::min(line.find('m', i), line.size() - 1);
       out += line.substr(i, end - i + 1);
-      coloured = true;
+      colored = true;
       i = end;
       continue;
     }
@@ -26,7 +26,7 @@ std::string cut_line(std::string_view line, size_t columns) {
     if (starts_character && ++width > columns) break;
     out += line[i];
   }
-  if (width > columns && coloured) out += kPlainAgain;
+  if (width > columns && colored) out += kResetColor;
   return out;
 }
 
@@ -40,13 +40,13 @@ WindowSize window_size() {
 
 std::string screen_text(std::string_view text, WindowSize window) {
   const auto total = static_cast<size_t>(std::count(text.begin(), text.end(), '\n'));
-  // The cursor stands in the last line, behind the text.
-  const size_t room = std::max<size_t>(window.lines, 3) - 1;
-  const size_t shown = total <= room ? total : room - 1;
+  // Reserve the last line for the cursor.
+  const size_t lines_max = std::max<size_t>(window.lines, 3) - 1;
+  const size_t shown = total <= lines_max ? total : lines_max - 1;
   std::string out(kHome);
   for (size_t i = 0; i < shown; ++i) {
     const size_t end = text.find('\n');
-    out += std::string(kClearLine) + cut_line(text.substr(0, end), window.columns) + "\n";
+    out += std::string(kClearLine) + truncate_line(text.substr(0, end), window.columns) + "\n";
     text.remove_prefix(end + 1);
   }
   if (shown < total) out += std::string(kClearLine) + "... " + std::to_string(total - shown) + " more lines\n";

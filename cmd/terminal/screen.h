@@ -1,4 +1,4 @@
-// What --watch shows on a terminal: the newest look, in the window as it is.
+// Redraws the terminal window for --watch.
 #pragma once
 #include <cstddef>
 #include <string>
@@ -10,11 +10,12 @@ struct WindowSize {
   size_t lines = 24;
   size_t columns = 80;
 };
-// Of standard output's terminal.
+// Returns the size of the terminal on standard output, or 24 x 80 if it is unknown.
 WindowSize window_size();
 
-// From the upper left corner on, over what was there: lines are cut at the edge (colours take no room), and what is
-// below the window is counted in its last line. Pure.
+// Returns the text with escape sequences that overwrite the window from its top left corner. Lines are truncated at the
+// right edge, not counting color codes. If there are too many lines, the last one shows how many are hidden. Does no
+// I/O.
 std::string screen_text(std::string_view text, WindowSize window);
 
 }  // namespace kz::cmd
