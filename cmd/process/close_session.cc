@@ -15,7 +15,7 @@ void close_session(const broker::ZkClientPort::Config& zookeeper, const net::Tls
   net::TcpConnector connector(reactor, std::move(options));
   client::ZkClient client(broker::ZkClientPort::client_config(zookeeper, false), connector, reactor, rng);
   reactor.post([&] { client.end_session(session.id, session.password, [&] { reactor.stop(); }); });
-  // By then it has expired.
+  // After the session timeout, the session has expired anyway.
   reactor.post([&] { reactor.after(ms(zookeeper.session_timeout_ms), [&] { reactor.stop(); }); });
   reactor.run();
 }

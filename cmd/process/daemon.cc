@@ -25,14 +25,14 @@ namespace kz::cmd {
 namespace {
 
 constexpr auto kPollInterval = std::chrono::milliseconds(5);
-constexpr char kServes = '\x04';
+constexpr char kServingMarker = '\x04';
 
 sigset_t stop_signals() {
   sigset_t set;
   ::sigemptyset(&set);
   ::sigaddset(&set, SIGTERM);
   ::sigaddset(&set, SIGINT);
-  if (hangup_ends()) ::sigaddset(&set, SIGHUP);
+  if (stops_on_hangup()) ::sigaddset(&set, SIGHUP);
   return set;
 }
 
@@ -40,10 +40,10 @@ bool write_whole(int fd, const void* data, size_t size) {
   return ::write(fd, data, size) == static_cast<ssize_t>(size);
 }
 
-// The daemon's side between the forks and the caller's code.
+// Runs in the daemon after the second fork: redirects the standard streams and ignores SIGHUP.
 bool become_daemon(int out) {
   int null = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
-  // A root directory without /dev: a pipe that nobody writes to reads the same.
+  // In a chroot without /dev, a pipe with no writer behaves like /dev/null.
   if (std::array<int, 2> pipe{}; null < 0 && ::pipe2(pipe.data(), O_CLOEXEC) == 0) {
     ::close(pipe[1]);
     null = pipe[0];
@@ -57,8 +57,8 @@ bool become_daemon(int out) {
 Result<Daemon> Daemon::fork_off(const std::string& out_file) {
   const int out = ::open(out_file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
   if (out < 0) return fail(errno == EACCES ? Errc::kPermission : Errc::kIo, "output file", errno);
-  // Several servers of one host write to the same file: it is emptied when none of them runs. The daemon keeps the
-  // lock.
+  // Several servers on a host may share this file. Each daemon holds a shared lock, so the file is truncated only when
+  // none is running.
   if (::flock(out, LOCK_EX | LOCK_NB) == 0) (void)!::ftruncate(out, 0);
   ::flock(out, LOCK_SH | LOCK_NB);
   const off_t end = ::lseek(out, 0, SEEK_END);
@@ -101,38 +101,37 @@ Daemon::~Daemon() {
   if (fd_ >= 0) ::close(fd_);
 }
 
-// What goes through the pipe after the process id: texts of what is waited for, each with a zero behind it; kServes
-// last.
+// The pipe carries the process id, then any number of NUL-terminated dependency descriptions, then kServingMarker.
 void Daemon::report_waiting(const std::string& what) {
-  // Nobody may be reading any more: then there is nobody to tell.
+  // A write error only means that the launcher has already exited.
   if (fd_ >= 0) (void)write_whole(fd_, what.c_str(), what.size() + 1);
 }
 
 void Daemon::report_serving() {
-  if (fd_ >= 0) (void)write_whole(fd_, &kServes, 1);
+  if (fd_ >= 0) (void)write_whole(fd_, &kServingMarker, 1);
   ::close(std::exchange(fd_, -1));
 }
 
 Daemon::State Daemon::wait(int starting_ms, int waiting_ms) {
   auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds(starting_ms);
-  std::string said;
+  std::string received;
   while (true) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now()).count();
     pollfd readable{fd_, POLLIN, 0};
     const int ready = ::poll(&readable, 1, static_cast<int>(std::max<int64_t>(left, 0)));
     if (ready < 0 && errno == EINTR) continue;
-    if (ready == 0) return process_alive(pid_) ? State::kRunning : State::kGone;
+    if (ready == 0) return process_alive(pid_) ? State::kRunning : State::kExited;
     std::array<char, 512> bytes;
     const ssize_t n = ::read(fd_, bytes.data(), bytes.size());
     if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) return State::kGone;
-    said.append(bytes.data(), static_cast<size_t>(n));
-    if (said.back() == kServes) return State::kServing;
-    for (size_t end; (end = said.find('\0')) != std::string::npos; said.erase(0, end + 1)) {
+    if (n <= 0) return State::kExited;
+    received.append(bytes.data(), static_cast<size_t>(n));
+    if (received.back() == kServingMarker) return State::kServing;
+    for (size_t end; (end = received.find('\0')) != std::string::npos; received.erase(0, end + 1)) {
       if (waiting_for_.empty()) {
         until = std::min(until, std::chrono::steady_clock::now() + std::chrono::milliseconds(waiting_ms));
       }
-      waiting_for_ = said.substr(0, end);
+      waiting_for_ = received.substr(0, end);
     }
   }
 }
@@ -165,9 +164,9 @@ Status write_pid_file(const std::string& path, pid_t pid) {
 
 bool process_alive(pid_t pid) {
   if (::kill(pid, 0) != 0 && errno == ESRCH) return false;
-  // "pid (name) state ...": the name may hold anything, so the state follows the last parenthesis.
+  // The format is "pid (name) state ...". The name may contain any character, so look for the last parenthesis.
   const auto file = storage::posix_fs().open("/proc/" + std::to_string(pid) + "/stat", storage::OpenMode::kRead);
-  if (!file) return ::kill(pid, 0) == 0 || errno == EPERM;  // gone meanwhile, or a root directory without /proc
+  if (!file) return ::kill(pid, 0) == 0 || errno == EPERM;  // just exited, or no /proc
   std::array<std::byte, 512> bytes;
   const auto got = (*file)->pread(bytes, 0);
   if (!got) return false;
@@ -204,7 +203,7 @@ std::vector<pid_t> find_processes(const std::vector<std::string>& words) {
   return found;
 }
 
-bool wait_for_end(pid_t pid, int timeout_ms) {
+bool wait_for_exit(pid_t pid, int timeout_ms) {
   const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds(timeout_ms);
   while (process_alive(pid)) {
     if (std::chrono::steady_clock::now() >= until) return false;
@@ -221,12 +220,12 @@ void hold_stop_signals() {
 
 int wait_for_stop_signal() {
   const sigset_t set = stop_signals();
-  constexpr timespec kBetweenLooks{.tv_sec = 3, .tv_nsec = 0};
+  constexpr timespec kTrimInterval{.tv_sec = 3, .tv_nsec = 0};
   IdleMemory memory;
   while (true) {
-    const int signal = ::sigtimedwait(&set, nullptr, &kBetweenLooks);
+    const int signal = ::sigtimedwait(&set, nullptr, &kTrimInterval);
     if (signal > 0) return signal;
-    if (errno == EAGAIN) memory.look();
+    if (errno == EAGAIN) memory.trim_if_idle();
   }
 }
 

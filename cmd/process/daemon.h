@@ -1,5 +1,5 @@
-// Going into the background and coming to an end: what `nohup java ... &` and the JVM's signal handling do for the
-// originals. All of it happens before threads and logging start. POSIX; the only place with fork.
+// Daemonization, pid files and stop signals: the equivalent of `nohup java ... &` and the JVM's signal handling.
+// Fork and block signals before any thread or logging is started.
 #pragma once
 #include <sys/types.h>
 
@@ -12,38 +12,39 @@
 
 namespace kz::cmd {
 
-// One process before, two after: the caller's (parent) and the daemon's (child), told apart by is_daemon().
+// Connects a daemon to the process that launched it. fork_off() returns in both processes; is_daemon() tells them
+// apart.
 class Daemon {
  public:
-  // Double fork, own session, standard input from /dev/null, standard output and error to out_file (emptied,
-  // unless another daemon writes there).
-  // The working directory stays: configurations hold relative paths. Errors are reported in the caller's process.
+  // Double-forks into a new session. Standard input is /dev/null; standard output and error go to `out_file`, which is
+  // truncated unless another daemon is writing to it. The working directory is unchanged, because configurations may
+  // contain relative paths. Errors are returned in the launcher.
   static Result<Daemon> fork_off(const std::string& out_file);
   Daemon(Daemon&& o) noexcept;
   Daemon& operator=(Daemon&&) = delete;
   ~Daemon();
 
   bool is_daemon() const { return is_daemon_; }
-  pid_t pid() const { return pid_; }  // the daemon's
+  pid_t pid() const { return pid_; }  // the daemon's process id
 
-  // Daemon: it waits for this now, perhaps for long: "ZooKeeper at localhost:2181".
+  // In the daemon: reports a dependency that may block startup for a long time, e.g. "ZooKeeper at localhost:2181".
   void report_waiting(const std::string& what);
-  // Daemon: the server serves now.
+  // In the daemon: reports that startup is complete.
   void report_serving();
 
   enum class State {
-    kServing,  // it said so
-    kRunning,  // alive when the time was over
-    kGone,     // ended before it served
+    kServing,  // the daemon called report_serving()
+    kRunning,  // still starting when the timeout expired
+    kExited,   // exited during startup
   };
-  // Caller: waits until the daemon serves or ends. Others may keep it from serving: then waiting_ms after it said what
-  // it waits for, and starting_ms in all, are enough.
+  // In the launcher: waits until the daemon is serving or has exited. Waits at most `starting_ms` in total, and at most
+  // `waiting_ms` after the first report_waiting().
   State wait(int starting_ms, int waiting_ms);
-  // Caller, after wait(): what the daemon waits for; empty when it did not say.
+  // In the launcher, after wait(): the dependency that the daemon last reported, or empty.
   const std::string& waiting_for() const { return waiting_for_; }
-  // Caller: what is in out_file since the daemon was started.
+  // In the launcher: everything written to `out_file` since the daemon started.
   std::string output() const;
-  // Caller: what a daemon that is gone said last, its reason.
+  // In the launcher: the last line of output(), which explains why a failed daemon exited.
   std::string last_line() const;
 
  private:
@@ -51,35 +52,36 @@ class Daemon {
       : is_daemon_(is_daemon), pid_(pid), fd_(fd), out_file_(std::move(out_file)), out_start_(out_start) {}
   bool is_daemon_;
   pid_t pid_;
-  int fd_;  // write end in the daemon, read end in the caller
+  int fd_;  // pipe: the write end in the daemon, the read end in the launcher
   std::string out_file_;
-  size_t out_start_;  // where its part begins: others may write to the same file
+  size_t out_start_;  // file position where this daemon's output starts; the file may be shared
   std::string waiting_for_;
 };
 
-// The process id in a pid file; nullopt when there is no such file or no number in it.
+// Returns the process id in a pid file, or nullopt if the file is missing or does not contain one.
 std::optional<pid_t> read_pid_file(const std::string& path);
-// Without a newline, as zkServer.sh writes it.
+// Writes no trailing newline, like zkServer.sh.
 Status write_pid_file(const std::string& path, pid_t pid);
 
-bool process_alive(pid_t pid);  // zombies count as ended
-// The arguments by which it was started; empty when it is gone or not ours to see.
+bool process_alive(pid_t pid);  // false for zombies
+// Returns the process's arguments, separated by spaces. Empty if the process does not exist or is not visible.
 std::string command_line_of(pid_t pid);
-// Processes whose arguments contain all of the words (each in any place), this one left out.
+// Returns the other processes whose command line contains all of the words, in any order.
 std::vector<pid_t> find_processes(const std::vector<std::string>& words);
-// Waits until the process has ended; false when it still runs after the time.
-bool wait_for_end(pid_t pid, int timeout_ms);
+// Waits for the process to exit. Returns false on timeout.
+bool wait_for_exit(pid_t pid, int timeout_ms);
 
-// SIGTERM, SIGINT and, but for daemons and under nohup, SIGHUP are kept for wait_for_stop_signal() from here on, in
-// this thread and all that it starts; SIGPIPE is ignored.
+// Blocks SIGTERM, SIGINT and SIGHUP in this thread and in the threads that it starts, so that wait_for_stop_signal()
+// receives them. SIGHUP stays ignored in daemons and under nohup. Also ignores SIGPIPE.
 void hold_stop_signals();
-// Blocks until one arrives; its number. Free memory goes back to the system meanwhile.
+// Blocks until a stop signal arrives and returns its number. While waiting, periodically returns free memory to the
+// system.
 int wait_for_stop_signal();
-// A JVM that a signal ended exits with this and its number: 143 after SIGTERM. So do our servers.
+// Like a JVM, a server stopped by a signal exits with this value plus the signal number: 143 for SIGTERM.
 inline constexpr int kSignalStatus = 128;
-// One is there already, for wait_for_stop_signal().
+// Whether a stop signal is pending.
 bool stop_requested();
-// From any thread: wait_for_stop_signal() returns (a server that cannot go on).
+// Makes wait_for_stop_signal() return, for example after a fatal error. Thread-safe.
 void request_stop();
 
 }  // namespace kz::cmd

@@ -1,12 +1,15 @@
-// SIGINT, SIGTERM and SIGHUP for tools that end by themselves: they look whether one came, and their status tells.
+// Records SIGINT, SIGTERM and SIGHUP for tools that poll for them in order to shut down cleanly.
 #pragma once
 
 namespace kz::cmd {
 
-// Whether a terminal that closes ends this process, as it does a JVM: not under nohup.
-bool hangup_ends();
-void catch_end_signals();
-int end_signal();               // its number; 0: none came
-int status_at_end(int status);  // 128 and the signal's number after one
+// Whether SIGHUP should stop this process. Like a JVM, it does not under nohup.
+bool stops_on_hangup();
+// Installs the handler. If `wake_fd` is an eventfd, the handler also writes to it, to wake a thread blocked in poll().
+void catch_end_signals(int wake_fd = -1);
+// The signal that was received, or 0.
+int end_signal();
+// Returns 128 plus the signal number if a signal was received, and `status` otherwise.
+int status_at_end(int status);
 
 }  // namespace kz::cmd

@@ -14,8 +14,8 @@
 namespace kz::cmd {
 namespace {
 
-constexpr int64_t kWorthwhileBytes = 4 << 20;
-constexpr int64_t kQuietCpuUs = 100'000;  // since the last look: a busy server would need it all again
+constexpr int64_t kTrimBytesMin = 4 << 20;
+constexpr int64_t kIdleCpuUsMax = 100'000;  // between calls; a busier server would soon reallocate the memory
 
 int64_t cpu_used_us() {
   rusage usage{};
@@ -24,8 +24,8 @@ int64_t cpu_used_us() {
   return us(usage.ru_utime) + us(usage.ru_stime);
 }
 
-// Resident and not of files; 0 when the system does not say.
-int64_t own_bytes() {
+// Returns the resident memory that is not file-backed, or 0 if it is unknown.
+int64_t anonymous_resident_bytes() {
   std::array<char, 128> text{};
   const auto file = storage::posix_fs().open("/proc/self/statm", storage::OpenMode::kRead);
   if (!file || !(*file)->pread(std::as_writable_bytes(std::span(text).first(text.size() - 1)), 0)) return 0;
@@ -36,12 +36,12 @@ int64_t own_bytes() {
 
 }  // namespace
 
-void IdleMemory::look() {
+void IdleMemory::trim_if_idle() {
   const int64_t cpu = cpu_used_us();
-  if (cpu - std::exchange(cpu_us_, cpu) > kQuietCpuUs) return;
-  if (own_bytes() < kept_bytes_ + kWorthwhileBytes) return;
+  if (cpu - std::exchange(cpu_us_, cpu) > kIdleCpuUsMax) return;
+  if (anonymous_resident_bytes() < kept_bytes_ + kTrimBytesMin) return;
   ::malloc_trim(0);
-  kept_bytes_ = own_bytes();
+  kept_bytes_ = anonymous_resident_bytes();
 }
 
 }  // namespace kz::cmd

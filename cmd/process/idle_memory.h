@@ -1,5 +1,5 @@
-// IdleMemory: gives the allocator's free memory back to the system when a server has become quiet. glibc keeps what big
-// requests needed, or what lies between small pieces that are in use, for as long as the process lives.
+// IdleMemory returns the allocator's free memory to the system when a server is idle. Otherwise glibc would keep the
+// memory of past large requests, and the gaps between live allocations, until the process exits.
 #pragma once
 #include <cstdint>
 
@@ -7,12 +7,12 @@ namespace kz::cmd {
 
 class IdleMemory {
  public:
-  // To be called every few seconds, from any one thread.
-  void look();
+  // Call this every few seconds, always from the same thread.
+  void trim_if_idle();
 
  private:
-  int64_t kept_bytes_ = 0;  // resident after the last time
-  int64_t cpu_us_ = 0;      // used until the last look
+  int64_t kept_bytes_ = 0;  // resident size after the last trim
+  int64_t cpu_us_ = 0;      // CPU time used up to the last call
 };
 
 }  // namespace kz::cmd

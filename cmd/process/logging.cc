@@ -1,4 +1,5 @@
-// The only file that includes spdlog. Layouts: config/log4j.properties and conf/log4j.properties of the originals.
+// The only file that includes spdlog. The layouts follow Kafka's config/log4j.properties and ZooKeeper's
+// conf/log4j.properties.
 #include "cmd/process/logging.h"
 
 #include <spdlog/async.h>
@@ -15,8 +16,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/text/escape.h"
 #include "core/base/log_levels.h"
+#include "core/text/escape.h"
 
 namespace kz::cmd {
 namespace {
@@ -26,16 +27,16 @@ constexpr int64_t kRolledBytes = 256 << 20;
 constexpr int kRolledFiles = 20;
 
 std::shared_ptr<spdlog::logger> g_logger;
-// Loggers by the start of their names that have a file for themselves; before any thread logs.
-struct OwnFile {
+// Routes the loggers with a name prefix to a dedicated file. Set up before any thread logs.
+struct DedicatedFile {
   std::string prefix;
   std::shared_ptr<spdlog::logger> logger;
   LogLayout layout;
 };
-std::vector<OwnFile> g_own_files;
+std::vector<DedicatedFile> g_dedicated_files;
 LogLayout g_layout = LogLayout::kKafka;
 std::string g_myid;
-bool g_of_tool = false;  // whose lines are the original's, stack traces and all
+bool g_is_tool = false;  // tools print Apache's multi-line stack traces without indenting them
 
 // The last `count` parts of a dotted name.
 std::string_view short_name(std::string_view name, int count) {
@@ -44,7 +45,8 @@ std::string_view short_name(std::string_view name, int count) {
   return dot == std::string_view::npos ? name : name.substr(dot + 1);
 }
 
-// Messages hold names that clients chose. None of them may begin what looks like an entry, or steer a terminal.
+// Messages contain client-chosen names. Escapes control characters and indents continuation lines, so that a client
+// cannot forge a log entry or control a terminal.
 std::string as_one_entry(std::string_view text) {
   std::string out;
   for (const char c : escape_controls(text)) {
@@ -71,20 +73,20 @@ std::string line_text(const log::Line& line, LogLayout layout) {
 }
 
 void sink(const log::Line& line) {
-  // One spdlog level for all: filtering happened in core/base/log.h already.
+  // core/base/log.h has already filtered by level, so spdlog does not need the exact level.
   spdlog::logger* logger = g_logger.get();
   LogLayout layout = g_layout;
-  for (const OwnFile& own : g_own_files) {
-    if (!line.logger.starts_with(own.prefix)) continue;
-    logger = own.logger.get();
-    layout = own.layout;
+  for (const DedicatedFile& dedicated : g_dedicated_files) {
+    if (!line.logger.starts_with(dedicated.prefix)) continue;
+    logger = dedicated.logger.get();
+    layout = dedicated.layout;
   }
   if (!logger) return;
-  const std::string text = g_of_tool ? escape_controls(line_text(line, layout)) : as_one_entry(line_text(line, layout));
+  const std::string text = g_is_tool ? escape_controls(line_text(line, layout)) : as_one_entry(line_text(line, layout));
   logger->log(line.level >= log::Level::kError ? spdlog::level::err : spdlog::level::info, text);
 }
 
-// log4j's DailyRollingFileAppender with the pattern of an hour.
+// Equivalent to log4j's DailyRollingFileAppender with an hourly pattern.
 class HourlyFile final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
  public:
   explicit HourlyFile(std::string path) : path_(std::move(path)), hour_(hour_of(std::time(nullptr))) { open(); }
@@ -124,10 +126,11 @@ class HourlyFile final : public spdlog::sinks::base_sink<spdlog::details::null_m
   FILE* file_ = nullptr;
 };
 
-// log4j's RollingFileAppender: file.1 is the newest of the older ones.
+// Equivalent to log4j's RollingFileAppender. file.1 is the most recent backup.
 class SizedFile final : public spdlog::sinks::base_sink<std::mutex> {
  public:
-  SizedFile(std::string path, int64_t bytes_max, int older) : path_(std::move(path)), max_(bytes_max), older_(older) {
+  SizedFile(std::string path, int64_t bytes_max, int backups)
+      : path_(std::move(path)), max_(bytes_max), backups_(backups) {
     open();
   }
   ~SizedFile() override {
@@ -139,7 +142,7 @@ class SizedFile final : public spdlog::sinks::base_sink<std::mutex> {
   void sink_it_(const spdlog::details::log_msg& msg) override {
     if (file_ != nullptr && bytes_ >= max_) {
       std::fclose(std::exchange(file_, nullptr));
-      for (int i = older_; i > 0; --i) {
+      for (int i = backups_; i > 0; --i) {
         const std::string from = i == 1 ? path_ : fmt::format("{}.{}", path_, i - 1);
         (void)std::rename(from.c_str(), fmt::format("{}.{}", path_, i).c_str());
       }
@@ -162,7 +165,7 @@ class SizedFile final : public spdlog::sinks::base_sink<std::mutex> {
 
   const std::string path_;
   const int64_t max_;
-  const int older_;
+  const int backups_;
   FILE* file_ = nullptr;
   int64_t bytes_ = 0;
 };
@@ -190,7 +193,7 @@ void install(std::shared_ptr<spdlog::logger> logger, LogLayout layout, log::Leve
 std::string log_timestamp() {
   timeval now{};
   gettimeofday(&now, nullptr);
-  // localtime_r takes a process-wide lock and reads /etc/localtime's rules: once a second is enough.
+  // localtime_r takes a process-wide lock and evaluates the time zone rules, so cache its result for a second.
   thread_local time_t cached_second = -1;
   thread_local char text[32];
   if (now.tv_sec != cached_second) {
@@ -218,8 +221,8 @@ void start_server_logging(const ServerLog& to) {
 bool start_broker_logging(log::Level level, const std::string& directory) {
   spdlog::init_thread_pool(kQueueLinesMax, 1);
   std::vector<spdlog::sink_ptr> sinks{std::make_shared<spdlog::sinks::stdout_sink_mt>()};
-  // Kafka keeps these out of server.log and of standard output.
-  constexpr std::pair<std::string_view, const char*> kOwnFiles[] = {
+  // Kafka keeps these loggers out of server.log and standard output.
+  constexpr std::pair<std::string_view, const char*> kDedicatedFiles[] = {
       {"kafka.controller.", "controller.log"},
       {"state.change.logger", "state-change.log"},
       {"kafka.log.LogCleaner", "log-cleaner.log"},
@@ -230,10 +233,10 @@ bool start_broker_logging(log::Level level, const std::string& directory) {
     auto server = std::make_shared<HourlyFile>(directory + "/server.log");
     usable = server->usable();
     if (usable) sinks.push_back(std::move(server));
-    for (const auto& [prefix, name] : kOwnFiles) {
+    for (const auto& [prefix, name] : kDedicatedFiles) {
       auto file = std::make_shared<HourlyFile>(directory + "/" + name);
       if (usable && file->usable()) {
-        g_own_files.push_back({std::string(prefix), asynchronous({std::move(file)}), LogLayout::kKafka});
+        g_dedicated_files.push_back({std::string(prefix), asynchronous({std::move(file)}), LogLayout::kKafka});
       }
     }
   }
@@ -243,18 +246,18 @@ bool start_broker_logging(log::Level level, const std::string& directory) {
 
 bool start_audit_logging(const std::string& logger, const std::string& file) {
   constexpr int64_t kBytesMax = 10 << 20;
-  constexpr int kOlder = 10;
-  auto sink = std::make_shared<SizedFile>(file, kBytesMax, kOlder);
+  constexpr int kBackups = 10;
+  auto sink = std::make_shared<SizedFile>(file, kBytesMax, kBackups);
   if (!sink->usable()) return false;
-  auto own = std::make_shared<spdlog::logger>("audit", std::move(sink));
-  own->flush_on(spdlog::level::trace);
-  g_own_files.push_back({logger, std::move(own), LogLayout::kAudit});
+  auto dedicated = std::make_shared<spdlog::logger>("audit", std::move(sink));
+  dedicated->flush_on(spdlog::level::trace);
+  g_dedicated_files.push_back({logger, std::move(dedicated), LogLayout::kAudit});
   return true;
 }
 
 void start_tool_logging(LogLayout layout, log::Level level) {
   auto logger = std::make_shared<spdlog::logger>("kz", std::make_shared<spdlog::sinks::stderr_sink_mt>());
-  g_of_tool = true;
+  g_is_tool = true;
   install(std::move(logger), layout, level);
 }
 
@@ -267,7 +270,7 @@ void stop_logging() {
                                 pool->overrun_counter()));
     }
   }
-  g_own_files.clear();
+  g_dedicated_files.clear();
   g_logger.reset();
   spdlog::shutdown();
 }

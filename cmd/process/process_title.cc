@@ -10,18 +10,19 @@
 namespace kz::cmd {
 namespace {
 
-char* args_begin = nullptr;  // of the arguments; the environment's strings follow the last one
+char* args_begin = nullptr;  // the argument strings; the environment strings follow them
 char* args_end = nullptr;
 
 }  // namespace
 
-void keep_arguments(int argc, char** argv) {
+void save_argv_location(int argc, char** argv) {
   if (argc == 0) return;
   args_begin = argv[0];
   args_end = argv[argc - 1] + std::strlen(argv[argc - 1]);
 }
 
-// Linux shows the environment's room too once the last argument's end is no NUL (proc_pid_cmdline, setproctitle).
+// If the last argument is not NUL-terminated, Linux continues reading into the environment area (see proc_pid_cmdline
+// and setproctitle).
 void add_to_title(std::string_view words) {
   if (args_begin == nullptr) return;
   static std::vector<std::string> kept;
@@ -36,9 +37,9 @@ void add_to_title(std::string_view words) {
     end += std::strlen(*variable) + 1;
   environ = moved.data();
   std::replace(args_begin, args_end, '\0', ' ');
-  const size_t room = static_cast<size_t>(end - args_end) - 1;
-  const size_t length = std::min(room, words.size());
-  std::memset(args_end, 0, room);
+  const size_t capacity = static_cast<size_t>(end - args_end) - 1;
+  const size_t length = std::min(capacity, words.size());
+  std::memset(args_end, 0, capacity);
   std::memcpy(args_end, words.data(), length);
 }
 
@@ -46,7 +47,7 @@ void set_title(std::string_view words) {
   if (args_begin == nullptr) return;
   add_to_title("");
   std::memset(args_begin, 0, static_cast<size_t>(args_end - args_begin));
-  // Longer than the arguments: the kernel goes on to the next NUL, where the environment was.
+  // The rest of a longer title goes into the environment area, which the kernel reads up to the next NUL.
   const auto arguments = static_cast<size_t>(args_end - args_begin);
   const size_t here = std::min(arguments, words.size());
   std::memcpy(args_begin, words.data(), here);

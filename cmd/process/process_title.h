@@ -1,18 +1,18 @@
-// What ps shows of a server. People and Apache's stop scripts look for brokers and ZooKeeper servers by
-// `ps ax | grep java | grep kafka.Kafka`.
+// Sets the command line that ps shows for a server. Operators and Apache's stop scripts find servers with commands such
+// as `ps ax | grep java | grep kafka.Kafka`.
 #pragma once
 #include <string_view>
 
 namespace kz::cmd {
 
-// From main, first of all: where the arguments are.
-void keep_arguments(int argc, char** argv);
+// Records the location of argv. Call this first in main().
+void save_argv_location(int argc, char** argv);
 
-// Adds to the arguments that others see; what does not fit into the room of arguments and environment is cut. Before
-// there are threads.
+// Appends to the visible command line. The text is truncated to the space that argv and the environment occupied. Call
+// this before starting threads.
 void add_to_title(std::string_view words);
 
-// Replaces all of it, of a process that was forked to do something else.
+// Replaces the whole visible command line, for a forked helper process.
 void set_title(std::string_view words);
 
 inline constexpr std::string_view kBrokerTitle = " -- kafka.Kafka (not java)";

@@ -9,7 +9,7 @@ namespace kz::server {
 std::string random_bytes(size_t n) {
   std::string out(n, '\0');
   KZ_ASSERT_MSG(RAND_bytes(reinterpret_cast<unsigned char*>(out.data()), static_cast<int>(n)) == 1,
-                "the system gives no random bytes");
+                "RAND_bytes failed");
   return out;
 }
 

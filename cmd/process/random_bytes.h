@@ -5,7 +5,7 @@
 
 namespace kz::server {
 
-// Unpredictable bytes, from OpenSSL.
+// Returns cryptographically secure random bytes from OpenSSL.
 std::string random_bytes(size_t n);
 
 }  // namespace kz::server

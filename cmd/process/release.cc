@@ -2,6 +2,6 @@
 
 namespace kz::server {
 
-const char* const kBuiltOn = KZ_BUILT_ON;  // of this file alone: it changes daily
+const char* const kBuiltOn = KZ_BUILT_ON;  // defined only for this file, because it changes daily
 
 }  // namespace kz::server

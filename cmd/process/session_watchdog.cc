@@ -10,35 +10,36 @@
 #include <cstring>
 #include <string>
 
-#include "cmd/process/process_title.h"
 #include "cmd/process/close_session.h"
+#include "cmd/process/process_title.h"
 
 namespace kz::cmd {
 
 namespace {
 
-// What the broker tells: a session, or goodbye with id 0. The password is 16 bytes (ConnectResponse).
-struct Word {
+// A message from the broker to the helper. Session id 0 means a clean shutdown. The password has 16 bytes
+// (ConnectResponse).
+struct WatchdogMessage {
   SessionId session = 0;
   std::array<char, 16> password{};
 };
 
-[[noreturn]] void wait_for_the_end(int socket, const broker::ZkClientPort::Config& zookeeper, const net::TlsConfig& tls,
-                                   pid_t broker) {
-  // Whatever ends the broker's process group, terminal or script must not end this before it has spoken.
+[[noreturn]] void run_watchdog(int socket, const broker::ZkClientPort::Config& zookeeper, const net::TlsConfig& tls,
+                               pid_t broker) {
+  // The helper must survive signals sent to the broker's process group or terminal.
   ::setsid();
   for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGPIPE}) std::signal(signal, SIG_IGN);
-  // Nobody waits for output of this process, and no file or port of the broker is kept from others.
+  // Close the inherited file descriptors, so that the helper does not keep the broker's pipes, files or ports open.
   const int null = ::open("/dev/null", O_RDWR);
   for (const int fd : {0, 1, 2}) ::dup2(null, fd);
   if (socket != 3) ::dup2(socket, 3);
   ::close_range(4, ~0U, 0);
-  set_title("kz: ends the ZooKeeper session of broker process " + std::to_string(broker) + " if that is killed");
-  Word last;
-  Word word;
-  while (::recv(3, &word, sizeof word, MSG_WAITALL) == static_cast<ssize_t>(sizeof word)) {
-    if (word.session == 0) ::_exit(0);
-    last = word;
+  set_title("kz: ZooKeeper session watchdog of broker process " + std::to_string(broker));
+  WatchdogMessage last;
+  WatchdogMessage message;
+  while (::recv(3, &message, sizeof message, MSG_WAITALL) == static_cast<ssize_t>(sizeof message)) {
+    if (message.session == 0) ::_exit(0);
+    last = message;
   }
   ::close(3);
   if (last.session != 0)
@@ -46,21 +47,22 @@ struct Word {
   ::_exit(0);
 }
 
-void tell(int socket, const Word& word) {
-  // A helper that was killed itself costs nothing but its service.
-  static_cast<void>(::send(socket, &word, sizeof word, MSG_NOSIGNAL));
+void send_to_watchdog(int socket, const WatchdogMessage& message) {
+  // Ignore errors: if the helper was killed, the broker keeps running without it.
+  static_cast<void>(::send(socket, &message, sizeof message, MSG_NOSIGNAL));
 }
 
 }  // namespace
 
-std::unique_ptr<SessionWatchdog> SessionWatchdog::make(const broker::ZkClientPort::Config& zookeeper, const net::TlsConfig& tls) {
+std::unique_ptr<SessionWatchdog> SessionWatchdog::make(const broker::ZkClientPort::Config& zookeeper,
+                                                       const net::TlsConfig& tls) {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return nullptr;
   const pid_t broker = ::getpid();
   const pid_t child = ::fork();
   if (child == 0) {
     ::close(ends[0]);
-    wait_for_the_end(ends[1], zookeeper, tls, broker);
+    run_watchdog(ends[1], zookeeper, tls, broker);
   }
   ::close(ends[1]);
   if (child > 0) return std::unique_ptr<SessionWatchdog>(new SessionWatchdog(ends[0], child));
@@ -69,16 +71,17 @@ std::unique_ptr<SessionWatchdog> SessionWatchdog::make(const broker::ZkClientPor
 }
 
 SessionWatchdog::~SessionWatchdog() {
-  tell(socket_, {});
-  ::kill(pid_, SIGKILL);  // it may be stopped, and would never read that
+  send_to_watchdog(socket_, {});
+  ::kill(pid_, SIGKILL);  // a stopped helper would never read the message
   ::close(socket_);
   ::waitpid(pid_, nullptr, 0);
 }
 
-void SessionWatchdog::remember(const broker::ZkClientPort::SavedSession& session) const {
-  Word word{session.id, {}};
-  std::memcpy(word.password.data(), session.password.data(), std::min(session.password.size(), word.password.size()));
-  tell(socket_, word);
+void SessionWatchdog::set_session(const broker::ZkClientPort::SavedSession& session) const {
+  WatchdogMessage message{session.id, {}};
+  std::memcpy(message.password.data(), session.password.data(),
+              std::min(session.password.size(), message.password.size()));
+  send_to_watchdog(socket_, message);
 }
 
 }  // namespace kz::cmd

@@ -1,9 +1,10 @@
-// SessionWatchdog: closes a broker's ZooKeeper session at once when the broker is killed. Without it the cluster learns of the
-// death when the session expires, 18 seconds later by default. A second process holds the session's id and password and
-// the other end of a socket: when that closes without a farewell, it resumes the session and ends it, the broker's
-// ephemeral nodes go, and the controller elects new leaders.
-// The socket is inherited by nobody, so that it cannot close while the broker lives. A machine that vanishes takes the
-// helper along: then the session expires as ever.
+// SessionWatchdog closes a broker's ZooKeeper session immediately if the broker is killed. Without it, the cluster
+// notices only when the session expires, 18 seconds later by default.
+// A helper process holds the session id and password and one end of a socket pair. If the socket closes without a
+// shutdown message, the helper reconnects to the session and closes it. ZooKeeper then deletes the broker's ephemeral
+// nodes, and the controller elects new leaders.
+// No other process inherits the socket, so it closes exactly when the broker exits. If the whole machine fails, the
+// helper dies too and the session expires normally.
 #pragma once
 #include <memory>
 
@@ -14,14 +15,15 @@ namespace kz::cmd {
 
 class SessionWatchdog {
  public:
-  // Forks; before there are threads. Null: no process could be made, which is told in the log by whoever cares.
-  static std::unique_ptr<SessionWatchdog> make(const broker::ZkClientPort::Config& zookeeper, const net::TlsConfig& tls);
-  ~SessionWatchdog();  // the farewell: the broker ended its session itself
+  // Forks the helper. Call this before starting threads. Returns null if the helper cannot be created.
+  static std::unique_ptr<SessionWatchdog> make(const broker::ZkClientPort::Config& zookeeper,
+                                               const net::TlsConfig& tls);
+  ~SessionWatchdog();  // stops the helper after a clean shutdown, in which the broker closes its own session
   SessionWatchdog(const SessionWatchdog&) = delete;
   SessionWatchdog& operator=(const SessionWatchdog&) = delete;
 
-  // The session to be closed from now on. Any thread, one at a time.
-  void remember(const broker::ZkClientPort::SavedSession& session) const;
+  // Sets the session that the helper will close. May be called from any thread, but not concurrently.
+  void set_session(const broker::ZkClientPort::SavedSession& session) const;
 
  private:
   SessionWatchdog(int socket, int pid) : socket_(socket), pid_(pid) {}

@@ -1,4 +1,4 @@
-// ShutdownDeadline: ends the process if a shutdown does not finish, for example because a thread is stuck.
+// ShutdownDeadline terminates the process if a shutdown does not finish, for example because a thread is stuck.
 #pragma once
 #include <condition_variable>
 #include <mutex>
@@ -9,7 +9,7 @@
 
 namespace kz::cmd {
 
-// For servers without a setting of their own. Less than the 90 seconds after which systemd kills silently.
+// For servers without a configurable timeout. It is below the 90 seconds after which systemd sends SIGKILL.
 inline constexpr Duration kShutdownTimeout = ms(80'000);
 
 class ShutdownDeadline {

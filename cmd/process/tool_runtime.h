@@ -1,4 +1,4 @@
-// What every tool that speaks over the network stands on: a reactor with its thread, and a connector.
+// ToolRuntime provides the reactor thread and the connector for tools that use the network.
 #pragma once
 #include <cstdint>
 #include <future>
@@ -11,7 +11,7 @@
 
 namespace kz::cmd {
 
-// The machines live on the reactor's thread; the tool's own thread starts them with on_reactor() and waits.
+// Clients run on the reactor thread. The tool's main thread calls into them with on_reactor() or wait().
 class ToolRuntime {
  public:
   explicit ToolRuntime(net::ConnectorOptions options = {});
@@ -22,9 +22,9 @@ class ToolRuntime {
   Executor& executor() { return reactor_; }
   Connector& connector() { return *connector_; }
   Rng& rng() { return rng_; }
-  // Runs fn on the reactor and waits for its return.
+  // Runs `fn` on the reactor and blocks until it returns.
   void on_reactor(std::move_only_function<void()> fn) { reactor_.run_sync(std::move(fn)); }
-  // start(done) runs on the reactor; waits until done(value) was called there.
+  // Runs start(done) on the reactor, blocks until done(value) is called, and returns the value.
   template <class T, class Start>
   T wait(Start start) {
     auto promise = std::make_shared<std::promise<T>>();
@@ -39,6 +39,7 @@ class ToolRuntime {
   std::unique_ptr<net::TcpConnector> connector_;
 };
 
+// Returns a seed for Rng. Not suitable for secrets.
 uint64_t random_seed();
 
 }  // namespace kz::cmd

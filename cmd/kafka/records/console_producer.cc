@@ -32,14 +32,7 @@ namespace {
 constexpr size_t kReadBytes = 256 * 1024;
 constexpr int kFlushAfterSignalMs = 3000;
 
-volatile std::sig_atomic_t g_signal = 0;
-int g_stop = -1;  // an eventfd: no more input is wanted
-void on_signal(int number) {
-  const int saved = errno;
-  g_signal = number;
-  ::eventfd_write(g_stop, 1);
-  errno = saved;
-}
+int g_stop = -1;  // an eventfd that is written to when reading must stop
 
 // Waits until standard input has something; false when it is to be left alone.
 bool input_ready() {
@@ -120,12 +113,12 @@ class Feed {
     runtime_.executor().post([this, done] { producer_->flush([done] { done->set_value(); }); });
     int waited_ms = 0;
     while (future.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready && !given_up_) {
-      if (g_signal != 0 && ((waited_ms += 100) >= kFlushAfterSignalMs || !connected())) return abandon();
+      if (end_signal() != 0 && ((waited_ms += 100) >= kFlushAfterSignalMs || !connected())) return abandon();
     }
   }
   bool failed() const { return failed_ || given_up_; }
   // No more input is wanted: a signal came, or no broker answers at the address.
-  bool ended() const { return g_signal != 0 || given_up_; }
+  bool ended() const { return end_signal() != 0 || given_up_; }
   const std::string& last_error() const { return last_error_; }
   const std::string& last_hint() const { return last_hint_; }
   void quiet() { quiet_ = true; }  // sync mode prints the error itself
@@ -258,7 +251,7 @@ int read_lines(const Invocation& invocation, Feed& feed, const LineReaderOptions
     return 1;
   }
   feed.flush();
-  if (g_signal != 0) return 128 + static_cast<int>(g_signal);
+  if (end_signal() != 0) return status_at_end(0);
   return feed.failed() ? 1 : 0;
 }
 
@@ -324,11 +317,7 @@ int run_producer(const Invocation& invocation, const Parsed& parsed) {
   if (!setup) return report_trace(invocation, setup.error());
 
   g_stop = ::eventfd(0, EFD_CLOEXEC);
-  struct sigaction action = {};
-  action.sa_handler = on_signal;
-  sigaction(SIGINT, &action, nullptr);
-  sigaction(SIGTERM, &action, nullptr);
-  if (hangup_ends()) sigaction(SIGHUP, &action, nullptr);
+  catch_end_signals(g_stop);
   Feed feed(config, std::move(*setup), parsed.get("topic"));
   if (parsed.has("sync")) feed.quiet();
   return read_lines(invocation, feed, *reader, parsed.has("sync"));
@@ -340,7 +329,7 @@ const Command kConsoleProducerCommand{
     .name = "console-producer",
     .aliases = {"kafka-console-producer", "kafka-console-producer.sh", "kafka.tools.ConsoleProducer",
                 "org.apache.kafka.tools.ConsoleProducer"},
-    .summary = "write lines of standard input to a topic",
+    .summary = "Send lines from standard input to a topic",
     .synopsis = "--bootstrap-server HOSTS --topic NAME [--property parse.key=true] ...",
     .description =
         "Each line is a record. Ends with standard input, after everything is delivered; the status is 1 when a record "

@@ -1,4 +1,4 @@
-#include "cmd/process/memory_share.h"
+#include "cmd/process/memory_limits.h"
 
 #include <sys/resource.h>
 
@@ -13,7 +13,7 @@ namespace {
 
 constexpr int64_t kUnlimited = INT64_MAX;
 
-// Files of /proc and /sys have a size that stat does not know.
+// stat() does not report the size of files in /proc and /sys, so read into a fixed buffer.
 std::string read_small(storage::FileSystem& fs, const std::string& path) {
   std::string text(16384, '\0');
   const auto file = fs.open(path, storage::OpenMode::kRead);
@@ -22,7 +22,7 @@ std::string read_small(storage::FileSystem& fs, const std::string& path) {
   return text;
 }
 
-// The number that a text begins with; kUnlimited for "max" and whatever else is none.
+// Parses the number at the start of the text. Returns kUnlimited for "max" or any other non-number.
 int64_t number_at(std::string_view text) {
   text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
   int64_t value = kUnlimited;
@@ -39,8 +39,8 @@ int64_t machine_memory(storage::FileSystem& fs) {
   return kib == kUnlimited ? kUnlimited : kib * 1024;
 }
 
-// The least of a group and those it is in. In a container the path is often one of the host, and its own group the root
-// that it sees.
+// Returns the lowest limit of a cgroup and its ancestors. In a container, `path` often refers to the host's hierarchy,
+// and the container's own cgroup is mounted as the root.
 int64_t group_limit(storage::FileSystem& fs, const std::string& mount, std::string path, const char* file) {
   int64_t least = number_at(read_small(fs, mount + "/" + file));
   while (path.size() > 1) {
@@ -71,7 +71,7 @@ int64_t control_group_memory(storage::FileSystem& fs) {
   return least;
 }
 
-int64_t own_limit() {
+int64_t resource_limit() {
   int64_t least = kUnlimited;
   for (const auto resource : {RLIMIT_AS, RLIMIT_DATA}) {
     rlimit limit{};
@@ -86,10 +86,10 @@ int64_t own_limit() {
 int64_t available_memory(storage::FileSystem& fs) {
   const int64_t machine = machine_memory(fs);
   if (machine == kUnlimited) return 0;
-  return std::min({machine, control_group_memory(fs), own_limit()});
+  return std::min({machine, control_group_memory(fs), resource_limit()});
 }
 
-int64_t request_memory(storage::FileSystem& fs) { return available_memory(fs) / 8; }
+int64_t request_memory_limit(storage::FileSystem& fs) { return available_memory(fs) / 8; }
 
 BrokerMemory divide_memory(int64_t available, size_t network_threads) {
   BrokerMemory out;

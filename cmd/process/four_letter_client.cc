@@ -1,4 +1,4 @@
-#include "cmd/zookeeper/common/four_letter_client.h"
+#include "cmd/process/four_letter_client.h"
 
 #include <future>
 #include <memory>
@@ -8,13 +8,13 @@
 
 namespace kz::cmd {
 
-Result<std::string> ask_four_letter_word(const std::string& host, uint16_t port, const std::string& word,
-                                         const net::TlsConfig& tls, int timeout_ms) {
+Result<std::string> send_four_letter_word(const std::string& host, uint16_t port, const std::string& word,
+                                          const net::TlsConfig& tls, int timeout_ms) {
   net::Reactor reactor("kz-word");
   reactor.start_thread();
   std::promise<Result<std::string>> promise;
-  auto answer = promise.get_future();
-  // Used on the reactor.
+  auto future = promise.get_future();
+  // These variables are accessed only on the reactor.
   bool done = false;
   std::string text;
   std::shared_ptr<net::Stream> stream;
@@ -38,7 +38,7 @@ Result<std::string> ask_four_letter_word(const std::string& host, uint16_t port,
         },
         Duration{}, tls);
   });
-  Result<std::string> result = answer.get();
+  Result<std::string> result = future.get();
   reactor.run_sync([&] {
     dial.reset();
     if (stream) stream->close();

@@ -1,4 +1,4 @@
-// What clients' requests may take of the memory that this process can have.
+// Derives the memory limits for client requests from the memory available to this process.
 #pragma once
 #include <cstdint>
 
@@ -7,14 +7,15 @@
 
 namespace kz::server {
 
-// Bytes this process can have: the least of the machine's memory, what its control groups leave it (versions 1 and 2),
-// and its own limit (ulimit -v, -d). 0 when the system does not say. fs: where /proc and /sys are.
+// Returns the minimum of physical memory, the cgroup limit (v1 or v2) and the resource limits (ulimit -v, -d), in
+// bytes. Returns 0 if it is unknown. Reads /proc and /sys through `fs`.
 int64_t available_memory(storage::FileSystem& fs);
 
-// An eighth of it for requests that are read and as much for those that are executed; 0: no limit.
-int64_t request_memory(storage::FileSystem& fs);
+// Returns one eighth of the available memory, or 0 for no limit. The limit applies separately to requests being
+// received and requests being processed.
+int64_t request_memory_limit(storage::FileSystem& fs);
 
-// How a broker divides its memory among what clients control. In bytes; 0 means no limit.
+// The broker's limits on client-controlled memory, in bytes. 0 means no limit.
 struct BrokerMemory {
   int64_t frames = 0;          // KafkaListenOptions::process_bytes_max, unless queued.max.request.bytes is set
   size_t retained = 0;         // KafkaListenOptions::retained_bytes_max

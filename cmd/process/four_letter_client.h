@@ -1,0 +1,23 @@
+// Sends a four-letter word to a ZooKeeper server and reads the whole response, like FourLetterWordMain.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/base/result.h"
+#include "net/tls/tls_handshake.h"
+
+namespace kz::cmd {
+
+// Blocks for at most `timeout_ms` in total. `host` is a name or an address; each address that it resolves to is tried.
+Result<std::string> send_four_letter_word(const std::string& host, uint16_t port, const std::string& word,
+                                          const net::TlsConfig& tls = {}, int timeout_ms = 5000);
+
+// Whether this response to `srvr` or `stat` comes from a server that is not part of a quorum.
+inline bool lacks_quorum(std::string_view response) { return response.contains("not currently serving requests"); }
+inline constexpr std::string_view kNoQuorumAdvice =
+    "more than half of the ensemble must be running and able to reach each other: start the other servers; `kz doctor "
+    "zoo.cfg` on a "
+    "ZooKeeper host shows which are missing";
+
+}  // namespace kz::cmd
