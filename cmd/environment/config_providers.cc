@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "cmd/kafka/common/properties_file.h"
 #include "core/base/error_text.h"
-#include "core/text/java_regex.h"
-#include "core/text/text.h"
 #include "core/config/variables.h"
+#include "core/text/java_regex.h"
+#include "core/text/properties.h"
+#include "core/text/text.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
@@ -21,40 +21,43 @@ constexpr const char* kProviderPackage = "org.apache.kafka.common.config.provide
 struct ConfigProvider {
   Provided (ConfigProvider::*read)(const std::string& path, const std::string& key) const;
   std::string class_line;
-  std::vector<std::string> allowed_paths;  // empty: all
-  std::string allowed_names;               // empty: all
+  std::vector<std::string> allowed_paths;  // empty allows all paths
+  std::string allowed_names;               // a regular expression; empty allows all names
 
   bool allows(const std::string& path) const {
-    const auto holds = [&](const std::string& top) {
+    const auto is_below = [&](const std::string& top) {
       return (path + "/").starts_with(top.ends_with('/') ? top : top + "/");
     };
-    return allowed_paths.empty() || (!(path + "/").contains("/../") && std::ranges::any_of(allowed_paths, holds));
+    return allowed_paths.empty() || (!(path + "/").contains("/../") && std::ranges::any_of(allowed_paths, is_below));
   }
   Provided from_file(const std::string& path, const std::string& key) const {
-    if (!allows(path)) return std::unexpected("allowed.paths does not have " + path);
-    const auto file = read_properties_file(path);
-    if (!file) return std::unexpected(file.error().hint);
-    if (!file->contains(key)) return std::unexpected(path + " has no line " + key + "=...");
-    return file->at(key);
+    if (!allows(path)) return std::unexpected("allowed.paths does not include " + path);
+    const auto text = storage::posix_fs().read_file(path);
+    if (!text) return std::unexpected("cannot read " + path + ": " + error_text(text.error()));
+    const auto parsed = parse_properties(*text);
+    if (!parsed) return std::unexpected(fmt::format("{}:{}: {}", path, parsed.error().detail, parsed.error().what));
+    const auto values = to_map(*parsed);
+    if (!values.contains(key)) return std::unexpected(path + " does not define " + key);
+    return values.at(key);
   }
   Provided from_directory(const std::string& path, const std::string& key) const {
     const std::string file = path + "/" + key;
-    if (!allows(file)) return std::unexpected("allowed.paths does not have " + file);
+    if (!allows(file)) return std::unexpected("allowed.paths does not include " + file);
     const auto text = storage::posix_fs().read_file(file);
     if (!text) return std::unexpected("cannot read " + file + ": " + error_text(text.error()));
     return *text;
   }
   Provided from_environment(const std::string& path, const std::string& key) const {
-    if (!path.empty()) return std::unexpected("the environment has no paths; leave " + path + " out");
+    if (!path.empty()) return std::unexpected("EnvVarConfigProvider does not take a path; remove " + path);
     const auto allowed = JavaRegex::compile(allowed_names.empty() ? ".*" : allowed_names);
     if (!allowed || !allowed->matches(key)) return std::unexpected("allowlist.pattern does not match " + key);
     const char* value = std::getenv(key.c_str());
     if (value == nullptr) return std::unexpected(key + " is not set in the environment");
     return value;
   }
-  Provided from_foreign_class(const std::string&, const std::string&) const {
+  Provided from_unsupported_class(const std::string&, const std::string&) const {
     return std::unexpected(
-        fmt::format("{}: Java classes cannot be loaded here; {}FileConfigProvider, "
+        fmt::format("{}: kz cannot load Java classes; {}FileConfigProvider, "
                     "DirectoryConfigProvider and EnvVarConfigProvider are built in",
                     class_line, kProviderPackage));
   }
@@ -70,7 +73,7 @@ ConfigProviders take_providers(std::map<std::string, std::string>& properties) {
   ConfigProviders out;
   for (const std::string& name : comma_list(take("config.providers"))) {
     const std::string prefix = "config.providers." + name, java_class = take(prefix + ".class");
-    ConfigProvider provider{&ConfigProvider::from_foreign_class, prefix + ".class=" + java_class,
+    ConfigProvider provider{&ConfigProvider::from_unsupported_class, prefix + ".class=" + java_class,
                             comma_list(take(prefix + ".param.allowed.paths")),
                             take(prefix + ".param.allowlist.pattern")};
     if (java_class == package + "FileConfigProvider") provider.read = &ConfigProvider::from_file;
@@ -81,7 +84,7 @@ ConfigProviders take_providers(std::map<std::string, std::string>& properties) {
   return out;
 }
 
-Provided with_variables(std::string_view rest, const ConfigProviders& providers) {
+Provided substitute_variables(std::string_view rest, const ConfigProviders& providers) {
   std::string out;
   while (const auto variable = broker::first_variable(rest)) {
     Provided value = std::string(variable->whole);
@@ -101,7 +104,7 @@ Provided with_variables(std::string_view rest, const ConfigProviders& providers)
 std::expected<void, std::string> resolve_variables(std::map<std::string, std::string>& properties) {
   const auto providers = take_providers(properties);
   for (auto& [key, value] : properties) {
-    Provided resolved = with_variables(value, providers);
+    Provided resolved = substitute_variables(value, providers);
     if (!resolved) return std::unexpected(key + ": " + resolved.error());
     value = std::move(*resolved);
   }

@@ -1,5 +1,5 @@
-// config.providers of brokers and clients: the three that come with Kafka read properties files, the files of a
-// directory, and the environment. Source: KIP-421, KIP-632, KIP-887, KIP-993.
+// Implements config.providers for brokers and clients. Kafka's three built-in providers read properties files, the
+// files in a directory, and environment variables. Source: KIP-421, KIP-632, KIP-887, KIP-993.
 #pragma once
 #include <expected>
 #include <map>
@@ -7,8 +7,9 @@
 
 namespace kz::cmd {
 
-// Replaces the variables of the providers that are named, and takes the keys config.providers* out. One that has no
-// value is an error, where Apache's goes on with its text for a password. The error is one line, without secrets.
+// Substitutes the ${provider:path:key} variables of the configured providers and removes the config.providers* keys. An
+// unresolved variable is an error, whereas Apache Kafka would use the literal text, even as a password. The error is
+// one line and contains no secrets.
 std::expected<void, std::string> resolve_variables(std::map<std::string, std::string>& properties);
 
 }  // namespace kz::cmd

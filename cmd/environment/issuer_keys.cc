@@ -17,12 +17,12 @@ IssuerKeys::IssuerKeys(net::Reactor& reactor, broker::Credentials& credentials, 
 
 void IssuerKeys::read() {
   const auto url = net::HttpUrl::parse(issuer_.keys_url);
-  if (!url) return log_.error("{} is no URL of a key set", issuer_.keys_url);
+  if (!url) return log_.error("Invalid JWKS URL {}", issuer_.keys_url);
   request_ = std::make_unique<net::HttpClient>(reactor_, net::HttpClient::Request{*url, {}, {}, tls_},
-                                                 [this](const auto& body) { answered(body); });
+                                                 [this](const auto& body) { on_response(body); });
 }
 
-void IssuerKeys::answered(const std::expected<std::string, std::string>& body) {
+void IssuerKeys::on_response(const std::expected<std::string, std::string>& body) {
   std::string problem = body ? "" : body.error();
   if (body) {
     auto keys = sasl::KeySet::parse(*body);
@@ -34,16 +34,17 @@ void IssuerKeys::answered(const std::expected<std::string, std::string>& body) {
     }
   }
   if (!problem.empty() && failures_++ == 0) {
-    log_.warn("{} cannot be read: {}; trying again, and what was known before holds", issuer_.keys_url, problem);
+    log_.warn("JWKS {} cannot be read: {}. Retrying; the cached keys remain in use", issuer_.keys_url, problem);
   }
   wait(ms(failures_ == 0 ? issuer_.refresh_ms
                          : std::min(issuer_.retry_max_ms, issuer_.retry_ms << std::min(failures_ - 1, 16))));
 }
 
-// Strangers can show any token: the provider is asked no more often for them than when it does not answer.
+// Unauthenticated clients can present tokens with unknown keys. Limit the refreshes that they trigger to one per
+// maximum retry backoff.
 void IssuerKeys::wait(Duration left) {
-  const Duration nap = std::min(left, ms(issuer_.retry_max_ms));
-  timer_ = reactor_.after(nap, [this, rest = left - nap] {
+  const Duration delay = std::min(left, ms(issuer_.retry_max_ms));
+  timer_ = reactor_.after(delay, [this, rest = left - delay] {
     timer_ = 0;
     const bool wanted = credentials_.take_key_refresh_request(issuer_.keys_url);
     if (wanted || rest <= Duration{}) return read();

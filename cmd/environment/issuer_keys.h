@@ -1,6 +1,6 @@
-// IssuerKeys: the public keys of an identity provider, read from its URL at start, again and again, and soon after
-// somebody has shown a token of a key that is not among them.
-// Source: RefreshingHttpsJwks.java @ 3.4.0. Owner: one reactor.
+// IssuerKeys fetches an OAuth identity provider's public keys (JWKS). It fetches them at startup, periodically, and
+// soon after a client presents a token signed with an unknown key.
+// Source: RefreshingHttpsJwks.java @ 3.4.0. Runs on one reactor.
 #pragma once
 #include <memory>
 #include <optional>
@@ -12,12 +12,12 @@
 
 namespace kz::server {
 
-// "file:///etc/keys.json" or "file:/etc/keys.json"; null: another kind of URL.
+// Returns the path in "file:///etc/keys.json" or "file:/etc/keys.json", or nullopt for any other URL scheme.
 std::optional<std::string> file_of_url(const std::string& url);
 
 class IssuerKeys {
  public:
-  // tls: how the provider's certificate is judged. All outlive the object.
+  // `tls` verifies the provider's certificate. `reactor` and `credentials` must outlive this object.
   IssuerKeys(net::Reactor& reactor, broker::Credentials& credentials, const broker::TokenIssuer& issuer,
              net::TlsConfig tls);
   ~IssuerKeys() { reactor_.cancel(timer_); }
@@ -26,7 +26,7 @@ class IssuerKeys {
 
  private:
   void read();
-  void answered(const std::expected<std::string, std::string>& body);
+  void on_response(const std::expected<std::string, std::string>& body);
   void wait(Duration left);
 
   net::Reactor& reactor_;

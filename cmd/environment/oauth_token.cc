@@ -3,12 +3,12 @@
 #include "cmd/environment/issuer_keys.h"
 #include "cmd/process/wall_clock.h"
 #include "core/base/error_text.h"
-#include "core/text/json_fields.h"
-#include "core/text/text.h"
-#include "core/text/url_encoding.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/bytes/base64.h"
 #include "core/sasl/unsecured_token.h"
+#include "core/text/json_fields.h"
+#include "core/text/text.h"
+#include "core/text/url_encoding.h"
 #include "net/http/http_client.h"
 #include "storage/fs.h"
 
@@ -23,10 +23,10 @@ std::expected<std::string, std::string> token_in_file(const std::string& path) {
 
 }  // namespace
 
-std::expected<std::string, std::string> token_in_answer(const std::string& body) {
-  const auto answer = parse_json_object(body, "token");
-  auto token = answer ? json_text(*answer, "access_token") : std::nullopt;
-  if (!token) return std::unexpected("its answer has no access_token");
+std::expected<std::string, std::string> token_from_response(const std::string& body) {
+  const auto response = parse_json_object(body, "token");
+  auto token = response ? json_text(*response, "access_token") : std::nullopt;
+  if (!token) return std::unexpected("the response has no access_token");
   return std::move(*token);
 }
 
@@ -36,7 +36,7 @@ std::expected<net::HttpClient::Request, std::string> token_request(const std::st
   const auto parsed = net::HttpUrl::parse(url);
   if (!parsed) {
     return std::unexpected(key + "=" + url +
-                           ": it names a file with the token (file:///...) or the provider's address");
+                           ": expected the URL of a token file (file:///...) or of the identity provider");
   }
   const auto option = [&](const char* name) {
     const auto it = options.find(name);
@@ -72,7 +72,7 @@ std::expected<TokenSource, std::string> token_source(const std::string& url,
   if (!request) return std::unexpected(std::move(request.error()));
   return [what = std::move(*request), url]() -> std::expected<std::string, std::string> {
     const auto body = net::http_request_blocking(what);
-    auto token = body ? token_in_answer(*body) : std::unexpected(body.error());
+    auto token = body ? token_from_response(*body) : std::unexpected(body.error());
     if (!token) return std::unexpected(url + ": " + token.error());
     return token;
   };

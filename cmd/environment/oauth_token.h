@@ -1,5 +1,5 @@
-// Where the OAuth token of a tool or a broker comes from: a file, or an identity provider that gives one for a client's
-// credentials. Source: FileTokenRetriever, HttpAccessTokenRetriever, OAuthBearerLoginCallbackHandler @ 3.4.0; KIP-768.
+// Obtains the OAuth token of a tool or broker, from a file or from an identity provider (client credentials grant).
+// Source: FileTokenRetriever, HttpAccessTokenRetriever, OAuthBearerLoginCallbackHandler @ 3.4.0; KIP-768.
 #pragma once
 #include <expected>
 #include <functional>
@@ -10,16 +10,16 @@
 
 namespace kz::server {
 
-// url: sasl.oauthbearer.token.endpoint.url. options: of the login module: clientId, clientSecret, scope and ssl.*.
-// Without a URL, unsecuredLogin* options describe an unsecured token. Errors are one line for the user.
+// Returns a token or a one-line error. Blocks for up to ten seconds while it waits for the provider.
 using TokenSource = std::function<std::expected<std::string, std::string>()>;
-// The source waits for the provider, ten seconds at most.
+// `url` is sasl.oauthbearer.token.endpoint.url. `options` are the login module's clientId, clientSecret, scope and
+// ssl.*. If `url` is empty, the unsecuredLogin* options describe an unsecured token.
 std::expected<TokenSource, std::string> token_source(const std::string& url,
                                                      const std::map<std::string, std::string>& options);
 
-// For who cannot wait: the question to a provider, and the token in its answer.
+// For callers that must not block: builds the token request, and extracts the token from the response.
 std::expected<net::HttpClient::Request, std::string> token_request(const std::string& url,
                                                                   const std::map<std::string, std::string>& options);
-std::expected<std::string, std::string> token_in_answer(const std::string& body);
+std::expected<std::string, std::string> token_from_response(const std::string& body);
 
 }  // namespace kz::server

@@ -31,7 +31,7 @@ std::vector<const char*> script_variables(Launcher launcher) {
   return names;
 }
 
-// The options in one variable, with the content of option files in their places.
+// Splits one variable into options and expands the option files that it references.
 std::expected<std::vector<std::string>, std::string> options_in(const char* name, const std::string& value,
                                                                 OptionSyntax syntax) {
   constexpr std::string_view kOptionsFile = "-XX:VMOptionsFile=";
@@ -50,7 +50,7 @@ std::expected<std::vector<std::string>, std::string> options_in(const char* name
   return out;
 }
 
-// Those of the JVM's own properties that JAAS files refer to.
+// The standard JVM properties that JAAS files commonly reference.
 SystemProperties standard_properties() {
   SystemProperties out{{"file.separator", "/"}, {"path.separator", ":"}, {"java.io.tmpdir", "/tmp"}};
   std::error_code ignored;
@@ -62,7 +62,7 @@ SystemProperties standard_properties() {
   return out;
 }
 
-// Java takes a path or a URL here, optionally behind a second '='.
+// Java accepts a path or a URL here, optionally preceded by a second '='.
 std::expected<std::string, std::string> path_in(const SystemProperties& properties, const std::string& name) {
   const std::string& value = properties.at(name);
   auto path = zk::expand_properties(std::string_view(value).substr(value.starts_with('=') ? 1 : 0), properties);
@@ -94,7 +94,7 @@ std::expected<void, std::string> reject_jvm_restrictions(const SystemProperties&
   if (!overrides)
     return std::unexpected(fmt::format("-Djava.security.properties={}: {}", path, error_text(overrides.error())));
   for (const Property& p : *overrides) {
-    // Others, such as the DNS cache's, do not decide who is authenticated.
+    // Other properties, such as the DNS cache settings, do not affect authentication.
     for (const char* prefix : {"jdk.tls.", "jdk.certpath.", "jdk.disabled.", "jdk.sasl.", "jdk.security.", "login.",
                                "ocsp.", "policy.", "security.provider.", "ssl."}) {
       if (!p.key.starts_with(prefix)) continue;

@@ -1,5 +1,6 @@
-// The Java system properties that Apache's program would have in this environment: the -D options of every variable
-// that its script or the JVM reads, in their order of precedence, including @argument files and -XX:VMOptionsFile.
+// Computes the Java system properties that the Apache program would see in this environment. These are the -D options
+// in every variable that its script or the JVM reads, in order of precedence, including @argument files and
+// -XX:VMOptionsFile.
 // Source: kafka-run-class.sh, kafka-server-start.sh @ 3.4.0; zkServer.sh, zkCli.sh @ 3.8.0; the java(1) manual.
 #pragma once
 #include <cstdint>
@@ -22,7 +23,7 @@ enum class Launcher : uint8_t {
 // The variables that the JVM itself reads, whichever script starts it.
 inline constexpr const char* kJvmVariables[] = {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"};
 
-// The JAAS file. load_system_properties makes it a plain path.
+// The property that names the JAAS file. load_system_properties resolves its value to a plain path.
 inline constexpr const char* kJaasFileProperty = "java.security.auth.login.config";
 
 // The value of an environment variable; empty if it is not set.

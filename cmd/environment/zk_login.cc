@@ -33,7 +33,7 @@ std::expected<std::optional<zk::SaslLogin>, std::string> zk_client_login(const z
   KZ_TRY(const zk::JaasFile file, load_jaas_file(properties));
   auto login = zk::jaas_login(file, section.empty() ? "Client" : section);
   if (!login) return std::unexpected(path + ": " + login.error());
-  // A file with other sections only (a broker's KafkaServer) is no mistake.
+  // A file with only other sections, such as a broker's KafkaServer, is valid.
   if (!*login && !section.empty()) {
     return std::unexpected(path + ": there is no section '" + section + "' (zookeeper.sasl.clientconfig)");
   }

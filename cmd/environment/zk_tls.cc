@@ -4,7 +4,6 @@
 
 #include <charconv>
 
-#include "cmd/cli/command.h"
 #include "core/base/error_text.h"
 #include "core/text/properties.h"
 #include "core/text/text.h"
@@ -35,27 +34,28 @@ constexpr std::pair<const char*, const char*> kKafkaNames[] = {
 
 }  // namespace
 
-size_t zk_frame_max(const ZkProperties& properties, size_t usual) {
+size_t zk_frame_max(const ZkProperties& properties, size_t default_bytes) {
   const auto it = properties.find("jute.maxbuffer");
-  if (it == properties.end()) return usual;
+  if (it == properties.end()) return default_bytes;
   std::string_view text = it->second;
-  // As Java's Integer.decode.
+  // Accept hexadecimal, like Java's Integer.decode.
   const bool hex = text.starts_with("0x") || text.starts_with("0X");
   if (hex) text.remove_prefix(2);
   int32_t bytes = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), bytes, hex ? 16 : 10);
   if (error == std::errc{} && end == text.data() + text.size() && bytes > 0) return static_cast<size_t>(bytes);
-  hint("jute.maxbuffer=" + it->second + ": no number of bytes; " + std::to_string(usual >> 20) + " MB it is");
-  return usual;
+  fmt::print(stderr, "hint: jute.maxbuffer={} is not a valid size in bytes; using {} MB\n", it->second,
+             default_bytes >> 20);
+  return default_bytes;
 }
 
 void add_kafka_properties(const std::map<std::string, std::string>& kafka, ZkProperties& properties) {
-  for (const auto& [theirs, ours] : kKafkaNames) {
-    const auto it = kafka.find(theirs);
+  for (const auto& [kafka_key, zookeeper_key] : kKafkaNames) {
+    const auto it = kafka.find(kafka_key);
     if (it == kafka.end()) continue;
     const std::string_view value = trim(it->second);
     const bool https = equals_ignore_case(value, "https");
-    properties[ours] = theirs == kKafkaHostnameVerification ? https ? "true" : "false" : value;
+    properties[zookeeper_key] = kafka_key == kKafkaHostnameVerification ? https ? "true" : "false" : value;
   }
 }
 
@@ -71,16 +71,13 @@ std::expected<void, std::string> add_kafka_tls_file(const std::string& file, ZkP
 std::expected<net::TlsConfig, std::string> zk_client_tls(const ZkProperties& properties) {
   const auto secure = properties.find("zookeeper.client.secure");
   if (secure == properties.end() || !equals_ignore_case(trim(secure->second), "true")) return net::TlsConfig{};
-  const auto named = [](const std::string& problem) {
-    return std::unexpected(problem.starts_with("ssl.") ? "zookeeper." + problem : problem);
-  };
-  const auto settings = tls::read_settings("ssl.", [&](const std::string& key) -> std::optional<std::string> {
-    const auto it = properties.find("zookeeper." + key);
+  const auto settings = tls::read_settings("zookeeper.ssl.", [&](const std::string& key) -> std::optional<std::string> {
+    const auto it = properties.find(key);
     return it == properties.end() ? std::nullopt : std::optional(it->second);
   });
-  if (!settings) return named(settings.error());
+  if (!settings) return std::unexpected(settings.error());
   auto context = net::TlsContext::make(*settings, net::TlsSide::kClient);
-  if (!context) return named(context.error());
+  if (!context) return std::unexpected(context.error());
   return net::TlsConfig{std::move(*context)};
 }
 
