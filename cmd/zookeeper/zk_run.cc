@@ -5,7 +5,7 @@
 #include <cstdio>
 #include <cstring>
 
-#include "cmd/process/memory_share.h"
+#include "cmd/process/memory_limits.h"
 #include "cmd/process/process_title.h"
 #include "cmd/process/shutdown_deadline.h"
 #include "cmd/server/common/zookeeper_environment.h"
@@ -21,7 +21,7 @@
 namespace kz::cmd {
 namespace {
 
-// Starts `Server`, waits for the signal, stops. The exit status.
+// Starts `Server`, waits for a stop signal, and shuts it down. Returns the exit status.
 template <class Server>
 int serve(net::Reactor& reactor, server::ZooKeeperOptions options, const log::Logger& logger, Daemon* daemon) {
   std::atomic<int> exit_status = 0;
@@ -61,12 +61,12 @@ int serve(net::Reactor& reactor, server::ZooKeeperOptions options, const log::Lo
   return exit_status != 0 ? exit_status.load() : kSignalStatus + signal;
 }
 
-std::unexpected<ZkConfigFailure> refuse(std::string message) {
+std::unexpected<ZkConfigFailure> config_failure(std::string message) {
   return std::unexpected(ZkConfigFailure{std::move(message), kExitBadConfig});
 }
 
-// What the file says of this server itself, now that its id is known. Source: QuorumPeerConfig.setupClientPort and
-// setupPeerType @ 3.8.0. The complaint, or empty.
+// Checks this server's own server.N line against the rest of the configuration. Returns an error message, or "".
+// Source: QuorumPeerConfig.setupClientPort and setupPeerType @ 3.8.0.
 std::string check_own_line(zk::ZooConfig& config, ServerId id) {
   const zk::QuorumServer& self = config.quorum.servers.at(id);
   const bool any = config.client_port_address.empty() || config.client_port_address == "0.0.0.0" ||
@@ -107,19 +107,20 @@ std::string commented_directories(const std::string& file, std::string_view text
 std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string& file,
                                                               const zk::SystemProperties& properties) {
   auto text = storage::posix_fs().read_file(file);
-  if (!text) return refuse("Error processing " + file + ": " + errno_text(text.error()));
+  if (!text) return config_failure("Error processing " + file + ": " + errno_text(text.error()));
   zk::ConfigSource source;
   source.file = file;
   source.text = std::move(*text);
   source.jvm_flags = zk::to_jvm_flags(properties);
   auto config = zk::parse_zoo_config(source);
   if (const std::string directories = commented_directories(file, source.text); !directories.empty()) {
-    return refuse(config ? directories : config.error().message + "\n" + directories);
+    return config_failure(config ? directories : config.error().message + "\n" + directories);
   }
   if (config && !config->dynamic_config_file.empty()) {
     auto dynamic = storage::posix_fs().read_file(config->dynamic_config_file);
     if (!dynamic)
-      return refuse(file + ": dynamicConfigFile=" + config->dynamic_config_file + ": " + errno_text(dynamic.error()));
+      return config_failure(file + ": dynamicConfigFile=" + config->dynamic_config_file + ": " +
+                            errno_text(dynamic.error()));
     source.dynamic_file = config->dynamic_config_file;
     source.dynamic_text = std::move(*dynamic);
     config = zk::parse_zoo_config(source);
@@ -129,26 +130,29 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string&
   }
   if (!config->jaas_file.empty()) {
     const auto jaas = storage::posix_fs().read_file(config->jaas_file);
-    if (!jaas) return refuse("java.security.auth.login.config=" + config->jaas_file + ": " + errno_text(jaas.error()));
+    if (!jaas)
+      return config_failure("java.security.auth.login.config=" + config->jaas_file + ": " + errno_text(jaas.error()));
     if (std::string problem = zk::apply_jaas(*config, *jaas, properties); !problem.empty())
-      return refuse(std::move(problem));
+      return config_failure(std::move(problem));
   } else if (config->quorum_sasl_enabled && config->wants_quorum()) {
-    return refuse(file + ": quorum.auth.enableSasl is true but java.security.auth.login.config names no JAAS file");
+    return config_failure(file + ": quorum.auth.enableSasl is true but java.security.auth.login.config is not set");
   }
   if (config->wants_quorum()) {
     const auto id = server::read_myid(storage::posix_fs(), config->data_dir);
-    if (!id) return refuse(id.error());
+    if (!id) return config_failure(id.error());
     if (!config->quorum.servers.contains(*id)) {
-      return refuse(fmt::format("My id {} not in the peer list: {}/myid has it, and {} has no server.{} line", *id,
-                                config->data_dir, file, *id));
+      return config_failure(
+          fmt::format("My id {} not in the peer list: the id comes from {}/myid, but {} has no server.{} line", *id,
+                      config->data_dir, file, *id));
     }
-    if (std::string problem = check_own_line(*config, *id); !problem.empty()) return refuse(file + ": " + problem);
+    if (std::string problem = check_own_line(*config, *id); !problem.empty())
+      return config_failure(file + ": " + problem);
     if (!config->client_port && !config->secure_client_port && !config->quorum.servers.at(*id).client) {
-      config->notices.push_back(file + ": clientPort is not set: this server takes no clients");
+      config->notices.push_back(file + ": clientPort is not set: this server accepts no client connections");
     }
     return std::move(*config);
   }
-  // A lone server too may have its port in its own line: so the container images write their zoo.cfg.
+  // A standalone server may also have its client port in its server.N line. Container images generate zoo.cfg that way.
   const auto& lines = config->quorum.servers;
   if (!config->client_port && lines.size() == 1 && lines.begin()->second.client) {
     const zk::HostPort& client = *lines.begin()->second.client;
@@ -156,7 +160,7 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string&
     if (client.host != "0.0.0.0") config->client_port_address = client.host;
   }
   if (!config->client_port && config->secure_client_port.value_or(0) == 0) {
-    return refuse(file + ": clientPort is not set");
+    return config_failure(file + ": clientPort is not set");
   }
   return std::move(*config);
 }
@@ -165,7 +169,7 @@ int run_zookeeper(const std::string& config_file, zk::ZooConfig config, ServerLo
   add_to_title(kZooKeeperTitle);
   hold_stop_signals();
   const bool ensemble = config.wants_quorum();
-  // A standalone server may have the file too, and shows it then.
+  // A standalone server also shows its id in log lines if it has a myid file.
   const auto myid = server::read_myid(storage::posix_fs(), config.data_dir);
   if (myid) log.myid = std::to_string(*myid);
   start_server_logging(log);
@@ -174,7 +178,7 @@ int run_zookeeper(const std::string& config_file, zk::ZooConfig config, ServerLo
   for (const auto& notice : config.notices) logger.warn("{}", notice);
   config.process_user = server::process_user();
   if (config.audit_enabled && !log.audit_file.empty() && !start_audit_logging(zk::kAuditLogger, log.audit_file)) {
-    logger.warn("Cannot write {}: {}; the audit log goes here", log.audit_file, std::strerror(errno));
+    logger.warn("Cannot write {}: {}; writing audit entries to this log instead", log.audit_file, std::strerror(errno));
   }
   logger.info("Starting server (kz " KZ_VERSION "), dataDir {}, tickTime {} ms", config.data_dir, config.tick_time_ms);
 
@@ -184,7 +188,7 @@ int run_zookeeper(const std::string& config_file, zk::ZooConfig config, ServerLo
   if (ensemble) options.server_id = myid.value_or(-1);
   options.config_file = config_file;
   options.config = std::move(config);
-  options.config.outstanding_bytes_max = server::request_memory(storage::posix_fs());
+  options.config.outstanding_bytes_max = server::request_memory_limit(storage::posix_fs());
   return ensemble ? serve<server::QuorumZooKeeperServer>(reactor, std::move(options), logger, daemon)
                   : serve<server::ZooKeeperServer>(reactor, std::move(options), logger, daemon);
 }

@@ -1,6 +1,6 @@
-// Running a ZooKeeper server in this process until a signal comes: what QuorumPeerMain does.
-// Source: QuorumPeerMain, ZooKeeperServerMain @ 3.8.0 (exit statuses: 143 after SIGTERM, 2 configuration, 3 data
-// directory, 1 otherwise).
+// Runs a ZooKeeper server in this process until it receives a stop signal. The exit status is 143 after SIGTERM, 2 for
+// an invalid configuration, 3 for an unusable data directory, and 1 for other errors.
+// Source: QuorumPeerMain, ZooKeeperServerMain @ 3.8.0.
 #pragma once
 #include <expected>
 #include <string>
@@ -19,21 +19,22 @@ struct ZkConfigFailure {
   int exit_status = kExitBadConfig;
   bool unsupported = false;  // see zk::ConfigError
 };
-// Reads and parses a configuration and its dynamic file. properties: see cmd/environment/system_properties.h. An
-// ensemble needs its myid file.
+// Reads and parses a configuration file and its dynamic configuration file. For an ensemble, also checks the myid file.
+// `properties` comes from load_system_properties().
 std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string& file,
                                                               const zk::SystemProperties& properties);
 
-// One line for each of dataDir and dataLogDir that has a comment after its value and does not exist; a server would
-// create it. Empty if there is none. text: the content of `file`.
+// Returns an error line for dataDir and for dataLogDir if its value includes a trailing comment and no such directory
+// exists. The server would otherwise create a directory with the comment in its name. `text` is the content of `file`.
 std::string commented_directories(const std::string& file, std::string_view text);
 
-// Serves until a signal, returns the exit status. daemon: who is told that it serves; nobody in the foreground.
+// Serves until a stop signal arrives and returns the exit status. Reports startup progress to `daemon`, which is null
+// in the foreground.
 int run_zookeeper(const std::string& config_file, zk::ZooConfig config, ServerLog log, Daemon* daemon = nullptr);
 
-// For who started it. The script sleeps a second and then looks whether the process is there. Ours waits until the
-// server serves, however long it reads its data, but for the other servers that second alone: they may be started
-// later.
+// In the launcher: waits up to 30 seconds for the server to load its data and start serving. Waits only one second for
+// a quorum, because the other servers may be started later. (zkServer.sh just sleeps for a second and checks that the
+// process exists.)
 Daemon::State wait_for_start(Daemon& daemon);
 
 }  // namespace kz::cmd

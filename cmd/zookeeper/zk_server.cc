@@ -1,5 +1,5 @@
-// zk-server = zkServer.sh: start, start-foreground, stop, restart, status, version, print-cmd.
-// Source: bin/zkServer.sh @ 3.8.0; texts, streams and exit statuses are its own.
+// kz zk-server (zkServer.sh): start, start-foreground, stop, restart, status, version and print-cmd.
+// Source: bin/zkServer.sh @ 3.8.0. The messages, output streams and exit statuses match the script.
 #include "cmd/zookeeper/zk_server.h"
 #include "cmd/environment/system_properties.h"
 
@@ -17,7 +17,7 @@
 #include "cmd/cli/help.h"
 #include "cmd/environment/zk_tls.h"
 #include "cmd/process/daemon.h"
-#include "cmd/zookeeper/common/four_letter_client.h"
+#include "cmd/process/four_letter_client.h"
 #include "cmd/zookeeper/common/zk_script_env.h"
 #include "cmd/zookeeper/zk_run.h"
 #include "core/text/text.h"
@@ -33,7 +33,7 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_script_config(const ZkScriptE
   return load_zoo_config(env.config_file, *properties);
 }
 
-// The script sleeps a second after kill; we wait for the end itself, at most this long.
+// The script sleeps for a second after kill. kz waits for the process to exit, for at most this long.
 constexpr int kStopWaitMs = 30000;
 
 template <class... A>
@@ -52,7 +52,7 @@ std::string own_path() {
   return n > 0 ? std::string(path.data(), static_cast<size_t>(n)) : "kz";
 }
 
-// Whether the process is what a pid file says it is. A stale file must not kill a stranger that has the number now.
+// Whether the process is a ZooKeeper server. A stale pid file must not cause an unrelated process to be killed.
 bool is_zookeeper(pid_t pid) {
   const std::string line = lower(command_line_of(pid));
   for (const char* word : {"zookeeper", "zkserver", "zk-server", "quorumpeermain"}) {
@@ -76,7 +76,7 @@ int zk_server_usage(const Script& script) {
   return 0;
 }
 
-// The script's head: what it says and makes before any verb. An exit status when it already fails.
+// Runs the part of the script that precedes the subcommand. Returns an exit status if that part fails.
 std::optional<int> prepare(Script& script) {
   const auto& env = script.env;
   const std::string jmx = env.variable("JMXDISABLE");
@@ -108,12 +108,12 @@ std::optional<int> prepare(Script& script) {
     const std::string sample = env.config_dir + "/zoo_sample.cfg";
     if (env.args.size() > 1) {
       hint(
-          "a bare name is looked for in the configuration directory; give a path (./zoo.cfg), or the directory by "
-          "--config");
+          "a plain file name is looked up in the configuration directory; pass a path (./zoo.cfg), or set the "
+          "directory with --config");
     } else if (fs.exists(sample)) {
-      hint(fmt::format("the sample will do for a first server: cp {} {}", sample, env.config_file));
+      hint(fmt::format("to start with the sample configuration, run: cp {} {}", sample, env.config_file));
     } else {
-      hint("give a path behind the verb, or the directory of zoo.cfg by --config");
+      hint("pass the path of zoo.cfg after the subcommand, or its directory with --config");
     }
   }
   script.data_dir = config_value(script.config_text, "dataDir");
@@ -134,12 +134,12 @@ std::optional<int> prepare(Script& script) {
   return std::nullopt;
 }
 
-void make_directories(const Script& script) {
+void create_pid_and_log_directories(const Script& script) {
   auto& fs = storage::posix_fs();
   for (const std::string& dir : {storage::parent_directory(script.pid_file), script.env.log_dir}) {
     if (dir.empty() || fs.exists(dir)) continue;
-    if (const Status made = fs.create_directories(dir); !made)
-      err("mkdir: cannot create directory '{}': {}\n", dir, std::strerror(static_cast<int>(made.error().detail)));
+    if (const Status created = fs.create_directories(dir); !created)
+      err("mkdir: cannot create directory '{}': {}\n", dir, std::strerror(static_cast<int>(created.error().detail)));
   }
 }
 
@@ -149,14 +149,14 @@ int start(const Script& script) {
     out("already running as process {}.\n", *pid);
     return 1;
   }
-  // Read here too, so that a mistake in it shows at once and not in the .out file alone.
+  // Load the configuration before forking, so that errors appear on the terminal and not only in the .out file.
   auto config = load_script_config(script.env);
   if (!config) {
     out("FAILED TO START\n");
     err("{}\n", config.error().message);
     return script.config_readable && config.error().unsupported ? kExitBadConfig : 1;
   }
-  make_directories(script);
+  create_pid_and_log_directories(script);
   std::fflush(stdout);
   auto daemon = Daemon::fork_off(script.env.out_file);
   if (!daemon) {
@@ -172,10 +172,10 @@ int start(const Script& script) {
     err("{}: {}\n", script.pid_file, std::strerror(static_cast<int>(written.error().detail)));
     return 1;
   }
-  if (wait_for_start(*daemon) == Daemon::State::kGone) {
+  if (wait_for_start(*daemon) == Daemon::State::kExited) {
     out("FAILED TO START\n");
     err("{}\n", daemon->last_line());
-    hint("more in " + script.env.out_file);
+    hint("for details, see " + script.env.out_file);
     return 1;
   }
   out("STARTED\n");
@@ -188,7 +188,7 @@ int start_foreground(const Script& script) {
     err("{}\nInvalid config, exiting abnormally\n", config.error().message);
     return config.error().exit_status;
   }
-  make_directories(script);
+  create_pid_and_log_directories(script);
   return run_zookeeper(script.env.config_file, std::move(*config), script.env.log);
 }
 
@@ -203,17 +203,18 @@ int stop(const Script& script) {
   if (ours && ::kill(*pid, SIGTERM) != 0) {
     out("FAILED TO STOP\n");
     err("kill: ({}) - {}\n", *pid, std::strerror(errno));
-    hint("the server runs on as another user's: stop it as that user, or with sudo");
+    hint("the server is still running and belongs to another user; stop it as that user, or with sudo");
     return 1;
   }
-  if (ours && !wait_for_end(*pid, kStopWaitMs)) {
+  if (ours && !wait_for_exit(*pid, kStopWaitMs)) {
     out("FAILED TO STOP\n");
-    hint(fmt::format("process {} was told to and has not ended within {} s", *pid, kStopWaitMs / 1000));
+    hint(fmt::format("process {} did not exit within {} s after SIGTERM", *pid, kStopWaitMs / 1000));
     return 1;
   }
   if (!ours) {
     err("kill: ({}) - No such process\n", pid.value_or(0));
-    if (pid && process_alive(*pid)) hint(fmt::format("process {} is no ZooKeeper server and was left alone", *pid));
+    if (pid && process_alive(*pid))
+      hint(fmt::format("process {} is not a ZooKeeper server and was not signaled", *pid));
   }
   (void)storage::posix_fs().remove(script.pid_file);
   out("STOPPED\n");
@@ -226,7 +227,8 @@ struct ClientAddress {
   bool secure = false;
 };
 
-// Where `status` asks, with what the script says on the way; nullopt when it gives up.
+// Finds the address that `status` connects to, printing the same progress messages as the script. Returns nullopt if no
+// port is configured.
 std::optional<ClientAddress> client_address(const Script& script) {
   const std::string& text = script.config_text;
   const auto digits = [](const std::string& s) {
@@ -279,7 +281,7 @@ int status(const Script& script) {
   const auto address = client_address(script);
   if (!address) return 1;
   out("Client port found: {}. Client address: {}. Client SSL: {}.\n", address->port, address->host, address->secure);
-  // As the script, whose Java client takes its settings from there.
+  // Like the script's Java client, take the TLS settings from the client's system properties.
   const auto system = load_system_properties(Launcher::kZooKeeperTool);
   if (!system) hint(system.error());
   ZkProperties properties = system.value_or(ZkProperties());
@@ -288,20 +290,20 @@ int status(const Script& script) {
   if (!tls) hint(tls.error());
   uint16_t port = 0;
   std::from_chars(address->port.data(), address->port.data() + address->port.size(), port);
-  const auto answer =
-      tls ? ask_four_letter_word(address->host, port, "srvr", *tls) : Result<std::string>(fail(net::kTlsRejected));
-  if (answer) {
-    if (const size_t at = answer->find("Mode"); at != std::string::npos) {
-      out("{}\n", answer->substr(at, answer->find('\n', at) - at));
+  const auto response =
+      tls ? send_four_letter_word(address->host, port, "srvr", *tls) : Result<std::string>(fail(net::kTlsRejected));
+  if (response) {
+    if (const size_t at = response->find("Mode"); at != std::string::npos) {
+      out("{}\n", response->substr(at, response->find('\n', at) - at));
       return 0;
     }
-    if (lacks_quorum(*answer)) {
+    if (lacks_quorum(*response)) {
       out("Error contacting service. It is running, but serves no requests: it has no quorum of servers yet.\n");
       return 1;
     }
   }
   if (address->secure) {
-    if (tls && answer.error().code == net::kTlsRejected) hint(answer.error().what);
+    if (tls && response.error().code == net::kTlsRejected) hint(response.error().what);
     out(" \n"
         "Note: We used secureClientPort ({}) to establish connection, but we failed. The 'status'\n"
         "  command establishes a client connection to the server to execute diagnostic commands. Please make sure you\n"
@@ -339,7 +341,7 @@ int run_zk_server(const Invocation& invocation, const Parsed&) {
   Script script;
   script.called = invocation.script_name();
   Invocation given = invocation;
-  // A configuration as the only argument: what releases before 3.4 took to run in the foreground.
+  // Releases before 3.4 ran in the foreground when a configuration file was the only argument.
   if (given.args.size() == 1 && storage::posix_fs().exists(given.args[0]))
     given.args.insert(given.args.begin(), "start-foreground");
   script.env = zk_script_env(given);
@@ -363,7 +365,7 @@ constexpr Option kServerOptions[] = {
     {.name = "config",
      .kind = ArgKind::kString,
      .metavar = "conf-dir",
-     .help = "Directory of zoo.cfg; before the verb."},
+     .help = "The directory that contains zoo.cfg. Must come before the subcommand."},
 };
 
 }  // namespace
@@ -371,23 +373,26 @@ constexpr Option kServerOptions[] = {
 const Command kZkServerCommand{
     .name = "zk-server",
     .aliases = {"zkServer", "zkServer.sh"},
-    .summary = "start, stop and ask a ZooKeeper server",
+    .summary = "Start, stop or check a ZooKeeper server",
     .synopsis = "[--config CONF-DIR] {start|start-foreground|stop|restart|status|version|print-cmd} [ZOO.CFG]",
     .description =
-        "Runs a ZooKeeper server from a zoo.cfg, as zkServer.sh does. The configuration is conf/zoo.cfg (or "
-        "etc/zookeeper/zoo.cfg) beside the directory by which the command was called, for kz itself also that of the "
-        "zookeeper directory beside its own; or what --config, ZOOCFGDIR, ZOOCFG and the last argument say: a name in "
-        "that directory or a path.\n\n"
-        "start runs it in the background; the process id goes to zookeeper_server.pid in dataDir (or $ZOOPIDFILE), its "
-        "log to zookeeper-$USER-server-$HOSTNAME.out in $ZOO_LOG_DIR, the audit log (audit.enable) to "
-        "zookeeper_audit.log there. stop waits until the server has ended. status "
-        "asks it for its mode over the client port.\n\n"
-        "Exit status of the server: 143 after SIGTERM and 130 after SIGINT, as a JVM's, 2 for a wrong configuration, 3 "
-        "when the data directory cannot be "
-        "used, 14 when the election port cannot be bound, 1 otherwise.",
+        "Controls a ZooKeeper server, like zkServer.sh. The default configuration is ../conf/zoo.cfg or "
+        "../etc/zookeeper/zoo.cfg, relative to the command. When run as kz, it also tries ../zookeeper/conf/zoo.cfg. "
+        "--config or ZOOCFGDIR sets the configuration directory, and ZOOCFG sets the file name. The last argument may "
+        "be a file name in that directory, or a path.\n\n"
+        "start runs the server in the background and writes its process id to zookeeper_server.pid in dataDir, or to "
+        "$ZOOPIDFILE. The server logs to zookeeper-$USER-server-$HOSTNAME.out in $ZOO_LOG_DIR. If audit.enable is set, "
+        "the audit log is zookeeper_audit.log in the same directory. stop waits until the server has exited. status "
+        "connects to the client port and prints the server's mode (leader, follower, observer or standalone).\n\n"
+        "The server's exit status is 143 after SIGTERM, 130 after SIGINT, 2 for an invalid configuration, 3 for an "
+        "unusable data directory, 14 if the election port cannot be bound, and 1 for other errors.",
     .options = kServerOptions,
     .grammar = Grammar::kRaw,
     .run = run_zk_server,
+    .examples =
+        "kz zk-server start /etc/zookeeper/zoo.cfg\n"
+        "kz zk-server --config /etc/zookeeper status\n"
+        "kz zk-server --config /etc/zookeeper stop\n",
 };
 
 }  // namespace kz::cmd

@@ -1,11 +1,12 @@
-// The commands that run and control ZooKeeper servers.
+// The commands that initialize, start and stop ZooKeeper servers.
 #pragma once
 #include "cmd/cli/command.h"
 
 namespace kz::cmd {
 
-extern const Command kZkServerCommand;              // zk-server = zkServer.sh
-extern const Command kZooKeeperServerStartCommand;  // zookeeper-server-start.sh of Kafka
-extern const Command kZooKeeperServerStopCommand;   // zookeeper-server-stop.sh of Kafka
+extern const Command kZkServerCommand;              // zkServer.sh
+extern const Command kZkServerInitializeCommand;    // zkServer-initialize.sh
+extern const Command kZooKeeperServerStartCommand;  // Kafka's zookeeper-server-start.sh
+extern const Command kZooKeeperServerStopCommand;   // Kafka's zookeeper-server-stop.sh
 
 }  // namespace kz::cmd

@@ -1,13 +1,13 @@
-// zk-server-initialize = zkServer-initialize.sh: an empty data directory, with or without a myid.
-// Source: bin/zkServer-initialize.sh @ 3.8.0; texts, streams and exit statuses are its own.
+// kz zk-server-initialize (zkServer-initialize.sh) creates empty data directories and, optionally, the myid file.
+// Source: bin/zkServer-initialize.sh @ 3.8.0. The messages, output streams and exit statuses match the script.
 #include <fmt/format.h>
 
 #include <cstdio>
 #include <cstring>
 
-#include "cmd/zookeeper/zk_run.h"
 #include "cmd/zookeeper/common/zk_script_env.h"
-#include "cmd/zookeeper/offline/zk_tools.h"
+#include "cmd/zookeeper/zk_run.h"
+#include "cmd/zookeeper/zk_server.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
@@ -31,13 +31,13 @@ int initialize_usage(const std::string& called, const std::string& config) {
   return 1;
 }
 
-// What was there goes, and an empty version-2 comes. An error line, or empty.
+// Deletes the existing data and creates an empty version-2 directory. Returns an error message, or "".
 std::string reset(storage::FileSystem& fs, const std::string& directory) {
   for (const char* part : {"/myid", "/version-2"}) {
     if (fs.exists(directory + part) && !fs.remove_tree(directory + part)) return "cannot remove " + directory + part;
   }
-  if (const Status made = fs.create_directories(directory + "/version-2"); !made)
-    return "cannot create " + directory + "/version-2: " + std::strerror(static_cast<int>(made.error().detail));
+  if (const Status created = fs.create_directories(directory + "/version-2"); !created)
+    return "cannot create " + directory + "/version-2: " + std::strerror(static_cast<int>(created.error().detail));
   return {};
 }
 
@@ -121,9 +121,9 @@ constexpr Option kInitializeOptions[] = {
     {.name = "configfile",
      .kind = ArgKind::kString,
      .metavar = "FILE",
-     .help = "The zoo.cfg whose dataDir and dataLogDir are meant; else conf/zoo.cfg, as zk-server finds it."},
-    {.name = "myid", .kind = ArgKind::kString, .metavar = "N", .help = "Written to dataDir/myid."},
-    {.name = "force", .help = "Also where there is data: it is removed."},
+     .help = "The zoo.cfg that defines dataDir and dataLogDir. The default is the same as for zk-server."},
+    {.name = "myid", .kind = ArgKind::kString, .metavar = "N", .help = "The server id to write to dataDir/myid."},
+    {.name = "force", .help = "Delete any existing data."},
 };
 
 }  // namespace
@@ -131,15 +131,16 @@ constexpr Option kInitializeOptions[] = {
 const Command kZkServerInitializeCommand{
     .name = "zk-server-initialize",
     .aliases = {"zkServer-initialize", "zkServer-initialize.sh"},
-    .summary = "make the data directories of a ZooKeeper server, empty",
+    .summary = "Create empty ZooKeeper data directories",
     .synopsis = "[--configfile FILE] [--myid N] [--force]",
     .description =
-        "Makes dataDir/version-2 (and dataLogDir/version-2), writes myid when one is given, and leaves the file "
-        "`initialize`, which tells the server that an empty directory is meant to be empty. With data already there it "
-        "refuses, unless --force is given: then the data is lost.",
+        "Creates version-2 in dataDir and dataLogDir, and writes myid if --myid is given. It also creates the marker "
+        "file `initialize`, which tells the server that the directory is intentionally empty. The command fails if "
+        "data already exists. With --force, it permanently deletes that data.",
     .options = kInitializeOptions,
     .grammar = Grammar::kRaw,
     .run = run_initialize,
+    .examples = "kz zk-server-initialize --configfile /etc/zookeeper/zoo.cfg --myid 1\n",
 };
 
 }  // namespace kz::cmd

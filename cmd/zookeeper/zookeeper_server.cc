@@ -8,9 +8,9 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "cmd/process/daemon.h"
 #include "cmd/cli/help.h"
 #include "cmd/environment/system_properties.h"
+#include "cmd/process/daemon.h"
 #include "cmd/zookeeper/zk_run.h"
 #include "cmd/zookeeper/zk_server.h"
 #include "storage/fs.h"
@@ -18,11 +18,11 @@
 namespace kz::cmd {
 namespace {
 
-// kafka-run-class.sh: LOG_DIR, else logs beside bin.
+// Like kafka-run-class.sh, uses $LOG_DIR, or ../logs relative to the script.
 std::string out_file(const Invocation& invocation) {
   std::string dir = process_variable("LOG_DIR");
   if (dir.empty()) dir = storage::parent_directory(invocation.called_path) + "/../logs";
-  if (!storage::posix_fs().exists(dir)) (void)storage::posix_fs().create_directories(dir);  // opening tells
+  if (!storage::posix_fs().exists(dir)) (void)storage::posix_fs().create_directories(dir);  // errors surface on open
   return dir + "/zookeeper.out";
 }
 
@@ -57,20 +57,20 @@ int start_script(const Invocation& invocation, const Parsed&) {
     return 1;
   }
   if (daemon->is_daemon()) return run_zookeeper(args[0], std::move(*config), {}, &*daemon);
-  // The script never waits; a server that cannot start is worth the wait.
-  if (wait_for_start(*daemon) != Daemon::State::kGone) return 0;
+  // Apache's script does not wait. kz waits, so that it can report a failed start.
+  if (wait_for_start(*daemon) != Daemon::State::kExited) return 0;
   std::fprintf(stderr, "The ZooKeeper server did not start: %s\n", daemon->last_line().c_str());
-  hint("more in " + out);
+  hint("for details, see " + out);
   return 1;
 }
 
-// The script looks for QuorumPeerMain among the processes of java. Ours are found by it too, once they serve; before,
-// by their commands' names.
+// Apache's script looks for java processes that run QuorumPeerMain. That also finds kz servers after they have set
+// their process title. Servers that are still starting are found by their command names.
 std::vector<pid_t> running_servers() {
   std::vector<pid_t> all = find_processes({"java", "QuorumPeerMain"});
   for (const char* name : {"zookeeper-server-start", "zkServer", "zk-server"}) {
     for (const pid_t pid : find_processes({name})) {
-      // Not the shell or editor that has the name among its arguments: the program itself.
+      // Match the program itself, not a shell or editor that has the name among its arguments.
       const std::string line = command_line_of(pid);
       const std::string program = line.substr(0, line.find(' '));
       const bool ours = program.find(name) != std::string::npos || program.ends_with("/kz") || program == "kz";
@@ -110,27 +110,32 @@ constexpr Option kStartOptions[] = {
 const Command kZooKeeperServerStartCommand{
     .name = "zookeeper-server-start",
     .aliases = {"zookeeper-server-start.sh", "org.apache.zookeeper.server.quorum.QuorumPeerMain"},
-    .summary = "run a ZooKeeper server from a zookeeper.properties",
+    .summary = "Start ZooKeeper from zookeeper.properties",
     .synopsis = "[-daemon] FILE",
     .description =
-        "Runs a ZooKeeper server until SIGTERM or SIGINT, logging to standard output, or in the background "
-        "with -daemon. KAFKA_OPTS, EXTRA_ARGS and JAVA_TOOL_OPTIONS may hold -Dzookeeper.* settings.",
+        "Runs a ZooKeeper server in the foreground and logs to standard output until it receives SIGTERM or SIGINT. "
+        "With -daemon, the server runs in the background. -Dzookeeper.* settings are read from KAFKA_OPTS, EXTRA_ARGS "
+        "and JAVA_TOOL_OPTIONS.",
     .options = kStartOptions,
     .grammar = Grammar::kRaw,
     .run = start_script,
+    .examples =
+        "kz zookeeper-server-start config/zookeeper.properties\n"
+        "kz zookeeper-server-start -daemon config/zookeeper.properties\n",
 };
 
 const Command kZooKeeperServerStopCommand{
     .name = "zookeeper-server-stop",
     .aliases = {"zookeeper-server-stop.sh"},
-    .summary = "stop the ZooKeeper servers of this machine",
+    .summary = "Stop all ZooKeeper servers on this machine",
     .synopsis = "",
     .description =
-        "Sends SIGTERM (or $SIGNAL: TERM, INT, KILL) to every ZooKeeper server of this machine that it may "
-        "signal, kz's and Apache's, as the original does.",
+        "Sends SIGTERM to every kz or Apache ZooKeeper server on this machine that the user is allowed to signal. Set "
+        "SIGNAL to INT or KILL to send that signal instead.",
     .options = {},
     .grammar = Grammar::kRaw,
     .run = stop_script,
+    .examples = "kz zookeeper-server-stop\n",
 };
 
 }  // namespace kz::cmd

@@ -1,6 +1,7 @@
 #include "cmd/zookeeper/common/zk_cli_args.h"
 
 #include <algorithm>
+#include <optional>
 
 namespace kz::cmd {
 namespace {
@@ -20,18 +21,18 @@ class Parser {
  public:
   explicit Parser(std::span<const ZkOption> options) : options_(options) {}
 
-  std::expected<ZkArgs, std::string> run(const std::vector<std::string>& args, bool group_required) {
+  std::expected<ZkArgs, ZkArgsError> run(const std::vector<std::string>& args, bool group_required) {
     for (const auto& token : args) {
-      take(token);
-      if (!error_.empty()) return std::unexpected(error_);
+      parse_token(token);
+      if (error_) return std::unexpected(*error_);
     }
-    if (!value_is_there()) return std::unexpected(error_);
+    if (!check_no_value_missing()) return std::unexpected(*error_);
     if (group_required && group_.empty()) {
       std::string names;
       for (const auto& o : options_) {
         if (o.group) names += (names.empty() ? "-" : ", -") + std::string(o.name) + " " + o.description;
       }
-      return std::unexpected("org.apache.commons.cli.MissingOptionException: Missing required option: [" + names + "]");
+      return std::unexpected(ZkArgsError{"MissingOptionException", "Missing required option: [" + names + "]"});
     }
     std::string missing;
     size_t count = 0;
@@ -41,8 +42,9 @@ class Parser {
       ++count;
     }
     if (count > 0)
-      return std::unexpected("org.apache.commons.cli.MissingOptionException: Missing required option" +
-                             std::string(count == 1 ? ": " : "s: ") + missing);
+      return std::unexpected(
+          ZkArgsError{"MissingOptionException",
+                      (count == 1 ? "Missing required option: " : "Missing required options: ") + missing});
     return std::move(out_);
   }
 
@@ -53,7 +55,7 @@ class Parser {
     }
     return nullptr;
   }
-  // By the whole long name, or by a beginning that fits no other.
+  // Matches a full long name or a unique prefix.
   const ZkOption* find_long(std::string_view name) const {
     const ZkOption* found = nullptr;
     for (const auto& o : options_) {
@@ -72,61 +74,63 @@ class Parser {
     return find(name) != nullptr || (!name.empty() && find(name.substr(0, 1)) != nullptr);
   }
 
-  void take(const std::string& token) {
+  void parse_token(const std::string& token) {
     if (words_only_) {
       out_.words.push_back(token);
     } else if (token == "--") {
       words_only_ = true;
     } else if (waiting_ != nullptr && (!looks_like_option(token) || negative_number(token))) {
-      give_value(token);
+      set_value(token);
     } else if (token.starts_with("--")) {
-      take_long(token, std::string_view(token).substr(2));
+      parse_long_option(token, std::string_view(token).substr(2));
     } else if (token.size() < 2 || token[0] != '-') {
       out_.words.push_back(token);
     } else {
-      take_option(token);
+      parse_option(token);
     }
   }
 
-  void take_long(const std::string& token, std::string_view text) {
+  void parse_long_option(const std::string& token, std::string_view text) {
     const size_t equals = text.find('=');
     const ZkOption* option = find_long(text.substr(0, equals));
     if (option == nullptr || (equals != std::string_view::npos && !option->takes_value)) return unknown(token);
-    give_option(*option);
-    if (equals != std::string_view::npos) give_value(std::string(text.substr(equals + 1)));
+    add_option(*option);
+    if (equals != std::string_view::npos) set_value(std::string(text.substr(equals + 1)));
   }
 
-  void take_option(const std::string& token) {
+  void parse_option(const std::string& token) {
     const std::string_view text = std::string_view(token).substr(1);
     const size_t equals = text.find('=');
     if (equals == std::string_view::npos) {
-      if (const ZkOption* whole = find(text)) return give_option(*whole);
-      if (find_long(text) != nullptr) return take_long(token, text);
-      return take_letters(token);
+      if (const ZkOption* whole = find(text)) return add_option(*whole);
+      if (find_long(text) != nullptr) return parse_long_option(token, text);
+      return parse_combined_options(token);
     }
     const ZkOption* option = find(text.substr(0, equals));
-    if (option == nullptr && find_long(text.substr(0, equals)) != nullptr) return take_long(token, text);
+    if (option == nullptr && find_long(text.substr(0, equals)) != nullptr) return parse_long_option(token, text);
     if (option == nullptr || !option->takes_value) return unknown(token);
-    give_option(*option);
-    give_value(std::string(text.substr(equals + 1)));
+    add_option(*option);
+    set_value(std::string(text.substr(equals + 1)));
   }
 
-  // Letters that share a dash; the rest after one that takes a value is its value.
-  void take_letters(const std::string& token) {
-    for (size_t i = 1; i < token.size() && error_.empty(); ++i) {
+  // Parses combined short options such as -sw. If one takes a value, the rest of the token is that value.
+  void parse_combined_options(const std::string& token) {
+    for (size_t i = 1; i < token.size() && !error_; ++i) {
       const ZkOption* option = find(std::string_view(token).substr(i, 1));
       if (option == nullptr) return unknown(token);
-      give_option(*option);
-      if (waiting_ != nullptr && i + 1 < token.size()) return give_value(token.substr(i + 1));
+      add_option(*option);
+      if (waiting_ != nullptr && i + 1 < token.size()) return set_value(token.substr(i + 1));
     }
   }
 
-  void give_option(const ZkOption& option) {
-    if (!value_is_there()) return;
+  void add_option(const ZkOption& option) {
+    if (!check_no_value_missing()) return;
     if (option.group) {
       if (!group_.empty() && group_ != option.name) {
-        error_ = "org.apache.commons.cli.AlreadySelectedException: The option '" + std::string(option.name) +
-                 "' was specified but an option from this group has already been selected: '" + group_ + "'";
+        error_ = ZkArgsError{"AlreadySelectedException",
+                             "The option '" + std::string(option.name) +
+                                 "' was specified but an option from this group has already been selected: '" + group_ +
+                                 "'"};
         return;
       }
       group_ = option.name;
@@ -134,30 +138,29 @@ class Parser {
     out_.options.emplace_back(option.name, "");
     waiting_ = option.takes_value ? &option : nullptr;
   }
-  void give_value(std::string value) {
-    if (!error_.empty()) return;
+  void set_value(std::string value) {
+    if (error_) return;
     if (value.size() > 1 && value.front() == '"' && value.find('"', 1) == value.size() - 1) {
       value = value.substr(1, value.size() - 2);
     }
     out_.options.back().second = std::move(value);
     waiting_ = nullptr;
   }
-  bool value_is_there() {
+  bool check_no_value_missing() {
     if (waiting_ == nullptr) return true;
-    error_ =
-        "org.apache.commons.cli.MissingArgumentException: Missing argument for option: " + std::string(waiting_->name);
+    error_ = ZkArgsError{"MissingArgumentException", "Missing argument for option: " + std::string(waiting_->name)};
     return false;
   }
   void unknown(const std::string& token) {
-    if (value_is_there()) error_ = "org.apache.commons.cli.UnrecognizedOptionException: Unrecognized option: " + token;
+    if (check_no_value_missing()) error_ = ZkArgsError{"UnrecognizedOptionException", "Unrecognized option: " + token};
   }
 
   std::span<const ZkOption> options_;
   ZkArgs out_;
-  const ZkOption* waiting_ = nullptr;  // for its value
+  const ZkOption* waiting_ = nullptr;  // the option whose value is expected next
   bool words_only_ = false;
   std::string group_;
-  std::string error_;
+  std::optional<ZkArgsError> error_;
 };
 
 }  // namespace
@@ -187,7 +190,7 @@ const std::string* ZkArgs::value(std::string_view name) const {
   return nullptr;
 }
 
-std::expected<ZkArgs, std::string> parse_zk_args(const std::vector<std::string>& args,
+std::expected<ZkArgs, ZkArgsError> parse_zk_args(const std::vector<std::string>& args,
                                                  std::span<const ZkOption> options, bool group_required) {
   return Parser(options).run(args, group_required);
 }

@@ -1,5 +1,6 @@
-// The arguments of zk-cli's commands: words of a line, and options anywhere between them, as commons-cli takes them.
-// Source: DefaultParser @ commons-cli 1.5.0, ZooKeeperMain.MyCommandOptions @ release-3.8.0. Pure.
+// Parses the arguments of zk-cli commands like commons-cli, which allows options anywhere among the other arguments.
+// Does no I/O.
+// Source: DefaultParser @ commons-cli 1.5.0, ZooKeeperMain.MyCommandOptions @ release-3.8.0.
 #pragma once
 #include <expected>
 #include <span>
@@ -10,27 +11,34 @@
 
 namespace kz::cmd {
 
-// Words of a line; ' and " group. A quote that does not end is dropped.
+// Splits a line at whitespace. Single and double quotes group words. An unmatched quote is dropped.
 std::vector<std::string> split_words(std::string_view line);
 
 struct ZkOption {
   const char* name;  // without dashes: "s", "members"
   bool takes_value = false;
   const char* description = "";
-  bool group = false;          // at most one of these may be given
-  const char* long_name = "";  // may be cut short; with one dash or two
+  bool group = false;          // the options with this flag are mutually exclusive
+  const char* long_name = "";  // may be abbreviated, and written with one or two dashes
   bool required = false;
 };
 
-// What a command was given: options, values, and the other words, the command's name first.
+// A parsed command line. `words` holds the non-option arguments, starting with the command name.
 struct ZkArgs {
   std::vector<std::pair<std::string, std::string>> options;  // in the order given
   std::vector<std::string> words;
   bool has(std::string_view name) const { return value(name) != nullptr; }
-  const std::string* value(std::string_view name) const;  // of the first one; null when not given
+  const std::string* value(std::string_view name) const;  // value of the first occurrence, or null
 };
-// group_required: one of the options marked so must be there. The error is the exception's text, class first.
-std::expected<ZkArgs, std::string> parse_zk_args(const std::vector<std::string>& args,
+// The exception that commons-cli would throw.
+struct ZkArgsError {
+  std::string exception;  // class name without the package
+  std::string message;
+  std::string text() const { return "org.apache.commons.cli." + exception + ": " + message; }
+};
+
+// If `group_required` is set, one of the options with ZkOption::group must be present.
+std::expected<ZkArgs, ZkArgsError> parse_zk_args(const std::vector<std::string>& args,
                                                  std::span<const ZkOption> options, bool group_required = false);
 
 }  // namespace kz::cmd

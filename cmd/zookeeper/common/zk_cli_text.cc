@@ -6,10 +6,10 @@
 
 namespace kz::cmd {
 
-std::vector<zk::Acl> parse_acl(std::string_view text, std::vector<std::string>& complaints) {
+std::vector<zk::Acl> parse_acl(std::string_view text, std::vector<std::string>& warnings) {
   std::vector<zk::Acl> out;
-  if (text.empty()) complaints.emplace_back(" does not have the form scheme:id:perm");
-  while (text.ends_with(',')) text.remove_suffix(1);  // as Java's split
+  if (text.empty()) warnings.emplace_back(" does not have the form scheme:id:perm");
+  while (text.ends_with(',')) text.remove_suffix(1);  // Java's split drops trailing empty parts
   while (!text.empty()) {
     const size_t comma = std::min(text.find(','), text.size());
     const std::string part(text.substr(0, comma));
@@ -17,7 +17,7 @@ std::vector<zk::Acl> parse_acl(std::string_view text, std::vector<std::string>& 
     const size_t first = part.find(':');
     const size_t last = part.rfind(':');
     if (first == std::string::npos || first == last) {
-      complaints.push_back(part + " does not have the form scheme:id:perm");
+      warnings.push_back(part + " does not have the form scheme:id:perm");
       continue;
     }
     zk::Acl acl;
@@ -40,7 +40,7 @@ std::vector<zk::Acl> parse_acl(std::string_view text, std::vector<std::string>& 
           acl.perms |= zk::kPermAdmin;
           break;
         default:
-          complaints.push_back("Unknown perm type: " + std::string(1, c));
+          warnings.push_back("Unknown perm type: " + std::string(1, c));
       }
     }
     out.push_back(std::move(acl));

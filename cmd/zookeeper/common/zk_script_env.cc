@@ -34,7 +34,7 @@ std::string shell_quoted(std::string_view text) {
   return out + "'";
 }
 
-// `. file`, with every variable that it sets.
+// Sources the file in a shell and imports every variable that it sets.
 void source(Variables& variables, const std::string& file, const std::string& shell = "/bin/sh") {
   if (!storage::posix_fs().exists(file)) return;
   std::string assignments;
@@ -57,14 +57,13 @@ void source(Variables& variables, const std::string& file, const std::string& sh
 
 std::string absolute_directory(const std::string& path) {
   std::array<char, PATH_MAX> resolved{};
-  // `cd dir; pwd` keeps links in the way down; realpath of "." alone is what a relative path needs.
+  // Like `cd dir; pwd`, do not resolve symbolic links in the path. Only prepend the working directory.
   if (path.starts_with('/')) return path;
   if (::realpath(".", resolved.data()) == nullptr) return path;
   return path == "." ? resolved.data() : std::string(resolved.data()) + "/" + path;
 }
 
-// The directory of the name by which the program was called, or of the first link target on the way to the program,
-// that has a home around it.
+// Follows the symbolic links from the invoked path and returns the first directory that has ../conf.
 std::string bin_directory(const std::string& called_path) {
   std::string path = called_path;
   const std::string first = absolute_directory(storage::parent_directory(path));
@@ -77,24 +76,24 @@ std::string bin_directory(const std::string& called_path) {
     const std::string next(target.data(), static_cast<size_t>(n));
     path = next.starts_with('/') ? next : dir + "/" + next;
   }
-  // bin/kz itself was called: `make install` puts a home beside it.
+  // bin/kz was invoked directly. `make install` creates a ZooKeeper home in ../zookeeper.
   const std::string home = storage::parent_directory(first) + "/zookeeper";
   return !storage::posix_fs().exists(first + "/.." + kEtc) && storage::posix_fs().exists(home + "/conf") ? home + "/bin"
                                                                                                          : first;
 }
 
-// bin/zkEnv.sh is where many set the log directory. It reads the .env files itself. False: there is none, or it gave
-// up, as Apache's does where there is no Java.
+// Sources bin/zkEnv.sh, where many installations set the log directory. That script sources the other environment files
+// itself. Returns false if it is missing or exits early, as Apache's version does without Java.
 bool source_zk_env(ZkScriptEnv& env) {
   Variables variables = env.variables;
   variables["ZOOBINDIR"] = env.bin_dir;
   if (!env.config_dir.empty()) variables["ZOOCFGDIR"] = env.config_dir;
   variables.erase("ZOOKEEPER_PREFIX");
-  source(variables, env.bin_dir + "/zkEnv.sh", "2>/dev/null bash");  // Apache's is for bash alone
+  source(variables, env.bin_dir + "/zkEnv.sh", "2>/dev/null bash");  // Apache's version needs bash
   if (!variables.contains("ZOOKEEPER_PREFIX")) return false;
   env.variables = std::move(variables);
   env.config_dir = env.variable("ZOOCFGDIR");
-  env.config_file = env.variable("ZOOCFG");  // a whole path by now
+  env.config_file = env.variable("ZOOCFG");  // zkEnv.sh has made this a full path
   return true;
 }
 
@@ -133,7 +132,7 @@ ZkScriptEnv zk_script_env(const Invocation& invocation) {
 
   const std::string file = env.args.size() > 1 ? env.args[1] : "";
   if (!file.empty()) env.config_file = env.config_dir + "/" + file;
-  // A path, not a name in the configuration directory.
+  // The argument is a path, not a file name in the configuration directory.
   if (storage::parent_directory(env.config_file) != env.config_dir && !file.empty()) env.config_file = file;
 
   std::array<char, HOST_NAME_MAX + 1> host{};
@@ -175,7 +174,7 @@ std::string parse_log4j_prop(std::string_view text, const std::string& file, Ser
       log.file = file;
       log.rolling = true;
     } else {
-      problem = "ZOO_LOG4J_PROP: no " + std::string(first ? "level" : "appender") + " '" + word +
+      problem = "ZOO_LOG4J_PROP: unknown " + std::string(first ? "level" : "appender") + " '" + word +
                 "' (allowed: " + (first ? "TRACE, DEBUG, INFO, WARN, ERROR, OFF" : "CONSOLE, ROLLINGFILE") + ")";
     }
   }

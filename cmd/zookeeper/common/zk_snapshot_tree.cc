@@ -21,7 +21,7 @@ std::u16string utf16(std::string_view text) {
 std::string reason(const Error& error, const std::string& path) {
   switch (error.code) {
     case Errc::kTruncated:
-      return "java.io.EOFException: " + path + " ends too early";
+      return "java.io.EOFException: " + path + " is truncated";
     case Errc::kNotFound:
       return "java.io.FileNotFoundException: " + path + " (No such file or directory)";
     default:
@@ -36,11 +36,10 @@ bool java_string_less(std::string_view a, std::string_view b) { return utf16(a) 
 std::expected<std::unique_ptr<SnapshotTree>, std::string> SnapshotTree::read(const std::string& path) {
   auto out = std::make_unique<SnapshotTree>();
   const Status read = storage::zk::read_snapshot(storage::posix_fs(), path, out->tree, out->sessions);
-  // The checksum comes behind the nodes: all that the file has was read, and who looks into a damaged one wants to see
-  // it.
+  // The checksum follows the nodes, so the tree is fully loaded even if it does not match. Show the tree anyway, to
+  // help diagnose the corruption.
   if (!read && read.error().code != Errc::kChecksum) return std::unexpected(reason(read.error(), path));
-  if (!read)
-    hint(path + " is damaged (its checksum does not match): no server takes it, and what is shown may be wrong");
+  if (!read) hint(path + " is corrupt (checksum mismatch): a server would not load it, and this output may be wrong");
   zk::DataTree::Cursor cursor(out->tree);
   while (const zk::Node* node = cursor.next()) {
     if (const zk::Node* parent = out->tree.parent_of(*node)) out->children_[parent].push_back(node);

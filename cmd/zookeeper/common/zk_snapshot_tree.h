@@ -1,5 +1,5 @@
-// A snapshot file as the offline tools see it: the tree, its sessions, and the children of a node in the order in which
-// Java's HashSet gives them, so that output can be compared line by line.
+// Loads a snapshot for the offline tools. Children and sessions are listed in Java's hash order, so that the output
+// matches Apache's line by line.
 #pragma once
 #include <expected>
 #include <memory>
@@ -13,12 +13,12 @@
 
 namespace kz::cmd {
 
-// String.compareTo() < 0: by UTF-16 units.
+// Compares by UTF-16 code units, like String.compareTo() < 0.
 bool java_string_less(std::string_view a, std::string_view b);
 
 class SnapshotTree {
  public:
-  // The error is a line for standard error, as the original's last words.
+  // The error is the text of the exception that Apache's tool would throw.
   static std::expected<std::unique_ptr<SnapshotTree>, std::string> read(const std::string& path);
 
   zk::DataTree tree;
@@ -28,7 +28,7 @@ class SnapshotTree {
   std::vector<std::pair<SessionId, int32_t>> session_list() const;
 
  private:
-  std::unordered_map<const zk::Node*, std::vector<const zk::Node*>> children_;  // in the file's order
+  std::unordered_map<const zk::Node*, std::vector<const zk::Node*>> children_;  // in snapshot order
 };
 
 }  // namespace kz::cmd

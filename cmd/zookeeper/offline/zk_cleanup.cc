@@ -1,4 +1,5 @@
-// zk-cleanup = zkCleanup.sh: removes old snapshots and logs. Source: bin/zkCleanup.sh, PurgeTxnLog @ 3.8.0.
+// kz zk-cleanup (zkCleanup.sh) deletes old snapshots and transaction logs. Source: bin/zkCleanup.sh, PurgeTxnLog @
+// 3.8.0.
 #include <fmt/format.h>
 
 #include <charconv>
@@ -45,7 +46,8 @@ int run_cleanup(const Invocation& invocation, const Parsed&) {
     return 0;
   }
   auto& fs = storage::posix_fs();
-  // The script puts the directories of zoo.cfg before its own arguments; its second argument names no configuration.
+  // The script prepends the directories from zoo.cfg to its arguments. Unlike in zkServer.sh, the second argument is
+  // not a configuration file.
   Invocation bare = invocation;
   const bool config_given = bare.args.size() > 1 && bare.args[0] == "--config";
   bare.args.resize(config_given ? 2 : 0);
@@ -55,7 +57,7 @@ int run_cleanup(const Invocation& invocation, const Parsed&) {
     if (std::string directory = config_value(text, key); !directory.empty()) args.push_back(std::move(directory));
   }
   const auto own = invocation.args.begin() + (config_given ? 2 : 0);
-  // PurgeTxnLog's own form, directories first, works without a configuration too.
+  // Also accept PurgeTxnLog's syntax, which starts with the directories and needs no configuration.
   if (own != invocation.args.end() && !own->starts_with('-')) args.clear();
   args.insert(args.end(), own, invocation.args.end());
 
@@ -101,7 +103,7 @@ constexpr Option kCleanupOptions[] = {
     {.name = "n",
      .kind = ArgKind::kInt,
      .metavar = "count",
-     .help = "Snapshots to keep, with the logs they need: 3 or more.",
+     .help = "Number of snapshots to keep, at least 3. The transaction logs that they need are also kept.",
      .one_dash = true},
 };
 
@@ -110,14 +112,18 @@ constexpr Option kCleanupOptions[] = {
 const Command kZkCleanupCommand{
     .name = "zk-cleanup",
     .aliases = {"zkCleanup", "zkCleanup.sh"},
-    .summary = "remove old snapshots and transaction logs of a ZooKeeper server",
+    .summary = "Delete old snapshots and transaction logs",
     .synopsis = "[--config CONF-DIR] [DATA-LOG-DIR [DATA-DIR]] -n COUNT",
     .description =
-        "Keeps the newest COUNT whole snapshots and every log that they need, and removes the rest. Without "
-        "directories it takes those of zoo.cfg, found as zk-server finds it. Safe beside a running server.",
+        "Keeps the newest COUNT complete snapshots and the transaction logs that they need, and deletes the rest. If "
+        "no directories are given, they are read from zoo.cfg, which is located as for zk-server. It is safe to run "
+        "this while the server is running.",
     .options = kCleanupOptions,
     .grammar = Grammar::kRaw,
     .run = run_cleanup,
+    .examples =
+        "kz zk-cleanup --config /etc/zookeeper -n 5\n"
+        "kz zk-cleanup /var/lib/zookeeper -n 3\n",
 };
 
 }  // namespace kz::cmd

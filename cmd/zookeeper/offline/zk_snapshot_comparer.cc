@@ -1,5 +1,5 @@
-// zk-snapshot-comparer = zkSnapshotComparer.sh: where two snapshots differ in size and number of nodes, layer by layer.
-// Source: SnapshotComparer @ 3.8.0.
+// kz zk-snapshot-comparer (zkSnapshotComparer.sh) compares the data sizes and node counts of two snapshots, one tree
+// depth at a time. Source: SnapshotComparer @ 3.8.0.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -34,8 +34,8 @@ constexpr ZkOption kParsed[] = {{"l", true, "", false, "left", true},  {"r", tru
 
 struct TreeNode {
   std::string path;   // "" for the root
-  int64_t size = 0;   // of the subtree's data
-  int64_t count = 0;  // of the nodes below
+  int64_t size = 0;   // data bytes in the subtree
+  int64_t count = 0;  // number of descendants
   std::vector<const TreeNode*> children;
 };
 using Layer = std::vector<const TreeNode*>;
@@ -47,16 +47,16 @@ struct TreeInfo {
 
 const TreeNode& add(TreeInfo& info, const SnapshotTree& snapshot, const zk::Node& node, const std::string& path,
                     size_t depth) {
-  TreeNode made;
-  made.path = path;
-  made.size = static_cast<int64_t>(node.data().size());
+  TreeNode tree_node;
+  tree_node.path = path;
+  tree_node.size = static_cast<int64_t>(node.data().size());
   for (const zk::Node* child : snapshot.children(node)) {
     const TreeNode& below = add(info, snapshot, *child, path + "/" + std::string(child->name()), depth + 1);
-    made.size += below.size;
-    made.count += below.count + 1;
-    made.children.push_back(&below);
+    tree_node.size += below.size;
+    tree_node.count += below.count + 1;
+    tree_node.children.push_back(&below);
   }
-  const auto at = info.by_path.emplace(path, std::move(made)).first;
+  const auto at = info.by_path.emplace(path, std::move(tree_node)).first;
   if (info.depths.size() <= depth) info.depths.resize(depth + 1);
   info.depths[depth].push_back(&at->second);
   return at->second;
@@ -77,7 +77,7 @@ class Comparison {
   void run() {
     const size_t depths = std::max(left_.depths.size(), right_.depths.size());
     if (interactive_) {
-      ask(depths);
+      run_interactively(depths);
     } else {
       thresholds();
       for (size_t depth = 0; depth < depths; ++depth) layer(depth);
@@ -98,7 +98,7 @@ class Comparison {
     compare(of(left_), of(right_));
   }
 
-  void ask(size_t depths) {
+  void run_interactively(size_t depths) {
     for (size_t depth = 0; depth < depths;) {
       out_.put(fmt::format(
           "Current depth is {}\n- Press enter to move to print current depth layer;\n- Type a number to jump to and "
@@ -149,11 +149,11 @@ class Comparison {
     size_t l = 0, r = 0;
     while (l < left.size() || r < right.size()) {
       if (l == left.size()) {
-        one("right", *right[r++]);
+        print_one_sided("right", *right[r++]);
         continue;
       }
       if (r == right.size()) {
-        one("left", *left[l++]);
+        print_one_sided("left", *left[l++]);
         continue;
       }
       const TreeNode &a = *left[l], &b = *right[r];
@@ -164,19 +164,19 @@ class Comparison {
                              : greater ? "right is less"
                                        : "same"));
       if (less) {
-        one("left", a);
+        print_one_sided("left", a);
         ++l;
       } else if (greater) {
-        one("right", b);
+        print_one_sided("right", b);
         ++r;
       } else {
-        both(a, b);
+        print_delta(a, b);
         ++l;
         ++r;
       }
     }
   }
-  void one(const char* side, const TreeNode& n) {
+  void print_one_sided(const char* side, const TreeNode& n) {
     if (n.size > bytes_ || n.count > nodes_) {
       out_.put(fmt::format("Node {} found only in {} tree. Descendant size: {}. Descendant count: {}\n", n.path, side,
                            n.size, n.count));
@@ -184,7 +184,7 @@ class Comparison {
       out_.put(fmt::format("Filtered {} node {} of size {}\n", side, n.path, n.size));
     }
   }
-  void both(const TreeNode& l, const TreeNode& r) {
+  void print_delta(const TreeNode& l, const TreeNode& r) {
     if (std::abs(r.size - l.size) > bytes_ || std::abs(r.count - l.count) > nodes_) {
       out_.put(fmt::format("Node {} found in both trees. Delta: {} bytes, {} descendants\n", l.path, r.size - l.size,
                            r.count - l.count));
@@ -236,7 +236,7 @@ int run_comparer(const Invocation& invocation, const Parsed&) {
   }
   const auto args = parse_zk_args(invocation.args, kParsed);
   if (!args) {
-    fmt::print(stderr, "{}\n", args.error().substr(args.error().find(": ") + 2));
+    fmt::print(stderr, "{}\n", args.error().message);
     fmt::print("{}", kComparerUsage);
     return kInvalidInvocation;
   }
@@ -261,20 +261,20 @@ int run_comparer(const Invocation& invocation, const Parsed&) {
 }
 
 constexpr Option kComparerOptions[] = {
-    {.name = "left", .kind = ArgKind::kString, .metavar = "FILE", .help = "A snapshot.", .short_name = 'l'},
-    {.name = "right", .kind = ArgKind::kString, .metavar = "FILE", .help = "The other one.", .short_name = 'r'},
+    {.name = "left", .kind = ArgKind::kString, .metavar = "FILE", .help = "The first snapshot.", .short_name = 'l'},
+    {.name = "right", .kind = ArgKind::kString, .metavar = "FILE", .help = "The second snapshot.", .short_name = 'r'},
     {.name = "bytes",
      .kind = ArgKind::kString,
      .metavar = "N",
-     .help = "Print nodes whose subtrees differ by more bytes of data than this.",
+     .help = "Print nodes whose subtrees differ by more than this many bytes of data.",
      .short_name = 'b'},
     {.name = "nodes",
      .kind = ArgKind::kString,
      .metavar = "N",
-     .help = "Print nodes whose subtrees differ by more nodes than this.",
+     .help = "Print nodes whose subtrees differ by more than this many nodes.",
      .short_name = 'n'},
-    {.name = "debug", .help = "Print what is compared, and what is below the limits.", .short_name = 'd'},
-    {.name = "interactive", .help = "Ask for the depth or the path to be printed.", .short_name = 'i'},
+    {.name = "debug", .help = "Also print each comparison and the nodes below the thresholds.", .short_name = 'd'},
+    {.name = "interactive", .help = "Prompt for the depth or path to print.", .short_name = 'i'},
 };
 
 }  // namespace
@@ -282,14 +282,15 @@ constexpr Option kComparerOptions[] = {
 const Command kZkSnapshotComparerCommand{
     .name = "zk-snapshot-comparer",
     .aliases = {"zkSnapshotComparer", "zkSnapshotComparer.sh", "org.apache.zookeeper.server.SnapshotComparer"},
-    .summary = "compare two ZooKeeper snapshots by size and number of nodes",
+    .summary = "Compare two ZooKeeper snapshots",
     .synopsis = "-l LEFT -r RIGHT -b BYTES -n NODES [-d] [-i]",
     .description =
-        "Prints, layer by layer, the nodes whose subtrees differ in data or in number of nodes by more than the two "
-        "limits, and those that only one of the snapshots has. All four options with a value are needed.",
+        "For each tree depth, prints the nodes whose subtrees differ by more than the given number of bytes or nodes. "
+        "This includes subtrees that exist in only one snapshot. The options -l, -r, -b and -n are required.",
     .options = kComparerOptions,
     .grammar = Grammar::kRaw,
     .run = run_comparer,
+    .examples = "kz zk-snapshot-comparer -l snapshot.100000000 -r snapshot.200000000 -b 0 -n 0\n",
 };
 
 }  // namespace kz::cmd

@@ -1,5 +1,5 @@
-// zk-snapshot-toolkit = zkSnapShotToolkit.sh: prints a snapshot: every node, its data or its size, and the sessions.
-// Source: SnapshotFormatter @ 3.8.0.
+// kz zk-snapshot-toolkit (zkSnapShotToolkit.sh) prints the nodes and sessions in a snapshot. Source: SnapshotFormatter
+// @ 3.8.0.
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -7,8 +7,8 @@
 #include <cstdio>
 
 #include "cmd/cli/help.h"
-#include "cmd/terminal/output.h"
 #include "cmd/process/wall_clock.h"
+#include "cmd/terminal/output.h"
 #include "cmd/zookeeper/common/zk_cli_text.h"
 #include "cmd/zookeeper/common/zk_snapshot_tree.h"
 #include "cmd/zookeeper/offline/zk_tools.h"
@@ -27,8 +27,8 @@ std::string absolute(const std::string& path) {
   return ::getcwd(directory, sizeof directory) == nullptr ? path : std::string(directory) + "/" + path;
 }
 
-// ZKUtil.validateFileInput: why the file is none, or empty.
-std::string problem_of(const std::string& path) {
+// Returns ZKUtil.validateFileInput's error message, or "" if the file is readable.
+std::string validate_file(const std::string& path) {
   struct stat info{};
   if (::stat(path.c_str(), &info) != 0) return "File '" + absolute(path) + "' does not exist.";
   if (::access(path.c_str(), R_OK) != 0) return "Read permission is denied on the file '" + absolute(path) + "'";
@@ -45,7 +45,7 @@ class Printer {
   Printer(const SnapshotTree& snapshot, bool data) : snapshot_(snapshot), data_(data) {}
 
   void details(Zxid zxid_of_name) {
-    // Java counts the root twice: it stands under "" and under "/".
+    // Apache counts the root twice, because it is stored under both "" and "/".
     out_.put(fmt::format("ZNode Details (count={}):\n", snapshot_.tree.node_count() + 1));
     const Zxid last = node(snapshot_.root(), "/");
     out_.put("----\nSession Details (sid, timeout, ephemeralCount):\n");
@@ -66,7 +66,7 @@ class Printer {
   int finish() { return finish_output(out_, 0); }
 
  private:
-  // The newest zxid in the subtree.
+  // Prints the subtree and returns its highest zxid.
   Zxid node(const zk::Node& n, const std::string& path) {
     out_.put("----\n" + path + "\n");
     const zk::StatPersisted stat = snapshot_.tree.persisted_of(n);
@@ -134,7 +134,7 @@ int run_snapshot_toolkit(const Invocation& invocation, const Parsed&) {
     return kInvalidInvocation;
   }
   const std::string& path = args[i];
-  if (const std::string problem = problem_of(path); !problem.empty()) {
+  if (const std::string problem = validate_file(path); !problem.empty()) {
     fmt::print(stderr, "{}\n", problem);
     return kInvalidInvocation;
   }
@@ -158,7 +158,7 @@ int run_snapshot_toolkit(const Invocation& invocation, const Parsed&) {
 
 constexpr Option kSnapshotOptions[] = {
     {.name = "d", .help = "Print the data of each node, in base64, instead of its length.", .one_dash = true},
-    {.name = "json", .help = "Names and sizes as JSON, in the form that ncdu reads.", .one_dash = true},
+    {.name = "json", .help = "Print node names and sizes as JSON, in ncdu's export format.", .one_dash = true},
 };
 
 }  // namespace
@@ -166,15 +166,18 @@ constexpr Option kSnapshotOptions[] = {
 const Command kZkSnapshotToolkitCommand{
     .name = "zk-snapshot-toolkit",
     .aliases = {"zkSnapShotToolkit", "zkSnapShotToolkit.sh", "org.apache.zookeeper.server.SnapshotFormatter"},
-    .summary = "print a ZooKeeper snapshot",
+    .summary = "Print a ZooKeeper snapshot",
     .synopsis = "[-d|-json] SNAPSHOT-FILE",
     .description =
-        "Prints every node of a snapshot file with its stat and the length of its data, then the sessions and the "
-        "newest zxid. Plain, gzip and snappy files are told apart by their names. The file is not changed, and a "
-        "server may run meanwhile.",
+        "Prints every node in a snapshot file with its stat and data length, followed by the sessions and the last "
+        "zxid. The file name's extension selects gzip or snappy decompression. The file is not modified, so it is safe "
+        "to run this while the server is running.",
     .options = kSnapshotOptions,
     .grammar = Grammar::kRaw,
     .run = run_snapshot_toolkit,
+    .examples =
+        "kz zk-snapshot-toolkit /var/lib/zookeeper/version-2/snapshot.100000000\n"
+        "kz zk-snapshot-toolkit -json /var/lib/zookeeper/version-2/snapshot.100000000\n",
 };
 
 }  // namespace kz::cmd

@@ -4,12 +4,11 @@
 
 namespace kz::cmd {
 
-inline constexpr int kInvalidInvocation = 2;  // the snapshot tools' status for unusable arguments
+inline constexpr int kInvalidInvocation = 2;  // the snapshot tools' exit status for invalid arguments
 
-extern const Command kZkCleanupCommand;           // zk-cleanup = zkCleanup.sh
-extern const Command kZkServerInitializeCommand;  // zk-server-initialize = zkServer-initialize.sh
-extern const Command kZkSnapshotComparerCommand;  // zk-snapshot-comparer = zkSnapshotComparer.sh
-extern const Command kZkSnapshotToolkitCommand;   // zk-snapshot-toolkit = zkSnapShotToolkit.sh
-extern const Command kZkTxnLogToolkitCommand;     // zk-txn-log-toolkit = zkTxnLogToolkit.sh
+extern const Command kZkCleanupCommand;           // zkCleanup.sh
+extern const Command kZkSnapshotComparerCommand;  // zkSnapshotComparer.sh
+extern const Command kZkSnapshotToolkitCommand;   // zkSnapShotToolkit.sh
+extern const Command kZkTxnLogToolkitCommand;     // zkTxnLogToolkit.sh
 
 }  // namespace kz::cmd

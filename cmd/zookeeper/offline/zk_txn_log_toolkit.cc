@@ -1,5 +1,7 @@
-// zk-txn-log-toolkit = zkTxnLogToolkit.sh: prints a transaction log, mends its checksums, cuts it at a zxid.
-// Source: TxnLogToolkit, LogChopper @ 3.8.0; cutting also works where the damage lies behind the cut.
+// kz zk-txn-log-toolkit (zkTxnLogToolkit.sh) prints a transaction log, repairs its checksums, or truncates it at a
+// zxid.
+// Source: TxnLogToolkit, LogChopper @ 3.8.0. Unlike Apache's tool, it can also truncate a log that is corrupt after
+// that zxid.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -40,10 +42,11 @@ constexpr const char* kTxnLogUsage =
 struct TxnLogRequest {
   bool recover = false, verbose = false, yes = false, chop = false;
   std::optional<int64_t> zxid;
+  std::optional<std::string> invalid_zxid;  // the argument of --zxid, if it is not a number
   std::string file;
 };
 
-// commons-cli: short and long names, flags may be joined (-rv). An error message, or empty.
+// Parses short and long options like commons-cli; flags may be combined (-rv). Returns a usage error, or "".
 std::string parse(const std::vector<std::string>& args, TxnLogRequest& o) {
   const auto flag = [&o](std::string_view name) {
     if (name == "r" || name == "recover") return o.recover = true;
@@ -61,7 +64,10 @@ std::string parse(const std::vector<std::string>& args, TxnLogRequest& o) {
       int64_t zxid = 0;
       const auto [end, error] =
           std::from_chars(text.data() + (is_hex ? 2 : 0), text.data() + text.size(), zxid, is_hex ? 16 : 10);
-      if (error != std::errc{} || end != text.data() + text.size()) return "For input string: \"" + text + "\"";
+      if (error != std::errc{} || end != text.data() + text.size()) {
+        o.invalid_zxid = text;
+        return {};
+      }
       o.zxid = zxid;
     } else if (arg.starts_with("--") && arg.size() > 2) {
       if (!flag(std::string_view(arg).substr(2))) return "Unrecognized option: " + arg;
@@ -76,7 +82,7 @@ std::string parse(const std::vector<std::string>& args, TxnLogRequest& o) {
   return {};
 }
 
-// Entries one after the other, as they were; the file is made at the end.
+// Builds a copy of a log in memory. save() writes the file.
 class LogCopy {
  public:
   explicit LogCopy(int64_t dbid) {
@@ -103,8 +109,8 @@ std::string line_of(const LogEntry& entry) {
   return terminal ? escape_controls(txn_line(*txn)) : txn_line(*txn);
 }
 
-// Yes, no, or nullopt for abort (also at the end of the input).
-std::optional<bool> ask() {
+// Asks whether to fix an entry. Returns nullopt for Abort or at the end of input.
+std::optional<bool> confirm_fix() {
   while (true) {
     fmt::print(stdout, "Would you like to fix it (Yes/No/Abort) ? ");
     std::fflush(stdout);
@@ -131,8 +137,8 @@ int save(LogCopy& copy, const std::string& path) {
   return 0;
 }
 
-// Whether the file ends inside the entry there, rather than holding something else than its end mark. Java's reader
-// takes the one for the end of the log and the other for an error.
+// Whether the file ends inside the entry at `position`, as opposed to the entry having a wrong end marker. Apache's
+// reader treats the first case as the end of the log and the second as an error.
 bool ends_inside(const std::string& path, int64_t position) {
   const auto text = storage::posix_fs().read_file(path);
   if (!text || text->size() < static_cast<size_t>(position) + 12) return true;
@@ -161,7 +167,7 @@ int dump(LogFileReader& log, const TxnLogRequest& o) {
     if (entry->kind == LogEntry::Kind::kEnd || entry->kind == LogEntry::Kind::kTorn) {
       const auto behind = log.trailing_data();
       if (behind && *behind == LogFileReader::TrailingData::kTxns) {
-        fmt::print(stderr, "The entry at byte {} cannot be read, and transactions follow it: this file is damaged.\n",
+        fmt::print(stderr, "The entry at byte {} cannot be read, and transactions follow it: this file is corrupt.\n",
                    entry->position);
         return kUnexpected;
       }
@@ -179,7 +185,7 @@ int dump(LogFileReader& log, const TxnLogRequest& o) {
     } else if (entry->kind != LogEntry::Kind::kTxn) {
       fmt::print(stdout, "CRC {} - {}", o.recover && o.yes ? "FIXED" : "ERROR", line_of(*entry));
       if (o.recover) {
-        const std::optional<bool> fix = o.yes ? true : ask();
+        const std::optional<bool> fix = o.yes ? true : confirm_fix();
         if (!fix) {
           fmt::print(stderr, "Recovery aborted.\n");
           return 0;
@@ -255,13 +261,14 @@ int run_txn_log_toolkit(const Invocation& invocation, const Parsed&) {
     return 0;
   }
   TxnLogRequest o;
-  const std::string wrong = parse(invocation.args, o);
-  if (wrong.starts_with("For input string")) {
-    fmt::print(stderr, "Exception in thread \"main\" java.lang.NumberFormatException: {}\n", wrong);
+  const std::string usage_error = parse(invocation.args, o);
+  if (o.invalid_zxid) {
+    fmt::print(stderr, "Exception in thread \"main\" java.lang.NumberFormatException: For input string: \"{}\"\n",
+               *o.invalid_zxid);
     return kUnexpected;
   }
-  if (!wrong.empty() || o.file.empty()) {
-    if (!wrong.empty()) fmt::print(stderr, "{}\n\n", wrong);
+  if (!usage_error.empty() || o.file.empty()) {
+    if (!usage_error.empty()) fmt::print(stderr, "{}\n\n", usage_error);
     std::fputs(kTxnLogUsage, stdout);
     return kUnexpected;
   }
@@ -278,15 +285,15 @@ int run_txn_log_toolkit(const Invocation& invocation, const Parsed&) {
 }
 
 constexpr Option kTxnLogOptions[] = {
-    {.name = "chop", .help = "Cut the log behind a zxid, into FILE.chopped<zxid>.", .short_name = 'c'},
+    {.name = "chop", .help = "Write a copy that is truncated after --zxid to FILE.chopped<zxid>.", .short_name = 'c'},
     {.name = "dump", .help = "Print every transaction (default).", .short_name = 'd'},
-    {.name = "recover", .help = "Compute wrong checksums anew, into FILE.fixed.", .short_name = 'r'},
-    {.name = "verbose", .help = "With --recover: print all transactions, not the fixed ones alone.", .short_name = 'v'},
+    {.name = "recover", .help = "Write a copy with corrected checksums to FILE.fixed.", .short_name = 'r'},
+    {.name = "verbose", .help = "With --recover: print all transactions, not only the fixed ones.", .short_name = 'v'},
     {.name = "yes", .help = "With --recover: fix without asking.", .short_name = 'y'},
     {.name = "zxid",
      .kind = ArgKind::kString,
      .metavar = "zxid",
-     .help = "The last zxid to keep, decimal or 0x...",
+     .help = "The last zxid to keep, in decimal or as hexadecimal with the prefix 0x.",
      .short_name = 'z'},
 };
 
@@ -295,14 +302,18 @@ constexpr Option kTxnLogOptions[] = {
 const Command kZkTxnLogToolkitCommand{
     .name = "zk-txn-log-toolkit",
     .aliases = {"zkTxnLogToolkit", "zkTxnLogToolkit.sh"},
-    .summary = "print, mend or cut a ZooKeeper transaction log",
+    .summary = "Print, repair or truncate a transaction log",
     .synopsis = "[-dhrvyc] FILE [-z ZXID]",
     .description =
-        "Works on a log file of a stopped server and never changes it: mended and cut copies get names of their "
-        "own, to be moved into its place.",
+        "Reads a transaction log of a stopped ZooKeeper server. The file is never modified. --recover and --chop write "
+        "a new file, which you can then move into place.",
     .options = kTxnLogOptions,
     .grammar = Grammar::kRaw,
     .run = run_txn_log_toolkit,
+    .examples =
+        "kz zk-txn-log-toolkit /var/lib/zookeeper/version-2/log.100000001\n"
+        "kz zk-txn-log-toolkit --recover --yes log.100000001\n"
+        "kz zk-txn-log-toolkit --chop --zxid 0x100000020 log.100000001\n",
 };
 
 }  // namespace kz::cmd

@@ -11,7 +11,7 @@
 namespace kz::cmd {
 namespace {
 
-// jute's CSV string: a quote in front, and the characters that CSV needs as %XX.
+// Encodes a jute CSV string: a leading quote, with special characters escaped as %XX.
 std::string csv(std::string_view text) {
   std::string out = "'";
   for (const char c : text) {
@@ -35,7 +35,7 @@ std::string acl_fields(const zk::Acl& acl) {
   return fmt::format("{},s{{{},{}}}", acl.perms, csv(acl.id.scheme), csv(acl.id.id));
 }
 
-// java.util.List of ACLs: each record ends in a newline.
+// Formats ACLs like java.util.List.toString(). Each record ends in a newline.
 std::string acl_list(const zk::AclList& list) {
   std::string out = "[";
   for (size_t i = 0; i < list.size(); ++i) out += (i == 0 ? "" : ", ") + acl_fields(list[i]) + "\n";

@@ -1,4 +1,4 @@
-// A transaction as TxnLogToolkit prints it: one line, with records in jute's CSV form.
+// Formats a transaction like TxnLogToolkit, with its records in jute's CSV format.
 // Source: TxnLogToolkit.printTxn, CsvOutputArchive, Request.op2String @ 3.8.0.
 #pragma once
 #include <string>

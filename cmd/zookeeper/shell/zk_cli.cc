@@ -9,13 +9,13 @@
 #include <iostream>
 
 #include "cmd/cli/help.h"
-#include "cmd/process/logging.h"
 #include "cmd/environment/system_properties.h"
+#include "cmd/environment/zk_login.h"
+#include "cmd/environment/zk_tls.h"
+#include "cmd/process/logging.h"
+#include "cmd/zookeeper/common/zk_script_env.h"
 #include "cmd/zookeeper/shell/zk_cli_rows.h"
 #include "cmd/zookeeper/shell/zk_cli_shell.h"
-#include "cmd/environment/zk_login.h"
-#include "cmd/zookeeper/common/zk_script_env.h"
-#include "cmd/environment/zk_tls.h"
 #include "core/text/properties.h"
 #include "storage/fs.h"
 
@@ -23,7 +23,7 @@ namespace kz::cmd {
 namespace {
 
 constexpr int32_t kDefaultTimeoutMs = 30000;  // ZooKeeperMain's -timeout
-constexpr int kInterruptedStatus = 130;       // as a JVM that SIGINT ended
+constexpr int kInterruptedStatus = 130;       // a JVM's exit status after SIGINT
 constexpr int kBadConfigurationStatus = 2;    // ExitCode.INVALID_INVOCATION
 
 struct CliOptions {
@@ -33,7 +33,8 @@ struct CliOptions {
   std::vector<std::string> command;
 };
 
-// What of a client configuration means something here; the rest is named.
+// Copies the supported keys of a client configuration file and warns about the others. Returns an exit status, 0 on
+// success.
 int read_client_configuration(const std::string& file, ZkProperties& properties) {
   const auto text = storage::posix_fs().read_file(file);
   if (!text) {
@@ -58,12 +59,12 @@ int read_client_configuration(const std::string& file, ZkProperties& properties)
       ignored += (ignored.empty() ? "" : ", ") + key;
     }
   }
-  if (!ignored.empty()) hint(file + ": no effect here: " + ignored);
+  if (!ignored.empty()) hint(file + ": ignoring unsupported keys: " + ignored);
   return 0;
 }
 
-// Options stand before the command, with one dash. An exit status when the tool cannot go on.
-// kafka: called as Kafka's shell, which has other variables.
+// Parses the single-dash options that precede the command. Returns an exit status if the tool must stop. `kafka` is
+// true for zookeeper-shell.sh, which reads different environment variables.
 std::optional<int> parse_options(const std::vector<std::string>& args, bool kafka, CliOptions& out) {
   std::string timeout = std::to_string(kDefaultTimeoutMs);
   std::string configuration, tls_file;
@@ -87,7 +88,7 @@ std::optional<int> parse_options(const std::vector<std::string>& args, bool kafk
     } else if (name == "waitforconnection") {
       out.wait = true;
     } else {
-      hint(args[i] + " is no option of zk-cli; kz help zk-cli lists them");
+      hint(args[i] + " is not a zk-cli option; `kz help zk-cli` lists the options");
     }
   }
   out.command.assign(args.begin() + static_cast<std::ptrdiff_t>(i), args.end());
@@ -125,14 +126,14 @@ std::optional<int> parse_options(const std::vector<std::string>& args, bool kafk
   }
   out.connector.tls = std::move(*tls);
   out.client.frame_max = zk_frame_max(properties, out.client.frame_max);
-  // Java's shell also goes on without a login that cannot be read.
+  // Like Apache's shell, continue without SASL if the login cannot be read.
   const auto login = zk_client_login(properties);
-  if (!login) hint("no SASL for ZooKeeper: " + login.error());
+  if (!login) hint("connecting to ZooKeeper without SASL: " + login.error());
   out.client.sasl = login.value_or(std::nullopt);
   return std::nullopt;
 }
 
-// ~/.local/state/kz/zk-cli_history, its directory made; empty when there is no home.
+// Returns ~/.local/state/kz/zk-cli_history and creates its directory. Returns "" if there is no home directory.
 std::string history_file() {
   const char* state = std::getenv("XDG_STATE_HOME");
   const char* home = std::getenv("HOME");
@@ -161,7 +162,7 @@ int edit_lines(ZkShell& shell, CliSession& session) {
     result = editor.read(line);
     session.console().set_editor({});
     if (result != LineEditor::Result::kLine) break;
-    // Passwords do not go to a file.
+    // Keep passwords out of the history file.
     if (!line.empty() && line.find("addauth") == std::string::npos) editor.add_history(line);
     shell.execute_line(line);
   }
@@ -182,7 +183,8 @@ int read_lines(ZkShell& shell, bool prompt) {
   return shell.exit_status();
 }
 
-// Signals of the terminal are for the thread that edits.
+// Threads started while this object exists inherit a blocked signal mask, so terminal signals reach only the line
+// editor's thread.
 class TerminalSignalsBlocked {
  public:
   TerminalSignalsBlocked() {
@@ -197,7 +199,7 @@ class TerminalSignalsBlocked {
   sigset_t before_{};
 };
 
-// server: where -server names none.
+// `server` is the default for -server.
 int run_with(const Invocation& invocation, const std::vector<std::string>& words, bool kafka,
              const std::string& server) {
   start_tool_logging();
@@ -216,7 +218,7 @@ int run_with(const Invocation& invocation, const std::vector<std::string>& words
   options.client.connect = server;
   if (const auto status = parse_options(others, kafka, options)) return *status;
   if (rows && options.command.empty()) {
-    fmt::print(stderr, "kz {}: -o goes with a command, such as ls /\n", invocation.command->name);
+    fmt::print(stderr, "kz {}: -o requires a command, such as ls /\n", invocation.command->name);
     return 1;
   }
   auto blocked = std::make_unique<TerminalSignalsBlocked>();
@@ -224,7 +226,7 @@ int run_with(const Invocation& invocation, const std::vector<std::string>& words
   blocked.reset();
   ZkConsole console;
   if (rows) {
-    console.set_editor([](const std::string&) {});  // events are no rows
+    console.set_editor([](const std::string&) {});  // keep events out of structured output
   } else {
     console.print("Connecting to " + options.client.connect + "\n");
     console.flush();
@@ -262,12 +264,12 @@ int run_with(const Invocation& invocation, const std::vector<std::string>& words
 
 int run_cli(const Invocation& invocation, const Parsed& parsed) {
   Invocation bare = invocation;
-  bare.args.clear();  // none of them is zkEnv.sh's
+  bare.args.clear();  // zkEnv.sh must not interpret zk-cli's arguments
   export_client_flags(zk_script_env(bare));
   return run_with(invocation, parsed.words(), false, parsed.get("server"));
 }
 
-// Kafka's zookeeper-shell.sh: the server comes first, without an option.
+// Kafka's zookeeper-shell.sh takes the server as its first positional argument.
 int run_kafka_shell(const Invocation& invocation, const Parsed& parsed) {
   std::vector<std::string> words = parsed.words();
   if (words.empty()) {
@@ -282,27 +284,29 @@ constexpr Option kCliOptions[] = {
     {.name = "server",
      .kind = ArgKind::kString,
      .metavar = "HOSTS",
-     .help = "One or more servers (host:port,host:port), perhaps with a chroot behind them (/path).",
+     .help = "The connect string: host:port[,host:port...][/chroot].",
      .default_value = "localhost:2181",
      .one_dash = true},
     {.name = "timeout",
      .kind = ArgKind::kInt,
      .metavar = "MS",
-     .help = "Session timeout to ask for.",
+     .help = "The requested session timeout.",
      .default_value = "30000",
      .one_dash = true},
-    {.name = "r", .help = "Take a server that has lost its quorum, for reading.", .one_dash = true},
-    {.name = "waitforconnection", .help = "Wait for a session before anything else.", .one_dash = true},
+    {.name = "r", .help = "Allow a read-only session with a server that has lost its quorum.", .one_dash = true},
+    {.name = "waitforconnection",
+     .help = "Wait until the session is established before running commands.",
+     .one_dash = true},
     {.name = "client-configuration",
      .kind = ArgKind::kString,
      .metavar = "FILE",
      .help = "Client properties: jute.maxbuffer, zookeeper.sasl.client, zookeeper.sasl.clientconfig, "
-             "zookeeper.client.secure and zookeeper.ssl.*; others are named and have no effect.",
+             "zookeeper.client.secure and zookeeper.ssl.*. Other keys are ignored with a warning.",
      .one_dash = true},
     {.name = "output",
      .kind = ArgKind::kString,
      .metavar = "FORMAT",
-     .help = "Print what ls, get, stat and getAcl find as table, wide, json, jsonl or yaml, with keys that stay.",
+     .help = "Output format of ls, get, stat and getAcl: table, wide, json, jsonl or yaml. The field names are stable.",
      .short_name = 'o',
      .choices = kFormatNames},
 };
@@ -312,32 +316,35 @@ constexpr Option kCliOptions[] = {
 const Command kZooKeeperShellCommand{
     .name = "zookeeper-shell",
     .aliases = {"zookeeper-shell.sh", "org.apache.zookeeper.ZooKeeperMainWithTlsSupportForKafka"},
-    .summary = "zk-cli as Kafka's scripts call it",
+    .summary = "Run zk-cli with Kafka's argument syntax",
     .synopsis = "HOST:PORT[,HOST:PORT...][/CHROOT] [COMMAND ARGS...]",
-    .description = "As zk-cli, with the server as the first argument.",
+    .description = "Same as zk-cli, but takes the connect string as its first argument.",
     .options = {},
     .grammar = Grammar::kRaw,
-    .run = run_kafka_shell};
+    .run = run_kafka_shell,
+    .examples =
+        "kz zookeeper-shell localhost:2181\n"
+        "kz zookeeper-shell localhost:2181 ls /brokers/ids\n"};
 
 const Command kZkCliCommand{
     .name = "zk-cli",
     .aliases = {"zkCli", "zkCli.sh", "org.apache.zookeeper.ZooKeeperMain"},
-    .summary = "ZooKeeper commands: one from the arguments, several from a pipe, or a shell",
+    .summary = "Read and modify znodes (ZooKeeper shell)",
     .synopsis =
         "[-server HOST:PORT[,HOST:PORT...][/CHROOT]] [-timeout MS] [-r] [-waitforconnection] "
         "[-client-configuration FILE] [COMMAND ARGS...] [-o FORMAT]",
     .description =
-        "Without a command: a shell. On a terminal lines are edited, Tab completes commands and paths, the arrows and "
-        "Ctrl-R find earlier lines (kept in ~/.local/state/kz/zk-cli_history, except those with addauth), Ctrl-D or "
-        "quit ends it, Ctrl-C ends it with status 130. Events of watches are printed above the line that is being "
-        "edited.\n\n"
-        "With -Djava.security.auth.login.config=FILE in CLIENT_JVMFLAGS or JVMFLAGS it logs in by SASL, as the Client "
-        "section of that JAAS file says (DigestLoginModule).\n\n"
+        "Runs the given command. Without one, it reads commands from standard input. On a terminal, Tab completes "
+        "commands and paths, and the arrow keys and Ctrl-R search the history. The history is saved in "
+        "~/.local/state/kz/zk-cli_history, except for addauth commands. Ctrl-D or quit exits the shell; Ctrl-C exits "
+        "with status 130. Watch events are printed above the prompt.\n\n"
+        "To authenticate with SASL, add -Djava.security.auth.login.config=FILE to CLIENT_JVMFLAGS or JVMFLAGS. The "
+        "Client section of that JAAS file must use DigestLoginModule.\n\n"
         "Commands: addWatch, addauth, close, config, connect, create, delete, deleteall, delquota, get, getAcl, "
         "getAllChildrenNumber, getEphemerals, history, listquota, ls, printwatches, quit, reconfig, redo, "
-        "removewatches, set, setAcl, setquota, stat, sync, version, whoami. An unknown one, such as help, lists them "
-        "with their arguments.\n\n"
-        "Exit status: of the last command: 0, 1 for an error, 127 for an unknown command.",
+        "removewatches, set, setAcl, setquota, stat, sync, version, whoami. Any unknown command, such as help, prints "
+        "their syntax.\n\n"
+        "The exit status is that of the last command: 0 on success, 1 on error, 127 for an unknown command.",
     .options = kCliOptions,
     .grammar = Grammar::kRaw,
     .run = run_cli,

@@ -1,4 +1,4 @@
-// kz zk-cli = zkCli.sh: one command, commands from a pipe, or a shell with line editing.
+// kz zk-cli (zkCli.sh) runs a single command, commands from a pipe, or an interactive shell.
 // Source: ZooKeeperMain.java, cli/*.java @ release-3.8.0.
 #pragma once
 #include "cmd/cli/command.h"
@@ -6,6 +6,6 @@
 namespace kz::cmd {
 
 extern const Command kZkCliCommand;
-extern const Command kZooKeeperShellCommand;  // zookeeper-shell = Kafka's zookeeper-shell.sh
+extern const Command kZooKeeperShellCommand;  // Kafka's zookeeper-shell.sh
 
 }  // namespace kz::cmd

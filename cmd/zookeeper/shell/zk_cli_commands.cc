@@ -8,7 +8,7 @@
 namespace kz::cmd {
 namespace {
 
-// By name: also the order of the usage text.
+// Sorted by name, which is also the order in the usage text.
 constexpr ZkCommand kZkCommands[] = {
     {"addWatch",
      "[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE",
@@ -44,7 +44,7 @@ Outcome visit_below(CliSession& session, const std::string& path, bool watch,
                     const std::function<Outcome(const std::string&)>& fn) {
   zk::GetChildren2Response r;
   const zk::KeeperCode code = session.children(path, watch, r);
-  if (code == zk::KeeperCode::kNoNode) return {};  // gone since it was listed
+  if (code == zk::KeeperCode::kNoNode) return {};  // deleted since it was listed
   if (code != zk::KeeperCode::kOk) return outcome_of(code, path);
   std::sort(r.children.begin(), r.children.end());
   const std::string prefix = path == "/" ? path : path + "/";
@@ -71,7 +71,7 @@ std::expected<ZkArgs, CliError> parse_command(const ZkCommand& command, const Wo
                                               std::span<const ZkOption> options, size_t words_min,
                                               bool group_required) {
   auto args = parse_zk_args(words, options, group_required);
-  if (!args) return cli_error(args.error());
+  if (!args) return cli_error(args.error().text());
   if (args->words.size() < words_min) return cli_error(command.usage_line());
   return std::move(*args);
 }
@@ -80,7 +80,7 @@ std::expected<ZkArgs, CliError> parse_with_old_watch(const ZkCommand& command, W
                                                      std::span<const ZkOption> options, size_t words_min) {
   auto args = parse_command(command, words, options, words_min);
   if (!args || args->words.size() <= 2) return args;
-  // As Java's: the third word as it was typed, be it an option.
+  // Like Apache's shell, replace the third word as typed, even if it is an option.
   words[2] = "-w";
   std::fprintf(stderr, "'%s path [watch]' has been deprecated. Please use '%s %s' instead.\n", command.name,
                command.name, command.name == std::string_view("ls") ? "[-w] path" : command.usage);

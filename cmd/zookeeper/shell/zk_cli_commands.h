@@ -11,11 +11,11 @@
 
 namespace kz::cmd {
 
-// What went wrong in a command: its text on stderr, and the exit status.
+// A failed command: the message for stderr, and the exit status.
 struct CliError {
   std::string message;
   int status = 1;
-  bool uncaught = false;  // Java's shell ends with it, and so does one command from the arguments
+  bool uncaught = false;  // Apache's shell exits with an uncaught exception on this error
 };
 using Outcome = std::expected<void, CliError>;
 using Words = std::vector<std::string>;
@@ -23,7 +23,7 @@ using Words = std::vector<std::string>;
 inline std::unexpected<CliError> cli_error(std::string message) {
   return std::unexpected(CliError{std::move(message)});
 }
-// An exception that ends Java's shell: "java.lang.NumberFormatException", its message.
+// Formats an uncaught Java exception, such as "java.lang.NumberFormatException", with its message.
 inline std::unexpected<CliError> uncaught(std::string_view exception, std::string_view message) {
   return std::unexpected(
       CliError{"Exception in thread \"main\" " + std::string(exception) + ": " + std::string(message), 1, true});
@@ -35,29 +35,30 @@ struct ZkCommand {
   Outcome (*run)(CliSession& session, const Words& words);
   std::string usage_line() const { return std::string(name) + " " + usage; }
 };
-// All of them, and the one of a name (null: none).
+// find_zk_command returns null for an unknown name.
 std::span<const ZkCommand> zk_commands();
 const ZkCommand* find_zk_command(std::string_view name);
 
-// ---- what commands share ----
+// ---- Shared helpers ----
 
-// The options and at least `words` words; else the usage.
+// Parses the options. Fails with the usage line if there are fewer than `words_min` words, including the command name.
 std::expected<ZkArgs, CliError> parse_command(const ZkCommand& command, const Words& words,
                                               std::span<const ZkOption> options, size_t words_min,
                                               bool group_required = false);
-// As above, and the word behind the path stands for -w, as old releases had it.
+// Like parse_command, but treats an argument after the path as -w, which is the deprecated `path [watch]` syntax.
 std::expected<ZkArgs, CliError> parse_with_old_watch(const ZkCommand& command, Words words,
                                                      std::span<const ZkOption> options, size_t words_min = 2);
-// kOk, or the error's text.
+// Converts a result code other than kOk into Apache's error message.
 Outcome outcome_of(zk::KeeperCode code, const std::string& path);
 Outcome check_path(const std::string& path);
-// A Java int.
+// Parses like Integer.parseInt.
 std::expected<int32_t, CliError> parse_java_int(const std::string& text);
-// Calls fn(path) for the node and everything below it: all children of a node before any of theirs.
+// Calls fn(path) for the node and all its descendants. All children of a node are visited before any of its
+// grandchildren.
 Outcome visit_tree(CliSession& session, const std::string& path, bool watch,
                    const std::function<Outcome(const std::string&)>& fn);
 
-// ---- the commands, by file ----
+// ---- Command implementations, by file ----
 
 #define KZ_ZK_COMMAND(name) Outcome zk_##name(CliSession& session, const Words& words)
 // zk_cli_nodes.cc

@@ -1,5 +1,5 @@
-// What zk-cli writes: command output, errors in step with it, and events that come while the user types.
-// print() and error() are for the tool's own thread, event() for any.
+// ZkConsole serializes zk-cli's output: command results, errors, and watch events that arrive while the user types.
+// Call print() and error() from the main thread; event() may be called from any thread.
 #pragma once
 #include <cerrno>
 #include <cstdio>
@@ -22,25 +22,26 @@ class ZkConsole {
     std::lock_guard lock(mutex_);
     out_.flush();
   }
-  // A line on standard error, after what was printed before it.
+  // Flushes standard output, then prints a line to standard error.
   void error(const std::string& line) {
     std::lock_guard lock(mutex_);
     out_.flush();
     std::fprintf(stderr, "%s\n", line.c_str());
   }
-  // Text from another thread. While a line is edited it goes to whoever edits.
+  // Prints text from another thread. While a line is being edited, passes the text to the line editor instead.
   void event(const std::string& text) {
     std::lock_guard lock(mutex_);
     if (editor_) return editor_(text);
     out_.put(text);
     out_.flush();
   }
-  // From now on events go to fn (called under the console's lock, on any thread); empty: to standard output again.
+  // Sends events to `fn`, which is called on any thread with the console's lock held. An empty `fn` restores standard
+  // output.
   void set_editor(std::function<void(const std::string&)> fn) {
     std::lock_guard lock(mutex_);
     editor_ = std::move(fn);
   }
-  bool failed() const { return out_.failed() && out_.error() != EPIPE; }  // a reader may have seen enough
+  bool failed() const { return out_.failed() && out_.error() != EPIPE; }  // a closed pipe is not a failure
 
  private:
   std::mutex mutex_;

@@ -4,8 +4,8 @@
 #include <charconv>
 #include <utility>
 
-#include "cmd/zookeeper/shell/zk_cli_commands.h"
 #include "cmd/zookeeper/common/zk_cli_text.h"
+#include "cmd/zookeeper/shell/zk_cli_commands.h"
 
 namespace kz::cmd {
 namespace {
@@ -13,13 +13,13 @@ namespace {
 using zk::KeeperCode;
 using zk::OpCode;
 
-constexpr int64_t kTtlMax = 0xffffffffff;  // EphemeralType.TTL.maxValue()
-constexpr size_t kBatchesAhead = 10;       // ZKUtil.deleteInBatch's rate limit
+constexpr int64_t kTtlMax = 0xffffffffff;   // EphemeralType.TTL.maxValue()
+constexpr size_t kBatchesInFlightMax = 10;  // ZKUtil.deleteInBatch's rate limit
 
 std::vector<zk::Acl> acl_of(CliSession& session, const std::string& text) {
-  std::vector<std::string> complaints;
-  auto acl = parse_acl(text, complaints);
-  for (const auto& c : complaints) session.console().error(c);
+  std::vector<std::string> warnings;
+  auto acl = parse_acl(text, warnings);
+  for (const auto& c : warnings) session.console().error(c);
   return acl;
 }
 
@@ -36,34 +36,34 @@ void print_names(ZkConsole& console, std::vector<std::string> names) {
   console.print("]\n");
 }
 
-// Deletes `paths` from the last to the first, `batch` in a transaction. False: some batch failed; later ones were not
-// begun.
+// Deletes `paths` in reverse order, with `batch` deletes per multi transaction. If a batch fails, starts no further
+// batches and returns false.
 bool delete_in_batches(CliSession& session, const std::vector<std::string>& paths, size_t batch) {
   struct Run {
     size_t next;
-    size_t open = 0;
-    bool good = true;
+    size_t in_flight = 0;
+    bool ok = true;
   };
-  const KeeperCode code = session.code_of([&](client::ZkClient& zk, auto done) {
+  const KeeperCode code = session.await_code([&](client::ZkClient& zk, auto done) {
     auto run = std::make_shared<Run>(Run{.next = paths.size()});
-    auto more = std::make_shared<std::function<void()>>();
-    *more = [&zk, &paths, batch, run, done, weak = std::weak_ptr(more)] {
+    auto send_batches = std::make_shared<std::function<void()>>();
+    *send_batches = [&zk, &paths, batch, run, done, weak = std::weak_ptr(send_batches)] {
       const auto self = weak.lock();
-      while (run->good && run->next > 0 && run->open < kBatchesAhead) {
+      while (run->ok && run->next > 0 && run->in_flight < kBatchesInFlightMax) {
         std::vector<client::ZkClient::Op> ops;
         while (run->next > 0 && (ops.empty() || ops.size() != batch)) {
           ops.push_back(client::ZkClient::Op::remove(paths[--run->next]));
         }
-        ++run->open;
+        ++run->in_flight;
         zk.multi(std::move(ops), [run, self](KeeperCode c, const auto&) {
-          --run->open;
-          run->good = run->good && c == KeeperCode::kOk;
+          --run->in_flight;
+          run->ok = run->ok && c == KeeperCode::kOk;
           (*self)();
         });
       }
-      if (run->open == 0) done(run->good ? KeeperCode::kOk : KeeperCode::kApiError);
+      if (run->in_flight == 0) done(run->ok ? KeeperCode::kOk : KeeperCode::kApiError);
     };
-    (*more)();
+    (*send_batches)();
   });
   return code == KeeperCode::kOk;
 }
@@ -93,27 +93,27 @@ Outcome zk_create(CliSession& session, const Words& words) {
   if (Outcome o = check_path(sequential ? path + "1" : path); !o) return o;
   zk::NullableBytes data;
   if (a->words.size() > 2) data = Slice::copy_of(a->words[2]);
-  KeeperCode code = KeeperCode::kInvalidAcl;  // of an empty list: the client's own answer
-  std::string made;
+  KeeperCode code = KeeperCode::kInvalidAcl;  // an empty ACL list is rejected on the client side
+  std::string created;
   std::string named = "null";
   if (!acl.empty()) {
     named = path;
-    const std::string full = session.full(path);
+    const std::string server_path = session.with_chroot(path);
     if (ttl != nullptr || container) {
       zk::Create2Response r;
-      code = ttl != nullptr
-                 ? session.ask(OpCode::kCreateTtl, zk::CreateTtlRequest{full, data, acl, sequential ? 6 : 5, ttl_ms}, r)
-                 : session.ask(OpCode::kCreateContainer, zk::CreateRequest{full, data, acl, 4}, r);
-      made = r.path;
+      code = ttl != nullptr ? session.call(OpCode::kCreateTtl,
+                                           zk::CreateTtlRequest{server_path, data, acl, sequential ? 6 : 5, ttl_ms}, r)
+                            : session.call(OpCode::kCreateContainer, zk::CreateRequest{server_path, data, acl, 4}, r);
+      created = r.path;
     } else {
       zk::CreateResponse r;
-      code = session.ask(OpCode::kCreate,
-                         zk::CreateRequest{full, data, acl, (ephemeral ? 1 : 0) + (sequential ? 2 : 0)}, r);
-      made = r.path;
+      code = session.call(OpCode::kCreate,
+                          zk::CreateRequest{server_path, data, acl, (ephemeral ? 1 : 0) + (sequential ? 2 : 0)}, r);
+      created = r.path;
     }
   }
   if (code == KeeperCode::kOk) {
-    session.console().error("Created " + session.strip(made));
+    session.console().error("Created " + session.without_chroot(created));
     return {};
   }
   if (code == KeeperCode::kEphemeralOnLocalSession)
@@ -121,7 +121,7 @@ Outcome zk_create(CliSession& session, const Words& words) {
   if (code == KeeperCode::kInvalidAcl) session.console().error(keeper_error_code(code, acl.empty() ? "" : path));
   Outcome failed = outcome_of(code, named);
   if (code == KeeperCode::kUnimplemented && ttl != nullptr)
-    failed.error().message += "\nhint: the server has TTL nodes switched off: zookeeper.extendedTypesEnabled=true";
+    failed.error().message += "\nhint: TTL nodes are disabled on the server; set zookeeper.extendedTypesEnabled=true";
   return failed;
 }
 
@@ -136,7 +136,8 @@ Outcome zk_delete(CliSession& session, const Words& words) {
   const auto version = version_of(*a);
   if (!version) return std::unexpected(version.error());
   if (Outcome o = check_path(path); !o) return o;
-  return outcome_of(session.tell(OpCode::kDelete, zk::DeleteRequest{session.full(path), *version}), path);
+  return outcome_of(
+      session.call_ignoring_response(OpCode::kDelete, zk::DeleteRequest{session.with_chroot(path), *version}), path);
 }
 
 Outcome zk_deleteall(CliSession& session, const Words& words) {
@@ -157,7 +158,7 @@ Outcome zk_deleteall(CliSession& session, const Words& words) {
     const std::string prefix = tree[i] == "/" ? tree[i] : tree[i] + "/";
     for (const auto& name : r.children) tree.push_back(prefix + name);
   }
-  // A batch of none or less is never full: all goes in one transaction.
+  // A batch size of zero or less puts all deletes into one transaction.
   if (!delete_in_batches(session, tree, batch > 0 ? static_cast<size_t>(batch) : 0))
     session.console().error("Failed to delete some node(s) in the subtree!");
   return {};
@@ -184,7 +185,7 @@ Outcome zk_get_acl(CliSession& session, const Words& words) {
   const std::string& path = a->words[1];
   if (Outcome o = check_path(path); !o) return o;
   zk::GetAclResponse r;
-  if (Outcome o = outcome_of(session.ask(OpCode::kGetAcl, zk::GetAclRequest{session.full(path)}, r), path); !o)
+  if (Outcome o = outcome_of(session.call(OpCode::kGetAcl, zk::GetAclRequest{session.with_chroot(path)}, r), path); !o)
     return o;
   for (const auto& acl : r.acl) {
     session.console().print("'" + acl.id.scheme + ",'" + acl.id.id + "\n: " + perm_letters(acl.perms) + "\n");
@@ -225,8 +226,8 @@ Outcome zk_set(CliSession& session, const Words& words) {
   if (!version) return std::unexpected(version.error());
   if (Outcome o = check_path(path); !o) return o;
   zk::StatResponse r;
-  const zk::SetDataRequest request{session.full(path), Slice::copy_of(a->words[2]), *version};
-  if (Outcome o = outcome_of(session.ask(OpCode::kSetData, request, r), path); !o) return o;
+  const zk::SetDataRequest request{session.with_chroot(path), Slice::copy_of(a->words[2]), *version};
+  if (Outcome o = outcome_of(session.call(OpCode::kSetData, request, r), path); !o) return o;
   if (a->has("s")) session.console().print(format_stat(r.stat));
   return {};
 }
@@ -242,7 +243,7 @@ Outcome zk_set_acl(CliSession& session, const Words& words) {
   zk::StatResponse r;
   const auto set = [&](const std::string& p) {
     if (acl.empty()) return KeeperCode::kInvalidAcl;
-    return session.ask(OpCode::kSetAcl, zk::SetAclRequest{session.full(p), acl, *version}, r);
+    return session.call(OpCode::kSetAcl, zk::SetAclRequest{session.with_chroot(p), acl, *version}, r);
   };
   if (a->has("R")) {
     return visit_tree(session, path, false, [&](const std::string& p) {

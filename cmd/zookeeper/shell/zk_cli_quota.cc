@@ -4,8 +4,8 @@
 #include <charconv>
 #include <map>
 
-#include "cmd/zookeeper/shell/zk_cli_commands.h"
 #include "cmd/zookeeper/common/zk_cli_text.h"
+#include "cmd/zookeeper/shell/zk_cli_commands.h"
 #include "core/zk/protocol/path.h"
 
 namespace kz::cmd {
@@ -25,7 +25,7 @@ constexpr ZkOption kDeleteOptions[] = {{"n", false, "num soft quota", true},
 constexpr std::pair<std::string_view, const char*> kKeys[] = {
     {"n", "count"}, {"b", "bytes"}, {"N", "countHardLimit"}, {"B", "byteHardLimit"}};
 
-// The text of a limits or statistics node. Keys that were never set are not printed.
+// The content of a quota's limits or stats node. Keys that were never set are omitted.
 class StatsTrack {
  public:
   StatsTrack() = default;
@@ -71,7 +71,7 @@ std::expected<StatsTrack, CliError> read_track(CliSession& session, const std::s
   return StatsTrack(r.data ? r.data->text() : "");
 }
 
-// The limit that the option gives; nothing when it is none, and then the reason has been printed.
+// Parses the limit option. If it is invalid, prints the reason and returns nullopt.
 std::optional<StatsTrack> limit_of(CliSession& session, const ZkArgs& args) {
   StatsTrack quota;
   for (const auto& [option, key] : kKeys) {
@@ -106,9 +106,9 @@ void warn_if_exceeded(ZkConsole& console, const StatsTrack& limit, const StatsTr
                   "\n");
 }
 
-// A quota may not stand below or above another.
-Outcome check_relatives(CliSession& session, const std::string& path) {
-  // A failed read is an error; so is a quota at the node, with the given message.
+// A quota cannot be set on an ancestor or descendant of a node that has one.
+Outcome check_no_nested_quota(CliSession& session, const std::string& path) {
+  // Fails if the read fails, or with `message` if the node has a quota.
   const auto check_no_limits = [&](const std::string& node, zk::GetChildren2Response& r,
                                    std::string message) -> Outcome {
     const KeeperCode code = session.children(node, false, r);
@@ -139,24 +139,24 @@ Outcome check_relatives(CliSession& session, const std::string& path) {
 Outcome create_quota(CliSession& session, const std::string& path, const StatsTrack& quota) {
   if (Outcome o = check_path(path); !o) return o;
   zk::Stat stat;
-  const KeeperCode there = session.exists(path, false, stat);
-  if (there == KeeperCode::kNoNode) return cli_error(path + " does not exist.");
-  if (there != KeeperCode::kOk) return outcome_of(there, path);
-  // The root's quota node would be "/zookeeper/quota/", which is no path.
+  const KeeperCode exists_code = session.exists(path, false, stat);
+  if (exists_code == KeeperCode::kNoNode) return cli_error(path + " does not exist.");
+  if (exists_code != KeeperCode::kOk) return outcome_of(exists_code, path);
+  // The root's quota node would be "/zookeeper/quota/", which is not a valid path.
   if (Outcome o = check_path(quota_path(path)); !o) return o;
-  if (Outcome o = check_relatives(session, path); !o) return o;
+  if (Outcome o = check_no_nested_quota(session, path); !o) return o;
   if (session.exists(std::string(zk::kQuotaPrefix), false, stat) == KeeperCode::kNoNode) {
     for (const char* node : {"/zookeeper", "/zookeeper/quota"}) {
-      const KeeperCode made = session.create(node, std::nullopt);
-      if (made != KeeperCode::kOk && made != KeeperCode::kNodeExists) return outcome_of(made, node);
+      const KeeperCode created = session.create(node, std::nullopt);
+      if (created != KeeperCode::kOk && created != KeeperCode::kNodeExists) return outcome_of(created, node);
     }
   }
   for (size_t slash = 0; slash != std::string::npos;) {
     slash = path.find('/', slash + 1);
     const std::string node = quota_path(path.substr(0, slash));
     if (session.exists(node, false, stat) == KeeperCode::kOk) continue;
-    const KeeperCode made = session.create(node, std::nullopt);
-    if (made != KeeperCode::kOk && made != KeeperCode::kNodeExists) return outcome_of(made, node);
+    const KeeperCode created = session.create(node, std::nullopt);
+    if (created != KeeperCode::kOk && created != KeeperCode::kNodeExists) return outcome_of(created, node);
   }
   const std::string limits = limits_path(path), stats = stats_path(path);
   const bool fresh = session.exists(limits, false, stat) == KeeperCode::kNoNode;
@@ -180,15 +180,17 @@ Outcome create_quota(CliSession& session, const std::string& path, const StatsTr
   warn_if_exceeded(session.console(), *limit, *now);
   if (fresh) return {};
   return outcome_of(
-      session.tell(OpCode::kSetData, zk::SetDataRequest{session.full(limits), Slice::copy_of(limit->text()), -1}),
+      session.call_ignoring_response(
+          OpCode::kSetData, zk::SetDataRequest{session.with_chroot(limits), Slice::copy_of(limit->text()), -1}),
       limits);
 }
 
 Outcome remove_node(CliSession& session, const std::string& path) {
-  return outcome_of(session.tell(OpCode::kDelete, zk::DeleteRequest{session.full(path), -1}), path);
+  return outcome_of(session.call_ignoring_response(OpCode::kDelete, zk::DeleteRequest{session.with_chroot(path), -1}),
+                    path);
 }
 
-// The whole quota, and what of its path nobody else needs.
+// Deletes the quota, and then its ancestors below /zookeeper/quota that have become empty.
 Outcome delete_quota(CliSession& session, const std::string& path) {
   std::string node = quota_path(path);
   zk::GetChildren2Response r;
@@ -255,9 +257,10 @@ Outcome zk_del_quota(CliSession& session, const Words& words) {
   for (const auto& [option, key] : kKeys) {
     if (a->has(option)) limit->set(key, -1);
   }
-  return outcome_of(session.tell(OpCode::kSetData, zk::SetDataRequest{session.full(limits_path(path)),
-                                                                      Slice::copy_of(limit->text()), -1}),
-                    limits_path(path));
+  return outcome_of(
+      session.call_ignoring_response(OpCode::kSetData, zk::SetDataRequest{session.with_chroot(limits_path(path)),
+                                                                          Slice::copy_of(limit->text()), -1}),
+      limits_path(path));
 }
 
 }  // namespace kz::cmd

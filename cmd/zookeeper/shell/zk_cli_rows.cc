@@ -13,7 +13,7 @@ namespace {
 
 constexpr const char* kRowCommands = "ls, get, stat and getAcl";
 
-// Of ZooKeeper's stat, by its names; the last one for `get` alone.
+// The fields of ZooKeeper's Stat. Only `get` has the last column.
 constexpr Column kNodeColumns[] = {{"path"},        {"num_children"},          {"data_length"},    {"version"},
                                    {"mtime"},       {"ephemeral_owner", true}, {"ctime", true},    {"czxid", true},
                                    {"mzxid", true}, {"pzxid", true},           {"cversion", true}, {"aversion", true},
@@ -28,7 +28,7 @@ void add_node(Rows& rows, const std::string& path, const zk::Stat& s, const Data
            id(s.pzxid), s.cversion, s.aversion, data...);
 }
 
-// What is gone since it was listed is left out.
+// Skips a node that was deleted since it was listed.
 Outcome add_existing(CliSession& session, const std::string& path, Rows& rows) {
   zk::Stat stat;
   const zk::KeeperCode code = session.exists(path, false, stat);
@@ -72,13 +72,13 @@ std::expected<Format, std::string> take_format(Words& words) {
 }
 
 Outcome print_zk_rows(CliSession& session, const Words& words, Format format, Output& out) {
-  static constexpr ZkOption kOptions[] = {{"s"}, {"R"}};  // -s: rows have the stat anyway
+  static constexpr ZkOption kOptions[] = {{"s"}, {"R"}};  // -s has no effect: rows always include the stat
   static constexpr Column kAclColumns[] = {{"path"}, {"scheme"}, {"id"}, {"permissions"}};
   const std::string name = words.empty() ? "" : words[0];
   const ZkCommand* command = find_zk_command(name);
   const bool acl = name == "getAcl", get = name == "get", list = name == "ls";
   if (command == nullptr || (!acl && !get && !list && name != "stat")) {
-    return cli_error(std::string("kz zk-cli: -o is for ") + kRowCommands);
+    return cli_error(std::string("kz zk-cli: -o applies only to ") + kRowCommands);
   }
   const auto args = parse_command(*command, words, std::span(kOptions).first(list ? 2 : 1), 2);
   if (!args) return std::unexpected(args.error());
@@ -97,7 +97,7 @@ Outcome print_zk_rows(CliSession& session, const Words& words, Format format, Ou
       add_node(rows, path, r.stat, r.data ? std::optional(valid_utf8(std::string(r.data->text()))) : std::nullopt);
   } else if (acl) {
     zk::GetAclResponse r;
-    done = outcome_of(session.ask(zk::OpCode::kGetAcl, zk::GetAclRequest{session.full(path)}, r), path);
+    done = outcome_of(session.call(zk::OpCode::kGetAcl, zk::GetAclRequest{session.with_chroot(path)}, r), path);
     for (const auto& entry : r.acl) rows.add(path, entry.id.scheme, entry.id.id, perm_letters(entry.perms));
   } else {
     zk::Stat stat;

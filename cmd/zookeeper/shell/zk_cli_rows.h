@@ -1,4 +1,5 @@
-// `zk-cli -o FORMAT`: what ls, get, stat and getAcl find, as rows whose keys stay, in place of zkCli.sh's text.
+// `zk-cli -o FORMAT` prints the results of ls, get, stat and getAcl as rows with stable keys, instead of zkCli.sh's
+// text.
 #pragma once
 #include <expected>
 #include <string>
@@ -8,10 +9,10 @@
 
 namespace kz::cmd {
 
-// Takes "-o FORMAT" (or --output) out of the words, wherever it stands; kClassic when it is not there. The error is a
-// line for people.
+// Removes "-o FORMAT" or "--output FORMAT" from any position in `words`. Returns kClassic if it is absent. The error is
+// a one-line message for the user.
 std::expected<Format, std::string> take_format(Words& words);
-// One command with its words; others than those above are refused.
+// Runs ls, get, stat or getAcl and prints the rows. Rejects any other command.
 Outcome print_zk_rows(CliSession& session, const Words& words, Format format, Output& out);
 
 }  // namespace kz::cmd

@@ -78,7 +78,7 @@ bool CliSession::wait_for_connection(int32_t timeout_ms) {
   });
 }
 
-void CliSession::close(bool loud) {
+void CliSession::close(bool print_event) {
   if (!zk_) return;
   const bool was_alive = alive();
   runtime_.wait<bool>([&](auto done) {
@@ -86,7 +86,7 @@ void CliSession::close(bool loud) {
     zk_->close(ms(1000));
   });
   runtime_.on_reactor([&] { zk_.reset(); });
-  if (loud && was_alive) event_lines("Closed", "None", "null");
+  if (print_event && was_alive) event_lines("Closed", "None", "null");
 }
 
 std::string CliSession::state() {
@@ -120,35 +120,36 @@ void CliSession::add_auth_later(const std::string& scheme, const std::optional<s
   runtime_.on_reactor([&] { zk_->add_auth(scheme, auth, [](KeeperCode) {}); });
 }
 
-std::string CliSession::full(const std::string& path) {
+std::string CliSession::with_chroot(const std::string& path) {
   if (chroot_.empty()) return path;
   return path == "/" ? chroot_ : chroot_ + path;
 }
 
-std::string CliSession::strip(const std::string& path) const {
+std::string CliSession::without_chroot(const std::string& path) const {
   if (chroot_.empty() || !path.starts_with(chroot_)) return path;
   return path.size() == chroot_.size() ? "/" : path.substr(chroot_.size());
 }
 
 KeeperCode CliSession::children(const std::string& path, bool watch, zk::GetChildren2Response& out) {
-  return ask(OpCode::kGetChildren2, zk::PathRequest{full(path), watch}, out,
-             watch_on(watch, WatchKind::kChild, full(path)));
+  return call(OpCode::kGetChildren2, zk::PathRequest{with_chroot(path), watch}, out,
+              watch_on(watch, WatchKind::kChild, with_chroot(path)));
 }
 
 KeeperCode CliSession::exists(const std::string& path, bool watch, zk::Stat& out) {
   zk::StatResponse response;
-  const KeeperCode code = ask(OpCode::kExists, zk::PathRequest{full(path), watch}, response,
-                              watch_on(watch, WatchKind::kExists, full(path)));
+  const KeeperCode code = call(OpCode::kExists, zk::PathRequest{with_chroot(path), watch}, response,
+                               watch_on(watch, WatchKind::kExists, with_chroot(path)));
   out = response.stat;
   return code;
 }
 
 KeeperCode CliSession::get(const std::string& path, bool watch, zk::GetDataResponse& out) {
-  return ask(OpCode::kGetData, zk::PathRequest{full(path), watch}, out, watch_on(watch, WatchKind::kData, full(path)));
+  return call(OpCode::kGetData, zk::PathRequest{with_chroot(path), watch}, out,
+              watch_on(watch, WatchKind::kData, with_chroot(path)));
 }
 
 KeeperCode CliSession::create(const std::string& path, const zk::NullableBytes& data) {
-  return tell(OpCode::kCreate, zk::CreateRequest{full(path), data, zk::open_acl(), 0});
+  return call_ignoring_response(OpCode::kCreate, zk::CreateRequest{with_chroot(path), data, zk::open_acl(), 0});
 }
 
 void CliSession::on_event(client::ZkEvent e) {

@@ -1,6 +1,6 @@
-// zk-cli's session with ZooKeeper: connected, closed and connected again elsewhere; calls that wait for their answers;
-// session and watch events printed as zkCli.sh prints them. Source: ZooKeeperMain.java @ release-3.8.0.
-// The client lives on the runtime's reactor; everything here is called by the tool's own thread.
+// CliSession is zk-cli's ZooKeeper session. It offers blocking calls, can reconnect to another server, and prints
+// session and watch events like zkCli.sh. Source: ZooKeeperMain.java @ release-3.8.0.
+// The client runs on the runtime's reactor. Call all methods from the tool's main thread.
 #pragma once
 #include <atomic>
 #include <functional>
@@ -20,57 +20,59 @@ namespace kz::cmd {
 
 class CliSession {
  public:
-  // config.connect is the first server; the rest holds for every connect().
+  // Connects to config.connect. The other settings also apply to later connect() calls.
   CliSession(ToolRuntime& runtime, ZkConsole& console, client::ZkClientConfig config);
   ~CliSession();
 
-  // Closes what is open and begins a session there. False: not a connect string; nothing has happened.
+  // Closes the current session and opens a new one. Returns false, and changes nothing, if the connect string is
+  // invalid.
   bool connect(const std::string& where);
   bool wait_for_connection(int32_t timeout_ms);
-  // Ends the session. loud: with the event that Java's close() has.
-  void close(bool loud);
+  // Closes the session. With `print_event`, prints the Closed event that the Java client emits.
+  void close(bool print_event);
 
-  // Of ZooKeeper.States: "CONNECTING", "CONNECTED", "CLOSED"...
+  // The name of the ZooKeeper.States value: "CONNECTING", "CONNECTED", "CLOSED", ...
   std::string state();
-  bool alive();  // not closed, expired or refused
+  bool alive();  // false after close, expiry or an authentication failure
   bool connected();
   const std::string& server() const { return config_.connect; }
   int32_t timeout_ms() const { return config_.session_timeout_ms; }
   std::atomic<bool>& print_watches() { return print_watches_; }
   ZkConsole& console() { return console_; }
 
-  // ---- calls that wait ----
+  // ---- Blocking calls ----
   struct Reply {
     zk::KeeperCode code = zk::KeeperCode::kOk;
     Slice body{};
   };
-  // An operation as it goes to the wire; watch: what it leaves with the session's own watcher.
+  // Sends an already encoded request. `watch` is registered with the session's default watcher.
   Reply raw(zk::OpCode op, Slice body, client::ZkClient::WatchOn watch = {});
-  // With body and answer as records. false flags a code in `code`.
+  // Encodes the request, sends it and decodes the response. Returns kMarshallingError if the response is malformed.
   template <class Response, class Request>
-  zk::KeeperCode ask(zk::OpCode op, const Request& request, Response& response, client::ZkClient::WatchOn watch = {}) {
+  zk::KeeperCode call(zk::OpCode op, const Request& request, Response& response, client::ZkClient::WatchOn watch = {}) {
     Reply r = raw(op, zk::jute::encode(request), std::move(watch));
     if (r.code != zk::KeeperCode::kOk) return r.code;
     Reader in(r.body);
     return zk::jute::read(in, response) ? zk::KeeperCode::kOk : zk::KeeperCode::kMarshallingError;
   }
+  // Sends a request and ignores the response body.
   template <class Request>
-  zk::KeeperCode tell(zk::OpCode op, const Request& request) {
+  zk::KeeperCode call_ignoring_response(zk::OpCode op, const Request& request) {
     return raw(op, zk::jute::encode(request)).code;
   }
   // Runs start(client, done) on the reactor and waits for done(code).
   template <class Start>
-  zk::KeeperCode code_of(Start start) {
+  zk::KeeperCode await_code(Start start) {
     return runtime_.wait<zk::KeeperCode>([&](auto done) { start(*zk_, done); });
   }
   void add_auth_later(const std::string& scheme, const std::optional<std::string>& auth);
-  std::string full(const std::string& path);         // with the chroot in front
-  std::string strip(const std::string& path) const;  // without it
+  std::string with_chroot(const std::string& path);           // prepends the chroot
+  std::string without_chroot(const std::string& path) const;  // removes the chroot
 
   zk::KeeperCode children(const std::string& path, bool watch, zk::GetChildren2Response& out);
   zk::KeeperCode exists(const std::string& path, bool watch, zk::Stat& out);
   zk::KeeperCode get(const std::string& path, bool watch, zk::GetDataResponse& out);
-  zk::KeeperCode create(const std::string& path, const zk::NullableBytes& data);  // persistent, open to all
+  zk::KeeperCode create(const std::string& path, const zk::NullableBytes& data);  // persistent, with the open ACL
 
  private:
   void on_event(client::ZkEvent e);

@@ -6,15 +6,15 @@
 #include <charconv>
 
 #include "cmd/process/release.h"
-#include "cmd/zookeeper/shell/zk_cli_commands.h"
 #include "cmd/zookeeper/common/zk_cli_text.h"
 #include "cmd/zookeeper/common/zk_snapshot_tree.h"
+#include "cmd/zookeeper/shell/zk_cli_commands.h"
 #include "core/text/java_hash_order.h"
 #include "core/text/properties.h"
 #include "core/text/text.h"
 #include "core/text/utf8.h"
-#include "core/zk/protocol/path.h"
 #include "core/zk/config/quorum_config.h"
+#include "core/zk/protocol/path.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
@@ -23,8 +23,8 @@ namespace {
 using zk::KeeperCode;
 using zk::OpCode;
 
-// "2b00000001 host:port,host:port": the configuration's version and where clients may connect, in the order in which
-// java.util.Properties gives its keys.
+// Returns the configuration version and the client addresses, e.g. "2b00000001 host:port,host:port". The servers are in
+// the iteration order of java.util.Properties.
 std::string client_config(std::string_view text) {
   const auto parsed = parse_properties(text);
   if (!parsed) return " ";
@@ -48,14 +48,14 @@ std::string client_config(std::string_view text) {
   return version + " " + out;
 }
 
-// The members that a dynamic configuration file names, one a line.
+// Reads the ensemble members from a dynamic configuration file, one per line.
 std::expected<std::string, CliError> members_of(const std::string& file) {
   const auto wrong = [&](const std::string& why) { return cli_error("Error processing " + file + why); };
   const auto text = storage::posix_fs().read_file(file);
   if (!text) return wrong(file + " (No such file or directory)");
   const auto config = zk::parse_quorum_config(*text);
   if (!config) return wrong(config.error());
-  // QuorumPeerConfig.parseDynamicConfig, with standaloneEnabled as it is by default.
+  // Same checks as QuorumPeerConfig.parseDynamicConfig with the default standaloneEnabled.
   const size_t voters = config->voters().size();
   if (voters < 2 && !config->observers().empty())
     return wrong(voters == 0 ? "Observers w/o participants is an invalid configuration"
@@ -69,13 +69,13 @@ Outcome zk_add_auth(CliSession& session, const Words& words) {
   const auto a = parse_command(*find_zk_command("addauth"), words, {}, 2);
   if (!a) return std::unexpected(a.error());
   const auto auth = a->words.size() > 2 ? std::optional(a->words[2]) : std::nullopt;
-  // A refusal ends the session: its event says so, and the command itself has no more to say. Without a connection the
-  // credentials go out with the next one.
+  // If authentication fails, the session prints an AuthFailed event, so the command reports no error itself. While
+  // disconnected, the credentials are sent on the next connection.
   if (!session.connected()) {
     session.add_auth_later(a->words[1], auth);
     return {};
   }
-  session.code_of([&](client::ZkClient& zk, auto done) { zk.add_auth(a->words[1], auth, done); });
+  session.await_code([&](client::ZkClient& zk, auto done) { zk.add_auth(a->words[1], auth, done); });
   return {};
 }
 
@@ -94,7 +94,7 @@ Outcome zk_add_watch(CliSession& session, const Words& words) {
   const std::string& path = a->words[1];
   if (std::string problem = path_problem(path); !problem.empty())
     return uncaught("java.lang.IllegalArgumentException", problem);
-  return outcome_of(session.code_of([&](client::ZkClient& zk, auto done) { zk.add_watch(path, mode, done); }), path);
+  return outcome_of(session.await_code([&](client::ZkClient& zk, auto done) { zk.add_watch(path, mode, done); }), path);
 }
 
 Outcome zk_all_children(CliSession& session, const Words& words) {
@@ -104,7 +104,7 @@ Outcome zk_all_children(CliSession& session, const Words& words) {
   if (Outcome o = check_path(path); !o) return o;
   zk::GetAllChildrenNumberResponse r;
   const KeeperCode code =
-      session.ask(OpCode::kGetAllChildrenNumber, zk::GetAllChildrenNumberRequest{session.full(path)}, r);
+      session.call(OpCode::kGetAllChildrenNumber, zk::GetAllChildrenNumberRequest{session.with_chroot(path)}, r);
   if (code != KeeperCode::kOk) return outcome_of(code, path);
   session.console().print(std::to_string(r.total) + "\n");
   return {};
@@ -123,8 +123,8 @@ Outcome zk_config(CliSession& session, const Words& words) {
   const std::string path(zk::kConfigNode);
   const bool watch = a->has("w");
   zk::GetDataResponse r;
-  // The node has no chroot in front; a watch on it is told all the same.
-  const KeeperCode code = session.ask(
+  // The chroot does not apply to the config node, but its watch events are still printed.
+  const KeeperCode code = session.call(
       OpCode::kGetData, zk::PathRequest{path, watch}, r,
       watch ? client::ZkClient::WatchOn{client::ZkSession::WatchKind::kData, path} : client::ZkClient::WatchOn{});
   if (code != KeeperCode::kOk) return outcome_of(code, path);
@@ -140,7 +140,7 @@ Outcome zk_ephemerals(CliSession& session, const Words& words) {
   const std::string prefix = a->words.size() > 1 ? a->words[1] : "/";
   if (Outcome o = check_path(prefix); !o) return o;
   zk::GetEphemeralsResponse r;
-  const KeeperCode code = session.ask(OpCode::kGetEphemerals, zk::GetEphemeralsRequest{prefix}, r);
+  const KeeperCode code = session.call(OpCode::kGetEphemerals, zk::GetEphemeralsRequest{prefix}, r);
   if (code != KeeperCode::kOk) return outcome_of(code, "null");
   std::string list;
   for (const auto& path : r.items) list += (list.empty() ? "" : ", ") + path;
@@ -177,7 +177,7 @@ Outcome zk_reconfig(CliSession& session, const Words& words) {
     request.new_members = std::move(*text);
   }
   zk::GetDataResponse r;
-  if (const KeeperCode code = session.ask(OpCode::kReconfig, request, r); code != KeeperCode::kOk)
+  if (const KeeperCode code = session.call(OpCode::kReconfig, request, r); code != KeeperCode::kOk)
     return outcome_of(code, "");
   session.console().print("Committed new configuration:\n" + std::string(r.data ? r.data->text() : "") + "\n");
   if (a->has("s")) session.console().print(format_stat(r.stat));
@@ -194,7 +194,7 @@ Outcome zk_remove_watches(CliSession& session, const Words& words) {
                     : a->has("d") ? zk::WatcherType::kData
                                   : zk::WatcherType::kAny;
   return outcome_of(
-      session.code_of([&](client::ZkClient& zk, auto done) { zk.remove_watches(path, type, a->has("l"), done); }),
+      session.await_code([&](client::ZkClient& zk, auto done) { zk.remove_watches(path, type, a->has("l"), done); }),
       path);
 }
 
@@ -202,7 +202,8 @@ Outcome zk_sync(CliSession& session, const Words& words) {
   const auto a = parse_command(*find_zk_command("sync"), words, {}, 2);
   if (!a) return std::unexpected(a.error());
   if (Outcome o = check_path(a->words[1]); !o) return o;
-  const KeeperCode code = session.tell(OpCode::kSync, zk::SyncRequest{session.full(a->words[1])});
+  const KeeperCode code =
+      session.call_ignoring_response(OpCode::kSync, zk::SyncRequest{session.with_chroot(a->words[1])});
   session.console().print(code == KeeperCode::kOk
                               ? "Sync is OK\n"
                               : "Sync has failed. rc=" + std::to_string(static_cast<int>(code)) + "\n");

@@ -6,7 +6,7 @@ namespace kz::cmd {
 namespace {
 
 constexpr int kNotFoundStatus = 127;
-constexpr int kHistoryShown = 10;  // before the current one
+constexpr int kHistoryShown = 10;  // entries shown before the current one
 
 struct ShellCommand {
   const char* name;
@@ -15,7 +15,7 @@ struct ShellCommand {
 constexpr ShellCommand kShellCommands[] = {
     {"connect", "host:port"}, {"history", ""}, {"printwatches", "on|off"}, {"quit", ""}, {"redo", "cmdno"}};
 
-// Name and usage of every command, by name.
+// Maps each command name to its usage.
 std::map<std::string, std::string> usages() {
   std::map<std::string, std::string> all;
   for (const auto& c : kShellCommands) all[c.name] = c.usage;
@@ -46,7 +46,7 @@ void ZkShell::execute_line(const std::string& line) {
 
 void ZkShell::execute(const Words& words) {
   const Outcome outcome = run(words);
-  if (quit_) return;  // with the status of the command before it
+  if (quit_) return;  // quit keeps the previous command's status
   status_ = outcome ? 0 : outcome.error().status;
   if (!outcome) session_.console().error(outcome.error().message);
   session_.console().flush();
@@ -55,7 +55,7 @@ void ZkShell::execute(const Words& words) {
 Outcome ZkShell::run(const Words& words) {
   ZkConsole& console = session_.console();
   const std::string& name = words[0];
-  // Commands of 3.5.
+  // Deprecated commands from ZooKeeper 3.5.
   if (name == "rmr" || name == "ls2") {
     const bool rmr = name == "rmr";
     console.error(rmr ? "The command 'rmr' has been deprecated. Please use 'deleteall' instead."
@@ -92,7 +92,8 @@ Outcome ZkShell::run(const Words& words) {
   } else if (name == "connect") {
     const std::string where = words.size() > 1 ? words[1] : session_.server();
     console.flush();
-    if (!session_.connect(where)) return cli_error(where + " is no host:port[,host:port...][/chroot]");
+    if (!session_.connect(where))
+      return cli_error(where + " is not a valid connect string; expected host:port[,host:port...][/chroot]");
   }
   if (!session_.alive()) {
     console.print("Not connected\n");
@@ -117,7 +118,7 @@ std::string ZkShell::prompt() {
   return "[zk: " + session_.server() + "(" + session_.state() + ") " + std::to_string(count_) + "] ";
 }
 
-// A word that begins with / is a path, any other a command, wherever it stands; as JLineZNodeCompleter.
+// Like JLineZNodeCompleter, completes a word that starts with / as a path, and any other word as a command.
 LineEditor::Completion ZkShell::complete(const std::string& before_cursor) {
   LineEditor::Completion out;
   const size_t blank = before_cursor.rfind(' ');

@@ -1,5 +1,5 @@
-// zk-cli's shell: finds commands, counts and repeats them, and has those that need no session: connect, history, redo,
-// printwatches, quit. Source: ZooKeeperMain.processZKCmd @ release-3.8.0.
+// ZkShell dispatches zk-cli commands and keeps their history. It implements the commands that need no session: connect,
+// history, redo, printwatches and quit. Source: ZooKeeperMain.processZKCmd @ release-3.8.0.
 #pragma once
 #include <map>
 #include <string>
@@ -14,7 +14,7 @@ class ZkShell {
  public:
   explicit ZkShell(CliSession& session) : session_(session) {}
 
-  // A line of input; an empty one does nothing.
+  // Runs one line of input. Ignores an empty line.
   void execute_line(const std::string& line);
   void execute(const Words& words);
   bool quit() const { return quit_; }
