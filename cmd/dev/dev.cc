@@ -1,54 +1,57 @@
 #include "cmd/dev/dev.h"
 
 #include <errno.h>
+#include <fmt/format.h>
+#include <unistd.h>
 
 #include <climits>
 #include <cstdio>
 
-#include "cmd/process/daemon.h"
 #include "cmd/dev/dev_verbs.h"
 #include "cmd/environment/config_providers.h"
+#include "cmd/process/daemon.h"
 #include "cmd/process/logging.h"
-#include "cmd/terminal/rows.h"
-#include "cmd/server/dev_server.h"
 #include "cmd/process/shutdown_deadline.h"
+#include "cmd/server/dev_server.h"
+#include "cmd/terminal/rows.h"
 #include "core/base/error_text.h"
+#include "net/socket.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
 namespace {
 
-constexpr int64_t kBrokersMax = 32;  // of some 15 threads each
+constexpr int64_t kBrokersMax = 32;  // each has about 15 threads
 
 constexpr Option kOptions[] = {
     {"brokers", ArgKind::kInt, "number",
-     "A cluster of so many brokers, 0, 1 and so on, on --port and those that follow it. Topics have 3 "
-     "replicas then, or as many as there are brokers.",
+     "Number of brokers. They get the ids 0, 1, ... and consecutive ports starting at --port. The default replication "
+     "factor is the number of brokers, up to 3.",
      "1"},
-    {"port", ArgKind::kInt, "port", "The broker's port; 0 takes any free one and prints it.", "9092"},
-    {"zookeeper-port", ArgKind::kInt, "port", "ZooKeeper's port; 0 takes any free one and prints it.", "2181"},
+    {"port", ArgKind::kInt, "port", "Port of the first broker. 0 picks a free port and prints it.", "9092"},
+    {"zookeeper-port", ArgKind::kInt, "port", "ZooKeeper's client port. 0 picks a free port and prints it.", "2181"},
     {"metrics-port", ArgKind::kInt, "port",
-     "Pages for monitors, /metrics (Prometheus), /live and /ready: the broker's on this port, those of further brokers "
-     "and ZooKeeper's /metrics on the ports that follow; 0 takes any free ones and prints them. Default: none."},
+     "Port of the first broker's metrics endpoint (/metrics for Prometheus, /live and /ready). The other brokers and "
+     "then ZooKeeper use the following ports. 0 picks free ports and prints them. Disabled by default."},
     {"data-dir", ArgKind::kString, "directory",
-     "Where the data is kept. Default: $XDG_DATA_HOME/kz/dev, else ~/.local/share/kz/dev; dev-3 for three brokers."},
+     "Data directory. Default: $XDG_DATA_HOME/kz/dev or ~/.local/share/kz/dev, with the suffix -N for N brokers."},
     {"host", ArgKind::kString, "address", "The address that all servers listen on.", "127.0.0.1"},
     {"advertised-host", ArgKind::kString, "name",
-     "The name that clients are told to connect to. Default: the host, or this machine's name when that is 0.0.0.0."},
+     "The host name advertised to clients. Default: --host, or this machine's name if --host is 0.0.0.0."},
     {"config", ArgKind::kString, "file",
-     "A server.properties to start from. Listeners, zookeeper.connect and log.dirs are kz dev's own, and the broker.id "
-     "of several brokers."},
-    {"fresh", ArgKind::kFlag, "", "Begin with no data. Only on a directory that kz dev made."},
+     "A server.properties file for the brokers. kz dev overrides the listeners, zookeeper.connect and log.dirs, and "
+     "also broker.id if there are several brokers."},
+    {"fresh", ArgKind::kFlag, "", "Delete all existing data first. Only allowed on a directory that kz dev created."},
     {"verbose", ArgKind::kFlag, "", "Log to standard output instead of kz-dev.log in the data directory."},
     {.name = "output",
      .kind = ArgKind::kString,
      .metavar = kFormatNames,
-     .help = "With status: print the servers in this form, with keys that stay.",
+     .help = "Output format of `kz dev status`. The field names are stable.",
      .short_name = 'o',
      .choices = kFormatNames},
 };
 
-int complain(const std::string& why) {
+int print_dev_error(const std::string& why) {
   std::fprintf(stderr, "kz dev: %s\n", why.c_str());
   return 1;
 }
@@ -69,20 +72,20 @@ std::expected<broker::ServerProperties, std::string> read_config(const std::stri
 std::expected<uint16_t, std::string> port_of(const Parsed& parsed, const char* name) {
   const int64_t n = parsed.number(name);
   if (n >= 0 && n <= UINT16_MAX) return static_cast<uint16_t>(n);
-  return std::unexpected("--" + std::string(name) + " " + std::to_string(n) + ": a port is 0 to 65535");
+  return std::unexpected("--" + std::string(name) + " " + std::to_string(n) + ": the port must be between 0 and 65535");
 }
 
-// A line that says where the pages for monitors are; empty: there are none.
+// Returns the line that lists the metrics endpoints, or "" if they are disabled.
 std::string metrics_of(const server::DevServer& dev, const std::string& host) {
   if (dev.zookeeper_metrics_port() == 0) return "";
   std::string out = "metrics on ";
   for (const auto& b : dev.brokers()) out += "http://" + host + ":" + std::to_string(b.metrics_port) + "/metrics, ";
-  return out + "ZooKeeper's on http://" + host + ":" + std::to_string(dev.zookeeper_metrics_port()) + "/metrics\n";
+  return out + "ZooKeeper on http://" + host + ":" + std::to_string(dev.zookeeper_metrics_port()) + "/metrics\n";
 }
 
-// kz: how the user calls this program.
-void greet(const std::string& kz, const server::DevServer& dev, const server::DevOptions& options,
-           const std::string& log) {
+// `kz` is the command by which the user started this program.
+void print_banner(const std::string& kz, const server::DevServer& dev, const server::DevOptions& options,
+                  const std::string& log) {
   const std::string here = options.listens_everywhere() ? "localhost" : options.host;
   const std::string name = options.advertised_host.empty() ? here : options.advertised_host;
   std::string addresses;
@@ -104,11 +107,11 @@ void greet(const std::string& kz, const server::DevServer& dev, const server::De
     const std::string where =
         options.data_dir == default_dev_directory(options.brokers) ? "" : " --data-dir " + options.data_dir;
     std::printf(
-        "  %s dev stop 1%s        (start, kill and status as well)\n"
+        "  %s dev stop 1%s        (also: start, kill, status)\n"
         "  %s topics --bootstrap-server %s --describe --topic hello\n",
         kz.c_str(), where.c_str(), kz.c_str(), addresses.c_str());
   }
-  std::printf("\nCtrl-C stops it; the data stays.\n");
+  std::printf("\nPress Ctrl-C to stop. The data is kept.\n");
   std::fflush(stdout);
 }
 
@@ -120,15 +123,14 @@ std::expected<server::DevOptions, std::string> dev_options(const Parsed& parsed,
   const auto zookeeper_port = port_of(parsed, "zookeeper-port");
   if (!zookeeper_port) return std::unexpected(zookeeper_port.error());
   if (*port != 0 && *port + brokers - 1 > UINT16_MAX) {
-    return std::unexpected("--port " + std::to_string(*port) + ": there are no " + std::to_string(brokers) +
-                           " ports from there on");
+    return std::unexpected(fmt::format("--port {}: {} consecutive ports would exceed 65535", *port, brokers));
   }
   if (parsed.has("metrics-port")) {
     const auto metrics = port_of(parsed, "metrics-port");
     if (!metrics) return std::unexpected(metrics.error());
     if (*metrics + brokers > UINT16_MAX) {
-      return std::unexpected("--metrics-port " + std::to_string(*metrics) + ": there are no " +
-                             std::to_string(brokers + 1) + " ports from there on");
+      return std::unexpected(
+          fmt::format("--metrics-port {}: {} consecutive ports would exceed 65535", *metrics, brokers + 1));
     }
     options.metrics_port = *metrics;
   }
@@ -138,14 +140,14 @@ std::expected<server::DevOptions, std::string> dev_options(const Parsed& parsed,
   options.advertised_host = parsed.get("advertised-host");
   for (const char* name : {"host", "advertised-host"}) {
     if (const std::string host = parsed.get(name); host.find_first_of(" \t/,@") != std::string::npos) {
-      return std::unexpected("--" + std::string(name) + " '" + host + "': a host name or an address is needed");
+      return std::unexpected("--" + std::string(name) + " '" + host + "': expected a host name or an IP address");
     }
   }
   options.data_dir = parsed.has("data-dir") || !parsed.get("data-dir").empty() ? parsed.get("data-dir")
                                                                                : default_dev_directory(options.brokers);
   if (options.data_dir.empty() || options.data_dir.contains(',')) {
     return std::unexpected("--data-dir '" + options.data_dir +
-                           "': a directory is needed, with no comma (log.dirs is a list)");
+                           "': expected a directory name with no comma (log.dirs is a list)");
   }
   options.fresh = parsed.has("fresh");
   auto config = read_config(parsed.get("config"));
@@ -154,17 +156,31 @@ std::expected<server::DevOptions, std::string> dev_options(const Parsed& parsed,
   return options;
 }
 
+// Whether another process is listening on one of the requested ports.
+bool has_port_conflict(const server::DevOptions& options) {
+  const auto in_use = [&](uint16_t first, int count) {
+    for (int i = 0; first != 0 && i < count; ++i) {
+      const auto fd = net::listen_socket(options.host, static_cast<uint16_t>(first + i), 1, -1);
+      if (fd) ::close(*fd);
+      if (!fd && fd.error().code == Errc::kAddressInUse) return true;
+    }
+    return false;
+  };
+  return in_use(options.zookeeper_port, 1) || in_use(options.port, options.brokers) ||
+         in_use(options.metrics_port.value_or(0), options.brokers + 1);
+}
+
 int run_dev(const Invocation& invocation, const Parsed& parsed) {
   const int64_t brokers = parsed.number("brokers");
   if (brokers < 1 || brokers > kBrokersMax) {
-    return complain("--brokers " + std::to_string(brokers) + ": 1 to " + std::to_string(kBrokersMax) + " are possible");
+    return print_dev_error(fmt::format("--brokers {}: must be from 1 to {}", brokers, kBrokersMax));
   }
   if (parsed.has("output") && (parsed.words().empty() || parsed.words()[0] != "status")) {
-    return complain("--output goes with status: `kz dev status -o " + parsed.get("output") + "`");
+    return print_dev_error("--output applies only to status: `kz dev status -o " + parsed.get("output") + "`");
   }
   if (!parsed.words().empty()) return run_dev_verb(kDevCommand, parsed);
   auto read = dev_options(parsed, brokers);
-  if (!read) return complain(read.error());
+  if (!read) return print_dev_error(read.error());
   server::DevOptions& options = *read;
   bool failed = false;
   options.on_fatal = [&failed](const std::string& why) {
@@ -176,11 +192,11 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   hold_stop_signals();
   std::string log;
   if (!parsed.has("verbose")) {
-    // The log file lives in the directory, which must be ours before anything is written to it; --fresh keeps the lock
-    // between the two steps by emptying in the first.
+    // The log file is in the data directory, so verify and mark the directory before logging starts. --fresh is applied
+    // here, because applying it later would delete the log file.
     auto lock =
         server::DevServer::prepare_directory(storage::posix_fs(), options.data_dir, options.fresh, options.brokers);
-    if (!lock) return complain(lock.error());
+    if (!lock) return print_dev_error(lock.error());
     options.fresh = false;
     log = options.data_dir + "/kz-dev.log";
   }
@@ -190,20 +206,20 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
     stop_logging();
     if (stop_requested()) return failed ? 1 : 128 + wait_for_stop_signal();
     std::string why = dev.error();
-    if (const size_t taken = why.find("ddress already in use"); taken != std::string::npos) {
+    if (has_port_conflict(options)) {
       why = why.substr(0, why.find_last_not_of('.') + 1) +
-            " (--port 0, --zookeeper-port 0 and --metrics-port 0 take any free one)";
+            " (--port 0, --zookeeper-port 0 and --metrics-port 0 pick free ports)";
     }
-    return complain(why);
+    return print_dev_error(why);
   }
-  const auto control = DevControl::listen(options.data_dir,
-                                          [&](const auto& words) { return obey_dev_verb(**dev, options.host, words); });
+  const auto control = DevControl::listen(
+      options.data_dir, [&](const auto& words) { return handle_dev_verb(**dev, options.host, words); });
   if (!control) {
-    std::fprintf(stderr, "kz dev: %s/control: %s; `kz dev stop` and its like will not find this one\n",
+    std::fprintf(stderr, "kz dev: %s/control: %s; `kz dev status`, start, stop and kill will not reach this instance\n",
                  options.data_dir.c_str(), error_text(control.error()).c_str());
   }
   const bool in_path = std::string_view(program_invocation_name).find('/') == std::string_view::npos;
-  greet(in_path ? "kz" : invocation.called_path, **dev, options, log.empty() ? "" : " (log: kz-dev.log in it)");
+  print_banner(in_path ? "kz" : invocation.called_path, **dev, options, log.empty() ? "" : " (log file: kz-dev.log)");
   wait_for_stop_signal();
   const ShutdownDeadline deadline(kShutdownTimeout, "The next start recovers the logs");
   if (control) (*control)->close();
@@ -215,23 +231,27 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
 }  // namespace
 
 const Command kDevCommand{
-    "dev",
-    {},
-    "run ZooKeeper and a broker, or several, in one process, for development",
-    "[options] [{status|start|stop|kill} [BROKER]]",
-    "Starts a ZooKeeper server and a Kafka broker that talk over loopback, prints where they listen, where the data is "
-    "and what to try, and runs until Ctrl-C. Defaults suit one machine: the internal topics have one replica, and "
-    "groups do not wait for more members before their first rebalance.\n\n"
-    "With --brokers 3 it is a whole cluster, in which each broker can be stopped and started while the "
-    "others run. From another terminal, `kz dev stop 2` stops broker 2 as a server is stopped that hands over its "
-    "partitions first, `kz dev kill 2` ends it without a farewell, as kill -9 does, and `kz dev start 2` brings it "
-    "back with its data. "
-    "`kz dev status` shows all of them, and `kz dev stop` ends the whole. They find the kz dev that runs on a default "
-    "directory; --data-dir names another, as at its start.\n\n"
-    "A port that is taken, a directory in use, without permission or of another number of brokers are told in "
-    "one line, exit status 1.",
-    kOptions,
-    Grammar::kPlain,
-    run_dev};
+    .name = "dev",
+    .aliases = {},
+    .summary = "Run a local ZooKeeper and Kafka cluster",
+    .synopsis = "[OPTION]... [{status|start|stop|kill} [BROKER]]",
+    .description =
+        "Starts a ZooKeeper server and a Kafka broker in one process, prints their addresses and the data directory, "
+        "and runs until Ctrl-C. The defaults suit local development: the internal topics have one replica, and "
+        "consumer groups have no initial rebalance delay.\n\n"
+        "With --brokers 3, it runs a cluster whose brokers you can stop and start individually from another terminal. "
+        "`kz dev stop 2` performs a controlled shutdown of broker 2, and `kz dev kill 2` simulates a crash. `kz dev "
+        "start 2` restarts the broker with its data. `kz dev status` lists the servers, and `kz dev stop` stops the "
+        "whole cluster. If you started the cluster with --data-dir, pass the same option to these commands.\n\n"
+        "The exit status is 1 if a port is in use, or if the data directory is in use, is not writable or was created "
+        "for a different number of brokers.",
+    .options = kOptions,
+    .grammar = Grammar::kPlain,
+    .run = run_dev,
+    .examples =
+        "kz dev\n"
+        "kz dev --brokers 3 --fresh\n"
+        "kz dev kill 2\n"
+        "kz dev status -o json\n"};
 
 }  // namespace kz::cmd

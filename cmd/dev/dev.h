@@ -1,4 +1,4 @@
-// kz dev: a ZooKeeper server and a broker in one process, for a machine of one's own.
+// kz dev runs a ZooKeeper server and one or more brokers in a single process, for local development.
 #pragma once
 #include "cmd/cli/command.h"
 

@@ -18,8 +18,9 @@ namespace {
 constexpr const char* kSocketName = "control";
 constexpr size_t kRequestMax = 1024;
 
-// bind or connect, to a path of any length: sun_path holds 107 bytes, the rest goes through /proc.
-int at_socket(int (*call)(int, const sockaddr*, socklen_t), int socket, const std::string& directory) {
+// Calls bind or connect on the control socket. sun_path holds only 107 bytes, so a longer path is resolved through
+// /proc.
+int call_with_socket_address(int (*call)(int, const sockaddr*, socklen_t), int socket, const std::string& directory) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   std::string path = directory + "/" + kSocketName;
@@ -40,16 +41,17 @@ int at_socket(int (*call)(int, const sockaddr*, socklen_t), int socket, const st
 void send_all(int socket, std::string_view text) {
   while (!text.empty()) {
     const ssize_t sent = ::send(socket, text.data(), text.size(), MSG_NOSIGNAL);
-    if (sent <= 0) return;  // whoever asked has gone
+    if (sent <= 0) return;  // the peer has disconnected
     text.remove_prefix(static_cast<size_t>(sent));
   }
 }
 
-void send_answer(int socket, const DevAnswer& answer) {
+void send_response(int socket, const DevResponse& answer) {
   send_all(socket, answer ? "+" + *answer : "-" + answer.error());
 }
 
-// Up to `end` (left out) or the end of the stream; nothing when the stream fails, falls silent or ends before.
+// Reads up to, but not including, the delimiter `end`; without a delimiter, reads until the peer closes. Returns
+// nullopt on an error, a timeout, a premature close or too much data.
 std::optional<std::string> read_until(int socket, std::optional<char> end, size_t max) {
   std::string text;
   char byte = 0;
@@ -79,8 +81,8 @@ Result<std::unique_ptr<DevControl>> DevControl::listen(const std::string& direct
   const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (socket < 0) return fail(Errc::kIo, "socket", errno);
   ::unlink((directory + "/" + kSocketName).c_str());
-  // The mode that bind gives to the file, so that it is nobody else's at any time.
-  if (::fchmod(socket, S_IRUSR | S_IWUSR) != 0 || at_socket(::bind, socket, directory) != 0 ||
+  // bind creates the file with the socket's mode, so other users never have access.
+  if (::fchmod(socket, S_IRUSR | S_IWUSR) != 0 || call_with_socket_address(::bind, socket, directory) != 0 ||
       ::listen(socket, SOMAXCONN) != 0) {
     const int error = errno;
     ::close(socket);
@@ -95,7 +97,7 @@ DevControl::DevControl(std::string directory, int socket, Handler handler)
     : directory_(std::move(directory)), socket_(socket), handler_(std::move(handler)) {}
 
 void DevControl::close() {
-  ::shutdown(socket_, SHUT_RDWR);  // accept returns
+  ::shutdown(socket_, SHUT_RDWR);  // makes accept() return
   if (thread_.joinable()) thread_.join();
 }
 
@@ -104,7 +106,7 @@ DevControl::~DevControl() {
   ::unlink((directory_ + "/" + kSocketName).c_str());
   ::close(socket_);
   for (const int client : waiting_) {
-    send_answer(client, "kz dev has stopped\n");
+    send_response(client, "kz dev has stopped\n");
     ::close(client);
   }
 }
@@ -114,34 +116,34 @@ void DevControl::serve() {
   while (true) {
     const int client = ::accept4(socket_, nullptr, nullptr, SOCK_CLOEXEC);
     if (client >= 0) {
-      answer(client);
+      handle_client(client);
       continue;
     }
     if (errno == EINVAL) return;
-    // Out of descriptors: until some are free.
+    // Out of file descriptors: back off and retry.
     if (errno == EMFILE || errno == ENFILE) ::poll(nullptr, 0, 100);
   }
 }
 
-void DevControl::answer(int client) {
-  constexpr timeval kPatience{.tv_sec = 1, .tv_usec = 0};  // with somebody who connects and says nothing
-  ::setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &kPatience, sizeof kPatience);
-  ::setsockopt(client, SOL_SOCKET, SO_SNDTIMEO, &kPatience, sizeof kPatience);
+void DevControl::handle_client(int client) {
+  constexpr timeval kClientTimeout{.tv_sec = 1, .tv_usec = 0};  // for clients that connect but send nothing
+  ::setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &kClientTimeout, sizeof kClientTimeout);
+  ::setsockopt(client, SOL_SOCKET, SO_SNDTIMEO, &kClientTimeout, sizeof kClientTimeout);
   if (const auto line = read_until(client, '\n', kRequestMax)) {
-    const std::optional<DevAnswer> answer = handler_(split_words(*line));
+    const std::optional<DevResponse> answer = handler_(split_words(*line));
     if (!answer) {
       waiting_.push_back(client);
       return;
     }
-    send_answer(client, *answer);
+    send_response(client, *answer);
   }
   ::close(client);
 }
 
-std::optional<DevAnswer> ask_dev(const std::string& directory, const std::vector<std::string>& words) {
+std::optional<DevResponse> send_dev_request(const std::string& directory, const std::vector<std::string>& words) {
   const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (socket < 0) return std::unexpected(std::string("no socket: ") + std::strerror(errno));
-  if (at_socket(::connect, socket, directory) != 0) {
+  if (socket < 0) return std::unexpected(std::string("cannot create a socket: ") + std::strerror(errno));
+  if (call_with_socket_address(::connect, socket, directory) != 0) {
     const int error = errno;
     ::close(socket);
     if (error == ENOENT || error == ECONNREFUSED || error == ENOTDIR) return std::nullopt;
@@ -152,7 +154,7 @@ std::optional<DevAnswer> ask_dev(const std::string& directory, const std::vector
   send_all(socket, line + "\n");
   const auto answer = read_until(socket, std::nullopt, size_t{1} << 20);
   ::close(socket);
-  if (!answer || answer->empty()) return std::unexpected("the kz dev on " + directory + " ended before it answered");
+  if (!answer || answer->empty()) return std::unexpected("the kz dev on " + directory + " exited before it responded");
   if (answer->front() == '+') return answer->substr(1);
   return std::unexpected(answer->substr(1));
 }

@@ -1,5 +1,7 @@
-// How `kz dev stop 2` reaches the `kz dev` that runs: a Unix socket in its data directory, for the directory's owner
-// alone. One request a connection: a line of words; the answer is '+' or '-' (refused) and text, up to the end.
+// The control channel through which commands such as `kz dev stop 2` reach a running `kz dev`. It is a Unix socket in
+// the data directory, accessible only to the owner.
+// Each connection carries one request: a line of space-separated words. The response is '+' (success) or '-' (error),
+// followed by text until the connection closes.
 #pragma once
 #include <expected>
 #include <functional>
@@ -13,19 +15,19 @@
 
 namespace kz::cmd {
 
-// An error is one line for the user.
-using DevAnswer = std::expected<std::string, std::string>;
+// The response text, or a one-line error message for the user.
+using DevResponse = std::expected<std::string, std::string>;
 
 class DevControl {
  public:
-  // Nothing: the answer is that all has ended, and comes when this goes.
-  using Handler = std::function<std::optional<DevAnswer>(const std::vector<std::string>& words)>;
+  // Returning nullopt defers the response until the DevControl is destroyed, which signals that shutdown is complete.
+  using Handler = std::function<std::optional<DevResponse>(const std::vector<std::string>& words)>;
 
-  // The directory is locked by the caller: a socket that lies there already is a dead one's. The handler runs on a
-  // thread of this, one request at a time, and may block. Errors: detail is the errno.
+  // The caller must hold the directory lock, so an existing socket file is stale and is replaced. The handler runs on a
+  // dedicated thread, one request at a time, and may block. On failure, Error::detail is the errno.
   static Result<std::unique_ptr<DevControl>> listen(const std::string& directory, Handler handler);
   ~DevControl();
-  // The last request has been handled when this returns; later ones are not heard.
+  // Stops accepting requests and waits for the current one to finish.
   void close();
   DevControl(const DevControl&) = delete;
   DevControl& operator=(const DevControl&) = delete;
@@ -33,16 +35,16 @@ class DevControl {
  private:
   DevControl(std::string directory, int socket, Handler handler);
   void serve();
-  void answer(int client);
+  void handle_client(int client);
 
   const std::string directory_;
   const int socket_;
   const Handler handler_;
-  std::vector<int> waiting_;  // those who asked for the end
+  std::vector<int> waiting_;  // clients waiting for shutdown to complete
   std::thread thread_;
 };
 
-// Nothing: no kz dev runs on this directory.
-std::optional<DevAnswer> ask_dev(const std::string& directory, const std::vector<std::string>& words);
+// Sends a request and waits for the response. Returns nullopt if no kz dev is running in this directory.
+std::optional<DevResponse> send_dev_request(const std::string& directory, const std::vector<std::string>& words);
 
 }  // namespace kz::cmd

@@ -19,7 +19,7 @@ namespace {
 using server::BrokerServer;
 using server::DevServer;
 
-int refuse_verb(const std::string& why) {
+int print_verb_error(const std::string& why) {
   std::fprintf(stderr, "kz dev: %s\n", why.c_str());
   return 1;
 }
@@ -41,7 +41,7 @@ std::string status_of(const DevServer& dev, const std::string& host) {
   return out;
 }
 
-// The same as a list of rows in JSON, for print_servers().
+// The same information as status_of(), as a JSON array of rows for print_servers().
 std::string servers_of(const DevServer& dev, const std::string& host) {
   using boost::json::array;
   array rows;
@@ -52,17 +52,17 @@ std::string servers_of(const DevServer& dev, const std::string& host) {
   return boost::json::serialize(rows);
 }
 
-int print_servers(const std::string& answer, Format format) {
+int print_servers(const std::string& response, Format format) {
   static constexpr Column kColumns[] = {{"server"}, {"id"}, {"host"}, {"port"}, {"state"}};
   Rows rows(format, kColumns);
-  const boost::json::value servers = boost::json::parse(answer);
+  const boost::json::value servers = boost::json::parse(response);
   for (const boost::json::value& row : servers.as_array()) rows.add_values(row.as_array());
   Output out;
   rows.print(out);
   return finish_output(out, 0);
 }
 
-// Where a kz dev runs now, of the directories that it takes by itself.
+// Returns the default data directories in which a kz dev is currently running.
 std::vector<std::string> running_by_default() {
   const std::string base = default_dev_directory(1);
   const size_t slash = base.rfind('/');
@@ -72,7 +72,7 @@ std::vector<std::string> running_by_default() {
     const std::string path = folder + "/" + name;
     const bool ours = path == base || (path.starts_with(base + "-") &&
                                        path.find_first_not_of("0123456789", base.size() + 1) == std::string::npos);
-    if (ours && ask_dev(path, {"status"})) out.push_back(path);
+    if (ours && send_dev_request(path, {"status"})) out.push_back(path);
   }
   std::ranges::sort(out);
   return out;
@@ -84,12 +84,12 @@ std::expected<std::string, std::string> find_running(const Parsed& parsed) {
   const std::vector<std::string> running = running_by_default();
   if (running.size() == 1) return running.front();
   if (running.empty()) {
-    return std::unexpected("none runs on " + default_dev_directory(1) +
-                           " or its like for several brokers (dev-3); --data-dir names another directory");
+    return std::unexpected("not running in " + default_dev_directory(1) +
+                           " or any other default directory (dev-N); specify the directory with --data-dir");
   }
   std::string all;
   for (const std::string& path : running) all += (all.empty() ? "" : ", ") + path;
-  return std::unexpected("several run; --data-dir says which is meant: " + all);
+  return std::unexpected("several instances are running; choose one with --data-dir: " + all);
 }
 
 }  // namespace
@@ -109,26 +109,28 @@ int run_dev_verb(const Command& command, const Parsed& parsed) {
   const std::vector<std::string>& words = parsed.words();
   const std::string& verb = words[0];
   if (verb != "status" && verb != "start" && verb != "stop" && verb != "kill") {
-    return refuse_verb("what is '" + verb + "'? It takes options, or start, stop, kill or status");
+    return print_verb_error("unknown subcommand '" + verb + "'; expected start, stop, kill or status");
   }
-  if (words.size() > (verb == "status" ? 1 : 2)) return refuse_verb("'" + words.back() + "' is one word too many");
+  if (words.size() > (verb == "status" ? 1 : 2)) return print_verb_error("unexpected argument '" + words.back() + "'");
   for (const Option& o : command.options) {
     const std::string_view name = o.name;
     if (name != "data-dir" && name != "brokers" && name != "output" && parsed.has(name)) {
-      return refuse_verb(o.spelled() + " is for the start of a kz dev, not for " + verb);
+      return print_verb_error(o.spelled() + " applies only when launching kz dev, not to " + verb);
     }
   }
   const auto directory = find_running(parsed);
-  if (!directory) return refuse_verb(directory.error());
-  const auto answer = ask_dev(*directory, parsed.has("output") ? std::vector<std::string>{"servers"} : words);
-  if (!answer) return refuse_verb("none runs on " + *directory);
-  if (!*answer) return refuse_verb(answer->error());
-  if (parsed.has("output")) return print_servers(**answer, format_of(parsed.get("output")));
-  std::fputs((*answer)->c_str(), stdout);
+  if (!directory) return print_verb_error(directory.error());
+  const auto response =
+      send_dev_request(*directory, parsed.has("output") ? std::vector<std::string>{"servers"} : words);
+  if (!response) return print_verb_error("not running in " + *directory);
+  if (!*response) return print_verb_error(response->error());
+  if (parsed.has("output")) return print_servers(**response, format_of(parsed.get("output")));
+  std::fputs((*response)->c_str(), stdout);
   return 0;
 }
 
-std::optional<DevAnswer> obey_dev_verb(DevServer& dev, const std::string& host, const std::vector<std::string>& words) {
+std::optional<DevResponse> handle_dev_verb(DevServer& dev, const std::string& host,
+                                           const std::vector<std::string>& words) {
   const std::string verb = words.empty() ? "" : words[0];
   if (verb == "status") return status_of(dev, host);
   if (verb == "servers") return servers_of(dev, host);
@@ -137,21 +139,19 @@ std::optional<DevAnswer> obey_dev_verb(DevServer& dev, const std::string& host, 
     return std::nullopt;
   }
   const std::vector<DevServer::Broker> brokers = dev.brokers();
-  if (words.size() < 2) return std::unexpected(verb + " which broker? There are " + names_of(brokers));
+  if (words.size() < 2) return std::unexpected(verb + " requires a broker id; available: " + names_of(brokers));
   const auto found = std::ranges::find(brokers, words[1], [](const auto& b) { return std::to_string(b.id); });
   if (found == brokers.end()) {
-    return std::unexpected(
-        fmt::format("there is no broker {}: {}", words[1],
-                    brokers.size() == 1 ? "the only one is " + names_of(brokers) : "there are " + names_of(brokers)));
+    return std::unexpected(fmt::format("there is no broker {}; available: {}", words[1], names_of(brokers)));
   }
   const BrokerId id = found->id;
   if (verb == "start") {
-    if (found->running) return fmt::format("broker {} runs already\n", id);
+    if (found->running) return fmt::format("broker {} is already running\n", id);
     if (auto started = dev.start_broker(id); !started) return std::unexpected(started.error());
     return fmt::format("broker {} started on {}:{}\n", id, host, found->port);
   }
-  if (!found->running) return fmt::format("broker {} has stopped already\n", id);
-  if (verb != "stop" && verb != "kill") return std::unexpected("it knows no " + verb);
+  if (!found->running) return fmt::format("broker {} is already stopped\n", id);
+  if (verb != "stop" && verb != "kill") return std::unexpected("unknown subcommand '" + verb + "'");
   dev.stop_broker(id, verb == "stop" ? BrokerServer::End::kClean : BrokerServer::End::kKilled);
   return fmt::format("broker {} {}\n", id, verb == "stop" ? "stopped" : "killed");
 }

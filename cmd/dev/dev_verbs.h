@@ -1,4 +1,4 @@
-// `kz dev status`, `start N`, `stop N`, `kill N` and `stop`: what is said to a `kz dev` that runs, and what that does.
+// The client and server sides of `kz dev status`, `start N`, `stop N`, `kill N` and `stop`.
 #pragma once
 #include <optional>
 #include <string>
@@ -9,14 +9,14 @@
 
 namespace kz::cmd {
 
-// Where `kz dev --brokers N` keeps its data unless told otherwise.
+// The default data directory of `kz dev --brokers N`.
 std::string default_dev_directory(int brokers);
 
-// Runs the verb in parsed.words(); the exit status.
+// Client side: sends the subcommand in parsed.words() to the running instance. Returns the exit status.
 int run_dev_verb(const Command& command, const Parsed& parsed);
 
-// The answer of the running server; nothing after `stop` alone, which ends all.
-std::optional<DevAnswer> obey_dev_verb(server::DevServer& dev, const std::string& host,
-                                       const std::vector<std::string>& words);
+// Server side: executes a subcommand. Returns nullopt for `stop` without a broker id, which starts a full shutdown.
+std::optional<DevResponse> handle_dev_verb(server::DevServer& dev, const std::string& host,
+                                           const std::vector<std::string>& words);
 
 }  // namespace kz::cmd
