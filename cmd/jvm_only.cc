@@ -1,35 +1,36 @@
-// Programs of Apache's that kz has no counterpart of, because they run Java classes or belong to KRaft.
-#include "cmd/cli/run_command.h"
+// Apache programs that kz does not implement, because they run Java classes or require KRaft.
+#include "cmd/run_command.h"
 
 namespace kz::cmd {
 namespace {
 
-// Scripts without "kafka-" and ".sh", and the classes that they start.
+// `name` is the script name without "kafka-" and ".sh"; `class_name` is the main class that it starts.
 struct JvmOnly {
   const char* name;
   const char* class_name;
   const char* why;
 };
 constexpr const char* kConnect =
-    "connectors are Java programs: run them with Apache's connect scripts, which work with kz's brokers";
+    "Kafka Connect runs connectors, which are Java programs; use Apache's connect scripts, which work with kz brokers";
 constexpr const char* kKraft =
-    "this is for clusters without ZooKeeper (KRaft), whose brokers kz does not have: use Apache's script of their "
-    "release";
+    "this tool is for KRaft clusters, and kz brokers run only in ZooKeeper mode; use the script from the cluster's "
+    "Apache Kafka release";
 constexpr const char* kTrogdor =
-    "Trogdor runs its workloads as Java classes: use Apache's, or `kz producer-perf-test` and `kz consumer-perf-test`";
+    "Trogdor runs its workloads as Java classes; use Apache's script, `kz producer-perf-test` or `kz "
+    "consumer-perf-test`";
 constexpr const char* kShare =
-    "share groups and those of Kafka Streams' own protocol exist on Kafka 4 alone: `kz groups --list` shows them, and "
-    "Apache's script of their release does the rest";
+    "share groups and streams groups exist only in Kafka 4; list them with `kz groups --list`, and use the script from "
+    "the cluster's Apache Kafka release for anything else";
 constexpr const char* kEndToEnd =
-    "kz has no such tool: `kz producer-perf-test -o json` prints the latencies of sent records";
-constexpr const char* kJmx = "JMX is a service of Java's: kz's servers answer `mntr` and HTTP instead";
+    "kz has no end-to-end latency tool; `kz producer-perf-test -o json` reports produce latencies";
+constexpr const char* kJmx = "JMX requires a JVM; kz servers expose metrics through `mntr` and HTTP instead";
 constexpr JvmOnly kJvmOnly[] = {
     {"connect-distributed", "org.apache.kafka.connect.cli.ConnectDistributed", kConnect},
     {"connect-standalone", "org.apache.kafka.connect.cli.ConnectStandalone", kConnect},
     {"connect-plugin-path", "org.apache.kafka.tools.ConnectPluginPath", kConnect},
     {"connect-mirror-maker", "org.apache.kafka.connect.mirror.MirrorMaker",
-     "MirrorMaker 2 is made of connectors, which are Java programs: use Apache's, or `kz mirror-maker`, the classic "
-     "one"},
+     "MirrorMaker 2 consists of connectors, which are Java programs; use Apache's script, or `kz mirror-maker` for the "
+     "legacy MirrorMaker"},
     {"trogdor", "org.apache.kafka.trogdor.coordinator.CoordinatorClient", kTrogdor},
     {"trogdor", "org.apache.kafka.trogdor.agent.Agent", kTrogdor},
     {"storage", "kafka.tools.StorageTool", kKraft},
@@ -47,7 +48,7 @@ constexpr JvmOnly kJvmOnly[] = {
 
 }  // namespace
 
-std::string_view jvm_only(std::string_view name) {
+std::string_view unsupported_program_reason(std::string_view name) {
   for (const JvmOnly& known : kJvmOnly) {
     if (name == known.class_name) return known.why;
   }

@@ -1,5 +1,4 @@
-// kz: one executable for every command. The command is chosen by argv[0] (kafka-topics.sh), else by argv[1] (kz
-// topics).
+// The entry point of kz. The command is selected by argv[0] (kafka-topics.sh) or, failing that, by argv[1] (kz topics).
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -13,10 +12,11 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/help.h"
-#include "cmd/kafka/complete.h"
-#include "cmd/terminal/output.h"
+#include "cmd/complete.h"
+#include "cmd/config_reference.h"
 #include "cmd/process/process_title.h"
-#include "cmd/cli/run_command.h"
+#include "cmd/run_command.h"
+#include "cmd/terminal/output.h"
 #include "core/base/file_descriptors.h"
 #include "core/text/escape.h"
 
@@ -29,7 +29,8 @@ std::string base_name(const std::string& path) {
   return slash == std::string::npos ? path : path.substr(slash + 1);
 }
 
-// The path by which the program was called, without following links: a home directory is found through it.
+// Returns the path by which the program was invoked, without resolving symbolic links. Commands locate their
+// installation directory relative to it.
 std::string called_path(const std::string& argv0) {
   if (argv0.find('/') != std::string::npos) return argv0;
   const char* path = std::getenv("PATH");
@@ -43,15 +44,16 @@ std::string called_path(const std::string& argv0) {
   return argv0;
 }
 
-// Where a standard stream was closed by the caller, the next file or socket would get its number, and be read as input
-// or printed into. Reading what stands there instead finds the end, and writing fails as on a closed stream.
+// If the caller closed a standard stream, the next file or socket would reuse its descriptor and receive stray I/O.
+// Opens /dev/null read-only in its place: reads return EOF, and writes fail as they would on a closed stream.
 void occupy_standard_streams() {
   for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd) {
     if (fcntl(fd, F_GETFD) < 0) (void)open("/dev/null", O_RDONLY);
   }
 }
 
-// As many files as the machine allows, as a JVM takes them: shells give 1,024, and a partition needs three.
+// Raises the open file limit to the hard limit, as the JVM does. The usual soft limit is 1,024, and each partition
+// needs three files.
 void raise_file_limit() {
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0) return;
@@ -61,7 +63,7 @@ void raise_file_limit() {
 }
 
 int unknown_command(const std::string& name) {
-  if (const std::string_view why = jvm_only(name); !why.empty()) {
+  if (const std::string_view why = unsupported_program_reason(name); !why.empty()) {
     std::fprintf(stderr, "kz: %.*s\n", static_cast<int>(why.size()), why.data());
     return 1;
   }
@@ -73,19 +75,19 @@ int unknown_command(const std::string& name) {
   return 1;
 }
 
-// A shell waits for it: a cluster that does not answer at once has nothing to offer. Status 3: a file may stand there,
-// and no option.
+// Prints the completion candidates. Gives up after a second, because the user's shell is blocked. Exit status 3 tells
+// the shell that the word is an option's value, so it should offer file names only.
 int complete(std::vector<std::string> words) {
   std::signal(SIGALRM, [](int) { _exit(0); });
   alarm(1);
   if (std::freopen("/dev/null", "w", stderr) == nullptr) return 1;
   std::string text;
   for (const std::string& word : complete_word(words)) {
-    // The shell shows the candidates on the terminal, and clients choose the names of groups.
+    // Skip names that are unsafe to print: clients choose group ids, and the shell shows them on the terminal.
     if (kz::printable_prefix(word) == word.size() && word.find_first_of("\t\n") == std::string::npos)
       text += word + "\n";
   }
-  if (text.empty() && takes_word(std::move(words))) return 3;
+  if (text.empty() && is_option_value(std::move(words))) return 3;
   return print_text(text);
 }
 
@@ -93,8 +95,9 @@ int help(const std::vector<std::string>& args) {
   if (args.empty()) return print_text(overview());
   if (args[0] == "--bash") return print_text(bash_completion());
   if (args[0] == "--zsh") return print_text(zsh_completion());
-  if (args[0] == "--fish") return print_text(fish_completion());
+  if (args[0] == "--fish") return print_text(fish_completion(takes_no_file));
   if (args[0] == "--markdown") return print_text(markdown_commands());
+  if (args[0] == "--config-keys") return print_text(markdown_config_keys());
   if (args[0] == "--complete") return complete({args.begin() + 1, args.end()});
   if (args[0] == "--names") {
     std::string names;
@@ -119,7 +122,7 @@ int dispatch(int argc, char** argv) {
   std::vector<std::string> args(argv + 1, argv + argc);
   invocation.command = find_command(invocation.called_as);
   if (invocation.command == nullptr) {
-    if (!jvm_only(invocation.called_as).empty()) return unknown_command(invocation.called_as);
+    if (!unsupported_program_reason(invocation.called_as).empty()) return unknown_command(invocation.called_as);
     if (args.empty()) {
       std::fputs(overview().c_str(), stderr);
       return 1;
@@ -140,7 +143,7 @@ int dispatch(int argc, char** argv) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  keep_arguments(argc, argv);
+  save_argv_location(argc, argv);
   occupy_standard_streams();
   raise_file_limit();
   try {

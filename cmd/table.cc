@@ -1,4 +1,4 @@
-// The list of commands. A new command: declare it in its header, add one line here, then `make docs`.
+// The command table. To add a command, declare it in its header, add it to a group here, and run `make docs`.
 #include <string>
 
 #include "cmd/cli/command.h"
@@ -9,16 +9,16 @@
 #include "cmd/kafka/access/zk_security_migration.h"
 #include "cmd/kafka/cluster/broker_api_versions.h"
 #include "cmd/kafka/cluster/cluster_tools.h"
-#include "cmd/kafka/configs/client_metrics.h"
-#include "cmd/kafka/configs/configs.h"
 #include "cmd/kafka/cluster/daily.h"
 #include "cmd/kafka/cluster/features.h"
-#include "cmd/kafka/topics/get_offsets.h"
+#include "cmd/kafka/cluster/log_dirs.h"
+#include "cmd/kafka/configs/client_metrics.h"
+#include "cmd/kafka/configs/configs.h"
+#include "cmd/kafka/dump/dump_log.h"
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/groups/groups.h"
 #include "cmd/kafka/groups/streams_reset.h"
 #include "cmd/kafka/kafka_server.h"
-#include "cmd/kafka/cluster/log_dirs.h"
 #include "cmd/kafka/partitions/delete_records.h"
 #include "cmd/kafka/partitions/leader_election.h"
 #include "cmd/kafka/partitions/reassign_partitions.h"
@@ -26,72 +26,55 @@
 #include "cmd/kafka/records/console_consumer.h"
 #include "cmd/kafka/records/console_producer.h"
 #include "cmd/kafka/records/consumer_perf.h"
-#include "cmd/kafka/dump/dump_log.h"
 #include "cmd/kafka/records/mirror_maker.h"
 #include "cmd/kafka/records/producer_perf.h"
 #include "cmd/kafka/records/verifiable.h"
-#include "cmd/kafka/run_class.h"
+#include "cmd/kafka/topics/get_offsets.h"
 #include "cmd/kafka/topics/topics.h"
 #include "cmd/kafka/transactions/transactions.h"
+#include "cmd/run_class.h"
+#include "cmd/zookeeper/offline/zk_tools.h"
 #include "cmd/zookeeper/shell/zk_cli.h"
 #include "cmd/zookeeper/zk_server.h"
-#include "cmd/zookeeper/offline/zk_tools.h"
 
 namespace kz::cmd {
-namespace {
 
-// In the order of `kz help`.
-constexpr const Command* kCommands[] = {&kStatusCommand,
-                                        &kLagCommand,
-                                        &kDoctorCommand,
-                                        &kConfigCommand,
-                                        &kTopicsCommand,
-                                        &kConsoleProducerCommand,
-                                        &kConsoleConsumerCommand,
-                                        &kConsumerGroupsCommand,
-                                        &kGroupsCommand,
-                                        &kConfigsCommand,
-                                        &kGetOffsetsCommand,
-                                        &kDeleteRecordsCommand,
-                                        &kLogDirsCommand,
-                                        &kReassignPartitionsCommand,
-                                        &kLeaderElectionCommand,
-                                        &kPreferredReplicaElectionCommand,
-                                        &kAclsCommand,
-                                        &kDelegationTokensCommand,
-                                        &kTransactionsCommand,
-                                        &kReplicaVerificationCommand,
-                                        &kClusterCommand,
-                                        &kFeaturesCommand,
-                                        &kMetadataQuorumCommand,
-                                        &kClientMetricsCommand,
-                                        &kBrokerApiVersionsCommand,
-                                        &kDumpLogCommand,
-                                        &kProducerPerfTestCommand,
-                                        &kConsumerPerfTestCommand,
-                                        &kVerifiableProducerCommand,
-                                        &kVerifiableConsumerCommand,
-                                        &kMirrorMakerCommand,
-                                        &kStreamsApplicationResetCommand,
-                                        &kDevCommand,
-                                        &kRunClassCommand,
-                                        &kKafkaServerStartCommand,
-                                        &kKafkaServerStopCommand,
-                                        &kZkServerCommand,
-                                        &kZkCliCommand,
-                                        &kZkCleanupCommand,
-                                        &kZkServerInitializeCommand,
-                                        &kZkSnapshotComparerCommand,
-                                        &kZkSnapshotToolkitCommand,
-                                        &kZkTxnLogToolkitCommand,
-                                        &kZooKeeperServerStartCommand,
-                                        &kZooKeeperServerStopCommand,
-                                        &kZooKeeperShellCommand,
-                                        &kZkSecurityMigrationCommand};
+std::span<const CommandGroup> command_groups() {
+  static const CommandGroup kGroups[] = {
+      {"Getting started",
+       {&kDevCommand, &kTopicsCommand, &kConsoleProducerCommand, &kConsoleConsumerCommand, &kStatusCommand}},
+      {"Consumer groups", {&kLagCommand, &kConsumerGroupsCommand, &kGroupsCommand, &kStreamsApplicationResetCommand}},
+      {"Records and partitions",
+       {&kGetOffsetsCommand, &kDeleteRecordsCommand, &kReassignPartitionsCommand, &kLeaderElectionCommand,
+        &kPreferredReplicaElectionCommand, &kTransactionsCommand, &kMirrorMakerCommand}},
+      {"Configuration and cluster",
+       {&kConfigsCommand, &kConfigCommand, &kClusterCommand, &kFeaturesCommand, &kMetadataQuorumCommand,
+        &kClientMetricsCommand}},
+      {"Security", {&kAclsCommand, &kDelegationTokensCommand, &kZkSecurityMigrationCommand}},
+      {"Troubleshooting",
+       {&kDoctorCommand, &kLogDirsCommand, &kDumpLogCommand, &kReplicaVerificationCommand, &kBrokerApiVersionsCommand}},
+      {"Testing and benchmarks",
+       {&kProducerPerfTestCommand, &kConsumerPerfTestCommand, &kVerifiableProducerCommand,
+        &kVerifiableConsumerCommand}},
+      {"Running servers",
+       {&kKafkaServerStartCommand, &kKafkaServerStopCommand, &kZkServerCommand, &kZkServerInitializeCommand,
+        &kZooKeeperServerStartCommand, &kZooKeeperServerStopCommand, &kRunClassCommand}},
+      {"ZooKeeper tools",
+       {&kZkCliCommand, &kZooKeeperShellCommand, &kZkCleanupCommand, &kZkSnapshotToolkitCommand,
+        &kZkSnapshotComparerCommand, &kZkTxnLogToolkitCommand}},
+  };
+  return kGroups;
+}
 
-}  // namespace
-
-std::span<const Command* const> commands() { return kCommands; }
+std::span<const Command* const> commands() {
+  static const std::vector<const Command*> kAll = [] {
+    std::vector<const Command*> all;
+    for (const CommandGroup& group : command_groups())
+      all.insert(all.end(), group.commands.begin(), group.commands.end());
+    return all;
+  }();
+  return kAll;
+}
 
 const Command* find_command(std::string_view name) {
   if (name.ends_with(".sh")) name.remove_suffix(3);

@@ -7,17 +7,15 @@ namespace kz::cmd {
 namespace {
 
 constexpr size_t kFormatWidth = 75;
-constexpr std::string_view kUnrecognised = "unrecognized arguments: '";
-constexpr std::string_view kNoSuchCommand = "invalid choice: '";
 
-// -1 is a value.
+// Negative numbers are values, not options.
 bool is_flag(std::string_view word) {
   if (word.size() < 2 || word[0] != '-') return false;
   return !std::ranges::all_of(word.substr(1), [](char c) { return (c >= '0' && c <= '9') || c == '.'; });
 }
 
 std::string syntax(const Option& o) {
-  // The originals name -v first, and other short names behind the long ones.
+  // In Apache's tools, a flag's short name (-v) comes first. For other options the long name comes first.
   if (o.kind == ArgKind::kFlag) return o.short_name == 0 ? o.spelled() : std::string("-") + o.short_name;
   std::string out = o.spelled();
   out += " " + std::string(o.metavar);
@@ -29,7 +27,7 @@ bool among(std::string_view word, std::string_view all) {
   return !word.empty() && ("|" + std::string(all) + "|").find("|" + std::string(word) + "|") != std::string::npos;
 }
 
-// The options of a sub command, or those in front of it.
+// Returns the options of a subcommand, or the top-level options if `sub_command` is empty.
 std::vector<const Option*> options_of(const Command& command, std::string_view sub_command) {
   std::vector<const Option*> out;
   for (const Option& o : command.options) {
@@ -43,7 +41,8 @@ std::string textual_name(const Option& o) {
   return o.short_name == 0 ? o.spelled() : o.spelled() + "/-" + o.short_name;
 }
 
-// The only one of `all` that is this word or begins so; "" = none. problem: there are several.
+// Resolves a full name or a unique prefix. Returns "" if nothing matches, and also sets `problem` if the prefix is
+// ambiguous.
 std::string resolve(const std::string& word, const std::vector<std::string>& all, const char* what,
                     std::string& problem) {
   std::vector<std::string> begin;
@@ -75,7 +74,7 @@ Flag find_flag(const std::vector<const Option*>& options, const std::string& nam
   return out;
 }
 
-std::string wrong_value(const Option& o, const std::string& value) {
+std::string check_value(const Option& o, const std::string& value) {
   if (const std::string all = "|" + std::string(o.choices) + "|";
       all != "||" && all.find("|" + value + "|") == std::string::npos) {
     std::string names = o.choices;
@@ -93,7 +92,7 @@ std::string wrong_value(const Option& o, const std::string& value) {
          (o.kind == ArgKind::kLong ? "Long" : "Integer") + " (For input string: \"" + value + "\")";
 }
 
-// The last argument that is needed and absent is the one that is named, as in the original.
+// Like argparse4j, reports the last of the missing required arguments.
 std::string missing(const std::vector<const Option*>& options, const Parsed& parsed, std::string_view sub_command) {
   std::string problem;
   for (const Option* o : options) {
@@ -115,7 +114,7 @@ std::string missing(const std::vector<const Option*>& options, const Parsed& par
   return {};
 }
 
-// TextHelper.wrap: lines end behind blanks and hyphens, and blanks are put in until a line is full.
+// argparse4j's TextHelper.wrap breaks lines after spaces and hyphens, then pads the spaces to justify each line.
 std::string justify(std::string line, size_t width) {
   const size_t from = line.find_first_not_of(' ');
   if (from == std::string::npos) return {};
@@ -148,8 +147,8 @@ std::string wrap_message(std::string_view text) {
   return out + line;
 }
 
-// The distance that git and argparse4j use: swapping two letters is free, a letter too much costs most.
-int alike(std::string_view a, std::string_view b) {
+// The edit distance that git and argparse4j use. A transposition is free, and an extra letter costs the most.
+int edit_distance(std::string_view a, std::string_view b) {
   std::vector<std::vector<int>> d(a.size() + 1, std::vector<int>(b.size() + 1));
   for (size_t i = 0; i <= a.size(); ++i) {
     for (size_t j = 0; j <= b.size(); ++j) {
@@ -173,7 +172,7 @@ std::string alternatives(std::string_view word, const std::vector<std::string>& 
   };
   std::vector<std::pair<int, std::string>> all;
   for (const std::string& name : names) {
-    all.emplace_back(plain(name).starts_with(plain(word)) ? 0 : alike(plain(word), plain(name)), name);
+    all.emplace_back(plain(name).starts_with(plain(word)) ? 0 : edit_distance(plain(word), plain(name)), name);
   }
   std::ranges::sort(all);
   if (all.empty() || plain(word).size() < 2 || all[0].first >= kTooFar) return {};
@@ -194,34 +193,37 @@ std::vector<std::string> words_of(std::string_view rest) {
   return out;
 }
 
-// One command line while it is read.
-class ArgparseLine {
+// The state of parsing one command line.
+class ArgparseParser {
  public:
-  ArgparseLine(const Command& command, const std::vector<std::string>& args)
+  ArgparseParser(const Command& command, const std::vector<std::string>& args)
       : command_(command), args_(args), options_(options_of(command, "")) {}
 
   ParseOutcome parse(const std::map<std::string, std::string>& configured) {
-    // Without a word the original's tools print their help, unless they have sub commands.
+    // Without arguments, Apache's tools print their help, unless they have subcommands.
     out_.help = args_.empty() && command_.sub_commands[0] == '\0';
     while (at_ < args_.size() && !out_.help && !out_.version && out_.errors.empty()) {
       is_flag(args_[at_]) ? flag() : word();
     }
     if (out_.help || out_.version || !out_.errors.empty()) return std::move(out_);
-    fill_in(command_, configured, out_);
+    apply_configured_defaults(command_, configured, out_);
     if (!out_.errors.empty()) return std::move(out_);
     if (command_.sub_commands[0] != '\0' && sub_.empty()) {
-      refuse("too few arguments");
+      reject("too few arguments");
     } else if (std::string problem = missing(options_of(command_, ""), out_.parsed, sub_); !problem.empty()) {
       sub_.clear();
-      refuse(std::move(problem));
+      reject(std::move(problem));
     } else if (problem = missing(options_, out_.parsed, sub_); !problem.empty()) {
-      refuse(std::move(problem));
+      reject(std::move(problem));
     }
     return std::move(out_);
   }
 
  private:
-  void refuse(std::string message) { out_.errors.push_back({std::move(message), {}, {}, false, sub_}); }
+  void reject(std::string message, UsageError::Kind kind = UsageError::Kind::kOther, std::string option = {}) {
+    out_.errors.push_back(
+        {.message = std::move(message), .kind = kind, .option = std::move(option), .sub_command = sub_});
+  }
 
   void word() {
     const std::string& given = args_[at_];
@@ -229,18 +231,18 @@ class ArgparseLine {
     if (known.empty() || !sub_.empty()) {
       std::string rest;
       for (; at_ < args_.size(); ++at_) rest += (rest.empty() ? "" : " ") + args_[at_];
-      return refuse(std::string(kUnrecognised) + rest + "'");
+      return reject("unrecognized arguments: '" + rest + "'", UsageError::Kind::kUnexpectedArgument, given);
     }
     std::string problem;
     std::string name = resolve(given, known, "command", problem);
     if (name.empty() && problem.empty()) {
       name = resolve(given, words_of(command_.newer_sub_commands), "command", problem);
     }
-    if (!problem.empty()) return refuse(std::move(problem));
+    if (!problem.empty()) return reject(std::move(problem));
     if (name.empty()) {
-      problem = std::string(kNoSuchCommand) + given + "' (choose from ";
+      problem = "invalid choice: '" + given + "' (choose from ";
       for (const std::string& k : known) problem += (k == known[0] ? "'" : ", '") + k + "'";
-      return refuse(problem + ")");
+      return reject(problem + ")", UsageError::Kind::kUnknownSubCommand, given);
     }
     enter(name);
     ++at_;
@@ -259,49 +261,50 @@ class ArgparseLine {
     out_.help = name == "--help" || name == "-h";
     if (out_.help) return;
     Flag found = find_flag(options_, name);
-    // The original has the program's own options before the sub command alone.
+    // Unlike argparse4j, also accept top-level options after the subcommand.
     if (found.option == nullptr && found.problem.empty() && !sub_.empty())
       found = find_flag(options_of(command_, ""), name);
-    if (!found.problem.empty()) return refuse(found.problem);
-    if (found.option == nullptr) return refuse(std::string(kUnrecognised) + given + "'");
+    if (!found.problem.empty()) return reject(found.problem);
+    if (found.option == nullptr)
+      return reject("unrecognized arguments: '" + given + "'", UsageError::Kind::kUnknownOption, name);
     const Option& o = *found.option;
     out_.version = std::string_view(o.name) == "version";
     if (out_.version) return;
     auto& values = out_.parsed.values_;
-    // How older releases spelled a sub command.
+    // Older releases spelled this subcommand as a flag.
     if (o.own && sub_.empty() && o.of_sub[0] != '\0') enter(o.of_sub);
     for (const Option* other : options_) {
       if (other != &o && o.one_of[0] != '\0' && std::string_view(other->one_of) == o.one_of &&
           values.contains(other->name)) {
-        return refuse("argument " + textual_name(o) + ": not allowed with argument " + textual_name(*other));
+        return reject("argument " + textual_name(o) + ": not allowed with argument " + textual_name(*other));
       }
     }
     std::vector<std::string> words;
     if (eq < given.size()) {
       words.push_back(given.substr(eq + 1));
       if (o.kind == ArgKind::kFlag) {
-        return refuse("argument " + textual_name(o) + ": ignore implicit argument '" + words[0] + "'");
+        return reject("argument " + textual_name(o) + ": ignore implicit argument '" + words[0] + "'");
       }
     } else if (o.kind != ArgKind::kFlag) {
       while (at_ < args_.size() && !is_flag(args_[at_]) && (words.empty() || o.kind == ArgKind::kWords)) {
         words.push_back(args_[at_++]);
       }
       if (words.empty()) {
-        return refuse("argument " + textual_name(o) +
+        return reject("argument " + textual_name(o) +
                       (o.kind == ArgKind::kWords ? ": expected 1 argument(s)" : ": expected one argument"));
       }
     }
     for (const std::string& w : words) {
-      if (std::string problem = wrong_value(o, w); !problem.empty()) return refuse(std::move(problem));
+      if (std::string problem = check_value(o, w); !problem.empty()) return reject(std::move(problem));
     }
-    auto& kept = values[o.name];
-    if (!o.repeatable) kept.clear();
-    kept.insert(kept.end(), words.begin(), words.end());
+    auto& stored = values[o.name];
+    if (!o.repeatable) stored.clear();
+    stored.insert(stored.end(), words.begin(), words.end());
   }
 
   const Command& command_;
   const std::vector<std::string>& args_;
-  std::vector<const Option*> options_;  // those that may come next
+  std::vector<const Option*> options_;  // the options that are valid at this point
   std::string sub_;
   size_t at_ = 0;
   ParseOutcome out_;
@@ -311,7 +314,7 @@ class ArgparseLine {
 
 ParseOutcome parse_argparse(const Command& command, const std::vector<std::string>& args,
                             const std::map<std::string, std::string>& configured) {
-  ParseOutcome out = ArgparseLine(command, args).parse(configured);
+  ParseOutcome out = ArgparseParser(command, args).parse(configured);
   for (const Option& o : command.options) {
     if (o.default_value[0] != '\0') out.parsed.defaults_[o.name] = o.default_value;
   }
@@ -353,7 +356,7 @@ std::string argparse_usage(const Command& command, std::string_view sub_command)
   const bool own_line = title.size() > 30;
   const std::string indent(own_line ? 6 : title.size(), ' ');
   std::string out = own_line ? title + "\n" + indent : title;
-  // The original counts the indent twice where the title has a line of its own.
+  // argparse4j counts the indent twice when the title is on its own line.
   size_t width = own_line ? 2 * indent.size() : title.size();
   for (size_t i = 0; i < parts.size(); ++i) {
     if (i > 0 && width + parts[i].size() + 1 > kFormatWidth) {
@@ -366,20 +369,17 @@ std::string argparse_usage(const Command& command, std::string_view sub_command)
   return out + "\n";
 }
 
-std::string argparse_error(const Command& command, std::string_view message, std::string_view sub_command) {
-  std::string out = argparse_usage(command, sub_command) +
-                    wrap_message(std::string(command.program) + ": error: " + std::string(message)) + "\n";
-  if (message.starts_with(kUnrecognised)) {
-    std::string_view word = message.substr(kUnrecognised.size());
-    word = word.substr(0, word.find_first_of("='"));
+std::string argparse_error(const Command& command, const UsageError& error) {
+  std::string out = argparse_usage(command, error.sub_command) +
+                    wrap_message(std::string(command.program) + ": error: " + error.message) + "\n";
+  if (error.kind == UsageError::Kind::kUnknownOption) {
     std::vector<std::string> names{"--help"};
-    for (const Option* o : options_of(command, sub_command)) {
+    for (const Option* o : options_of(command, error.sub_command)) {
       if (!o->own) names.push_back(o->spelled());
     }
-    if (word.starts_with("-")) out += alternatives(word, names);
-  } else if (message.starts_with(kNoSuchCommand)) {
-    std::string_view word = message.substr(kNoSuchCommand.size());
-    out += alternatives(word.substr(0, word.find('\'')), words_of(command.sub_commands));
+    out += alternatives(error.option, names);
+  } else if (error.kind == UsageError::Kind::kUnknownSubCommand) {
+    out += alternatives(error.option, words_of(command.sub_commands));
   }
   return out;
 }

@@ -1,5 +1,5 @@
-// The command lines of Kafka's tools that are written in Java: argparse4j 0.7.0's rules, usage text and errors. Part of
-// command_line.h.
+// The parser for Kafka tools that use argparse4j 0.7.0. It reproduces that library's rules, usage text and errors.
+// Called by parse_command_line().
 #pragma once
 #include <map>
 #include <string>
@@ -13,10 +13,10 @@ namespace kz::cmd {
 ParseOutcome parse_argparse(const Command& command, const std::vector<std::string>& args,
                             const std::map<std::string, std::string>& configured);
 
-// "usage: PROGRAM [-h] --topic TOPIC ...", in lines of at most 75 characters, options in the table's order.
-// sub_command: "" = the program's own.
+// Returns "usage: PROGRAM [-h] --topic TOPIC ...", wrapped at 75 columns, with the options in table order. An empty
+// `sub_command` selects the top-level usage.
 std::string argparse_usage(const Command& command, std::string_view sub_command = {});
-// The usage, then "PROGRAM: error: MESSAGE" and options that are spelled alike.
-std::string argparse_error(const Command& command, std::string_view message, std::string_view sub_command = {});
+// Returns the usage, "PROGRAM: error: MESSAGE", and suggestions for a misspelled option or subcommand.
+std::string argparse_error(const Command& command, const UsageError& error);
 
 }  // namespace kz::cmd

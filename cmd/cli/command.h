@@ -1,4 +1,4 @@
-// The command table and the option tables: parsing, --help, man pages and completions all follow from these structs.
+// Describes commands and their options. Parsing, --help, man pages and completions are all derived from these structs.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -12,44 +12,46 @@
 namespace kz::cmd {
 
 enum class ArgKind : uint8_t {
-  kFlag,      // takes nothing
-  kString,    // takes a word
+  kFlag,      // no value
+  kString,    // one value
   kInt,       // a Java int
   kLong,      // a Java long
-  kOptional,  // may be given without a value: "--compression-codec" or "--compression-codec=gzip"
-  kWords,     // all words up to the next option; Grammar::kArgparse alone
+  kOptional,  // an optional value: "--compression-codec" or "--compression-codec=gzip"
+  kWords,     // all arguments up to the next option; Grammar::kArgparse only
 };
 
-// One option of one command. Declared once, in the command's own file.
+// One option of one command, declared in the command's source file.
 struct Option {
   const char* name;  // long name without dashes
   ArgKind kind = ArgKind::kFlag;
-  const char* metavar = "";  // shown in help: "hosts", "Integer: # of partitions"
+  const char* metavar = "";  // placeholder for the value in help: "HOSTS", "Integer: # of partitions"
   const char* help = "";
   const char* default_value = "";    // shown in help and used when the option is absent; "" = none
-  bool required = false;             // "Missing required option(s) [name]"
-  bool repeatable = false;           // values are collected; else a second one is an error
-  const char* deprecated = nullptr;  // not null: still accepted; the text says what to use
-  char short_name = 0;               // -x, where the original has one
-  bool one_dash = false;             // -server: commands that parse their own arguments
-  const char* also = "";             // another name, of newer releases: "command-config"
-  const char* choices = "";          // "table|json": other values are refused; "" = any
-  const char* of_sub = "";           // Grammar::kArgparse: the sub commands that take it, "a|b"; "" = comes before them
-  bool own = false;  // kz's and not the original's: taken anywhere, left out of its usage; a flag with of_sub stands
-                     // for that sub command
-  const char* not_for = "";  // Grammar::kArgparse: the sub commands that need no `required` option, "a|b"
-  const char* one_of = "";   // Grammar::kArgparse: exactly one of the options with this word is to be given
+  bool required = false;             // must be on the command line or in kz.toml
+  bool repeatable = false;           // collects all values; otherwise a second value is an error
+  const char* deprecated = nullptr;  // if not null, the replacement to recommend; the option still works
+  char short_name = 0;               // 'x' for -x
+  bool one_dash = false;             // spelled like -server; Grammar::kRaw only
+  const char* also = "";             // an alias used by newer releases: "command-config"
+  const char* choices = "";          // the allowed values, "table|json"; "" = any
+  // Grammar::kArgparse: the subcommands that accept this option, "a|b". "" = a top-level option.
+  const char* of_sub = "";
+  // A kz extension. It is accepted in any position and omitted from Apache's usage text. If it is a flag and has
+  // `of_sub`, it selects that subcommand.
+  bool own = false;
+  const char* not_for = "";  // Grammar::kArgparse: the subcommands for which `required` does not apply, "a|b"
+  const char* one_of = "";   // Grammar::kArgparse: names a group of options of which exactly one is required
 
   std::string spelled() const { return (one_dash ? "-" : "--") + std::string(name); }
 };
 
-// What was given on the command line.
+// A parsed command line. Values from kz.toml count as given; Option::default_value does not.
 class Parsed {
  public:
-  bool has(std::string_view name) const { return values_.find(name) != values_.end(); }  // given explicitly
-  // The last value given, or the option's default; empty string when neither.
+  bool has(std::string_view name) const { return values_.find(name) != values_.end(); }
+  // Returns the last value given, or the option's default, or "".
   std::string get(std::string_view name) const;
-  std::optional<std::string> maybe(std::string_view name) const;  // given explicitly
+  std::optional<std::string> maybe(std::string_view name) const;  // ignores the default
   std::vector<std::string> all(std::string_view name) const;
   int64_t number(std::string_view name) const;                      // already validated by the parser
   const std::vector<std::string>& words() const { return words_; }  // non-option arguments in order
@@ -61,64 +63,89 @@ class Parsed {
 
 struct Command;
 
-// A refused command line. exception: the Java class whose name the original prints.
+// Why a command line was rejected. Branch on `kind` and `option`, never on the message.
 struct UsageError {
-  std::string message;           // "zookeeper is not a recognized option"
-  std::string exception;         // "joptsimple.UnrecognizedOptionException"
-  std::string hint;              // nearest option, or empty
-  bool of_value = false;         // the option is known, what it was given is wrong
-  std::string sub_command = {};  // where it was found
-  std::string cause = {};        // what Java's trace has behind the exception: "CLASS: ...\nCaused by: CLASS: ..."
+  enum class Kind : uint8_t {
+    kOther,
+    kUnknownOption,
+    kUnknownSubCommand,
+    kUnexpectedArgument,
+    kMissingOption,
+    kMissingValue,
+    kInvalidValue,
+    kRepeatedOption,
+  };
+
+  std::string message;         // "zookeeper is not a recognized option"
+  std::string exception = {};  // the class that Apache's tool throws: "joptsimple.UnrecognizedOptionException"
+  std::string hint = {};       // how to fix it, or empty
+  Kind kind = Kind::kOther;
+  std::string option = {};       // Option::name, or the offending argument if it is not a known option
+  std::string sub_command = {};  // the subcommand that was being parsed
+  std::string cause = {};        // the rest of Java's stack trace: "CLASS: ...\nCaused by: CLASS: ..."
+
+  // Whether joptsimple reports this error only when the tool reads the option's value.
+  bool is_value_error() const { return kind == Kind::kInvalidValue || kind == Kind::kRepeatedOption; }
 };
 
-// How the command was called, and where its output goes. Owned by main().
+// How the command was invoked. Owned by main().
 struct Invocation {
   const Command* command = nullptr;
-  std::string called_as;          // argv[0]'s last part, e.g. "kafka-topics.sh" or "kz"
-  std::string called_path;        // the path by which it was called, unresolved: the home directory is found through it
-  std::vector<std::string> args;  // after the command's name, before parsing
+  std::string called_as;          // the name that selected the command: "kafka-topics.sh" or "topics"
+  std::string called_path;        // the program's path, with symbolic links unresolved; locates the installation
+  std::vector<std::string> args;  // the unparsed arguments after the command name
 
-  // `kz topics` and not kafka-topics.sh: kz's own name for a command gets kz's own short errors.
+  // True for `kz topics`, false for kafka-topics.sh. Under its kz name a command prints short errors instead of
+  // reproducing Apache's.
   bool by_own_name() const;
-  // What a shell script's $0 is in a usage line.
+  // The equivalent of a shell script's $0, for usage lines.
   std::string script_name() const { return called_path.ends_with(called_as) ? called_path : "kz " + called_as; }
 };
 
-// Which originals' conventions hold for parse errors and help (reference: kafka/cli.md section 0.2).
+// Selects the parser, and the way that usage errors are printed under Apache's script names. All exit with status 1.
 enum class Grammar : uint8_t {
-  kJoptUncaught,  // message as `Exception in thread "main" joptsimple...: msg`, exit 1 (topics, acls, ...)
-  kJoptUsage,     // message + full help on stderr, exit 1 (console tools, consumer-groups)
-  kJoptCaught,    // the tool's main() catches and prints it: Command::value_error for every error (get-offsets)
-  kArgparse,      // usage + "PROGRAM: error: message" on stderr, exit 1 (producer-perf-test, verifiable-producer)
-  kPlain,         // kz's own commands: "kz dev: unknown option --x" + hint, exit 1
-  kRaw,  // the command parses its own arguments (zk-cli, zk-server, kafka-server-start); `parsed` has words only
+  kJoptUncaught,  // joptsimple; prints `Exception in thread "main" joptsimple...: message` (topics, acls)
+  kJoptUsage,     // joptsimple; prints the message and all options (console tools)
+  kJoptCaught,    // joptsimple; every error goes to Command::value_error (get-offsets)
+  kArgparse,      // argparse4j; prints the usage and "PROGRAM: error: message" (producer-perf-test)
+  kPlain,         // CLI11, for commands that Apache does not have; prints "kz dev: unknown option --x" and a hint
+  kRaw,           // the command parses Parsed::words() itself (zk-cli, zk-server, kafka-server-start)
 };
 
 struct Command {
   const char* name;                  // "topics"
   std::vector<const char*> aliases;  // "kafka-topics", "kafka-topics.sh", ...
-  const char* summary;               // one line
-  const char* synopsis;              // after the name, for help and man: "--bootstrap-server HOSTS --create ..."
-  const char* description;           // paragraphs for help and man
+  const char* summary;               // at most 48 characters, so that `kz help` fits 80 columns
+  const char* synopsis;              // the arguments after the name: "--bootstrap-server HOSTS --create ..."
+  const char* description;           // paragraphs for help and the man page
   std::span<const Option> options;
   Grammar grammar = Grammar::kPlain;
   int (*run)(const Invocation&, const Parsed&);  // returns the exit status
-  // Where the original looks at values only when it needs them, and says so in its own way.
+  // Prints a usage error for tools whose Apache version catches the exception and prints it in its own format.
   int (*value_error)(const UsageError&) = nullptr;
-  const char* program = "";       // Grammar::kArgparse: what the original calls itself
-  const char* sub_commands = "";  // Grammar::kArgparse: "list|describe"; the one given is Parsed's only word
-  // Those of newer releases: taken, but left out of the original's usage and errors.
+  const char* program = "";       // Grammar::kArgparse: the program name in Apache's usage text
+  const char* sub_commands = "";  // Grammar::kArgparse: "list|describe"; the chosen one is Parsed::words()[0]
+  // Subcommands of newer releases. They are accepted, but omitted from Apache's usage text and errors.
   const char* newer_sub_commands = "";
-  const char* sub_metavar = "";  // Grammar::kArgparse: what the usage has for them; "" = all their names
-  const char* examples = "";     // for help and man: command lines that work as they stand, one a line
+  const char* sub_metavar = "";  // Grammar::kArgparse: placeholder for the subcommand in the usage; "" = list them
+  const char* examples = "";     // at least one complete command line; each ends in a newline
 };
+
 inline bool Invocation::by_own_name() const { return called_as == command->name; }
 
-// All commands, in the order of `kz help`. In cmd/table.cc: the one list to which a new command adds a line.
+// A section of `kz help`.
+struct CommandGroup {
+  const char* title;
+  std::vector<const Command*> commands;
+};
+
+// The command table, defined in cmd/table.cc. commands() lists the same commands in the same order, without groups.
+std::span<const CommandGroup> command_groups();
 std::span<const Command* const> commands();
+// Looks up a command by its name or an alias, with or without ".sh". Returns null if there is none.
 const Command* find_command(std::string_view name);
 
-// One `hint:` line on stderr, after the original's own message.
+// Prints one `hint:` line to stderr. It follows an error message, which may be Apache's exact text.
 void hint(std::string_view text);
 
 }  // namespace kz::cmd

@@ -1,4 +1,4 @@
-// From argv to Parsed, by the option table and the original's grammar (joptsimple 5.0.4 as Kafka's tools use it).
+// Parses a command's arguments according to its option table and grammar, and reports usage errors.
 #pragma once
 #include <optional>
 #include <string>
@@ -9,39 +9,43 @@
 
 namespace kz::cmd {
 
-// Parses args by the table. --help and --version are known to every command and reported through `special`.
+// Every command accepts --help and --version. If either is present, the other fields may be incomplete.
 struct ParseOutcome {
   Parsed parsed;
   bool help = false;
   bool version = false;
-  bool uses_context = true;        // no server was given: those of kz.toml's context count
+  bool uses_context = true;        // the command line names no server, so the kz.toml context applies
   std::vector<UsageError> errors;  // at most one
 };
-// Options that the command line left out, by kz.toml. A server given on the command line, in whatever form, puts the
-// context aside, so that nobody's records, or passwords, go to another cluster than was named.
-void fill_in(const Command& command, const std::map<std::string, std::string>& configured, ParseOutcome& outcome);
-// configured: for fill_in().
+
+// `configured` holds the values from kz.toml; see apply_configured_defaults().
 ParseOutcome parse_command_line(const Command& command, const std::vector<std::string>& args,
                                 const std::map<std::string, std::string>& configured = {});
 
-// The first word that is no option, for commands that take none (Kafka's tools pass over it).
-std::optional<UsageError> stray_word(const Command& command, const Parsed& parsed);
+// Adds the values from kz.toml for options that the command line omits. Any server on the command line disables the
+// whole context, so that its credentials are never sent to a different cluster.
+void apply_configured_defaults(const Command& command, const std::map<std::string, std::string>& configured,
+                               ParseOutcome& outcome);
 
-// UsageError::cause of a text where a number belongs.
-std::string no_number(const std::string& text);
+// Returns an error for the first non-option argument of a joptsimple command. Apache's tools ignore such arguments.
+std::optional<UsageError> unexpected_argument(const Command& command, const Parsed& parsed);
 
-// Prints a usage error and returns the exit status: by the original's name as the command's grammar asks, by kz's own
-// as one line and a hint.
+// Returns the UsageError::cause for an option value that is not a number.
+std::string number_format_cause(const std::string& text);
+
+// The next three functions print a usage error and return the exit status. Under the command's kz name they all print
+// one line and a hint. Under an Apache script name they differ.
+
+// Prints the error in the format that the command's grammar specifies.
 int report_usage_error(const Invocation& invocation, const UsageError& error);
 
-// The same for what is wrong with the options together where the original throws: `Exception in thread "main" ...`.
+// Prints the error as an uncaught exception: `Exception in thread "main" ...`.
 int throw_usage_error(const Invocation& invocation, const UsageError& error);
 
-// The same where it prints them all: by the original's name the message and all options
-// (CommandLineUtils.printUsageAndDie @ 3.4.0).
+// Prints the message and all options, like CommandLineUtils.printUsageAndDie @ 3.4.0.
 int usage_and_die(const Invocation& invocation, std::string_view message, std::string_view hint_text = {});
 
-// The candidate closest to `word` by edit distance, or "" when none is near.
+// Returns the candidate with the smallest edit distance to `word`, or "" if none is close.
 std::string nearest(std::string_view word, const std::vector<std::string>& candidates);
 
 }  // namespace kz::cmd

@@ -1,15 +1,14 @@
-// Shell completions, from the same tables as --help.
+// Generates the shell completion scripts from the command and option tables.
 #include <algorithm>
 #include <string>
 #include <vector>
 
 #include "cmd/cli/help.h"
-#include "cmd/kafka/complete.h"
 
 namespace kz::cmd {
 namespace {
 
-// Single quotes are closed, escaped and opened again.
+// Quotes text for a POSIX shell.
 std::string shell_quote(std::string_view text) {
   std::string out = "'";
   for (char c : text) {
@@ -37,7 +36,7 @@ std::string join(const std::vector<std::string>& words, std::string_view separat
   return out;
 }
 
-// The names by which people call a command; Java's class names are for kafka-run-class alone.
+// Returns the aliases that are script names. Java class names are used only with kafka-run-class.
 std::vector<std::string> script_names(const Command& command) {
   std::vector<std::string> out;
   for (const std::string_view alias : command.aliases) {
@@ -51,8 +50,8 @@ bool in_table(const Command& command, std::string_view word) {
                      [&](const Option& o) { return word == o.spelled(); });
 }
 
-// What the synopsis shows beside the options of the table: verbs, as {start|stop}, and what commands with a grammar of
-// their own take.
+// Returns the words in the synopsis that are not in the option table: subcommands such as {start|stop}, and the options
+// of commands that parse their own arguments.
 std::vector<std::string> synopsis_words(const Command& command) {
   std::vector<std::string> out;
   std::string word;
@@ -113,14 +112,14 @@ _kz() {
     fi
     kz=${COMP_WORDS[0]} name=${COMP_WORDS[1]} at=1
   fi
-  # Values: topics, groups, keys and so on.
+  # Ask kz for values such as topics, groups and configuration keys.
   if [[ $cur != -* && $name != help ]]; then
     local IFS=$'\n'
     COMPREPLY=($("$kz" help --complete "$name" "${COMP_WORDS[@]:at+1:COMP_CWORD-at}" 2> /dev/null))
-    # 3: an option takes this word, so that no other option may stand here.
+    # Status 3: this word is an option's value, so offer only file names.
     if [[ $? -eq 3 ]]; then COMPREPLY=($(compgen -f -- "$cur")); return; fi
     if [[ ${#COMPREPLY[@]} -gt 0 ]]; then
-      if [[ ${COMPREPLY[0]} == *:* ]]; then compopt +o filenames 2> /dev/null; fi  # no backslash in host:9092
+      if [[ ${COMPREPLY[0]} == *:* ]]; then compopt +o filenames 2> /dev/null; fi  # do not escape the colon in host:9092
       return
     fi
     IFS=$' \t\n'
@@ -129,7 +128,7 @@ _kz() {
     help) words=)" +
          shell_quote(names) + " ;;\n" + cases + R"(  esac
   COMPREPLY=($(compgen -W "$words" -- "$cur"))
-  # Words without dashes may also be files.
+  # A word that is not an option may be a file name.
   if [[ $cur != -* && $name != help ]]; then COMPREPLY+=($(compgen -f -- "$cur")); fi
 }
 complete -o filenames -F _kz )" +
@@ -163,11 +162,11 @@ _kz() {
     fi
     kz=${words[1]} name=${words[2]} at=2
   fi
-  # Values: topics, groups, keys and so on.
+  # Ask kz for values such as topics, groups and configuration keys.
   if [[ ${words[CURRENT]} != -* && $name != help ]]; then
     local IFS=$'\n'
     live=($("$kz" help --complete "$name" "${(@)words[at+1,CURRENT]}" 2> /dev/null))
-    if (( $? == 3 )); then  # an option takes this word
+    if (( $? == 3 )); then  # this word is an option's value
       _files
       return
     fi
@@ -185,7 +184,7 @@ _kz "$@"
 )";
 }
 
-std::string fish_completion() {
+std::string fish_completion(bool (*takes_no_file)(const Command&, const Option&)) {
   std::string out = "# fish completion for kz and its script names.\n";
   out += R"(function __kz_values
   set -l words (commandline -opc) (commandline -ct)
@@ -193,7 +192,7 @@ std::string fish_completion() {
 end
 complete -c kz -n 'not __fish_use_subcommand' -a '(__kz_values)'
 )";
-  out += "complete -c kz -n __fish_use_subcommand -f -a help -d 'explain a command'\n";
+  out += "complete -c kz -n __fish_use_subcommand -f -a help -d 'Show help for a command'\n";
   for (const Command* c : commands()) {
     const std::string name = c->name;
     out += "complete -c kz -n __fish_use_subcommand -f -a " + name + " -d " + fish_quote(c->summary) + "\n";
@@ -203,7 +202,7 @@ complete -c kz -n 'not __fish_use_subcommand' -a '(__kz_values)'
     if (const auto words = synopsis_words(*c); !words.empty()) out += within + " -a '" + join(words, " ") + "'\n";
     const bool words_are_files =
         c->grammar == Grammar::kRaw || std::string_view(c->synopsis).find("FILE") != std::string_view::npos;
-    if (!words_are_files) out += within + " -f\n";  // options may take files all the same
+    if (!words_are_files) out += within + " -f\n";  // an option's value may still be a file
     for (const Option& o : c->options) {
       out += within + (o.one_dash ? " -o " : " -l ") + o.name + (o.also[0] != '\0' ? " -l " : "") + o.also +
              (o.kind == ArgKind::kFlag ? ""

@@ -10,14 +10,12 @@
 #include <optional>
 #include <string_view>
 
-#include "cmd/kafka/common/client_config.h"
-
 namespace kz::cmd {
 namespace {
 
 constexpr std::string_view kContextKeys[] = {"bootstrap-server", "zookeeper", "command-config"};
 
-// Empty where it is not set.
+// Returns "" if the variable is not set.
 std::string environment_value(const char* name) {
   const char* value = std::getenv(name);
   return value != nullptr ? value : "";
@@ -34,7 +32,8 @@ std::string at(const std::string& path, const toml::node& node) {
   return path + ":" + std::to_string(node.source().begin.line) + ": ";
 }
 
-// As a properties file has it: lists with commas between. Nothing for dates and lists of lists.
+// Converts a value to properties-file syntax, with commas between list items. Returns nullopt for dates and nested
+// lists.
 std::optional<std::string> text_of(const toml::node& node) {
   if (auto s = node.value_exact<std::string>()) return s;
   if (auto i = node.value_exact<int64_t>()) return std::to_string(*i);
@@ -56,7 +55,7 @@ bool has_option(const Command& command, std::string_view name) {
                      [&](const Option& o) { return name == o.name || name == o.also; });
 }
 
-// TOML reads a.b = 1 as a table a.
+// TOML parses a.b = 1 as a nested table. Restores the dotted keys.
 void flatten(const toml::table& table, const std::string& prefix,
              std::vector<std::pair<std::string, const toml::node*>>& out) {
   for (const auto& [key, node] : table) {
@@ -77,16 +76,16 @@ std::expected<toml::table, std::string> read_toml(const std::string& path) {
     return toml::parse_file(path);
   } catch (const toml::parse_error& error) {
     const std::string problem(error.description());
-    // toml++ takes an unquoted word for one of these, and has no error codes.
+    // toml++ has no error codes. It reports an unquoted string as a malformed value of one of these types.
     const bool unquoted =
         std::ranges::any_of(std::array{"parsing value", "time", "date", "integer", "floating-point", "boolean"},
                             [&](const char* what) { return problem.find(what) != std::string::npos; });
     return std::unexpected(path + ":" + std::to_string(error.source().begin.line) + ": " + problem +
-                           (unquoted ? "; text stands in quotes: \"localhost:9092\"" : ""));
+                           (unquoted ? "; strings must be quoted: \"localhost:9092\"" : ""));
   }
 }
 
-// $KZ_CONTEXT, the one that the file names, or its only one; empty: none.
+// Returns $KZ_CONTEXT, the file's `context` key, or the file's only context, in that order. Empty if there is none.
 std::string chosen_context(const toml::table& root) {
   if (std::string chosen = environment_value("KZ_CONTEXT"); !chosen.empty()) return chosen;
   const toml::table* all = root["contexts"].as_table();
@@ -97,7 +96,7 @@ std::string chosen_context(const toml::table& root) {
 std::string no_such_context(const std::string& path, const toml::table& root, const std::string& context) {
   std::string names;
   if (const toml::table* all = root["contexts"].as_table(); all != nullptr) {
-    for (const auto& [name, node] : *all) names += (names.empty() ? "; it has " : ", ") + std::string(name.str());
+    for (const auto& [name, node] : *all) names += (names.empty() ? "; available: " : ", ") + std::string(name.str());
   }
   return path + ": there is no [contexts." + context + "]" + names;
 }
@@ -109,7 +108,8 @@ bool reads_config(const Command& command) {
          has_option(command, "zookeeper");
 }
 
-std::expected<std::map<std::string, std::string>, std::string> configured_defaults(const Command& command) {
+std::expected<std::map<std::string, std::string>, std::string> configured_defaults(
+    const Command& command, bool (*is_client_property)(const std::string&)) {
   std::map<std::string, std::string> out;
   if (!reads_config(command)) return out;
   const bool dev = is_dev(command);
@@ -117,9 +117,9 @@ std::expected<std::map<std::string, std::string>, std::string> configured_defaul
   const std::string path = config_path();
   if (path.empty() || access(path.c_str(), F_OK) != 0) {
     if (!environment_value("KZ_CONFIG").empty())
-      return std::unexpected("KZ_CONFIG names " + path + ", which is not there");
+      return std::unexpected("KZ_CONFIG is set to " + path + ", which does not exist");
     if (const std::string context = environment_value("KZ_CONTEXT"); !context.empty() && !dev) {
-      return std::unexpected("KZ_CONTEXT names '" + context + "', but there is no " +
+      return std::unexpected("KZ_CONTEXT is set to '" + context + "', but there is no " +
                              (path.empty() ? "kz.toml" : path) + " with a [contexts." + context + "]");
     }
     return out;
@@ -135,11 +135,11 @@ std::expected<std::map<std::string, std::string>, std::string> configured_defaul
         if (option == command.options.end())
           return std::unexpected(at(path, node) + "[dev] has no option '" + name + "'; `kz help dev` lists them");
         if (option->kind == ArgKind::kFlag ? !node.is_boolean() : option->kind == ArgKind::kInt && !node.is_integer())
-          return std::unexpected(at(path, node) + name + " is " +
+          return std::unexpected(at(path, node) + name + " must be " +
                                  (option->kind == ArgKind::kFlag ? "true or false" : "a number"));
-        if (node.value_exact<bool>() == false) continue;  // a flag counts by being there
+        if (node.value_exact<bool>() == false) continue;  // a flag is enabled by its presence
         const auto text = text_of(node);
-        if (!text) return std::unexpected(at(path, node) + name + " is text or a number");
+        if (!text) return std::unexpected(at(path, node) + name + " must be a string or a number");
         out[name] = *text;
       }
     }
@@ -152,17 +152,17 @@ std::expected<std::map<std::string, std::string>, std::string> configured_defaul
   std::vector<std::pair<std::string, const toml::node*>> entries;
   flatten(*table, "", entries);
   for (auto& [name, node] : entries) {
-    if (name == "bootstrap.servers") name = "bootstrap-server";  // as clients call it
+    if (name == "bootstrap.servers") name = "bootstrap-server";  // accept the client property name too
     const auto text = text_of(*node);
-    if (!text) return std::unexpected(at(path, *node) + name + " is text, a number, or a list of them");
+    if (!text) return std::unexpected(at(path, *node) + name + " must be a string, a number or a list of them");
     if (is_client_property(name)) {
       if (has_option(command, "bootstrap-server")) out[name] = *text;
       continue;
     }
     if (std::find(std::begin(kContextKeys), std::end(kContextKeys), name) == std::end(kContextKeys)) {
-      return std::unexpected(at(path, *node) + "'" + name +
-                             "' is none of bootstrap-server, zookeeper, command-config, and no property of Kafka's "
-                             "clients");
+      return std::unexpected(
+          at(path, *node) + "'" + name +
+          "' is not a valid key; expected bootstrap-server, zookeeper, command-config or a Kafka client property");
     }
     if (has_option(command, name)) out[name] = *text;
     if (zk_cli && name == "zookeeper") out["server"] = *text;

@@ -1,14 +1,15 @@
-// kz.toml: the tools' contexts (which cluster, when a command line names none) and the defaults of `kz dev`.
-// Read from $KZ_CONFIG, else $XDG_CONFIG_HOME/kz/kz.toml, else ~/.config/kz/kz.toml; absent is fine.
+// Reads kz.toml, which holds the defaults of `kz dev` and the contexts. A context names the cluster that tools use when
+// the command line specifies none. The file is optional. Its path is $KZ_CONFIG, $XDG_CONFIG_HOME/kz/kz.toml or
+// ~/.config/kz/kz.toml, in that order.
 //
-//   context = "local"                      # or $KZ_CONTEXT; not needed where there is one alone
+//   context = "local"                      # or $KZ_CONTEXT; optional if there is only one
 //   [contexts.local]
 //   bootstrap-server = "localhost:9092"
 //   zookeeper = "localhost:2181"
 //   command-config = "/etc/kafka/client.properties"
-//   security.protocol = "SASL_SSL"         # any property of Kafka's clients
+//   security.protocol = "SASL_SSL"         # any Kafka client property
 //   [dev]
-//   port = 9092                            # any option of `kz dev`, by its name
+//   port = 9092                            # any option of `kz dev`
 #pragma once
 #include <map>
 #include <string>
@@ -20,13 +21,14 @@
 
 namespace kz::cmd {
 
-// Whether kz.toml says anything to this command.
+// Whether kz.toml applies to this command.
 bool reads_config(const Command& command);
-// Values for options that the command line left out, by their names; only those that the command's table has. Beside
-// them the context's properties for clients of Kafka, which no option is called like.
-// An unreadable or wrong file gives the whole message (file, line, key, remedy) as the error.
-std::expected<std::map<std::string, std::string>, std::string> configured_defaults(const Command& command);
-// What all contexts have under "bootstrap-server" or "zookeeper", for completion.
+// Returns the values from kz.toml for the command's options, keyed by option name, together with the context's Kafka
+// client properties. `is_client_property` recognizes the keys of those properties. If the file is unreadable or
+// invalid, the error is a complete message with the file, line and key.
+std::expected<std::map<std::string, std::string>, std::string> configured_defaults(
+    const Command& command, bool (*is_client_property)(const std::string&));
+// Returns the value of `key` ("bootstrap-server" or "zookeeper") in every context.
 std::vector<std::string> configured_servers(std::string_view key);
 
 }  // namespace kz::cmd

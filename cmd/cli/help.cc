@@ -1,4 +1,4 @@
-// Help text. Source of the two-column layout: joptsimple 5.0.4 BuiltinHelpFormatter(80, 2).
+// The two-column layout follows joptsimple 5.0.4 BuiltinHelpFormatter(80, 2).
 #include "cmd/cli/help.h"
 
 #include <algorithm>
@@ -7,8 +7,10 @@
 namespace kz::cmd {
 namespace {
 
-// The first line may be `width` wide; the ones after it are indented by two.
-std::vector<std::string> wrap(std::string_view text, size_t width) {
+constexpr size_t kHelpWidth = 80;
+
+// Wraps text to `width` columns, leaving room to indent all lines but the first by `indent`.
+std::vector<std::string> wrap(std::string_view text, size_t width, size_t indent = 2) {
   std::vector<std::string> lines;
   std::string line;
   size_t pos = 0;
@@ -21,7 +23,7 @@ std::vector<std::string> wrap(std::string_view text, size_t width) {
     }
     const size_t end = std::min(text.find_first_of(" \n", pos), text.size());
     std::string_view word = text.substr(pos, end - pos);
-    if (!line.empty() && line.size() + 1 + word.size() > width - (lines.empty() ? 0 : 2)) {
+    if (!line.empty() && line.size() + 1 + word.size() > width - (lines.empty() ? 0 : indent)) {
       lines.push_back(std::move(line));
       line.clear();
     }
@@ -31,6 +33,26 @@ std::vector<std::string> wrap(std::string_view text, size_t width) {
   }
   if (!line.empty() || lines.empty()) lines.push_back(std::move(line));
   return lines;
+}
+
+std::string fill_paragraphs(std::string_view text, size_t indent = 0) {
+  std::string out;
+  for (const std::string& line : wrap(text, kHelpWidth, indent)) {
+    out += std::string(out.empty() ? 0 : indent, ' ') + line + "\n";
+  }
+  return out;
+}
+
+// Breaks an example before an option, so that it can still be pasted into a shell.
+std::string continue_example(std::string_view example) {
+  std::string out, line = "  " + std::string(example);
+  while (line.size() > kHelpWidth) {
+    const size_t at = line.rfind(" -", kHelpWidth - 2);
+    if (at == std::string::npos || at < line.find_first_not_of(' ')) break;
+    out += line.substr(0, at) + " \\\n";
+    line = "     " + line.substr(at);
+  }
+  return out + line + "\n";
 }
 
 std::string left_column(const Option& option) {
@@ -45,7 +67,7 @@ std::string right_column(const Option& option) {
   std::string text = option.deprecated ? "DEPRECATED, use " + std::string(option.deprecated) + ": " : std::string();
   if (option.required) text = "REQUIRED: ";
   text += option.help;
-  if (option.also[0] != '\0') text += " Also called --" + std::string(option.also) + ".";
+  if (option.also[0] != '\0') text += " Alias: --" + std::string(option.also) + ".";
   if (option.default_value[0] != '\0') text += " (default: " + std::string(option.default_value) + ")";
   return text;
 }
@@ -93,51 +115,57 @@ std::string option_columns(const Command& command) {
   return out;
 }
 
-std::string examples_need(const Command& command) {
-  const bool servers = std::any_of(command.options.begin(), command.options.end(), [](const Option& o) {
+bool needs_bootstrap_server(const Command& command) {
+  return std::ranges::any_of(command.options, [](const Option& o) {
     return std::string_view(o.name) == "bootstrap-server" && o.default_value[0] == '\0';
   });
-  return servers ? " (the servers come from kz.toml; else add --bootstrap-server HOST:PORT)" : "";
 }
 
 std::string examples(const Command& command) {
   if (command.examples[0] == '\0') return "";
-  std::string out = "Examples" + examples_need(command) + ":\n";
-  for (std::string_view left = command.examples; !left.empty(); left.remove_prefix(left.find('\n') + 1)) {
-    out += "  " + std::string(left.substr(0, left.find('\n') + 1));
+  std::string out =
+      needs_bootstrap_server(command) ? "Examples (" + std::string(kExamplesNote) + "):\n" : "Examples:\n";
+  for (std::string_view rest = command.examples; !rest.empty();) {
+    const std::string_view line = rest.substr(0, rest.find('\n'));
+    out += continue_example(line);
+    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
   }
   return out;
 }
 
 std::string command_help(const Command& command) {
-  std::string out = "kz " + std::string(command.name) + " - " + command.summary + "\n\nUsage: kz " + command.name +
-                    " " + command.synopsis + "\n";
-  if (command.description[0] != '\0') out += "\n" + std::string(command.description) + "\n";
+  const std::string name = "kz " + std::string(command.name);
+  std::string out = fill_paragraphs(name + " - " + command.summary, 2) + "\n";
+  out += fill_paragraphs("Usage: " + name + " " + command.synopsis, 9);
+  if (command.description[0] != '\0') out += "\n" + fill_paragraphs(command.description);
   if (const std::string text = examples(command); !text.empty()) out += "\n" + text;
   if (const std::string columns = option_columns(command); !columns.empty()) out += "\n" + columns;
   if (!command.aliases.empty()) {
-    out += "\nAlso called as:";
-    for (const char* alias : command.aliases) out += " " + std::string(alias);
-    out += "\n";
+    std::string aliases = "Aliases:";
+    for (const char* alias : command.aliases) aliases += " " + std::string(alias);
+    out += "\n" + fill_paragraphs(aliases, 2);
   }
   return out;
 }
 
 std::string overview() {
   std::string out =
-      "kz - ZooKeeper and Kafka, servers and tools, in one binary\n\nUsage: kz COMMAND [OPTION]...\n       kz help "
-      "COMMAND\n\nCommands:\n";
+      "kz - ZooKeeper and Kafka, servers and tools, in one binary\n\n"
+      "Usage: kz COMMAND [OPTION]...\n"
+      "       kz help COMMAND\n";
   size_t width = 0;
   for (const Command* c : commands()) width = std::max(width, std::string_view(c->name).size());
-  for (const Command* c : commands()) {
-    std::string name = c->name;
-    name.resize(width, ' ');
-    out += "  " + name + "  " + c->summary + "\n";
+  for (const CommandGroup& group : command_groups()) {
+    out += "\n" + std::string(group.title) + ":\n";
+    for (const Command* c : group.commands) {
+      std::string name = c->name;
+      name.resize(width, ' ');
+      out += "  " + name + "  " + c->summary + "\n";
+    }
   }
-  out +=
-      "\nEach command also answers to the original's script name (kafka-topics.sh, zkServer.sh, ...) when kz is linked "
-      "under it.\n";
-  return out;
+  return out +
+         "\nWhen run through a link named after an Apache script, such as kafka-topics.sh\n"
+         "or zkServer.sh, kz behaves like that script.\n";
 }
 
 }  // namespace kz::cmd

@@ -1,4 +1,4 @@
-// What people read of a command: --help, man pages and shell completions, all made from the option table.
+// Generates --help, man pages, shell completions and the Markdown command reference from the command table.
 #pragma once
 #include <string>
 
@@ -6,24 +6,29 @@
 
 namespace kz::cmd {
 
-// The two columns `Option` / `Description` as joptsimple prints them, 80 wide.
+// The `Option` and `Description` columns in joptsimple's layout, 80 columns wide.
 std::string option_columns(const Command& command);
-// What its examples leave out, in parentheses behind a space; empty for nothing.
-std::string examples_need(const Command& command);
-// Under a title, each in a line; empty when it has none.
+// Whether the command has a --bootstrap-server option without a default. Its examples omit that option.
+bool needs_bootstrap_server(const Command& command);
+// A note that explains the omitted --bootstrap-server.
+inline constexpr const char* kExamplesNote = "add --bootstrap-server HOST:PORT unless it is set in kz.toml";
+// The "Examples" section of the help. Long lines are continued with a backslash.
 std::string examples(const Command& command);
-// `kz help COMMAND` and `COMMAND --help`.
+// `kz help COMMAND` and `kz COMMAND --help`.
 std::string command_help(const Command& command);
 // `kz help`.
 std::string overview();
-// man/kz-COMMAND.1 and man/kz.1 (roff).
+
+// man/kz-COMMAND.1 and man/kz.1, in roff.
 std::string man_page(const Command& command);
 std::string man_overview();
-// README's table of commands.
+// The command reference: one Markdown table per group.
 std::string markdown_commands();
-// completions/kz.bash, _kz (zsh), kz.fish: cover kz and every alias.
+
+// completions/kz.bash, _kz (zsh) and kz.fish. Each covers kz and all script names.
 std::string bash_completion();
 std::string zsh_completion();
-std::string fish_completion();
+// `takes_no_file` identifies the options for which fish must not offer file names.
+std::string fish_completion(bool (*takes_no_file)(const Command&, const Option&));
 
 }  // namespace kz::cmd

@@ -1,4 +1,4 @@
-// man pages and README's table of commands, from the same tables as --help.
+// Generates the man pages and the Markdown command reference from the command table.
 #include <string>
 
 #include "cmd/cli/config_toml.h"
@@ -8,7 +8,7 @@
 namespace kz::cmd {
 namespace {
 
-// Roff: a leading dot or quote would be a request; backslash and hyphen have meanings.
+// Escapes text for roff, where a leading dot or quote starts a request, and backslash and hyphen are special.
 std::string roff(std::string_view text) {
   std::string out;
   bool line_start = true;
@@ -30,11 +30,13 @@ std::string header(std::string_view title) {
   return ".TH " + std::string(title) + " 1 \"\" \"kz " KZ_VERSION "\" \"kz manual\"\n";
 }
 
-// What config_toml.h reads.
+// Documents kz.toml (see config_toml.h) and the environment variables.
 constexpr const char* kConfigManual = R"(.SH FILES
 .TP
 .I ~/.config/kz/kz.toml
-Options that a command line leaves out: the servers of the tools, by contexts, and the defaults of
+Default values for command-line options. Each context describes one cluster.
+The tools use the current context unless the command line names a server.
+The [dev] table holds the defaults of
 .BR kz\-dev (1).
 .PP
 .nf
@@ -45,7 +47,7 @@ Options that a command line leaves out: the servers of the tools, by contexts, a
     command\-config = "/etc/kafka/client.properties"
     [contexts.production]
     bootstrap\-server = "kafka1:9093,kafka2:9093"
-    security.protocol = "SSL"                  # any property of Kafka's clients
+    security.protocol = "SSL"                  # any Kafka client property
     ssl.truststore.location = "/etc/kafka/ca.pem"
     [dev]
     port = 9092
@@ -53,17 +55,19 @@ Options that a command line leaves out: the servers of the tools, by contexts, a
 .SH ENVIRONMENT
 .TP
 .B KZ_CONTEXT
-The context to take, in place of the one that kz.toml names: KZ_CONTEXT=production kz status. A file with a single context needs neither.
+Selects a context, overriding the context key in kz.toml: KZ_CONTEXT=production kz status.
+If the file has only one context, it is selected automatically.
 .TP
 .B KZ_CONFIG
-A file to read in place of ~/.config/kz/kz.toml. XDG_CONFIG_HOME is honoured too.
+The path of kz.toml. The default is $XDG_CONFIG_HOME/kz/kz.toml, or ~/.config/kz/kz.toml.
 .TP
 .B KZ_STRICT_EXIT
-Set to 1: also by the original's name (kafka\-consumer\-groups.sh) a tool ends with status 1 when something failed, where the original
-ends with 0. By kz's own names and with \-\-output that is so without it.
+Some Apache tools, such as kafka\-consumer\-groups.sh, exit with status 0 after a failure,
+and kz does the same under their script names. Set this variable to 1 to get status 1 instead.
+When run as kz COMMAND or with \-\-output, a failure always gives status 1.
 .TP
 .B NO_COLOR
-Set to anything: no colours.
+Any non-empty value disables color.
 )";
 
 }  // namespace
@@ -74,8 +78,8 @@ std::string man_page(const Command& command) {
   out += ".SH SYNOPSIS\n.B kz " + roff(command.name) + "\n" + roff(command.synopsis) + "\n";
   if (command.description[0] != '\0') out += ".SH DESCRIPTION\n" + roff(command.description) + "\n";
   if (command.examples[0] != '\0') {
-    const std::string need = examples_need(command);
-    out += ".SH EXAMPLES\n" + (need.empty() ? "" : roff(need.substr(1)) + "\n.PP\n");
+    out += ".SH EXAMPLES\n" +
+           (needs_bootstrap_server(command) ? "In these examples, " + roff(kExamplesNote) + ".\n.PP\n" : "");
     out += ".nf\n" + roff(command.examples) + ".fi\n";
   }
   if (!command.options.empty()) {
@@ -92,11 +96,11 @@ std::string man_page(const Command& command) {
     }
   }
   if (!command.aliases.empty()) {
-    out += ".SH ALSO CALLED AS\n";
+    out += ".SH ALIASES\n";
     for (const char* alias : command.aliases) out += ".B " + roff(alias) + "\n.br\n";
   }
   if (reads_config(command)) {
-    out += ".SH FILES\n.TP\n.I ~/.config/kz/kz.toml\nOptions that the command line leaves out; see\n.BR kz (1).\n";
+    out += ".SH FILES\n.TP\n.I ~/.config/kz/kz.toml\nDefault values for command-line options; see\n.BR kz (1).\n";
   }
   return out + ".SH SEE ALSO\n.BR kz (1)\n";
 }
@@ -105,18 +109,26 @@ std::string man_overview() {
   std::string out = header("KZ");
   out += ".SH NAME\nkz \\- ZooKeeper and Kafka, servers and tools, in one binary\n";
   out += ".SH SYNOPSIS\n.B kz\n.I COMMAND\n[\\fIOPTION\\fR]...\n.SH COMMANDS\n";
-  for (const Command* c : commands()) out += ".TP\n.BR kz\\-" + roff(c->name) + " (1)\n" + roff(c->summary) + "\n";
+  for (const CommandGroup& group : command_groups()) {
+    out += ".SS " + roff(group.title) + "\n";
+    for (const Command* c : group.commands)
+      out += ".TP\n.BR kz\\-" + roff(c->name) + " (1)\n" + roff(c->summary) + "\n";
+  }
   return out + kConfigManual;
 }
 
 std::string markdown_commands() {
-  std::string out = "| command | | also called |\n|---|---|---|\n";
-  for (const Command* c : commands()) {
-    std::string scripts;
-    for (const std::string_view alias : c->aliases) {
-      if (alias.ends_with(".sh")) scripts += (scripts.empty() ? "`" : ", `") + std::string(alias) + "`";
+  std::string out;
+  for (const CommandGroup& group : command_groups()) {
+    out += (out.empty() ? "## " : "\n## ") + std::string(group.title) + "\n\n";
+    out += "| Command | Description | Apache script |\n|---|---|---|\n";
+    for (const Command* c : group.commands) {
+      std::string scripts;
+      for (const std::string_view alias : c->aliases) {
+        if (alias.ends_with(".sh")) scripts += (scripts.empty() ? "`" : ", `") + std::string(alias) + "`";
+      }
+      out += "| `kz " + std::string(c->name) + "` | " + c->summary + " | " + scripts + " |\n";
     }
-    out += "| `kz " + std::string(c->name) + "` | " + c->summary + " | " + scripts + " |\n";
   }
   return out;
 }

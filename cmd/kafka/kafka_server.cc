@@ -1,5 +1,5 @@
-// kafka-server-start and kafka-server-stop: one broker as a process. Source: bin/kafka-server-start.sh,
-// kafka-server-stop.sh, kafka-run-class.sh, Kafka.scala @ 3.4.0.
+// kafka-server-start runs one broker as a process, and kafka-server-stop stops it.
+// Source: bin/kafka-server-start.sh, kafka-server-stop.sh, kafka-run-class.sh, Kafka.scala @ 3.4.0.
 #include "cmd/kafka/kafka_server.h"
 
 #include <signal.h>
@@ -32,7 +32,7 @@ namespace kz::cmd {
 namespace {
 
 constexpr int kDaemonStartMs = 30000;
-constexpr int kDaemonWaitMs = 5000;  // for others
+constexpr int kDaemonWaitMs = 5000;  // while the broker waits for another server
 
 struct StartArguments {
   bool daemon = false;
@@ -46,7 +46,7 @@ int usage(const Invocation& invocation) {
   return 1;
 }
 
-// The whole message as the error.
+// The error is the complete message to print.
 std::expected<StartArguments, std::string> parse(const std::vector<std::string>& args) {
   StartArguments out;
   size_t i = 0;
@@ -86,7 +86,7 @@ bool set_in_environment(const char* name) {
   return given != nullptr && *given != 0;
 }
 
-// Where kafka-run-class.sh puts logs: $LOG_DIR, else logs beside the directory of the script.
+// The log directory of kafka-run-class.sh: $LOG_DIR, or ../logs relative to the script.
 std::string log_directory(const Invocation& invocation) {
   if (set_in_environment("LOG_DIR")) return std::getenv("LOG_DIR");
   const size_t slash = invocation.called_path.rfind('/');
@@ -100,18 +100,19 @@ std::vector<std::string> process_environment() {
   return all;
 }
 
-// KAFKA_LISTENERS=... and its like, as container images take them.
+// Configuration from variables such as KAFKA_LISTENERS, following the convention of Kafka's container images.
 broker::ConfigMap container_variables() { return broker::config_from_environment(process_environment()); }
 
-// Log files are written as by the script: always in the background, in the foreground when the command was called by
-// the script's name or LOG_DIR says where.
+// Whether a foreground broker writes log files: only if it was started through the script name or LOG_DIR is set. A
+// daemon always writes them.
 bool writes_log_files(const Invocation& invocation) {
   std::string_view name = invocation.called_path;
   name.remove_prefix(name.rfind('/') == std::string_view::npos ? 0 : name.rfind('/') + 1);
   return name.starts_with("kafka-server-start") || set_in_environment("LOG_DIR");
 }
 
-// The configuration: file, environment, --override. The error is for standard error.
+// Merges the file, the environment and --override, in increasing order of precedence. The error is a message for
+// stderr.
 std::expected<broker::ServerProperties, std::string> server_properties(const StartArguments& arguments) {
   broker::ServerProperties out;
   if (!arguments.file.empty()) {
@@ -131,7 +132,8 @@ std::expected<broker::ServerProperties, std::string> server_properties(const Sta
   return out;
 }
 
-// How the broker reaches and convinces ZooKeeper, and whom it lets in: properties and system properties.
+// Loads the JAAS file and the broker's SASL and TLS settings for ZooKeeper, from its configuration and the system
+// properties.
 std::expected<void, std::string> read_logins(server::BrokerOptions& options) {
   KZ_TRY(ZkProperties zookeeper, load_system_properties(Launcher::kKafkaServer));
   KZ_TRY(options.jaas, load_jaas_file(zookeeper));
@@ -149,14 +151,15 @@ int cannot_start(const std::string& problem) {
   return 1;
 }
 
-// log_dir: for the log files; "" = standard output only.
+// If `log_dir` is empty, logs to standard output only.
 int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
   server::BrokerOptions options = std::move(setup.options);
-  std::unique_ptr<SessionWatchdog> will;
-  if (const char* wanted = std::getenv("KZ_LAST_WILL"); wanted == nullptr || std::string_view(wanted) != "off") {
-    will = SessionWatchdog::make(server::zookeeper_of(setup.loaded.config, options), options.zookeeper_tls);
+  std::unique_ptr<SessionWatchdog> watchdog;
+  if (const char* setting = std::getenv("KZ_LAST_WILL"); setting == nullptr || std::string_view(setting) != "off") {
+    watchdog = SessionWatchdog::make(server::zookeeper_of(setup.loaded.config, options), options.zookeeper_tls);
   }
-  if (will) options.on_session = [&will](const broker::ZkClientPort::SavedSession& s) { will->remember(s); };
+  if (watchdog)
+    options.on_session = [&watchdog](const broker::ZkClientPort::SavedSession& s) { watchdog->set_session(s); };
   add_to_title(kBrokerTitle);
   bool failed = false;
   options.on_fatal = [&failed](const std::string&) {
@@ -168,20 +171,20 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
   hold_stop_signals();
   const log::Logger log("kafka.server.KafkaServer");
   if (!start_broker_logging(log::Level::kInfo, log_dir)) {
-    log.warn("{}: no log file can be written there; log lines go to standard output only", log_dir);
+    log.warn("Cannot write log files in {}; logging to standard output only", log_dir);
   }
   if (const broker::ConfigMap variables = container_variables(); !variables.empty()) {
     std::string names;
     for (const auto& [name, value] : variables) names += (names.empty() ? "" : ", ") + name;
-    log.info("Taken from KAFKA_... variables of the environment: {}", names);
+    log.info("Configuration keys set by KAFKA_* environment variables: {}", names);
   }
   if (const auto ignored = broker::ignored_variables(process_environment()); ignored && !ignored->empty()) {
-    log.warn("Ignoring environment variables that name no configuration key: {}{}", fmt::join(*ignored, ", "),
-             set_in_environment("KAFKA_LOG_DIR") ? " (KAFKA_LOG_DIRS says where data goes, LOG_DIR where log files go)"
-                                                 : "");
+    log.warn("Ignoring environment variables that match no configuration key: {}{}", fmt::join(*ignored, ", "),
+             set_in_environment("KAFKA_LOG_DIR") ? " (use KAFKA_LOG_DIRS for data, LOG_DIR for log files)" : "");
   }
   if (set_in_environment("KAFKA_LOG4J_OPTS")) {
-    log.warn("KAFKA_LOG4J_OPTS has no effect: there is no log4j; LOG_DIR says where log files go");
+    log.warn(
+        "KAFKA_LOG4J_OPTS has no effect: kz does not use log4j. Set LOG_DIR to choose the directory for log files");
   }
   auto server = server::BrokerServer::start(storage::posix_fs(), std::move(options));
   if (!server && !failed && stop_requested()) {
@@ -214,7 +217,7 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
 }
 
 int start(const Invocation& invocation, const Parsed&) {
-  // A container's start: everything in the environment.
+  // In a container, the whole configuration may come from the environment.
   const bool in_environment = container_variables().contains("zookeeper.connect");
   if (invocation.args.empty() && !in_environment) return usage(invocation);
   if (!invocation.args.empty() && invocation.args[0] == "--help") {
@@ -231,16 +234,16 @@ int start(const Invocation& invocation, const Parsed&) {
     return 0;
   }
   if (arguments->file.empty() && !in_environment) return usage(invocation);
-  // A wrong configuration is reported before anything is created, without log decoration.
+  // Report an invalid configuration as a plain message, before any file is created.
   auto setup = read_broker_setup(arguments->file, arguments->overrides);
   if (!setup) return cannot_start(server::config_problems_text(setup.error()));
   const std::string directory = log_directory(invocation);
   const bool files = arguments->daemon || writes_log_files(invocation);
-  const auto made = files ? storage::posix_fs().create_directories(directory) : Status{};
+  const auto created = files ? storage::posix_fs().create_directories(directory) : Status{};
   if (!arguments->daemon) return serve(std::move(*setup), files ? directory : "", nullptr);
   const std::string out = directory + "/kafkaServer.out";
-  if (!made) {
-    std::fprintf(stderr, "kafka-server-start: %s: %s\n", directory.c_str(), error_text(made.error()).c_str());
+  if (!created) {
+    std::fprintf(stderr, "kafka-server-start: %s: %s\n", directory.c_str(), error_text(created.error()).c_str());
     return 1;
   }
   auto daemon = Daemon::fork_off(out);
@@ -249,26 +252,27 @@ int start(const Invocation& invocation, const Parsed&) {
     return 1;
   }
   if (daemon->is_daemon()) return serve(std::move(*setup), directory, &*daemon);
-  // The script returns 0 at once whatever happens; a broker that cannot start is told here.
+  // Apache's script always returns 0 immediately. kz waits, so that it can report a failed start.
   switch (daemon->wait(kDaemonStartMs, kDaemonWaitMs)) {
     case Daemon::State::kServing:
       return 0;
     case Daemon::State::kRunning:
-      std::fprintf(stderr, "kafka-server-start: the broker (process %d) does not serve yet%s%s\n", daemon->pid(),
-                   daemon->waiting_for().empty() ? "" : ": it waits for ", daemon->waiting_for().c_str());
-      hint("it goes on in the background; its output is in " + out);
+      std::fprintf(stderr, "kafka-server-start: the broker (process %d) is not ready yet%s%s\n", daemon->pid(),
+                   daemon->waiting_for().empty() ? "" : ": it is waiting for ", daemon->waiting_for().c_str());
+      hint("startup continues in the background; its output is in " + out);
       return 0;
-    case Daemon::State::kGone:
+    case Daemon::State::kExited:
       break;
   }
-  constexpr size_t kShown = 2000;  // bytes, and the rest of the line in which they begin
-  const std::string said = daemon->output();
-  std::fprintf(stderr, "kafka-server-start: the broker did not start; %s ends with:\n%s", out.c_str(),
-               said.substr(said.size() > kShown ? said.rfind('\n', said.size() - kShown) + 1 : 0).c_str());
+  constexpr size_t kOutputTailBytes = 2000;  // bytes of output to show, extended back to the start of a line
+  const std::string text = daemon->output();
+  std::fprintf(
+      stderr, "kafka-server-start: the broker did not start; %s ends with:\n%s", out.c_str(),
+      text.substr(text.size() > kOutputTailBytes ? text.rfind('\n', text.size() - kOutputTailBytes) + 1 : 0).c_str());
   return 1;
 }
 
-// As the script's grep finds them, kz's too; and those of kz that are just starting.
+// Finds Apache and kz brokers the way Apache's script does, plus kz brokers that have not set their process title yet.
 std::vector<pid_t> brokers() {
   std::vector<pid_t> found = find_processes({"java", "kafka.Kafka"});
   for (const pid_t pid : find_processes({"kafka-server-start"})) {
@@ -319,36 +323,43 @@ std::expected<BrokerSetup, std::vector<broker::ConfigProblem>> read_broker_setup
 }
 
 const Command kKafkaServerStartCommand{
-    "kafka-server-start",
-    {"kafka-server-start.sh", "kafka.Kafka"},
-    "start a Kafka broker from a server.properties file",
-    "[-daemon] server.properties [--override property=value]*",
-    "Starts a broker in the foreground; log lines go to standard output and, when the command is called by this name "
-    "or LOG_DIR is set, to server.log, controller.log and state-change.log in $LOG_DIR, set aside each hour. SIGTERM "
-    "and SIGINT stop it cleanly.\n\n"
-    "-daemon, only as the first argument, leaves it in the background with its output in $LOG_DIR/kafkaServer.out "
-    "(LOG_DIR is logs beside the directory of the command unless set). --override, any number of times, goes over the "
-    "file. --version after the file prints the version.\n\n"
-    "KAFKA_LISTENERS, KAFKA_BROKER_ID and so on in the environment (the key in capitals, with _ for a dot, __ for an "
-    "underscore and ___ for a dash; "
-    "KAFKA_CFG_ too) go over the file and below --override; with KAFKA_ZOOKEEPER_CONNECT no file is needed. "
-    "KAFKA_LOG4J_OPTS has no effect and is named at start.\n\n"
-    "kz.metrics.port=9404 in the file, or by --override, opens a port for monitors on loopback (kz.metrics.host gives "
-    "it another address): /metrics for Prometheus, /live, and /ready, which says what is missing. Metrics have the "
-    "names that dashboards of the JMX exporter and of kafka_exporter use.\n\n"
-    "A second, tiny process ends the broker's ZooKeeper session at once if the broker is killed, so that other brokers "
-    "take over its partitions without waiting for zookeeper.session.timeout.ms. KZ_LAST_WILL=off goes without it.",
-    {},
-    Grammar::kRaw,
-    start};
+    .name = "kafka-server-start",
+    .aliases = {"kafka-server-start.sh", "kafka.Kafka"},
+    .summary = "Start a Kafka broker",
+    .synopsis = "[-daemon] server.properties [--override property=value]*",
+    .description =
+        "Starts a broker in the foreground and logs to standard output. If LOG_DIR is set or the command is run as "
+        "kafka-server-start.sh, the broker also writes server.log, controller.log and state-change.log to $LOG_DIR and "
+        "rolls them hourly. SIGTERM or SIGINT triggers a clean shutdown.\n\n"
+        "-daemon must be the first argument. It runs the broker in the background and redirects its output to "
+        "$LOG_DIR/kafkaServer.out. LOG_DIR defaults to ../logs, relative to the command. --override sets a property "
+        "and may be repeated. --version, after the file name, prints the version.\n\n"
+        "KAFKA_* environment variables override the file, and --override overrides both. The variable name is KAFKA_ "
+        "or KAFKA_CFG_ followed by the key in upper case, with _ for a dot, __ for an underscore and ___ for a dash: "
+        "for example KAFKA_BROKER_ID. If KAFKA_ZOOKEEPER_CONNECT is set, the file is optional. KAFKA_LOG4J_OPTS is "
+        "ignored with a warning.\n\n"
+        "Set kz.metrics.port to enable the metrics endpoint. It listens on loopback unless kz.metrics.host is set. It "
+        "serves /metrics for Prometheus, a liveness check at /live, and a readiness check at /ready. The metric names "
+        "match those of the JMX exporter and kafka_exporter, so existing dashboards work.\n\n"
+        "If the broker is killed, a small watchdog process closes its ZooKeeper session immediately. Other brokers "
+        "then take over its partitions without waiting for zookeeper.session.timeout.ms. Set KZ_LAST_WILL=off to "
+        "disable the watchdog.",
+    .options = {},
+    .grammar = Grammar::kRaw,
+    .run = start,
+    .examples =
+        "kz kafka-server-start config/server.properties\n"
+        "kz kafka-server-start -daemon config/server.properties --override broker.id=1\n"};
 
-const Command kKafkaServerStopCommand{"kafka-server-stop",
-                                      {"kafka-server-stop.sh"},
-                                      "stop the Kafka brokers of this machine",
-                                      "",
-                                      "Sends SIGTERM to every broker process on this machine that it may stop.",
-                                      {},
-                                      Grammar::kRaw,
-                                      stop};
+const Command kKafkaServerStopCommand{
+    .name = "kafka-server-stop",
+    .aliases = {"kafka-server-stop.sh"},
+    .summary = "Stop all Kafka brokers on this machine",
+    .synopsis = "",
+    .description = "Sends SIGTERM to every broker process on this machine that the user is allowed to signal.",
+    .options = {},
+    .grammar = Grammar::kRaw,
+    .run = stop,
+    .examples = "kz kafka-server-stop\n"};
 
 }  // namespace kz::cmd

@@ -1,4 +1,4 @@
-// kafka-server-start and kafka-server-stop.
+// kafka-server-start and kafka-server-stop, and the configuration loading that `kz doctor` shares with them.
 #pragma once
 #include <expected>
 #include <string>
@@ -13,8 +13,8 @@ struct BrokerSetup {
   server::BrokerOptions options;  // without callbacks
   broker::LoadedConfig loaded;
 };
-// Reads and validates all that a broker is started with: the file ("" = none), the environment, --override, and the
-// JAAS and TLS files for ZooKeeper. Creates nothing. The error lists every problem found.
+// Reads and validates everything that a broker needs to start: the file ("" = none), the environment, --override, and
+// the JAAS and TLS files for ZooKeeper. Creates no files. The error lists every problem found.
 std::expected<BrokerSetup, std::vector<broker::ConfigProblem>> read_broker_setup(const std::string& file,
                                                                                  const broker::ConfigMap& overrides);
 

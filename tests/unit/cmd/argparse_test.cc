@@ -22,7 +22,7 @@ constexpr const char* kUsage =
 std::string error_of(const Command& command, const std::vector<std::string>& args) {
   const ParseOutcome outcome = parse_argparse(command, args, {});
   if (outcome.errors.empty()) return "none";
-  const std::string text = argparse_error(command, outcome.errors[0].message, outcome.errors[0].sub_command);
+  const std::string text = argparse_error(command, outcome.errors[0]);
   return text.substr(text.find("error: "));
 }
 

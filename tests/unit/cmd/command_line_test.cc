@@ -6,10 +6,14 @@
 #include <cstdlib>
 #include <fstream>
 #include <iomanip>
+#include <regex>
+#include <set>
 #include <sstream>
 
 #include "cmd/cli/config_toml.h"
 #include "cmd/cli/help.h"
+#include "cmd/config_reference.h"
+#include "cmd/kafka/common/client_config.h"
 
 using namespace kz::cmd;
 
@@ -37,6 +41,8 @@ const Command kTool{.name = "tool",
                     .options = kOptions,
                     .grammar = Grammar::kJoptUncaught,
                     .run = nullptr};
+
+auto toml_defaults(const Command& command) { return configured_defaults(command, is_client_property); }
 
 std::string error_of(const std::vector<std::string>& args) {
   auto outcome = parse_command_line(kTool, args);
@@ -95,8 +101,64 @@ TEST_CASE("help and version are known to every command") {
   CHECK(command_help(kTool).find("--bootstrap-server") != std::string::npos);
 }
 
-TEST_CASE("the examples of every command are command lines that it takes") {
+TEST_CASE("usage errors identify their kind and option") {
+  const UsageError repeated = parse_command_line(kTool, {"--topic", "a", "--topic", "b"}).errors.at(0);
+  CHECK(repeated.kind == UsageError::Kind::kRepeatedOption);
+  CHECK(repeated.option == "topic");
+  const UsageError invalid = parse_command_line(kTool, {"--partitions", "x"}).errors.at(0);
+  CHECK(invalid.kind == UsageError::Kind::kInvalidValue);
+  CHECK(invalid.option == "partitions");
+}
+
+TEST_CASE("CLI11 parses options and positional arguments of kz's own commands") {
+  const Command& dev = *find_command("dev");
+  const auto outcome = parse_command_line(
+      dev, {"status", "--port=1", "-o", "json", "--fresh", "--data-dir", "[a,b]", "[c,d]", "-1", "--", "--host"});
+  REQUIRE(outcome.errors.empty());
+  CHECK(outcome.parsed.number("port") == 1);
+  CHECK(outcome.parsed.get("output") == "json");
+  CHECK(outcome.parsed.has("fresh"));
+  CHECK(outcome.parsed.get("data-dir") == "[a,b]");
+  CHECK(outcome.parsed.get("host") == "127.0.0.1");
+  CHECK(outcome.parsed.words() == std::vector<std::string>{"status", "[c,d]", "-1", "--host"});
+  CHECK_FALSE(parse_command_line(dev, {"--fresh=false"}).parsed.has("fresh"));
+  CHECK(parse_command_line(dev, {"--data-dir", ""}).parsed.has("data-dir"));
+  CHECK(parse_command_line(dev, {"-h"}).help);
+  CHECK(parse_command_line(dev, {"--version"}).version);
+}
+
+TEST_CASE("errors of kz's own commands name the option, the value and the remedy") {
+  const auto error = [](const std::vector<std::string>& args) {
+    const UsageError e = parse_command_line(*find_command("dev"), args).errors.at(0);
+    return e.message + " / " + e.hint;
+  };
+  CHECK(error({"--brokres", "3"}) == "unknown option --brokres / did you mean --brokers?");
+  CHECK(error({"-port", "3"}) == "unknown option -port / did you mean --port?");
+  CHECK(error({"--port", "x"}) == "invalid value 'x' for --port / expected a port number from 0 to 65535");
+  CHECK(error({"--port", ""}) == "invalid value '' for --port / expected a port number from 0 to 65535");
+  CHECK(error({"-o", "xml"}) == "invalid value 'xml' for --output / expected one of table|wide|json|jsonl|yaml");
+  CHECK(error({"--brokers"}) == "--brokers requires a value / use --brokers <number>");
+  CHECK(error({"--port", "1", "--port", "2"}) == "--port was given more than once / keep only one of the values");
+}
+
+TEST_CASE("every command is in exactly one group, and the first group is for newcomers") {
+  std::set<std::string> names;
+  for (const CommandGroup& group : command_groups()) {
+    for (const Command* c : group.commands) CHECK(names.insert(c->name).second);
+  }
+  CHECK(names.size() == commands().size());
+  std::vector<std::string> first;
+  for (const Command* c : command_groups().front().commands) first.emplace_back(c->name);
+  CHECK(first == std::vector<std::string>{"dev", "topics", "console-producer", "console-consumer", "status"});
+}
+
+TEST_CASE("every command has examples, and each parses with the command's option table") {
+  const std::regex continuation(" \\\\\n +");
   for (const Command* c : commands()) {
+    CAPTURE(std::string(c->name));
+    CHECK(std::string_view(c->examples).ends_with('\n'));
+    CHECK(man_page(*c).contains(".SH EXAMPLES"));
+    const std::string help = std::regex_replace(command_help(*c), continuation, " ");
     std::istringstream lines(c->examples);
     for (std::string line; std::getline(lines, line);) {
       CAPTURE(line);
@@ -106,23 +168,34 @@ TEST_CASE("the examples of every command are command lines that it takes") {
       for (std::string word; rest >> std::quoted(word, '\'') && word != "<";) words.push_back(word);
       const auto outcome = parse_command_line(*c, words, {{"bootstrap-server", "h:1"}});
       CHECK(outcome.errors.empty());
-      CHECK(command_help(*c).find(line) != std::string::npos);
+      CHECK_FALSE(unexpected_argument(*c, outcome.parsed));
+      CHECK(help.contains(line));
+      // A command that parses its own arguments must document the example's first option.
+      if (c->grammar == Grammar::kRaw && !words.empty() && words[0].starts_with('-')) {
+        CHECK((c->synopsis + option_columns(*c)).contains(words[0]));
+      }
     }
   }
 }
 
 TEST_CASE("no help line is wider than a terminal of 80 columns") {
+  std::istringstream summary(overview());
+  for (std::string line; std::getline(summary, line);) CHECK_MESSAGE(line.size() <= 80, line);
   for (const Command* c : commands()) {
-    std::string text = option_columns(*c);
-    size_t start = 0;
-    while (start < text.size()) {
-      const size_t end = text.find('\n', start);
-      const std::string line = text.substr(start, end - start);
+    std::istringstream help(command_help(*c));
+    for (std::string line; std::getline(help, line);) {
       const size_t last_word = line.size() - line.rfind(' ') - 1;  // a word too long for its column cannot be broken
-      CHECK_MESSAGE((line.size() <= 80 || last_word > 36), c->name << ": " << line);
-      start = end + 1;
+      CHECK_MESSAGE((line.size() <= 80 || last_word > 36), std::string(c->name) << ": " << line);
     }
   }
+}
+
+TEST_CASE("the configuration reference covers broker, topic and zoo.cfg keys") {
+  const std::string text = markdown_config_keys();
+  CHECK(text.contains("| `num.partitions` | int | `1` | no | yes | "));
+  CHECK(text.contains("| `retention.ms` | long | `604800000` | yes | yes | "));
+  CHECK(text.contains("| `tickTime` | "));
+  CHECK(text.contains("| `ssl.quorum.keyStore.location` | "));
 }
 
 TEST_CASE("kz.toml fills in the servers that a command line leaves out, and nothing else") {
@@ -133,77 +206,76 @@ TEST_CASE("kz.toml fills in the servers that a command line leaves out, and noth
   write(
       "context = 'a'\n[contexts.a]\nbootstrap-server = 'h:1'\nzookeeper = 'z:2'\n[contexts.b]\nbootstrap-server = "
       "'i:1'\n");
-  auto defaults = configured_defaults(kTool);
+  auto defaults = toml_defaults(kTool);
   REQUIRE(defaults);
   CHECK(parse_command_line(kTool, {"--list"}, *defaults).parsed.get("bootstrap-server") == "h:1");
   CHECK_FALSE(parse_command_line(kTool, {"--list"}, *defaults).parsed.has("zookeeper"));
   auto given = parse_command_line(kTool, {"--zookeeper", "y:3"}, *defaults).parsed;
   CHECK(given.get("zookeeper") == "y:3");
   CHECK_FALSE(given.has("bootstrap-server"));
-  const auto zk_cli = configured_defaults(*find_command("zk-cli"));
+  const auto zk_cli = toml_defaults(*find_command("zk-cli"));
   CHECK(parse_command_line(*find_command("zk-cli"), {"ls", "/"}, *zk_cli).parsed.get("server") == "z:2");
   // A load test goes where its properties say.
   write("context = 'a'\n[contexts.a]\nbootstrap-server = 'h:1'\ncommand-config = 'f'\nsecurity.protocol = 'SSL'\n");
   const Command& perf = *find_command("producer-perf-test");
   const std::vector<std::string> load{"--topic", "t", "--num-records", "1", "--record-size", "1", "--throughput", "1"};
-  CHECK(parse_command_line(perf, load, *configured_defaults(perf)).parsed.get("bootstrap-server") == "h:1");
+  CHECK(parse_command_line(perf, load, *toml_defaults(perf)).parsed.get("bootstrap-server") == "h:1");
   auto tuned = load;
   tuned.insert(tuned.end(), {"--producer-props", "acks=1"});
-  CHECK(parse_command_line(perf, tuned, *configured_defaults(perf)).parsed.get("bootstrap-server") == "h:1");
+  CHECK(parse_command_line(perf, tuned, *toml_defaults(perf)).parsed.get("bootstrap-server") == "h:1");
   auto elsewhere = load;
   elsewhere.insert(elsewhere.end(), {"--producer-props", "bootstrap.servers=i:1"});
-  const auto outcome = parse_command_line(perf, elsewhere, *configured_defaults(perf));
+  const auto outcome = parse_command_line(perf, elsewhere, *toml_defaults(perf));
   CHECK_FALSE(outcome.uses_context);
   CHECK_FALSE(outcome.parsed.has("bootstrap-server"));
   const Command& log_dirs = *find_command("log-dirs");  // its --broker-list has ids
-  CHECK(parse_command_line(log_dirs, {"--describe", "--broker-list", "0,1"}, *configured_defaults(log_dirs))
+  CHECK(parse_command_line(log_dirs, {"--describe", "--broker-list", "0,1"}, *toml_defaults(log_dirs))
             .parsed.get("bootstrap-server") == "h:1");
   const Command& acls = *find_command("acls");
-  CHECK_FALSE(parse_command_line(acls, {"--list", "--authorizer-properties", "zookeeper.connect=z:1"},
-                                 *configured_defaults(acls))
-                  .parsed.has("bootstrap-server"));
+  CHECK_FALSE(
+      parse_command_line(acls, {"--list", "--authorizer-properties", "zookeeper.connect=z:1"}, *toml_defaults(acls))
+          .parsed.has("bootstrap-server"));
   const Command& consumer = *find_command("console-consumer");
-  CHECK(parse_command_line(consumer, {"--topic", "t"}, *configured_defaults(consumer)).parsed.get("consumer.config") ==
-        "f");
-  CHECK(configured_defaults(consumer)->at("security.protocol") == "SSL");
+  CHECK(parse_command_line(consumer, {"--topic", "t"}, *toml_defaults(consumer)).parsed.get("consumer.config") == "f");
+  CHECK(toml_defaults(consumer)->at("security.protocol") == "SSL");
   write(
       "context = 'a'\n[contexts.a]\nbootstrap-server = 'h:1'\nzookeeper = 'z:2'\n[contexts.b]\nbootstrap-server = "
       "'i:1'\n");
   setenv("KZ_CONTEXT", "b", 1);
-  CHECK(configured_defaults(kTool)->at("bootstrap-server") == "i:1");
+  CHECK(toml_defaults(kTool)->at("bootstrap-server") == "i:1");
   setenv("KZ_CONTEXT", "nope", 1);
-  CHECK(configured_defaults(kTool).error().ends_with("there is no [contexts.nope]; it has a, b"));
+  CHECK(toml_defaults(kTool).error().ends_with("there is no [contexts.nope]; available: a, b"));
   unsetenv("KZ_CONTEXT");
   write("[contexts.only]\nbootstrap-server = ['h:1', 'i:2']\nsasl.login.refresh.window.factor = 0.5\n");
-  CHECK(configured_defaults(kTool)->at("bootstrap-server") == "h:1,i:2");
-  CHECK(configured_defaults(kTool)->at("sasl.login.refresh.window.factor") == "0.5");
+  CHECK(toml_defaults(kTool)->at("bootstrap-server") == "h:1,i:2");
+  CHECK(toml_defaults(kTool)->at("sasl.login.refresh.window.factor") == "0.5");
   write("[contexts.a]\nbootstrap-server = 'h:1'\n[contexts.b]\nbootstrap-server = 'i:1'\n");
-  CHECK(configured_defaults(kTool)->empty());
+  CHECK(toml_defaults(kTool)->empty());
   write("[contexts.a]\nbootstrap-server = 2026-12-24\n");
-  CHECK(configured_defaults(kTool).error().ends_with(":2: bootstrap-server is text, a number, or a list of them"));
+  CHECK(toml_defaults(kTool).error().ends_with(":2: bootstrap-server must be a string, a number or a list of them"));
   write("context = 'a'\n[contexts.a]\nbootstrap = 'h:1'\n");
-  auto wrong = configured_defaults(kTool);
+  auto wrong = toml_defaults(kTool);
   REQUIRE_FALSE(wrong);
-  CHECK(wrong.error().find(":3: 'bootstrap' is none of") != std::string::npos);
+  CHECK(wrong.error().find(":3: 'bootstrap' is not a valid key") != std::string::npos);
   write("context = 'a'\n[contexts.a]\nbootstrap.servers = 'h:1'\n");
-  CHECK(configured_defaults(kTool)->at("bootstrap-server") == "h:1");
+  CHECK(toml_defaults(kTool)->at("bootstrap-server") == "h:1");
   for (const char* bare : {"h:1", "10.0.0.1:9092", "first:1"}) {
     write(("context = 'a'\n[contexts.a]\nbootstrap-server = " + std::string(bare) + "\n").c_str());
-    CHECK(configured_defaults(kTool).error().find("text stands in quotes") != std::string::npos);
+    CHECK(toml_defaults(kTool).error().find("strings must be quoted") != std::string::npos);
   }
   const Command& dev = *find_command("dev");
   write("[dev]\nzookeeper-port = 0\nport = 1234\nfresh = false\nverbose = true\n");
-  const auto with = parse_command_line(dev, {}, *configured_defaults(dev)).parsed;
+  const auto with = parse_command_line(dev, {}, *toml_defaults(dev)).parsed;
   CHECK(with.number("port") == 1234);
   CHECK(with.number("zookeeper-port") == 0);
   CHECK_FALSE(with.has("fresh"));
   CHECK(with.has("verbose"));
   write("[dev]\nport = 'x'\n");
-  CHECK(configured_defaults(dev).error().ends_with(":2: port is a number"));
+  CHECK(toml_defaults(dev).error().ends_with(":2: port must be a number"));
   write("[dev]\nfresh = 'no'\n");
-  CHECK(configured_defaults(dev).error().ends_with(":2: fresh is true or false"));
+  CHECK(toml_defaults(dev).error().ends_with(":2: fresh must be true or false"));
   write("context = \n");
-  CHECK_FALSE(configured_defaults(kTool));
+  CHECK_FALSE(toml_defaults(kTool));
   unsetenv("KZ_CONFIG");
   std::remove(path.c_str());
 }

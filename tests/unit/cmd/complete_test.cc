@@ -1,5 +1,5 @@
 // Values that shells offer. Those of a cluster are in tests/e2e/test_completion.py.
-#include "cmd/kafka/complete.h"
+#include "cmd/complete.h"
 
 #include <doctest/doctest.h>
 #include <unistd.h>
@@ -69,11 +69,11 @@ TEST_CASE("files are offered to options that take one, and to no others") {
 }
 
 TEST_CASE("an option's value is no place for another option") {
-  CHECK(takes_word({"reassign-partitions", "--reassignment-json-file", ""}));
-  CHECK(takes_word({"topics", "--create", "--partitions", ""}));
-  CHECK_FALSE(takes_word({"topics", "--create", ""}));
-  CHECK_FALSE(takes_word({"console-producer", "--compression-codec", ""}));  // it may be without one
-  CHECK_FALSE(takes_word({"topics"}));
+  CHECK(is_option_value({"reassign-partitions", "--reassignment-json-file", ""}));
+  CHECK(is_option_value({"topics", "--create", "--partitions", ""}));
+  CHECK_FALSE(is_option_value({"topics", "--create", ""}));
+  CHECK_FALSE(is_option_value({"console-producer", "--compression-codec", ""}));  // it may be without one
+  CHECK_FALSE(is_option_value({"topics"}));
 }
 
 }  // namespace kz::cmd

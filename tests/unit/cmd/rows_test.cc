@@ -56,7 +56,7 @@ TEST_CASE("what YAML's parsers refuse is escaped") {
   rows.add("\x7f\xc2\x9b\xef\xbf\xbf\xc2\xa7", std::vector<std::string>{"\x7f"});
   CHECK(printed([&](Output& out) { rows.print(out); }) ==
         "- topic: \"\\u007f\\u009b\\uffff\xc2\xa7\"\n  log_end: [\"\\u007f\"]\n");
-  CHECK(on_one_line("\xc2\x9b\xe2\x80\xa8") == "\"\\u009b\\u2028\"");
+  CHECK(escape_to_one_line("\xc2\x9b\xe2\x80\xa8") == "\"\\u009b\\u2028\"");
 }
 
 TEST_CASE("a very long cell does not widen the other rows") {
@@ -71,7 +71,7 @@ TEST_CASE("rows that leave one by one make the same text") {
     CAPTURE(format);
     const std::string apart = printed([&](Output& out) {
       Rows rows(format_of(format), kColumns);
-      rows.print_early(out);
+      rows.stream_to(out);
       rows.add("no", 5, std::vector<int>{1, 2}, std::map<std::string, std::string>{{"a", "b"}});
       rows.add("orders-\"x\"", std::optional<int>(), std::vector<int>{}, std::map<std::string, std::string>{});
       rows.print(out);

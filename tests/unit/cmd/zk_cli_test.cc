@@ -35,21 +35,21 @@ TEST_CASE("options may be bundled and stand anywhere; negative numbers after -v 
   CHECK(*parse({"reconfig", "-members=a=b"})->value("members") == "a=b");
   CHECK(parse({"create", "--", "-s", "-1"})->words == std::vector<std::string>{"create", "-s", "-1"});
   const std::string unknown = "org.apache.commons.cli.UnrecognizedOptionException: Unrecognized option: ";
-  CHECK(parse({"ls", "-x", "/"}).error() == unknown + "-x");
-  CHECK(parse({"ls", "-sx", "/"}).error() == unknown + "-sx");
-  CHECK(parse({"ls", "--s", "/"}).error() == unknown + "--s");
-  CHECK(parse({"ls", "-1"}).error() == unknown + "-1");
+  CHECK(parse({"ls", "-x", "/"}).error().text() == unknown + "-x");
+  CHECK(parse({"ls", "-sx", "/"}).error().text() == unknown + "-sx");
+  CHECK(parse({"ls", "--s", "/"}).error().text() == unknown + "--s");
+  CHECK(parse({"ls", "-1"}).error().text() == unknown + "-1");
   const std::string missing = "org.apache.commons.cli.MissingArgumentException: Missing argument for option: v";
-  CHECK(parse({"set", "-v"}).error() == missing);
-  CHECK(parse({"set", "-v", "-s"}).error() == missing);
+  CHECK(parse({"set", "-v"}).error().text() == missing);
+  CHECK(parse({"set", "-v", "-s"}).error().text() == missing);
   CHECK(parse({"set", "-v", "-x"})->has("v"));
 }
 
 TEST_CASE("of some options only one may be given, and one must") {
   constexpr ZkOption kOptions[] = {{"n", true, "num", true}, {"b", true, "bytes", true}};
-  CHECK(parse_zk_args({"setquota", "/p"}, kOptions, true).error() ==
+  CHECK(parse_zk_args({"setquota", "/p"}, kOptions, true).error().text() ==
         "org.apache.commons.cli.MissingOptionException: Missing required option: [-n num, -b bytes]");
-  CHECK(parse_zk_args({"setquota", "-n", "1", "-b", "2", "/p"}, kOptions, true).error() ==
+  CHECK(parse_zk_args({"setquota", "-n", "1", "-b", "2", "/p"}, kOptions, true).error().text() ==
         "org.apache.commons.cli.AlreadySelectedException: The option 'b' was specified but an option from this group "
         "has already been selected: 'n'");
   CHECK(parse_zk_args({"delquota", "/p"}, kOptions));

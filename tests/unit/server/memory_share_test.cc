@@ -1,5 +1,5 @@
 // What of the memory a process can have, as /proc and /sys tell it in each kind of container.
-#include "cmd/process/memory_share.h"
+#include "cmd/process/memory_limits.h"
 
 #include <doctest/doctest.h>
 
@@ -29,7 +29,7 @@ TEST_CASE("available memory: the least of the machine's and the control groups'"
   CHECK(m.memory() == 1024);
   m.disk.put("/sys/fs/cgroup/memory.max", "268435456\n");  // a container's own group is its root
   CHECK(m.memory() == 256);
-  CHECK(server::request_memory(m.disk) == 32 * kMiB);
+  CHECK(server::request_memory_limit(m.disk) == 32 * kMiB);
 }
 
 TEST_CASE("available memory: control groups of version 1") {
@@ -44,5 +44,5 @@ TEST_CASE("available memory: control groups of version 1") {
 TEST_CASE("available memory: a system that says nothing sets no limit") {
   sim::SimDisk disk(1);
   CHECK(server::available_memory(disk) == 0);
-  CHECK(server::request_memory(disk) == 0);
+  CHECK(server::request_memory_limit(disk) == 0);
 }

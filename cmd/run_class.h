@@ -1,4 +1,4 @@
-// kz run-class: kafka-run-class.sh, by which scripts start a tool of Kafka's by its class.
+// kz run-class (kafka-run-class.sh) runs a Kafka tool by the name of its Java class.
 #pragma once
 #include "cmd/cli/command.h"
 

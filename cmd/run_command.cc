@@ -1,4 +1,4 @@
-#include "cmd/cli/run_command.h"
+#include "cmd/run_command.h"
 
 #include <cstdio>
 #include <map>
@@ -7,29 +7,30 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/config_toml.h"
 #include "cmd/cli/help.h"
-#include "cmd/kafka/common/client_config.h"
 #include "cmd/environment/config_providers.h"
+#include "cmd/kafka/common/client_config.h"
 #include "cmd/kafka/common/properties_file.h"
 #include "cmd/process/logging.h"
 
 namespace kz::cmd {
 namespace {
 
-// The release whose tools' behaviour is the default; scripts read it from --version.
+// The Kafka release whose tools kz imitates by default. Scripts parse it from --version.
 constexpr const char* kKafkaRelease = "3.4.0";
 
 // Options that name a file of client properties.
 constexpr const char* kClientFiles[] = {"command-config",  "config",          "admin.config",
                                         "producer.config", "consumer.config", "config-file"};
 
-// bootstrap.servers of a file that the command line names, or "". configured: what the context has.
+// Returns bootstrap.servers from a client properties file named on the command line, or "". Skips files that come from
+// the context (`configured`).
 std::string servers_in_files(const Parsed& parsed, const std::map<std::string, std::string>& configured) {
   for (const char* option : kClientFiles) {
     const auto file = parsed.maybe(option);
     const auto context = configured.find(option);
     if (!file || (context != configured.end() && context->second == *file)) continue;
     auto properties = read_properties_file(*file);
-    if (!properties || !resolve_variables(*properties)) continue;  // the tool tells
+    if (!properties || !resolve_variables(*properties)) continue;  // the tool reports the error later
     if (const auto servers = properties->find("bootstrap.servers"); servers != properties->end()) {
       return servers->second;
     }
@@ -52,14 +53,14 @@ int run_command(const Invocation& invocation) {
   if (invocation.by_own_name() && invocation.args == std::vector<std::string>{"-h"}) {
     return print_text(command_help(command));
   }
-  auto configured = configured_defaults(command);
+  auto configured = configured_defaults(command, is_client_property);
   if (!configured) {
     std::fprintf(stderr, "kz: %s\n", configured.error().c_str());
     return 1;
   }
   ParseOutcome outcome = parse_command_line(command, invocation.args, *configured);
   if (outcome.uses_context && configured->contains("bootstrap-server")) {
-    // Such a file puts the context aside as a server on the command line does.
+    // Servers in such a file disable the context, just like servers on the command line.
     if (const std::string servers = servers_in_files(outcome.parsed, *configured); !servers.empty()) {
       configured = std::map<std::string, std::string>{{"bootstrap-server", servers}};
       outcome = parse_command_line(command, invocation.args, *configured);
@@ -69,7 +70,7 @@ int run_command(const Invocation& invocation) {
   if (outcome.help) return print_text(command_help(command));
   if (outcome.version) return print_text(std::string(kKafkaRelease) + " (kz " KZ_VERSION ")\n");
   if (invocation.by_own_name()) {
-    if (const auto stray = stray_word(command, outcome.parsed)) return report_usage_error(invocation, *stray);
+    if (const auto stray = unexpected_argument(command, outcome.parsed)) return report_usage_error(invocation, *stray);
   }
   if (outcome.uses_context) set_client_defaults(*configured);
   const int status = command.run(invocation, outcome.parsed);

@@ -1,18 +1,19 @@
-#include "cmd/kafka/run_class.h"
+#include "cmd/run_class.h"
 
 #include <unistd.h>
 
 #include <cstdio>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/cli/run_command.h"
+#include "cmd/run_command.h"
 
 namespace kz::cmd {
 namespace {
 
-// Where kz was installed into the home of an Apache Kafka, that one's script (scripts/install.sh moved it aside)
-// starts what kz has no counterpart of: its Connect works on. Returns when there is none.
-void run_original(const Invocation& invocation) {
+// If kz was installed over an Apache Kafka installation, scripts/install.sh kept the original script. Executes that
+// script for classes that kz does not implement, so that Kafka Connect keeps working. Returns if there is no such
+// script.
+void exec_apache_script(const Invocation& invocation) {
   const std::string script = invocation.called_path + ".before-kz";
   if (access(script.c_str(), X_OK) != 0) return;
   std::vector<char*> argv = {const_cast<char*>(script.c_str())};
@@ -24,7 +25,7 @@ void run_original(const Invocation& invocation) {
 int run_class(const Invocation& invocation, const Parsed& parsed) {
   std::vector<std::string> words = parsed.words();
   bool background = false;
-  // What concerns the JVM: the name of its output and of its garbage collector's.
+  // -name and -loggc only control the JVM's output file and GC log, so they are ignored.
   while (!words.empty() && (words[0] == "-name" || words[0] == "-loggc" || words[0] == "-daemon")) {
     background = background || words[0] == "-daemon";
     const bool two = words[0] == "-name" && words.size() > 1;
@@ -45,15 +46,15 @@ int run_class(const Invocation& invocation, const Parsed& parsed) {
     return run_command(tool);
   }
   if (tool.command != nullptr) {
-    std::fprintf(stderr, "kz run-class: -daemon is for servers, and %s is a tool\n", words[0].c_str());
-    hint("`nohup ... &` leaves it in the background");
+    std::fprintf(stderr, "kz run-class: -daemon applies only to servers, and %s is a tool\n", words[0].c_str());
+    hint("use `nohup ... &` to run a tool in the background");
     return 1;
   }
-  run_original(invocation);
+  exec_apache_script(invocation);
   std::fprintf(stderr, "Error: Could not find or load main class %s\nCaused by: java.lang.ClassNotFoundException: %s\n",
                words[0].c_str(), words[0].c_str());
-  const std::string_view why = jvm_only(words[0]);
-  hint(why.empty() ? "kz knows the classes of Kafka's own scripts; `kz help --names` lists them" : why);
+  const std::string_view why = unsupported_program_reason(words[0]);
+  hint(why.empty() ? "kz supports only the classes that Kafka's scripts run; `kz help --names` lists them" : why);
   return 1;
 }
 
@@ -62,13 +63,14 @@ int run_class(const Invocation& invocation, const Parsed& parsed) {
 const Command kRunClassCommand{
     .name = "run-class",
     .aliases = {"kafka-run-class", "kafka-run-class.sh"},
-    .summary = "start a tool by the name of its Java class",
+    .summary = "Run a tool by the name of its Java class",
     .synopsis = "[-daemon] [-name NAME] [-loggc] CLASS [OPTION]...",
     .description =
-        "Does what the command does whose original has this class: kafka.admin.TopicCommand is kz topics. -name and "
-        "-loggc, which are for a JVM, are accepted; -daemon leaves a server in the background.",
+        "Runs the kz command that corresponds to an Apache main class. For example, kafka.admin.TopicCommand runs `kz "
+        "topics`. The JVM options -name and -loggc are ignored. -daemon runs a server in the background.",
     .options = {},
     .grammar = Grammar::kRaw,
-    .run = run_class};
+    .run = run_class,
+    .examples = "kz run-class kafka.tools.GetOffsetShell --bootstrap-server localhost:9092\n"};
 
 }  // namespace kz::cmd

@@ -1,19 +1,20 @@
-#include "cmd/kafka/complete.h"
+#include "cmd/complete.h"
 
 #include <algorithm>
 #include <optional>
 
 #include "cmd/cli/config_toml.h"
-#include "cmd/kafka/common/client_keys.h"
 #include "cmd/kafka/cluster/daily.h"
-#include "cmd/kafka/groups/group_requests.h"
+#include "cmd/kafka/common/client_config.h"
+#include "cmd/kafka/common/client_keys.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/znodes.h"
+#include "cmd/kafka/groups/group_requests.h"
 
 namespace kz::cmd {
 namespace {
 
-constexpr std::chrono::milliseconds kCompletionPatience{900};
+constexpr std::chrono::milliseconds kCompletionTimeout{900};
 
 enum class Value : uint8_t {
   kNone,
@@ -24,8 +25,8 @@ enum class Value : uint8_t {
   kBrokerKey,
   kAnyKey,
   kZnode,
-  kBrokers,    // addresses
-  kZooKeeper,  // likewise
+  kBrokers,    // broker addresses
+  kZooKeeper,  // ZooKeeper addresses
 };
 
 struct OptionValue {
@@ -53,7 +54,8 @@ constexpr OptionValue kOptionValues[] = {{"topic", Value::kTopic},
                                          {"zookeeper", Value::kZooKeeper},
                                          {"server", Value::kZooKeeper}};
 
-// Options that take one of these and have no table of choices, as their originals take any case or say more.
+// Choices for options that do not declare Option::choices, because Apache's tools ignore case or print their own error
+// for them.
 struct OptionChoices {
   std::string_view option;
   const char* choices;
@@ -68,7 +70,7 @@ constexpr OptionChoices kOptionChoices[] = {
     {"isolation-level", "read_committed|read_uncommitted"},
     {"compression-codec", "none|gzip|snappy|lz4|zstd"}};
 
-// "localhost", ":", "9092" are one word.
+// Rejoins the words that the shell split, such as "localhost", ":", "9092".
 void rejoin(std::vector<std::string>& words) {
   for (size_t i = 1; i < words.size(); ++i) {
     if (words[i] != ":" && words[i] != "=") continue;
@@ -88,17 +90,18 @@ std::string value_given(const std::vector<std::string>& words, const std::string
   return {};
 }
 
-// Whose configuration `configs` is asked for: "brokers" after --entity-type brokers, --broker 0 and --broker-defaults.
+// Returns the entity type of a `configs` command line, e.g. "brokers" for --entity-type brokers, --broker 0 or
+// --broker-defaults.
 std::string entity_type(const std::vector<std::string>& words) {
   if (std::string type = value_given(words, "entity-type"); !type.empty()) return type;
   for (const std::string name : {"topic", "broker", "user", "client", "ip"}) {
-    const auto names_it = [&](const std::string& w) { return w.starts_with("--" + name); };
-    if (std::any_of(words.begin(), words.end(), names_it)) return name + "s";
+    const auto is_entity_option = [&](const std::string& w) { return w.starts_with("--" + name); };
+    if (std::any_of(words.begin(), words.end(), is_entity_option)) return name + "s";
   }
   return {};
 }
 
-// The keys that `configs` sets for them.
+// Returns the kind of key that `configs` accepts for the entity type, or stores a fixed list of keys in `choices`.
 Value keys_of_entity(const std::string& type, std::string& choices) {
   if (type == "users" || type == "clients") {
     choices = "consumer_byte_rate|producer_byte_rate|request_percentage|controller_mutation_rate";
@@ -128,10 +131,10 @@ std::string choices_of(const Option& option) {
   return option.choices;
 }
 
-// What is to be typed, and the part of the word that is there already ("a,b" has "a," before it).
-struct Wanted {
+// Describes the word being completed. For "a,b", `before` is "a," and `typed` is "b".
+struct CompletionTarget {
   Value value = Value::kNone;
-  std::string choices;  // of an option that takes nothing else
+  std::string choices;  // "a|b", if the option has a fixed set of values
   std::string before;
   std::string typed;
 };
@@ -164,8 +167,8 @@ std::vector<std::string> split_choices(const std::string& choices) {
   return out;
 }
 
-Wanted wanted(const Command& command, const std::vector<std::string>& words) {
-  Wanted w;
+CompletionTarget completion_target(const Command& command, const std::vector<std::string>& words) {
+  CompletionTarget w;
   w.typed = words.back();
   const std::string_view name = command.name;
   const std::string newer = command.newer_sub_commands;
@@ -202,12 +205,12 @@ Wanted wanted(const Command& command, const std::vector<std::string>& words) {
   return w;
 }
 
-std::vector<std::string> ask_znodes(const Command& command, const std::vector<std::string>& words,
-                                    const std::string& typed) {
+std::vector<std::string> list_znodes(const Command& command, const std::vector<std::string>& words,
+                                     const std::string& typed) {
   std::string server =
       std::string_view(command.name) == "zookeeper-shell" && words.size() > 2 ? words[1] : value_given(words, "server");
   if (server.empty()) {
-    const auto configured = configured_defaults(command);
+    const auto configured = configured_defaults(command, is_client_property);
     if (configured && configured->contains("server")) server = configured->at("server");
   }
   const auto znodes = Znodes::open(server.empty() ? "localhost:2181" : server);
@@ -219,11 +222,11 @@ std::vector<std::string> ask_znodes(const Command& command, const std::vector<st
   return out;
 }
 
-std::vector<std::string> ask_brokers(const Command& command, const std::vector<std::string>& words, Value value) {
+std::vector<std::string> list_from_brokers(const Command& command, const std::vector<std::string>& words, Value value) {
   std::string servers = value_given(words, "bootstrap-server");
   std::string config = value_given(words, "command-config");
   if (servers.empty()) {
-    const auto configured = configured_defaults(command);
+    const auto configured = configured_defaults(command, is_client_property);
     if (!configured) return {};
     if (configured->contains("bootstrap-server")) servers = configured->at("bootstrap-server");
     if (configured->contains("command-config")) config = configured->at("command-config");
@@ -231,7 +234,7 @@ std::vector<std::string> ask_brokers(const Command& command, const std::vector<s
   }
   auto session = AdminSession::open(servers.empty() ? "localhost:9092" : servers, config);
   if (!session) return {};
-  (*session)->set_timeout(static_cast<int32_t>(kCompletionPatience.count()));
+  (*session)->set_timeout(static_cast<int32_t>(kCompletionTimeout.count()));
   std::vector<std::string> out;
   if (value == Value::kTopic) {
     const auto topics = (*session)->call(&client::Admin::list_topics);
@@ -244,7 +247,7 @@ std::vector<std::string> ask_brokers(const Command& command, const std::vector<s
       for (const auto& node : cluster->nodes) out.push_back(std::to_string(node.id));
     }
   } else {
-    const auto groups = GroupRequests(**session, kCompletionPatience).list();
+    const auto groups = GroupRequests(**session, kCompletionTimeout).list();
     if (groups) {
       for (const auto& group : *groups) out.push_back(group.id);
     }
@@ -267,7 +270,7 @@ bool takes_no_file(const Command& command, const Option& option) {
          live_value_of(command, option) != Value::kNone || std::string_view(option.name) == "entity-name";
 }
 
-bool takes_word(std::vector<std::string> words) {
+bool is_option_value(std::vector<std::string> words) {
   rejoin(words);
   const Command* command = words.size() < 2 ? nullptr : find_command(words[0]);
   if (command == nullptr) return false;
@@ -276,12 +279,12 @@ bool takes_word(std::vector<std::string> words) {
 }
 
 std::vector<std::string> complete_word(std::vector<std::string> words) {
-  // Where the shell has broken the word at a ':', it takes what follows that.
+  // If the shell split the word at ':', it expects candidates for only the part after the colon.
   const std::string last = words.empty() || words.back() == ":" || words.back() == "=" ? "" : words.back();
   rejoin(words);
   const Command* command = words.size() < 2 ? nullptr : find_command(words[0]);
   if (command == nullptr) return {};
-  const Wanted w = wanted(*command, words);
+  const CompletionTarget w = completion_target(*command, words);
   std::vector<std::string> all;
   switch (w.value) {
     case Value::kNone:
@@ -297,19 +300,19 @@ std::vector<std::string> complete_word(std::vector<std::string> words) {
       all = config_keys_for(w.value);
       break;
     case Value::kZnode:
-      all = ask_znodes(*command, words, w.typed);
+      all = list_znodes(*command, words, w.typed);
       break;
     case Value::kTopic:
     case Value::kGroup:
     case Value::kBroker:
-      all = ask_brokers(*command, words, w.value);
+      all = list_from_brokers(*command, words, w.value);
       break;
   }
   std::sort(all.begin(), all.end());
   all.erase(std::unique(all.begin(), all.end()), all.end());
   std::erase_if(all, [&](const auto& word) { return !word.starts_with(w.typed); });
-  const size_t there = w.typed.size() > last.size() ? w.typed.size() - last.size() : 0;
-  for (auto& word : all) word = w.before + word.substr(there);
+  const size_t skipped = w.typed.size() > last.size() ? w.typed.size() - last.size() : 0;
+  for (auto& word : all) word = w.before + word.substr(skipped);
   return all;
 }
 

@@ -1,0 +1,61 @@
+#include "cmd/cli/option_table.h"
+
+#include <charconv>
+#include <cstdint>
+#include <vector>
+
+#include "cmd/cli/command_line.h"
+
+namespace kz::cmd {
+namespace {
+
+bool number_fits(const Option& option, const std::string& text) {
+  int64_t value = 0;
+  const char* first = text.c_str() + (text.size() > 1 && text[0] == '+' ? 1 : 0);
+  const char* last = text.c_str() + text.size();
+  const auto [end, error] = std::from_chars(first, last, value);
+  if (error != std::errc{} || end != last || text.empty()) return false;
+  return option.kind == ArgKind::kLong || (value >= INT32_MIN && value <= INT32_MAX);
+}
+
+bool is_choice(const Option& option, std::string_view value) {
+  const std::string all = "|" + std::string(option.choices) + "|";
+  return all == "||" || (!value.empty() && all.find("|" + std::string(value) + "|") != std::string::npos);
+}
+
+}  // namespace
+
+const Option* find_option(const Command& command, std::string_view name) {
+  for (const Option& o : command.options) {
+    if (name == o.name || (o.also[0] != '\0' && name == o.also)) return &o;
+    if (o.short_name != 0 && name.size() == 1 && name[0] == o.short_name) return &o;
+  }
+  return nullptr;
+}
+
+std::string unknown_option_hint(const Command& command, const std::string& name) {
+  // Before Kafka 2.0, most tools connected to ZooKeeper.
+  if (name == "zookeeper" && find_option(command, "bootstrap-server") != nullptr) {
+    return "this tool connects to the brokers; use --bootstrap-server localhost:9092";
+  }
+  std::vector<std::string> names{"help", "version"};
+  for (const Option& o : command.options) names.emplace_back(o.name);
+  if (const std::string near = nearest(name, names); !near.empty()) return "did you mean --" + near + "?";
+  std::string text;
+  for (const Option& o : command.options) {
+    if (o.kind != ArgKind::kFlag && name.starts_with(o.name)) {
+      text = "a space is missing: " + o.spelled() + " " + name.substr(std::string_view(o.name).size());
+    }
+  }
+  return text;
+}
+
+std::string invalid_value_hint(const Option& option, const std::string& value) {
+  if ((option.kind == ArgKind::kInt || option.kind == ArgKind::kLong) && !number_fits(option, value)) {
+    if (std::string_view(option.name).ends_with("port")) return "expected a port number from 0 to 65535";
+    return option.kind == ArgKind::kInt ? "expected an integer from -2147483648 to 2147483647" : "expected an integer";
+  }
+  return is_choice(option, value) ? "" : "expected one of " + std::string(option.choices);
+}
+
+}  // namespace kz::cmd

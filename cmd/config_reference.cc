@@ -1,0 +1,97 @@
+#include "cmd/config_reference.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <initializer_list>
+#include <string_view>
+
+#include "cmd/kafka/configs/config_meanings.h"
+#include "core/config/config_table.h"
+#include "core/text/text.h"
+#include "core/zk/config/config.h"
+
+namespace kz::cmd {
+namespace {
+
+std::string markdown_row(std::initializer_list<std::string_view> cells) {
+  std::string out = "|";
+  for (const std::string_view cell : cells) {
+    out += ' ';
+    bool in_code = false;
+    for (const char c : cell) {
+      if (c == '`') in_code = !in_code;
+      if (c == '|' || (!in_code && (c == '<' || c == '*'))) out += '\\';
+      out += c == '\n' ? ' ' : c;
+    }
+    out += " |";
+  }
+  return out + "\n";
+}
+
+std::string markdown_section(std::string_view title, std::string_view introduction) {
+  return fmt::format("## {}\n\n{}\n\n", title, introduction) +
+         markdown_row({"Key", "Type", "Default", "Dynamic", "Honored by kz", "Description"}) +
+         "|---|---|---|---|---|---|\n";
+}
+
+std::string markdown_code(std::string_view text) { return text.empty() ? "" : fmt::format("`{}`", text); }
+
+const char* update_mode(broker::ConfigDynamic dynamic) {
+  switch (dynamic) {
+    case broker::ConfigDynamic::kReadOnly:
+      return "no";
+    case broker::ConfigDynamic::kPerBroker:
+      return "per-broker";
+    case broker::ConfigDynamic::kClusterWide:
+      return "cluster-wide";
+    case broker::ConfigDynamic::kDynamicOnly:
+      return "dynamic only";
+  }
+  return "";
+}
+
+std::string kafka_key_row(const broker::ConfigKey& key, std::string_view dynamic) {
+  return markdown_row({markdown_code(key.name), lower(broker::config_type_name(key.type)),
+                       key.default_value == nullptr ? "" : markdown_code(key.default_value), dynamic,
+                       key.honoured ? "yes" : fmt::format("no ({})", broker::no_effect_reason(key)),
+                       key.documentation});
+}
+
+std::string zookeeper_key_rows(const zk::ConfigKey& key) {
+  const std::string honored = key.ignored.empty() ? "yes" : std::string(key.ignored);
+  std::string out;
+  if (key.name.starts_with("ssl.") && key.name.ends_with('*')) {
+    const std::string prefix(key.name.substr(0, key.name.size() - 1));
+    for (const ZooTlsKey& tls : zoo_tls_keys()) {
+      out += markdown_row(
+          {markdown_code(prefix + tls.ending), tls.allowed, tls.default_value, "no", honored, tls.meaning});
+    }
+    return out;
+  }
+  const auto meanings = zoo_key_meanings();
+  const auto found = std::ranges::find_if(meanings, [&](const ZooKeyMeaning& m) { return key.name == m.key; });
+  const bool described = found != meanings.end();
+  const bool membership = key.name == "server.*" || key.name == "group.*" || key.name == "weight.*";
+  return markdown_row({markdown_code(key.name), key.allowed, described ? found->default_value : "",
+                       membership ? "with `reconfig`" : "no", honored, described ? found->meaning : ""});
+}
+
+}  // namespace
+
+std::string markdown_config_keys() {
+  std::string out =
+      markdown_section("Broker configuration",
+                       "Set these keys in server.properties. Change dynamic keys at run time with `kz configs`.");
+  for (const auto& key : broker::broker_config_keys()) out += kafka_key_row(key, update_mode(key.dynamic));
+  out += "\n" + markdown_section("Topic configuration",
+                                 "Set these keys with `kz topics --create --config` or `kz configs --alter --topic`.");
+  for (const auto& key : broker::topic_config_keys()) out += kafka_key_row(key, "yes");
+  for (const auto& key : broker::newer_topic_config_keys()) out += kafka_key_row(key, "yes");
+  out += "\n" +
+         markdown_section("ZooKeeper configuration", "Set these keys in zoo.cfg. A trailing `*` matches any suffix.");
+  for (const auto& key : zk::config_keys()) out += zookeeper_key_rows(key);
+  return out;
+}
+
+}  // namespace kz::cmd
