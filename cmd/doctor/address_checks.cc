@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "cmd/doctor/addresses.h"
-#include "cmd/zookeeper/common/four_letter_client.h"
+#include "cmd/process/four_letter_client.h"
 #include "core/client/peer_hint.h"
 
 namespace kz::cmd {

@@ -4,7 +4,7 @@
 
 #include "cmd/doctor/addresses.h"
 #include "cmd/process/tool_runtime.h"
-#include "cmd/zookeeper/common/four_letter_client.h"
+#include "cmd/process/four_letter_client.h"
 #include "core/bytes/writer.h"
 #include "core/client/peer_probe.h"
 
@@ -23,7 +23,7 @@ bool answers_tls(const client::HostPort& address) {
   hello.append(32, '\x5a');                         // random
   hello.append("\x00\x00\x02\x00\x00\x01\x00", 7);  // no session, one cipher, no compression
   const auto answer =
-      ask_four_letter_word(address.host, address.port, hello, {}, static_cast<int>(kAnswerTime / ms(1)));
+      send_four_letter_word(address.host, address.port, hello, {}, static_cast<int>(kAnswerTime / ms(1)));
   return answer && client::identify_peer(*answer) == client::PeerKind::kTls;
 }
 
@@ -131,7 +131,7 @@ std::vector<AddressFacts> look_at(const std::vector<client::HostPort>& addresses
   for (AddressFacts& facts : out) {
     if (!greet || facts.answer != Answer::kSilent) continue;
     // Without a quorum ZooKeeper closes sessions, but still answers four-letter words.
-    const auto srvr = ask_four_letter_word(facts.address.host, facts.address.port, "srvr", {}, kWordTimeoutMs);
+    const auto srvr = send_four_letter_word(facts.address.host, facts.address.port, "srvr", {}, kWordTimeoutMs);
     if (srvr && lacks_quorum(*srvr)) {
       facts.answer = Answer::kZooKeeperNoQuorum;
     } else if (srvr && srvr->contains("Mode: ")) {

@@ -360,7 +360,7 @@ int run_doctor(const Invocation& invocation, const Parsed& parsed) {
 const Command kDoctorCommand{
     .name = "doctor",
     .aliases = {},
-    .summary = "find out what is wrong with a cluster, a host, a configuration file, and what to do",
+    .summary = "Diagnose a cluster, config file or error",
     .synopsis = "[HOST[:PORT] | FILE | MESSAGE]... [--bootstrap-server HOSTS] [-o FORMAT]",
     .description =
         "Without a word it looks at the cluster, as a client would: also at each address to which the cluster sends "

@@ -10,7 +10,7 @@
 #include <thread>
 
 #include "cmd/process/close_session.h"
-#include "cmd/process/memory_share.h"
+#include "cmd/process/memory_limits.h"
 #include "cmd/server/kafka/session_file.h"
 #include "cmd/server/zookeeper/zookeeper.h"
 #include "core/base/error_text.h"
@@ -91,7 +91,7 @@ zk::ZooConfig zoo_config(const DevOptions& options) {
   config.max_session_timeout_ms = 20 * config.tick_time_ms;
   config.four_letter_whitelist = {"*"};
   config.admin_enabled = false;
-  config.outstanding_bytes_max = request_memory(storage::posix_fs());
+  config.outstanding_bytes_max = request_memory_limit(storage::posix_fs());
   if (options.metrics_port) {
     config.metrics_provider = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
     config.metrics_http_host = options.host;

@@ -276,7 +276,7 @@ int run_acls(const Invocation& invocation, const Parsed& parsed) {
 const Command kAclsCommand{
     .name = "acls",
     .aliases = {"kafka-acls", "kafka-acls.sh", "kafka.admin.AclCommand", "org.apache.kafka.tools.AclCommand"},
-    .summary = "show and change who may do what on a cluster",
+    .summary = "List, add and remove ACLs",
     .synopsis = "--bootstrap-server HOSTS (--list | --add | --remove) [--topic NAME]... [--allow-principal USER]...",
     .description =
         "Shows the entries of an authorizer's lists, adds and removes them, through the brokers or, with "

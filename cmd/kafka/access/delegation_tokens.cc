@@ -314,13 +314,16 @@ const Command kDelegationTokensCommand{
     .name = "delegation-tokens",
     .aliases = {"kafka-delegation-tokens", "kafka-delegation-tokens.sh", "kafka.admin.DelegationTokenCommand",
                 "org.apache.kafka.tools.DelegationTokenCommand"},
-    .summary = "create, renew, expire and show delegation tokens",
+    .summary = "Create, renew, expire and list delegation tokens",
     .synopsis =
         "--bootstrap-server HOSTS --command-config FILE (--create | --renew | --expire | --describe) [OPTION]...",
     .description = "As Apache's kafka-delegation-tokens.sh does. Brokers give tokens to clients that have logged in.",
     .options = kTokenOptions,
     .grammar = Grammar::kJoptUncaught,
     .run = run_delegation_tokens,
-    .value_error = token_value_error};
+    .value_error = token_value_error,
+    .examples =
+        "kz delegation-tokens --command-config admin.properties --create --max-life-time-period -1\n"
+        "kz delegation-tokens --command-config admin.properties --describe\n"};
 
 }  // namespace kz::cmd

@@ -166,7 +166,7 @@ int run_zk_security_migration(const Invocation& invocation, const Parsed& parsed
 const Command kZkSecurityMigrationCommand{
     .name = "zookeeper-security-migration",
     .aliases = {"zookeeper-security-migration.sh", "kafka.admin.ZkSecurityMigrator"},
-    .summary = "give Kafka's znodes the access lists of a secured ensemble, or take them away",
+    .summary = "Set or remove the ACLs on Kafka's znodes",
     .synopsis = "--zookeeper.acl (secure | unsecure) [--zookeeper.connect HOSTS]",
     .description =
         "As Apache's zookeeper-security-migration.sh does. The login comes from the JAAS file that KAFKA_OPTS "
@@ -174,6 +174,7 @@ const Command kZkSecurityMigrationCommand{
     .options = kMigrationOptions,
     .grammar = Grammar::kJoptCaught,
     .run = run_zk_security_migration,
-    .value_error = migration_usage_error};
+    .value_error = migration_usage_error,
+    .examples = "kz zookeeper-security-migration --zookeeper.acl secure --zookeeper.connect localhost:2181\n"};
 
 }  // namespace kz::cmd

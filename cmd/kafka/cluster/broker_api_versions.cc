@@ -220,13 +220,14 @@ const Command kBrokerApiVersionsCommand{
     .name = "broker-api-versions",
     .aliases = {"kafka-broker-api-versions", "kafka-broker-api-versions.sh", "kafka.admin.BrokerApiVersionsCommand",
                 "org.apache.kafka.tools.BrokerApiVersionsCommand"},
-    .summary = "show which requests in which versions the brokers take",
+    .summary = "Show the API versions that brokers support",
     .synopsis = "--bootstrap-server HOSTS",
     .description =
         "Prints for each broker the versions of each request that it takes and the newest that Kafka 3.4's "
         "clients can use, as Apache's kafka-broker-api-versions.sh does.",
     .options = kBrokerApiVersionsOptions,
     .grammar = Grammar::kJoptUncaught,
-    .run = run_broker_api_versions};
+    .run = run_broker_api_versions,
+    .examples = "kz broker-api-versions\n"};
 
 }  // namespace kz::cmd

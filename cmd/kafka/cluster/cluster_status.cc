@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <set>
 
-#include "cmd/kafka/groups/consumer_groups.h"
-#include "cmd/kafka/groups/stalled_groups.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/plain_error.h"
-#include "cmd/zookeeper/common/four_letter_client.h"
+#include "cmd/kafka/groups/consumer_groups.h"
+#include "cmd/kafka/groups/stalled_groups.h"
+#include "cmd/process/four_letter_client.h"
 #include "core/client/zk/zk_client.h"
 #include "core/kafka/config_resource.h"
 #include "core/kafka/internal_topics.h"
@@ -37,7 +37,7 @@ std::vector<ZooKeeperStatus> ask_zookeeper(const std::string& connect) {
   if (!where) return out;
   for (const auto& server : where->hosts) {
     ZooKeeperStatus status{client::HostPort{server.host, server.port}.text(), {}};
-    const auto answer = ask_four_letter_word(server.host, server.port, "srvr", {}, kZooKeeperTimeoutMs);
+    const auto answer = send_four_letter_word(server.host, server.port, "srvr", {}, kZooKeeperTimeoutMs);
     constexpr std::string_view kMode = "Mode: ";
     const size_t at = answer ? answer->find(kMode) : std::string::npos;
     if (at != std::string::npos) {

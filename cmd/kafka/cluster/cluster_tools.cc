@@ -392,8 +392,7 @@ int run_metadata_quorum(const Invocation& invocation, const Parsed& parsed) {
 const Command kClusterCommand{
     .name = "cluster",
     .aliases = {"kafka-cluster", "kafka-cluster.sh", "kafka.tools.ClusterTool", "org.apache.kafka.tools.ClusterTool"},
-    .summary =
-        "show the id of a cluster and its brokers, take a broker or a controller off the lists of a KRaft cluster",
+    .summary = "Show the cluster id and broker endpoints",
     .synopsis =
         "(cluster-id | list-endpoints | api-versions | unregister --id N | unregister-controller --id N) "
         "--bootstrap-server HOSTS",
@@ -403,13 +402,16 @@ const Command kClusterCommand{
     .run = run_cluster,
     .program = "kafka-cluster",
     .sub_commands = kOldClusterSubs,
-    .newer_sub_commands = kNewerClusterSubs};
+    .newer_sub_commands = kNewerClusterSubs,
+    .examples =
+        "kz cluster cluster-id\n"
+        "kz cluster list-endpoints\n"};
 
 const Command kMetadataQuorumCommand{
     .name = "metadata-quorum",
     .aliases = {"kafka-metadata-quorum", "kafka-metadata-quorum.sh", "org.apache.kafka.tools.MetadataQuorumCommand",
                 "kafka.admin.MetadataQuorumCommand"},
-    .summary = "show the controllers of a KRaft cluster and how far each is, add and remove some",
+    .summary = "Manage the controller quorum of a KRaft cluster",
     .synopsis = "--bootstrap-server HOSTS (describe (--status | --replication) | add-controller | remove-controller)",
     .description = "As Apache's kafka-metadata-quorum.sh does, for clusters of Kafka 3.3 and later without ZooKeeper.",
     .options = kMetadataQuorumOptions,
@@ -417,6 +419,9 @@ const Command kMetadataQuorumCommand{
     .run = run_metadata_quorum,
     .program = "kafka-metadata-quorum",
     .sub_commands = "describe",
-    .newer_sub_commands = "add-controller|remove-controller"};
+    .newer_sub_commands = "add-controller|remove-controller",
+    .examples =
+        "kz metadata-quorum describe --status\n"
+        "kz metadata-quorum describe --replication\n"};
 
 }  // namespace kz::cmd

@@ -333,7 +333,7 @@ const Command kFeaturesCommand{
     .name = "features",
     .aliases = {"kafka-features", "kafka-features.sh", "kafka.admin.FeatureCommand",
                 "org.apache.kafka.tools.FeatureCommand"},
-    .summary = "show and change the feature levels of a cluster",
+    .summary = "Show and change feature levels",
     .synopsis =
         "--bootstrap-server HOSTS (describe | upgrade | downgrade | disable | version-mapping | "
         "feature-dependencies) [OPTION]...",
@@ -346,6 +346,9 @@ const Command kFeaturesCommand{
     .value_error = features_usage_error,
     .program = "kafka-features",
     .sub_commands = "describe|upgrade|downgrade|disable|version-mapping",
-    .newer_sub_commands = "feature-dependencies"};
+    .newer_sub_commands = "feature-dependencies",
+    .examples =
+        "kz features describe\n"
+        "kz features upgrade --feature metadata.version=8 --dry-run\n"};
 
 }  // namespace kz::cmd

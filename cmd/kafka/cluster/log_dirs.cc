@@ -53,7 +53,7 @@ void print_log_dir_rows(Tool& tool, const std::map<BrokerId, DescribeLogDirsResp
       {"broker"},     {"log_dir"},   {"topic"}, {"partition"},         {"size"},
       {"offset_lag"}, {"is_future"}, {"error"}, {"total_bytes", true}, {"usable_bytes", true}};
   Rows rows(tool.format, kColumns);
-  rows.print_early(tool.out);
+  rows.stream_to(tool.out);
   for (const auto& [broker, answer] : brokers) {
     for (const auto& dir : answer.results) {
       const auto total = null_if_unknown(dir.total_bytes), usable = null_if_unknown(dir.usable_bytes);
@@ -176,11 +176,14 @@ const Command kLogDirsCommand{
     .name = "log-dirs",
     .aliases = {"kafka-log-dirs", "kafka-log-dirs.sh", "kafka.admin.LogDirsCommand",
                 "org.apache.kafka.tools.LogDirsCommand"},
-    .summary = "show the log directories of brokers and the size of what is in them",
+    .summary = "Show log directories and partition sizes",
     .synopsis = "--bootstrap-server HOSTS --describe [--broker-list IDS] [--topic-list NAMES]",
     .description = "Prints one JSON document as Apache's kafka-log-dirs.sh does; with --output a row for each replica.",
     .options = kLogDirsOptions,
     .grammar = Grammar::kJoptUncaught,
-    .run = run_log_dirs};
+    .run = run_log_dirs,
+    .examples =
+        "kz log-dirs --describe -o table\n"
+        "kz log-dirs --describe --broker-list 0,1 --topic-list orders\n"};
 
 }  // namespace kz::cmd

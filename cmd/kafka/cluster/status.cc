@@ -191,13 +191,17 @@ int run_status(const Invocation& invocation, const Parsed& parsed) {
 const Command kStatusCommand{
     .name = "status",
     .aliases = {},
-    .summary = "show how a cluster is, and what to do next",
+    .summary = "Show cluster health and suggest next steps",
     .synopsis = "[--bootstrap-server HOSTS] [--watch] [-o FORMAT]",
     .description =
         "Brokers, ZooKeeper servers, disks, partitions without a leader or with replicas behind, groups with "
         "lag. Status 1 when something is wrong; warnings and running reassignments do not change the status.",
     .options = kStatusOptions,
     .grammar = Grammar::kPlain,
-    .run = run_status};
+    .run = run_status,
+    .examples =
+        "kz status\n"
+        "kz status --bootstrap-server kafka1:9092 --watch\n"
+        "kz status -o json\n"};
 
 }  // namespace kz::cmd

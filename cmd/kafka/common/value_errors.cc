@@ -22,8 +22,8 @@ int print_value_error(const UsageError& error, const PrintError& print_error) {
 }
 
 bool is_of_client(const UsageError& error) {
-  return error.message.find("option bootstrap-server,") != std::string::npos ||
-         error.message.find("option command-config,") != std::string::npos;
+  return error.kind == UsageError::Kind::kRepeatedOption &&
+         (error.option == "bootstrap-server" || error.option == "command-config");
 }
 
 std::expected<int64_t, JavaException> late_number(const Parsed& options, const char* name, int64_t largest) {
@@ -34,8 +34,8 @@ std::expected<int64_t, JavaException> late_number(const Parsed& options, const c
   const auto [end, bad] = std::from_chars(first, last, value);
   if (bad == std::errc{} && end == last && value <= largest && value >= -largest - 1) return value;
   return std::unexpected(JavaException{"joptsimple.OptionArgumentConversionException",
-                                  "Cannot parse argument '" + text + "' of option " + name, no_number(text),
-                                  "a whole number is needed"});
+                                       "Cannot parse argument '" + text + "' of option " + name,
+                                       number_format_cause(text), "expected an integer"});
 }
 
 }  // namespace kz::cmd

@@ -193,11 +193,15 @@ std::expected<std::vector<std::string>, ToolError> list_config_resources(AdminSe
 const Command kClientMetricsCommand{
     .name = "client-metrics",
     .aliases = {"kafka-client-metrics", "kafka-client-metrics.sh", "org.apache.kafka.tools.ClientMetricsCommand"},
-    .summary = "say which metrics the brokers collect from clients (Kafka 3.7 and later)",
+    .summary = "Manage client metrics subscriptions (Kafka 3.7+)",
     .synopsis = "--bootstrap-server HOSTS (--list | --describe | --alter | --delete) [--name NAME] ...",
     .description = "As Apache's kafka-client-metrics.sh does, on KRaft clusters.",
     .options = kClientMetricsOptions,
     .grammar = Grammar::kJoptUsage,
-    .run = run_client_metrics};
+    .run = run_client_metrics,
+    .examples =
+        "kz client-metrics --list\n"
+        "kz client-metrics --alter --name producers --metrics org.apache.kafka.producer. --interval 30000\n"
+        "kz client-metrics --delete --name producers\n"};
 
 }  // namespace kz::cmd

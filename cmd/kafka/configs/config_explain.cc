@@ -263,7 +263,7 @@ std::string similar_config_keys(const std::string& key) {
 const Command kConfigCommand{
     .name = "config",
     .aliases = {},
-    .summary = "explain a configuration key of brokers, topics, clients or ZooKeeper",
+    .summary = "Explain a configuration key",
     .synopsis = "explain KEY... [-o FORMAT]",
     .description =
         "What the key means, what it takes, its default, where it is set and whether it can change at run "

@@ -99,7 +99,7 @@ const Command kConfigsCommand{
     .name = "configs",
     .aliases = {"kafka-configs", "kafka-configs.sh", "kafka.admin.ConfigCommand",
                 "org.apache.kafka.tools.ConfigCommand"},
-    .summary = "show and change configurations of topics and brokers, quotas and SCRAM credentials",
+    .summary = "Manage configs, quotas and SCRAM credentials",
     .synopsis =
         "--bootstrap-server HOSTS (--describe | --alter) --entity-type TYPE [--entity-name NAME | "
         "--entity-default] [--add-config KEY=VALUE,...] [--delete-config KEY,...]",

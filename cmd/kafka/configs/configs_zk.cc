@@ -126,8 +126,8 @@ class ZkConfigs {
         return std::unexpected(ToolError("org.apache.kafka.common.errors.UnknownTopicOrPartitionException",
                                          "Topic '" + r_.name() + "' does not exist."));
       }
-      if (auto valid = broker::validate_topic_config(configs, stored); !valid) {
-        return std::unexpected(config_error(valid.error()));
+      if (auto valid = check_topic_config(configs, stored); !valid) {
+        return std::unexpected(valid.error());
       }
     }
     if (dry_run) {

@@ -162,7 +162,7 @@ const Command kDumpLogCommand{
     .name = "dump-log",
     .aliases = {"kafka-dump-log", "kafka-dump-log.sh", "kafka.tools.DumpLogSegments",
                 "org.apache.kafka.tools.DumpLogSegments"},
-    .summary = "show what is in a log's files",
+    .summary = "Print log segments and index files",
     .synopsis = "--files FILE[,FILE...] [--deep-iteration | --print-data-log | --offsets-decoder | ...]",
     .description =
         "Shows batches, records, index entries, aborted transactions and producers of the files of a partition's "

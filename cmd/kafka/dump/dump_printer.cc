@@ -58,7 +58,7 @@ void DumpPrinter::add_to_table(boost::json::object row) {
   if (row.at("kind") == "file") {
     print_tables();
     if (lines_ > 1) out_.put("\n");
-    return out_.line(on_one_line(std::string(row.at("name").as_string())) + ":");
+    return out_.line(escape_to_one_line(std::string(row.at("name").as_string())) + ":");
   }
   if (row.size() == 1) return out_.line(row.at("kind").as_string());
   auto table = std::ranges::find_if(tables_, [&](const Table& t) { return t.takes(row); });

@@ -116,7 +116,7 @@ int group_value_error(const UsageError& e) {
     by_script.command = &kConsumerGroupsCommand;
     return usage_and_die(by_script, e.message, e.hint);
   }
-  const bool of_original = !e.cause.empty() || e.exception == "joptsimple.MultipleArgumentsForOptionException";
+  const bool of_original = !e.cause.empty() || e.kind == UsageError::Kind::kRepeatedOption;
   if (!of_original) return report_value_error(e);
   return print_value_error(e, [](Output& out, const ToolError& error) {
     return print_group_error(out, error, strict_exit_wanted() ? 1 : 0);
@@ -177,7 +177,7 @@ const Command kConsumerGroupsCommand{
     .name = "consumer-groups",
     .aliases = {"kafka-consumer-groups", "kafka-consumer-groups.sh", "kafka.admin.ConsumerGroupCommand",
                 "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"},
-    .summary = "show how far consumer groups have read, reset and delete their offsets",
+    .summary = "Describe, reset and delete consumer groups",
     .synopsis =
         "--bootstrap-server HOSTS (--list | --describe | --delete | --reset-offsets | --delete-offsets) "
         "[--group NAME | --all-groups] ...",

@@ -90,7 +90,7 @@ std::expected<int, ToolError> describe_offsets(GroupTool& t, const std::vector<s
   const std::string* missing = lags->dead();
   if (missing != nullptr && !t.classic()) return std::unexpected(no_such_group(*missing));
   Rows rows(t.tool.format, kColumns);
-  rows.print_early(t.tool.out);
+  rows.stream_to(t.tool.out);
   lags->each([&](const GroupLag& g) {
     if (t.classic()) {
       if (announce(t.tool.out, g.group, g.description.state, g.partitions.size())) print_offset_table(t.tool.out, g);

@@ -102,13 +102,16 @@ int run_groups(const Invocation& invocation, const Parsed& parsed) {
 const Command kGroupsCommand{
     .name = "groups",
     .aliases = {"kafka-groups", "kafka-groups.sh", "org.apache.kafka.tools.GroupsCommand"},
-    .summary = "list groups of every kind: consumers, share groups, streams",
+    .summary = "List consumer, share and streams groups",
     .synopsis = "--bootstrap-server HOSTS --list [--group-type TYPE | --consumer | --share | --streams]",
     .description =
         "Prints what kafka-groups.sh of Apache Kafka 4 prints, on brokers of any release. Brokers before 3.8 do "
         "not tell the type of a group. `kz consumer-groups` and `kz lag` say more of groups of consumers.",
     .options = kGroupsOptions,
     .grammar = Grammar::kJoptUsage,
-    .run = run_groups};
+    .run = run_groups,
+    .examples =
+        "kz groups --list\n"
+        "kz groups --list --consumer\n"};
 
 }  // namespace kz::cmd

@@ -150,7 +150,7 @@ int run_lag(const Invocation& invocation, const Parsed& parsed) {
 const Command kLagCommand{
     .name = "lag",
     .aliases = {},
-    .summary = "show what consumer groups have still to read",
+    .summary = "Show consumer group lag",
     .synopsis = "[GROUP] [--watch] [-o FORMAT]",
     .description =
         "All groups with their lag, the largest first; of one group each partition. Warns of groups that have stopped "

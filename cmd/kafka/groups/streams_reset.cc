@@ -392,7 +392,7 @@ const Command kStreamsApplicationResetCommand{
     .name = "streams-application-reset",
     .aliases = {"kafka-streams-application-reset", "kafka-streams-application-reset.sh", "kafka.tools.StreamsResetter",
                 "org.apache.kafka.tools.StreamsResetter"},
-    .summary = "let a Kafka Streams application begin anew",
+    .summary = "Reset a Kafka Streams application",
     .synopsis = "--application-id ID [--input-topics A,B] [--intermediate-topics C] [--dry-run] ...",
     .description =
         "Sets the application's offsets of input topics to their beginning, or where the options say, those of "
@@ -401,6 +401,7 @@ const Command kStreamsApplicationResetCommand{
     .options = kStreamsResetOptions,
     .grammar = Grammar::kJoptUsage,
     .run = run_streams_reset,
-    .value_error = reset_value_error};
+    .value_error = reset_value_error,
+    .examples = "kz streams-application-reset --application-id wordcount --input-topics lines --dry-run\n"};
 
 }  // namespace kz::cmd

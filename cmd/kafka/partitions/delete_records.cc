@@ -136,7 +136,7 @@ const Command kDeleteRecordsCommand{
     .name = "delete-records",
     .aliases = {"kafka-delete-records", "kafka-delete-records.sh", "kafka.admin.DeleteRecordsCommand",
                 "org.apache.kafka.tools.DeleteRecordsCommand"},
-    .summary = "delete the oldest records of partitions",
+    .summary = "Delete records before an offset",
     .synopsis = "--bootstrap-server HOSTS --offset-json-file FILE",
     .description =
         "Moves the start of each partition's log up to the offset in the file, as Apache's "
@@ -144,6 +144,7 @@ const Command kDeleteRecordsCommand{
         "0 then too, as there.",
     .options = kDeleteRecordsOptions,
     .grammar = Grammar::kJoptUncaught,
-    .run = run_delete_records};
+    .run = run_delete_records,
+    .examples = "kz delete-records --offset-json-file offsets.json\n"};
 
 }  // namespace kz::cmd

@@ -350,7 +350,7 @@ const Command kLeaderElectionCommand{
     .name = "leader-election",
     .aliases = {"kafka-leader-election", "kafka-leader-election.sh", "kafka.admin.LeaderElectionCommand",
                 "org.apache.kafka.tools.LeaderElectionCommand"},
-    .summary = "have leaders of partitions elected",
+    .summary = "Trigger preferred or unclean leader election",
     .synopsis =
         "--bootstrap-server HOSTS --election-type preferred|unclean (--topic NAME --partition N | "
         "--all-topic-partitions | --path-to-json-file FILE)",
@@ -359,17 +359,23 @@ const Command kLeaderElectionCommand{
         "leader that may lack records, as Apache's kafka-leader-election.sh does.",
     .options = kLeaderElectionOptions,
     .grammar = Grammar::kJoptUncaught,
-    .run = run_leader_election};
+    .run = run_leader_election,
+    .examples =
+        "kz leader-election --election-type preferred --all-topic-partitions\n"
+        "kz leader-election --election-type preferred --topic orders --partition 0\n"};
 
 const Command kPreferredReplicaElectionCommand{
     .name = "preferred-replica-election",
     .aliases = {"kafka-preferred-replica-election", "kafka-preferred-replica-election.sh",
                 "kafka.admin.PreferredReplicaLeaderElectionCommand"},
-    .summary = "hand partitions back to their preferred leaders (Kafka 2; now `kz leader-election`)",
+    .summary = "Elect preferred leaders (Kafka 2 syntax)",
     .synopsis = "(--bootstrap-server HOSTS | --zookeeper HOSTS) [--path-to-json-file FILE]",
     .description = "As Apache's kafka-preferred-replica-election.sh of Kafka 2.7 did, for scripts that still call it.",
     .options = kPreferredElectionOptions,
     .grammar = Grammar::kJoptUncaught,
-    .run = run_preferred_election};
+    .run = run_preferred_election,
+    .examples =
+        "kz preferred-replica-election\n"
+        "kz preferred-replica-election --path-to-json-file partitions.json\n"};
 
 }  // namespace kz::cmd

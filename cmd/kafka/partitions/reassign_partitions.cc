@@ -433,7 +433,7 @@ const Command kReassignPartitionsCommand{
     .name = "reassign-partitions",
     .aliases = {"kafka-reassign-partitions", "kafka-reassign-partitions.sh", "kafka.admin.ReassignPartitionsCommand",
                 "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"},
-    .summary = "move partitions between brokers and log directories",
+    .summary = "Move replicas between brokers or log directories",
     .synopsis = "--bootstrap-server HOSTS (--generate | --execute | --verify | --cancel | --list) [OPTION]...",
     .description =
         "--generate proposes where the partitions of topics could be, --execute begins to move them, --verify "

@@ -292,7 +292,7 @@ const Command kReplicaVerificationCommand{
     .name = "replica-verification",
     .aliases = {"kafka-replica-verification", "kafka-replica-verification.sh", "kafka.tools.ReplicaVerificationTool",
                 "org.apache.kafka.tools.ReplicaVerificationTool"},
-    .summary = "compare what the replicas of partitions hold",
+    .summary = "Check that replicas hold the same records",
     .synopsis = "--broker-list HOSTS [--topics-include REGEX] [--time TIME]",
     .description =
         "Reads all replicas side by side until interrupted and tells where they differ, and every "
@@ -301,6 +301,7 @@ const Command kReplicaVerificationCommand{
         "differences found since the report before.",
     .options = kReplicaVerificationOptions,
     .grammar = Grammar::kJoptUncaught,
-    .run = run_replica_verification};
+    .run = run_replica_verification,
+    .examples = "kz replica-verification --broker-list localhost:9092 --topics-include orders\n"};
 
 }  // namespace kz::cmd

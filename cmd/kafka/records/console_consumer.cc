@@ -297,7 +297,7 @@ const Command kConsoleConsumerCommand{
     .name = "console-consumer",
     .aliases = {"kafka-console-consumer", "kafka-console-consumer.sh", "kafka.tools.ConsoleConsumer",
                 "org.apache.kafka.tools.consumer.ConsoleConsumer"},
-    .summary = "print the records of topics",
+    .summary = "Print records from a topic",
     .synopsis = "--bootstrap-server HOSTS (--topic NAME | --include REGEX) [--from-beginning] ...",
     .description =
         "Prints records until interrupted, as a member of a consumer group or, with --partition, alone. Standard error "

@@ -126,9 +126,10 @@ std::expected<ConsumerPerfPlan, int> consumer_perf_plan(const Invocation& invoca
     return std::unexpected(report_usage_error(invocation, {"Cannot parse argument '" + timeout + "' of option timeout",
                                                            "joptsimple.OptionArgumentConversionException",
                                                            "--timeout takes a number of milliseconds",
-                                                           true,
+                                                           UsageError::Kind::kInvalidValue,
+                                                           "timeout",
                                                            {},
-                                                           no_number(timeout)}));
+                                                           number_format_cause(timeout)}));
   }
   plan.timeout_ms = timeout.empty() ? 10000 : parsed.number("timeout");
   plan.date_format = parsed.get("date-format");
@@ -233,7 +234,7 @@ const Command kConsumerPerfTestCommand{
     .name = "consumer-perf-test",
     .aliases = {"kafka-consumer-perf-test", "kafka-consumer-perf-test.sh", "kafka.tools.ConsumerPerformance",
                 "org.apache.kafka.tools.ConsumerPerformance"},
-    .summary = "measure how fast records are read",
+    .summary = "Measure consumer throughput",
     .synopsis = "--bootstrap-server HOSTS --topic NAME --messages N ...",
     .description =
         "Reads records of a topic as a member of a group and prints how many came in which time, with and without the "
@@ -242,6 +243,7 @@ const Command kConsumerPerfTestCommand{
     .options = kConsumerPerfOptions,
     .grammar = Grammar::kJoptUsage,
     .run = run_consumer_perf,
-    .value_error = report_value_error};
+    .value_error = report_value_error,
+    .examples = "kz consumer-perf-test --topic load --messages 1000000\n"};
 
 }  // namespace kz::cmd

@@ -416,7 +416,7 @@ int run_mirror_maker(const Invocation& invocation, const Parsed& parsed) {
 const Command kMirrorMakerCommand{
     .name = "mirror-maker",
     .aliases = {"kafka-mirror-maker", "kafka-mirror-maker.sh", "kafka.tools.MirrorMaker"},
-    .summary = "copy topics from one cluster to another",
+    .summary = "Copy topics between clusters (MirrorMaker 1)",
     .synopsis = "--consumer.config FILE --producer.config FILE --include REGEX [--num.streams N] ...",
     .description =
         "Reads topics as a member of a group and writes their records, with keys, headers and timestamps, to topics of "
@@ -425,6 +425,8 @@ const Command kMirrorMakerCommand{
     .options = kMirrorMakerOptions,
     .grammar = Grammar::kJoptCaught,
     .run = run_mirror_maker,
-    .value_error = mirror_usage_error};
+    .value_error = mirror_usage_error,
+    .examples =
+        "kz mirror-maker --consumer.config source.properties --producer.config target.properties --include orders\n"};
 
 }  // namespace kz::cmd

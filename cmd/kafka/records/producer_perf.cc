@@ -286,7 +286,7 @@ const Command kProducerPerfTestCommand{
     .name = "producer-perf-test",
     .aliases = {"kafka-producer-perf-test", "kafka-producer-perf-test.sh",
                 "org.apache.kafka.tools.ProducerPerformance"},
-    .summary = "measure how many records a cluster takes",
+    .summary = "Measure producer throughput and latency",
     .synopsis =
         "--topic NAME --num-records N --record-size BYTES --throughput N --producer-props bootstrap.servers=HOSTS",
     .description =

@@ -250,7 +250,7 @@ const Command kVerifiableConsumerCommand{
     .name = "verifiable-consumer",
     .aliases = {"kafka-verifiable-consumer", "kafka-verifiable-consumer.sh",
                 "org.apache.kafka.tools.VerifiableConsumer"},
-    .summary = "read records and say what happens",
+    .summary = "Consume records and print events as JSON",
     .synopsis = "--topic NAME --group-id GROUP --bootstrap-server HOSTS [--max-messages N] [--verbose] ...",
     .description =
         "Reads a topic as a member of a group and prints a line of JSON for each portion of records, each commit and "
@@ -258,6 +258,7 @@ const Command kVerifiableConsumerCommand{
     .options = kVerifiableConsumerOptions,
     .grammar = Grammar::kArgparse,
     .run = run_verifiable_consumer,
-    .program = "verifiable-consumer"};
+    .program = "verifiable-consumer",
+    .examples = "kz verifiable-consumer --topic test --group-id verify --max-messages 1000\n"};
 
 }  // namespace kz::cmd

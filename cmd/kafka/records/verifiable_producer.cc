@@ -249,7 +249,7 @@ const Command kVerifiableProducerCommand{
     .name = "verifiable-producer",
     .aliases = {"kafka-verifiable-producer", "kafka-verifiable-producer.sh",
                 "org.apache.kafka.tools.VerifiableProducer"},
-    .summary = "send numbers and say what became of each",
+    .summary = "Produce integers and print the acks as JSON",
     .synopsis = "--topic NAME --bootstrap-server HOSTS [--max-messages N] [--throughput N] ...",
     .description =
         "Sends ascending numbers and prints a line of JSON for each that the brokers have taken or refused, for tests "
@@ -257,6 +257,7 @@ const Command kVerifiableProducerCommand{
     .options = kVerifiableProducerOptions,
     .grammar = Grammar::kArgparse,
     .run = run_verifiable_producer,
-    .program = "verifiable-producer"};
+    .program = "verifiable-producer",
+    .examples = "kz verifiable-producer --topic test --max-messages 1000 --throughput 100\n"};
 
 }  // namespace kz::cmd

@@ -200,7 +200,7 @@ std::expected<int, ToolError> get_offsets(Tool& tool) {
   int failed = 0;
   LeaderSearch search(tool.session, std::move(wanted), std::move(*topics));
   const FoundOffsets found = find_offsets(tool.session, std::move(search), query->time);
-  rows.print_early(tool.out);
+  rows.stream_to(tool.out);
   for (const auto& [topic, offsets] : found) {
     for (const PartitionOffset& p : offsets) {
       if (p.why) {
@@ -262,7 +262,7 @@ const Command kGetOffsetsCommand{
     .name = "get-offsets",
     .aliases = {"kafka-get-offsets", "kafka-get-offsets.sh", "kafka.tools.GetOffsetShell",
                 "org.apache.kafka.tools.GetOffsetShell"},
-    .summary = "show the offsets of partitions, by time",
+    .summary = "Show partition offsets, optionally by timestamp",
     .synopsis = "--bootstrap-server HOSTS [--topic REGEX] [--partitions IDS | --topic-partitions LIST] [--time TIME]",
     .description =
         "Prints TOPIC:PARTITION:OFFSET for each partition that was chosen, as Apache's kafka-get-offsets.sh does: the "

@@ -151,7 +151,7 @@ class ApiTopics {
       if (const auto view = views->find(tp.topic); view != views->end()) view->second.moves[tp.partition] = move;
     }
     Rows rows = partition_rows(format_);
-    rows.print_early(out_);
+    rows.stream_to(out_);
     for (auto& [name, view] : *views) {
       TopicView topic = std::exchange(view, {});  // each goes as it is printed
       client::TopicInfo info = std::exchange(infos[name], {});
@@ -317,7 +317,7 @@ std::string growth_of(const std::vector<std::string>& topics, int32_t partitions
 const Command kTopicsCommand{
     .name = "topics",
     .aliases = {"kafka-topics", "kafka-topics.sh", "kafka.admin.TopicCommand", "org.apache.kafka.tools.TopicCommand"},
-    .summary = "create, list, describe, change and delete topics",
+    .summary = "Create, list, describe, alter and delete topics",
     .synopsis = "--bootstrap-server HOSTS (--create | --list | --describe | --alter | --delete) [--topic NAME] ...",
     .description =
         "Asks the brokers named by --bootstrap-server, or acts on the znodes named by --zookeeper as Kafka 2.x did. "

@@ -12,8 +12,9 @@
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/tool.h"
 #include "cmd/terminal/output.h"
-#include "core/text/java_regex.h"
 #include "core/admin/admin.h"
+#include "core/config/config_table.h"
+#include "core/text/java_regex.h"
 
 namespace kz::cmd {
 
@@ -45,8 +46,9 @@ std::string topic_usage_problem(const Parsed& parsed, bool zookeeper);
 // which may know configuration keys that kz does not.
 std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& parsed, Output& out,
                                                           bool broker_validates = false);
-// Of a configuration that broker::validate_topic_config refused.
-ToolError config_error(std::string message);
+// Runs broker::validate_topic_config and returns its error as the exception that Kafka throws.
+std::expected<void, ToolError> check_topic_config(const broker::ConfigMap& overrides,
+                                                  const broker::ConfigMap& stored = {});
 
 // A topic as --describe shows it, from either source.
 struct TopicView {

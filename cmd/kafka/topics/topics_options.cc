@@ -3,11 +3,13 @@
 #include <sstream>
 
 #include "cmd/kafka/topics/topics.h"
-#include "core/text/text.h"
 #include "core/config/config_table.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {
+
+constexpr const char* kInvalidConfiguration = "org.apache.kafka.common.errors.InvalidConfigurationException";
 
 constexpr Option kTopicsOptions[] = {
     {.name = "alter", .help = "Change the number of partitions of topics (with --zookeeper: their configuration too)."},
@@ -142,7 +144,7 @@ std::expected<std::vector<std::pair<std::string, std::string>>, ToolError> parse
       return key == keys.end() || key->constraint.kind == broker::Constraint::Kind::kVersion;
     });
   }
-  if (auto valid = broker::validate_topic_config(checked); !valid) return std::unexpected(config_error(valid.error()));
+  if (auto valid = check_topic_config(checked); !valid) return std::unexpected(valid.error());
   if (auto it = map.find("message.format.version"); it != map.end()) {
     out.line("WARNING: The configuration message.format.version=" + it->second +
              " is specified. This configuration will be ignored if the version is newer than the "
@@ -154,12 +156,20 @@ std::expected<std::vector<std::pair<std::string, std::string>>, ToolError> parse
 
 }  // namespace
 
-ToolError config_error(std::string message) {
-  const bool bad_value = message.starts_with("Invalid value");
-  return {bad_value ? "org.apache.kafka.common.config.ConfigException"
-                    : "org.apache.kafka.common.errors.InvalidConfigurationException",
-          std::move(message),
-          {}};
+std::expected<void, ToolError> check_topic_config(const broker::ConfigMap& overrides, const broker::ConfigMap& stored) {
+  const auto valid = broker::validate_topic_config(overrides, stored);
+  if (valid) return {};
+  // Kafka throws ConfigException for a malformed value, but reports unknown keys first.
+  bool unknown_key = false, malformed_value = false;
+  for (const auto& [name, text] : overrides) {
+    if (const auto before = stored.find(name); before != stored.end() && before->second == text) continue;
+    const broker::ConfigKey* key = broker::find_topic_key(name);
+    unknown_key = unknown_key || key == nullptr;
+    malformed_value = malformed_value || (key != nullptr && !broker::parse_config(*key, text));
+  }
+  return std::unexpected(ToolError(
+      malformed_value && !unknown_key ? "org.apache.kafka.common.config.ConfigException" : kInvalidConfiguration,
+      valid.error()));
 }
 
 std::span<const Option> topic_option_table() { return kTopicsOptions; }
@@ -261,7 +271,7 @@ std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& p, Outpu
   for (const std::string& name : p.all("delete-config")) {
     o.delete_configs.emplace_back(trim(name));
     if (broker::find_topic_key(o.delete_configs.back()) == nullptr) {
-      return std::unexpected(config_error("Unknown topic config name: " + o.delete_configs.back()));
+      return std::unexpected(ToolError(kInvalidConfiguration, "Unknown topic config name: " + o.delete_configs.back()));
     }
   }
   o.if_exists = p.has("if-exists");

@@ -238,8 +238,7 @@ class ZkTopics {
     broker::ConfigMap map = stored;
     for (const auto& [k, v] : o_.configs) map[k] = v;
     for (const auto& k : o_.delete_configs) map.erase(k);
-    if (auto valid = broker::validate_topic_config(map, stored); !valid)
-      return std::unexpected(config_error(valid.error()));
+    if (auto valid = check_topic_config(map, stored); !valid) return std::unexpected(valid.error());
     if (dry_run() && user_.confirm("change the configuration of topic " + t)) return {};
     if (auto done = zk_.change_config("topics", t, map); !done) return done;
     out_.line("Updated config for topic " + t + ".");

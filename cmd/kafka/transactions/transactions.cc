@@ -381,7 +381,7 @@ void put_java_table(Output& out, const std::vector<std::string>& headers,
 const Command kTransactionsCommand{
     .name = "transactions",
     .aliases = {"kafka-transactions", "kafka-transactions.sh", "org.apache.kafka.tools.TransactionsCommand"},
-    .summary = "show transactions, find and abort those that hang",
+    .summary = "List transactions and abort hanging ones",
     .synopsis =
         "--bootstrap-server HOSTS (list | describe | describe-producers | abort | find-hanging | "
         "forceTerminateTransaction) [OPTION]...",
@@ -395,6 +395,10 @@ const Command kTransactionsCommand{
     .program = "kafka-transactions.sh",
     .sub_commands = "list|describe|describe-producers|abort|find-hanging",
     .newer_sub_commands = "forceTerminateTransaction",
-    .sub_metavar = "COMMAND"};
+    .sub_metavar = "COMMAND",
+    .examples =
+        "kz transactions list\n"
+        "kz transactions describe --transactional-id payments-1\n"
+        "kz transactions find-hanging --broker-id 0\n"};
 
 }  // namespace kz::cmd

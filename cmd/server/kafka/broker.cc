@@ -15,7 +15,7 @@
 #include "cmd/server/kafka/broker_zookeeper.h"
 #include "cmd/server/kafka/dynamic_config_listener.h"
 #include "cmd/server/kafka/host_lookups.h"
-#include "cmd/process/memory_share.h"
+#include "cmd/process/memory_limits.h"
 #include "cmd/server/kafka/provider_token.h"
 #include "cmd/process/random_bytes.h"
 #include "core/base/check.h"

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/process/memory_share.h"
+#include "cmd/process/memory_limits.h"
 #include "core/base/guarded.h"
 #include "core/base/log.h"
 #include "core/broker/service.h"

@@ -31,7 +31,7 @@ void ProviderToken::ask() {
 
 // A token that is still there when the provider does not answer may still be good: whoever is shown it decides.
 void ProviderToken::answered(const Token& body) {
-  Token token = body ? token_in_answer(*body) : std::unexpected(body.error());
+  Token token = body ? token_from_response(*body) : std::unexpected(body.error());
   int64_t left_ms = 0;
   if (token) {
     failures_ = 0;
