@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Where this ZooKeeper has its files: ZOOBINDIR, ZOOKEEPER_PREFIX, ZOOCFGDIR, ZOOCFG, ZOO_LOG_DIR, and what conf/zookeeper-env.sh and
-# conf/java.env set. Read by zkServer.sh, zkCli.sh and their like, and by scripts that source it.
+# Sets ZOOBINDIR, ZOOKEEPER_PREFIX, ZOOCFGDIR, ZOOCFG and ZOO_LOG_DIR, and sources conf/zookeeper-env.sh and
+# conf/java.env. zkServer.sh, zkCli.sh and the other ZooKeeper commands read this file. Your scripts may source it too.
 ZOOBINDIR="${ZOOBINDIR:-$(cd "$(dirname "${BASH_SOURCE[0]:-$0}")" && pwd)}"
 ZOOKEEPER_PREFIX="$ZOOBINDIR/.."
 if [ $# -gt 1 ] && [ "$1" = --config ]; then
