@@ -35,14 +35,14 @@ def test_password_is_the_resolved_value_not_the_variable(kz, tmp_path):
 
 
 @pytest.mark.parametrize("lines, expected", [
-    ("a=${file:/no/such:key}", "a: ${file:/no/such:key}: there is no file /no/such"),
-    ("a=${file:/dev/null:key}", "/dev/null has no line key="),
+    ("a=${file:/no/such:key}", "a: ${file:/no/such:key}: cannot read /no/such"),
+    ("a=${file:/dev/null:key}", "/dev/null does not define key"),
     ("a=${dir:/no:such}", "cannot read /no/such"),
     ("a=${env:NO_SUCH}", "NO_SUCH is not set"),
     ("a=${env:PATH}\nconfig.providers.env.param.allowlist.pattern=KAFKA_.*", "allowlist.pattern does not match PATH"),
-    ("a=${dir:/tmp:../etc/passwd}\nconfig.providers.dir.param.allowed.paths=/tmp", "allowed.paths does not have"),
-    ("a=${file:/etc/passwd:root}\nconfig.providers.file.param.allowed.paths=/et", "allowed.paths does not have"),
-    ("a=${env:A}\nconfig.providers.env.class=com.example.Vault", "config.providers.env.class=com.example.Vault: Java classes cannot be loaded"),
+    ("a=${dir:/tmp:../etc/passwd}\nconfig.providers.dir.param.allowed.paths=/tmp", "allowed.paths does not include"),
+    ("a=${file:/etc/passwd:root}\nconfig.providers.file.param.allowed.paths=/et", "allowed.paths does not include"),
+    ("a=${env:A}\nconfig.providers.env.class=com.example.Vault", "config.providers.env.class=com.example.Vault: kz cannot load Java classes"),
 ], ids=["no file", "no key", "not in directory", "not set", "not listed", "outside", "beside", "foreign class"])
 def test_a_variable_without_a_value_is_an_error(kz, tmp_path, lines, expected):
     file = tmp_path / "server.properties"

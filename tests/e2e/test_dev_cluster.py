@@ -68,7 +68,7 @@ def test_status_as_json_and_table(three):
     assert [(s["server"], s["id"], s["state"]) for s in servers] == [
         ("zookeeper", None, "running"), ("broker", 0, "running"), ("broker", 1, "stopped"), ("broker", 2, "running")]
     assert three.control("status", "-o", "table").stdout.split()[:5] == ["SERVER", "ID", "HOST", "PORT", "STATE"]
-    assert "--output goes with status" in three.control("start", 1, "-o", "json", check=1).stderr
+    assert "--output applies only to status" in three.control("start", 1, "-o", "json", check=1).stderr
 
 
 def test_replica_verification_continues_without_a_broker(three, tmp_path):
@@ -155,12 +155,12 @@ def error_of(kz, *args, **kw):
 
 def test_errors_say_what_to_do(kz, three, tmp_path):
     data = ["--data-dir", three.data]
-    assert "there is no broker 3: there are 0, 1 and 2" in error_of(kz, "stop", 3, *data)
-    assert "start which broker? There are 0, 1 and 2" in error_of(kz, "start", *data)
-    assert "what is 'halt'?" in error_of(kz, "halt", *data)
-    assert "--port is for the start" in error_of(kz, "stop", 1, "--port", 1, *data)
+    assert "there is no broker 3; available: 0, 1 and 2" in error_of(kz, "stop", 3, *data)
+    assert "start requires a broker id; available: 0, 1 and 2" in error_of(kz, "start", *data)
+    assert "unknown subcommand 'halt'" in error_of(kz, "halt", *data)
+    assert "--port applies only when launching" in error_of(kz, "stop", 1, "--port", 1, *data)
     assert "in use by another kz dev" in error_of(kz, "--brokers", 3, "--port", 0, "--zookeeper-port", 0, *data)
-    assert three.control("start", 1).stdout == "broker 1 runs already\n"
+    assert three.control("start", 1).stdout == "broker 1 is already running\n"
     # Another process takes the port while the broker is down.
     three.control("stop", 1)
     port = int(three.addresses.split(",")[1].split(":")[1])
@@ -168,12 +168,12 @@ def test_errors_say_what_to_do(kz, three, tmp_path):
         assert f"127.0.0.1:{port}: Address already in use" in error_of(kz, "start", 1, *data)
     three.control("start", 1)
     three.stop()
-    assert f"none runs on {three.data}" in error_of(kz, "stop", 1, *data)
+    assert f"not running in {three.data}" in error_of(kz, "stop", 1, *data)
     for brokers in (1, 2):
         error = error_of(kz, "--brokers", brokers, "--port", 0, "--zookeeper-port", 0, *data)
         assert f"3 brokers, not of {brokers}: --brokers 3 opens it" in error
     assert "1 to 32" in error_of(kz, "--brokers", 0)
-    assert "no 3 ports from there on" in error_of(kz, "--brokers", 3, "--port", 65534)
+    assert "3 consecutive ports would exceed 65535" in error_of(kz, "--brokers", 3, "--port", 65534)
     # The port of the second broker is in use. The error names it.
     first = kzlib.free_port(2)
     with socket.create_server(("127.0.0.1", first + 1)):
@@ -184,7 +184,7 @@ def test_errors_say_what_to_do(kz, three, tmp_path):
 def test_running_instance_is_found_without_data_dir(kz, tmp_path):
     """Commands address the instance that runs in a default directory. If several are running, the error lists their directories."""
     env = {"XDG_DATA_HOME": str(tmp_path)}
-    assert "none runs" in error_of(kz, "status", env=env)
+    assert "not running" in error_of(kz, "status", env=env)
     ports = ["--port", 0, "--zookeeper-port", 0]
     three = kzlib.Process([kz, "dev", "--brokers", 3, *ports], tmp_path / "three.log", env=env)
     one = None

@@ -205,7 +205,7 @@ def test_daemon_start_reports_why_the_broker_is_not_ready(home, tmp_path, isolat
         "zookeeper.connection.timeout.ms=600000\n")
     try:
         waiting = isolated.run(start, "-daemon", tmp_path / "server.properties", check=0)
-        assert f"it waits for ZooKeeper at 127.0.0.1:{zk_port}\n" in waiting.stderr and "kafkaServer.out" in waiting.stderr, waiting.stderr
+        assert f"it is waiting for ZooKeeper at 127.0.0.1:{zk_port}\n" in waiting.stderr and "kafkaServer.out" in waiting.stderr, waiting.stderr
         assert "Connecting to zookeeper" in (tmp_path / "kafka/logs/kafkaServer.out").read_text()
         missing = isolated.run(start, "-daemon", tmp_path / "nowhere.properties", check=1).stderr
         assert "nowhere.properties: not found" in missing and "Connecting to zookeeper" not in missing, missing

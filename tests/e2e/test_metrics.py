@@ -80,7 +80,7 @@ def consume(bootstrap, topic, group, count):
 def monitored(kz, tmp_path_factory):
     server = kzlib.Dev(kz, tmp_path_factory.mktemp("metrics"), options=["--metrics-port", "0"])
     server.start()
-    found = re.search(r"metrics on http://127.0.0.1:(\d+)/metrics, ZooKeeper's on http://127.0.0.1:(\d+)/metrics\n", server.log())
+    found = re.search(r"metrics on http://127.0.0.1:(\d+)/metrics, ZooKeeper on http://127.0.0.1:(\d+)/metrics\n", server.log())
     server.metrics, server.zookeeper_metrics = map(int, found.groups())
     yield server
     server.stop()

@@ -140,7 +140,7 @@ def test_a_three_hosts(kz, cluster):
     # Simulate a power failure: the session watchdog dies too, so the session would last for 40 s. The restarted broker closes it.
     owner = [kafka.bin + "/zookeeper-shell.sh", zk, "get", "-s", "/brokers/ids/1"]
     before = re.search(r"ephemeralOwner = (\w+)", first.run(*owner).stdout).group(1)
-    second.run("kill", "-9", *brokers_on(second, "ends the ZooKeeper session"))
+    second.run("kill", "-9", *brokers_on(second, "ZooKeeper session watchdog"))
     second.run("kill", "-9", *brokers_on(second))
     wait_stopped(second)
     assert before in first.run(*owner).stdout

@@ -134,7 +134,7 @@ def test_container_variables_secure_a_broker(kz, tmp_path, zookeeper):
         for user, status in ("alice", 1), ("admin", 0):
             config = secured.client_file(tmp_path / "client.properties", "SASL_PLAINTEXT", None, "PLAIN", user, f"{user}-secret")
             run(kz, "acls", "--bootstrap-server", f"localhost:{secure}", "--command-config", config, "--list", check=status)
-        assert "name no configuration key: KAFKA_LOG_DIR, KAFKA_TYPO" in broker.output() and "hidden" not in broker.output()
+        assert "match no configuration key: KAFKA_LOG_DIR, KAFKA_TYPO" in broker.output() and "hidden" not in broker.output()
     assert (tmp_path / "data/meta.properties").exists() and not (tmp_path / "logs").exists()
 
 

@@ -82,7 +82,7 @@ def test_snapshot_toolkit(kz, files, tmp_path):
     theirs = java("SnapshotFormatter", "-d", corrupted)
     ours = run(kz, "zk-snapshot-toolkit", "-d", corrupted, env=ENV)
     assert (ours.returncode, ours.stdout) == (theirs.returncode, theirs.stdout) and theirs.returncode == 0
-    assert "checksum does not match" in ours.stderr
+    assert "checksum mismatch" in ours.stderr
 
 
 def test_snapshot_toolkit_json(kz, files):

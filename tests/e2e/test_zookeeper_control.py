@@ -105,7 +105,7 @@ def test_stop_by_another_user_reports_that_the_server_is_still_running(home):
     p = run("setpriv", "--reuid=65534", "--clear-groups", "--inh-caps=+dac_override", "--ambient-caps=+dac_override", home.script, "stop",
             env=home.env)
     assert (p.returncode, p.stdout) == (1, "Stopping zookeeper ... FAILED TO STOP\n"), p
-    assert f"kill: ({pid}) - Operation not permitted\nhint: the server runs on as another user's" in p.stderr
+    assert f"kill: ({pid}) - Operation not permitted\nhint: the server is still running and belongs to another user" in p.stderr
     assert alive(pid) and home.pid_file.exists()
     assert home("stop").stdout.endswith("STOPPED\n") and not alive(pid)
 
@@ -127,9 +127,9 @@ def test_missing_zoo_cfg_hints_at_the_sample(home):
     home.config.rename(sample)
     p = home("start")
     assert p.returncode == 1
-    assert f"\nhint: the sample will do for a first server: cp {home.dir}/bin/../conf/zoo_sample.cfg {home.dir}/bin/../conf/zoo.cfg\n" in p.stderr
+    assert f"\nhint: to start with the sample configuration, run: cp {home.dir}/bin/../conf/zoo_sample.cfg {home.dir}/bin/../conf/zoo.cfg\n" in p.stderr
     p = home("start", "other.cfg")
-    assert "a bare name is looked for in the configuration directory" in p.stderr and "sample" not in p.stderr
+    assert "a plain file name is looked up in the configuration directory" in p.stderr and "sample" not in p.stderr
 
 
 def test_default_configuration_directory_of_kz_zk_server(kz, tmp_path):
@@ -170,7 +170,7 @@ def test_stale_pid_file_does_not_kill_another_process(home):
         assert home("stop").stdout == "Stopping zookeeper ... STOPPED\n"
         home.pid_file.write_text(str(unrelated.pid))
         p = home("stop")
-        assert p.returncode == 0 and "is no ZooKeeper server and was left alone" in p.stderr
+        assert p.returncode == 0 and "is not a ZooKeeper server and was not signaled" in p.stderr
         assert unrelated.poll() is None
     finally:
         unrelated.kill()
@@ -229,7 +229,7 @@ def test_a_member_without_a_client_port(home):
     assert home("start").returncode == 0
     wait_for("the server to become leader", lambda: "Serving clients as leader" in home.out_file.read_text())
     output = home.out_file.read_text()
-    assert "clientPort is not set: this server takes no clients" in output and "binding to port" not in output
+    assert "clientPort is not set: this server accepts no client connections" in output and "binding to port" not in output
 
 
 def test_environment_files_and_variables(home, tmp_path):
@@ -258,7 +258,7 @@ def test_log_level_and_rolling_file(home):
     home("stop")
     assert "INFO" not in home.out_file.read_text() and (log.parent / "mine.log").exists() and not log.exists()
     p = home("start", env={"ZOO_LOG4J_PROP": "INFO,SYSLOG"})
-    assert "ZOO_LOG4J_PROP: no appender 'SYSLOG' (allowed: CONSOLE, ROLLINGFILE)\n" in p.stderr and p.stdout.endswith("STARTED\n")
+    assert "ZOO_LOG4J_PROP: unknown appender 'SYSLOG' (allowed: CONSOLE, ROLLINGFILE)\n" in p.stderr and p.stdout.endswith("STARTED\n")
 
 
 def test_several_servers_of_one_home(home, tmp_path):
@@ -290,7 +290,7 @@ def test_failures_to_start(home, tmp_path):
         s.listen()
         p = home("start")
         assert (p.returncode, p.stdout) == (1, "Starting zookeeper ... FAILED TO START\n")
-        assert f"\nCannot listen on 0.0.0.0:{home.port}: address already in use (check clientPort in zoo.cfg)\nhint: more in " in p.stderr
+        assert f"\nCannot listen on 0.0.0.0:{home.port}: address already in use (check clientPort in zoo.cfg)\nhint: for details, see " in p.stderr
         assert f"Cannot listen on 0.0.0.0:{home.port}: address already in use" in home.out_file.read_text()
     p = home("start", "missing.cfg")
     assert p.returncode == 1 and "missing.cfg: No such file or directory" in p.stderr

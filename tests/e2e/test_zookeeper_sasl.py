@@ -50,7 +50,7 @@ def test_zk_cli_authenticates(kz, jaas, which, request, tmp_path):
     off = cli(kz, address, "-timeout", "3000", "-client-configuration", settings, "get", "/shell", flags=jaas["client"], check=1)
     assert "data" not in off.stdout
     hinted = cli(kz, address, "-timeout", "3000", "get", "/shell", flags="-Djava.security.auth.login.config=/none", check=1)
-    assert "no SASL for ZooKeeper: /none: No such file or directory" in hinted.stderr
+    assert "connecting to ZooKeeper without SASL: /none: No such file or directory" in hinted.stderr
 
 
 def test_kazoo_logs_in(ours):

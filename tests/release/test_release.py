@@ -87,7 +87,7 @@ def test_the_background_works_without_proc(root):
     """The broker waits for ZooKeeper, and is not taken for dead."""
     root.write("server.properties", "zookeeper.connect=localhost:2181\nzookeeper.connection.timeout.ms=600000\nlog.dirs=/data\n")
     p = root.kz("kafka-server-start", "-daemon", "/server.properties", env={"LOG_DIR": "/logs"})
-    assert "it waits for ZooKeeper at localhost:2181" in p.stderr, p.stderr
+    assert "it is waiting for ZooKeeper at localhost:2181" in p.stderr, p.stderr
 
 
 def test_names_from_hosts_and_dns(root, tmp_path):
