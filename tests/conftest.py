@@ -1,4 +1,4 @@
-"""Shared by the end-to-end, transcript and interop tests: the binary under test and a server to talk to."""
+"""Fixtures shared by the end-to-end, transcript and interop tests: the binary under test and running servers."""
 import os
 import pathlib
 import sys
@@ -12,12 +12,14 @@ import kzlib  # noqa: E402
 pytest_plugins = ["retry"]
 
 
-@pytest.hookimpl(tryfirst=True)  # before xdist looks for the groups
+@pytest.hookimpl(tryfirst=True)  # must run before xdist reads the group marks
 def pytest_collection_modifyitems(config, items):
-    """With pytest -n N --dist loadgroup tests go to whoever is free, but those that share servers of their file stay together, and come
-    first: single ones fill the end."""
+    """Groups tests for `pytest -n N --dist loadgroup`.
+
+    Tests that share a module-scoped server run on the same worker. These groups are scheduled first, and ungrouped tests fill the gaps at
+    the end of the run."""
     for item in items:
-        shared = [name for name, made in item._fixtureinfo.name2fixturedefs.items() if made[-1].scope == "module"]
+        shared = [name for name, definitions in item._fixtureinfo.name2fixturedefs.items() if definitions[-1].scope == "module"]
         if shared:
             params = item.callspec.params if hasattr(item, "callspec") else {}
             item.add_marker(pytest.mark.xdist_group(" ".join([item.path.name, *(str(params[name]) for name in shared if name in params)])))
@@ -29,13 +31,13 @@ def pytest_collection_modifyitems(config, items):
 def kz():
     """Path of the kz binary."""
     path = os.environ.get("KZ", str(kzlib.REPO / "build" / "kz"))
-    assert os.access(path, os.X_OK), f"{path} is not there: make"
+    assert os.access(path, os.X_OK), f"{path} does not exist or is not executable; run `make` first"
     return path
 
 
 @pytest.fixture(scope="session", autouse=True)
 def patient_clients():
-    """kafka-python gives a broker two seconds to say its release."""
+    """Raises kafka-python's timeout for detecting the broker version. Its default of two seconds is too short on a busy machine."""
     import kafka
     import kafka.admin
     for client in (kafka.KafkaConsumer, kafka.KafkaProducer, kafka.admin.KafkaAdminClient):
@@ -53,7 +55,7 @@ def dev(kz, tmp_path_factory):
 
 @pytest.fixture
 def own_dev(kz, tmp_path):
-    """A `kz dev` of the test's own, for tests that kill or break it."""
+    """A dedicated `kz dev`, for tests that kill the server or corrupt its data."""
     server = kzlib.Dev(kz, tmp_path)
     server.start()
     yield server
@@ -62,7 +64,7 @@ def own_dev(kz, tmp_path):
 
 @pytest.fixture(scope="session")
 def jaas(tmp_path_factory):
-    """Logins for ZooKeeper's servers and their users, in files server.conf, client.conf and wrong.conf; as JVM flags."""
+    """Writes ZooKeeper JAAS files (server.conf, client.conf, wrong.conf) and returns the JVM flag for each, by name."""
     module = "org.apache.zookeeper.server.auth.DigestLoginModule"
     directory = tmp_path_factory.mktemp("jaas")
     (directory / "server.conf").write_text(f'Server {{\n  {module} required\n  user_super="adminsecret"\n  user_bob="bobsecret";\n}};\n'

@@ -1,6 +1,6 @@
-// What the machine allows: kz_ceilings DIRECTORY prints fdatasync after a small append and a loopback round trip
-// between two threads, as one line of JSON (medians, microseconds). kz_ceilings DIRECTORY tls: the MB/s of a file
-// that the system's OpenSSL streams through loopback, without requests or records: what a fetch over TLS could be.
+// Measures the machine's limits, as baselines for the benchmarks. Prints one line of JSON.
+// `kz_ceilings DIRECTORY`: median microseconds of fdatasync after a small append, and of a loopback round trip.
+// `kz_ceilings DIRECTORY tls`: MB/s of streaming a file over loopback with OpenSSL, an upper bound for TLS fetches.
 #include <fcntl.h>
 #include <openssl/ssl.h>
 #include <sys/socket.h>
@@ -49,7 +49,7 @@ double sync_us(const std::string& directory) {
   return us;
 }
 
-// Both ends of a TCP connection.
+// Returns both ends of a loopback TCP connection.
 std::pair<int, int> loopback() {
   const int listener = ::socket(AF_INET, SOCK_STREAM, 0), near = ::socket(AF_INET, SOCK_STREAM, 0);
   kz::net::Address at = kz::net::parse_numeric("127.0.0.1", 0)[0];
@@ -82,8 +82,8 @@ double loopback_us() {
   return us;
 }
 
-// One end of a TLS 1.3 connection that nobody has to believe. What the server writes gathers in a buffer, and the
-// client reads ahead into one, as kz's do.
+// Creates one end of a TLS 1.3 connection without certificate verification. As in kz, the server buffers its writes and
+// the client reads ahead.
 SSL* tls_end(int fd, bool server) {
   SSL_CTX* const context = SSL_CTX_new(TLS_method());
   SSL_CTX_set_ciphersuites(context, "TLS_AES_128_GCM_SHA256");
@@ -107,7 +107,7 @@ SSL* tls_end(int fd, bool server) {
 
 double tls_mb_s(const std::string& directory) {
   constexpr int kPiece = 256 << 10;
-  constexpr off_t kFile = 3200 * off_t{kPiece};  // as much as tls.py fetches
+  constexpr off_t kFile = 3200 * off_t{kPiece};  // the amount that tls.py fetches
   const int file = ::open(directory.c_str(), O_TMPFILE | O_RDWR, 0600);
   std::string out(kPiece, 'x'), in = out;
   for (off_t at = 0; at < kFile; at += kPiece) {

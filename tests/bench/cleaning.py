@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""The log cleaner beside clients: how fast a large topic is compacted while records are produced and consumed one by one, and how long
-they take then and while nothing else happens.
+"""Measures log compaction throughput and its effect on the end-to-end latency of concurrent clients.
 
-cleaning.py BUILD_DIR [--rounds N] [--records N] [--rates N...]: a table; 150 MB/s are to be reached, and p99 may double. The
-first round at each rate also compares what is left with what was written."""
+Usage: cleaning.py BUILD_DIR [--rounds N] [--records N] [--rates N...]
+Targets: 150 MB/s, and at most twice the p99 latency of an idle cleaner. The first round at each rate also verifies the compacted log."""
 import argparse
 import contextlib
 import json
@@ -25,25 +24,25 @@ EXTRA = "offsets.topic.replication.factor=1\nlog.cleaner.backoff.ms=100\nlog.seg
 
 @contextlib.contextmanager
 def clients(build, cluster, topic, rate, found):
-    """They work during the block; p50 and p99 in microseconds are added to `found`."""
+    """Runs a latency load during the `with` block, then appends its p50 and p99 (microseconds) to `found`."""
     cluster.create_topic(topic, 1, 1)
     with subprocess.Popen([build / "tests/bench/kz_kafka_load", "latency", cluster.bootstrap, topic, str(rate), "0"], stdin=subprocess.PIPE,
                           stdout=subprocess.PIPE, text=True) as p:
         p.stdout.readline()
         print(file=p.stdin, flush=True)
         yield
-        told = json.loads(p.communicate(timeout=60)[0])
-    found += told["p50_us"], told["p99_us"]
+        result = json.loads(p.communicate(timeout=60)[0])
+    found += result["p50_us"], result["p99_us"]
 
 
 def cleaned(cluster, topic):
-    """The cleaner's checkpoint has the topic when a pass over it is complete."""
+    """Returns whether a cleaning pass has completed, which adds the topic to the cleaner checkpoint."""
     checkpoint = cluster.brokers[0].data / "cleaner-offset-checkpoint"
     return checkpoint.exists() and f"{topic} 0 " in checkpoint.read_text()
 
 
 def records_of(cluster, topic):
-    """Offset, key and the rest, as kcat reads them."""
+    """Yields (offset, key, timestamp and value) for every record, using kcat."""
     with subprocess.Popen(["kcat", "-b", cluster.bootstrap, "-C", "-t", topic, "-e", "-q", "-f", "%o %k %T %s\\n"], stdout=subprocess.PIPE) as p:
         for line in p.stdout:
             offset, key, rest = line.split(b" ", 2)
@@ -51,12 +50,14 @@ def records_of(cluster, topic):
 
 
 def survivors(records, end):
-    """The last record of each key before the offset `end`, and all from there on."""
+    """Returns the expected result of compaction: the last record of each key below offset `end`, and all later records."""
     return sorted({(key if offset < end else offset): (offset, key, rest) for offset, key, rest in records}.values())
 
 
-def turn(build, cluster, topic, records, rate, check):
-    """p50 and p99 while it cleans, the same for as long afterwards, and MB/s of the cleaning. check: what is left, record by record."""
+def one_round(build, cluster, topic, records, rate, check):
+    """Returns p50 and p99 during compaction, p50 and p99 for an equally long idle period, and the compaction rate in MB/s.
+
+    With `check`, also verifies every remaining record."""
     cluster.create_topic(topic, 1, 1, "--config", "cleanup.policy=delete")
     kzlib.run(cluster.kz, "producer-perf-test", "--topic", topic, "--num-records", records, "--record-size", SIZE, "--throughput", -1,
               "--key-distribution", "random", "--record-key-range", 1_000_000, "--producer-props", f"bootstrap.servers={cluster.bootstrap}",
@@ -69,12 +70,13 @@ def turn(build, cluster, topic, records, rate, check):
     with clients(build, cluster, f"{topic}-busy", rate, found):
         cluster.tool("configs", "--alter", "--topic", topic, "--add-config", "cleanup.policy=compact", check=0)
         began = time.monotonic()
-        kzlib.wait_for("the cleaner to end", lambda: cleaned(cluster, topic), 280)
+        kzlib.wait_for("the cleaner to finish", lambda: cleaned(cluster, topic), 280)
         took = time.monotonic() - began
     with clients(build, cluster, f"{topic}-quiet", rate, found):
         began = time.monotonic()
-        kzlib.wait_for("as long", lambda: cleaned(cluster, topic) and time.monotonic() - began > took, 300)  # with the same looks
-    assert not check or list(records_of(cluster, topic)) == expected, "what is left is not the last value of each key"
+        # poll too, so that the overhead is the same
+        kzlib.wait_for("the same duration", lambda: cleaned(cluster, topic) and time.monotonic() - began > took, 300)
+    assert not check or list(records_of(cluster, topic)) == expected, "the compacted log does not contain exactly the last value of each key"
     return *found, size / took / 1e6
 
 
@@ -83,17 +85,17 @@ def main():
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--records", type=int, default=10_000_000)
-    parser.add_argument("--rates", type=int, nargs="+", default=[1_000, 10_000], help="the clients' records a second")
+    parser.add_argument("--rates", type=int, nargs="+", default=[1_000, 10_000], help="client load in records per second")
     args = parser.parse_args()
     build = args.build.resolve()
-    print("| records/s | compacted | p50 | without | p99 | without | ratio | p99's ratio in each round |\n|---|---|---|---|---|---|---|---|")
+    print("| records/s | compaction | p50 | p50 idle | p99 | p99 idle | ratio | p99 ratio per round |\n|---|---|---|---|---|---|---|---|")
     for rate in args.rates:
         runs = []
-        for _ in range(args.rounds):  # a broker each: the segments that a cleaning has replaced are deleted a minute later
+        for _ in range(args.rounds):  # use a new broker each round, because replaced segments are deleted a minute later
             with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
                 cluster = Cluster(build / "kz", directory, makes=("kz",), extra=EXTRA)
                 try:
-                    runs.append(turn(build, cluster, "keyed", args.records, rate, check=not runs))
+                    runs.append(one_round(build, cluster, "keyed", args.records, rate, check=not runs))
                 finally:
                     cluster.close()
         p50, p99, quiet_p50, quiet_p99, speed = map(statistics.median, zip(*runs))

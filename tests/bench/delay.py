@@ -1,10 +1,10 @@
-"""What a distance between brokers costs without a network that has one: a relay that hands everything on a while later."""
+"""A TCP relay that adds a fixed delay, to simulate network latency between brokers."""
 import asyncio
 import threading
 
 
 class Relay:
-    """Listens on a port of its own for `target`; what either side sends arrives `delay` seconds later. Throughput stays."""
+    """Forwards connections to port `target`, delaying data in both directions by `delay` seconds. Bandwidth is not limited."""
 
     def __init__(self, target, delay):
         self.target, self.delay = target, delay
@@ -23,7 +23,7 @@ class Relay:
         await asyncio.gather(self.relay(reader, other_writer), self.relay(other_reader, writer))
 
     async def relay(self, reader, writer):
-        """call_later keeps the order of equal delays."""
+        """Forwards one direction. call_later preserves the order, because all delays are equal."""
         try:
             while data := await reader.read(1 << 20):
                 self.loop.call_later(self.delay, writer.write, data)

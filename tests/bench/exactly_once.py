@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""What exactly once costs a broker: its CPU time a record for an idempotent and a transactional producer beside a plain one, in
-turns on one broker, by kz's own client.
+"""Measures broker CPU time per record for idempotent and transactional producers, relative to a plain producer. Uses kz's client.
 
-exactly_once.py KZ [--rounds N] [--records N] [--apache]: a table; an idempotent or transactional record may cost 10% more. Two runs
-of one producer differ by as much, so there are many short rounds, and each producer is compared with the plain one of its round."""
+Usage: exactly_once.py KZ [--rounds N] [--records N] [--apache]
+Target: at most 10% overhead. Run-to-run noise is about as large, so the script runs many short rounds and compares each producer with the
+plain producer of the same round."""
 import argparse
 import math
 import pathlib
@@ -26,7 +26,7 @@ PRODUCERS = {"plain": ["enable.idempotence=false"], "idempotent": ["enable.idemp
 
 
 def produce(cluster, name, topic, records):
-    """Microseconds of the broker's CPU time a record, and records a second."""
+    """Returns (broker CPU microseconds per record, records per second)."""
     transactions = ["--transactional-id", topic, "--transaction-duration-ms", 100] if name == "transactional" else []
     before = cpu_seconds(cluster.brokers[0].process.pid)
     p = kzlib.run(cluster.kz, "producer-perf-test", "--topic", topic, "--num-records", records, "--record-size", SIZE, "--throughput", -1,
@@ -36,8 +36,8 @@ def produce(cluster, name, topic, records):
     return spent / records * 1e6, float(re.findall(r"([\d.]+) records/sec", p.stdout)[-1])
 
 
-def figures(make, kz, rounds, records):
-    """By producer: what produce() has found in each round."""
+def measure(make, kz, rounds, records):
+    """Returns {producer name: the results of produce() for each round}."""
     out = {name: [] for name in PRODUCERS}
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
         cluster = Cluster(kz, directory, makes=(make,), extra=EXTRA)
@@ -48,7 +48,7 @@ def figures(make, kz, rounds, records):
                     cluster.create_topic(topic, 1, 1)
                     warm_page_cache(directory, 2 * records * SIZE >> 20)
                     found = produce(cluster, name, topic, records)
-                    if i >= 0:  # the first round makes the internal topics and warms what is to be warm
+                    if i >= 0:  # the first round is a warm-up that also creates the internal topics
                         out[name].append(found)
                     cluster.tool("topics", "--delete", "--topic", topic, check=0)
         finally:
@@ -61,11 +61,11 @@ def main():
     parser.add_argument("kz")
     parser.add_argument("--rounds", type=int, default=40)
     parser.add_argument("--records", type=int, default=2_000_000)
-    parser.add_argument("--apache", action="store_true", help="beside Apache Kafka 3.4.0")
+    parser.add_argument("--apache", action="store_true", help="also measure Apache Kafka 3.4.0")
     args = parser.parse_args()
-    print("| broker | producer | records/s | broker CPU a record | beside a plain one | standard error |\n|---|---|---|---|---|---|")
+    print("| broker | producer | records/s | broker CPU per record | relative to plain | standard error |\n|---|---|---|---|---|---|")
     for make in ("kz", "3.4.0") if args.apache else ("kz",):
-        found = figures(make, args.kz, args.rounds, args.records)
+        found = measure(make, args.kz, args.rounds, args.records)
         for name, runs in found.items():
             cpu_us, rate = map(statistics.median, zip(*runs))
             logs = [math.log(run[0] / plain[0]) for run, plain in zip(runs, found["plain"])]

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""What partitions cost that nobody uses: memory, CPU, the broker's stop and its start, also after SIGKILL.
+"""Measures the cost of idle partitions: memory, CPU, shutdown time, and startup time after a clean shutdown and after SIGKILL.
 
-idle_partitions.py KZ [--count N] [--rounds N]: a table; 10,000 may take 12 KB each, 1% of a core and a second for stop and start."""
+Usage: idle_partitions.py KZ [--count N] [--rounds N]
+Targets for 10,000 partitions: 12 KB each, 1% of a core, and one second for shutdown and startup."""
 import argparse
 import pathlib
 import statistics
@@ -19,7 +20,7 @@ IDLE_SECONDS = 20
 
 
 def start(broker):
-    """Seconds until it answers and knows a controller."""
+    """Starts the broker and returns the seconds until its Metadata response names a controller."""
     began = time.monotonic()
     broker.start(wait=False)
     while controller_of(broker.port) is None:
@@ -49,7 +50,7 @@ def main():
                 assert broker.stop() == 143
                 stops.append(time.monotonic() - began)
                 starts.append(start(broker))
-            time.sleep(10)  # what a start leaves to do is done
+            time.sleep(10)  # let background work after startup finish
             mb = rss_mb(broker.process.pid)
             before = cpu_seconds(broker.process.pid)
             time.sleep(IDLE_SECONDS)
@@ -60,9 +61,9 @@ def main():
         finally:
             cluster.close()
     print(f"| {args.count:,} idle partitions | |\n|---|---|")
-    print(f"| memory each | {(mb - empty_mb) * 1024 / args.count:.1f} KB |")
+    print(f"| memory per partition | {(mb - empty_mb) * 1024 / args.count:.1f} KB |")
     print(f"| share of a core | {share:.2%} |")
-    for name, seconds in ("clean stop", stops), ("start after it", starts), ("start after SIGKILL", after_kill):
+    for name, seconds in ("clean stop", stops), ("start after a clean stop", starts), ("start after SIGKILL", after_kill):
         print(f"| {name} | {statistics.median(seconds) * 1000:.0f} ms |")
 
 

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""A cluster of three brokers of kz and one of Apache Kafka, with the same client on the same machine, one after the other.
+"""Benchmarks a three-broker kz cluster and then a three-broker Apache Kafka cluster, with the same client on the same machine.
 
-kafka_cluster.py KZ BUILD_DIR [--rounds N] [--only kz|apache]: a table; the ratios count, for both share the cores with their client."""
+Usage: kafka_cluster.py KZ BUILD_DIR [--rounds N] [--only kz|apache]
+Compare ratios rather than absolute numbers, because the brokers share the cores with the client."""
 import argparse
 import json
 import os
@@ -25,11 +26,11 @@ from kafka_cluster import Cluster  # noqa: E402
 from loads import written_mb_s  # noqa: E402
 from machine import cpu_seconds, rss_mb, warm_page_cache  # noqa: E402
 
-DEFAULTS = "zookeeper.session.timeout.ms=18000\n"  # as everywhere else but in the tests' clusters
+DEFAULTS = "zookeeper.session.timeout.ms=18000\n"  # Kafka's default; the test clusters use a shorter timeout
 
 
 class Stream:
-    """One record after the other, acks=all; the times of the acknowledgements."""
+    """Produces one record at a time with acks=all and records the time of each acknowledgment."""
 
     def __init__(self, cluster, topic):
         self.times, self.errors = [], []
@@ -50,7 +51,7 @@ class Stream:
             self.producer.flush(120)
 
     def pause_around(self, act):
-        """The longest gap between acknowledgements from `act` on, in ms."""
+        """Calls act() and returns the longest gap between the following acknowledgments, in ms."""
         kzlib.wait_for("load", lambda: self.times and self.times[-1] - self.times[0] > 2, 60)
         count = len(self.times)
         at = time.monotonic()
@@ -67,47 +68,48 @@ def load(tools, *args):
 
 
 def settled(broker, topic, partitions, dead):
-    """Whether this broker knows a live leader of every partition."""
+    """Returns whether the broker's metadata has a live leader for every partition."""
     admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": f"127.0.0.1:{broker.port}", "log_level": 0})
     found = admin.list_topics(topic, timeout=10).topics[topic].partitions
     return len(found) == partitions and all(p.leader not in (-1, dead) for p in found.values())
 
 
 def many_partitions(make, kz, count=2000):
-    """From the death of a broker until the others know new leaders of all its partitions, with the session's time of the defaults."""
+    """Measures the time from killing a broker until the others know all new leaders, with the default session timeout."""
     out = {}
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
         cluster = Cluster(kz, directory, makes=[make] * 3, extra=DEFAULTS)
         try:
-            cluster.tool("topics", "--create", "--topic", "many", "--partitions", count, "--replication-factor", 3)  # Apache's outlasts the tool
+            # not checked: with Apache, the tool times out first
+            cluster.tool("topics", "--create", "--topic", "many", "--partitions", count, "--replication-factor", 3)
             cluster.wait_in_sync("many", 300)
             for what in ("the controller", "another broker"):
                 controller = json.loads(kzlib.run(kz, "zk-cli", "-server", cluster.zookeeper, "get", "/controller").stdout.split("\n")[-2])["brokerid"]
                 victim = next(b for b in cluster.brokers if (b.id == controller) == (what == "the controller"))
                 cluster.tool("leader-election", "--election-type", "preferred", "--all-topic-partitions", check=0)
-                cluster.wait_everywhere("its preferred leaders", "many", lambda found: all(p[0] == p[1][0] for p in found.values()), 120)
+                cluster.wait_everywhere("preferred leaders", "many", lambda found: all(p[0] == p[1][0] for p in found.values()), 120)
                 victim.kill()
                 at = time.monotonic()
                 for b in cluster.brokers:
                     if b is not victim:
                         kzlib.wait_for("leaders", lambda: settled(b, "many", count, victim.id), 120)
                 out[f"{count:,} partitions, {what} killed: new leaders known, ms"] = (time.monotonic() - at) * 1000
-                if make != "kz":  # Apache's may not come back before its old session has ended
-                    kzlib.wait_for("its session to end", lambda: str(victim.id) not in kzlib.run(
+                if make != "kz":  # an Apache broker cannot register until its old session has expired
+                    kzlib.wait_for("the old session to expire", lambda: str(victim.id) not in kzlib.run(
                         kz, "zk-cli", "-server", cluster.zookeeper, "ls", "/brokers/ids").stdout.split("\n")[-2])
                 victim.start()
                 cluster.wait_in_sync("many", 180)
             before = sum(cpu_seconds(b.process.pid) for b in cluster.brokers)
-            time.sleep(10)  # idle: its length is what is measured over
-            out["an idle broker of these, % of a core"] = (sum(cpu_seconds(b.process.pid) for b in cluster.brokers) - before) / 3 / 10 * 100
-            out["an idle broker of these, MB"] = statistics.mean(rss_mb(b.process.pid) for b in cluster.brokers)
+            time.sleep(10)  # measurement interval for idle CPU usage
+            out["idle broker with these partitions, % of a core"] = (sum(cpu_seconds(b.process.pid) for b in cluster.brokers) - before) / 3 / 10 * 100
+            out["idle broker with these partitions, MB"] = statistics.mean(rss_mb(b.process.pid) for b in cluster.brokers)
         finally:
             cluster.close()
     return out
 
 
 def far_apart(make, kz, tools, delay=0.005):
-    """One producer's connection, acks=all, where the brokers' listener for each other is that far away, in either direction."""
+    """Measures acks=all throughput over one producer connection, with `delay` seconds of one-way latency between brokers."""
     relays = []
 
     def lines(broker):
@@ -122,10 +124,11 @@ def far_apart(make, kz, tools, delay=0.005):
         try:
             cluster.create_topic("far")
             cluster.wait_in_sync("far")
-            options = ("acks=all", "batch.size=16384", "linger.ms=5")  # Java's batches
+            options = ("acks=all", "batch.size=16384", "linger.ms=5")  # the Java producer's default batch size
             load(tools, "produce", cluster.bootstrap, "far", 5_000, 1024, *options)
             plain = load(tools, "produce", cluster.bootstrap, "far", 30_000, 1024, *options)["mb_s"]
-            # librdkafka's idempotent producer does not fill its five requests for one partition: 1.4 MB/s with any broker.
+            # librdkafka's idempotent producer does not keep five requests in flight for one partition (1.4 MB/s with any broker), so use
+            # kz's.
             wrote = kzlib.run(kz, "producer-perf-test", "--topic", "far", "--num-records", 30_000, "--record-size", 1024, "--throughput", -1,
                               "--producer-props", f"bootstrap.servers={cluster.bootstrap}", "enable.idempotence=true", *options, timeout=300, check=0)
             row = f"one connection, brokers {delay * 1000:.0f} ms apart"
@@ -137,7 +140,7 @@ def far_apart(make, kz, tools, delay=0.005):
 
 
 def throughput(cluster, tools, directory, topic, records=300_000, runs=3):
-    """A gigabyte with acks=all: MB/s, and the brokers' CPU seconds a GB."""
+    """Produces about 1 GB with acks=all. Returns (MB/s, broker CPU seconds per GB)."""
     warm_page_cache(directory, 4500)
     cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0:1:2", check=0)
     cluster.wait_in_sync(topic)
@@ -146,7 +149,7 @@ def throughput(cluster, tools, directory, topic, records=300_000, runs=3):
     speed = statistics.median(load(tools, "produce", cluster.bootstrap, topic, records, 1024, "acks=all")["mb_s"] for _ in range(runs))
     cpu = sum(cpu_seconds(b.process.pid) for b in cluster.brokers) - before
     cluster.tool("topics", "--delete", "--topic", topic, check=0)
-    kzlib.wait_for("its files to go", lambda: not any(list(b.data.glob(f"{topic}-0*")) for b in cluster.brokers))
+    kzlib.wait_for("the topic's files to be deleted", lambda: not any(list(b.data.glob(f"{topic}-0*")) for b in cluster.brokers))
     return speed, cpu / (runs * records * 1024 / 1e9)
 
 
@@ -157,7 +160,7 @@ def measure(make, kz, tools, rounds):
         try:
             cluster.create_topic("t")
             cluster.wait_in_sync("t")
-            for what, end in (("pause after SIGKILL of the leader, ms", lambda b: b.kill()), ("pause at its clean stop, ms", lambda b: b.stop())):
+            for what, end in (("pause after SIGKILL of the leader, ms", lambda b: b.kill()), ("pause during its controlled shutdown, ms", lambda b: b.stop())):
                 pauses, errors = [], 0
                 for _ in range(rounds):
                     stream = Stream(cluster, "t")
@@ -168,14 +171,14 @@ def measure(make, kz, tools, rounds):
                     cluster.wait_in_sync("t")
                 out[what] = statistics.median(pauses)
                 out[what.replace("pause", "errors").removesuffix(", ms")] = errors
-            # A JVM compiles for minutes. Short-lived clusters see the first figures, long-lived ones the second.
+            # JIT compilation takes minutes, so report cold and warm results separately.
             turns = [throughput(cluster, tools, directory, f"load-{i}") for i in range(12)]
             for when, some in ("first GB", turns[:1]), ("from the tenth GB on", turns[9:]):
                 speed, cpu = map(statistics.median, zip(*some))
                 out[f"acks=all, 1 KiB, {when}, MB/s"] = speed
-                out[f"brokers' CPU seconds a GB, {when}"] = cpu
+                out[f"brokers' CPU seconds per GB, {when}"] = cpu
             os.sync()
-            for topic, seconds in ("warm", 30), ("latency", 10):  # a JVM that still compiles falls behind by seconds
+            for topic, seconds in ("warm", 30), ("latency", 10):  # a JVM that is still compiling falls behind by seconds
                 cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0:1:2", check=0)
                 cluster.wait_in_sync(topic)
                 p99 = load(tools, "latency", cluster.bootstrap, topic, 1000, seconds, "acks=all")["p99_us"]
@@ -200,7 +203,7 @@ def main():
             columns[name] = {}
             for part in lambda: measure(make, kz, tools, args.rounds), lambda: far_apart(make, kz, tools), lambda: many_partitions(make, kz):
                 found = part()
-                print(name, json.dumps(found), file=sys.stderr, flush=True)  # a quarter of an hour is not lost with the last part
+                print(name, json.dumps(found), file=sys.stderr, flush=True)  # keep partial results if a later part fails
                 columns[name] |= found
     print(f"{'three brokers, replication 3':70}" + "".join(f"{name:>12}" for name in columns))
     for row in next(iter(columns.values())):

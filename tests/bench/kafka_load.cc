@@ -1,10 +1,10 @@
-// A load client on librdkafka's public C API. One line of JSON per run on stdout.
-//   kz_kafka_load produce  BROKERS TOPIC RECORDS SIZE [KEY=VALUE]...   batches as linger.ms and batch.size say
-//   kz_kafka_load single   BROKERS TOPIC RECORDS SIZE [KEY=VALUE]...   one record a request, pipelined
-//   kz_kafka_load fetch    BROKERS TOPIC RECORDS [KEY=VALUE]...        partition 0 from its start
-//   kz_kafka_load latency  BROKERS TOPIC RATE SECONDS [KEY=VALUE]...   produce to consume at RATE records/s of 100 B
-//     SECONDS 0: says "ready", and goes on from the first byte of standard input to its end
-// KEY=VALUE: librdkafka configuration. Payloads are random bytes, so that no codec flatters anybody.
+// A Kafka load generator based on librdkafka's C API. Prints one line of JSON per run.
+//   kz_kafka_load produce  BROKERS TOPIC RECORDS SIZE [KEY=VALUE]...   batched according to linger.ms and batch.size
+//   kz_kafka_load single   BROKERS TOPIC RECORDS SIZE [KEY=VALUE]...   one record per request, pipelined
+//   kz_kafka_load fetch    BROKERS TOPIC RECORDS [KEY=VALUE]...        reads partition 0 from the beginning
+//   kz_kafka_load latency  BROKERS TOPIC RATE SECONDS [KEY=VALUE]...   end-to-end latency at RATE records/s of 100 B
+//     With SECONDS = 0, it prints "ready" and runs from the first byte on stdin until stdin is closed.
+// KEY=VALUE pairs are librdkafka settings. Payloads are random, so that compression does not skew the results.
 #include <librdkafka/rdkafka.h>
 #include <sys/resource.h>
 
@@ -51,7 +51,7 @@ struct Options {
   std::vector<std::pair<std::string, std::string>> overrides;
 };
 
-// The configuration with its defaults, then the command line's words.
+// Creates a client. Settings from the command line override the defaults.
 rd_kafka_t* make_client(rd_kafka_type_t type, const Options& options,
                         const std::vector<std::pair<std::string, std::string>>& defaults,
                         void (*delivered)(rd_kafka_t*, const rd_kafka_message_t*, void*) = nullptr) {
@@ -102,7 +102,7 @@ int produce(const char* mode, const Options& options, int64_t records, size_t si
   rd_kafka_t* client = make_client(RD_KAFKA_PRODUCER, options, defaults, on_delivery);
   rd_kafka_topic_t* topic = rd_kafka_topic_new(client, options.topic.c_str(), nullptr);
   const std::string payload = random_bytes(size);
-  // The connection, the metadata and the first append are not what is measured.
+  // Warm up, to exclude connection setup, metadata and the first append from the measurement.
   produce_one(client, topic, payload, 0);
   rd_kafka_flush(client, 30000);
   if (g_failed.load() > 0 || g_delivered.load() != 1) die("the first record was not delivered");
@@ -168,7 +168,7 @@ int fetch(const Options& options, int64_t records) {
 }
 
 int latency(const Options& options, int64_t rate, int64_t seconds) {
-  constexpr int64_t kSecondsMax = 300;  // of a run that standard input ends
+  constexpr int64_t kSecondsMax = 300;  // limit for a run that is controlled through stdin
   const int64_t longest = seconds > 0 ? seconds : kSecondsMax;
   std::atomic<int64_t> records = rate * longest;
   std::vector<int64_t> latencies;
@@ -264,7 +264,7 @@ int main(int argc, char** argv) {
     }
   }
   if (words[0] == "fetch" && numbers.size() == 1) return fetch(options, numbers[0]);
-  if (numbers.size() != 2) die("two numbers are needed");
+  if (numbers.size() != 2) die("expected two numeric arguments");
   if (words[0] == "produce") {
     return produce("produce", options, numbers[0], static_cast<size_t>(numbers[1]),
                    {{"acks", "1"},
@@ -283,5 +283,5 @@ int main(int argc, char** argv) {
                     {"max.in.flight.requests.per.connection", "1000"}});
   }
   if (words[0] == "latency") return latency(options, numbers[0], numbers[1]);
-  die("no mode " + words[0]);
+  die("unknown mode " + words[0]);
 }

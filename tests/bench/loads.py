@@ -1,6 +1,6 @@
-"""The same load by three clients: records are written to a topic of one partition and read again. Each gives MB/s of both.
+"""The same workload for three clients: produce to a single-partition topic, then consume it. Each returns both rates in MB/s.
 
-authority: the file of the certificate to trust; None: without TLS."""
+`authority` is the path of the CA certificate, or None for plaintext."""
 import json
 import random
 import re
@@ -9,17 +9,17 @@ import tempfile
 import kzlib
 
 RECORDS, SIZE = 800_000, 1024
-MIB = 1.048576  # what Apache's tools, and so kz's, call a MB
+MIB = 1.048576  # the perf tools report MiB as "MB"
 
 
 def written_mb_s(printed):
-    """Of what a producer-perf-test has printed."""
+    """Parses the throughput in MB/s from producer-perf-test output."""
     return float(re.findall(r"\(([\d.]+) MB/sec\)", printed)[-1]) * MIB
 
 
 def by_perf_tools(producer, consumer, servers, topic, authority):
     with tempfile.NamedTemporaryFile("w") as config, tempfile.NamedTemporaryFile("w") as payloads:
-        # With --record-size Java's tool draws each byte anew, which takes longer than all that is to be measured.
+        # With --record-size, the Java tool generates every byte randomly, which would dominate the measurement.
         print(*(random.randbytes(SIZE // 2).hex() for _ in range(1000)), sep="\n", file=payloads, flush=True)
         if authority:
             print(f"security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location={authority}", file=config, flush=True)
@@ -37,7 +37,7 @@ def by_kz(build, servers, topic, authority=None):
 
 def by_java(_build, servers, topic, authority=None):
     classes = "org.apache.kafka.tools.ProducerPerformance", "kafka.tools.ConsumerPerformance"
-    heap = "-Xms0", "-Xmx512M"  # as their scripts say: in a broker's heap much of so short a run is the first touch of its pages
+    heap = "-Xms0", "-Xmx512M"  # as in Apache's scripts; with a broker-sized heap, page faults would dominate this short run
     return by_perf_tools(*(kzlib.java_command("3.4.0", name, jvm=heap) for name in classes), servers, topic, authority)
 
 

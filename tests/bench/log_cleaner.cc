@@ -1,5 +1,5 @@
-// How fast the log cleaner is, on a log of its own. One line of JSON on stdout.
-//   kz_log_cleaner DIRECTORY RECORDS KEYS SIZE [CODEC]     the directory is made, and left to the caller
+// Measures log cleaner throughput on a generated log. Prints one line of JSON.
+// Usage: kz_log_cleaner DIRECTORY RECORDS KEYS SIZE [CODEC]. It creates DIRECTORY; the caller must remove it.
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -22,7 +22,7 @@ constexpr int64_t kBatch = 100;
   std::exit(1);
 }
 
-// Keys in a random order, values of random bytes, `size` bytes a record.
+// Appends records of `size` bytes with random keys and random values.
 void fill(storage::Log& log, int64_t records, uint64_t keys, size_t size, kafka::Codec codec) {
   std::mt19937_64 random(1);
   std::string noise(size_t{1} << 20, '\0');
@@ -47,7 +47,7 @@ void fill(storage::Log& log, int64_t records, uint64_t keys, size_t size, kafka:
 int main(int argc, char** argv) {
   if (argc < 5) give_up("usage: kz_log_cleaner DIRECTORY RECORDS KEYS SIZE [CODEC]");
   const auto codec = kafka::codec_from_name(argc > 5 ? argv[5] : "none");
-  if (!codec) give_up("no such codec");
+  if (!codec) give_up("unknown codec");
   LogConfig config;
   config.compact = true;
   config.segment_bytes = 256 << 20;
@@ -56,12 +56,12 @@ int main(int argc, char** argv) {
   options.defaults = config;
   options.background = false;
   storage::LogManager logs(storage::posix_fs(), options);
-  if (!logs.open() || !logs.load()) give_up("the directory cannot be used");
+  if (!logs.open() || !logs.load()) give_up("cannot open the log directory");
   const TopicPartition tp{"t", 0};
-  if (!logs.get_or_create(tp, config, {}, true)) give_up("the log cannot be made");
+  if (!logs.get_or_create(tp, config, {}, true)) give_up("cannot create the log");
   const auto log = logs.find_log(tp);
   fill(*log, std::atoll(argv[2]), std::strtoull(argv[3], nullptr, 10), std::strtoull(argv[4], nullptr, 10), *codec);
-  if (!log->flush()) give_up("the log cannot be synced");
+  if (!log->flush()) give_up("cannot flush the log");
 
   const int64_t before = log->size_bytes();
   const int64_t active = log->view().segments.back()->size();

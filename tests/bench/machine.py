@@ -1,9 +1,9 @@
-"""What the benchmarks ask of the machine."""
+"""Process CPU and memory measurements, and page cache warm-up, for the benchmarks."""
 import pathlib
 
 
 def cpu_seconds(pid):
-    """Time on a CPU of all threads that live now, in seconds; schedstat counts nanoseconds where stat counts ticks."""
+    """Returns the CPU seconds of all live threads. Uses schedstat, which has nanosecond resolution, unlike the ticks in stat."""
     tasks = pathlib.Path(f"/proc/{pid}/task").iterdir()
     return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e9
 
@@ -16,8 +16,10 @@ def rss_mb(pid):
 
 
 def warm_page_cache(directory, megabytes):
-    """A virtual machine's host backs memory at its first touch, at ten times the cost of the copy into it. Pages that a file
-    has just given back are backed, so that no server pays for the machine in its CPU seconds."""
+    """Writes and deletes a file, so that the free pages are already backed by the hypervisor.
+
+    In a virtual machine, the first access to a page costs ten times as much as copying into it. That cost would otherwise be counted as
+    server CPU time."""
     path = pathlib.Path(directory) / "warm"
     chunk = bytes(1 << 20)
     with open(path, "wb") as f:

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""What counting for the Prometheus page costs: a broker's CPU time a request with kz.metrics.port and without.
+"""Measures the overhead of collecting Prometheus metrics: broker CPU time per request with and without kz.metrics.port.
 
-metrics.py KZ [--rounds N] [--batch BYTES]: a table; counting may cost 1%. A machine's speed varies by twenty times as much from one second
-to the next, so two brokers on one core get the same requests in turns of milliseconds, and each round has a new pair of them."""
+Usage: metrics.py KZ [--rounds N] [--batch BYTES]
+Target: at most 1% overhead. Machine speed varies by 20% from second to second, so two brokers pinned to one core alternate every few
+milliseconds on the same requests. Each round starts a new pair of brokers."""
 import argparse
 import contextlib
 import os
@@ -26,7 +27,7 @@ PARTITION = struct.pack(">ih", 1, 1) + b"t" + struct.pack(">ii", 1, 0)
 
 
 def full_batch(size):
-    """Of records of 100 B; and how many they are."""
+    """Returns a batch of at most `size` bytes filled with 100-byte records, and its record count."""
     builder, count = MemoryRecordsBuilder(magic=2, compression_type=0, batch_size=size), 0
     while builder.append(None, None, bytes(100)):
         count += 1
@@ -35,7 +36,7 @@ def full_batch(size):
 
 
 def one_round(kz, order, batch, count):
-    """For produce and fetch: the median of the turns' ratios."""
+    """Yields the median CPU ratio (metrics on / off) for produce, then for fetch."""
     def produce(s, _):
         answer = request(s, 0, 3, struct.pack(">hhi", -1, 1, 30000) + PARTITION + struct.pack(">i", len(batch)) + batch)
         assert answer.startswith(PARTITION + bytes(2)), answer
@@ -70,11 +71,11 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("kz")
     parser.add_argument("--rounds", type=int, default=48)
-    parser.add_argument("--batch", type=int, default=16384, help="Java's batch.size")
+    parser.add_argument("--batch", type=int, default=16384, help="batch size in bytes (default: that of the Java producer)")
     args = parser.parse_args()
     os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
     rounds = [list(one_round(args.kz, (i % 2 == 0, i % 2 == 1), *full_batch(args.batch))) for i in range(args.rounds)]
-    print(f"| batches of {args.batch:,} B | broker CPU with the page, beside without | standard error |\n|---|---|---|")
+    print(f"| batches of {args.batch:,} B | broker CPU, metrics on / off | standard error |\n|---|---|---|")
     for what, ratios in zip(("produce", "fetch"), zip(*rounds)):
         print(f"| {what} | x{statistics.mean(ratios):.3f} | {statistics.stdev(ratios) / len(ratios) ** 0.5:.3f} |")
 

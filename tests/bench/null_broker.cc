@@ -1,6 +1,7 @@
-// The ceiling: a Kafka broker that decides nothing. One epoll thread; per batch a header read, a CRC check and an
-// append to the topic's file; one partition a topic, no indexes, no configuration, no recovery.
-// kz_null_broker PORT DIRECTORY. SIGTERM ends it. For measurement only.
+// A minimal Kafka broker that serves as the performance baseline. For benchmarks only.
+// It has one epoll thread. For each batch it reads the header, verifies the CRC and appends to the topic's file.
+// Each topic has one partition. There are no indexes, configuration or recovery.
+// Usage: kz_null_broker PORT DIRECTORY. Stop it with SIGTERM.
 #include <fcntl.h>
 #include <nmmintrin.h>
 #include <poll.h>
@@ -39,7 +40,7 @@ struct Connection {
   int fd = -1;
   std::vector<std::byte> input = std::vector<std::byte>(8 << 20);
   size_t have = 0;
-  // The fetch that waits for data, if any.
+  // The delayed fetch, if any.
   int32_t correlation_id = 0;
   std::string topic;
   int64_t offset = 0;
@@ -314,7 +315,7 @@ class NullBroker {
     const int32_t max_wait_ms = in.i32();
     in.skip(4 + 4 + 1 + 4);  // min bytes, max bytes, isolation level, one topic
     c.topic = text(in);
-    in.skip(4 + 4);  // one partition, its number
+    in.skip(4 + 4);  // partition count, partition index
     c.offset = in.i64();
     c.max_bytes = in.i32();
     c.correlation_id = correlation_id;
@@ -347,7 +348,7 @@ class NullBroker {
       auto it = std::upper_bound(p.batches.begin(), p.batches.end(), std::make_pair(c.offset, INT64_MAX));
       if (it != p.batches.begin()) --it;
       from = it->second;
-      // The first batch always, then whole ones up to the limit.
+      // Always return the first batch, then complete batches up to the size limit.
       do {
         ++it;
         end = it == p.batches.end() ? p.size : it->second;

@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""`make bench`: one table of figures, each beside its ceiling in the same run. run.py BUILD_DIR [--pairs N] [--only WORD]
+"""Single-broker benchmarks (`make bench`). Each result is shown next to a baseline measured in the same run.
 
---model EXE sets the null broker beside another of its kind (EXE PORT filecrc DIR) in place of kz: the ceiling's own check.
+Usage: run.py BUILD_DIR [--pairs N] [--only WORD] [--model EXE]
 
-Throughput and broker CPU are medians of interleaved pairs: kz, null broker, kz, null broker... Judge by CPU and by
-ratios: wall-clock on a shared machine varies by a fifth. Numbers by commit are kept in RESULTS.md beside this file.
-"""
+--model validates the baseline: it replaces kz with another null broker, started as `EXE PORT filecrc DIR`.
+
+Throughput and broker CPU are medians over alternating runs of kz and the null broker. Rely on CPU time and ratios, because wall-clock time
+varies by 20% on a shared machine. Results are recorded in RESULTS.md."""
 import argparse
 import json
 import os
@@ -47,7 +48,7 @@ def request(s, key, version, body):
 
 
 def controller_of(port):
-    """The controller id that a Metadata v1 answer names; None while there is none or nobody listens."""
+    """Returns the controller id from a Metadata v1 response, or None if there is no controller or the broker is unreachable."""
     try:
         with socket.create_connection(("127.0.0.1", port), timeout=1) as s:
             data = request(s, 3, 1, struct.pack(">i", 0))
@@ -104,7 +105,7 @@ class Bench:
         server.zk_port = zk_port
         while controller_of(port) is None:
             if server.p.poll() is not None or time.monotonic() - server.began > 20:
-                sys.exit("run.py: kz dev does not start")
+                sys.exit("run.py: kz dev did not start")
             time.sleep(0.0005)
         server.ready = time.monotonic()
         return server
@@ -136,7 +137,7 @@ class Bench:
     # ---- the broker against the null broker ----
 
     def pair(self, prepare, measure):
-        """Medians over interleaved pairs of what measure(server) gives, a dict of numbers."""
+        """Runs measure(server), which returns a dict of numbers, alternately on kz and the null broker. Returns the medians for both."""
         results = {"kz": [], "null": []}
         start = {"kz": lambda: self.start_null(self.model) if self.model else self.start_kz(self.fresh_dir()), "null": self.start_null}
         for _ in range(self.pairs):
@@ -182,7 +183,7 @@ class Bench:
                  f"p50 {null['p50_us']:.0f} us  p99 {null['p99_us'] / 1000:.1f} ms", f"{kz['p50_us'] - null['p50_us']:+.0f} us", "p50 +60 us")
 
     def cleaner(self):
-        """A million keys; what is read again is in the page cache, as for topics in use."""
+        """Compacts a log with one million keys. The log is in the page cache, as for an active topic."""
         name = "compaction, 10 million records of 100 B"
         if not self.wanted(name):
             return
@@ -252,13 +253,13 @@ class Bench:
             began = time.monotonic()
             with subprocess.Popen([self.kz, "dev", "--brokers", "3", "--port", "0", "--zookeeper-port", "0", "--data-dir", self.fresh_dir()],
                                   stdout=subprocess.PIPE) as p:
-                p.stdout.readline()  # it says where the brokers are when all of them serve
+                p.stdout.readline()  # the addresses are printed after all brokers have started
                 three.append(time.monotonic() - began)
                 size.append(rss_mb(p.pid))
                 p.terminate()
                 p.stdout.read()
         self.row("start, three brokers in one process", show(three), "", "", "100 ms")
-        self.row("their memory", f"{statistics.median(size):.1f} MB", "", "", "40 MB")
+        self.row("memory, three brokers in one process", f"{statistics.median(size):.1f} MB", "", "", "40 MB")
         self.row("start, empty directory", show(empty), "", "", "50 ms")
         self.row("start, 10 topics, after a clean stop", show(clean), "", "", "50 ms")
         self.row("start, 10 topics, after SIGKILL", show(killed), "", "", "200 ms")
@@ -281,7 +282,7 @@ class Bench:
         server.stop()
 
     def table(self):
-        heads = ("figure", "model" if self.model else "kz", "ceiling in this run", "ratio", "to reach")
+        heads = ("benchmark", "model" if self.model else "kz", "baseline", "ratio", "target")
         widths = [max(len(str(r[i])) for r in [heads, *self.rows]) for i in range(5)]
         for r in [heads, tuple("-" * w for w in widths), *self.rows]:
             print("  ".join(str(c).ljust(w) for c, w in zip(r, widths)).rstrip())
@@ -300,7 +301,7 @@ def main():
         bench.throughput("fetch, 1 KiB records", "fetch", 1_000_000, 1024, "CPU x1.30")
         bench.throughput("produce, 100 B records", "produce", 5_000_000, 100, "CPU x1.50")
         bench.throughput("fetch, 100 B records", "fetch", 5_000_000, 100, "CPU x1.50")
-        bench.throughput("one record a request", "single", 100_000, 100, "")
+        bench.throughput("one record per request", "single", 100_000, 100, "")
         bench.latency()
         if a.model:
             return bench.table()

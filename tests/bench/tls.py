@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""What TLS costs: produce and fetch over a plain and a TLS 1.3 listener of one broker, in turns, by kz's client, librdkafka and Java's.
+"""Measures the cost of TLS: produce and fetch throughput on a plaintext and a TLS 1.3 listener, with kz, librdkafka and Java clients.
 
-tls.py BUILD_DIR [--rounds N] [--clients NAME...] [--apache]: a table; the ratios count, for the broker shares the cores with its client."""
+Usage: tls.py BUILD_DIR [--rounds N] [--clients NAME...] [--apache]
+Compare ratios rather than absolute numbers, because the broker shares the cores with the client."""
 import argparse
 import contextlib
 import itertools
@@ -24,7 +25,7 @@ CLIENTS = {"kz": by_kz, "librdkafka": by_librdkafka, "Java": by_java}
 
 @contextlib.contextmanager
 def broker_of(make, build):
-    """Its cluster, and port and certificate to trust by listener."""
+    """Starts a broker and yields (cluster, {listener: (port, CA certificate)})."""
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
         authority, stores = secured.stores(pathlib.Path(directory) / "certs")
         port = kzlib.free_port()
@@ -34,8 +35,8 @@ def broker_of(make, build):
             yield cluster, {"plain": (cluster.brokers[0].port, None), "TLS": (port, authority.pem)}
 
 
-def figures(makes, clients, build, rounds):
-    """MB/s by (make, client, what, listener). The makes take turns too: a machine's speed drifts by more than they may differ."""
+def measure(makes, clients, build, rounds):
+    """Returns MB/s by (implementation, client, operation, listener). Runs are interleaved, because machine speed drifts over time."""
     out = {}
     with contextlib.ExitStack() as stack:
         brokers = {make: stack.enter_context(broker_of(make, build)) for make in makes}
@@ -55,18 +56,18 @@ def main():
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--clients", nargs="+", choices=CLIENTS, default=list(CLIENTS))
-    parser.add_argument("--apache", action="store_true", help="beside Apache Kafka 3.4.0")
+    parser.add_argument("--apache", action="store_true", help="also measure Apache Kafka 3.4.0")
     args = parser.parse_args()
     kzlib.Jvm.as_shipped = True
     makes = ("kz", "3.4.0") if args.apache else ("kz",)
-    found = figures(makes, args.clients, args.build.resolve(), args.rounds)
-    print("| broker | client | what | plain MB/s | TLS MB/s | ratio |\n|---|---|---|---|---|---|")
+    found = measure(makes, args.clients, args.build.resolve(), args.rounds)
+    print("| broker | client | operation | plain MB/s | TLS MB/s | ratio |\n|---|---|---|---|---|---|")
     for make, client, what in itertools.product(makes, args.clients, ("produce", "fetch")):
         plain, tls = found[make, client, what, "plain"], found[make, client, what, "TLS"]
         print(f"| {make} | {client} | {what} | {plain:.0f} | {tls:.0f} | {tls / plain:.2f} |")
     most = json.loads(kzlib.run(args.build / "tests/bench/kz_ceilings", tempfile.gettempdir(), "tls", check=0).stdout)["mb_s"]
     plain = max(found["kz", client, "fetch", "plain"] for client in args.clients)
-    print(f"| ceiling: a file through OpenSSL alone | | fetch | {plain:.0f} | {most} | {most / plain:.2f} |")
+    print(f"| baseline: a file streamed with OpenSSL | | fetch | {plain:.0f} | {most} | {most / plain:.2f} |")
 
 
 if __name__ == "__main__":

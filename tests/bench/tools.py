@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""The tools on a local broker, from their start to their last byte; dump-log's speed; the load generators beside librdkafka.
+"""Benchmarks the tools against a local broker: total run time, dump-log throughput, and the perf tools compared with librdkafka.
 
-tools.py BUILD_DIR [--apache]: a table; with --apache the tools of Apache Kafka 3.4.0 ask the same broker."""
+Usage: tools.py BUILD_DIR [--apache]
+--apache also runs the Apache Kafka 3.4.0 tools against the same broker."""
 import argparse
 import json
 import pathlib
@@ -28,7 +29,7 @@ AUTHORIZER = "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nall
 
 
 def seconds(commands, runs, stdout=subprocess.PIPE):
-    """The median of each. They take turns: a machine that is slow for a moment is so for all."""
+    """Returns the median run time of each command. Runs are interleaved, so that a temporary slowdown affects all commands."""
     times = [[] for _ in commands]
     for _ in range(runs):
         for argv, taken in zip(commands, times):
@@ -51,7 +52,7 @@ def listings(dev, apache):
         dev.tool("consumer-groups", "--reset-offsets", "--execute", "--from-file", dev.dir / "plan",
                  *(word for g in groups for word in ("--group", g)), check=0)
 
-    yield "/bin/true: what starting any program costs here", f"{seconds([['/bin/true']], 20)[0] * 1000:.1f} ms", "", ""
+    yield "/bin/true: process startup baseline", f"{seconds([['/bin/true']], 20)[0] * 1000:.1f} ms", "", ""
     dev.create_topic("t", 100)
     commit(10)
     yield from rows(LISTINGS, "10 groups", "10 ms")
@@ -63,7 +64,7 @@ def listings(dev, apache):
 
 
 def dump_log(dev):
-    """Records like JSON events, which lz4 brings to about a half."""
+    """Measures dump-log on JSON-like records, which lz4 compresses to about half their size."""
     rng = random.Random(1)
     lines = [json.dumps({f"field_{k}": rng.choice((rng.random(), "a-usual-value", rng.randbytes(8).hex())) for k in range(32)}) for _ in range(5000)]
     (dev.dir / "events").write_text("\n".join(lines))
@@ -94,7 +95,7 @@ def main():
     args = parser.parse_args()
     kzlib.Jvm.as_shipped = True
     build = args.build.resolve()
-    print("| groups read a topic of 100 partitions | kz | beside | to reach |\n|---|---|---|---|")
+    print("| command (groups consume a 100-partition topic) | kz | comparison | target |\n|---|---|---|---|")
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
         dev = kzlib.Dev(build / "kz", directory, properties=AUTHORIZER).start()
         try:

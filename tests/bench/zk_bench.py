@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""ZooKeeper's figures, each beside Apache ZooKeeper 3.8 (Debian's jars) or the ceiling in the same run.
+"""ZooKeeper benchmarks. Each result is shown next to Apache ZooKeeper 3.8 (Debian's jars) or a baseline from the same run.
 
-zk_bench.py BUILD_DIR [--only load,failover,catchup,million,idle] [--rounds N] [--no-apache] [--nodes N]
+Usage: zk_bench.py BUILD_DIR [--only load,failover,catchup,million,idle] [--rounds N] [--no-apache] [--nodes N]
 
-The load client (kz_zk_pump) is the same for both, sync is on in both. Apache runs warm: each figure is its second run."""
+Both servers use the same load generator (kz_zk_pump) and have fsync enabled. Apache's results are from a second, warm run."""
 import argparse
 import json
 import logging
@@ -32,7 +32,7 @@ def rss_bytes(pid):
     return int(re.search(r"VmRSS:\s+(\d+)", text).group(1)) * 1024
 
 
-class Alone:
+class Standalone:
     """One standalone server."""
 
     def __init__(self, bench, kind, heap="2g", extra=""):
@@ -58,7 +58,7 @@ class Alone:
             except OSError:
                 time.sleep(0.002)
             if self.p.poll() is not None or time.monotonic() - began > 120:
-                sys.exit(f"zk_bench.py: {self.kind} does not start: {(self.dir / 'log').read_text()[-2000:]}")
+                sys.exit(f"zk_bench.py: {self.kind} did not start: {(self.dir / 'log').read_text()[-2000:]}")
         self.seconds = time.monotonic() - began
         return self
 
@@ -99,7 +99,7 @@ class Bench:
         return json.loads(p.stdout)
 
     def pump_apache(self, *arguments, **words):
-        """An ensemble of Apache's 3.8.0 closes the connection of a writer now and then."""
+        """Like pump(), with one retry, because an Apache 3.8.0 ensemble occasionally closes a writer's connection."""
         try:
             return self.pump(*arguments, **words)
         except RuntimeError:
@@ -118,7 +118,7 @@ class Bench:
             results = {}
             for kind in self.kinds:
                 if where == "standalone":
-                    with Alone(self, kind) as server:
+                    with Standalone(self, kind) as server:
                         results[kind] = self.measure(server.address, kind)
                 else:
                     with self.ensemble(kind) as e:
@@ -133,7 +133,7 @@ class Bench:
                     if outstanding == 1:
                         limit = loop * (trips if operation != "get" else 1) + (sync if operation != "get" else 0)
                         ceiling = f"{limit:.0f} us"
-                        ratio = f"x{kz['p50_us'] / limit:.2f} of the ceiling"
+                        ratio = f"x{kz['p50_us'] / limit:.2f} of the baseline"
                         target = {"standalone": "x1.3", "3 servers": "x1.6"}[where] if operation != "get" else ""
                     elif apache:
                         ratio, target = f"x{kz['ops_s'] / apache['ops_s']:.1f} of Apache", "x5"
@@ -151,7 +151,7 @@ class Bench:
                 out[operation, outstanding] = sorted(runs, key=lambda r: r["ops_s"])[len(runs) // 2]
         return out
 
-    # ---- the leader dies ----
+    # ---- leader failover ----
 
     def failover(self):
         import zk_failover
@@ -170,7 +170,7 @@ class Bench:
             self.row("kill -9 of the leader to the next write" + (f", {nodes:,} nodes" if nodes else ""), show(gaps["kz"]),
                      show(gaps.get("apache")), "", "", "150 ms")
 
-    # ---- servers that come back ----
+    # ---- follower catch-up ----
 
     def catchup(self):
         nodes, missed = 200_000, 100_000
@@ -184,12 +184,12 @@ class Bench:
                 e.wait_equal()
                 e[follower].kill()
                 self.pump(e[leader].address, "set", count=missed, keys=1000)
-                seconds = self.comes_back(e, follower, leader)
-                # And with nothing at all.
+                seconds = self.time_to_catch_up(e, follower, leader)
+                # Restart again with empty data directories.
                 e[follower].kill()
                 for directory in (e[follower].data, e[follower].log_dir):
                     shutil.rmtree(directory / "version-2")
-                snapshot = self.comes_back(e, follower, leader)
+                snapshot = self.time_to_catch_up(e, follower, leader)
                 rate = None
                 if kind == "kz":
                     times = re.findall(r"(\d+):(\d+):(\d+),(\d+) .*?(Getting a snapshot|Snapshot 0x\w+ received, (\d+) bytes)",
@@ -198,11 +198,11 @@ class Bench:
                     rate = int(times[1][5]) / (at[1] - at[0]) / 1e6
                 results[kind] = seconds, snapshot, rate
         show = lambda r, i: f"{r[i]:.2f} s" if r else ""
-        self.row(f"back after {missed:,} missed transactions", show(results["kz"], 0), show(results.get("apache"), 0), "", "", "2 s")
-        self.row(f"back with nothing, {nodes:,} nodes", show(results["kz"], 1), show(results.get("apache"), 1))
-        self.row("a snapshot to a learner", f"{results['kz'][2]:.0f} MB/s", "", "", "", "100 MB/s")
+        self.row(f"catch-up after {missed:,} missed transactions", show(results["kz"], 0), show(results.get("apache"), 0), "", "", "2 s")
+        self.row(f"catch-up from an empty disk, {nodes:,} nodes", show(results["kz"], 1), show(results.get("apache"), 1))
+        self.row("snapshot transfer to a learner", f"{results['kz'][2]:.0f} MB/s", "", "", "", "100 MB/s")
 
-    def comes_back(self, e, follower, leader):
+    def time_to_catch_up(self, e, follower, leader):
         began = time.monotonic()
         e[follower].start()
         while True:
@@ -212,7 +212,7 @@ class Bench:
             except OSError:
                 pass
             if time.monotonic() - began > 120:
-                sys.exit("zk_bench.py: the follower does not come back")
+                sys.exit("zk_bench.py: the follower did not catch up")
             time.sleep(0.005)
 
     # ---- a million nodes ----
@@ -221,8 +221,8 @@ class Bench:
         count, size = self.nodes, 100
         memory, delays, starts, started, used = {}, {}, {}, {}, {}
         for kind in self.kinds:
-            # Snapshots come when 100,000 transactions have been logged: the load below brings one on.
-            with Alone(self, kind, extra="snapCount=100000\n") as server:
+            # A snapshot is taken every 100,000 transactions, so the load below triggers at least one.
+            with Standalone(self, kind, extra="snapCount=100000\n") as server:
                 empty = rss_bytes(server.p.pid)
                 self.pump(server.address, "fill", count=count, size=size)
                 time.sleep(2)
@@ -240,23 +240,23 @@ class Bench:
         ratio = f"x{memory['kz'][0] / memory['apache'][0]:.2f} of Apache" if "apache" in memory else ""
         self.row(f"memory with {count:,} nodes of {size} B", mb("kz"), mb("apache"), "", ratio, "x0.25")
         if "apache" in started:
-            for when, rss in (("after a start with them", started), ("after 500,000 writes more", used)):
+            for when, rss in (("after a restart", started), ("after 500,000 more writes", used)):
                 self.row(f"memory {when}", f"{rss['kz'] / 1e6:,.0f} MB", f"{rss['apache'] / 1e6:,.0f} MB", "",
                          f"x{rss['kz'] / rss['apache']:.2f} of Apache", "x0.25")
-        self.row("overhead of a node", f"{memory['kz'][1]:.0f} B", f"{memory['apache'][1]:.0f} B" if "apache" in memory else "", "", "", "200 B")
-        self.row("slowest write while they are written as a snapshot / otherwise", f"{delays[0]:.1f} / {delays[1]:.1f} ms", "", "",
+        self.row("overhead per znode", f"{memory['kz'][1]:.0f} B", f"{memory['apache'][1]:.0f} B" if "apache" in memory else "", "", "", "200 B")
+        self.row("slowest write during a snapshot / otherwise", f"{delays[0]:.1f} / {delays[1]:.1f} ms", "", "",
                  f"+{delays[0] - delays[1]:.1f} ms", "+20 ms")
-        self.row("start with them", f"{starts['kz']:.2f} s", f"{starts['apache']:.2f} s" if "apache" in starts else "", "", "", "2 s")
+        self.row("startup with these znodes", f"{starts['kz']:.2f} s", f"{starts['apache']:.2f} s" if "apache" in starts else "", "", "", "2 s")
 
     def snapshot_delay(self, server):
-        """The slowest of single writes while a snapshot is being written, and of as many when none is: medians of several
-        snapshots, because the machine's disk alone stops now and then for longer than the bound."""
+        """Returns the maximum write latency during a snapshot and without one. Both are medians over several snapshots, because the disk
+        occasionally stalls for longer than the target."""
         text = lambda: (server.dir / "log").read_text()
         written = lambda: len(re.findall(r"Snapshot 0x\w+ written", text()))
         slowest = lambda ms: self.pump(server.address, "probe", ms=ms)["max_us"] / 1000
         during, calm = [], []
         for _ in range(SNAPSHOTS):
-            kzlib.wait_for("the last snapshot is whole", lambda: text().count("Snapshotting:") - 1 <= written(), 30)
+            kzlib.wait_for("the last snapshot to complete", lambda: text().count("Snapshotting:") - 1 <= written(), 30)
             calm.append(slowest(1000))
             begun, before, worst = text().count("Snapshotting:"), written(), 0
             while text().count("Snapshotting:") == begun:
@@ -271,7 +271,7 @@ class Bench:
     def idle(self):
         sessions, results = 10_000, {}
         for kind in self.kinds:
-            with Alone(self, kind) as server:
+            with Standalone(self, kind) as server:
                 self.pump(server.address, "get", count=2000)
                 before = rss_bytes(server.p.pid)
                 client = subprocess.Popen([self.tools / "kz_zk_pump", server.address, "idle", f"sessions={sessions}"],
@@ -285,7 +285,7 @@ class Bench:
                  "4,096 B")
 
     def table(self):
-        heads = ("figure", "kz", "Apache 3.8", "ceiling", "ratio", "to reach")
+        heads = ("benchmark", "kz", "Apache 3.8", "baseline", "ratio", "target")
         widths = [max(len(str(r[i])) for r in [heads, *self.rows]) for i in range(len(heads))]
         for r in [heads, tuple("-" * w for w in widths), *self.rows]:
             print("  ".join(str(c).ljust(w) for c, w in zip(r, widths)).rstrip())
@@ -306,7 +306,7 @@ def main():
         for name in arguments.only.split(","):
             getattr(bench, name)()
     except Exception:
-        print(f"zk_bench.py: the ensembles' logs stay in {bench.dir}", file=sys.stderr)
+        print(f"zk_bench.py: the server logs are kept in {bench.dir}", file=sys.stderr)
         raise
     else:
         shutil.rmtree(bench.dir, ignore_errors=True)

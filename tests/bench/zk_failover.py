@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Time from kill -9 of the leader of three, under load, to the next write through a survivor.
+"""Measures failover in a three-server ensemble under load: the time from kill -9 of the leader to the next successful write.
 
-zk_failover.py KZ [--apache] [--rounds N]: one line with median, best and worst in ms."""
+Usage: zk_failover.py KZ [--apache] [--rounds N]
+Prints the median, best and worst time in ms."""
 import argparse
 import logging
 import pathlib
@@ -43,7 +44,7 @@ def one_round(ensemble):
     ensemble[leader].kill()
     at = time.monotonic()
     kzlib.wait_for("the next write", lambda: times and times[-1] > at + 0.02, 60)
-    # A write that the dead leader still answered came at once; the outage ends with the first one after the gap.
+    # A response from the old leader may still arrive just after the kill, so the outage is the longest gap between writes.
     after = [t for t in times if t > at - 0.05]
     gap = max(b - a for a, b in zip(after, after[1:]))
     stop.set()
@@ -51,12 +52,12 @@ def one_round(ensemble):
     c.stop()
     c.close()
     ensemble[leader].start()
-    kzlib.wait_for("all three", lambda: len(ensemble.modes()) == 3 and ensemble.wait_serving(), 60)
+    kzlib.wait_for("all three servers", lambda: len(ensemble.modes()) == 3 and ensemble.wait_serving(), 60)
     return gap * 1000
 
 
 def main():
-    logging.disable(logging.CRITICAL)  # kazoo tells of each attempt
+    logging.disable(logging.CRITICAL)  # kazoo logs every connection attempt
     parser = argparse.ArgumentParser()
     parser.add_argument("kz")
     parser.add_argument("--apache", action="store_true")

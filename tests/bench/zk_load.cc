@@ -1,5 +1,5 @@
-// A load client on ZooKeeper's C API: kz_zk_load SERVER create|set|get REQUESTS OUTSTANDING. Values of 100 B, sets and
-// gets over 1,000 keys. One line of JSON on stdout.
+// A load generator based on ZooKeeper's C client. Prints one line of JSON.
+// Usage: kz_zk_load SERVER create|set|get REQUESTS OUTSTANDING. Values are 100 B; set and get use 1,000 znodes.
 #include <zookeeper/zookeeper.h>
 
 #include <algorithm>
@@ -68,7 +68,7 @@ int main(int argc, char** argv) {
   {
     std::unique_lock lock(run.mutex);
     if (!run.changed.wait_for(lock, std::chrono::seconds(30), [&] { return run.connected; })) {
-      std::fputs("kz_zk_load: no session\n", stderr);
+      std::fputs("kz_zk_load: cannot establish a session\n", stderr);
       return 1;
     }
   }

@@ -1,9 +1,9 @@
-// A lean ZooKeeper load client: raw sockets, one thread, requests encoded by hand, so that the server is what is
-// measured. kz_zk_pump HOST:PORT[,HOST:PORT...] MODE [key=value...]; one line of JSON on stdout.
-//   create | set | get   count=30000 outstanding=200 (of each connection) connections=1 size=100 keys=1000
-//   fill                 count=1000000 size=100 prefix=/fill: /fill/d<i/1000>/n<i>, 500 outstanding
-//   idle                 sessions=10000 timeout=...: opens them, prints, holds them (pinging) until stdin ends
-//   probe                seconds=10: one set outstanding, back to back; the slowest is what a client would have felt
+// A low-overhead ZooKeeper load generator (raw sockets, one thread), so that the server is the bottleneck.
+// Usage: kz_zk_pump HOST:PORT[,HOST:PORT...] MODE [key=value...]. Prints one line of JSON.
+//   create | set | get   count=30000 outstanding=200 (per connection) connections=1 size=100 keys=1000
+//   fill                 count=1000000 size=100 prefix=/fill: creates /fill/d<i/1000>/n<i>, 500 outstanding
+//   idle                 sessions=10000 timeout=...: opens sessions and keeps them alive until stdin is closed
+//   probe                seconds=10: sends one setData at a time, to measure the worst latency that a client sees
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
@@ -56,7 +56,7 @@ int32_t get_i32(const char* at) {
   return static_cast<int32_t>(ntohl(be));
 }
 
-// One frame in place: the length is written when the body is there.
+// Builds a frame in place. The length prefix is filled in after the body.
 template <class F>
 void frame(std::string& out, F&& body) {
   const size_t at = out.size();
@@ -104,7 +104,7 @@ std::vector<Address> parse_servers(const std::string& text) {
   return out;
 }
 
-// A connection with its session. Blocking; readiness is asked of poll.
+// A blocking connection with its session. Callers use poll() to check for readiness.
 class Connection {
  public:
   Connection(const Address& address, int32_t timeout_ms) {
@@ -145,7 +145,7 @@ class Connection {
     }
     out_.clear();
   }
-  // Blocks for bytes; done(error, latency us) for each answer.
+  // Blocks until data arrives, then calls done(error, latency in microseconds) for each response.
   template <class F>
   void receive(F&& done) {
     const size_t held = in_.size();
@@ -163,14 +163,14 @@ class Connection {
       const char* body = in_.data() + at + 4;
       at += 4 + size;
       if (!open_) {
-        if (get_i32(body + 4) <= 0) die("no session");
+        if (get_i32(body + 4) <= 0) die("cannot establish a session");
         open_ = true;
       } else if (get_i32(body) == xid_done_ + 1) {
         ++xid_done_;
         done(get_i32(body + 12), std::chrono::duration<double, std::micro>(now - sent_.front()).count());
         sent_.pop_front();
       } else if (get_i32(body) != -2) {
-        die("an answer out of order");
+        die("response out of order");
       }
     }
     in_.erase(0, at);
@@ -195,7 +195,7 @@ Connections open_all(const std::vector<Address>& servers, int count, int timeout
   Connections out;
   for (int i = 0; i < count; ++i) {
     out.push_back(std::make_unique<Connection>(servers[static_cast<size_t>(i) % servers.size()], timeout_ms));
-    // A listener's backlog is finite: not all of them at once.
+    // Connect in batches, to avoid overflowing the listen backlog.
     if (i % 32 == 31) out[static_cast<size_t>(i) - 16]->await_session();
   }
   for (const auto& c : out) c->await_session();
@@ -213,7 +213,7 @@ struct Outcome {
   }
 };
 
-// count requests over all connections, `outstanding` on each; path_of(i) names them.
+// Sends `count` requests across all connections, with `outstanding` in flight on each. Request i uses path_of(i).
 template <class Path>
 Outcome pump(Connections& connections, int op, int64_t count, size_t outstanding, const std::string& data,
              int tolerated, Path&& path_of) {
@@ -275,7 +275,7 @@ int main(int argc, char** argv) {
   for (int i = 3; i < argc; ++i) {
     const std::string word = argv[i];
     const size_t eq = word.find('=');
-    if (eq == std::string::npos) die("not key=value: " + word);
+    if (eq == std::string::npos) die("expected key=value, got " + word);
     words[word.substr(0, eq)] = word.substr(eq + 1);
   }
   const auto number = [&](const char* key, int64_t fallback) {

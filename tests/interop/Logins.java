@@ -1,5 +1,5 @@
-// For each file of client properties: writes a record and reads it in a group; prints its value, or the name of what was thrown.
-// Arguments: topic, files.
+// For each client properties file, produces a record and consumes it in a group. Prints the value or the exception's
+// class name. Arguments: topic, files.
 import java.io.File;
 import java.io.FileReader;
 import java.time.Duration;

@@ -1,5 +1,5 @@
-// Copies records from one topic to another with "!" behind each, their offsets in the same transactions, and aborts every
-// third one. Arguments: bootstrap servers, source, target, count.
+// Copies records between topics, appending "!" to each and committing offsets in the same transaction. Aborts every
+// third transaction. Arguments: bootstrap servers, source, target, count.
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
@@ -34,7 +34,7 @@ public class TransactionalCopier {
       long copied = 0;
       for (int transaction = 1; copied < count; transaction++) {
         ConsumerRecords<String, String> records = consumer.poll(Duration.ofSeconds(10));
-        if (records.isEmpty()) throw new IllegalStateException("nothing came after " + copied + " records");
+        if (records.isEmpty()) throw new IllegalStateException("poll timed out after " + copied + " records");
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         producer.beginTransaction();
         for (ConsumerRecord<String, String> record : records) {

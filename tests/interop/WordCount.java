@@ -1,5 +1,5 @@
-// Counts words with Kafka Streams, exactly once: every new count of a word is a record of the target. Arguments: bootstrap
-// servers, source, target, directory for its state.
+// Counts words with Kafka Streams and exactly-once semantics. Every updated count is written to the target topic.
+// Arguments: bootstrap servers, source, target, state directory.
 import java.util.Arrays;
 import java.util.Properties;
 import org.apache.kafka.common.serialization.Serdes;

@@ -1,4 +1,4 @@
-"""Apache's tools, for the tables that compare what is printed."""
+"""Fixtures for running Apache's tools in the output comparison tests."""
 import re
 
 import pytest
@@ -22,7 +22,7 @@ def java():
 
 @pytest.fixture(scope="module")
 def classes(kz):
-    """Apache's class of each tool, by our name and by the script's."""
+    """Maps each kz command name and Apache script name to the tool's Java main class."""
     found = {}
     for line in kzlib.run(kz, "help", "--names", check=0).stdout.splitlines():
         names = line.split()

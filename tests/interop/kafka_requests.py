@@ -1,7 +1,7 @@
-"""One conversation with a broker: what is asked of Apache's and of ours, in every version of each request.
+"""The request script that is sent to both Apache Kafka and kz. It covers every version of every API.
 
-A section is a function of a Broker; the label of each answer names its section. What a section leaves behind, the next ones see.
-"""
+Each section is a function that takes a Broker, and its name prefixes the labels of its responses. Later sections depend on the state that
+earlier ones create."""
 import struct
 import time
 
@@ -15,8 +15,11 @@ EXISTS, NO_SUCH_TRANSACTION = 36, 105
 
 
 class Broker:
-    """Asks and keeps the answers, by label and version. data: the broker's log directory. helper: another connection, for what has
-    to be there whoever asks. left_out: labels and requests that are not sent."""
+    """Sends requests and records the responses by label, API and version.
+
+    data: the broker's log directory.
+    helper: a privileged connection, for setup that must succeed regardless of the tested user's permissions.
+    left_out: (label, API) pairs to skip."""
 
     def __init__(self, port, data, helper=None, login=None, left_out=()):
         self.connection, self.data, self.answers = kafkawire.Connection(port, login=login), str(data), {}
@@ -24,7 +27,7 @@ class Broker:
         self.section, self.ids, self.left_out = "", {}, left_out
 
     def ask(self, label, api, versions=None, **values):
-        """values: fields, for all versions; a function instead gets the version."""
+        """Sends a request in each version. `values` are the request fields; a callable value is called with the version."""
         if (label, api) in self.left_out:
             return None
         schema = kafkawire.MESSAGES[api + "Request"]
@@ -35,12 +38,12 @@ class Broker:
                 answer = self.connection.ask(api, version, **given)
             except TimeoutError:
                 self.connection.close()
-                answer = "silence"
+                answer = "no response"
             self.answers[f"{self.section}: {label}", api, version] = answer
         return answer
 
     def until(self, ready, api, version, **values):
-        """Asks, without keeping the answers, until ready(answer)."""
+        """Repeats a request, without recording it, until ready(response) is true."""
         deadline = time.monotonic() + kzlib.LIMIT
         while not ready(answer := self.helper.ask(api, version, **values)):
             assert time.monotonic() < deadline, f"{api}: {answer}"
@@ -48,23 +51,23 @@ class Broker:
         return answer
 
     def also(self, api, version, **values):
-        """What the next questions build upon, in case that who asks may not do it."""
+        """Repeats a request on the helper connection, because later requests depend on it and the tested user may be unauthorized."""
         if self.helper is not self.connection:
             self.helper.ask(api, version, **values)
 
     def create(self, *topics, **settings):
-        """Topics with leaders, and their ids. settings: configuration of all of them, _ for a dot."""
+        """Creates topics, waits for their leaders and records their ids. `settings` are topic configs, with _ in place of dots."""
         configs = [dict(Name=k.replace("_", "."), Value=v) for k, v in settings.items()]
-        made = self.helper.ask("CreateTopics", 7, timeoutMs=20000, Topics=[
+        created = self.helper.ask("CreateTopics", 7, timeoutMs=20000, Topics=[
             dict(Name=t, NumPartitions=3, ReplicationFactor=1, Configs=configs) for t in topics])
-        assert all(t["ErrorCode"] in (0, EXISTS) for t in made["Topics"]), made
-        # Apache's controller answers before its own metadata have the leaders.
+        assert all(t["ErrorCode"] in (0, EXISTS) for t in created["Topics"]), created
+        # Apache's controller responds before its own metadata cache has the leaders.
         known = self.until(lambda a: all(len(t["Partitions"]) >= 3 and all(p["LeaderId"] >= 0 for p in t["Partitions"]) for t in a["Topics"]),
                            "Metadata", 12, Topics=[dict(Name=t) for t in topics], AllowAutoTopicCreation=False)
         self.ids.update((t["Name"], t["TopicId"]) for t in known["Topics"])
 
     def converse(self):
-        """All answers: {(label, api, version): answer or None}."""
+        """Runs all sections and returns {(label, api, version): response or None}."""
         for section in SECTIONS:
             self.section = section.__name__
             section(self)
@@ -81,7 +84,7 @@ def cluster(b):
     b.ask("bad name", "ApiVersions", ClientSoftwareName="pro be!", ClientSoftwareVersion="1")
     b.ask("all", "DescribeCluster")
     b.ask("operations", "DescribeCluster", IncludeClusterAuthorizedOperations=True)
-    b.ask("coordinator of a transaction that nobody has", "DescribeTransactions", TransactionalIds=["", "x"])
+    b.ask("unknown transactional id", "DescribeTransactions", TransactionalIds=["", "x"])
     b.ask("none", "ListTransactions")
     b.ask("filtered", "ListTransactions", StateFilters=["Ongoing", "nix"], ProducerIdFilters=[5])
 
@@ -117,7 +120,7 @@ def topics(b):
     b.ask("none", "Metadata", range(1, 13), Topics=[])
     b.ask("unknown, and twice", "Metadata", range(4, 13), Topics=[dict(Name=n) for n in ("nix", "t", "nix")], AllowAutoTopicCreation=False)
     b.ask("bad names", "Metadata", Topics=[dict(Name=n) for n in ("a b", "", "..")])
-    b.ask("made by asking", "Metadata", Topics=lambda v: [dict(Name=f"auto-{v}-{i}") for i in range(3)])
+    b.ask("auto-created", "Metadata", Topics=lambda v: [dict(Name=f"auto-{v}-{i}") for i in range(3)])
     b.ask("unknown id", "Metadata", [10, 12], Topics=[dict(TopicId=kafkawire.uuid.UUID(int=5), Name=None)])
     b.ask("id", "Metadata", [12], Topics=[dict(TopicId=b.ids["t"], Name=None)])
 
@@ -182,7 +185,7 @@ def configs(b):
     describe("logger that was set", LOGGER, "0", ["kafka.controller.KafkaController"], [1])
     alter("delete", LOGGER, "0", ("kafka.controller.KafkaController", DELETE, None))
     describe("logger that was reset", LOGGER, "0", ["kafka.controller.KafkaController"], [1])
-    # Apache's broker never answers an AlterConfigs of this kind.
+    # Apache's broker never responds to the equivalent AlterConfigs request.
     b.ask("resource twice", "IncrementalAlterConfigs", Resources=[
         dict(ResourceType=TOPIC, ResourceName="t", Configs=[dict(Name="retention.ms", Value="1")])] * 2)
 
@@ -202,9 +205,9 @@ def produce(b):
     send("message of format 1", message(1, b"one", now), partition=1, versions=range(0, 10))
     send("message of format 0", message(0, b"null", now), partition=1, versions=range(0, 10))
     send("batch in an old request", batch(record), versions=range(0, 3))
-    damaged = bytearray(batch(record))
-    damaged[-2] ^= 1
-    send("wrong checksum", bytes(damaged))
+    corrupt = bytearray(batch(record))
+    corrupt[-2] ^= 1
+    send("wrong checksum", bytes(corrupt))
     send("no topic", batch(record), "nix")
     send("bad topic", batch(record), "a b")
     send("no partition", batch(record), partition=9)
@@ -212,7 +215,7 @@ def produce(b):
     send("acks 2", batch(record), acks=2)
     send("nothing", b"")
     send("two batches", batch(record) * 2)
-    send("cut", batch(record)[:70])
+    send("truncated", batch(record)[:70])
     send("garbage", b"garbage!" * 12)
     send("control batch", batch(record, attributes=0x20))
     send("codec 7", batch(record, attributes=7))
@@ -244,17 +247,17 @@ def fetch(b):
     read("begin")
     read("messages of old formats", partition=1, size=400)
     read("the end", "u", versions=some)
-    read("behind the end", offset=99999, versions=some)
-    read("before the begin", offset=-5, versions=some)
+    read("past the end", offset=99999, versions=some)
+    read("before the start", offset=-5, versions=some)
     read("no partition", partition=77, versions=some)
     read("no topic", "nix", versions=some)
-    read("epoch to come", epoch=9, versions=some)
+    read("future epoch", epoch=9, versions=some)
     read("epoch", epoch=0, versions=some)
     read("no bytes", size=0, versions=some)
     read("no bytes at all", MaxBytes=0, versions=some)
     read("committed", IsolationLevel=1, versions=some)
-    read("replica that is none", ReplicaId=5, versions=some)
-    read("session that is none", SessionId=12345, SessionEpoch=3, versions=some)
+    read("unknown replica", ReplicaId=5, versions=some)
+    read("unknown session", SessionId=12345, SessionEpoch=3, versions=some)
 
     def offsets(label, topic="p", partition=0, timestamp=-1, epoch=-1, versions=None, **more):
         part = dict(PartitionIndex=partition, Timestamp=timestamp, CurrentLeaderEpoch=epoch, MaxNumOffsets=5)
@@ -267,14 +270,14 @@ def fetch(b):
     offsets("committed", IsolationLevel=1)
     offsets("no topic", "nix")
     offsets("no partition", partition=9)
-    offsets("epoch to come", epoch=9)
+    offsets("future epoch", epoch=9)
     for topic, partition, current, asked in (("p", 0, -1, 0), ("p", 0, -1, 5), ("p", 0, 3, 0), ("p", 0, -1, -1), ("p", 8, -1, 0), ("nix", 0, -1, 0), ("u", 0, 0, 0)):
         b.ask(f"{topic}-{partition}, epochs {current} and {asked}", "OffsetForLeaderEpoch",
               Topics=[dict(Topic=topic, Partitions=[dict(Partition=partition, CurrentLeaderEpoch=current, LeaderEpoch=asked)])])
     b.ask("some", "DescribeProducers", Topics=[dict(Name=n, PartitionIndexes=[p]) for n, p in (("q", 2), ("p", 0), ("p", 9), ("nix", 0), ("a b", 0))])
     for topic, partition, offset in (("p", 0, 1), ("p", 0, 0), ("p", 0, 99999), ("p", 0, -2), ("p", 9, 0), ("nix", 0, 0), ("compacted", 0, 1), ("p", 0, -1)):
         b.ask(f"{topic}-{partition} before {offset}", "DeleteRecords", TimeoutMs=5000, Topics=one(topic, Partitions=[dict(PartitionIndex=partition, Offset=offset)]))
-    read("before what was deleted", versions=[11])
+    read("deleted offset", versions=[11])
 
 
 def groups(b):
@@ -289,7 +292,7 @@ def groups(b):
         b.section = f"group, protocol {v}"
         heart, syncs, commits, leaves = min(v, 4), min(v, 5), min(v, 8), min(v, 5)
         group, fetches, deletes = f"g{v}", min(v, 8), min(v, 2)
-        # Static members stay though they do not join again, and are waited for each time: once is enough.
+        # Static members that do not rejoin delay every rebalance until the timeout, so they are kept in only one version.
         crowded = v == 9 and b.helper is b.connection
 
         def join(label, group=group, member="", instance=None, session=60000, kind="consumer", protocols=("range", "other")):
@@ -313,7 +316,7 @@ def groups(b):
         me = dict(GroupId=group, MemberId=joined["MemberId"], GenerationId=joined["GenerationId"])
 
         def each(label, api, version, **more):
-            """As itself, of another generation, as another member, in another group, in none."""
+            """Sends the request as this member, then with a wrong generation, an unknown member, an unknown group and an empty group id."""
             for who, change in (("", {}), ("other generation", dict(GenerationId=9)), ("other member", dict(MemberId="nobody")),
                                 ("no group", dict(GroupId="nix")), ("empty group", dict(GroupId=""))):
                 b.ask(f"{label} {who}", api, [version], **{**me, **change, **more})
@@ -339,9 +342,9 @@ def groups(b):
         commit("no topic", "nix")
         commit("no partition", partition=99)
         commit("long metadata", metadata="m" * 5000)
-        commit("no member of anything", who=dict(GroupId="simple"))
+        commit("simple consumer", who=dict(GroupId="simple"))
         if v:
-            commit("no member of a live group", who=dict(GroupId=group))
+            commit("non-member of an active group", who=dict(GroupId=group))
 
         def committed(label, name, wanted):
             b.ask(label, "OffsetFetch", [fetches], GroupId=name, Topics=wanted, Groups=[dict(groupId=name, Topics=wanted)])
@@ -358,7 +361,7 @@ def groups(b):
         b.ask("live, unknown, empty and twice", "DeleteGroups", [deletes], GroupsNames=[group, "nix", "", group])
         b.ask("all", "ListGroups", [heart])
         for who in ("nobody", me["MemberId"], me["MemberId"]):
-            b.ask("goes" if who != "nobody" else "somebody goes", "LeaveGroup", [leaves], GroupId=group, MemberId=who, Members=[dict(MemberId=who)])
+            b.ask("member leaves" if who != "nobody" else "unknown member leaves", "LeaveGroup", [leaves], GroupId=group, MemberId=who, Members=[dict(MemberId=who)])
         b.ask("left", "DescribeGroups", [heart], Groups=[group])
         b.ask("left", "DeleteGroups", [deletes], GroupsNames=[group])
         b.ask("deleted", "DescribeGroups", [heart], Groups=[group])
@@ -371,7 +374,7 @@ def groups(b):
 
 
 def subscriptions(b):
-    """Offsets of topics that no member reads may go. Some clients write a version that their fields do not have."""
+    """OffsetDelete is allowed only for unsubscribed topics. Some clients send a subscription version that does not match its fields."""
     texts = dict(old=struct.pack(">hih1si", 0, 1, 1, b"t", -1), cut=struct.pack(">hih1si", 1, 1, 1, b"t", -1), cut3=struct.pack(">hih1si", 3, 1, 1, b"t", -1),
                  new=struct.pack(">hih1sii", 1, 1, 1, b"t", -1, 0), later=struct.pack(">hih1siiih", 9, 1, 1, b"t", -1, 0, 5, 2), nothing=b"", garbage=b"md")
     for label, metadata in texts.items():
@@ -399,7 +402,7 @@ def transactions(b):
         me = dict(TransactionalId=name, ProducerId=given["ProducerId"], ProducerEpoch=given["ProducerEpoch"])
 
         def each(api, **more):
-            """Of another epoch, as another producer, of another transaction, and as itself."""
+            """Sends the request with a wrong epoch, a wrong producer id, an unknown transactional id, and finally the correct values."""
             for who, change in (("other epoch", dict(ProducerEpoch=999)), ("other producer", dict(ProducerId=987654)),
                                 ("unknown", dict(TransactionalId="nix")), ("its own", {})):
                 b.ask(who, api, [v], **{**me, **change, **more})
@@ -425,7 +428,7 @@ def transactions(b):
 
 
 def between_brokers(b):
-    """From controllers and brokers whose time is over, so that nothing changes."""
+    """Sends inter-broker requests with stale controller and broker epochs, which must not change any state."""
     state = dict(TopicName="t", Leader=9, LeaderEpoch=5, Isr=[9], Replicas=[0, 9])
     states = dict(UngroupedPartitionStates=[state], TopicStates=[dict(TopicName="t", TopicId=b.ids["t"], PartitionStates=[state])])
     for label, epoch in ("old controller", -1), ("old broker", 1):
@@ -436,11 +439,11 @@ def between_brokers(b):
               TopicStates=[dict(TopicName="t", PartitionStates=[dict(LeaderEpoch=5)])])
     for label, broker in ("old broker", 0), ("no broker", 9):
         old = dict(BrokerId=broker, BrokerEpoch=1)
-        b.ask(label, "ControlledShutdown", range(0 if broker else 2, 4), **old)  # the first two have no epoch
+        b.ask(label, "ControlledShutdown", range(0 if broker else 2, 4), **old)  # versions 0 and 1 have no broker epoch
         b.ask(label, "AlterPartition", **old, Topics=[dict(TopicName="t", TopicId=b.ids["t"], Partitions=[dict(NewIsr=[0])])])
         b.ask(label, "AllocateProducerIds", **old)
     b.ask("empty", "Envelope", ClientHostAddress=bytes([127, 0, 0, 1]))
-    b.ask("as it was", "Metadata", [12], Topics=one("t"))
+    b.ask("unchanged", "Metadata", [12], Topics=one("t"))
 
 
 def administration(b):

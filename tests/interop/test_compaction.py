@@ -1,4 +1,4 @@
-"""What kz's log cleaner leaves is what Apache's leaves, and each goes on with the other's."""
+"""kz's log cleaner produces the same logs as Apache's, and each broker can load logs that the other has cleaned."""
 import re
 import shutil
 import time
@@ -15,9 +15,9 @@ POLICY = ("--config", "cleanup.policy=compact", "--config", "segment.bytes=4000"
 
 
 def fill(bootstrap, topic, codec):
-    """Six keys over and over, tombstones, producers that stop in the middle, transactions of both ends."""
+    """Writes repeated updates of six keys, tombstones, records from producers that stop early, and committed and aborted transactions."""
     base = {"bootstrap.servers": bootstrap, "compression.type": codec, "linger.ms": 50}
-    now = int(time.time() * 1000)  # producers count as alive by the times of their records
+    now = int(time.time() * 1000)  # producer expiration is based on record timestamps
     clock = iter(range(now, now + 10 ** 6))
 
     def write(producer, records):
@@ -42,7 +42,7 @@ def fill(bootstrap, topic, codec):
 
 
 def dump(directory):
-    """Every file of a partition as Apache's tool prints it, without what depends on the time of the cleaning and on positions."""
+    """Dumps a partition with Apache's tool, without positions and fields that depend on the time of cleaning."""
     files = sorted(f for f in directory.iterdir() if re.search(r"\.(log|txnindex|snapshot)$", f.name))
     out = kzlib.java_tool("3.4.0", "kafka.tools.DumpLogSegments", "--print-data-log", "--files", ",".join(map(str, files)), check=0).stdout
     out = re.sub(r"deleteHorizonMs: OptionalLong\[\d+\]", "deleteHorizonMs: set", out.replace(str(directory), ""))
@@ -65,7 +65,7 @@ def contents(broker, topic):
 
 
 def interrupt(cleaned, original):
-    """As a crash leaves a partition when the first new segment is whole and no old one has gone."""
+    """Simulates a crash during cleaning: the first new segment is complete (.swap), and no old segment has been deleted."""
     base = min(f.stem for f in cleaned.glob("*.log"))
     new = {f.name: f.read_bytes() for f in cleaned.glob(f"{base}.*") if f.suffix != ".snapshot"}
     shutil.rmtree(cleaned)
@@ -79,7 +79,7 @@ def move(broker, make, data, extra):
     broker.make, broker.data, broker.dirs, broker.cluster.extra = make, data, [data], extra
 
 
-def test_both_makes_leave_the_same(kz, tmp_path):
+def test_cleaned_logs_match_apache(kz, tmp_path):
     topics = ("none", "lz4", "zstd")
     cluster = Cluster(kz, tmp_path, ("3.4.0",), OFF)
     broker = cluster.brokers[0]

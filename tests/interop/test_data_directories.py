@@ -1,4 +1,4 @@
-"""Data directories move between kz and Apache both ways, also after SIGKILL, with equal contents."""
+"""kz and Apache can open each other's data directories with identical contents, including after SIGKILL."""
 import shutil
 
 import pytest
@@ -21,7 +21,7 @@ def fill(kz, bootstrap, topic, codec="none"):
 
 @pytest.mark.parametrize("killed", [False, True])
 @pytest.mark.parametrize("release", ["3.4.0", "2.7.1"])
-def test_apache_opens_ours(kz, tmp_path, release, killed):
+def test_apache_opens_kz_data(kz, tmp_path, release, killed):
     properties = "log.segment.bytes=65536\n" + ("inter.broker.protocol.version=2.7\n" if release == "2.7.1" else "")
     dev = kzlib.Dev(kz, tmp_path, properties=properties)
     dev.start()
@@ -42,7 +42,7 @@ def test_apache_opens_ours(kz, tmp_path, release, killed):
 
     zk = kzlib.ApacheZooKeeper(tmp_path / "apache", data=zk_data).wait_ready()
     try:
-        # Apache's broker does not wait for the registration of one that was killed: its session has to expire first.
+        # An Apache broker fails to start while the killed broker's registration exists, so wait for the session to expire.
         kzlib.wait_for("the old registration to expire", lambda: "[]" in kzlib.run(kz, "zk-cli", "-server", zk.address, "ls", "/brokers/ids").stdout)
         assert "digest" not in zk.output().lower() or "mismatch" not in zk.output().lower(), zk.output()
         broker = kzlib.ApacheBroker(release, tmp_path / "apache", zk.address, data=kafka_data).wait_ready()
@@ -57,7 +57,7 @@ def test_apache_opens_ours(kz, tmp_path, release, killed):
 
 @pytest.mark.parametrize("killed", [False, True])
 @pytest.mark.parametrize("release", ["3.4.0", "2.7.1"])
-def test_we_open_theirs(kz, tmp_path, release, killed):
+def test_kz_opens_apache_data(kz, tmp_path, release, killed):
     zk = kzlib.ApacheZooKeeper(tmp_path / "apache").wait_ready()
     broker = kzlib.ApacheBroker(release, tmp_path / "apache", zk.address, extra="log.segment.bytes=65536\n").wait_ready()
     for codec in ("none", "gzip", "snappy"):
@@ -70,7 +70,7 @@ def test_we_open_theirs(kz, tmp_path, release, killed):
     zk.p.wait()
     properties = "inter.broker.protocol.version=2.7\n" if release == "2.7.1" else ""
     dev = kzlib.Dev(kz, tmp_path, properties=properties)
-    dev.port = broker.port  # a broker of the same address takes the place of the killed one when its session has expired
+    dev.port = broker.port  # with the same address, the broker replaces the killed one after its session expires
     dev.data.mkdir()
     shutil.copytree(zk.data, dev.data / "zookeeper")
     shutil.copytree(broker.data, dev.data / "kafka")

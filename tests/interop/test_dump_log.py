@@ -1,4 +1,4 @@
-"""kafka-dump-log: Apache's tool and ours print the same of the same files, of both brokers' directories."""
+"""kafka-dump-log: Apache's tool and kz print the same output for files written by either broker."""
 import json
 import re
 
@@ -18,7 +18,7 @@ def java():
 
 
 def same(kz, java, *args):
-    """Runs both; returns the common output."""
+    """Runs both tools, asserts that their results are equal, and returns stdout."""
     theirs, ours = java.run(CLASS, *args), kzlib.run(kz, CLASS, *args)
     assert ours.stdout == theirs.stdout
     known = [l for l in theirs.stderr.splitlines() if not l.startswith("\t")]
@@ -32,13 +32,13 @@ def files(directory):
 
 
 @pytest.mark.parametrize("release", ["2.7.1", "3.4.0"])
-def test_directories_of_apache(kz, java, release):
+def test_files_written_by_apache(kz, java, release):
     for partition in ("t-0", "x-0", "e-0"):
         same(kz, java, "--files", files(GOLDEN / release / partition), "--print-data-log")
         same(kz, java, "--files", files(GOLDEN / release / partition), "--verify-index-only", "--deep-iteration")
 
 
-def test_lines_of_json_say_what_apache_prints(kz, java):
+def test_jsonl_output_matches_apache_text(kz, java):
     forms = {
         "file": "Dumping {name}",
         "batch": "baseOffset: {base_offset} lastOffset: {last_offset} count: {records} baseSequence: {base_sequence} .* producerId: {producer_id} "
@@ -60,13 +60,13 @@ def test_lines_of_json_say_what_apache_prints(kz, java):
         assert re.fullmatch(forms[row["kind"]].format(**{k: re.escape(v if isinstance(v, str) else json.dumps(v)) for k, v in row.items()}), line)
 
 
-def test_directories_of_ours(kz, java, dev):
+def test_files_written_by_kz(kz, java, dev):
     for codec in ("none", "gzip", "snappy", "lz4", "zstd"):
         dev.create_topic(codec, 1, "--config", "index.interval.bytes=100", "--config", "segment.bytes=20000")
         dev.tool("console-producer", "--topic", codec, "--compression-codec", codec, "--batch-size", 500, "--property", "parse.key=true",
                  "--property", "parse.headers=true", input="".join(f"h:{i},g:x\tkey{i}\tvalue {i} ä\n" for i in range(1000)), check=0)
     dev.tool("console-consumer", "--topic", "none", "--group", "readers", "--from-beginning", "--max-messages", 3, "--timeout-ms", 20000, check=0)
-    dev.stop()  # whole indexes
+    dev.stop()  # a clean shutdown finalizes the indexes
     data = next(p.parent for p in dev.data.rglob("meta.properties"))
     dump = ""
     for codec in ("none", "gzip", "snappy", "lz4", "zstd"):
@@ -78,7 +78,7 @@ def test_directories_of_ours(kz, java, dev):
     assert "group_metadata::group=readers" in groups
 
 
-def test_options_and_damage(kz, java, tmp_path):
+def test_options_and_corrupt_files(kz, java, tmp_path):
     log = tmp_path / "00000000000000000000.log"
     log.write_bytes((GOLDEN / "3.4.0/t-0/00000000000000000000.log").read_bytes())
     for more in ([], ["--deep-iteration"], ["--print-data-log", "--skip-record-metadata"], ["--max-bytes", "300"],
@@ -88,12 +88,12 @@ def test_options_and_damage(kz, java, tmp_path):
     for name in ("00000000000000000003.log", "some.txt", "x.index", "checkpoint"):
         same(kz, java, "--files", tmp_path / name)
     whole = log.read_bytes()
-    for damaged in (whole[:-20], whole + b"\0" * 30, whole[:200] + b"\xff" * 20 + whole[220:]):
-        log.write_bytes(damaged)
+    for corrupt in (whole[:-20], whole + b"\0" * 30, whole[:200] + b"\xff" * 20 + whole[220:]):
+        log.write_bytes(corrupt)
         same(kz, java, "--files", log, "--deep-iteration")
 
 
-def test_metadata_of_kraft(kz, java, tmp_path):
+def test_kraft_metadata(kz, java, tmp_path):
     (tmp_path / "kraft.properties").write_text(f"process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@localhost:9\n"
                                                f"listeners=CONTROLLER://:9,PLAINTEXT://:10\ncontroller.listener.names=CONTROLLER\nlog.dirs={tmp_path}/data\n")
     java.run("kafka.tools.StorageTool", "format", "-t", "AAAAAAAAAAAAAAAAAAAAAQ", "-c", tmp_path / "kraft.properties")

@@ -1,4 +1,4 @@
-"""Formatters of the internal topics: our console consumer prints what Apache's prints, of the same records."""
+"""Message formatters for internal topics: kz's console consumer prints the same output as Apache's."""
 import confluent_kafka
 import pytest
 
@@ -10,7 +10,7 @@ GROUPS = "kafka.coordinator.group.GroupMetadataManager$GroupMetadataMessageForma
 
 @pytest.fixture(scope="module")
 def groups(dev):
-    """Commits of three groups, one of them with several members, one gone again."""
+    """Commits offsets for three groups: one with a single member, one with several, and one whose member has left."""
     dev.create_topic("read", 4)
     consumers = []
     for group, count in (("alone", 1), ("many", 3), ("gone", 1)):
@@ -34,14 +34,14 @@ def of_groups(text):
 
 @pytest.mark.parametrize("release", ["3.4.0", "2.7.1"])
 @pytest.mark.parametrize("formatter", [OFFSETS, GROUPS])
-def test_internal_topics_are_printed_alike(dev, groups, release, formatter):
+def test_internal_topics_are_formatted_like_apache(dev, groups, release, formatter):
     args = ["--bootstrap-server", dev.bootstrap, "--topic", "__consumer_offsets", "--from-beginning", "--formatter", formatter,
             "--consumer-property", "exclude.internal.topics=false", "--timeout-ms"]
     theirs = kzlib.java_tool(release, "kafka.tools.ConsoleConsumer", *args, 15000)
     mine = kzlib.read_patiently(lambda ms: of_groups(kzlib.run(dev.kz, "console-consumer", *args, ms).stdout),
                                 lambda found: len(found) >= len(of_groups(theirs.stdout)))
-    if release == "2.7.1":  # wrote an absent instance id as Some(null) and a comma too many; ours is 3.4.0's text
+    if release == "2.7.1":  # 2.7.1 prints a missing instance id as Some(null) and an extra comma; kz follows 3.4.0
         theirs.stdout = theirs.stdout.replace("groupInstanceId=Some(null)", "groupInstanceId=None").replace("List(range), )", "List(range))")
-    # Java prints to the end of what was there when it came, its own group included.
+    # The output also has records of the console consumers' own groups, so compare only the three test groups.
     assert mine == of_groups(theirs.stdout), "\n".join(mine + ["---"] + of_groups(theirs.stdout))
     assert len(mine) >= 3

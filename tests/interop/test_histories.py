@@ -1,5 +1,7 @@
-"""Histories of concurrent clients while servers are killed, stopped and cut off from each other: writes are linearizable, so are
-reads behind a sync, and every read keeps its client's order. Porcupine checks. KZ_HISTORY_SECONDS=600 makes it long."""
+"""Checks histories of concurrent ZooKeeper clients while servers are killed, paused and partitioned.
+
+Writes and reads after a sync must be linearizable (checked with Porcupine), and all reads must be monotonic within a session. Set
+KZ_HISTORY_SECONDS=600 for a long run."""
 import collections
 import json
 import os
@@ -31,7 +33,7 @@ def checker(tmp_path_factory):
 
 
 class Servers:
-    """An ensemble whose members have a network each, and a host for the clients."""
+    """An ensemble with one network namespace per server, and another for the clients."""
 
     def __init__(self, kz, directory, kinds):
         self.kz, self.dir, self.kinds = kz, pathlib.Path(directory), kinds
@@ -68,15 +70,15 @@ class Servers:
         process.file.close()
 
     def mode(self, sid):
-        # From the server's own network: always reachable there.
+        # Connect from the server's own namespace, which partitions do not affect.
         out = self.host(sid).run("bash", "-c", f"exec 3<>/dev/tcp/{self.address[sid]}/2181; printf srvr >&3; timeout 2 cat <&3", check=None).stdout
         return next((line.split(": ")[1] for line in out.splitlines() if line.startswith("Mode: ")), None)
 
-    def cut(self, a, b):
-        """What a sends to b goes nowhere, silently."""
+    def block(self, a, b):
+        """Silently drops all packets from a to b."""
         self.host(a).run("ip", "neigh", "replace", self.address[b], "lladdr", "02:00:00:00:00:01", "nud", "permanent", "dev", "eth0")
 
-    def mend(self, a, b):
+    def unblock(self, a, b):
         self.host(a).run("ip", "neigh", "del", self.address[b], "dev", "eth0", check=None)
 
     def close(self):
@@ -85,8 +87,8 @@ class Servers:
         self.cluster.close()
 
 
-def disturb(servers, rng, until):
-    """Faults, one after the other; all of them mended at the end. Returns what was done."""
+def inject_faults(servers, rng, until):
+    """Injects and repairs one random fault at a time until the deadline. Returns the count of each fault type."""
     done = collections.Counter()
     sids = list(servers.kinds)
     slow = {sid for sid, kind in servers.kinds.items() if kind == "apache"}
@@ -95,7 +97,7 @@ def disturb(servers, rng, until):
         leaders = [s for s in sids if servers.mode(s) == "leader"]
         if leaders and rng.random() < 0.5:
             sid = leaders[0]
-        fault = rng.choice(["kill", "stop", "cut", "cut one way", "calm"])
+        fault = rng.choice(["kill", "stop", "partition", "one-way partition", "none"])
         lasting = rng.uniform(0.3, 2.5)
         if fault == "kill":
             servers.kill(sid)
@@ -107,27 +109,27 @@ def disturb(servers, rng, until):
             servers.running[sid].kill(signal.SIGSTOP)
             time.sleep(lasting)
             servers.running[sid].kill(signal.SIGCONT)
-        elif fault != "calm":
+        elif fault != "none":
             pairs = [(sid, other) for other in sids if other != sid]
-            if fault == "cut":
+            if fault == "partition":
                 pairs += [(b, a) for a, b in pairs]
             for a, b in pairs:
-                servers.cut(a, b)
+                servers.block(a, b)
             time.sleep(lasting)
             for a, b in pairs:
-                servers.mend(a, b)
+                servers.unblock(a, b)
         done[fault] += 1
         time.sleep(rng.uniform(0.2, 1.0))
     return done
 
 
 def check_order(records):
-    """No read shows a client less than what that session saw before: own writes, and what other reads showed, of any key."""
+    """Asserts that no read returns state older than the session's earlier reads and writes of any key. Returns the number of reads."""
     born = {}  # (key, version) -> mzxid, values
     for r in records:
         if r["return"] >= 0 and r["version"] >= 0:
             seen = born.setdefault((r["key"], r["version"]), (r["mzxid"], r["value"]))
-            assert seen == (r["mzxid"], r["value"]), f"two contents of one version: {seen} and {r}"
+            assert seen == (r["mzxid"], r["value"]), f"one version has two different values: {seen} and {r}"
     floor = collections.defaultdict(int)
     reads = 0
     for r in records:  # each client's records are in its order
@@ -137,7 +139,7 @@ def check_order(records):
         if r["kind"] in ("read", "get"):
             reads += 1
             after = born.get((r["key"], r["version"] + 1))
-            assert after is None or after[0] > floor[session], f"a read went back behind 0x{floor[session]:x}: {r}, then {after}"
+            assert after is None or after[0] > floor[session], f"a read returned state older than 0x{floor[session]:x}: {r}, then {after}"
         floor[session] = max(floor[session], r["mzxid"])
     return reads
 
@@ -156,21 +158,21 @@ def test_histories_are_linearizable(kz, tmp_path, checker, kinds):
                                                                     *(f"{a}:2181" for a in servers.address.values())),
                                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         assert recorder.stdout.readline() == "recording\n"
-        faults = disturb(servers, random.Random(SEED), time.monotonic() + SECONDS)
-        kzlib.wait_for("a leader after all", lambda: sorted(str(servers.mode(sid)) for sid in kinds) == ["follower", "follower", "leader"])
+        faults = inject_faults(servers, random.Random(SEED), time.monotonic() + SECONDS)
+        kzlib.wait_for("a leader after the last fault", lambda: sorted(str(servers.mode(sid)) for sid in kinds) == ["follower", "follower", "leader"])
         recorder.stdin.close()
         assert recorder.wait(2 * kzlib.LIMIT) == 0
         records = json.loads(history.read_text())
         known = [r for r in records if r["return"] >= 0]
-        assert len(known) > 20 * SECONDS, f"{len(known)} operations: too few to show anything"
+        assert len(known) > 20 * SECONDS, f"only {len(known)} operations completed, too few for a meaningful check"
         reads = check_order(records)
-        # A leader of Apache's that was paused answers a sync before it learns that it was replaced: in a mixed ensemble the reads
-        # behind a sync only keep their order.
+        # A paused Apache leader responds to a sync before it learns that it was replaced. In a mixed ensemble, reads after a sync are
+        # therefore checked only for session order.
         checked = ("set", "cas") if "apache" in kinds.values() else ("set", "cas", "read")
         linear = [r for r in records if r["kind"] in checked]
         history.write_text(json.dumps(linear))
         result = subprocess.run([checker, history, tmp_path / "history.html"], capture_output=True, text=True)
-        print(f"{dict(faults)}; {len(known)} of {len(records)} answered; {reads} reads in order; {result.stdout.strip()}")
+        print(f"{dict(faults)}; {len(known)} of {len(records)} completed; {reads} reads in order; {result.stdout.strip()}")
         assert result.returncode == 0, f"seed {SEED}, {dict(faults)}: {result.stdout}{result.stderr}; see {tmp_path}/history.html"
     finally:
         if recorder and recorder.poll() is None:

@@ -1,4 +1,4 @@
-"""Apache Kafka's own tools, 2.7.1 and 3.4.0, on a kz broker."""
+"""Runs the Apache Kafka 2.7.1 and 3.4.0 tools against a kz broker."""
 import pytest
 
 import kzlib
@@ -54,8 +54,8 @@ def test_console_producer_and_consumer(dev, topic, release, codec):
 
 
 @pytest.mark.parametrize("release", RELEASES)
-def test_their_consumer_reads_ours_by_key(dev, topic, release):
-    """Partitioning equals Java's: the same keys land in the same partitions from both producers."""
+def test_partitioner_matches_java(dev, topic, release):
+    """kz's producer and the Java producer send each key to the same partition."""
     dev.create_topic(topic, 7)
     ours = "".join(f"k{i}\tours\n" for i in range(300))
     theirs = "".join(f"k{i}\ttheirs\n" for i in range(300))
@@ -78,7 +78,7 @@ def test_their_consumer_reads_ours_by_key(dev, topic, release):
                                       "org.apache.kafka.clients.consumer.StickyAssignor",
                                       "org.apache.kafka.clients.consumer.CooperativeStickyAssignor"])
 def test_a_group_shared_with_java(dev, topic, release, assignor, tmp_path):
-    """One of our members and one of Java's share a group: each record is read once."""
+    """A kz consumer and a Java consumer share a group, and each record is consumed exactly once."""
     import subprocess
     dev.create_topic(topic, 6)
     group = f"g-{topic}"

@@ -1,4 +1,4 @@
-"""Java's transactional clients on a kz broker, and transactions across brokers of both kinds."""
+"""Java transactional clients against a kz broker, and transactions in a mixed cluster of kz and Apache brokers."""
 import collections
 import time
 
@@ -22,7 +22,7 @@ def test_transactional_copies(dev, topic, release):
 
 
 def test_words_are_counted_exactly_once(dev, topic, tmp_path):
-    """A program of Kafka Streams is killed in the middle: every count of every word is there, once and in order."""
+    """A Kafka Streams application is killed and restarted. Every count of every word must appear exactly once and in order."""
     lines = [f"a{i % 3} b{i % 5}" for i in range(4000)]
     expected = collections.Counter(word for line in lines for word in line.split())
     target = topic + "-counts"
@@ -61,8 +61,8 @@ def test_words_are_counted_exactly_once(dev, topic, tmp_path):
     assert counts() == {word: list(range(1, n + 1)) for word, n in expected.items()}
 
 
-def test_transactions_across_both_makes(kz, tmp_path):
-    """Coordinators and leaders of both; each takes over the transactions that the other has begun."""
+def test_transactions_in_mixed_cluster(kz, tmp_path):
+    """Both implementations act as coordinators and leaders, and each completes transactions that the other started."""
     cluster = Cluster(kz, tmp_path, makes=("kz", "3.4.0", "kz"), extra=(
         "transaction.state.log.num.partitions=5\ntransaction.state.log.replication.factor=3\ntransaction.state.log.min.isr=2\n"))
     try:

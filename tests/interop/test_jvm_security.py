@@ -1,4 +1,4 @@
-"""Where the JVM does the work for Apache Kafka: system properties, JAAS, key stores, certificate rules, regular expressions, tokens.
+"""Security features that Kafka gets from the JVM: system properties, JAAS, key stores, certificate rules, regular expressions, tokens.
 
 An Apache broker and a kz broker get the same files and environment. Each table runs against both, so Apache verifies the expected
 values. A login's result is the principal that the broker assigns, or None if the broker rejects it."""

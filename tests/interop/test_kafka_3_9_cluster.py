@@ -7,7 +7,7 @@ from kafka_cluster import Cluster
 SETTING = "inter.broker.protocol.version=3.4"
 
 
-def test_kz_names_the_setting_and_the_setting_helps(kz, tmp_path):
+def test_logged_protocol_version_setting_fixes_replication(kz, tmp_path):
     cluster = Cluster(kz, tmp_path, ("kz", "3.9.1"))
     ours, apache = cluster.brokers
 
@@ -27,10 +27,10 @@ def test_kz_names_the_setting_and_the_setting_helps(kz, tmp_path):
         assert b"replicated" in cluster.logs("t", 0)[apache.id]
         assert len(errors("Broker 1 runs")) == 1
 
-        # The tool leaves keys and values that depend on the release to the broker.
+        # The tool lets the broker validate configs that depend on the Kafka version.
         at = ["--bootstrap-server", f"127.0.0.1:{apache.port}"]
         newer = ["--config", "message.timestamp.after.max.ms=1000", "--config", "remote.log.copy.disable=false", "--config", "compression.zstd.level=9"]
         kzlib.run(kz, "topics", *at, "--create", "--topic", "newer", "--replica-assignment", "1:0", *newer, check=0)
-        kzlib.wait_for("the keys", lambda: "compression.zstd.level=9" in kzlib.run(kz, "topics", *at, "--describe", "--topic", "newer").stdout)
+        kzlib.wait_for("the topic configs", lambda: "compression.zstd.level=9" in kzlib.run(kz, "topics", *at, "--describe", "--topic", "newer").stdout)
     finally:
         cluster.close()

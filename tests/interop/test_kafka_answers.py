@@ -1,7 +1,6 @@
-"""Every request in every version, sent to Apache Kafka 3.4.0 and to kz: the answers are the same but for what ALLOWED names.
+"""Sends every version of every request to Apache Kafka 3.4.0 and to kz. The responses must be equal, except as listed in ALLOWED.
 
-    python3 tests/interop/test_kafka_answers.py      prints all differences, the allowed ones marked
-"""
+Run this file as a script to print all differences, including the allowed ones with their reasons."""
 import os
 import pathlib
 import re
@@ -15,19 +14,19 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 import kafka_requests  # noqa: E402
 import kzlib  # noqa: E402
 
-# Label, API and path of a difference, as `differences` writes them: why it may be.
+# Intentional differences. Each key is a pattern for "LABEL | API | PATH" as produced by differences(); the value is the reason.
 ALLOWED = {
-    r"cluster: .* \| ApiVersions \| \.ApiKeys": "nobody forwards requests to a broker of a cluster with ZooKeeper",
-    r"topics: assigned: nobody \| CreateTopics \| .*": "Apache's makes a topic whose partition nobody can ever lead",
-    r"configs: (0|77) 'x' \| DescribeConfigs \| .*ErrorMessage": "ours names the type",
-    r"configs: (append to nothing known|operation 9) \| IncrementalAlterConfigs \| .*": "Apache's fails inside and says nothing; ours names the mistake",
-    r"produce: .* \| Produce \| .*LogStartOffset": "no client reads it beside these errors",
-    r"produce: internal topic \| Produce \| .*ErrorCode": "the topic is refused before anybody looks whether it exists",
-    r"produce: garbage \| Produce \| .*ErrorMessage": "clients show their own text for the code, as for all others",
-    r"fetch: no bytes \| Fetch \| .*Records": "a client whose limit is below the size of a message gets one and not nothing for ever",
-    r"between_brokers: no broker \| ControlledShutdown \| \.ErrorCode": "Apache's fails inside when there is an epoch; ours says the same as without",
-    r"administration: .* \| DescribeLogDirs \| .*Topics": "Apache's adds the names of all topics that were not asked for",
-    r"deletion: both \| DeleteTopics \| .*ErrorMessage": "ours says what is wrong",
+    r"cluster: .* \| ApiVersions \| \.ApiKeys": "request forwarding (Envelope) is not used in ZooKeeper mode",
+    r"topics: assigned: nobody \| CreateTopics \| .*": "Apache creates a partition without replicas, which can never have a leader",
+    r"configs: (0|77) 'x' \| DescribeConfigs \| .*ErrorMessage": "kz's message includes the resource type",
+    r"configs: (append to nothing known|operation 9) \| IncrementalAlterConfigs \| .*": "Apache returns an internal error; kz describes the problem",
+    r"produce: .* \| Produce \| .*LogStartOffset": "clients ignore the field for these errors",
+    r"produce: internal topic \| Produce \| .*ErrorCode": "kz rejects an internal topic before checking that it exists",
+    r"produce: garbage \| Produce \| .*ErrorMessage": "clients use their default message for the error code",
+    r"fetch: no bytes \| Fetch \| .*Records": "kz returns one oversized message, so that the client makes progress",
+    r"between_brokers: no broker \| ControlledShutdown \| \.ErrorCode": "Apache returns an internal error if an epoch is set; kz responds as without one",
+    r"administration: .* \| DescribeLogDirs \| .*Topics": "Apache also lists topics that were not requested",
+    r"deletion: both \| DeleteTopics \| .*ErrorMessage": "kz's message describes the problem",
 }
 
 SETTINGS = "auto.leader.rebalance.enable=false\n"
@@ -37,7 +36,7 @@ OWN = {"ClusterId": "cluster", "TotalBytes": "bytes", "UsableBytes": "bytes", "S
 
 
 def batches(data):
-    """What a fetch brought, without times and checksums. Apache's answers may end in a part of a batch, which clients drop."""
+    """Summarizes fetched batches without timestamps and checksums. Ignores a trailing partial batch, as clients do."""
     out = []
     while len(data) >= 17 and (size := 12 + int.from_bytes(data[8:12], "big", signed=True)) <= len(data) and size > 12:
         out.append((int.from_bytes(data[:8], "big"), size, data[16]))
@@ -46,7 +45,7 @@ def batches(data):
 
 
 def normal(value, broker, name=""):
-    """Without what differs between two runs of one broker; lists in a common order."""
+    """Masks values that vary between runs, and sorts lists."""
     if isinstance(value, dict):
         return {k: normal(v, broker, k) for k, v in value.items()}
     if isinstance(value, list):
@@ -76,13 +75,13 @@ def compare(a, b, path=""):
 
 
 def differences(theirs, ours, apache, kz):
-    """Lines 'LABEL | API | .PATH' with the versions and both values."""
+    """Returns {("LABEL | API | .PATH", Apache's value, kz's value): versions}."""
     found = {}
     for key in theirs:
-        if theirs[key] == ours.get(key, "not asked"):
+        if theirs[key] == ours.get(key, "not sent"):
             continue
         label, api, version = key
-        for path, a, b in compare(normal(theirs[key], apache), normal(ours.get(key, "not asked"), kz)):
+        for path, a, b in compare(normal(theirs[key], apache), normal(ours.get(key, "not sent"), kz)):
             found.setdefault((f"{label} | {api} | {path}", str(a), str(b)), []).append(version)
     return found
 
@@ -110,13 +109,13 @@ def converse(kz, directory):
     return differences(theirs, ours, apache, dev)
 
 
-def test_answers(kz, tmp_path):
+def test_responses_match_apache(kz, tmp_path):
     found = converse(kz, tmp_path)
     unexpected = [f"{line} v{versions}\n    Apache {a[:300]}\n    kz     {b[:300]}"
                   for (line, a, b), versions in found.items() if not reason(line)]
     assert not unexpected, "\n".join(unexpected[:40])
     unused = [p for p in ALLOWED if not any(re.fullmatch(p, line) for line, _, _ in found)]
-    assert not unused, f"these differences are gone, and so may be their reasons: {unused}"
+    assert not unused, f"these differences no longer occur; remove them from ALLOWED: {unused}"
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
-"""Apache Kafka brokers on a kz ensemble that loses its leader: registrations, the controller and the topics' leaders stay, and when a
-broker dies the ensemble's survivors let the other one take over."""
+"""Apache Kafka brokers on a kz ensemble. Broker registrations, the controller and partition leaders survive the loss of the ZooKeeper
+leader. When a broker is killed afterward, the other broker takes over."""
 import json
 import threading
 
@@ -15,30 +15,30 @@ CONFIG = "zookeeper.session.timeout.ms=12000\nauto.leader.rebalance.enable=false
 
 
 class Load:
-    """A producer that wants every replica's acknowledgement; what it got of them."""
+    """Produces continuously with acks=all, and records acknowledgments and errors."""
 
     def __init__(self, bootstrap, topic):
         self.acknowledged, self.errors = [], []
         self.done = threading.Event()
-        # Not idempotent: Apache's leader of a new topic may refuse the first batch and take the second, and the first is lost then.
+        # Not idempotent: Apache's leader of a new topic may reject the first batch and accept the second, which would lose the first.
         self.producer = confluent_kafka.Producer({"bootstrap.servers": bootstrap, "acks": "all", "linger.ms": 1, "message.timeout.ms": 60000})
         self.thread = threading.Thread(target=self.run, args=(topic,), daemon=True)
         self.thread.start()
 
-    def told(self, error, message):
+    def on_delivery(self, error, message):
         (self.errors if error else self.acknowledged).append(str(error) if error else message.value())
 
     def run(self, topic):
         n = 0
         while not self.done.wait(0.002):
             n += 1
-            self.producer.produce(topic, f"{n}", on_delivery=self.told)
+            self.producer.produce(topic, f"{n}", on_delivery=self.on_delivery)
             self.producer.poll(0)
         self.producer.flush(kzlib.LIMIT)
 
     def goes_on(self):
         at = len(self.acknowledged)
-        kzlib.wait_for("more is acknowledged", lambda: self.errors or len(self.acknowledged) > at + 100)
+        kzlib.wait_for("more acknowledged records", lambda: self.errors or len(self.acknowledged) > at + 100)
         assert not self.errors, self.errors[:3]
 
 
@@ -50,13 +50,13 @@ def consume(bootstrap, topic, count):
     def all_there():
         got.update(m.value() for m in c.consume(10000, 0.5) if not m.error())
         return len(got) >= count
-    kzlib.wait_for("everything is read", all_there)
+    kzlib.wait_for("all records to be consumed", all_there)
     c.close()
     return got
 
 
 @pytest.mark.parametrize("release", ["2.7.1", "3.4.0"])
-def test_brokers_outlive_the_leader(kz, tmp_path, release):
+def test_brokers_survive_zookeeper_leader_failure(kz, tmp_path, release):
     with Ensemble(kz, tmp_path / "zk", {1: "kz", 2: "kz", 3: "kz"}, tick_ms=1000) as e:
         leader = e.start().wait_serving()
         zookeeper = e.addresses + "/kafka"
@@ -84,16 +84,16 @@ def test_brokers_outlive_the_leader(kz, tmp_path, release):
             load.goes_on()
             zk.retry(zk.sync, "/kafka")
             assert state() == before
-            # Through the controller and the ensemble: a new topic, and a change of the old one.
+            # Creating a topic and adding partitions both require a working controller and ensemble.
             admin.create_topics([confluent_kafka.admin.NewTopic("later", 2, 2)])["later"].result()
             admin.create_partitions([confluent_kafka.admin.NewPartitions("t", 6)])["t"].result()
             e[leader].start()
             kzlib.wait_for("the old leader follows", lambda: e[leader].mode() == "follower")
-            # The controller dies: its session ends in time, the other broker takes its place and all partitions.
+            # Kill the controller. After its session expires, the other broker becomes controller and leader of all partitions.
             controller = before[1]
             brokers[controller].kill()
-            kzlib.wait_for("the other is controller", lambda: zk.exists("/kafka/controller") and controller_id() == 1 - controller)
-            kzlib.wait_for("it leads all partitions", lambda: all(
+            kzlib.wait_for("the other broker to become controller", lambda: zk.exists("/kafka/controller") and controller_id() == 1 - controller)
+            kzlib.wait_for("the other broker to lead all partitions", lambda: all(
                 p.leader == 1 - controller for t in admin.list_topics(timeout=kzlib.LIMIT).topics.values() for p in t.partitions.values()))
             load.goes_on()
             back = kzlib.ApacheBroker(release, tmp_path / f"broker{controller}", zookeeper, broker_id=controller, extra=CONFIG,

@@ -1,4 +1,4 @@
-"""kafkajs: admin, producer with each codec it has, and a consumer group."""
+"""Runs kafkajs against kz: the admin client, the producer with each built-in codec, and a consumer group."""
 import subprocess
 
 import kzlib

@@ -1,8 +1,7 @@
-"""kazoo's own test suite (its release on PyPI, tests included) on kz servers, as its authors run it on ZooKeeper's.
+"""Runs kazoo's own test suite (from its PyPI source release) against kz servers.
 
-kazoo's harness starts servers by calling java; here a program of that name stands first in PATH and starts kz with the same
-configuration file and the same -D flags.
-"""
+kazoo's harness starts servers by running `java`. A wrapper with that name comes first in PATH and starts kz with the same configuration
+file and -D flags."""
 import os
 import pathlib
 import xml.etree.ElementTree
@@ -13,23 +12,24 @@ import kzlib
 
 LIB = kzlib.PEERS / "kazoo" / "lib"
 
-# Tests that do not pass, and why. Nothing else may fail. On Apache ZooKeeper 3.8 with three servers all pass but three, which
-# kazoo skips (two want Kerberos, one its own CI).
-ALONE = {
-    "test_client.TestClient.test_update_host_list": "moves from the first server to the second",
-    "test_eventlet_handler.TestEventletClient.test_update_host_list": "the same",
-    "test_gevent_handler.TestGeventClient.test_update_host_list": "the same",
-    "test_client.TestReconfig": "a lone server answers Unimplemented, as the original's",
+# Expected failures with a standalone server, and their reasons. With three Apache ZooKeeper 3.8 servers, all tests pass except for three
+# that kazoo skips (two need Kerberos, one needs kazoo's CI).
+STANDALONE_FAILURES = {
+    "test_client.TestClient.test_update_host_list": "needs a second server",
+    "test_eventlet_handler.TestEventletClient.test_update_host_list": "needs a second server",
+    "test_gevent_handler.TestGeventClient.test_update_host_list": "needs a second server",
+    "test_client.TestReconfig": "a standalone server returns Unimplemented, as Apache's does",
     "test_connection.TestReadOnlyMode": "stops two servers of three",
 }
-# Tests that may fail in one way. kazoo's start() waits for the session, which comes before SASL, and then asks whether it is
-# still there: a server that refuses the password before that thread wakes up leaves it no AuthFailedError to raise.
+# Tests that may fail with this specific error because of a race in kazoo. start() waits for the session, which is established before SASL,
+# and then checks that it is still connected. If the server rejects the password before that thread wakes up, start() raises a timeout
+# instead of AuthFailedError.
 RACES = {"test_sasl.TestLegacySASLDigestAuthentication.test_invalid_sasl_auth": "KazooTimeoutError: Connection time-out",
          "test_sasl.TestSASLDigestAuthentication.test_invalid_sasl_auth": "KazooTimeoutError: Connection time-out"}
 
 
-def stand_in(directory, kz):
-    """A directory with a `java` that is kz."""
+def fake_java(directory, kz):
+    """Writes a `java` script that starts kz, and returns its directory."""
     java = pathlib.Path(directory) / "java"
     java.write_text(f"""#!/bin/sh
 flags=
@@ -48,7 +48,7 @@ SERVER_JVMFLAGS=$flags exec {kz} zk-server start-foreground "$1"
 
 
 class Suite:
-    """kazoo's tests in a network of their own: one of them wants nobody to listen on port 2181."""
+    """Runs kazoo's tests in their own network namespace, because one test requires port 2181 to be unused."""
 
     def __init__(self, directory, env):
         self.dir, self.env = directory, env
@@ -60,7 +60,7 @@ class Suite:
                              env=self.env, cwd=self.dir)
 
     def results(self, name="report"):
-        """By test: its place, and the first line of what went wrong."""
+        """Returns {test name: (pytest node id, first line of the failure message or False)}."""
         out = {}
         for case in xml.etree.ElementTree.parse(self.dir / f"{name}.xml").iter("testcase"):
             module, *words = [*case.get("classname").rpartition("kazoo.tests.")[2].split("."), case.get("name")]
@@ -72,12 +72,12 @@ class Suite:
 
 @pytest.fixture(scope="module")
 def suites(kz, tmp_path_factory):
-    """Both at once: they mostly wait."""
-    assert LIB.is_dir(), "kazoo's sources are not there: tests/tools/peers.sh"
+    """Starts the one-server and three-server suites concurrently, since both are mostly idle."""
+    assert LIB.is_dir(), "kazoo's sources are missing; run tests/tools/peers.sh"
     running = {}
     for servers in (1, 3):
         directory = tmp_path_factory.mktemp(f"kazoo-{servers}")
-        bin_dir = stand_in(directory, os.path.abspath(kz))
+        bin_dir = fake_java(directory, os.path.abspath(kz))
         env = {**os.environ, "PATH": f"{bin_dir}:{os.environ['PATH']}", "PYTHONPATH": str(LIB), "ZOOKEEPER_CLASSPATH": "kz",
                "ZOOKEEPER_VERSION": "3.8.0", "ZOOKEEPER_JAAS_AUTH": "digest", "ZOOKEEPER_CLUSTER_SIZE": str(servers),
                "ZOOKEEPER_PORT_OFFSET": "21000"}
@@ -91,7 +91,7 @@ def suites(kz, tmp_path_factory):
 def test_kazoos_own_suite(suites, servers):
     suite = suites[servers]
     suite.process.p.wait(1200)
-    expected = {} if servers == 3 else ALONE
+    expected = {} if servers == 3 else STANDALONE_FAILURES
 
     def failures(results):
         return {name: why for name, (_, why) in results.items() if why is not False and not any(name.startswith(known) for known in expected)
@@ -100,7 +100,7 @@ def test_kazoos_own_suite(suites, servers):
     results = suite.results()
     assert len(results) > 480, f"only {len(results)} tests: {suite.process.output()[-2000:]}"
     failed = failures(results)
-    if failed:  # its limits of time are for a machine without other work: what is wrong is so again
+    if failed:  # kazoo's timeouts assume an idle machine, so rerun failures; a real bug fails again
         assert len(failed) < 10, "\n".join(f"{name}: {why}" for name, why in failed.items())
         suite.start("again", *(results[name][0] for name in failed)).ends()
         failed = failures(suite.results("again"))

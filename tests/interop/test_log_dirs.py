@@ -1,4 +1,4 @@
-"""A replica moves between log directories under one broker, which is killed, and goes on under the other make."""
+"""A broker is killed while moving a replica between log directories, and the other implementation completes the move."""
 import pytest
 
 import kzlib
@@ -7,7 +7,7 @@ from log_dirs import move, places, throttle
 
 
 @pytest.mark.parametrize("first,then", [("kz", "3.4.0"), ("3.4.0", "kz")])
-def test_a_move_goes_on_under_the_other(kz, tmp_path, topic, first, then):
+def test_other_implementation_completes_move(kz, tmp_path, topic, first, then):
     cluster = Cluster(kz, tmp_path, makes=(first,), log_dirs=2, extra="offsets.topic.replication.factor=1\nreplica.fetch.max.bytes=20000\n")
     broker = cluster.brokers[0]
     try:
@@ -21,7 +21,7 @@ def test_a_move_goes_on_under_the_other(kz, tmp_path, topic, first, then):
         throttle(broker, 20000)
         assert move(broker, topic, 0, target) == 0
         total = writer.acknowledged[0][-1][0] + 1
-        kzlib.wait_for("a part of the copy", lambda: 0 < places(broker, topic, 0)[1][1] < total)
+        kzlib.wait_for("a partial copy", lambda: 0 < places(broker, topic, 0)[1][1] < total)
         broker.kill()
         broker.make = then
         broker.start()

@@ -1,4 +1,4 @@
-"""kz and Apache ZooKeeper 3.8 in one ensemble, either side leading."""
+"""Mixed ensembles of kz and Apache ZooKeeper 3.8, with either implementation as the leader."""
 import kzlib
 import pytest
 import zklib
@@ -55,7 +55,7 @@ def test_mixed(kz, tmp_path, kinds, order, leader):
         kzlib.wait_for("the third follows", lambda: e[order[2]].mode() == "follower")
         write_some(e, "three")
         equal_trees(e)
-        # The leader goes; whoever is left goes on, and the old leader comes back as a follower.
+        # Kill the leader. The remaining servers keep serving, and the old leader rejoins as a follower.
         e[leader].kill()
         e.wait_serving()
         write_some(e, "after")
@@ -66,11 +66,11 @@ def test_mixed(kz, tmp_path, kinds, order, leader):
 
 
 @pytest.mark.parametrize("voter,observer", [("kz", "apache"), ("apache", "kz")])
-def test_observers_of_the_other_kind(kz, tmp_path, voter, observer):
+def test_observers_of_the_other_implementation(kz, tmp_path, voter, observer):
     with Ensemble(kz, tmp_path, {1: voter, 2: voter, 3: observer}, observers=(3,), tick_ms=1000) as e:
         e.start()
         assert e.wait_serving() == 2
-        kzlib.wait_for("it observes", lambda: e[3].mode() == "observer")
+        kzlib.wait_for("the observer to join", lambda: e[3].mode() == "observer")
         write_some(e, "one")
         equal_trees(e)
         e[3].kill()
@@ -79,21 +79,21 @@ def test_observers_of_the_other_kind(kz, tmp_path, voter, observer):
         survivors.stop()
         survivors.close()
         e[3].start()
-        kzlib.wait_for("it observes again", lambda: e[3].mode() == "observer")
+        kzlib.wait_for("the observer to rejoin", lambda: e[3].mode() == "observer")
         write_some(e, "two")
         equal_trees(e)
 
 
 def test_an_apache_follower_joins_a_kz_leader_under_load(kz, tmp_path):
-    """Apache's 3.8.0 ends a follower's role over a COMMIT between NEWLEADER and UPTODATE (ZOOKEEPER-4394): kz sends none."""
+    """An Apache 3.8.0 follower fails on a COMMIT between NEWLEADER and UPTODATE (ZOOKEEPER-4394), so kz must not send one."""
     with Ensemble(kz, tmp_path, {1: "apache", 2: "kz", 3: "kz"}, tick_ms=1000) as e:
         assert e.start(2, 3).wait_serving() == 3
-        load = Load(f"{e[2].address},{e[3].address}", writers=8, pause=0.02)  # quicker ones starve a JVM that starts
+        load = Load(f"{e[2].address},{e[3].address}", writers=8, pause=0.02)  # a higher rate would starve the starting JVM
         try:
             for _ in range(5):
                 load.wait_more(200)
                 e[1].start()
-                kzlib.wait_for("it follows", lambda: e[1].mode() == "follower")
+                kzlib.wait_for("server 1 to become a follower", lambda: e[1].mode() == "follower")
                 load.wait_more(50)
                 e[1].stop()
         finally:
@@ -103,5 +103,5 @@ def test_an_apache_follower_joins_a_kz_leader_under_load(kz, tmp_path):
             text = log.read_text(errors="replace")
             assert text.count("LEADER ELECTION TOOK") == 1 and "NullPointerException" not in text, log
         e[1].start()
-        kzlib.wait_for("it follows", lambda: e[1].mode() == "follower")
+        kzlib.wait_for("server 1 to become a follower", lambda: e[1].mode() == "follower")
         equal_trees(e)

@@ -1,5 +1,7 @@
-"""kz and Apache Kafka brokers in one cluster: either is the controller, leads and follows; a cluster changes from one to the other
-and back while it is in use. Nothing acknowledged is lost, doubled or reordered, and groups go on where they were."""
+"""Mixed clusters of kz and Apache Kafka brokers, with either implementation as controller, leader and follower.
+
+Includes a rolling replacement in both directions under load. No acknowledged record may be lost, duplicated or reordered, and consumer
+groups must resume from their committed offsets."""
 import re
 import signal
 import threading
@@ -10,7 +12,7 @@ import pytest
 import kzlib
 from kafka_cluster import Cluster, Writer
 
-# With 2.7.1 there is also a 3.4.0 in the cluster, as in the middle of an upgrade, and ZooKeeper is Apache's.
+# The 2.7.1 cluster also has a 3.4.0 broker, as during an upgrade, and uses Apache ZooKeeper.
 CLUSTERS = {"3.4.0": (("kz", "3.4.0", "kz"), "", "kz"), "2.7.1": (("kz", "2.7.1", "3.4.0"), "inter.broker.protocol.version=2.7\n", "apache")}
 OFFSETS_PARTITIONS = 5
 
@@ -21,12 +23,12 @@ def cluster(kz, tmp_path_factory, request):
     c = Cluster(kz, tmp_path_factory.mktemp("mixed"), makes, extra, zookeeper=zookeeper)
     yield c
     c.close()
-    # What controllers and brokers say when an order or its answer was not understood or not accepted. An order that was for the broker's
-    # last life, or came from the last controller, is refused with right.
+    # Search the logs for control requests or responses that were rejected or could not be parsed. Rejections for a stale broker or
+    # controller epoch are expected.
     late = re.compile(r"STALE_(CONTROLLER|BROKER)_EPOCH|errorCode=(11|77)\b")
-    refused = [f"{log.parent.name}: {line[:300]}" for log in c.dir.glob("run-*/*.log") for line in log.read_text(errors="replace").splitlines()
+    rejected = [f"{log.parent.name}: {line[:300]}" for log in c.dir.glob("run-*/*.log") for line in log.read_text(errors="replace").splitlines()
                if re.search(r"Received error|UnsupportedVersion|SchemaException|InvalidRequest|INVALID_REQUEST| FATAL ", line) and not late.search(line)]
-    assert not refused, "\n".join(refused[:10])
+    assert not rejected, "\n".join(rejected[:10])
 
 
 def controller(cluster):
@@ -36,7 +38,7 @@ def controller(cluster):
 
 
 def make_controller(cluster, broker):
-    """The others stand still while it is elected; they learn of it afterwards."""
+    """Makes `broker` the controller by pausing the other brokers during the election."""
     others = [b for b in cluster.brokers if b is not broker and b.process.alive()]
     for b in others:
         b.process.kill(signal.SIGSTOP)
@@ -46,11 +48,11 @@ def make_controller(cluster, broker):
     for b in others:
         b.process.kill(signal.SIGCONT)
     for b in others:
-        b.wait_known()  # anew, if that took longer than their sessions
+        b.wait_known()  # they re-register if the pause outlasted their sessions
 
 
 def group_on(cluster, broker, prefix):
-    """A group whose coordinator is this broker: it leads the group's partition of __consumer_offsets."""
+    """Returns a group id whose coordinator is `broker`, the leader of the group's __consumer_offsets partition."""
     leaders = {p: leader for p, (leader, _, _) in cluster.partitions("__consumer_offsets").items()}
     for i in range(1000):
         name, code = f"{prefix}-{i}", 0
@@ -62,8 +64,8 @@ def group_on(cluster, broker, prefix):
 
 
 def read(cluster, topic, group, count):
-    """The next records of the group, as many as asked for. A coordinator that was killed may not have recorded that the last member left:
-    the next one then waits for that member's session to end."""
+    """Consumes the group's next `count` records. A killed coordinator may not have recorded that the previous member left, so the new
+    member may have to wait for that member's session timeout."""
     return cluster.tool("console-consumer", "--topic", topic, "--group", group, "--from-beginning", "--max-messages", count,
                         "--timeout-ms", 40000, "--consumer-property", "session.timeout.ms=6000", check=0).stdout.split()
 
@@ -74,8 +76,8 @@ def equal_logs(cluster, topic, partitions):
                        lambda: len(logs := cluster.logs(topic, p)) == 3 and len(set(logs.values())) == 1)
 
 
-@pytest.mark.parametrize("leader", [0, 1], ids=["kz-controls", "apache-controls"])
-def test_replicas_are_copies(cluster, topic, leader):
+@pytest.mark.parametrize("leader", [0, 1], ids=["kz-controller", "apache-controller"])
+def test_replicas_are_identical(cluster, topic, leader):
     make_controller(cluster, cluster.brokers[leader])
     cluster.create_topic(topic, 6)
     cluster.wait_in_sync(topic)
@@ -96,13 +98,13 @@ def test_replicas_are_copies(cluster, topic, leader):
 
 
 @pytest.mark.parametrize("how", ["stopped", "killed"])
-def test_either_goes_and_comes_back(cluster, topic, how):
-    """Under load: the make that is the controller leaves, and the other one takes over; with it the groups."""
+def test_controller_failover_between_implementations(cluster, topic, how):
+    """Under load, the controller stops and another broker takes over as controller, partition leader and group coordinator."""
     cluster.create_topic(topic, 3, 3, "--config", "min.insync.replicas=2")
     cluster.wait_in_sync(topic)
     writer = Writer(cluster.bootstrap, topic, 3, may_end_it=cluster.apache)
     kzlib.wait_for("records", lambda: writer.count() > 200)
-    read(cluster, topic, "first", 1)  # makes __consumer_offsets
+    read(cluster, topic, "first", 1)  # creates __consumer_offsets
     cluster.wait_in_sync("__consumer_offsets")
     for broker in cluster.brokers[:2]:
         make_controller(cluster, broker)
@@ -117,9 +119,9 @@ def test_either_goes_and_comes_back(cluster, topic, how):
         kzlib.wait_for(f"leaders without broker {broker.id}", lambda: all(
             leader in rest and isr == rest for leader, _, isr in cluster.partitions(topic).values()))
         before = writer.count()
-        kzlib.wait_for("records without it", lambda: writer.count() > before + 200)
+        kzlib.wait_for("records while the broker is down", lambda: writer.count() > before + 200)
         seen += read(cluster, topic, group, 50)
-        assert len(set(seen)) == 100, "the group did not go on where it was"
+        assert len(set(seen)) == 100, "the group did not resume from its committed offsets"
         broker.start()
         cluster.wait_in_sync(topic)
         cluster.wait_in_sync("__consumer_offsets")
@@ -129,9 +131,9 @@ def test_either_goes_and_comes_back(cluster, topic, how):
 
 
 @pytest.mark.parametrize("protocol", ["2.6", "2.8", "3.0", "3.1", "3.2", "3.3"])
-def test_older_protocols_between_brokers(kz, tmp_path, topic, protocol):
-    """With 2.6 leaders record in ZooKeeper who is in sync, and the controller tells the others; 2.8 has topics' ids in orders, 3.1 in
-    fetches, 3.3 in AlterPartition."""
+def test_older_inter_broker_protocols(kz, tmp_path, topic, protocol):
+    """With 2.6, leaders write ISR changes to ZooKeeper and the controller propagates them. Topic ids were added to control requests in 2.8,
+    to Fetch in 3.1 and to AlterPartition in 3.3."""
     c = Cluster(kz, tmp_path, ("kz", "2.7.1" if protocol == "2.6" else "3.4.0", "kz"), f"inter.broker.protocol.version={protocol}\n")
     try:
         c.create_topic(topic, 3)
@@ -139,10 +141,10 @@ def test_older_protocols_between_brokers(kz, tmp_path, topic, protocol):
         follower = c.brokers[2]
         for broker in c.brokers[:2]:
             make_controller(c, broker)
-            kzlib.wait_for("both makes to lead", lambda: c.tool("leader-election", "--election-type", "preferred", "--all-topic-partitions", check=0)
+            kzlib.wait_for("leaders on both implementations", lambda: c.tool("leader-election", "--election-type", "preferred", "--all-topic-partitions", check=0)
                            and {leader for leader, _, _ in c.partitions(topic).values()} >= {0, 1})
             follower.stop()
-            kzlib.wait_for("leaders without it", lambda: all(isr == [0, 1] for _, _, isr in c.partitions(topic).values()))
+            kzlib.wait_for("the ISR to shrink", lambda: all(isr == [0, 1] for _, _, isr in c.partitions(topic).values()))
             kzlib.run("kcat", "-b", c.bootstrap, "-P", "-t", topic, "-X", "acks=all", input="x\n" * 100, check=0)
             follower.start()
             c.wait_in_sync(topic)
@@ -154,7 +156,7 @@ def test_older_protocols_between_brokers(kz, tmp_path, topic, protocol):
 
 
 class Reader:
-    """A member of a group that reads and commits all the time: nothing may come again once it is committed."""
+    """A group member that consumes and commits continuously. It records any committed record that is delivered again."""
 
     def __init__(self, bootstrap, topic, partitions):
         self.seen = {p: {} for p in range(partitions)}
@@ -182,7 +184,7 @@ class Reader:
                     if not p.error:
                         self.committed[p.partition] = max(p.offset, self.committed[p.partition])
             except confluent_kafka.KafkaException:
-                pass  # nothing new, or the coordinator is moving
+                pass  # nothing to commit, or the coordinator is moving
         self.consumer.close()
 
     def count(self):
@@ -196,14 +198,14 @@ class Reader:
 
 @pytest.mark.parametrize("release", CLUSTERS)
 def test_rolling_replacement(kz, tmp_path, topic, release):
-    """Three Apache brokers become kz, one at a time on their own data directories, and Apache again, while they are in use."""
+    """Under load, replaces three Apache brokers with kz one at a time on the same data directories, then switches back."""
     c = Cluster(kz, tmp_path, (release,) * 3, CLUSTERS[release][1])
     try:
         c.create_topic(topic, 3, 3, "--config", "min.insync.replicas=2")
         c.wait_in_sync(topic)
         writer = Writer(c.bootstrap, topic, 3, may_end_it=c.apache)
         reader = Reader(c.bootstrap, topic, 3)
-        kzlib.wait_for("a group that reads", lambda: reader.count() > 200 and any(reader.committed.values()))
+        kzlib.wait_for("the group to consume and commit", lambda: reader.count() > 200 and any(reader.committed.values()))
         for make in "kz", release:
             for broker in c.brokers:
                 broker.stop()
@@ -216,9 +218,9 @@ def test_rolling_replacement(kz, tmp_path, topic, release):
         writer.stop()
         writer.check(c.bootstrap)
         acknowledged = {p: dict(records) for p, records in writer.acknowledged.items()}
-        kzlib.wait_for("the group to read all", lambda: all(acknowledged[p].items() <= reader.seen[p].items() for p in range(3)))
+        kzlib.wait_for("the group to consume all records", lambda: all(acknowledged[p].items() <= reader.seen[p].items() for p in range(3)))
         reader.stop()
-        assert not reader.again, f"read again although committed: {reader.again[:5]}"
+        assert not reader.again, f"committed records were delivered again: {reader.again[:5]}"
         equal_logs(c, topic, 3)
     finally:
         c.close()

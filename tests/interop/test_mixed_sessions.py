@@ -1,5 +1,5 @@
-"""Sessions in ensembles of both makes: local ones and their upgrade under the other's leader, moves between the makes, observers
-that hang on the other's followers."""
+"""Sessions in mixed ensembles of kz and Apache ZooKeeper: local sessions, their upgrade to global sessions, and sessions that move between
+servers."""
 import pathlib
 import sys
 
@@ -28,7 +28,7 @@ def counter(member):
 
 
 @pytest.mark.parametrize("leader,follower", [("kz", "apache"), ("apache", "kz")])
-def test_local_sessions_under_the_other_make(kz, tmp_path, leader, follower):
+def test_local_sessions_with_leader_of_other_implementation(kz, tmp_path, leader, follower):
     with Ensemble(kz, tmp_path, {1: follower, 2: leader, 3: follower}, extra=LOCAL, tick_ms=1000) as e:
         e.start(1, 2)
         assert e.wait_serving() == 2
@@ -42,21 +42,21 @@ def test_local_sessions_under_the_other_make(kz, tmp_path, leader, follower):
             c.create(f"/plain{sid}", b"1")
             c.set(f"/plain{sid}", b"2")
             kzlib.wait_for("two transactions", lambda: counter(e[2]) == before + 2)
-            c.create(f"/e{sid}", b"", ephemeral=True)  # upgraded here
-            kzlib.wait_for("two more: its session, its node", lambda: counter(e[2]) == before + 4)
+            c.create(f"/e{sid}", b"", ephemeral=True)  # upgrades the session to a global one
+            kzlib.wait_for("the createSession and create transactions", lambda: counter(e[2]) == before + 4)
             at_leader.sync("/")
             assert at_leader.exists(f"/e{sid}").ephemeralOwner == c.client_id[0]
             dump = kzlib.four_letter(e[sid].port, "dump")
             assert "Local Session Sets (" in dump and "Global " in dump
             assert f"0x{c.client_id[0]:x}" in dump.split("Global ", 1)[1].split("ephemeral nodes dump")[0]
             close(c)
-            kzlib.wait_for("it is gone", lambda: not at_leader.exists(f"/e{sid}"))
+            kzlib.wait_for("the ephemeral znode to be deleted", lambda: not at_leader.exists(f"/e{sid}"))
             close(at_leader)
         e.wait_equal()
 
 
 @pytest.mark.parametrize("kinds,leader", [({1: "kz", 2: "apache", 3: "kz"}, 2), ({1: "apache", 2: "kz", 3: "apache"}, 2)])
-def test_a_session_moves_between_the_makes(kz, tmp_path, kinds, leader):
+def test_a_session_moves_between_implementations(kz, tmp_path, kinds, leader):
     with Ensemble(kz, tmp_path, kinds, tick_ms=1000) as e:
         e.start(1, 2)
         assert e.wait_serving() == leader
@@ -69,7 +69,7 @@ def test_a_session_moves_between_the_makes(kz, tmp_path, kinds, leader):
             raw.create(hop + 1, f"/hop{hop}", flags=1)
             assert raw.reply() == (hop + 1, 0)
             old.append(raw)
-        old[4].create(9, "/late")  # of server 3, which lost the session to server 2
+        old[4].create(9, "/late")  # sent to server 3, after the session moved to server 2
         assert old[4].reply() is None
         c = zklib.client(e[1].address, timeout=20)
         c.sync("/")

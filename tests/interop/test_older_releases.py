@@ -1,5 +1,5 @@
-"""Apache ZooKeeper 3.5, 3.6 and 3.7: their servers open kz's data directories and the other way round while sessions live, and
-they are members of one ensemble with kz, either side leading."""
+"""Compatibility with Apache ZooKeeper 3.5, 3.6 and 3.7: exchanging data directories with live sessions, and mixed ensembles with either
+implementation as the leader."""
 import signal
 
 import pytest
@@ -23,7 +23,7 @@ def server(kz, kind, directory, data):
 
 
 def fill(address, name):
-    """Every kind of node and transaction that 3.5 has, enough of them for a few snapshots and logs."""
+    """Creates every znode and transaction type that 3.5 supports, with enough writes for several snapshots and logs."""
     from kazoo.security import make_digest_acl
     c = zklib.client(address)
     c.create(f"/{name}", b"")
@@ -63,15 +63,15 @@ def contents(address):
 
 @pytest.mark.parametrize("kind", RELEASES)
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL])
-def test_a_data_directory_moves_while_sessions_live(kz, tmp_path, kind, how):
-    """kz, theirs, kz, theirs on one directory; one session with its ephemeral goes through all of them."""
+def test_data_directory_exchange_keeps_sessions(kz, tmp_path, kind, how):
+    """Alternates kz and Apache on one data directory. A session and its ephemeral znodes must survive every switch."""
     data, session, before = tmp_path / "data", None, {}
     for n, who in enumerate(("kz", kind, "kz", kind)):
         s = server(kz, who, tmp_path / f"{n}", data)
-        assert contents(s.address) == before, f"{who} reads what was there"
+        assert contents(s.address) == before, f"{who} read different data"
         if session:
             raw = zkwire.Connection(s.port, session=session[0], password=session[1])
-            assert raw.session == session[0], f"{who} knows the session"
+            assert raw.session == session[0], f"{who} did not restore the session"
         else:
             raw = zkwire.Connection(s.port)
             session = (raw.session, raw.password)
@@ -94,7 +94,7 @@ def test_a_data_directory_moves_while_sessions_live(kz, tmp_path, kind, how):
 @pytest.mark.parametrize("kind", RELEASES)
 @pytest.mark.parametrize("kz_leads", [True, False], ids=["kz leads", "apache leads"])
 def test_one_ensemble(kz, tmp_path, kind, kz_leads):
-    """Start, a third that joins later, a leader that dies and comes back: each time whoever leads synchronises the others."""
+    """The leader synchronizes its followers at startup, when a third server joins, and when the killed leader rejoins."""
     kinds = {1: kind, 2: "kz", 3: kind} if kz_leads else {1: "kz", 2: kind, 3: "kz"}
     with Ensemble(kz, tmp_path, kinds, tick_ms=1000) as e:
         e.start(1, 2)

@@ -1,4 +1,4 @@
-"""kz's tools on Apache Kafka 3.4.0 and 2.7.1 and Apache ZooKeeper 3.8, compared with Apache's own tools."""
+"""Runs kz's tools against Apache Kafka 3.4.0 and 2.7.1 and Apache ZooKeeper 3.8, and compares them with Apache's tools."""
 import json
 
 import pytest
@@ -88,13 +88,13 @@ def test_listing_tools(kz, apache, topic):
     has("broker-api-versions", api="Produce", max_version={"2.7.1": 8, "3.4.0": 9}[apache.release])
     assert rows("reassign-partitions", "--list") == rows("features", "describe") == []
     kzlib.wait_for("a healthy cluster", lambda: rows("status")["healthy"])
-    told = kzlib.run(kz, "cluster", "cluster-id", "--bootstrap-server", apache.broker.bootstrap, check=0).stdout
-    assert told.replace("Cluster ID: ", "cluster.id=") in (apache.broker.data / "meta.properties").read_text()
+    output = kzlib.run(kz, "cluster", "cluster-id", "--bootstrap-server", apache.broker.bootstrap, check=0).stdout
+    assert output.replace("Cluster ID: ", "cluster.id=") in (apache.broker.data / "meta.properties").read_text()
 
 
-def test_what_a_broker_lacks_names_both_releases(kz, apache, topic):
+def test_unsupported_api_hint_names_required_and_actual_version(kz, apache, topic):
     ours(kz, apache, "topics", "--create", "--topic", topic, check=0)
-    kzlib.wait_for("its leader", lambda: ours(kz, apache, "get-offsets", "--topic", topic).stdout)
+    kzlib.wait_for("the partition leader", lambda: ours(kz, apache, "get-offsets", "--topic", topic).stdout)
     here = apache.release[:3]
     for since, *args in (("2.8", "transactions", "describe-producers", "--topic", topic, "--partition", 0), ("3.0", "transactions", "list"),
                          ("3.7", "client-metrics", "--list")):
@@ -102,7 +102,7 @@ def test_what_a_broker_lacks_names_both_releases(kz, apache, topic):
         assert (f"hint: this needs Kafka {since} or later; the broker is Kafka {here}" in p.stderr) == (here < since), p.stderr
 
 
-def test_zookeeper_form(kz, apache, topic):
+def test_topics_with_zookeeper_option(kz, apache, topic):
     def topics(*args, check=0):
         return kzlib.run(kz, "topics", "--zookeeper", apache.zk.address, *args, check=check).stdout
 

@@ -1,4 +1,4 @@
-"""Quotas and dynamic passwords between the makes: what one has stored in ZooKeeper, the other goes by."""
+"""Quotas and encrypted dynamic configs that one implementation stores in ZooKeeper are applied by the other."""
 import ssl
 
 import pytest
@@ -16,8 +16,8 @@ def configs(release, cluster, *args):
     return kzlib.java_tool(release, "kafka.admin.ConfigCommand", "--bootstrap-server", cluster.bootstrap, *args, check=0).stdout
 
 
-def wait_of_producer(broker, client):
-    """What a large produce request is told, in milliseconds."""
+def produce_throttle_ms(broker, client):
+    """Sends a 500 KB produce request and returns the throttle time in milliseconds."""
     c = kafkawire.Connection(broker.port, client=client)
     records = kafkawire.batch((None, b"x" * 500000, 0))
     topics = [{"Name": "t", "PartitionData": [{"Index": 0, "Records": records}]}]
@@ -26,7 +26,7 @@ def wait_of_producer(broker, client):
     return answer["ThrottleTimeMs"]
 
 
-def test_quotas_that_either_make_has_stored_hold_on_both(kz, tmp_path):
+def test_quotas_apply_on_both_implementations(kz, tmp_path):
     cluster = Cluster(kz, tmp_path, makes=("kz", "3.4.0"), extra="offsets.topic.replication.factor=1\n")
     try:
         ours, theirs = cluster.brokers
@@ -40,32 +40,32 @@ def test_quotas_that_either_make_has_stored_hold_on_both(kz, tmp_path):
             server = f"127.0.0.1:{broker.port}"
             for describe in (lambda *a: kzlib.java_tool("3.4.0", "kafka.admin.ConfigCommand", *a, check=0).stdout,
                              lambda *a: kzlib.run(kz, "configs", *a, check=0).stdout):
-                told = describe("--bootstrap-server", server, "--describe", "--entity-type", "users", "--entity-name", "user-a")
-                assert "Quota configs for user-principal 'user-a' are consumer_byte_rate=7.0, request_percentage=12.5" in told, told
-        # 500 KB where 100 KB are free: 40 s, whoever leads.
-        kzlib.wait_for("the quota on the leader", lambda: 30000 < wait_of_producer(leader, "bound") < 200000)
-        assert wait_of_producer(leader, "free") == 0
+                output = describe("--bootstrap-server", server, "--describe", "--entity-type", "users", "--entity-name", "user-a")
+                assert "Quota configs for user-principal 'user-a' are consumer_byte_rate=7.0, request_percentage=12.5" in output, output
+        # 500 KB with an allowance of 100 KB at 10 KB/s is throttled for 40 s by either implementation.
+        kzlib.wait_for("the quota on the leader", lambda: 30000 < produce_throttle_ms(leader, "bound") < 200000)
+        assert produce_throttle_ms(leader, "free") == 0
         other = theirs if leader is ours else ours
         cluster.tool("topics", "--delete", "--topic", "t", check=0)
-        kzlib.wait_for("its end", lambda: "t" not in cluster.tool("topics", "--list").stdout.split())
+        kzlib.wait_for("the topic to be deleted", lambda: "t" not in cluster.tool("topics", "--list").stdout.split())
         cluster.tool("topics", "--create", "--topic", "t", "--replica-assignment", other.id, check=0)
-        kzlib.wait_for("the quota on the other", lambda: 30000 < wait_of_producer(other, "bound-2") < 200000)
-        assert wait_of_producer(other, "free") == 0
+        kzlib.wait_for("the quota on the other broker", lambda: 30000 < produce_throttle_ms(other, "bound-2") < 200000)
+        assert produce_throttle_ms(other, "free") == 0
     finally:
         cluster.close()
 
 
 @pytest.mark.parametrize("first, second", [("3.4.0", "kz"), ("kz", "3.4.0")])
-def test_passwords_that_one_make_has_stored_are_read_by_the_other(kz, tmp_path, first, second):
+def test_encrypted_passwords_are_read_by_other_implementation(kz, tmp_path, first, second):
     authority = certs.Authority(tmp_path / "certs")
-    # Apache's broker takes no certificate of another name.
+    # Apache's broker rejects a key store update that changes the certificate's name.
     static = authority.issue("static", "/CN=broker", names=certs.HERE)
     authority.issue("dynamic", "/CN=broker", names=certs.HERE)
     keystore = authority.store("dynamic", "p12")
     tls = kzlib.free_port()
 
     def shown():
-        """Whose certificate the broker shows."""
+        """Returns the name of the certificate that the broker presents."""
         pem = ssl.get_server_certificate(("127.0.0.1", tls)).strip()
         return next(name for name in ("static", "dynamic") if pem in (authority.dir / f"{name}.crt").read_text())
 
@@ -84,12 +84,12 @@ def test_passwords_that_one_make_has_stored_are_read_by_the_other(kz, tmp_path, 
         broker.make = second
         broker.start()
         assert shown() == "dynamic"
-        # A new secret: the passwords are encrypted anew at the start, and then the old one is not needed any more.
+        # Rotate the secret. The broker re-encrypts the passwords at startup, after which the old secret is no longer needed.
         broker.stop()
         broker.extra = STATIC.format(port=broker.port, tls=tls, keys=static, secret="second-secret") + "password.encoder.old.secret=first-secret\n"
         broker.start()
         assert shown() == "dynamic"
-        kzlib.wait_for("the new encryption", lambda: kzlib.run(kz, "zk-cli", "-server", cluster.zookeeper, "get", f"/config/brokers/{broker.id}",
+        kzlib.wait_for("the passwords to be re-encrypted", lambda: kzlib.run(kz, "zk-cli", "-server", cluster.zookeeper, "get", f"/config/brokers/{broker.id}",
                                                                check=0).stdout != stored)
         broker.stop()
         broker.make = first

@@ -1,4 +1,4 @@
-"""Apache Kafka's kafka-reassign-partitions and kafka-leader-election, 2.7.1 and 3.4.0, on a cluster of kz brokers."""
+"""Runs kafka-reassign-partitions and kafka-leader-election from Apache Kafka 2.7.1 and 3.4.0 against a kz cluster."""
 import json
 
 import pytest
@@ -12,7 +12,7 @@ REASSIGN = "kafka.admin.ReassignPartitionsCommand"
 
 @pytest.fixture(scope="module")
 def cluster(kz, tmp_path_factory):
-    # Else a controller elects preferred leaders by itself some seconds after it began.
+    # Otherwise the controller elects preferred leaders automatically a few seconds after it starts.
     c = Cluster(kz, tmp_path_factory.mktemp("cluster"), log_dirs=2, extra="auto.leader.rebalance.enable=false\n")
     yield c
     c.close()
@@ -26,7 +26,7 @@ def plan(directory, topic, partitions):
 
 def wait_verified(tool, topic, partitions):
     lines = [f"Reassignment of partition {topic}-{p} is complete" for p in partitions]
-    kzlib.wait_for("the end", lambda: all(line in tool("--verify").stdout for line in lines))
+    kzlib.wait_for("the reassignment to complete", lambda: all(line in tool("--verify").stdout for line in lines))
 
 
 @pytest.mark.parametrize("release,through", [("2.7.1", "--zookeeper"), ("2.7.1", "--bootstrap-server"), ("3.4.0", "--bootstrap-server")])
@@ -45,34 +45,34 @@ def test_reassign_partitions(cluster, topic, tmp_path, release, through):
 
 
 def test_list_and_cancel(cluster, topic, tmp_path):
-    """A move towards a broker that stands still."""
+    """The target broker is paused, so the reassignment stays in progress."""
     controller = controller_of(cluster)
-    still, stays = (b for b in cluster.brokers if b.id != controller)
+    paused, stays = (b for b in cluster.brokers if b.id != controller)
     cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", stays.id, check=0)
 
     def tool(*args, check=0):
         return kzlib.java_tool("3.4.0", REASSIGN, "--bootstrap-server", f"127.0.0.1:{stays.port}", *args, check=check)
 
-    refused = tool("--reassignment-json-file", plan(tmp_path, topic, {0: [9]}), "--execute", check=None)
-    assert "Unknown broker id 9" in refused.stdout + refused.stderr
+    rejected = tool("--reassignment-json-file", plan(tmp_path, topic, {0: [9]}), "--execute", check=None)
+    assert "Unknown broker id 9" in rejected.stdout + rejected.stderr
     assert "No partition reassignments found." in tool("--list").stdout
-    file = plan(tmp_path, topic, {0: [still.id]})
-    pause(still)
+    file = plan(tmp_path, topic, {0: [paused.id]})
+    pause(paused)
     try:
-        assert reassign(cluster, topic, p0=[still.id]) == {0: (0, None)}
-        assert f"{topic}-0: replicas: {still.id},{stays.id}. adding: {still.id}. removing: {stays.id}." in tool("--list").stdout
+        assert reassign(cluster, topic, p0=[paused.id]) == {0: (0, None)}
+        assert f"{topic}-0: replicas: {paused.id},{stays.id}. adding: {paused.id}. removing: {stays.id}." in tool("--list").stdout
         cancelled = tool("--reassignment-json-file", file, "--cancel", "--preserve-throttles").stdout
         assert f"Successfully cancelled partition reassignment for: {topic}-0" in cancelled
         assert "No partition reassignments found." in tool("--list").stdout
     finally:
-        resume(still)
+        resume(paused)
 
 
 def test_log_dirs(cluster, topic, tmp_path):
-    """One replica goes to another broker and there to the named directory, one only to the other directory."""
+    """Moves one replica to a specific log directory on another broker, and another replica between directories of the same broker."""
     cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "0:1", check=0)
     stays = cluster.brokers[0]
-    here = kzlib.wait_for("its log", lambda: next(d for d in stays.dirs if (d / f"{topic}-0").exists()))
+    here = kzlib.wait_for("the replica's directory", lambda: next(d for d in stays.dirs if (d / f"{topic}-0").exists()))
     target = next(d for d in stays.dirs if d != here)
     wanted = [target, cluster.brokers[2].dirs[1]]
     file = tmp_path / "plan.json"
@@ -81,11 +81,11 @@ def test_log_dirs(cluster, topic, tmp_path):
     def tool(*args):
         return kzlib.java_tool("3.4.0", REASSIGN, "--bootstrap-server", cluster.bootstrap, "--reassignment-json-file", file, *args, check=0).stdout
 
-    said = tool("--execute", "--replica-alter-log-dirs-throttle", "10000000")
-    assert "The replica-alter-dir throttle limit was set to 10000000 B/s" in said
-    assert "Successfully started log directory move" in said
+    output = tool("--execute", "--replica-alter-log-dirs-throttle", "10000000")
+    assert "The replica-alter-dir throttle limit was set to 10000000 B/s" in output
+    assert "Successfully started log directory move" in output
     done = [f"Reassignment of replica {topic}-0-{broker} completed successfully." for broker in (0, 2)]
-    kzlib.wait_for("the end", lambda: all(line in tool("--verify") for line in done))
+    kzlib.wait_for("the reassignment to complete", lambda: all(line in tool("--verify") for line in done))
     assert all((d / f"{topic}-0").exists() for d in wanted)
 
 
@@ -95,7 +95,7 @@ def test_leader_election(cluster, topic, tmp_path, release):
     cluster.wait_in_sync(topic)
     file = plan(tmp_path, topic, {0: [1, 0, 2]})
     kzlib.java_tool(release, REASSIGN, "--bootstrap-server", cluster.bootstrap, "--reassignment-json-file", file, "--execute", check=0)
-    cluster.wait_everywhere("the new order", topic, lambda found: found[0][1] == [1, 0, 2])
+    cluster.wait_everywhere("the new replica order", topic, lambda found: found[0][1] == [1, 0, 2])
 
     def elect():
         return kzlib.java_tool(release, "kafka.admin.LeaderElectionCommand", "--bootstrap-server", cluster.bootstrap, "--election-type",

@@ -1,4 +1,4 @@
-"""A kz broker that restarts with less data, in a cluster whose next controller is Apache's."""
+"""A kz broker restarts with less data, and an Apache broker becomes the next controller."""
 import pytest
 
 import kafka_cluster
@@ -7,7 +7,7 @@ import lossy_restart
 
 @pytest.mark.parametrize("release, loss", [("3.4.0", "tail"), ("3.4.0", "disk"), ("2.7.1", "disk")])
 def test_no_acknowledged_record_is_lost_under_an_apache_controller(kz, tmp_path, release, loss):
-    # kz starts first and becomes the controller; while it restarts, Apache's brokers take that role.
+    # kz starts first and becomes the controller. An Apache broker takes over while it restarts.
     cluster = kafka_cluster.Cluster(kz, tmp_path, makes=["kz"],
                                     extra=f"zookeeper.session.timeout.ms=20000\ninter.broker.protocol.version={release[:3]}\n")
     try:

@@ -1,7 +1,6 @@
-"""Every request in every version, with and without each right, sent to Apache Kafka 3.4.0 and to kz: both refuse the same.
+"""Sends every version of every request to Apache Kafka 3.4.0 and to kz with different ACLs. Both must authorize the same requests.
 
-    python3 tests/interop/test_rights.py      prints all differences, the allowed ones marked
-"""
+Run this file as a script to print all differences, including the allowed ones with their reasons."""
 import collections
 import os
 import pathlib
@@ -19,24 +18,24 @@ import secured  # noqa: E402
 import test_kafka_answers  # noqa: E402
 from kafka_cluster import Cluster  # noqa: E402
 
-# As in test_kafka_answers.py, and beside what it allows.
+# Intentional differences, in addition to those in test_kafka_responses.py.
 ALLOWED = {
-    r".* \| .*ErrorMessage": "Apache's writes its own objects into some of them",
-    r".*topics: twice \| CreateTopics \| .*ErrorCode": "refused for its name as well as for the right: who comes first differs",
-    r".*configs: .* \| (Incremental)?AlterConfigs \| .*ErrorCode": "the same: Apache's first looks at the change",
-    r".*produce: garbage \| Produce \| .*ErrorCode": "the same: Apache's first looks for records of transactions",
-    r".*security: .* \| DescribeUserScramCredentials \| .*": "Apache's answers with a user without a name for each",
+    r".* \| .*ErrorMessage": "some of Apache's messages contain Java object dumps",
+    r".*topics: twice \| CreateTopics \| .*ErrorCode": "both invalid and unauthorized; the order of the checks differs",
+    r".*configs: .* \| (Incremental)?AlterConfigs \| .*ErrorCode": "Apache validates the change before authorizing it",
+    r".*produce: garbage \| Produce \| .*ErrorCode": "Apache scans for transactional records before authorizing",
+    r".*security: .* \| DescribeUserScramCredentials \| .*": "Apache returns a result with an empty user name for each user",
 }
 TOPIC, GROUP, CLUSTER, TRANSACTION, TOKEN, USER = KINDS = range(2, 8)
-# In the order of their turns: each finds what those before it have left.
+# Order matters: each user sees the state that the previous users left.
 OPERATIONS = dict(Write=4, Read=3, Create=5, Alter=7, ClusterAction=9, DescribeConfigs=10, AlterConfigs=11, IdempotentWrite=12, CreateTokens=13,
                   DescribeTokens=14, Describe=8, Delete=6, All=2)
-# What each user may do, on all resources of the kind: nothing, what leads past the first refusals, everything on one kind, and one
-# operation on everything.
-RIGHTS = {"stranger": [], "reader": [(GROUP, "Read"), (TOPIC, "Describe"), (TRANSACTION, "Write")],
+# The ACLs of each user, on all resources of a type: none, just enough to pass the first authorization checks, all operations on one
+# resource type, or one operation on all resource types.
+PERMISSIONS = {"stranger": [], "reader": [(GROUP, "Read"), (TOPIC, "Describe"), (TRANSACTION, "Write")],
           "groups": [(GROUP, "All")], "transactions": [(TRANSACTION, "All")], "topics": [(TOPIC, "All")], "cluster": [(CLUSTER, "All")],
           **{operation: [(kind, operation) for kind in KINDS] for operation in OPERATIONS}}
-UNANSWERED = [("None", "DescribeUserScramCredentials")]  # by Apache's, when it refuses
+UNANSWERED = [("None", "DescribeUserScramCredentials")]  # Apache sends no response when it denies this request
 SETTINGS = """listeners=PLAINTEXT://127.0.0.1:{port},LOGIN://127.0.0.1:{login}
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,LOGIN:SASL_PLAINTEXT
 sasl.enabled.mechanisms=PLAIN
@@ -55,9 +54,9 @@ Place = collections.namedtuple("Place", "port data")
 
 
 def answers(kz, directory, make):
-    """By right: what was answered, and where."""
+    """Returns the responses by user, and the broker's port and data directory."""
     login = kzlib.free_port()
-    users = " ".join(f'user_{name}="secret"' for name in RIGHTS)
+    users = " ".join(f'user_{name}="secret"' for name in PERMISSIONS)
     cluster = Cluster(kz, directory, makes=(make,), extra_of=lambda b: SETTINGS.format(port=b.port, login=login, users=users))
     out = {}
     try:
@@ -65,9 +64,9 @@ def answers(kz, directory, make):
         with secured.connect(broker.port) as admin:
             granted = admin.ask("CreateAcls", 3, Creations=[
                 dict(ResourceType=kind, ResourceName="kafka-cluster" if kind == CLUSTER else "*", ResourcePatternType=3, Principal=f"User:{name}",
-                     Host="*", Operation=OPERATIONS[operation], PermissionType=3) for name, rights in RIGHTS.items() for kind, operation in rights])
+                     Host="*", Operation=OPERATIONS[operation], PermissionType=3) for name, permissions in PERMISSIONS.items() for kind, operation in permissions])
             assert all(r["ErrorCode"] == 0 for r in granted["Results"]), granted
-            for name in RIGHTS:
+            for name in PERMISSIONS:
                 out[name] = kafka_requests.Broker(login, broker.data, helper=admin, login=(name, "secret"), left_out=UNANSWERED).converse()
     finally:
         cluster.close()
@@ -81,7 +80,7 @@ def differences(kz, directory):
     theirs, apache = answers(kz, directory / "apache", "3.4.0")
     ours, here = answers(kz, directory / "kz", "kz")
     served = {(api["ApiKey"], v) for api in theirs["All"]["cluster: all", "ApiVersions", 3]["ApiKeys"] for v in range(api["MinVersion"], api["MaxVersion"] + 1)}
-    for name in RIGHTS:
+    for name in PERMISSIONS:
         never = {(kafkawire.REQUESTS[key], v) for key, v in served} - {(api, v) for _, api, v in ours[name]}
         assert not never, f"{name} has not sent {sorted(never)}"
         for (line, a, b), versions in test_kafka_answers.differences(theirs[name], ours[name], apache, here).items():
@@ -93,7 +92,7 @@ def reason(line):
     return own or test_kafka_answers.reason(line.partition(": ")[2])
 
 
-def test_refusals(kz, tmp_path):
+def test_authorization_matches_apache(kz, tmp_path):
     unexpected = [f"{line} v{versions}\n    Apache {a[:300]}\n    kz     {b[:300]}" for line, a, b, versions in differences(kz, tmp_path) if not reason(line)]
     assert not unexpected, f"{len(unexpected)}\n" + "\n".join(unexpected[:40])
 

@@ -1,5 +1,6 @@
-"""A running ensemble of three Apache ZooKeeper servers becomes one of kz and Apache again, a server at a time, on the same data
-directories, under client load: nothing acknowledged is lost, and equal zxids have equal digests and trees."""
+"""Under load, replaces three Apache ZooKeeper servers with kz one at a time on the same data directories, then switches back.
+
+No acknowledged write may be lost, and servers at the same zxid must have the same digest and tree."""
 import itertools
 
 import pytest
@@ -14,7 +15,7 @@ assert zkensemble.have_apache(), "install the Debian packages zookeeper and defa
 
 
 def digests(member):
-    """{zxid: digest} of the last transactions that the server logged digests of (each 128th)."""
+    """Returns {zxid: digest} from the server's digest log, which has an entry for every 128th transaction."""
     return dict(line.split(": ") for line in kzlib.four_letter(member.port, "hash").splitlines() if ": " in line)
 
 
@@ -52,21 +53,21 @@ def test_apache_to_kz_and_back_under_load(kz, tmp_path, release):
         finally:
             load.stopping.set()
         load.stop()
-        assert compared > 0 or release == "apache-3.5.7", "no digest was compared"  # digests came with 3.6
+        assert compared > 0 or release == "apache-3.5.7", "no digest was compared"  # digests were added in 3.6
         tree = equal_trees(e)
         load.assert_kept(tree)
-        # The session outlived six restarts, and its node goes with it once.
+        # The session survived six restarts. Closing it must delete its ephemeral znode.
         assert holder.client_id == session and "/held" in tree
         holder.stop()
         holder.close()
         c = zklib.client(e.addresses, timeout=20)
-        kzlib.wait_for("the ephemeral is gone", lambda: c.exists("/held") is None)
+        kzlib.wait_for("the ephemeral znode to be deleted", lambda: c.exists("/held") is None)
         c.stop()
         c.close()
         for m in e.members.values():
             for log in m.dir.glob("*.log"):
                 text = log.read_text(errors="replace").lower()
-                # A Java learner meets digests of before its tree, under leaders of its own make too: after a snapshot taken while
-                # writes went on, and when such a leader's COMMIT before UPTODATE ended it (ZOOKEEPER-4394) and it applies anew what it had.
+                # An Apache learner reports false digest mismatches in two cases, even with an Apache leader: after loading a fuzzy
+                # snapshot, and when it replays transactions after failing on a COMMIT before UPTODATE (ZOOKEEPER-4394).
                 java = log.name.startswith("apache") and ("getting a snapshot from leader" in text or '"pif" is null' in text)
                 assert java or "digests are not matching" not in text, log

@@ -1,4 +1,4 @@
-"""Security between the makes: Apache's tools and clients on a secured kz, kz's tools on a secured Apache broker."""
+"""Security interoperability: Apache's tools and clients against a secured kz broker, and kz's tools against a secured Apache broker."""
 import pytest
 
 import kzlib
@@ -12,8 +12,8 @@ SERVER = ("listeners=PLAINTEXT://localhost:{port},SASL_SSL://localhost:{secure}\
           "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:ANONYMOUS;User:admin\n")
 
 
-class Pair:
-    """One broker of a make, with a plain and a secured listener."""
+class SecuredBroker:
+    """One broker of the given implementation, with a PLAINTEXT and a SASL_SSL listener."""
 
     def __init__(self, kz, directory, make):
         self.authority, stores = secured.stores(directory / "certs", "jks")
@@ -32,18 +32,18 @@ class Pair:
 
 @pytest.fixture(scope="module")
 def ours(kz, tmp_path_factory):
-    pair = Pair(kz, tmp_path_factory.mktemp("ours"), "kz")
+    pair = SecuredBroker(kz, tmp_path_factory.mktemp("ours"), "kz")
     yield pair
     pair.cluster.close()
 
 
-def test_apaches_tools_set_users_and_rights_on_ours(ours, topic):
+def test_apache_tools_manage_users_and_acls_on_kz(ours, topic):
     admin = ours.file("PLAIN", "admin", "admin-secret")
     server = ["--bootstrap-server", ours.bootstrap, "--command-config", admin]
     kzlib.java_tool("3.4.0", "kafka.admin.ConfigCommand", *server, "--alter", "--entity-type", "users", "--entity-name", "bob", "--add-config",
                     "SCRAM-SHA-512=[iterations=8192,password=builder]", check=0)
-    told = kzlib.java_tool("3.4.0", "kafka.admin.ConfigCommand", *server, "--describe", "--entity-type", "users", "--entity-name", "bob", check=0)
-    assert "SCRAM-SHA-512=iterations=8192" in told.stdout, told.stdout
+    described = kzlib.java_tool("3.4.0", "kafka.admin.ConfigCommand", *server, "--describe", "--entity-type", "users", "--entity-name", "bob", check=0)
+    assert "SCRAM-SHA-512=iterations=8192" in described.stdout, described.stdout
     ours.cluster.create_topic(topic, 1, 1)
     kzlib.java_tool("3.4.0", "kafka.admin.AclCommand", *server, "--add", "--allow-principal", "User:bob", "--producer", "--topic", topic, check=0)
     listed = kzlib.java_tool("3.4.0", "kafka.admin.AclCommand", *server, "--list", check=0).stdout
@@ -51,15 +51,15 @@ def test_apaches_tools_set_users_and_rights_on_ours(ours, topic):
     bob = ours.file("SCRAM-SHA-512", "bob", "builder")
     kzlib.java_tool("3.4.0", "kafka.tools.ConsoleProducer", "--bootstrap-server", ours.bootstrap, "--producer.config", bob, "--topic", topic,
                     input="from bob\n", check=0)
-    refused = kzlib.java_tool("3.4.0", "kafka.tools.ConsoleConsumer", "--bootstrap-server", ours.bootstrap, "--consumer.config", bob, "--topic", topic,
+    rejected = kzlib.java_tool("3.4.0", "kafka.tools.ConsoleConsumer", "--bootstrap-server", ours.bootstrap, "--consumer.config", bob, "--topic", topic,
                               "--from-beginning", "--max-messages", 1, "--timeout-ms", 20000)
-    assert "AuthorizationException" in refused.stderr, refused.stderr
+    assert "AuthorizationException" in rejected.stderr, rejected.stderr
     read = ours.cluster.tool("console-consumer", "--topic", topic, "--from-beginning", "--max-messages", 1, check=0)
     assert read.stdout == "from bob\n"
 
 
-def test_java_clients_of_today_log_in(kz, tmp_path):
-    """Those of 4.4 over TLS: by a certificate, by passwords, and by a token that they get from an identity provider."""
+def test_java_4_4_clients_authenticate(kz, tmp_path):
+    """Kafka 4.4 clients authenticate over TLS with a certificate, with passwords, and with a token from an identity provider."""
     authority, stores = secured.stores(tmp_path / "certs", "pem")
     provider = Provider(tmp_path, seconds=3600)
     ports = {"SSL": kzlib.free_port(), "SASL_SSL": kzlib.free_port()}
@@ -76,29 +76,29 @@ def test_java_clients_of_today_log_in(kz, tmp_path):
         return path
 
     oauth = "org.apache.kafka.common.security.oauthbearer.OAuthBearer"
-    welcome = [file("certificate", protocol="SSL", key=authority.issue("dora")),
+    accepted = [file("certificate", protocol="SSL", key=authority.issue("dora")),
                *(file(mechanism, mechanism, "admin", "admin-secret") for mechanism in ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")),
                file("token", more=f"sasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url={provider.url}\n"
                     f'sasl.jaas.config={oauth}LoginModule required clientId="kz" clientSecret="client-secret";\n'
                     f"sasl.login.callback.handler.class={oauth}LoginCallbackHandler\n"
                     "sasl.oauthbearer.jwt.validator.class=org.apache.kafka.common.security.oauthbearer.ClientJwtValidator\n")]  # needs no jose4j
-    plain = "enable.idempotence=false\n"  # else it is chance which request is refused first
-    refused = {file("wrong", "SCRAM-SHA-512", "admin", "guess", more=plain): "SaslAuthenticationException",
+    plain = "enable.idempotence=false\n"  # otherwise it varies which request is rejected first
+    rejected = {file("wrong", "SCRAM-SHA-512", "admin", "guess", more=plain): "SaslAuthenticationException",
                file("no-right", "PLAIN", "alice", "alice-secret", more=plain): "TopicAuthorizationException"}
     try:
         cluster.create_topic("t", 1, 1)
         with secured.connect(cluster.brokers[0].port) as admin:
             for mechanism in 1, 2:
                 secured.set_scram(admin, "admin", "admin-secret", mechanism)
-        said = kzlib.java_tool("4.4.0", kzlib.REPO / "tests/interop/Logins.java", "t", *welcome, *refused, check=0,
+        result = kzlib.java_tool("4.4.0", kzlib.REPO / "tests/interop/Logins.java", "t", *accepted, *rejected, check=0,
                                jvm=[f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={provider.url}"])
-        assert said.stdout.split() == [*(path.name for path in welcome), *refused.values()], said.stderr[-3000:]
+        assert result.stdout.split() == [*(path.name for path in accepted), *rejected.values()], result.stderr[-3000:]
     finally:
         cluster.close()
 
 
-def test_our_tools_on_apaches_broker(kz, tmp_path, topic):
-    theirs = Pair(kz, tmp_path, "3.4.0")
+def test_kz_tools_on_secured_apache_broker(kz, tmp_path, topic):
+    theirs = SecuredBroker(kz, tmp_path, "3.4.0")
     try:
         for mechanism in "PLAIN", "SCRAM-SHA-512":
             if mechanism != "PLAIN":
@@ -107,7 +107,7 @@ def test_our_tools_on_apaches_broker(kz, tmp_path, topic):
             file = theirs.file(mechanism, "admin", "admin-secret")
             name = f"{topic}-{mechanism}"
             server = ["--bootstrap-server", theirs.bootstrap]
-            # Apache's broker answers before it knows the user.
+            # Apache's broker responds before the new credential takes effect.
             kzlib.wait_for("the user", lambda: kzlib.run(kz, "topics", *server, "--command-config", file, "--list").returncode == 0)
             kzlib.run(kz, "topics", *server, "--command-config", file, "--create", "--topic", name, check=0)
             kzlib.run(kz, "console-producer", *server, "--producer.config", file, "--topic", name, input="x\n", check=0)
@@ -117,8 +117,8 @@ def test_our_tools_on_apaches_broker(kz, tmp_path, topic):
         theirs.cluster.close()
 
 
-def test_both_makes_in_one_secured_cluster(kz, tmp_path):
-    """Brokers of both makes log in to each other over TLS, go by the same access control lists, and take over from each other."""
+def test_secured_mixed_cluster(kz, tmp_path):
+    """kz and Apache brokers authenticate to each other over TLS, share ACLs, and fail over to each other."""
     authority, stores = secured.stores(tmp_path / "certs", "jks")
     cluster = Cluster(kz, tmp_path, makes=("kz", "3.4.0", "kz"), extra_of=lambda b: (
         f"listeners=SASL_SSL://localhost:{b.port}\nsecurity.inter.broker.protocol=SASL_SSL\nsasl.enabled.mechanisms=PLAIN\n"
@@ -131,7 +131,7 @@ def test_both_makes_in_one_secured_cluster(kz, tmp_path):
             return kzlib.run(kz, name, "--bootstrap-server", ",".join(f"localhost:{b.port}" for b in at), option, file, *args, check=0, **kw).stdout
 
         create = ["--create", "--if-not-exists", "--topic", "t", "--partitions", 3, "--replication-factor", 3]
-        kzlib.wait_for("the topic to be made, which needs all three to be known", lambda: tool("topics", "--command-config", *create) is not None)
+        kzlib.wait_for("topic creation, which needs all three brokers", lambda: tool("topics", "--command-config", *create) is not None)
         kzlib.wait_for("leaders", lambda: tool("get-offsets", "--command-config", "--topic", "t") == "t:0:0\nt:1:0\nt:2:0\n")
         tool("console-producer", "--producer.config", "--topic", "t", "--request-required-acks", "all", input="".join(f"{i}\n" for i in range(300)))
         for user, at in ("alice", cluster.brokers[:1]), ("bob", cluster.brokers[1:2]):

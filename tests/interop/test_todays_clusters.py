@@ -1,4 +1,4 @@
-"""The daily tools on Apache Kafka 3.9 and 4.4 without ZooKeeper, in the spellings of today."""
+"""Runs kz's tools against Apache Kafka 3.9 and 4.4 in KRaft mode, using the current option names."""
 import json
 import re
 
@@ -7,7 +7,7 @@ import pytest
 import kzlib
 
 
-# A consumer whose partitions the broker assigns (KIP-848), until it is killed.
+# A consumer that uses server-side assignment (KIP-848) and runs until it is killed.
 MEMBER = """
 import java.time.Duration;
 import java.util.*;
@@ -29,7 +29,7 @@ RELEASES = ["3.9.1", "4.4.0"]
 
 @pytest.fixture(scope="module")
 def clusters(tmp_path_factory):
-    """They start side by side."""
+    """Starts one broker per release, concurrently."""
     brokers = {release: kzlib.KraftBroker(release, tmp_path_factory.mktemp("kraft-" + release)) for release in RELEASES}
     yield brokers
     for broker in brokers.values():
@@ -37,7 +37,7 @@ def clusters(tmp_path_factory):
 
 
 @pytest.mark.parametrize("release", RELEASES)
-def test_a_day(kz, clusters, release, tmp_path):
+def test_common_admin_tasks(kz, clusters, release, tmp_path):
     cluster = clusters[release].wait_ready()
     newest = release == RELEASES[-1]
 
@@ -57,7 +57,7 @@ def test_a_day(kz, clusters, release, tmp_path):
                 "--formatter-property", "print.key=true", "--command-property", "client.id=day").stdout
     assert sorted(read.splitlines()) == sorted(f"k{i}\tv{i}" for i in range(30))
 
-    # Groups, of both protocols.
+    # Groups, with the classic and the consumer protocol.
     assert sum(p["lag"] for p in rows("consumer-groups", "--describe", "--group", "billing")) == 0
     assert {"group": "billing", "type": "Classic", "protocol": "consumer", "state": "Empty"} in rows("groups", "--list")
     assert [g["group"] for g in rows("groups", "--list", "--consumer")] == ["billing"]
@@ -78,15 +78,15 @@ def test_a_day(kz, clusters, release, tmp_path):
     assert tool("get-offsets", "--topic", "orders").stdout.count("orders:") == 3
     assert tool("get-offsets", "--topic", "orders", "--partitions", 0, "--time", "earliest-local").stdout == "orders:0:0\n"
 
-    # Configurations, quotas, users, rights.
+    # Configs, quotas, users and ACLs.
     tool("configs", "--alter", "--topic", "orders", "--add-config", "retention.ms=86400000")
     tool("configs", "--alter", "--broker", 0, "--add-config", "log.cleaner.threads=2")
     kzlib.wait_for("the broker's configuration", lambda: "log.cleaner.threads=2" in tool("configs", "--describe", "--broker", 0).stdout)
     tool("configs", "--alter", "--entity-type", "users", "--entity-name", "ann", "--add-config", "producer_byte_rate=1000000")
     tool("configs", "--alter", "--user", "ann", "--add-config", "SCRAM-SHA-256=[password=secret]")
-    kzlib.wait_for("her password", lambda: "SCRAM-SHA-256=iterations=4096" in tool("configs", "--describe", "--user", "ann").stdout)
+    kzlib.wait_for("the SCRAM credential", lambda: "SCRAM-SHA-256=iterations=4096" in tool("configs", "--describe", "--user", "ann").stdout)
     tool("acls", "--add", "--allow-principal", "User:ann", "--operation", "Read", "--topic", "orders")
-    kzlib.wait_for("her right", lambda: "User:ann" in tool("acls", "--list").stdout)
+    kzlib.wait_for("the ACL", lambda: "User:ann" in tool("acls", "--list").stdout)
     assert tool("client-metrics", "--alter", "--name", "basic", "--metrics", "org.apache.kafka.producer", "--interval", 60000).stdout == \
         "Altered client metrics config for basic.\n"
     assert tool("client-metrics", "--list").stdout == "basic\n"
@@ -96,11 +96,11 @@ def test_a_day(kz, clusters, release, tmp_path):
     assert "interval.ms" in tool("configs", "--describe", "--entity-type", "client-metrics", "--entity-name", "basic").stdout
     tool("client-metrics", "--delete", "--name", "basic")
 
-    # The cluster itself.
+    # Cluster metadata and features.
     assert rows("metadata-quorum", "describe", "--status")[0]["leader"] == 0
     assert " ms ago" in tool("metadata-quorum", "describe", "--replication", "--human-readable").stdout
     of_node, of_any = rows("features", "describe", "--node-id", 0), rows("features", "describe")
-    assert [{**f, "epoch": 0} for f in of_node] == [{**f, "epoch": 0} for f in of_any]  # which grows with all that is written
+    assert [{**f, "epoch": 0} for f in of_node] == [{**f, "epoch": 0} for f in of_any]  # the epoch increases with every metadata write
     assert kzlib.run(kz, "features", "feature-dependencies", "--feature", "group.version=1", check=0).stdout == \
         "group.version=1 has no dependencies.\n"
     fenced = ["--include-fenced-brokers"] if newest else []
@@ -119,7 +119,7 @@ def test_a_day(kz, clusters, release, tmp_path):
     tool("doctor")
     assert "ListGroups" in tool("broker-api-versions").stdout
 
-    # The controllers, without a broker.
+    # Direct connections to the controller.
     def by_controller(name, *args):
         return kzlib.run(kz, name, "--bootstrap-controller", cluster.controller, *args, check=0).stdout
 
@@ -132,10 +132,10 @@ def test_a_day(kz, clusters, release, tmp_path):
     endpoints = json.loads(kzlib.run(kz, "cluster", "list-endpoints", "--bootstrap-controller", cluster.controller, "-o", "json",
                                      check=0).stdout)
     assert [(e["id"], e["endpoint_type"]) for e in endpoints] == [(0, "controller")]
-    refused = kzlib.run(kz, "acls", "--bootstrap-controller", cluster.bootstrap, "--list", check=1).stderr
-    assert "No controller of a KRaft cluster answers" in refused
+    rejected = kzlib.run(kz, "acls", "--bootstrap-controller", cluster.bootstrap, "--list", check=1).stderr
+    assert "No controller of a KRaft cluster answers" in rejected
 
-    # What Kafka 4.4 has added.
+    # Commands added in Kafka 4.4.
     versions = kzlib.run(kz, "cluster", "api-versions", "--bootstrap-server", cluster.bootstrap, check=0).stdout
     assert versions.startswith(f"{cluster.bootstrap} (id: 0 rack: null isFenced: false) -> (\n\tProduce(0): ")
     assert "UNKNOWN" not in versions and ("UnregisterController(94): 0 [usable: 0]\n)\n" in versions) == newest
@@ -153,11 +153,11 @@ def test_a_day(kz, clusters, release, tmp_path):
     assert "To unregister the controller from the cluster, run `kafka-cluster.sh unregister-controller --id 7`." in \
         tool("metadata-quorum", *voter, status=1).stderr
 
-    # Moves, elections, deletions.
+    # Reassignments, elections and deletions.
     moves = tmp_path / "moves.json"
     moves.write_text('{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[0]}]}')
     tool("reassign-partitions", "--execute", "--disallow-replication-factor-change", "--reassignment-json-file", moves)
-    kzlib.wait_for("the move", lambda: "is completed" in tool("reassign-partitions", "--verify", "--reassignment-json-file", moves).stdout)
+    kzlib.wait_for("the reassignment to complete", lambda: "is completed" in tool("reassign-partitions", "--verify", "--reassignment-json-file", moves).stdout)
     tool("leader-election", "--election-type", "preferred", "--all-topic-partitions")
     cut = tmp_path / "cut.json"
     cut.write_text('{"version":1,"partitions":[{"topic":"orders","partition":0,"offset":-1}]}')
@@ -167,8 +167,8 @@ def test_a_day(kz, clusters, release, tmp_path):
     tool("topics", "--delete", "--topic", "orders")
 
 
-# Of `features` and `metadata-quorum`, which 3.4 has too, kz keeps that release's layout: the words are the same, as far as it had them.
-TODAYS_TOOLS = {
+# `features` and `metadata-quorum` also exist in 3.4, and kz keeps that layout. For them, only the fields common to both are compared.
+KAFKA_4_TOOLS = {
     "GroupsCommand": ["--list", "--list --consumer", "--list --group-type share"],
     "ClientMetricsCommand": ["--list", "--describe --name compared", "--describe --name nope"],
     "MetadataQuorumCommand": ["describe --status"],
@@ -177,23 +177,23 @@ TODAYS_TOOLS = {
 }
 
 
-def test_same_as_todays_tools(kz, clusters):
+def test_output_matches_kafka_4_tools(kz, clusters):
     cluster = clusters[RELEASES[-1]].wait_ready()
     at = ["--bootstrap-server", cluster.bootstrap]
     kzlib.run(kz, "topics", *at, "--create", "--topic", "compared", check=0)
-    kzlib.wait_for("the broker to hear of it", lambda: kzlib.run(
+    kzlib.wait_for("the topic to reach the broker's metadata", lambda: kzlib.run(
         kz, "consumer-groups", *at, "--reset-offsets", "--group", "compared", "--topic", "compared", "--to-earliest", "--execute", check=0))
     kzlib.run(kz, "client-metrics", *at, "--alter", "--name", "compared", "--interval", 60000, check=0)
     kzlib.wait_for("the subscription", lambda: "compared" in kzlib.run(kz, "client-metrics", *at, "--list").stdout)
     java = [*kzlib.Jvm.command("128M"), "-cp", f"{cluster.classpath}:{kzlib.PEERS}/kafka-tools-{RELEASES[-1]}/libs/*"]
     wrong = []
-    for tool, lines in TODAYS_TOOLS.items():
+    for tool, lines in KAFKA_4_TOOLS.items():
         for line in lines:
             words = ["org.apache.kafka.tools." + tool, *(line.split() + at if tool == "ClusterTool" else at + line.split())]
-            said = [kzlib.run(*program, *words) for program in (java, [kz, "run-class"])]
+            results = [kzlib.run(*program, *words) for program in (java, [kz, "run-class"])]
             older = tool in ("MetadataQuorumCommand", "FeatureCommand")
             theirs, ours = ((p.returncode, re.sub(r"\b(Epoch|HighWatermark|CurrentVoters):.*", "", p.stdout).split() if older else sorted(p.stdout.split("\n")))
-                            for p in said)  # the order of groups is chance
+                            for p in results)  # the order of groups is nondeterministic
             if theirs != ours:
                 wrong.append(f"{tool} {line}\n  Apache {theirs}\n  kz     {ours}")
     assert not wrong, "\n".join(wrong)

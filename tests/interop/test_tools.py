@@ -1,18 +1,19 @@
-"""Kafka's tools and ours: the same command lines print the same on an Apache broker and on kz. Each file in tools/ is a table of
-them, and adding a tool is adding a file. Lines, by their first word:
+"""Compares kz's tools with Apache Kafka's by running the same command lines, against both an Apache broker and a kz broker.
 
-    $ TOOL ARGS        run by Apache's tool and by ours: status, standard output and standard error are equal
-    ~ TOOL ARGS        the same where Apache's order of lines is chance
-    | TEXT <- TOOL ..  the same of a tool that runs until SIGTERM, which comes when its output has TEXT; repeated lines count once
-    - TOOL ARGS < A B  arrangement, by our tool, with a line of input for each word behind <
-    ? TEXT <- TOOL ..  waits until our tool's output has TEXT
-    & TOOL ARGS        our tool runs on until the end of the table
-    + FILE LINE...     writes a file; a line for each word
-    release 2.7.1      by the tools of that release instead of 3.4.0's
+Each file in tools/ is a table of command lines. To cover a new tool, add a file. The first word of a line selects the action:
 
-$B is the broker, $Z its ZooKeeper, $T a directory. $X differs for Apache's tool and for ours, so that each has topics and groups of
-its own (`--topic t-$X`); in outputs it is read as the same. So are ids, addresses of the machine and times. Of an error's stack trace
-the lines that name exceptions count, of a usage text its message, and our hints do not."""
+  $ TOOL ARGS        run both tools; exit status, stdout and stderr must be equal
+  ~ TOOL ARGS        like $, but ignore the order of lines
+  | TEXT <- TOOL ..  like $, but send SIGTERM when the output contains TEXT; repeated lines are ignored
+  - TOOL ARGS < A B  setup: run kz's tool, with one line of input for each word after <
+  ? TEXT <- TOOL ..  wait until the output of kz's tool contains TEXT
+  & TOOL ARGS        run kz's tool in the background until the end of the table
+  + FILE LINE...     write a file with one line for each word
+  release 2.7.1      use the Apache tools of this release instead of 3.4.0
+
+$B is the broker, $Z is ZooKeeper and $T is a temporary directory. $X is different for the two tools, so that each has its own topics and
+groups (`--topic t-$X`). Before the comparison, $X, ids, local addresses and times are masked. Stack frames, option lists in usage texts
+and kz's hints are removed."""
 import pathlib
 import re
 import signal
@@ -47,7 +48,7 @@ def broker(request, tmp_path_factory):
 
 
 class Side:
-    """What one of the two has: a word in its names, and a directory."""
+    """The state for one of the two tools: its value of $X and its directory."""
 
     def __init__(self, word, directory, broker):
         self.word, self.directory = word, directory
@@ -62,7 +63,7 @@ class Side:
 
 
 def run_until(text, argv, directory):
-    """What `run` returns, of a tool that SIGTERM ends."""
+    """Like kzlib.run(), but sends SIGTERM when the output contains `text`."""
     out, err = directory / "stdout", directory / "stderr"
     with open(out, "wb") as stdout, open(err, "wb") as stderr, subprocess.Popen(list(map(str, argv)), stdout=stdout, stderr=stderr) as p:
         try:
@@ -72,18 +73,19 @@ def run_until(text, argv, directory):
         finally:
             p.kill()
     once = ["".join(dict.fromkeys(re.sub(r"^[-\d]+ [:,\d]+(?=: )", "[time]", f.read_text(), flags=re.M).splitlines(True))) for f in (out, err)]
-    return subprocess.CompletedProcess(argv, 143 if p.returncode == -signal.SIGTERM else p.returncode, *once)  # as shells have it
+    # exit status as a shell reports it
+    return subprocess.CompletedProcess(argv, 143 if p.returncode == -signal.SIGTERM else p.returncode, *once)
 
 
-def wait_led(kz, create):
-    """Apache's controller answers before all know who leads the new topic."""
-    asked = ["topics", "--bootstrap-server", create[create.index("--bootstrap-server") + 1], "--describe", "--topic", create[create.index("--topic") + 1]]
+def wait_for_leaders(kz, create):
+    """Waits for a new topic's leaders. Apache's controller responds before the metadata has propagated."""
+    describe = ["topics", "--bootstrap-server", create[create.index("--bootstrap-server") + 1], "--describe", "--topic", create[create.index("--topic") + 1]]
 
     def led():
-        text = kzlib.run(kz, *asked, check=0).stdout
+        text = kzlib.run(kz, *describe, check=0).stdout
         return text.count("\tLeader: 0\t") == text.count("\tPartition: ") > 0
 
-    kzlib.wait_for(f"leaders: {asked}", led)
+    kzlib.wait_for(f"leaders: {describe}", led)
 
 
 @pytest.mark.parametrize("path", sorted(HERE.glob("*.txt")), ids=lambda p: p.stem)
@@ -106,10 +108,10 @@ def test_same_as_apache(kz, broker, java, classes, path, tmp_path):
                         p = run_until(text, kzlib.java_command(release, main, *args) if side is sides[0] else [kz, main, *args], side.directory)
                     else:
                         p = java(release).run(main, *args) if side is sides[0] else kzlib.run(kz, main, *args)
-                    said = [side.lines(p.stdout), side.lines(p.stderr)]
+                    output = [side.lines(p.stdout), side.lines(p.stderr)]
                     others = sides[1 - sides.index(side)].word
-                    said = [[l.replace(others, "X" * len(others)) for l in lines] for lines in said]
-                    results.append([p.returncode, *(sorted(l.strip() for l in lines) if kind == "~" else lines for lines in said)])
+                    output = [[l.replace(others, "X" * len(others)) for l in lines] for lines in output]
+                    results.append([p.returncode, *(sorted(l.strip() for l in lines) if kind == "~" else lines for lines in output)])
                 if results[0] != results[1]:
                     wrong.append(f"{path.name}:{number}: {rest}" + "".join(
                         f"\n  {what}\n    Apache {a}\n    kz     {k}"
@@ -119,7 +121,7 @@ def test_same_as_apache(kz, broker, java, classes, path, tmp_path):
                 for side in sides:
                     kzlib.run(kz, *side.words(command), input="".join(w + "\n" for w in side.words(given)), check=0)
                     if command.startswith("topics ") and "--create" in command:
-                        wait_led(kz, side.words(command))
+                        wait_for_leaders(kz, side.words(command))
             elif kind == "?":
                 text, _, command = rest.partition(" <- ")
                 for side in sides:

@@ -1,17 +1,18 @@
-"""Apache's tools print the same on three kz brokers as on three of Apache's. Each file in clusters/ is a table of what they are told on
-both, one line after the other. Lines, by their first word:
+"""Runs Apache's tools against three kz brokers and against three Apache brokers, and compares the output.
 
-    $ TOOL ARGS        run by Apache's tool on both clusters: status, standard output and standard error are equal
-    ~ TOOL ARGS        the same where the order of lines is chance
-    - TOOL ARGS        arrangement, by our tool
-    ? TEXT <- TOOL ..  waits until our tool's output has TEXT, whichever broker it asks (it needs no --bootstrap-server here); without
-                       TEXT, until there is none
-    + FILE LINE...     writes a file; a line for each word
-    stop N, kill N     ends a broker, with its farewell or without
-    start N LINE...    starts it again, with these lines in its server.properties until the end of the table
-    release 2.7.1      by the tools of that release instead of 3.4.0's
+Each file in clusters/ is a table that is run line by line on both clusters. The first word of a line selects the action:
 
-$B is broker 0, $Z the ZooKeeper, $T a directory, $D that of the brokers' own."""
+  $ TOOL ARGS        run Apache's tool on both clusters; exit status, stdout and stderr must be equal
+  ~ TOOL ARGS        like $, but ignore the order of lines
+  - TOOL ARGS        setup: run kz's tool
+  ? TEXT <- TOOL ..  wait until the output of kz's tool contains TEXT (or is empty, without TEXT) on every running broker;
+                     --bootstrap-server is added automatically
+  + FILE LINE...     write a file with one line for each word
+  stop N, kill N     stop broker N with a controlled shutdown, or with SIGKILL
+  start N LINE...    restart broker N, with these lines in its server.properties until the end of the table
+  release 2.7.1      use the Apache tools of this release instead of 3.4.0
+
+$B is broker 0, $Z is ZooKeeper, $T is a temporary directory and $D contains the brokers' log directories."""
 import pathlib
 import re
 
@@ -23,7 +24,7 @@ import printed
 from kafka_cluster import Cluster
 
 HERE = pathlib.Path(__file__).parent / "clusters"
-# Leaders move when the tables say so; what a throttle has let through counts longer than they take.
+# Leaders move only when a table requests it. The quota window outlasts a table, so a throttled reassignment stays throttled.
 SETTINGS = ("auto.leader.rebalance.enable=false\nreplica.fetch.max.bytes=10000\nreplica.fetch.response.max.bytes=10000\n"
             "replication.quota.window.size.seconds=60\n")
 
@@ -51,16 +52,16 @@ class Side:
             server = [] if "--zookeeper" in argv else ["--bootstrap-server", f"127.0.0.1:{b.port}"]
 
             def holds(server=server):
-                said = " ".join(kzlib.run(self.cluster.kz, *argv, *server, check=0).stdout.split())
-                return wanted in said if wanted else not said
+                output = " ".join(kzlib.run(self.cluster.kz, *argv, *server, check=0).stdout.split())
+                return wanted in output if wanted else not output
 
             kzlib.wait_for(f"{wanted or 'nothing'} in the output of {command}, from broker {b.id} of {self.name}", holds)
 
     def end(self, broker, how):
-        """Until the others know."""
+        """Stops or kills a broker and waits until it has left the other brokers' metadata."""
         getattr(self.cluster.brokers[broker], how)()
         for b in self.cluster.running():
-            kzlib.wait_for(f"broker {b.id} of {self.name} to miss {broker}", lambda port=b.port: broker not in [
+            kzlib.wait_for(f"broker {b.id} of {self.name} to drop broker {broker} from its metadata", lambda port=b.port: broker not in [
                 known["NodeId"] for known in kafkawire.Connection(port).ask("Metadata", 1, Topics=[])["Brokers"]])
 
     def start(self, broker, lines):
@@ -69,7 +70,7 @@ class Side:
         b.start()
 
     def clear(self):
-        """Of what the last table has left."""
+        """Resets the brokers and topics that the previous table changed."""
         for b in self.cluster.brokers:
             if b.extra:
                 b.stop()
@@ -82,7 +83,7 @@ class Side:
             b.wait_known()
 
         def empty():
-            """By ZooKeeper: a broker that has just started knows no topic yet."""
+            """Checks ZooKeeper, because a broker that has just started has no topic metadata yet."""
             if not kzlib.run(self.cluster.kz, "topics", "--zookeeper", self.cluster.zookeeper, "--list", check=0).stdout.strip():
                 return True
             self.cluster.tool("topics", "--delete", "--topic", ".*")
@@ -93,22 +94,22 @@ class Side:
 
 @pytest.fixture(scope="module")
 def clusters(kz, tmp_path_factory):
-    made = []
+    created = []
     try:
         for name, make in (("Apache", "3.4.0"), ("kz", "kz")):
-            made.append((name, Cluster(kz, tmp_path_factory.mktemp(name), makes=[make] * 3, extra=SETTINGS, log_dirs=2)))
-        yield made
+            created.append((name, Cluster(kz, tmp_path_factory.mktemp(name), makes=[make] * 3, extra=SETTINGS, log_dirs=2)))
+        yield created
     finally:
-        for _, cluster in made:
+        for _, cluster in created:
             cluster.close()
 
 
 @pytest.fixture
 def sides(clusters, tmp_path):
-    made = [Side(name, cluster, tmp_path / name) for name, cluster in clusters]
-    for side in made:
+    created = [Side(name, cluster, tmp_path / name) for name, cluster in clusters]
+    for side in created:
         side.clear()
-    return made
+    return created
 
 
 @pytest.mark.parametrize("path", sorted(HERE.glob("*.txt")), ids=lambda p: p.stem)
@@ -116,7 +117,7 @@ def test_same_as_on_apache(kz, sides, java, classes, path):
     release = "3.4.0"
     wrong = []
 
-    def told(side, command, in_order):
+    def run_tool(side, command, in_order):
         tool, *args = side.words(command)
         p = java(release).run(classes[tool], *args)
         return [p.returncode, *(lines if in_order else sorted(lines) for lines in (side.lines(p.stdout), side.lines(p.stderr)))]
@@ -124,7 +125,7 @@ def test_same_as_on_apache(kz, sides, java, classes, path):
     for number, line in enumerate(path.read_text().splitlines(), 1):
         kind, _, rest = line.partition(" ")
         if kind in ("$", "~"):
-            results = [told(side, rest, kind == "$") for side in sides]
+            results = [run_tool(side, rest, kind == "$") for side in sides]
             if results[0] != results[1]:
                 wrong.append(f"{path.name}:{number}: {rest}" + "".join(
                     f"\n  {what}\n    on Apache {a}\n    on kz     {k}"

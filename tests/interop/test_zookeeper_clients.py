@@ -1,4 +1,4 @@
-"""ZooKeeper's clients in other languages on an ensemble whose leader dies under them: Curator's recipes (Java), go-zookeeper, and
+"""Runs third-party ZooKeeper clients against a kz ensemble, including a leader failure: Curator recipes (Java), go-zookeeper and
 node-zookeeper-client."""
 import os
 import subprocess
@@ -10,7 +10,7 @@ HERE = kzlib.REPO / "tests/interop/zookeeper_clients"
 
 
 def run(kz, tmp_path, argv, parts, env=None):
-    """argv(ensemble) prints "ok NAME" for each of the parts, and "kill the leader" before it waits for a line."""
+    """Runs the client argv(ensemble). It must print "ok NAME" for each part, and print "kill the leader" and wait for a line on stdin."""
     extra = "extendedTypesEnabled=true\nznode.container.checkIntervalMs=100\n"
     with Ensemble(kz, tmp_path, {1: "kz", 2: "kz", 3: "kz"}, extra=extra) as e:
         leader = e.start().wait_serving()

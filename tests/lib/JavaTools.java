@@ -15,8 +15,10 @@ import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.common.utils.Exit;
 
 /**
- * Kafka's command line tools in one JVM, since each would spend most of its time on starting its own. A request is a
- * line: the class and its arguments, each in base64; the answer the exit status, standard output and standard error.
+ * Runs Kafka's command line tools in one JVM, to avoid the JVM startup time for each call.
+ *
+ * <p>A request is one line on stdin: the main class and its arguments, each in base64. The response is one line on
+ * stdout: the exit status, then the tool's stdout and stderr in base64.
  */
 @SuppressWarnings({"removal", "unchecked"})
 public class JavaTools {
@@ -34,10 +36,10 @@ public class JavaTools {
         }
     }
 
-    /** Threads that a tool starts write where it does. */
+    /** Inheritable, so that output from a tool's own threads is captured too. */
     private static final InheritableThreadLocal<Call> CALL = new InheritableThreadLocal<>();
 
-    /** Those that the tool has left for the end of its JVM: some print their last lines there. */
+    /** Runs and removes the tool's shutdown hooks. Some tools print their last lines from a hook. */
     private static void runShutdownHooks() {
         try {
             Field field = Class.forName("java.lang.ApplicationShutdownHooks").getDeclaredField("hooks");
@@ -68,7 +70,7 @@ public class JavaTools {
         }, true);
     }
 
-    /** As System.exit: what stands behind it never runs. */
+    /** Records the exit status and, like System.exit, never returns. */
     private static void exit(int status, String message) {
         CALL.get().end(status);
         while (true) {
@@ -100,12 +102,12 @@ public class JavaTools {
     }
 
     public static void main(String[] none) throws Exception {
-        PrintStream answers = System.out;
+        PrintStream responses = System.out;
         System.setOut(stream(false));
         System.setErr(stream(true));
         Exit.setExitProcedure(JavaTools::exit);
         Exit.setHaltProcedure(JavaTools::exit);
-        // Those that call System.exit themselves. Everything else stays allowed.
+        // Intercept tools that call System.exit directly. All other operations remain permitted.
         Policy.setPolicy(new Policy() {
             @Override
             public boolean implies(ProtectionDomain domain, Permission permission) {
@@ -126,8 +128,8 @@ public class JavaTools {
             String[] words = Arrays.stream(line.split(" ")).map(w -> new String(Base64.getDecoder().decode(w))).toArray(String[]::new);
             Call call = run(words[0], Arrays.copyOfRange(words, 1, words.length));
             Base64.Encoder base64 = Base64.getEncoder();
-            answers.println(call.status + " " + base64.encodeToString(call.out.toByteArray()) + " " + base64.encodeToString(call.err.toByteArray()));
-            answers.flush();
+            responses.println(call.status + " " + base64.encodeToString(call.out.toByteArray()) + " " + base64.encodeToString(call.err.toByteArray()));
+            responses.flush();
         }
     }
 }

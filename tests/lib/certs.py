@@ -1,4 +1,4 @@
-"""Certificates for the Python tests, made by openssl and keytool when they are needed."""
+"""Generates test certificates and key stores on demand, using openssl and keytool."""
 import pathlib
 
 import kzlib
@@ -8,7 +8,7 @@ HERE = "DNS:localhost,IP:127.0.0.1"
 
 
 class Authority:
-    """A certificate authority in a folder of its own: ca.pem, and trust.p12 and trust.jks with it."""
+    """A certificate authority in its own directory. Its certificate is ca.pem; trust() also exports it as trust.p12 or trust.jks."""
 
     def __init__(self, directory, name="test authority"):
         self.dir = pathlib.Path(directory)
@@ -22,7 +22,9 @@ class Authority:
         kzlib.run("openssl", *args, check=0)
 
     def issue(self, name, subject=None, names="", days=30, more=""):
-        """A key with its certificate: NAME.pem holds both, NAME.key and NAME.crt one each. days < 0: expired. more: another extension."""
+        """Issues a certificate and writes NAME.key, NAME.crt and NAME.pem (key and chain). Returns the path of NAME.pem.
+
+        `names` is the subjectAltName, and `more` is an additional extension. A negative `days` creates an expired certificate."""
         self.serial += 1
         key, request, certificate, both = (self.dir / f"{name}.{end}" for end in ("key", "csr", "crt", "pem"))
         extensions = self.dir / f"{name}.ext"
@@ -35,7 +37,7 @@ class Authority:
         return both
 
     def trust(self, kind):
-        """The authority's certificate in a store of Java's: p12 or jks."""
+        """Returns a Java trust store with the CA certificate. `kind` is "p12" or "jks"."""
         store = self.dir / f"trust.{kind}"
         if not store.exists():
             kzlib.run("keytool", "-importcert", "-noprompt", "-alias", "ca", "-file", self.pem, "-keystore", store,
@@ -43,7 +45,7 @@ class Authority:
         return store
 
     def store(self, name, kind):
-        """What issue(name) made, as NAME.p12 or NAME.jks."""
+        """Returns a key store (NAME.p12 or NAME.jks) with the key and certificate from issue(name)."""
         p12, wanted = self.dir / f"{name}.p12", self.dir / f"{name}.{kind}"
         if not p12.exists():
             self._openssl("pkcs12", "-export", "-in", self.dir / f"{name}.pem", "-name", name, "-out", p12, "-passout", f"pass:{STORE_PASSWORD}")
@@ -54,7 +56,7 @@ class Authority:
 
 
 def java_keys(key=None, trust=None, prefix="zookeeper.ssl."):
-    """The ssl.* settings that name these stores, as a dictionary."""
+    """Returns the ZooKeeper ssl.* settings for the given key store and trust store."""
     out = {}
     for name, store in (("keyStore", key), ("trustStore", trust)):
         if store:

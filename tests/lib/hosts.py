@@ -1,5 +1,6 @@
-"""The documents' hosts on one machine: namespaces a host, joined by a bridge, with their addresses, processes and a /usr/local, /opt and
-/usr/zookeeper of their own. Needs root."""
+"""Simulates several hosts on one machine, using Linux namespaces connected by a bridge. Requires root.
+
+Each host has its own IP address, process table, /usr/local, /opt and /usr/zookeeper."""
 import contextlib
 import json
 import os
@@ -19,14 +20,17 @@ def possible():
 
 
 def begun(holder, *argv):
-    """Whether `unshare ... sleep`, which has this number where argv runs, has done all its work. Looked at from outside: whoever enters a
-    new namespace of processes before its first one is there becomes that himself, and ends it with him."""
+    """Returns whether the `unshare ... sleep` process with PID `holder` has finished creating its namespaces.
+
+    `argv` is the command prefix that enters the namespace in which the PID is valid. The check must not enter the new PID namespace: the
+    first process to enter becomes its init process, and the namespace is destroyed when that process exits."""
     child = kzlib.run(*argv, "pgrep", "-P", holder).stdout.strip()
     return child and kzlib.run(*argv, "cat", f"/proc/{child}/comm").stdout == "sleep\n"
 
 
 class Processes:
-    """Commands that see no processes but their own: kafka-server-stop ends every broker that it sees. Without root they see all."""
+    """Runs commands in a private PID namespace, because kafka-server-stop stops every broker it can see. Without root there is no
+    isolation."""
 
     def __init__(self, *more):
         self.holder = None
@@ -46,15 +50,15 @@ class Processes:
 
     def close(self):
         if self.holder:
-            self.holder.kill()  # and, through it, everything inside
+            self.holder.kill()  # --kill-child also kills every process in the namespace
             self.holder.wait()
 
 
 class Process(kzlib.Process):
-    """A server on a host: signals go to it, not to the nsenters that wait for it."""
+    """A server process on a simulated host. Signals go to the server, not to its nsenter parents."""
 
     def chain(self):
-        """Each waits for the next; the last is the server."""
+        """Returns the PIDs from the outermost nsenter down to the server."""
         pids = [self.p.pid]
         while pathlib.Path(f"/proc/{pids[-1]}/comm").read_text() == "nsenter\n":
             children = kzlib.run("pgrep", "-P", pids[-1]).stdout.split()
@@ -71,20 +75,20 @@ class Process(kzlib.Process):
         if self.alive():
             chain = self.chain()
             super().kill(sig)
-            if sig in (signal.SIGCONT, signal.SIGKILL):  # an nsenter stops itself when what it waits for does
+            if sig in (signal.SIGCONT, signal.SIGKILL):  # nsenter stops itself when its child stops
                 for pid in chain[:-1]:
-                    with contextlib.suppress(ProcessLookupError):  # it has seen the end already
+                    with contextlib.suppress(ProcessLookupError):  # it has already exited
                         os.kill(pid, signal.SIGCONT)
 
 
 class Host:
-    """Processes, network and files of its own; what it installs and writes under /usr/local and /opt nobody else sees."""
+    """A simulated host with its own processes and network, and private /usr/local and /opt directories."""
 
     def __init__(self, cluster, name, address):
         self.cluster, self.name, self.address = cluster, name, address
         self.holder = subprocess.Popen(cluster.argv("sh", "-c", "echo $$; exec unshare -n -u -m --propagation private -p -f --kill-child "
                                                                 "--mount-proc sleep 100000"), stdout=subprocess.PIPE, text=True)
-        self.pid = int(self.holder.stdout.readline())  # among the cluster's processes: unshare, whose child is the host's first
+        self.pid = int(self.holder.stdout.readline())  # PID of unshare in the cluster's namespace; its child is the host's init
         kzlib.wait_for("the host", lambda: begun(self.pid, *cluster.argv()))
         port = f"v{len(cluster.hosts)}"
         cluster.ip("link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", self.pid)
@@ -126,7 +130,7 @@ socket.send_fds(s, [json.dumps([sys.argv[1], " ".join(sys.argv[2:])]).encode()],
 sys.exit(int(s.recv(10)))
 """
 
-# The one use that the documents make of it: a file or a folder to the same place on another host.
+# A minimal rsync for the scenarios: copies one file or directory to another host.
 RSYNC = """#!/bin/bash
 source=${@: -2:1} host=${@: -1}
 [ "${host%%:*}" = "$(hostname)" ] && exit
@@ -135,7 +139,7 @@ tar -C "$(dirname "$source")" -c "$(basename "$source")" | ssh "${host%%:*}" "ta
 
 
 class Cluster(Processes):
-    """Hosts by name; `ssh NAME CMD` on them runs CMD on the host of that name, and rsync copies there."""
+    """A set of named hosts. On each host, `ssh NAME CMD` runs CMD on host NAME, and `rsync` copies files to it."""
 
     def __init__(self, hosts):
         super().__init__("-n")
@@ -155,7 +159,7 @@ class Cluster(Processes):
             self.hosts[name] = Host(self, name, address)
 
     def serve(self):
-        """No host can enter another's namespace of processes: its ssh asks here, and lends its standard streams."""
+        """Serves the fake ssh. A host cannot enter another host's PID namespace, so ssh sends its command and standard streams here."""
         while True:
             try:
                 client, _ = self.sshd.accept()

@@ -1,4 +1,4 @@
-"""Several brokers on one ZooKeeper server, kz's or Apache's, each in a directory of its own that survives its process."""
+"""A test cluster of kz or Apache Kafka brokers on one ZooKeeper server. Each broker's data directory survives restarts."""
 import contextlib
 import pathlib
 import re
@@ -12,7 +12,7 @@ import kzlib
 
 
 class Broker:
-    """One member: `make` says what runs it, "kz" or a release of Apache Kafka; it may change from start to start."""
+    """One broker of a Cluster. `implementation` is "kz" or an Apache Kafka version, and may be changed between restarts."""
 
     def __init__(self, cluster, broker_id, make="kz"):
         self.cluster = cluster
@@ -46,22 +46,25 @@ class Broker:
         return self
 
     def wait_known(self):
-        """A broker has started when it is registered. The controller hears of that later, and until then refuses what needs this one."""
+        """Waits until all running brokers have this broker in their metadata.
+
+        Startup completes when the broker registers in ZooKeeper. The controller learns of it slightly later, and until then rejects
+        requests that need this broker."""
         def knows(port):
             with contextlib.closing(kafkawire.Connection(port)) as c:
                 return self.id in [b["NodeId"] for b in c.ask("Metadata", 1, Topics=[])["Brokers"]]
 
         for other in self.cluster.running():
             if other.takes_anybody():
-                kzlib.wait_for(f"broker {other.id} to know broker {self.id}", lambda: knows(other.port))  # noqa: B023
+                kzlib.wait_for(f"broker {other.id} to have broker {self.id} in its metadata", lambda: knows(other.port))  # noqa: B023
 
     def takes_anybody(self):
-        """Whether it answers without a login."""
+        """Returns whether the broker accepts unauthenticated connections on its port."""
         listeners = re.search(r"^listeners=(.*)$", self.cluster.extra + self.extra, re.M)
         return not listeners or re.search(rf"\bPLAINTEXT://[^,]*:{self.port}\b", listeners[1]) is not None
 
     def runs(self):
-        """Neither has it ended nor does it stand still."""
+        """Returns whether the process is alive and not stopped by SIGSTOP."""
         return self.process.alive() and pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()[0] != "T"
 
     def wait_ready(self):
@@ -80,7 +83,7 @@ class Broker:
 
 
 def described(text):
-    """What `topics --describe` says, by partition: leader, replicas, in-sync replicas."""
+    """Parses `topics --describe` output into {partition: (leader, replicas, sorted ISR)}."""
     found = re.findall(r"Partition: (\d+)\s+Leader: (\S+)\s+Replicas: (\S+)\s+Isr: ?(\S*)", text)
     return {int(p): (int(leader) if leader.lstrip("-").isdigit() else -1, [int(r) for r in replicas.split(",")],
                      sorted(int(i) for i in isr.split(",") if i)) for p, leader, replicas, isr in found}
@@ -88,8 +91,12 @@ def described(text):
 
 class Cluster:
     def __init__(self, kz, directory, makes=("kz", "kz", "kz"), extra="", extra_of=None, log_dirs=1, zookeeper="kz"):
-        """extra: lines for every server.properties; extra_of(broker): for one; log_dirs: how many each broker has; zookeeper: "kz" or
-        "apache"."""
+        """Starts ZooKeeper and one broker for each entry of `implementations`.
+
+        extra: lines added to every server.properties.
+        extra_of: a function that returns additional lines for one broker.
+        log_dirs: the number of log directories per broker.
+        zookeeper: "kz" or "apache"."""
         self.kz = kz
         self.extra_of = extra_of
         self.dir = pathlib.Path(directory)
@@ -127,27 +134,27 @@ class Cluster:
         return kzlib.run(self.kz, name, "--bootstrap-server", self.bootstrap, *args, **kw)
 
     def create_topic(self, name, partitions=1, replicas=3, *more):
-        """Known to every broker that runs: the controller answers when it knows the leaders itself."""
+        """Creates a topic and waits until every running broker knows its leaders. The controller responds before that."""
         self.tool("topics", "--create", "--topic", name, "--partitions", partitions, "--replication-factor", replicas, *more, check=0)
-        self.wait_everywhere("its leaders", name, lambda found: len(found) == partitions and all(p[0] >= 0 for p in found.values()))
+        self.wait_everywhere("a leader for every partition", name, lambda found: len(found) == partitions and all(p[0] >= 0 for p in found.values()))
 
     def partitions(self, topic, broker=None):
-        """As `described` has them, from any broker or from this one."""
+        """Describes a topic through `broker`, or through any broker. See described() for the result."""
         server = f"127.0.0.1:{broker.port}" if broker else self.bootstrap
         return described(kzlib.run(self.kz, "topics", "--bootstrap-server", server, "--describe", "--topic", topic, check=0).stdout)
 
     def wait_everywhere(self, what, topic, holds, seconds=60):
-        """Until holds(partitions) of what each running broker says of the topic: they hear of a change one after the other."""
+        """Waits until holds(partitions) is true on every running broker. Metadata changes reach the brokers at different times."""
         for b in self.brokers:
             if b.process.alive():
-                kzlib.wait_for(f"broker {b.id} to see of {topic}: {what}", lambda: (found := self.partitions(topic, b)) and holds(found), seconds)
+                kzlib.wait_for(f"broker {b.id} to report {what} for topic {topic}", lambda: (found := self.partitions(topic, b)) and holds(found), seconds)
 
     def wait_in_sync(self, topic, seconds=60):
         self.wait_everywhere("all replicas in sync", topic, lambda found: all(
             sorted(replicas) == isr and leader >= 0 for leader, replicas, isr in found.values()), seconds)
 
     def logs(self, topic, partition):
-        """The bytes of each replica's log."""
+        """Returns {broker id: the concatenated log segments of its replica}."""
         return {b.id: b"".join(f.read_bytes() for f in sorted((b.data / f"{topic}-{partition}").glob("*.log")))
                 for b in self.brokers if (b.data / f"{topic}-{partition}").exists()}
 
@@ -164,11 +171,12 @@ FATAL = confluent_kafka.KafkaError._FATAL
 
 
 class Writer:
-    """Produces numbers with acks=all, idempotently, until it is stopped, and keeps what was acknowledged.
+    """Produces increasing numbers with an idempotent acks=all producer until stopped, and records the acknowledgments.
 
-    may_end_it: gives the ids of the brokers that may end an idempotent producer for good. Around a change of leader Apache's brokers can
-    refuse one batch of a connection as NOT_LEADER_OR_FOLLOWER and judge the next by its sequence, as a leader again; librdkafka gives up
-    over that. A new producer goes on then, and what the old one had under way may be there or not. From other brokers it is a failure."""
+    `may_end_it` is a function that returns the ids of the brokers from which a fatal producer error is tolerated. During a leader change,
+    an Apache broker can reject one batch with NOT_LEADER_OR_FOLLOWER, become leader again, and reject the next batch on the same connection
+    for its sequence number. librdkafka treats that as fatal. The writer then continues with a new producer, and the outcome of the
+    in-flight records is unknown. The same error from any other broker fails the test."""
 
     def __init__(self, bootstrap, topic, partitions, pause=0.002, may_end_it=set, **config):
         self.topic = topic
@@ -176,7 +184,7 @@ class Writer:
         self.pause = pause
         self.may_end_it = may_end_it
         self.acknowledged = {p: [] for p in range(partitions)}
-        self.somewhere = {p: [] for p in range(partitions)}  # acknowledged as sent before, without an offset
+        self.somewhere = {p: [] for p in range(partitions)}  # acknowledged as duplicates, without an offset
         self.under_way = set()
         self.unknown = set()
         self.failures = []
@@ -191,7 +199,8 @@ class Writer:
         self.thread.start()
 
     def unknown_at_start(self, error):
-        """Until an Apache broker that has just started hears of a topic, it says this of the one that it would make."""
+        """Returns whether the error may come from a newly started Apache broker that lacks the topic's metadata and tries to auto-create
+        it."""
         codes = confluent_kafka.KafkaError.INVALID_REPLICATION_FACTOR, confluent_kafka.KafkaError._UNKNOWN_PARTITION
         return error.code() in codes and bool(self.may_end_it())
 
@@ -216,7 +225,7 @@ class Writer:
                     break
                 except confluent_kafka.KafkaException as e:
                     if e.args[0].code() == FATAL or self.unknown_at_start(e.args[0]):
-                        break  # the next poll says why
+                        break  # the next poll() reports the cause
                     self.failures.append(e.args[0])
                     return
                 self.under_way.add(i)
@@ -226,7 +235,7 @@ class Writer:
         self.goes_on(lambda: self.producer.flush(2 * kzlib.LIMIT))
 
     def goes_on(self, act):
-        """Serves the producer. One that has ended says so here, and gets a successor if it may end so."""
+        """Calls act() to serve delivery callbacks. Replaces the producer after a tolerated fatal error; returns False after any other."""
         try:
             act()
             return True
@@ -237,7 +246,7 @@ class Writer:
             self.failures.append(f"{reason}; {self.errors[-3:]}")
             return False
         self.producer.purge()
-        self.producer.flush(10)  # the acknowledgements that have come
+        self.producer.flush(10)  # deliver the acknowledgments that have already arrived
         ends = {reason.code(), FATAL, confluent_kafka.KafkaError._PURGE_QUEUE, confluent_kafka.KafkaError._PURGE_INFLIGHT}
         self.failures = [f for f in self.failures if f.code() not in ends]
         self.unknown |= self.under_way
@@ -254,8 +263,8 @@ class Writer:
         assert not self.thread.is_alive()
 
     def read(self, bootstrap, partition, upto):
-        """The values by offset. A leader that was elected a moment ago shows what its followers have asked for since: the last
-        acknowledged offset, upto, gets time to appear."""
+        """Returns {offset: value} for a partition. Retries until offset `upto` is visible, because the high watermark of a newly elected
+        leader advances only after its followers have fetched."""
         end = time.monotonic() + kzlib.LIMIT
         while True:
             out = kzlib.run("kcat", "-b", bootstrap, "-C", "-t", self.topic, "-p", partition, "-o", "beginning", "-e", "-q", "-f", "%o %s\n",
@@ -265,14 +274,14 @@ class Writer:
                 return records
 
     def check(self, bootstrap):
-        """Every acknowledged record is there at its offset, each value once, in order."""
+        """Asserts that every acknowledged record is at its offset, exactly once and in order."""
         assert not self.failures, self.failures[:3]
         for p, acknowledged in self.acknowledged.items():
             records = self.read(bootstrap, p, upto=max((o for o, _ in acknowledged), default=-1))
             numbers = [int(records[o]) for o in sorted(records)]
-            assert len(numbers) == len(set(numbers)), f"partition {p}: doubled"
-            known = [n for n in numbers if n not in self.unknown]  # the others may have come late
+            assert len(numbers) == len(set(numbers)), f"partition {p}: duplicate records"
+            known = [n for n in numbers if n not in self.unknown]  # records with an unknown outcome may have been appended late
             assert known == sorted(known), f"partition {p}: out of order"
             lost = [(o, v) for o, v in acknowledged if records.get(o) != v]
             lost += [(None, v) for v in set(self.somewhere[p]) - set(records.values())]
-            assert not lost, f"partition {p}: {len(lost)} of {len(acknowledged)} acknowledged records lost, the first {lost[:3]}"
+            assert not lost, f"partition {p}: {len(lost)} of {len(acknowledged)} acknowledged records lost, starting with {lost[:3]}"

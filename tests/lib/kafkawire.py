@@ -1,4 +1,4 @@
-"""Kafka's wire as a client of the schemas in tests/golden/kafka_schema: any request in any version, answers as dictionaries."""
+"""A minimal Kafka protocol client, driven by tests/golden/kafka_schema. It sends any request version and decodes responses into dicts."""
 import pathlib
 import socket
 import struct
@@ -8,7 +8,7 @@ import zlib
 import kzlib
 
 SCHEMA = pathlib.Path(__file__).resolve().parents[1] / "golden" / "kafka_schema" / "kafka-3.4.0.txt"
-RESPONSE_HEADER_0 = {18}  # ApiVersions: whoever asks may not know the broker's age yet
+RESPONSE_HEADER_0 = {18}  # ApiVersions always uses header v0, because the client does not know the broker's versions yet
 NUMBERS = {"bool": ">?", "int8": ">b", "int16": ">h", "int32": ">i", "int64": ">q", "float64": ">d"}
 ZERO = {"string": "", "bytes": b"", "records": None, "uuid": uuid.UUID(int=0), "bool": False}
 
@@ -101,7 +101,7 @@ class Writer:
 
     def fields(self, fields, values):
         unknown = set(values) - {f.name for f in fields}
-        assert not unknown, f"no such fields: {unknown}"
+        assert not unknown, f"unknown fields: {unknown}"
         out, tags = b"", []
         for field in fields:
             if not field.there(self.version):
@@ -122,7 +122,7 @@ class Reader:
         self.data, self.at, self.version, self.flexible = data, 0, version, flexible
 
     def take(self, n):
-        assert 0 <= n <= len(self.data) - self.at, f"{n} bytes wanted, {len(self.data) - self.at} left"
+        assert 0 <= n <= len(self.data) - self.at, f"need {n} bytes, {len(self.data) - self.at} left"
         self.at += n
         return self.data[self.at - n:self.at]
 
@@ -168,7 +168,7 @@ class Reader:
                 tag, size = self.uvarint(), self.uvarint()
                 end = self.at + size
                 out[known[tag].name if tag in known else f"tag {tag}"] = self.value(known[tag]) if tag in known else self.take(size)
-                assert self.at == end, f"tag {tag} has {end - self.at} bytes more"
+                assert self.at == end, f"tag {tag} has {end - self.at} unread bytes"
         return out
 
 
@@ -181,7 +181,7 @@ def decode(name, version, data):
     message = MESSAGES[name]
     reader = Reader(data, version, version >= message.flexible)
     out = reader.fields(message.fields)
-    assert reader.at == len(data), f"{name} version {version}: {len(data) - reader.at} bytes too many"
+    assert reader.at == len(data), f"{name} version {version}: {len(data) - reader.at} trailing bytes"
     return out
 
 
@@ -202,7 +202,7 @@ def varint(n):
 
 
 def batch(*records, producer=-1, epoch=-1, sequence=-1, attributes=0, body=None):
-    """A record batch of (key, value, timestamp) triples; key None is null."""
+    """Encodes a record batch from (key, value, timestamp) tuples. A key of None is encoded as null."""
     first = records[0][2]
     data = b""
     for i, (key, value, timestamp) in enumerate(records):
@@ -216,13 +216,13 @@ def batch(*records, producer=-1, epoch=-1, sequence=-1, attributes=0, body=None)
 
 
 def message(magic, value, timestamp, codec=0):
-    """One message of the formats before 0.11."""
+    """Encodes one message in a legacy format (magic 0 or 1, before Kafka 0.11)."""
     tail = bytes([magic, codec]) + (struct.pack(">q", timestamp) if magic else b"") + struct.pack(">ii", -1, len(value)) + value
     return struct.pack(">qiI", 0, len(tail) + 4, zlib.crc32(tail)) + tail
 
 
 class Connection:
-    """One connection; one request at a time. login: user and password, for SASL PLAIN."""
+    """A broker connection with one request in flight at a time. `login` is (user, password) for SASL/PLAIN."""
 
     def __init__(self, port, host="127.0.0.1", client="probe", timeout=kzlib.LIMIT, login=None):
         self.address, self.client, self.timeout, self.login = (host, port), client, timeout, login
@@ -241,7 +241,7 @@ class Connection:
         self.socket = None
 
     def ask(self, name, version, **values):
-        """The answer, or None when the broker closes the connection instead; the next request opens another."""
+        """Sends a request and returns the response, or None if the broker closes the connection. The next request reconnects."""
         if not self.socket:
             self.open()
         request, response = MESSAGES[name + "Request"], MESSAGES[name + "Response"]
@@ -249,7 +249,7 @@ class Connection:
         self.correlation += 1
         client = self.client.encode()
         frame = struct.pack(">hhih", request.key, version, self.correlation, len(client)) + client + (b"\0" if flexible else b"")
-        if (name, version) == ("ControlledShutdown", 0):  # older than client ids
+        if (name, version) == ("ControlledShutdown", 0):  # this version's header has no client id
             frame = frame[:8]
         frame += encode(name + "Request", version, values)
         try:

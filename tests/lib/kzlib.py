@@ -1,4 +1,4 @@
-"""What the Python tests share: running kz, starting servers of both kinds, polling with a deadline."""
+"""Helpers shared by the Python tests: running commands, starting kz and Apache servers, and polling with a deadline."""
 import base64
 import contextlib
 import fcntl
@@ -17,14 +17,14 @@ import time
 REPO = pathlib.Path(__file__).resolve().parents[2]
 PEERS = REPO / "build" / "peers"
 SLOW = 5 if os.environ.get("KZ_SANITIZER") else 1  # sanitizer builds get longer deadlines
-LIMIT = 90 * SLOW  # seconds after which a test gives up: many times what is needed beside others on a busy machine
+LIMIT = 90 * SLOW  # default timeout in seconds; generous, because tests run in parallel on busy machines
 
 
 class Jvm:
-    """How Apache's programs are started. Tests want them small and quick to start; benchmarks set `as_shipped`, for without its optimising
-    compiler a JVM is no measure."""
+    """JVM options for Apache's servers and tools. Tests use a small heap and fast startup. Benchmarks set `as_shipped`, because
+    measurements without the optimizing JIT compiler are meaningless."""
     as_shipped = False
-    # kafka-server-start.sh and kafka-run-class.sh of 3.4.0
+    # From kafka-server-start.sh and kafka-run-class.sh @ 3.4.0.
     SHIPPED = "-Xmx1G -Xms1G -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 -XX:MaxInlineLevel=15".split()
 
     @classmethod
@@ -33,7 +33,7 @@ class Jvm:
 
 
 def run(*argv, input=None, timeout=LIMIT, env=None, check=None, cwd=None):
-    """Runs a command; stdout and stderr as text. check: the exit status that is required."""
+    """Runs a command and captures stdout and stderr as text. If `check` is given, asserts that it equals the exit status."""
     if isinstance(input, str):
         input = input.encode()
     p = subprocess.run([str(a) for a in argv], input=input if input is not None else b"", capture_output=True,
@@ -46,12 +46,13 @@ def run(*argv, input=None, timeout=LIMIT, env=None, check=None, cwd=None):
 
 
 class Ended(AssertionError):
-    """A server that can no longer do what is waited for."""
+    """A server exited unexpectedly. wait_for() fails immediately on this exception instead of retrying."""
 
 
 def wait_for(what, condition, seconds=LIMIT):
-    """Polls until condition() is true and returns its value; fails with `what` at the deadline. Whatever else condition() raises means not
-    yet: servers and clients have many ways to say that."""
+    """Polls condition() until it returns a true value, and returns that value. Fails with the description `what` on timeout.
+
+    Exceptions from condition() count as false, because clients raise many different errors while a server is not ready."""
     deadline = time.monotonic() + seconds
     last = None
     while time.monotonic() < deadline:
@@ -64,12 +65,13 @@ def wait_for(what, condition, seconds=LIMIT):
         except Exception as e:
             last = e
         time.sleep(0.02)
-    raise AssertionError(f"not within {seconds} s: {what}" + (f" (last: {last!r})" if last else ""))
+    raise AssertionError(f"timed out after {seconds} s waiting for: {what}" + (f" (last error: {last!r})" if last else ""))
 
 
 def read_patiently(read, enough):
-    """What read(ms) gives, a reader that ends when nothing has come for so long. On a busy machine that may be before the first record: until
-    enough(what it found) it gets more time."""
+    """Calls read(idle_timeout_ms) with increasing timeouts until enough(result) is true, and returns the last result.
+
+    On a busy machine, a consumer's idle timeout can expire before the first record arrives."""
     for ms in 5000, 20000, 80000:
         found = read(ms * SLOW)
         if enough(found):
@@ -82,7 +84,7 @@ _claims = None
 
 
 def claim(port):
-    """Whether it is this test's now: nobody listens there, and no other test has it (a lock on a byte of a common file)."""
+    """Reserves a port if it is not in use. Test processes coordinate by locking one byte per port in a shared file."""
     global _claims
     if _claims is None:
         _claims = os.open(f"{tempfile.gettempdir()}/kz-test-ports-{os.getuid()}", os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
@@ -99,8 +101,8 @@ def claim(port):
 
 
 def free_port(count=1):
-    """A port for a server that starts later, or the first of several in a row. The kernel gives none of these to a client meanwhile: they
-    lie below its range for outgoing connections."""
+    """Reserves `count` consecutive ports and returns the first. They are below the ephemeral port range, so the kernel cannot assign them
+    to a client before the server binds them."""
     end = int(pathlib.Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
     while True:
         port = random.randrange(10000, end - count)
@@ -114,26 +116,26 @@ def can_connect(port):
 
 
 def processes(text):
-    """The numbers of those that have this in their command line."""
+    """Returns the PIDs of the processes whose command line matches `text`."""
     return [int(pid) for pid in run("pgrep", "-f", "--", text).stdout.split()]
 
 
 def end_processes(text):
     for pid in processes(text):
-        with contextlib.suppress(ProcessLookupError):  # it has ended by itself
+        with contextlib.suppress(ProcessLookupError):  # it has already exited
             os.kill(pid, signal.SIGKILL)
 
 
 def four_letter(port, word):
-    """Apache's server leaves some who come while it starts without an answer: they ask again."""
-    for patience in (0.25, 0.5, 1, 2, 4, 8, 16, LIMIT):
-        with contextlib.suppress(TimeoutError), socket.create_connection(("127.0.0.1", port), timeout=patience) as s:
+    """Sends a four-letter word and returns the response. Retries, because Apache ZooKeeper ignores some connections during startup."""
+    for timeout in (0.25, 0.5, 1, 2, 4, 8, 16, LIMIT):
+        with contextlib.suppress(TimeoutError), socket.create_connection(("127.0.0.1", port), timeout=timeout) as s:
             s.sendall(word.encode())
             out = b""
             while chunk := s.recv(65536):
                 out += chunk
             return out.decode()
-    raise TimeoutError(f"no answer to {word} on port {port}")
+    raise TimeoutError(f"no response to {word} on port {port}")
 
 
 apache_servers = []  # every Process that ran one of Apache's JVM servers; see retry.py
@@ -162,19 +164,19 @@ class Process:
 
     def must_live(self):
         if not self.alive():
-            raise Ended(f"{self.p.args} has ended with {self.p.returncode}; its log ends:\n{self.output()[-3000:]}")
+            raise Ended(f"{self.p.args} exited with status {self.p.returncode}; end of its log:\n{self.output()[-3000:]}")
 
     def kill(self, sig=signal.SIGKILL):
         if not self.alive():
             return
         os.kill(self.pid, sig)
-        if sig == signal.SIGSTOP:  # its threads stop one by one
+        if sig == signal.SIGSTOP:  # the threads do not stop atomically
             tasks = pathlib.Path(f"/proc/{self.pid}/task")
-            wait_for("every thread has stopped", lambda: all(
+            wait_for("all threads to stop", lambda: all(
                 (task / "stat").read_text().rpartition(")")[2].split()[0] == "T" for task in tasks.iterdir()))
 
     def ends(self):
-        """The exit status, of a process that ends by itself."""
+        """Waits for the process to exit and returns its exit status."""
         return self.p.wait(LIMIT)
 
     def stop(self, sig=signal.SIGTERM):
@@ -185,7 +187,7 @@ class Process:
             except subprocess.TimeoutExpired:
                 self.p.kill()
                 self.p.wait()
-                raise AssertionError(f"{self.p.args} did not stop on {sig!r}; its log ends:\n{self.output()[-2000:]}")
+                raise AssertionError(f"{self.p.args} did not stop on {sig!r}; end of its log:\n{self.output()[-2000:]}")
         self.file.close()
         if os.environ.get("KZ_SANITIZER"):
             found = re.search(r"(ERROR|WARNING): (Address|Leak|Thread)Sanitizer|runtime error:", self.output())
@@ -194,7 +196,7 @@ class Process:
 
 
 class Dev:
-    """`kz dev`: a ZooKeeper server and a broker in one process, on ports of their own that survive restarts."""
+    """`kz dev`: a ZooKeeper server and a broker in one process. Both keep their ports across restarts."""
 
     def __init__(self, kz, directory, options=(), properties=None):
         self.kz = kz
@@ -225,7 +227,7 @@ class Dev:
 
         def ready():
             self.process.must_live()
-            return can_connect(self.port) and "Ctrl-C" in self.process.output()  # the last of what it says
+            return can_connect(self.port) and "Ctrl-C" in self.process.output()  # the last line of the startup banner
 
         wait_for(f"kz dev to start (its log: {self.process.log})", ready)
         return self
@@ -257,19 +259,19 @@ def kafka_classpath(release):
     libs = PEERS / f"kafka-{release}" / "libs"
     if not libs.is_dir():
         libs = PEERS / f"kraft-{release}" / "libs"  # 3.9 also runs with ZooKeeper
-    assert libs.is_dir(), f"Apache Kafka {release} is not there: tests/tools/peers.sh"
+    assert libs.is_dir(), f"Apache Kafka {release} is missing; run tests/tools/peers.sh"
     return f"{libs}/*:{PEERS / f'kafka-tools-{release}'}/libs/*"
 
 
 def log4j(directory, level, stream, pattern):
-    """A file log4j.properties in a folder for all tests. Others may be reading it, so the new one takes its place as a whole."""
+    """Writes a log4j.properties that all tests share. It is replaced atomically, because other tests may be reading it."""
     directory = PEERS / directory
     directory.mkdir(parents=True, exist_ok=True)
-    made = directory / f"{os.getpid()}.new"
-    made.write_text(f"log4j.rootLogger={level}, out\nlog4j.appender.out=org.apache.log4j.ConsoleAppender\n"
+    temporary = directory / f"{os.getpid()}.new"
+    temporary.write_text(f"log4j.rootLogger={level}, out\nlog4j.appender.out=org.apache.log4j.ConsoleAppender\n"
                     f"log4j.appender.out.Target=System.{stream}\nlog4j.appender.out.layout=org.apache.log4j.PatternLayout\n"
                     f"log4j.appender.out.layout.ConversionPattern={pattern}%n\n")
-    return made.rename(directory / "log4j.properties")
+    return temporary.rename(directory / "log4j.properties")
 
 
 def tools_log4j():
@@ -277,18 +279,18 @@ def tools_log4j():
 
 
 def java_command(release, main_class, *args, heap="256M", jvm=()):
-    """One of Apache Kafka's command line tools. jvm: more flags for Java."""
+    """Returns the command line for an Apache Kafka tool. `jvm` has additional JVM flags."""
     return [*Jvm.command(heap), *jvm, tools_log4j(), "-cp", kafka_classpath(release),
             main_class, *args]
 
 
 def java_tool(release, main_class, *args, input=None, timeout=2 * LIMIT, check=None, **java):
-    """Runs it."""
+    """Runs an Apache Kafka tool in a new JVM."""
     return run(*java_command(release, main_class, *args, **java), input=input, timeout=timeout, check=check)
 
 
 class JavaTools:
-    """The command line tools of one release of Apache Kafka in one JVM: calls take milliseconds. Without standard input."""
+    """Runs the tools of one Apache Kafka release in a shared JVM, so that a call takes milliseconds. The tools have no stdin."""
 
     def __init__(self, release):
         self.p = subprocess.Popen([*Jvm.command("384M"),
@@ -308,20 +310,19 @@ class JavaTools:
 
 
 def zookeeper_classpath(kind="apache"):
-    """Of "apache", Debian's 3.8, or of an older release that tests/tools/peers.sh fetched: "apache-3.5.7"."""
+    """Returns the class path for "apache" (Debian's 3.8) or for a release fetched by tests/tools/peers.sh, such as "apache-3.5.7"."""
     release = kind.removeprefix("apache").removeprefix("-")
     if not release:
-        # slf4j-simple: its log goes to standard error, where tests look for digest warnings.
-        # The manifest forgets two of Netty's, which TLS needs.
+        # slf4j-simple logs to stderr, where tests look for digest warnings. The jar's manifest omits two Netty jars that TLS needs.
         jars = "zookeeper netty-codec netty-resolver slf4j-simple".split()
         return ":".join(f"/usr/share/java/{jar}.jar" for jar in jars)
     libs = PEERS / f"zookeeper-{release}" / "libs"
-    assert libs.is_dir(), f"Apache ZooKeeper {release} is not there: tests/tools/peers.sh"
+    assert libs.is_dir(), f"Apache ZooKeeper {release} is missing; run tests/tools/peers.sh"
     return f"{log4j('zookeeper-log4j', 'INFO', 'err', '[%t] %p %c{1} - %m').parent}:{libs}/*"
 
 
 class ApacheZooKeeper(Process):
-    """Apache ZooKeeper, standalone: Debian's 3.8 or an older kind, as zookeeper_classpath has them. jvm: more flags for Java."""
+    """A standalone Apache ZooKeeper server. See zookeeper_classpath() for `kind`. `jvm` has additional JVM flags."""
 
     def __init__(self, directory, data=None, extra="", port=None, jvm=(), kind="apache"):
         directory = pathlib.Path(directory)
@@ -345,7 +346,7 @@ class ApacheZooKeeper(Process):
 
 
 class JavaBroker(Process):
-    """What all of Apache Kafka's brokers have in common."""
+    """Base class for Apache Kafka brokers."""
 
     @property
     def bootstrap(self):
@@ -361,7 +362,7 @@ class JavaBroker(Process):
 
 
 class ApacheBroker(JavaBroker):
-    """An Apache Kafka broker."""
+    """An Apache Kafka broker in ZooKeeper mode."""
 
     STARTED = "started (kafka.server.KafkaServer)"
 
@@ -375,7 +376,7 @@ class ApacheBroker(JavaBroker):
             f"broker.id={broker_id}\nlisteners=PLAINTEXT://127.0.0.1:{self.port}\nlog.dirs={self.data}\n"
             f"zookeeper.connect={zookeeper}\noffsets.topic.replication.factor=1\noffsets.topic.num.partitions=50\n"
             "transaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\ngroup.initial.rebalance.delay.ms=0\n"
-            "zookeeper.connection.timeout.ms=60000\n"  # with the default a busy machine ends it at its start
+            "zookeeper.connection.timeout.ms=60000\n"  # the default can expire during startup on a busy machine
             f"{extra}")
         logging = f"-Dlog4j.configuration=file:{log4j('server-log4j', 'INFO', 'out', '[%d] %p %m (%c)')}"
         super().__init__([*Jvm.command("384M"), logging, "-cp",
@@ -383,7 +384,7 @@ class ApacheBroker(JavaBroker):
 
 
 class KraftBroker(JavaBroker):
-    """A broker of Apache Kafka 3.9 or 4.x that is its own controller."""
+    """An Apache Kafka 3.9 or 4.x node in combined KRaft mode (broker and controller)."""
 
     STARTED = "Kafka Server started"
 
@@ -409,7 +410,7 @@ class KraftBroker(JavaBroker):
 
 def require(program):
     path = shutil.which(program)
-    assert path, f"{program} is missing: scripts/packages.sh test"
+    assert path, f"{program} is missing; run scripts/packages.sh test"
     return path
 
 

@@ -1,18 +1,18 @@
-"""What tests ask of one broker about its log directories."""
+"""Helpers for moving replicas between the log directories of one broker."""
 import kafkawire
 
 THROTTLE = "replica.alter.log.dirs.io.max.bytes.per.second"
 
 
 def move(broker, topic, partition, directory):
-    """The error's code."""
+    """Sends AlterReplicaLogDirs and returns the error code."""
     answer = kafkawire.Connection(broker.port).ask("AlterReplicaLogDirs", 1, Dirs=[
         dict(Path=str(directory), Topics=[dict(Name=topic, Partitions=[partition])])])
     return answer["Results"][0]["Partitions"][0]["ErrorCode"]
 
 
 def places(broker, topic, partition):
-    """The directory of the replica, and the one that it moves to with what it still lacks there, or None."""
+    """Returns (current log directory, future replica). The future replica is (log directory, offset lag), or None."""
     now = future = None
     for d in kafkawire.Connection(broker.port).ask("DescribeLogDirs", 1, Topics=[dict(Topic=topic, Partitions=[partition])])["Results"]:
         for p in (p for t in d["Topics"] for p in t["Partitions"]):
@@ -24,7 +24,7 @@ def places(broker, topic, partition):
 
 
 def throttle(broker, bytes_per_second):
-    """None: not at all."""
+    """Sets the throttle for moves between log directories. None removes it."""
     answer = kafkawire.Connection(broker.port).ask("IncrementalAlterConfigs", 1, Resources=[dict(
         ResourceType=4, ResourceName=str(broker.id),
         Configs=[dict(Name=THROTTLE, ConfigOperation=int(bytes_per_second is None), Value=bytes_per_second and str(bytes_per_second))])])

@@ -1,4 +1,4 @@
-"""A broker that is back with less data before any controller has seen it go. Shared by the tests with kz's controller and with Apache's."""
+"""Scenario: a broker restarts with less data before any controller notices that it failed. Used with kz and Apache controllers."""
 import contextlib
 import os
 import pathlib
@@ -12,13 +12,13 @@ RECORDS = 100
 
 
 def produce(cluster, count=RECORDS, prefix="r"):
-    """One batch for each record, all acknowledged by the whole ISR."""
+    """Produces `count` records with acks=all, one record per batch."""
     kzlib.run("kcat", "-b", cluster.bootstrap, "-P", "-t", "t", "-p", 0, "-X", "acks=all", "-X", "batch.num.messages=1",
               "-X", "enable.idempotence=true", input="".join(f"{prefix}{i}\n" for i in range(count)), check=0)
 
 
 def create(cluster, replicas):
-    """Topic t with one partition on these brokers, led by the first."""
+    """Creates topic t with one partition on the given brokers. The first broker is the leader."""
     cluster.tool("topics", "--create", "--topic", "t", "--replica-assignment", ":".join(str(b.id) for b in replicas),
                  "--config", "min.insync.replicas=2", check=0)
     cluster.wait_in_sync("t")
@@ -40,7 +40,7 @@ def watchdog(broker):
 
 
 def hand_over_controller(cluster, frozen):
-    """Makes one of the frozen brokers the controller, also if the restarted one has taken that role meanwhile."""
+    """Resumes the frozen brokers and makes one of them the controller, even if the restarted broker has taken that role."""
     victim, = (b for b in cluster.brokers if b not in frozen)
     victim.process.kill(signal.SIGSTOP)
     kzlib.run(cluster.kz, "zk-cli", "-server", cluster.zookeeper, "delete", "/controller")
@@ -51,7 +51,7 @@ def hand_over_controller(cluster, frozen):
 
 
 def restart_unseen(cluster, loss):
-    """The controller leads t-0, dies, loses data ("tail", "disk" or "old copy") and starts again while the others are frozen."""
+    """Kills the controller, which leads t-0, removes data ("tail", "disk" or "old copy") and restarts it while the others are frozen."""
     victim = controller(cluster)
     others = [b for b in cluster.brokers if b is not victim]
     create(cluster, [victim, *others])
@@ -75,7 +75,7 @@ def restart_unseen(cluster, loss):
                    lambda: any(line in victim.process.output() for line in ("Registered broker", "Waiting until a controller")))
     hand_over_controller(cluster, others)
     victim.wait_ready()
-    # A write after the restart shows that the ISR is the new one, and that every member follows its leader.
+    # A successful acks=all write proves that the ISR is current and that all of its members follow the leader.
     produce(cluster, 1, "after")
     cluster.wait_in_sync("t")
     kzlib.wait_for("equal logs", lambda: len(set(cluster.logs("t", 0).values())) == 1)

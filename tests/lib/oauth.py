@@ -1,4 +1,4 @@
-"""An identity provider."""
+"""A fake OAuth identity provider."""
 import base64
 import http.server
 import json
@@ -13,10 +13,10 @@ def url64(data):
 
 
 class Provider:
-    """Issues OAuth tokens, and serves the keys to check them by."""
+    """Issues OAuth tokens and serves the JWKS for verifying them."""
 
     def __init__(self, directory, seconds=300):
-        self.seconds = seconds  # that a token lasts
+        self.seconds = seconds  # token lifetime
         self.asked = 0
         self.key = directory / "provider.key"
         kzlib.run("openssl", "genrsa", "-out", self.key, "2048", check=0)
@@ -26,11 +26,11 @@ class Provider:
         self.file.write_text(self.keys)
         provider = self
 
-        class Answers(http.server.BaseHTTPRequestHandler):
+        class Handler(http.server.BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
 
             def answer(self, body):
-                """As behind Envoy: HTTP/1.0 is rejected, and the body comes in chunks."""
+                """Responds like an Envoy proxy: rejects HTTP/1.0 and uses chunked encoding."""
                 self.send_response(200 if self.request_version == "HTTP/1.1" else 426)
                 self.send_header("Transfer-Encoding", "chunked")
                 self.end_headers()
@@ -49,7 +49,7 @@ class Provider:
             def log_message(self, *_):
                 pass
 
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Answers)
+        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.url = f"http://127.0.0.1:{self.server.server_port}/token"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 

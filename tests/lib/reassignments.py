@@ -1,4 +1,4 @@
-"""What tests ask of the controller of a cluster: moves of replicas; and brokers that stand still meanwhile."""
+"""Helpers for partition reassignment tests: controller requests, and pausing brokers."""
 import signal
 
 import kafkawire
@@ -14,12 +14,12 @@ def controller_of(cluster):
 
 
 def ask(cluster, api, version, **values):
-    """The controller's answer, whoever that is by now."""
+    """Sends a request to the current controller and returns the response. Retries if the controller moves."""
     def attempt():
         answer = kafkawire.Connection(cluster.brokers[controller_of(cluster)].port).ask(api, version, **values)
         return answer if answer and answer["ErrorCode"] != 41 else None  # NOT_CONTROLLER
 
-    return kzlib.wait_for(f"an answer to {api}", attempt)
+    return kzlib.wait_for(f"a response to {api}", attempt)
 
 
 def pause(broker):
@@ -31,7 +31,7 @@ def resume(broker):
 
 
 def reassign(cluster, topic, **partitions):
-    """Partition p0=[1, 2] and so on, None to cancel; by partition: the error's code and text."""
+    """Reassigns partitions, given as p0=[1, 2]; None cancels. Returns {partition: (error code, error message)}."""
     wanted = [dict(PartitionIndex=int(p[1:]), Replicas=replicas) for p, replicas in partitions.items()]
     answer = ask(cluster, "AlterPartitionReassignments", 0, TimeoutMs=30000, Topics=[dict(Name=topic, Partitions=wanted)])
     assert answer["ErrorCode"] == 0
@@ -39,7 +39,7 @@ def reassign(cluster, topic, **partitions):
 
 
 def moving(cluster, topic):
-    """By partition: replicas, those added, those removed."""
+    """Returns the reassignments in progress as {partition: (replicas, adding replicas, removing replicas)}."""
     answer = ask(cluster, "ListPartitionReassignments", 0, TimeoutMs=30000, Topics=None)
     return {p["PartitionIndex"]: (p["Replicas"], p["AddingReplicas"], p["RemovingReplicas"])
             for t in answer["Topics"] if t["Name"] == topic for p in t["Partitions"]}

@@ -1,4 +1,4 @@
-"""Stands between a broker and whoever asks it, clients and other brokers, and notes the requests."""
+"""A TCP proxy in front of a broker that records the requests from clients and other brokers."""
 import collections
 import socket
 import struct
@@ -16,7 +16,7 @@ class Relay:
 
     @classmethod
     def before(cls, relays):
-        """For Cluster's extra_of: each broker names its relay's address as its own. They are added to this list."""
+        """Returns an `extra_of` function for Cluster that makes each broker advertise a new relay. The relays are appended to `relays`."""
         def advertised(broker):
             relays.append(cls(broker.port))
             return f"advertised.listeners=PLAINTEXT://127.0.0.1:{relays[-1].server.getsockname()[1]}\n"
@@ -24,7 +24,7 @@ class Relay:
         return advertised
 
     def clients(self, key):
-        """Who has sent such requests."""
+        """Returns the client ids that have sent a request with this API key."""
         return {r.client for r in list(self.requests) if r.key == key}
 
     def accept(self):

@@ -1,4 +1,4 @@
-"""Brokers that know their clients: certificates, users and rights for the tests of both lanes."""
+"""Certificates, credentials and ACLs for the end-to-end and interop tests of secured brokers."""
 import contextlib
 import hashlib
 
@@ -17,7 +17,7 @@ def jaas(mechanism, user, password):
 
 
 def stores(directory, kind="p12"):
-    """An authority, and the broker's key of it; the properties that name them."""
+    """Creates a CA and a broker certificate. Returns the CA and the broker's ssl.* properties."""
     authority = certs.Authority(directory)
     authority.issue("broker", names=certs.HERE)
     key, trust = (authority.dir / "broker.pem", authority.pem) if kind == "pem" else (authority.store("broker", kind), authority.trust(kind))
@@ -29,7 +29,7 @@ def stores(directory, kind="p12"):
 
 
 def client_file(path, protocol, authority=None, mechanism=None, user=None, password=None, key=None):
-    """What Java's clients and kz's tools read by --command-config and its like."""
+    """Writes a client properties file for Java clients and kz's tools (--command-config and similar options)."""
     text = f"security.protocol={protocol}\n"
     if authority:
         text += f"ssl.truststore.location={authority.pem}\nssl.truststore.type=PEM\n"
@@ -42,7 +42,7 @@ def client_file(path, protocol, authority=None, mechanism=None, user=None, passw
 
 
 def librdkafka(protocol, authority=None, mechanism=None, user=None, password=None, **more):
-    """The same for librdkafka."""
+    """Returns the librdkafka equivalent of client_file()."""
     out = {"security.protocol": protocol, **more}
     if authority:
         out["ssl.ca.location"] = str(authority.pem)
@@ -52,7 +52,7 @@ def librdkafka(protocol, authority=None, mechanism=None, user=None, password=Non
 
 
 def set_scram(connection, user, password, mechanism=2, iterations=4096):
-    """AlterUserScramCredentials, over a connection of somebody who may."""
+    """Sends AlterUserScramCredentials. The connection's principal must be authorized for it."""
     salted = hashlib.pbkdf2_hmac("sha512" if mechanism == 2 else "sha256", password.encode(), b"salt", iterations)
     answer = connection.ask("AlterUserScramCredentials", 0, Deletions=[], Upsertions=[
         {"Name": user, "Mechanism": mechanism, "Iterations": iterations, "Salt": b"salt", "SaltedPassword": salted}])
@@ -60,7 +60,7 @@ def set_scram(connection, user, password, mechanism=2, iterations=4096):
 
 
 def allow(connection, user, operation, kind, name, prefixed=False):
-    """CreateAcls; operation and kind are the protocol's numbers."""
+    """Sends CreateAcls. `operation` and `kind` (the resource type) are protocol codes."""
     answer = connection.ask("CreateAcls", 3, Creations=[
         {"ResourceType": kind, "ResourceName": name, "ResourcePatternType": 4 if prefixed else 3, "Principal": f"User:{user}", "Host": "*",
          "Operation": operation, "PermissionType": 3}])
@@ -72,5 +72,5 @@ def wait_for_log(broker, text):
 
 
 def connect(port):
-    """For `with`."""
+    """Returns a connection for use in a `with` statement."""
     return contextlib.closing(kafkawire.Connection(port))

@@ -1,4 +1,4 @@
-"""Transactional producers of librdkafka, and what readers of committed records find."""
+"""Transactional librdkafka clients, and checks of what read_committed consumers see."""
 import contextlib
 import signal
 import threading
@@ -8,7 +8,7 @@ from confluent_kafka import TopicPartition
 
 import kzlib
 
-THROUGH_FAULTS = {"transaction.timeout.ms": 10000}  # also how long a broker that stands still is waited for
+THROUGH_FAULTS = {"transaction.timeout.ms": 10000}  # also limits the wait for a paused broker
 
 
 def producer(bootstrap, transactional_id, **config):
@@ -19,8 +19,9 @@ def producer(bootstrap, transactional_id, **config):
 
 
 def everything(bootstrap, topic, partition, last=None):
-    """What a partition has for readers of committed records; last: the value of its last one. A broker that has just begun to lead shows less
-    than there is (KIP-207), so that in a cluster the end that it names is not enough."""
+    """Returns all committed records of a partition, up to the record with value `last` if given.
+
+    Pass `last` in a multi-broker cluster: a newly elected leader may report an end offset that is too low (KIP-207)."""
     c = confluent_kafka.Consumer({"bootstrap.servers": bootstrap, "group.id": "everything", "isolation.level": "read_committed",
                                   "enable.partition.eof": True, "enable.auto.commit": False})
     c.assign([TopicPartition(topic, partition, 0)])
@@ -43,7 +44,7 @@ def consumer(bootstrap, group):
 
 
 class Client(threading.Thread):
-    """Calls work() until it is stopped, anew after each failure. done grows with what it gets done."""
+    """A thread that calls work() until stopped and retries after Kafka errors. `done` counts completed operations."""
 
     def __init__(self, bootstrap, name):
         super().__init__(daemon=True, name=name)
@@ -66,14 +67,15 @@ class Client(threading.Thread):
 
 
 class Appender(Client):
-    """Transactions of its name and a number in every partition; every fourth is aborted. Whether one that fails counts is for the partitions
-    to agree on."""
+    """Writes "NAME NUMBER" to every partition in one transaction, and aborts every fourth transaction.
+
+    A transaction whose commit returned an error may have either outcome, but it must be the same in all partitions."""
 
     def __init__(self, bootstrap, name, topic, partitions):
         super().__init__(bootstrap, name)
         self.topic, self.partitions = topic, partitions
         self.number = 0
-        self.committed, self.offered = set(), set()  # offered: it has asked for the commit
+        self.committed, self.offered = set(), set()  # offered: a commit was requested
 
     def work(self):
         p = producer(self.bootstrap, self.name, **THROUGH_FAULTS)
@@ -92,25 +94,25 @@ class Appender(Client):
             self.committed.add(self.number)
             self.done += 1
         else:
-            p.flush(kzlib.LIMIT)  # else the records would never leave
+            p.flush(kzlib.LIMIT)  # otherwise the abort discards the records before they are sent
             p.abort_transaction(kzlib.LIMIT)
         return value
 
     def append_last(self):
-        """By a new producer, which ends what is open."""
+        """Commits a final transaction with a new producer, which also aborts any open transaction."""
         return kzlib.wait_for("a last transaction", lambda: self.append(producer(self.bootstrap, self.name), commit=True))
 
     def check(self, lists):
-        """The partitions agree on each of its transactions, and with what it was told."""
+        """Asserts that all partitions contain the same transactions, consistent with the commit results."""
         first, *others = [[int(n) for name, n in (m.value().decode().split() for m in found) if name == self.name] for found in lists]
-        assert others == [first] * len(others), f"{self.name}: in some partitions only"
-        assert first == sorted(set(first)), f"{self.name}: doubled or out of order"
+        assert others == [first] * len(others), f"{self.name}: a transaction is visible in only some partitions"
+        assert first == sorted(set(first)), f"{self.name}: duplicate records or records out of order"
         assert not self.committed - set(first), f"{self.name}: lost {self.committed - set(first)}"
-        assert not set(first) - self.offered, f"{self.name}: never committed {set(first) - self.offered}"
+        assert not set(first) - self.offered, f"{self.name}: visible without a commit request: {set(first) - self.offered}"
 
 
 class Reader(Client):
-    """Keeps the offsets and values that it is shown as committed, by partition."""
+    """A read_committed consumer that records (offset, value) pairs by partition."""
 
     def __init__(self, bootstrap, topic, partitions):
         super().__init__(bootstrap, "reader")
@@ -126,8 +128,9 @@ class Reader(Client):
 
 
 class Copier(Client):
-    """Consume, transform, produce: from one topic to another, the offsets in the transactions of the records. After a failure it starts from
-    what is committed. A member of the group that has the source's name."""
+    """A consume-transform-produce loop that commits offsets in the same transaction as the records.
+
+    After a failure it resumes from the committed offsets. The group id is the name of the source topic."""
 
     AT_ONCE, CONFIG = 50, {}
 
@@ -157,7 +160,7 @@ class Copier(Client):
 
 
 class AbortingCopier(Copier):
-    """Aborts every fourth transaction and goes on from the group's offsets: if they do not go with the records, the copy shows it."""
+    """Aborts every fourth transaction and resumes from the group's offsets. The copy differs if offsets and records are not atomic."""
 
     AT_ONCE, CONFIG = 5000, THROUGH_FAULTS
 
@@ -183,17 +186,18 @@ class AbortingCopier(Copier):
 
 def go_on(clients, count):
     for client, before in [(c, c.done) for c in clients]:
-        kzlib.wait_for(f"{client.name} to go on", lambda: client.done >= before + count)  # noqa: B023
+        kzlib.wait_for(f"{client.name} to make progress", lambda: client.done >= before + count)  # noqa: B023
 
 
 def check_appends_through_deaths(cluster, brokers, pauses=False):
-    """In the way of Jepsen's list-append: three producers append to the same partitions, a reader and a copier follow them, and the brokers
-    die one after the other and come back. pauses: then each stands still for longer than its session, so that others take over from one who
-    does not know."""
+    """A list-append test in the style of Jepsen.
+
+    Three producers append to the same partitions while a reader and a copier consume them. Each of `brokers` is killed and restarted in
+    turn. With `pauses`, each is also paused beyond its session timeout, so that it loses its roles without noticing."""
     at, topics, count = cluster.bootstrap, ("t", "t-copy"), 3
     for topic in topics:
         cluster.create_topic(topic, count)
-    appenders = [Appender(at, name, "t", count) for name in "abc"]  # whose coordinators differ
+    appenders = [Appender(at, name, "t", count) for name in "abc"]  # these ids have different coordinators
     reader, copier = Reader(at, "t", count), AbortingCopier(at, *topics, count)
     clients = [*appenders, reader, copier]
 
@@ -213,7 +217,7 @@ def check_appends_through_deaths(cluster, brokers, pauses=False):
             if pauses:
                 broker.process.kill(signal.SIGSTOP)
                 before = sum(a.done for a in appenders)
-                kzlib.wait_for("transactions without it", lambda: sum(a.done for a in appenders) > before + 20)  # noqa: B023
+                kzlib.wait_for("transactions while the broker is paused", lambda: sum(a.done for a in appenders) > before + 20)  # noqa: B023
                 broker.process.kill(signal.SIGCONT)
                 heal()
         for appender in appenders:
@@ -224,10 +228,10 @@ def check_appends_through_deaths(cluster, brokers, pauses=False):
             appender.check(lists)
         kzlib.wait_for("the reader to reach the end", lambda: all(seen[-1][1] == last for seen in reader.seen))
         for p, found in enumerate(lists):
-            assert reader.seen[p] == [(m.offset(), m.value()) for m in found], f"partition {p} was another meanwhile"
-            assert [m.value() for m in everything(at, "t-copy", p, last + b"!")] == [m.value() + b"!" for m in found], f"the copy of partition {p}"
+            assert reader.seen[p] == [(m.offset(), m.value()) for m in found], f"partition {p}: the live reader saw different records"
+            assert [m.value() for m in everything(at, "t-copy", p, last + b"!")] == [m.value() + b"!" for m in found], f"partition {p}: the copy differs"
         with contextlib.closing(consumer(at, "t")) as c:
-            kzlib.wait_for("the copier's offsets at the end", lambda: [p.offset for p in c.committed(copier.partitions, kzlib.LIMIT)] == [
+            kzlib.wait_for("the copier's offsets to reach the end", lambda: [p.offset for p in c.committed(copier.partitions, kzlib.LIMIT)] == [
                 found[-1].offset() + 1 for found in lists])
     finally:
         for client in clients:

@@ -1,15 +1,14 @@
-"""One script of requests to Apache ZooKeeper 3.8 (Debian's) and to kz: the answers are the same bytes.
+"""Differential testing: sends the same requests to Apache ZooKeeper 3.8 (Debian's) and to kz, and compares the responses byte for byte.
 
-What cannot be equal is masked: session ids, their passwords and wall clock times. Lists whose order is that of a Java hash set are
-sorted. Everything else counts: error codes, zxids (so a refused write takes one here iff it does there), stats, versions, events and
-their order, what closes a connection.
+Session ids, session passwords and wall clock times are masked. Lists in Java hash set order are sorted. Everything else must match: error
+codes, zxids (including whether a rejected write consumes one), stats, versions, watch events and their order, and closed connections.
 
-Where kz differs knowingly, and what is therefore not tried here:
-- Null strings are read as empty ones (kazoo sends empty ones so); the original fails with MarshallingError.
-- checkWatches looks at the watches of the connection that asks; the original's also at those of others.
-- An attempt to take a session over with a wrong password leaves its connection alone; the original closes it.
-- ip entries of ACLs may be IPv6.
-- A TTL or a quota node that makes the original end is refused, or harmless.
+Intentional differences, which the scripts avoid:
+- kz reads a null string as empty (kazoo sends empty strings as null). Apache fails with MarshallingError.
+- In kz, checkWatches considers only the watches of the requesting connection. Apache also considers other connections.
+- An attempt to resume a session with a wrong password does not affect the session's connection. Apache closes it.
+- kz accepts IPv6 addresses in `ip` ACL entries.
+- TTL and quota znodes that crash Apache's server are rejected or harmless in kz.
 """
 import re
 import signal
@@ -22,14 +21,14 @@ import zklib
 from zkwire import OPEN, Closed, Connection, buf, i32, i64
 
 
-# What ends by itself takes a zxid, sooner or later in the script as the machine is busy: sessions that are left, containers, TTL nodes.
+# Expiry of sessions, containers and TTL znodes consumes a zxid at an unpredictable time. These settings postpone it.
 LONG_MS = 3_600_000
 LASTING = f"maxSessionTimeout={LONG_MS}\n"
 UNTENDED = f"-Dznode.container.checkIntervalMs={LONG_MS}"
 
 
 class Session:
-    """A connection whose calls are written into a transcript, masked."""
+    """A connection that records its requests and masked responses in a transcript."""
 
     def __init__(self, book, name, **options):
         self.book, self.name = book, name
@@ -41,7 +40,7 @@ class Session:
             book.note(name, "connect", self.c.connect_response)
 
     def __call__(self, op, body=b"", xid=None, listed=None, label=""):
-        """listed: 'names' (a vector of strings first, then the rest) or 'pairs' (of strings): order is masked."""
+        """Sends a request and records the response. `listed` sorts a leading vector in the response: 'names' (strings) or 'pairs'."""
         what = f"{op} {label or body!r}"
         try:
             xid, zxid, err, reply = self.c.call(op, body, xid)
@@ -60,14 +59,14 @@ class Session:
 
     def events(self, what=""):
         for frame in self.c.take_events():
-            self.book.note(self.name, "event before the answer of " + what, frame)
+            self.book.note(self.name, "event before the response to " + what, frame)
 
     def ping(self):
         self("ping", xid=-2)
 
     def expect_close(self):
-        """Notes whether the server closes the connection, which may take it a moment."""
-        self.events("before its end")
+        """Records whether the server closes the connection before the deadline."""
+        self.events("the connection close")
         deadline = time.monotonic() + kzlib.LIMIT
         try:
             while time.monotonic() < deadline:
@@ -149,7 +148,7 @@ class Ours:
 
 
 class Three:
-    """An ensemble; clients talk to server 1, which follows server 3."""
+    """A three-server ensemble. Clients connect to follower 1; server 3 is the leader."""
 
     def __init__(self, kz, directory, kind, extra):
         self.ensemble = zkensemble.Ensemble(kz, directory, {1: kind, 2: kind, 3: kind}, extra=LASTING + extra +
@@ -175,7 +174,7 @@ def transcript(server, script):
 
 
 def later_release(theirs, mine):
-    """Since 3.8.4 exists asks for READ, as kz does; the peer is 3.8.0 and tells everybody."""
+    """Tolerates one difference: `exists` requires READ permission in kz and since ZooKeeper 3.8.4, but not in the 3.8.0 under test."""
     return " exists " in theirs and " exists " in mine and mine.endswith(" -102 b''")
 
 
@@ -188,7 +187,7 @@ def same(theirs, mine):
 
 
 def compare(kz, tmp_path, script, extra="", jvm=(UNTENDED,), lasting=LASTING):
-    """Runs the script on both; all differences at once."""
+    """Runs the script against both servers and reports all differences."""
     extra = lasting + extra
     same(transcript(Apache(tmp_path / "apache", extra, jvm), script), transcript(Ours(kz, tmp_path / "kz", extra, jvm), script))
 
@@ -218,13 +217,13 @@ def set_acl(path, acl, version=-1):
 
 
 def look(s, path):
-    """Everything that can be read of a node."""
+    """Sends every kind of read request for a znode."""
     s("exists", path_watch(path))
     s("getData", path_watch(path))
     s("getChildren", path_watch(path), listed="names")
     s("getChildren2", path_watch(path), listed="names")
     s("getACL", buf(path))
-    if path:  # of "" the original counts the root too; no client sends it
+    if path:  # for an empty path, which no client sends, Apache also counts the root
         s("getAllChildrenNumber", buf(path))
     if "\U0001f600" not in (path if isinstance(path, str) else path.decode("utf-8", "replace")):
-        s("sync", buf(path))  # the original answers a surrogate pair in six bytes
+        s("sync", buf(path))  # Apache encodes a surrogate pair as six bytes in the response

@@ -1,4 +1,4 @@
-"""Ensembles that are reconfigured at run time, for the Python tests."""
+"""Helpers for testing dynamic reconfiguration of ZooKeeper ensembles."""
 import base64
 import hashlib
 import pathlib
@@ -24,7 +24,7 @@ def administrator(addresses, timeout=20):
 
 
 def members_of(text):
-    """{'server.1': 'host:q:e:role;client', ..., 'version': int}"""
+    """Parses a dynamic configuration into {'server.1': 'host:q:e:role;client', ..., 'version': int}."""
     if isinstance(text, bytes):
         text = text.decode()
     out = dict(line.split("=", 1) for line in text.splitlines() if line)
@@ -34,7 +34,7 @@ def members_of(text):
 
 
 class Dynamic(Ensemble):
-    """server lines name the client port, as members that change must."""
+    """An ensemble whose server.N lines include the client port, as dynamic reconfiguration requires."""
 
     def __init__(self, kz, directory, kinds, observers=(), extra=EXTRA, tick_ms=500):
         super().__init__(kz, directory, kinds, observers, extra, tick_ms)
@@ -55,7 +55,7 @@ class Dynamic(Ensemble):
                             + "".join(f"server.{k}={self.lines[k]}\n" for k in known) + extra)
 
     def join(self, sid, kind="kz", role="participant", known=None):
-        """A server that is in nobody's configuration but its own, with the others it knows."""
+        """Starts a new server that is not yet a member. Its configuration lists itself and the servers in `known` (default: all)."""
         client, quorum, election = free_ports(3)
         m = Member(self, sid, kind, self.dir / f"zookeeper{sid}", client)
         m.data.mkdir()
@@ -73,7 +73,7 @@ class Dynamic(Ensemble):
         return f"server.{sid}={self.lines[sid]}"
 
     def files(self, sid):
-        """What a restart would read: static keys, dynamic text, version."""
+        """Returns the configuration on disk: (static settings, dynamic file contents, version)."""
         m = self.members[sid]
         static = dict(li.split("=", 1) for li in m.config.read_text().splitlines() if "=" in li and li[0] != "#")
         path = pathlib.Path(static["dynamicConfigFile"])
@@ -92,7 +92,7 @@ class Dynamic(Ensemble):
 
 
 class Load:
-    """A writer that never stops, and what it was promised."""
+    """Creates znodes continuously and records which ones were acknowledged."""
 
     def __init__(self, addresses):
         self.client = zklib.client(addresses, timeout=20)
@@ -114,7 +114,7 @@ class Load:
 
     def goes_on(self):
         at = len(self.acknowledged)
-        kzlib.wait_for("writes go on", lambda: len(self.acknowledged) > at + 20)
+        kzlib.wait_for("more acknowledged writes", lambda: len(self.acknowledged) > at + 20)
 
     def stop(self):
         self.done.set()

@@ -1,4 +1,4 @@
-"""Ensembles for the Python tests: kz members, Apache ZooKeeper members (Debian's jars), or both."""
+"""Test ensembles of kz servers, Apache ZooKeeper servers, or a mix of both."""
 import pathlib
 import shutil
 import signal
@@ -62,8 +62,12 @@ class Member:
 
 
 class Ensemble:
-    """kinds: {server id: "kz", "apache" (Debian's 3.8) or "apache-3.5.7" and its like}. observers: ids among them. jvm: more flags
-    for Apache's. hosts: {server id: address} but 127.0.0.1."""
+    """A ZooKeeper ensemble on this machine.
+
+    kinds: {server id: "kz", "apache" (Debian's 3.8) or a release such as "apache-3.5.7"}.
+    observers: the ids of the servers that are observers.
+    jvm: additional JVM flags for Apache servers.
+    hosts: {server id: address}, for servers that do not use 127.0.0.1."""
 
     def __init__(self, kz, directory, kinds, observers=(), extra="", tick_ms=500, jvm=(), hosts=None):
         self.kz = kz
@@ -112,7 +116,7 @@ class Ensemble:
         return {sid: m.mode() for sid, m in self.members.items() if m.running()}
 
     def wait_serving(self):
-        """All running members serve, one leads: its id."""
+        """Waits until all running servers are serving and exactly one is the leader. Returns the leader's id."""
         def ready():
             modes = self.modes()
             leaders = [sid for sid, mode in modes.items() if mode == "leader"]
@@ -121,7 +125,7 @@ class Ensemble:
         return next(sid for sid, mode in modes.items() if mode == "leader")
 
     def wait_equal(self):
-        """All running members have the same last zxid."""
+        """Waits until all running servers have the same last zxid."""
         def equal():
             zxids = {m.srvr("Zxid") for m in self.members.values() if m.running()}
             return len(zxids) == 1 and None not in zxids

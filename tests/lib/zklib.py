@@ -1,4 +1,4 @@
-"""Starting kz's ZooKeeper server and reading its data, for the Python tests."""
+"""Helpers for starting a standalone kz ZooKeeper server and reading its data."""
 import pathlib
 import signal
 
@@ -6,7 +6,7 @@ import kzlib
 
 
 class ZkServer:
-    """`kz zk-server start-foreground` with a configuration of its own; the port survives restarts."""
+    """Runs `kz zk-server start-foreground` with its own configuration. The port is kept across restarts."""
 
     def __init__(self, kz, directory, extra="", data=None, env=None):
         self.kz = kz
@@ -52,7 +52,7 @@ class ZkServer:
 
     def stop(self):
         if self.process and self.process.alive():
-            assert self.process.stop() == 143, self.process.output()  # as a JVM after SIGTERM
+            assert self.process.stop() == 143, self.process.output()  # same status as a JVM after SIGTERM
 
     def restart(self):
         self.stop()
@@ -72,7 +72,7 @@ class ZkServer:
 
 
 def client(address, timeout=10, **options):
-    """A started kazoo client."""
+    """Returns a connected kazoo client."""
     from kazoo.client import KazooClient
     c = KazooClient(address, timeout=timeout, **options)
     c.start(kzlib.LIMIT)
@@ -80,7 +80,7 @@ def client(address, timeout=10, **options):
 
 
 def tree(c, path="/"):
-    """Everything below a path as {path: (data, acl, stat)}; /zookeeper's own quota statistics too."""
+    """Returns the subtree at `path` as {path: (data, acl, stat)}, including the quota znodes under /zookeeper."""
     out = {}
     todo = [path]
     while todo:

@@ -1,4 +1,4 @@
-"""Clients that write to an ensemble all the time, and what must be true of it afterwards."""
+"""A continuous write load for ZooKeeper ensembles, and checks to run afterward."""
 import threading
 import time
 
@@ -7,7 +7,7 @@ import zklib
 
 
 class Load:
-    """Writers that never stop: each creates numbered nodes, sets a counter with its version, and deletes some of its nodes."""
+    """Concurrent writers. Each creates numbered znodes, updates a counter with a version check, and deletes every fifth znode."""
 
     def __init__(self, addresses, writers=3, pause=0.002):
         self.pause = pause
@@ -35,11 +35,11 @@ class Load:
                     c.delete(path)
                     self.deleted.append(path)
             except (ConnectionLoss, BadVersionError):
-                # Unknown what became of it, or of the one before: read what is there.
+                # The outcome of this or the previous request is unknown, so read the current version.
                 try:
                     version = c.retry(lambda: c.sync(f"/load{n}") and c.get(f"/load{n}"))[1].version
                     if i % 5 == 0:
-                        self.deleted.append(path)  # perhaps
+                        self.deleted.append(path)  # the delete may have succeeded
                 except KazooException:
                     pass
             except KazooException as e:
@@ -58,13 +58,13 @@ class Load:
 
     def wait_more(self, count):
         before = len(self.created)
-        kzlib.wait_for("writes go on", lambda: self.errors or len(self.created) > before + count)
+        kzlib.wait_for("more acknowledged writes", lambda: self.errors or len(self.created) > before + count)
         assert not self.errors, self.errors
 
     def assert_kept(self, tree):
-        """Nothing that was acknowledged is missing."""
+        """Asserts that no acknowledged write is missing from `tree`."""
         lost = [p for p in self.created if p not in tree and p not in set(self.deleted)]
-        assert not lost, f"{len(lost)} of {len(self.created)} acknowledged nodes are lost, the first {lost[:3]}"
+        assert not lost, f"{len(lost)} of {len(self.created)} acknowledged znodes are lost, starting with {lost[:3]}"
         for n in {n for n, _ in self.counter}:
             assert tree[f"/load{n}"][2][4] >= max(v for k, v in self.counter if k == n)  # stat.version
 

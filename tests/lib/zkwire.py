@@ -1,4 +1,4 @@
-"""ZooKeeper's client protocol in raw bytes: frames in, frames out, nothing decided. For tests that compare servers."""
+"""A raw ZooKeeper protocol client without retries or validation, for tests that compare servers."""
 import hashlib
 import socket
 import struct
@@ -19,7 +19,7 @@ def i64(v):
 
 
 def buf(v):
-    """A ustring or buffer; None is null."""
+    """Encodes a Jute ustring or buffer. None is encoded as null."""
     if v is None:
         return i32(-1)
     v = v.encode() if isinstance(v, str) else v
@@ -31,7 +31,7 @@ def vec(items):
 
 
 def acls(*entries):
-    """(perms, scheme, id)..."""
+    """Encodes an ACL list from (perms, scheme, id) tuples."""
     return i32(len(entries)) + b"".join(i32(p) + buf(s) + buf(i) for p, s, i in entries)
 
 
@@ -39,7 +39,7 @@ OPEN = acls((31, "world", "anyone"))
 
 
 def multi(*ops):
-    """(name, body)..."""
+    """Encodes a multi request from (operation, body) tuples."""
     return b"".join(i32(OPS[n] if isinstance(n, str) else n) + b"\0" + i32(-1) + body for n, body in ops) + i32(-1) + b"\1" + i32(-1)
 
 
@@ -54,7 +54,7 @@ class Closed(Exception):
 
 
 class Connection:
-    """One connection. Replies come as (xid, zxid, err, body); events are kept in .events."""
+    """One client connection. Replies are (xid, zxid, err, body) tuples. Watch events are collected in `events`."""
 
     def __init__(self, port, timeout_ms=30000, session=0, password=b"\0" * 16, last_zxid=0, tail=b"\0", connect=True):
         self.socket = socket.create_connection(("127.0.0.1", port), timeout=20)
@@ -72,7 +72,7 @@ class Connection:
         try:
             self.socket.sendall(i32(len(payload)) + payload)
         except (BrokenPipeError, ConnectionResetError):
-            pass  # the next read says that it is closed
+            pass  # the next read raises Closed
 
     def read_exactly(self, n):
         out = b""
@@ -96,7 +96,7 @@ class Connection:
         self.frame(i32(xid) + i32(OPS[op] if isinstance(op, str) else op) + body)
 
     def reply(self):
-        """The next reply; events before it go to .events."""
+        """Returns the next reply. Watch events that precede it are appended to `events`."""
         while True:
             frame = self.read_frame()
             xid, zxid, err = struct.unpack(">iqi", frame[:16])
@@ -112,7 +112,7 @@ class Connection:
         return self.call("auth", i32(0) + buf(scheme) + buf(data), xid=-4)
 
     def ping(self):
-        """Everything that the server sent before is in .events afterwards."""
+        """Sends a ping. When it returns, all earlier watch events are in `events`."""
         return self.call("ping", xid=-2)
 
     def take_events(self):

@@ -1,4 +1,4 @@
-"""`make release`: one file that runs where nothing else is, and finds what a system has where that system keeps it. Needs root."""
+"""Tests for `make release`: the static binary runs in an empty root and uses the system's configuration files. Requires root."""
 import calendar
 import pathlib
 import re
@@ -12,7 +12,7 @@ import certs
 import hosts
 import kzlib
 
-pytestmark = pytest.mark.skipif(not hosts.possible(), reason="needs root: processes get a root directory and a network of their own")
+pytestmark = pytest.mark.skipif(not hosts.possible(), reason="requires root for chroot and network namespaces")
 
 DNS = """
 import socket
@@ -29,7 +29,7 @@ while True:
 
 
 class Root:
-    """Processes whose whole file system is one directory, with nothing in it but kz, and whose network is a loopback device."""
+    """Runs processes in a chroot that contains only kz, with loopback as the only network interface."""
 
     def __init__(self, kz, directory):
         self.dir = pathlib.Path(directory)
@@ -59,19 +59,19 @@ class Root:
 @pytest.fixture
 def root(kz, tmp_path):
     (tmp_path / "root").mkdir()
-    made = Root(kz, tmp_path / "root")
-    yield made
-    made.close()
+    chroot = Root(kz, tmp_path / "root")
+    yield chroot
+    chroot.close()
 
 
-def test_it_asks_for_no_library(kz):
-    """No program that loads it, no library that it needs."""
-    said = kzlib.run("readelf", "-ld", kz, check=0).stdout
-    assert "INTERP" not in said and "NEEDED" not in said
+def test_binary_is_statically_linked(kz):
+    """The binary has no ELF interpreter and no shared library dependencies."""
+    headers = kzlib.run("readelf", "-ld", kz, check=0).stdout
+    assert "INTERP" not in headers and "NEEDED" not in headers
 
 
-def test_an_empty_root_is_enough(root, tmp_path):
-    """The whole of a container image: servers and tools, with localhost by name."""
+def test_runs_in_an_empty_root(root, tmp_path):
+    """As in a FROM scratch container image, servers and tools work and localhost resolves."""
     dev = root.start("chroot", root.dir, "/kz", "dev", "--data-dir", "/data", log=tmp_path / "log")
     kzlib.wait_for("kz dev", lambda: "kz dev started" in dev.output())
     server = ["--bootstrap-server", "localhost:9092", "--topic", "first"]
@@ -83,15 +83,15 @@ def test_an_empty_root_is_enough(root, tmp_path):
     assert "nowhere.test" in root.kz("topics", "--bootstrap-server", "nowhere.test:9092", "--list", check=1).stderr
 
 
-def test_the_background_works_without_proc(root):
-    """The broker waits for ZooKeeper, and is not taken for dead."""
+def test_daemon_mode_works_without_proc(root):
+    """A broker that is still waiting for ZooKeeper must not be reported as dead."""
     root.write("server.properties", "zookeeper.connect=localhost:2181\nzookeeper.connection.timeout.ms=600000\nlog.dirs=/data\n")
     p = root.kz("kafka-server-start", "-daemon", "/server.properties", env={"LOG_DIR": "/logs"})
     assert "it is waiting for ZooKeeper at localhost:2181" in p.stderr, p.stderr
 
 
-def test_names_from_hosts_and_dns(root, tmp_path):
-    """Also where nsswitch.conf names modules, which are libraries for another program."""
+def test_resolves_names_with_hosts_file_and_dns(root, tmp_path):
+    """Resolution works even if nsswitch.conf lists NSS modules, which a static binary cannot load."""
     root.write("etc/hosts", "127.0.0.1 localhost filed\n")
     root.write("etc/resolv.conf", "nameserver 127.0.0.1\n")
     root.write("etc/nsswitch.conf", "passwd: files systemd\nhosts: mymachines resolve [!UNAVAIL=return] files myhostname dns\n")
@@ -104,7 +104,7 @@ def test_names_from_hosts_and_dns(root, tmp_path):
     assert "DNS resolution failed for other.test" in root.kz("topics", "--bootstrap-server", "other.test:9092", "--list", check=1).stderr
 
 
-def test_time_zone_of_the_system(root, tmp_path):
+def test_uses_system_time_zone(root, tmp_path):
     root.write("etc/localtime", "")
     shutil.copy("/usr/share/zoneinfo/Asia/Tokyo", root.dir / "etc/localtime")
     dev = root.start("chroot", root.dir, "/kz", "dev", "--data-dir", "/data", "--verbose", log=tmp_path / "log")
@@ -114,8 +114,8 @@ def test_time_zone_of_the_system(root, tmp_path):
 
 
 @pytest.mark.parametrize("place", ["usr/lib/ssl/cert.pem", "etc/ssl/certs/ca-certificates.crt", "etc/pki/tls/certs/ca-bundle.crt", None])
-def test_certificates_of_the_system(root, tmp_path, place):
-    """An authority that Debian's, Red Hat's or no system trusts."""
+def test_uses_system_ca_certificates(root, tmp_path, place):
+    """A CA is trusted if it is in the Debian or Red Hat bundle location, and not otherwise."""
     authority = certs.Authority(tmp_path / "ca")
     root.write("server.pem", authority.issue("server", names=certs.HERE).read_text())
     root.write("zoo.cfg", "dataDir=/data\nsecureClientPort=2281\nssl.keyStore.location=/server.pem\nssl.clientAuth=none\nadmin.enableServer=false\n")
@@ -134,34 +134,34 @@ def test_debug_symbols_are_in_a_separate_file(kz):
     assert ".debug_info" in kzlib.run("readelf", "--section-headers", "--wide", f"{kz}.debug").stdout
 
 
-def test_the_archive_has_the_homes_that_scripts_name(kz, tmp_path):
-    """Unpacked anywhere, by anybody: servers start from it by the documents' commands."""
+def test_archive_contains_kafka_and_zookeeper_homes(kz, tmp_path):
+    """The archive can be unpacked anywhere, and Apache's standard start scripts work from it."""
     archive, = pathlib.Path(kz).parent.glob("kz-*.tar.gz")
     with tarfile.open(archive) as tar:
         tar.extractall(tmp_path)
     home = tmp_path / archive.name.removesuffix(".tar.gz")
     assert (home / "bin/kz").read_bytes() == pathlib.Path(kz).read_bytes()
     assert (home / "LICENSE").is_file() and "libssl-dev" in (home / "THIRD-PARTY-NOTICES").read_text()
-    alone = hosts.Processes("-n")
+    isolated = hosts.Processes("-n")
     try:
-        alone.run("ip", "link", "set", "lo", "up", check=0)
+        isolated.run("ip", "link", "set", "lo", "up", check=0)
         shutil.copy(home / "zookeeper/conf/zoo_sample.cfg", home / "zookeeper/conf/zoo.cfg")
         for name, key in (("zookeeper/conf/zoo.cfg", "dataDir"), ("kafka/config/server.properties", "log.dirs")):
             text, n = re.subn(f"(?m)^{key}=.*", f"{key}={tmp_path}/{key}", (home / name).read_text())
             assert n == 1, name
             (home / name).write_text(text)
-        alone.run(home / "zookeeper/bin/zkServer.sh", "start", check=0)
-        alone.run(home / "kafka/bin/kafka-server-start.sh", "-daemon", home / "kafka/config/server.properties", check=0)
-        kzlib.wait_for("the broker", lambda: alone.run(home / "kafka/bin/kafka-topics.sh", "--bootstrap-server", "localhost:9092", "--create",
+        isolated.run(home / "zookeeper/bin/zkServer.sh", "start", check=0)
+        isolated.run(home / "kafka/bin/kafka-server-start.sh", "-daemon", home / "kafka/config/server.properties", check=0)
+        kzlib.wait_for("the broker", lambda: isolated.run(home / "kafka/bin/kafka-topics.sh", "--bootstrap-server", "localhost:9092", "--create",
                                                        "--topic", "x").returncode == 0)
-        alone.run(home / "kafka/bin/kafka-server-stop.sh", check=0)
-        alone.run(home / "zookeeper/bin/zkServer.sh", "stop", check=0)
+        isolated.run(home / "kafka/bin/kafka-server-stop.sh", check=0)
+        isolated.run(home / "zookeeper/bin/zkServer.sh", "stop", check=0)
     finally:
-        alone.close()
+        isolated.close()
 
 
-def test_java_8s_key_stores(kz):
-    """Their cipher is in a module of OpenSSL's, and nothing is loaded."""
+def test_reads_java_8_key_stores(kz):
+    """Their cipher is in OpenSSL's legacy provider, which the static binary cannot load as a module."""
     store = kzlib.REPO / "tests/golden/tls/legacy.p12"
     flags = f"-Dzookeeper.client.secure=true -Dzookeeper.ssl.keyStore.location={store} -Dzookeeper.ssl.keyStore.password=changeit"
     p = kzlib.run(kz, "zk-cli", "-server", "127.0.0.1:1", "-timeout", "500", "ls", "/", env={"CLIENT_JVMFLAGS": flags}, check=1)

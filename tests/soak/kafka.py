@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""`make soak`: three brokers on hosts of their own lose processes, links, time, disk space and data at random, and ZooKeeper its leader,
-while an idempotent producer writes with acks=all and a group reads. Whatever was acknowledged must be there, once and in order. Whenever the cluster is whole again, replicas
-agree below the high watermark, and neither leader epochs nor committed offsets have gone back; in the end the logs are equal.
+"""Soak test (`make soak`): injects random faults into three brokers while an idempotent acks=all producer and a consumer group run.
 
-kafka.py KZ [--minutes N] [--seed N]. Needs root (network namespaces). The faults are printed as they happen; the same seed brings the same
-faults, though not the same timing."""
+Faults: killed and paused processes, network partitions, full disks, lost data, and loss of the ZooKeeper leader.
+Checks: every acknowledged record is stored exactly once and in order. Whenever the cluster has recovered, replicas agree below the high
+watermark, and leader epochs and committed offsets have not decreased. At the end, all replica logs are identical.
+
+Usage: kafka.py KZ [--minutes N] [--seed N]
+Requires root for network namespaces. Faults are printed as they occur. A seed reproduces the sequence of faults, but not their timing."""
 import argparse
 import collections
 import contextlib
@@ -67,12 +69,12 @@ class Host:
     def inside(self, *argv):
         return ["nsenter", f"--net=/proc/{self.holder.pid}/ns/net", *map(str, argv)]
 
-    def lose(self, other):
-        """What it sends to this host goes nowhere."""
+    def block(self, other):
+        """Silently drops all packets from this host to `other`."""
         kzlib.run(*self.inside("ip", "neigh", "replace", other.address, "lladdr", "02:00:00:00:00:01", "dev", "eth0", "nud", "permanent"),
                   check=0)
 
-    def find(self, other):
+    def unblock(self, other):
         kzlib.run(*self.inside("ip", "neigh", "del", other.address, "dev", "eth0"), check=0)
 
     def start(self):
@@ -86,22 +88,22 @@ class Host:
         return b"".join(f.read_bytes() for f in sorted((self.disk / "kafka" / f"t-{partition}").glob("*.log")))
 
     def crash(self, watchdog):
-        """SIGKILL; the session watchdog survives it or not."""
+        """Sends SIGKILL to the broker. `watchdog` selects whether its session watchdog survives."""
         if not watchdog:
-            with contextlib.suppress(IndexError):  # a broker that has just started has none yet
+            with contextlib.suppress(IndexError):  # a broker that has just started has no watchdog yet
                 os.kill(lossy_restart.watchdog(self), signal.SIGKILL)
         self.process.kill()
         self.process.p.wait()
 
     def back_up(self):
-        """A crash-consistent copy of the log directory."""
+        """Takes a crash-consistent copy of the log directory."""
         self.process.p.send_signal(signal.SIGSTOP)
         shutil.rmtree(self.backup, ignore_errors=True)
         subprocess.run(["cp", "-a", self.disk / "kafka", self.backup], capture_output=True, check=False)
         self.process.p.send_signal(signal.SIGCONT)
 
-    def ensure(self):
-        """A broker that lost its only disk has ended, as it should."""
+    def ensure_running(self):
+        """Restarts the broker if it has exited, which is expected after its only log directory fails."""
         if not self.process.alive():
             self.process.p.wait()
             self.start()
@@ -138,16 +140,16 @@ class Soak:
     def topics(self, *args, server=None):
         return kzlib.run(self.kz, "topics", "--bootstrap-server", server or self.bootstrap, *args)
 
-    def whole(self, server=None):
-        """Every partition has a leader and all its replicas in sync."""
+    def healthy(self, server=None):
+        """Returns whether every partition has a leader and a full ISR."""
         lines = [line.split("\t") for line in self.topics("--describe", server=server).stdout.splitlines() if "Partition: " in line]
         fields = [dict(f.strip().partition(": ")[::2] for f in line if ": " in f) for line in lines]
         return len(fields) >= PARTITIONS and all(f["Leader"] not in ("none", "-1") and len(f["Isr"].split(",")) == 3 for f in fields)
 
-    # ---- faults: each takes some time and heals
+    # ---- Faults. Each method injects a fault, waits, and then repairs it.
 
     def pause(self, shortest, longest):
-        time.sleep(self.rng.uniform(shortest, longest))  # the fault's length is the subject
+        time.sleep(self.rng.uniform(shortest, longest))  # the duration of the fault, not a wait for a condition
 
     def fault_kill(self, host):
         host.crash(watchdog=self.rng.random() < 0.7)
@@ -168,11 +170,11 @@ class Soak:
         self.zookeepers[i] = self.start_zookeeper(i)
 
     def fault_lost_tail(self, host):
-        def cut(victim):
+        def truncate(victim):
             for segment in (victim.disk / "kafka").glob("*/*.log"):
                 os.truncate(segment, int(segment.stat().st_size * self.rng.uniform(0.9, 1)))
 
-        self.lose_data(host, cut)
+        self.lose_data(host, truncate)
 
     def fault_empty_disk(self, host):
         self.lose_data(host, lambda victim: shutil.rmtree(victim.disk / "kafka"))
@@ -185,9 +187,11 @@ class Soak:
 
         self.lose_data(host, restore)
 
-    def lose_data(self, host, damage):
-        """A broker, mostly the controller, is back at once with less data, perhaps while the others are frozen or ZooKeeper elects a
-        leader. Replication promises nothing if it was the last ISR member, so this begins and ends with a whole cluster."""
+    def lose_data(self, host, remove_data):
+        """Restarts a broker (usually the controller) immediately with less data, possibly while the other brokers are frozen or ZooKeeper
+        is electing a leader.
+
+        Replication gives no guarantee if the broker is the last ISR member, so the cluster must be healthy before and after."""
         self.settle()
         if self.rng.random() < 0.7:
             host = self.hosts[kzlib.wait_for("a controller", lambda: host.ask("Metadata", 1, Topics=[])["ControllerId"] + 1) - 1]
@@ -196,7 +200,7 @@ class Soak:
         for h in frozen:
             h.process.p.send_signal(signal.SIGSTOP)
         host.crash(watchdog=self.rng.random() < 0.7)
-        damage(host)
+        remove_data(host)
         host.start()
         self.pause(0.1, 1)
         for h in frozen:
@@ -207,14 +211,14 @@ class Soak:
         self.rng.choice(self.hosts).back_up()
 
     def settle(self):
-        """Until every broker has joined the cluster since its last start and the cluster is whole."""
+        """Waits until every broker has rejoined and reports a healthy cluster."""
         def settled():
             for h in self.hosts:
-                h.ensure()
+                h.ensure_running()
                 h.ask("ApiVersions", 0)
-            return all(self.whole(f"{h.address}:9092") for h in self.hosts)
+            return all(self.healthy(f"{h.address}:9092") for h in self.hosts)
 
-        kzlib.wait_for("the cluster to be whole on every broker", settled, 90)
+        kzlib.wait_for("the cluster to be healthy on every broker", settled, 90)
 
     def fault_stop(self, host):
         host.process.p.send_signal(signal.SIGTERM)
@@ -233,21 +237,21 @@ class Soak:
         ip("link", "set", host.link, "up")
 
     def fault_between(self, host):
-        """Two brokers miss each other, or one the other, and everybody else reaches both."""
+        """Partitions two brokers from each other, in one or both directions. All other hosts can still reach both."""
         other = self.rng.choice([h for h in self.hosts if h is not host])
-        cut = [(host, other), (other, host)][:self.rng.choice([1, 2])]
-        for a, b in cut:
-            a.lose(b)
+        blocked = [(host, other), (other, host)][:self.rng.choice([1, 2])]
+        for a, b in blocked:
+            a.block(b)
         self.pause(0.1, 9)
-        for a, b in cut:
-            a.find(b)
+        for a, b in blocked:
+            a.unblock(b)
 
     def fault_disk(self, host):
         filler = host.disk / "filler"
         subprocess.run(["dd", "if=/dev/zero", f"of={filler}", "bs=1M"], capture_output=True, check=False)
         self.pause(0.5, 3)
         filler.unlink()
-        if host.process.alive():  # it may have missed the fault, or lost its directory
+        if host.process.alive():  # restart it in case the log directory went offline
             host.process.p.terminate()
             host.process.p.wait(90)
         host.start()
@@ -269,7 +273,7 @@ class Soak:
 
 
 class Group:
-    """Reads and commits; notes what it saw and whether a committed offset went back."""
+    """A consumer that commits offsets. It records the offsets it reads and any committed offset that decreases."""
 
     def __init__(self, bootstrap):
         self.seen = {p: set() for p in range(PARTITIONS)}
@@ -301,7 +305,7 @@ class Group:
                     if not p.error:
                         self.committed[p.partition] = p.offset
             except confluent_kafka.KafkaException:
-                pass  # a rebalance, or no coordinator for a while: the records come again
+                pass  # rebalance or coordinator unavailable; the records are redelivered
         self.consumer.close()
 
     def stop(self):
@@ -310,22 +314,22 @@ class Group:
 
 
 class History:
-    """What the cluster has shown so far, which later looks must not contradict."""
+    """The cluster state observed so far. Later observations must be consistent with it."""
 
     def __init__(self, soak, writer, group):
         self.soak, self.writer, self.group = soak, writer, group
         self.epochs = {}  # by broker and partition
         self.leaders = {}  # by partition and epoch
         self.offsets = {}
-        self.logs = {p: (b"", 0, -1) for p in range(PARTITIONS)}  # what all replicas had, and its last epoch and offset
-        self.looks = 0
+        self.logs = {p: (b"", 0, -1) for p in range(PARTITIONS)}  # prefix common to all replicas, its last epoch and offset
+        self.checks = 0
 
     def check(self):
         self.check_epochs()
         self.check_offsets()
         for partition in range(PARTITIONS):
             self.check_log(partition)
-        self.looks += 1
+        self.checks += 1
 
     def check_epochs(self):
         for h in self.soak.hosts:
@@ -338,7 +342,7 @@ class History:
 
     def check_offsets(self):
         def fetch():
-            """Of the coordinator that all name: one that was cut off may not know of its successor yet."""
+            """Fetches only if all brokers agree on the coordinator, because a partitioned coordinator may not know that it was replaced."""
             coordinator, = {h.ask("FindCoordinator", 3, Key="soak")["NodeId"] for h in self.soak.hosts}
             answer = self.soak.hosts[coordinator].ask("OffsetFetch", 7, GroupId="soak", Topics=[dict(Name="t", PartitionIndexes=range(PARTITIONS))])
             return answer["ErrorCode"] == 0 and {p["PartitionIndex"]: p["CommittedOffset"] for p in answer["Topics"][0]["Partitions"]}
@@ -349,13 +353,13 @@ class History:
             assert self.offsets[partition] >= offset, f"partition {partition}: committed {offset}, read back {self.offsets[partition]}"
 
     def check_log(self, partition):
-        """Up to the last acknowledged record."""
+        """Checks that all replicas agree up to the last acknowledged record."""
         if not self.writer.acknowledged[partition]:
             return
         last = self.writer.acknowledged[partition][-1][0]
         known, epoch, offset = self.logs[partition]
         for h in self.soak.hosts:
-            assert h.log(partition).startswith(known), f"partition {partition}: broker {h.id} has changed what all had"
+            assert h.log(partition).startswith(known), f"partition {partition}: broker {h.id} changed data that all replicas had agreed on"
 
         def agreed():
             first, *others = (h.log(partition) for h in self.soak.hosts)
@@ -367,7 +371,7 @@ class History:
             return end <= len(first) and all(log.startswith(first[:end]) for log in others) and (first[:end], epochs, reached)
 
         log, epochs, reached = kzlib.wait_for(f"the replicas of partition {partition} to agree up to offset {last}", agreed)
-        assert epochs == sorted(epochs), f"partition {partition}: leader epochs go back in its log"
+        assert epochs == sorted(epochs), f"partition {partition}: leader epochs decrease within the log"
         self.logs[partition] = log, epochs[-1], reached
 
 
@@ -379,7 +383,7 @@ def run(args):
     try:
         kzlib.wait_for("the topic", lambda: soak.topics("--create", "--if-not-exists", "--topic", "t", "--partitions", PARTITIONS,
                                                         "--replication-factor", 3).returncode == 0, 60)
-        kzlib.wait_for("all replicas", soak.whole, 60)
+        kzlib.wait_for("all replicas", soak.healthy, 60)
         writer, group = Writer(soak.bootstrap, "t", PARTITIONS, pause=0.01, **{"delivery.timeout.ms": 300000}), Group(soak.bootstrap)
         history = History(soak, writer, group)
         faults = {name[6:]: getattr(soak, name) for name in dir(soak) if name.startswith("fault_")}
@@ -391,14 +395,14 @@ def run(args):
             faults[name](host)
             counts[name] += 1
             for h in soak.hosts:
-                h.ensure()
-            if rng.random() < 0.7:  # else the next fault meets a cluster that is not whole
-                kzlib.wait_for(f"the cluster to be whole after {name}", soak.whole, 90)
+                h.ensure_running()
+            if rng.random() < 0.7:  # otherwise the next fault hits a cluster that is still recovering
+                kzlib.wait_for(f"the cluster to be healthy after {name}", soak.healthy, 90)
                 history.check()
             assert not writer.failures, writer.failures[:3]
         for h in soak.hosts:
-            h.ensure()
-        kzlib.wait_for("the cluster to be whole", soak.whole, 90)
+            h.ensure_running()
+        kzlib.wait_for("the cluster to be healthy", soak.healthy, 90)
         writer.stop()
         writer.check(soak.bootstrap)
         kzlib.wait_for("the group to have read everything",
@@ -407,10 +411,10 @@ def run(args):
         assert not group.wrong, group.wrong[:3]
         history.check()
         kzlib.wait_for("equal logs", lambda: all(len({h.log(p) for h in soak.hosts}) == 1 for p in range(PARTITIONS)))
-        print(f"{history.looks} looks at replicas, committed offsets and leader epochs (up to {max(history.epochs.values())}): nothing went back")
+        print(f"{history.checks} checks of replicas, committed offsets and leader epochs (up to {max(history.epochs.values())}): no regressions")
         assert not list(soak.dir.glob("disk-*/kafka/*/set-aside-*")), "a follower had to truncate committed records"
         print(", ".join(f"{n} {name}" for name, n in sorted(counts.items())))
-        print(f"{counts.total()} faults, {writer.count()} records acknowledged: none lost, doubled or out of order")
+        print(f"{counts.total()} faults, {writer.count()} records acknowledged: none lost, duplicated or out of order")
         failed = False
     finally:
         soak.close()

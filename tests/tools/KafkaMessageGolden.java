@@ -1,6 +1,6 @@
-// Writes the golden messages of tests/golden/kafka_messages with Apache Kafka's own classes. Run by
-// renew_kafka_messages.sh. For every message and version: random values of that version's Schema are serialised, read
-// back by the generated class, and what that class writes and its JsonConverter prints is kept.
+// Generates tests/golden/kafka_messages with Apache Kafka's own classes. Run by renew_kafka_messages.sh.
+// For every message and version, it serializes random values with that version's Schema and parses them with the
+// generated class. It stores that class's serialization and its JsonConverter output.
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -35,7 +35,7 @@ public class KafkaRecordGolden {
     return s.getBytes(StandardCharsets.UTF_8);
   }
 
-  // Long enough that every codec really compresses, with a record larger than a snappy block's worth of repetition.
+  // Large and repetitive enough for every codec to compress. One record is much larger than the others.
   static SimpleRecord[] records() {
     StringBuilder large = new StringBuilder();
     for (int i = 0; i < 2000; ++i) large.append("line ").append(i % 97).append(';');

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the fuzz entries with clang and runs each for a number of seconds. usage: fuzz.sh SECONDS [ENTRY]
-# A crash leaves its input in build/fuzz/crashes; add it to tests/fuzz/corpus/<entry>/ with the fix.
+# Builds the fuzz targets with clang and runs each for SECONDS. Usage: fuzz.sh SECONDS [TARGET]
+# A crashing input is saved in build/fuzz/crashes. Add it to tests/fuzz/corpus/<target>/ together with the fix.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 seconds=${1:-60}
@@ -18,9 +18,9 @@ for name in "${entries[@]}"; do
   mkdir -p "build/fuzz/corpus/$name"
   seeds=()
   [ -d "tests/fuzz/corpus/$name" ] && seeds=("tests/fuzz/corpus/$name")
-  if [ "$name" = canary_fuzz ]; then  # the machinery itself: this entry must be caught
+  if [ "$name" = canary_fuzz ]; then  # self-test: the fuzzer must find this target's bug
     if build/fuzz/tests/$name -max_total_time=30 -artifact_prefix=build/fuzz/crashes/canary- > /dev/null 2>&1; then
-      echo "the canary was not caught: the fuzzing machinery does not work" >&2
+      echo "the fuzzer did not find the bug in canary_fuzz; the fuzzing setup is broken" >&2
       exit 1
     fi
     continue

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# `make golden`: renews the golden bytes from real peers (tests/tools/peers.sh fetches them). The schema and configuration
-# tables have their own scripts, which take a Kafka source tree or tables as arguments: renew_kafka_schema.py,
-# kafka_config_facts.py.
+# `make golden`: regenerates the golden data using Apache's software, which tests/tools/peers.sh downloads.
+# The schema and configuration tables need extra input and have separate scripts: renew_kafka_schema.py and kafka_config_facts.py.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 tests/tools/peers.sh

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Renews tests/golden/kafka_config from the two tables of Kafka's keys given as arguments.
+"""Regenerates tests/golden/kafka_config from tables of Kafka's broker and topic configurations.
 
 usage: kafka_config_facts.py BROKER-CONFIGS.tsv TOPIC-CONFIGS.tsv
 
-Only facts are kept: key, type, default, what is allowed, how it may change (broker) or its broker keys (topic).
+Output columns: key, type, default, valid values, and the dynamic update mode (broker) or the broker synonyms (topic).
 """
 import csv
 import pathlib
@@ -19,7 +19,7 @@ def rows(path):
 
 
 def default(text):
-    """A remark in brackets behind a value is not part of it; a bare "(empty)" is."""
+    """Strips a parenthesized remark after a default value. A bare "(empty)" is kept."""
     return text if text == "(empty)" else re.sub(r" \(.*\)$", "", text)
 
 

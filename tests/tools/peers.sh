@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Fetches the peers that Debian does not have, once, into build/peers: Apache Kafka 2.7.1 and 3.4.0, the Java clients of
-# Kafka 4.4 with Kafka Streams, Apache ZooKeeper 3.5 to 3.7, Curator (Maven Central), kafkajs and
-# node-zookeeper-client (npm), kazoo's sources with its tests (PyPI). Prints nothing when they are there.
+# Downloads the third-party servers and clients that Debian does not package into build/peers. Does nothing if they are present.
+# Maven Central: Apache Kafka 2.7.1, 3.4.0, 3.9.1 and 4.4.0 (with Kafka Streams), Apache ZooKeeper 3.5 to 3.7, Curator.
+# npm: kafkajs, node-zookeeper-client. PyPI: kazoo's sources and tests.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 peers=build/peers
 mkdir -p $peers
 
-# Jars with what they need: maven DIRECTORY GROUP:ARTIFACT:RELEASE...
+# Downloads jars and their dependencies. Usage: maven DIRECTORY GROUP:ARTIFACT:VERSION...
 maven() {
   local dir=$peers/$1 group artifact release
   shift
@@ -37,7 +37,7 @@ for release in 3.5.7 3.6.3 3.7.1; do
     org.xerial.snappy:snappy-java:1.1.7.7
 done
 maven curator org.apache.curator:curator-recipes:5.5.0 org.apache.curator:curator-x-discovery:5.5.0 org.slf4j:slf4j-simple:1.7.36
-# Brokers of Apache Kafka 3.9 and 4.4, which need no ZooKeeper.
+# Apache Kafka 3.9 and 4.4 brokers, for the KRaft tests.
 for release in 3.9.1 4.4.0; do
   exclude=slf4j-reload4j,slf4j-log4j12,rocksdbjni maven kraft-$release org.apache.kafka:kafka_2.13:$release org.slf4j:slf4j-simple:1.7.36
 done
@@ -49,7 +49,7 @@ if [ ! -e $peers/npm/node_modules/node-zookeeper-client ]; then
   (cd $peers/npm && npm init -y > /dev/null && npm install --no-audit --no-fund --silent kafkajs@2.2.4 node-zookeeper-client@1.1.3 > npm.log 2>&1) || { tail -5 $peers/npm/npm.log >&2; exit 1; }
 fi
 
-# The sdist has the tests; beside it what they import.
+# Only kazoo's sdist contains its tests. The other packages are their dependencies.
 if [ ! -e $peers/kazoo/.complete ]; then
   echo "fetching kazoo"
   rm -rf $peers/kazoo

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Renews tests/golden/kafka_dump: what Apache's kafka-dump-log prints of the files in tests/golden/kafka_files/3.4.0.
+# Regenerates tests/golden/kafka_dump: the output of Apache's kafka-dump-log for tests/golden/kafka_files/3.4.0.
 # usage: record_kafka_dumps.sh DIRECTORY_OF_JARS
 set -euo pipefail
 cd "$(dirname "$0")/../.."

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Renews tests/golden/kafka_files/RELEASE: the files that a real broker leaves after a clean stop.
+"""Regenerates tests/golden/kafka_files/RELEASE: the files of an Apache broker after a clean shutdown.
 
 usage: record_kafka_files.py RELEASE     (the jars are fetched by tests/tools/peers.sh; needs confluent-kafka)
 
 Topics, one partition each:
-  t  segments of 1500 bytes, an index entry every 200; an idempotent producer, one batch a record, then one of three
+  t  1500-byte segments, indexed every 200 bytes; an idempotent producer writes single-record batches, then a batch of three
   x  transactions: committed, aborted, committed
   e  one record before and one after a restart of the broker, which raises the leader epoch
 """

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Renews tests/golden/kafka_schema/kafka-3.4.0.txt from Apache Kafka's own message schemas.
+"""Regenerates tests/golden/kafka_schema/kafka-3.4.0.txt from Apache Kafka's own message schemas.
 
     tests/tools/renew_kafka_schema.py DIRECTORY
 
 DIRECTORY holds the *.json schemas of a Kafka source tree at tag 3.4.0, at any depth (the root of the tree will do).
-Taken are the requests and responses that a broker in ZooKeeper mode serves, and the stored records named below. The
-output has facts only, in the form that dump_schema() of core/kafka/codec.h prints:
+The output covers the requests and responses of a ZooKeeper-mode broker and the record types in RECORDS. It
+uses the format that dump_schema() prints:
 
     MESSAGE MIN-MAX [key N] flexible N|none
       FIELD TYPE FIRST-LAST [nullable FIRST-LAST] [tag N] [default X] [ignorable]

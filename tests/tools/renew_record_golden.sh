@@ -1,5 +1,5 @@
 #!/bin/sh
-# Renews tests/golden/records: batches made by Apache Kafka 3.4.0 and by Debian's kafka-python.
+# Regenerates tests/golden/records: batches written by Apache Kafka 3.4.0 and by Debian's kafka-python.
 #   tests/tools/renew_record_golden.sh LIBS    LIBS: the libs/ directory of a Kafka 3.4.0 distribution; needs java 11+
 #                                              and python3-kafka with the codecs that it finds
 set -eu

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Key stores as Java writes them, for the readers of core/tls: `keytool` of a JDK. Passwords: pä$$wörd1 (key.jks), changeit.
+# Regenerates the Java key stores in tests/golden/tls with the JDK's keytool. Passwords: pä$$wörd1 (key.jks), changeit (all others).
 set -eu
 cd "$(dirname "$0")/../golden/tls"
 rm -f ./*.jks ./*.p12

@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
-"""Records what Apache ZooKeeper answers and logs: the golden data of tests/unit/zk/golden_test.cc.
+"""Records Apache ZooKeeper's responses and on-disk data as golden data for the ZooKeeper unit tests.
 
-Starts the installed server (Debian's zookeeper package, or ZOOKEEPER_JAR), drives it with raw frames, one request at a
-time, and writes FILE:
-  > conn hex   a frame to the server, without its length      < conn hex   a frame from it
-  x conn       the server closed the connection               L hex        a payload of its transaction log, in order
-  S name hex   the snapshot that it wrote when it was started again over that log
-usage: record.py FILE
+Starts the installed server (Debian's zookeeper package, or ZOOKEEPER_JAR), sends raw frames one request at a time, and writes FILE:
+  > conn hex   a frame sent to the server, without its length prefix
+  < conn hex   a frame received from the server
+  x conn       the server closed the connection
+  L hex        a transaction log entry, in log order
+  S name hex   the snapshot that the server wrote after restarting from that log
+
+Usage: record.py FILE
 """
 import base64, hashlib, os, shutil, socket, struct, subprocess, sys, tempfile, time, zlib
 
@@ -68,7 +70,7 @@ class Conn:
             self.password = answer[20:36]
         return answer
 
-    # Sends a request and reads up to its reply (events before it included) or the close.
+    # Sends a request and reads until its reply arrives or the connection closes. Preceding watch events are recorded too.
     def op(self, op, body=b"", xid=None, events=()):
         if xid is None:
             self.xid += 1
@@ -106,7 +108,7 @@ def drive(port):
     c.op(1, create("/noacl", b"", 0, vec([])))            # InvalidACL
     c.op(1, create("/badacl", b"", 0, vec([acl(31, "nope", "x")])))
     c.op(1, create("/badacl", b"", 0, vec([acl(31, "ip", "1.2.3")])))
-    c.op(1, create("/auth", b"", 0, vec([acl(31, "auth", "")])))  # nobody authenticated
+    c.op(1, create("/auth", b"", 0, vec([acl(31, "auth", "")])))  # not authenticated
     c.op(1, create("/zookeeper", b""))
     c.op(1, create("/", b""))
     c.op(3, s("/a") + flag(False))
@@ -156,7 +158,7 @@ def drive(port):
                    (13, s("/m") + i32(1)), (2, s("/m/s0000000000") + i32(-1))))
     c.op(14, multi((1, create("/m/x", b"")), (2, s("/none") + i32(-1)), (5, s("/m") + buf(b"3") + i32(-1))))
     c.op(3, s("/m/x") + flag(False))
-    c.op(1, create("/m/s", b"", 2))                       # the failed multi left no trace in the counter
+    c.op(1, create("/m/s", b"", 2))                       # the failed multi did not advance the sequence
     c.op(14, multi((13, s("/m") + i32(0)),))
     c.op(22, multi((4, s("/m") + flag(False)), (8, s("/none") + flag(False)), (8, s("/m") + flag(False))))
     c.op(14, multi((4, s("/m") + flag(False))))           # a read in a multi
@@ -205,7 +207,7 @@ def drive(port):
     c.op(1, create("/cont/x", b""))
     c.op(14, multi((19, create("/mc", b"", 4)), (21, create("/mt", b"", 5) + i64(7))))
     c.op(16, s(None) + s(None) + s(None) + i64(-1))       # ReconfigDisabled
-    # a session taken over, refused, closed
+    # session resumption: rejected, accepted, closed
     f = Conn(port)
     f.connect(session=d.session, password=b"x" * 16)
     f = Conn(port)
@@ -239,7 +241,7 @@ def start(cfg, port):
         except OSError:
             pass
         time.sleep(0.1)
-    sys.exit("the server does not answer")
+    sys.exit("the server did not start")
 
 
 def main():

@@ -1,5 +1,5 @@
-// Checks a recorded client history of a ZooKeeper ensemble: writes, and reads behind a sync, must be linearizable.
-// Each key is a register with a version that every write raises by one. usage: history FILE.json
+// Checks that a recorded ZooKeeper client history is linearizable, for writes and for reads after a sync.
+// Each key is modeled as a register whose version increases by one with every write. Usage: history FILE.json
 package main
 
 import (
@@ -11,14 +11,14 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// One operation as the recorder writes it. Return < 0: what became of it is unknown.
+// One operation as written by record.py. Return < 0 means that the outcome is unknown.
 type record struct {
 	Client  int    `json:"client"`
 	Kind    string `json:"kind"` // set, cas, read
 	Key     string `json:"key"`
-	Value   string `json:"value"`   // set, cas: to be written; read: what was read
+	Value   string `json:"value"`   // the value written (set, cas) or read
 	Expect  int    `json:"expect"`  // cas
-	Version int    `json:"version"` // afterwards; cas: -1 when the version did not match
+	Version int    `json:"version"` // after the operation; cas: -1 when the version did not match
 	Call    int64  `json:"call"`    // ns
 	Return  int64  `json:"return"`
 }
@@ -99,7 +99,7 @@ func main() {
 		}
 		op := porcupine.Operation{ClientId: r.Client, Input: r, Call: r.Call, Output: known, Return: r.Return}
 		if !known {
-			op.Return = end + 1 // it may take effect at any time, also never: behind everything else
+			op.Return = end + 1 // it may take effect at any later time, or never
 		}
 		history = append(history, op)
 	}

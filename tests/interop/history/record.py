@@ -1,5 +1,6 @@
-"""Clients of an ensemble that write down what they ask and what they are told, with times of one clock, until they are told to end
-(end of standard input). usage: record.py FILE.json KEYS HOST:PORT..."""
+"""Runs concurrent ZooKeeper clients until stdin is closed, and records each request and response with timestamps from one clock.
+
+Usage: record.py FILE.json KEYS HOST:PORT..."""
 import json
 import logging
 import random
@@ -25,7 +26,7 @@ def connected(hosts):
 
 
 def once(c, client, n, kind, key, known):
-    """One operation; known: the version of each key that this client saw last."""
+    """Runs and records one operation. `known` maps each key to the last version that this client saw."""
     r = {"client": client, "kind": kind, "key": key, "value": f"{client}.{n}", "expect": known.get(key, 0), "version": -1, "mzxid": 0,
          "session": c.client_id[0] if c.client_id else 0}
     r["call"] = time.monotonic_ns()
@@ -52,7 +53,7 @@ def once(c, client, n, kind, key, known):
     except (KazooException, c.handler.timeout_exception):
         r["return"] = -1
     if not c.client_id or c.client_id[0] != r["session"]:
-        r["session"] = 0  # it ended in another session than it began
+        r["session"] = 0  # the session changed during the operation
     with lock:
         records.append(r)
 
@@ -67,14 +68,14 @@ def run(client):
         kind = rng.choices(["set", "cas", "read", "get"], [2, 3, 3, 4])[0]
         once(c, client, n, kind, rng.choice(keys), known)
         time.sleep(rng.uniform(0, 0.01))
-    for key in keys:  # what became of it all
+    for key in keys:  # read the final state
         once(c, client, n + 1, "read", key, known)
     c.stop()
     c.close()
 
 
-def make(c, key):
-    """Also while a young ensemble elects once more."""
+def create_key(c, key):
+    """Creates a znode, retrying because a newly started ensemble may hold another election."""
     end = time.monotonic() + 60
     while True:
         try:
@@ -89,7 +90,7 @@ def make(c, key):
 
 first = connected(addresses)
 for key in keys:
-    make(first, key)
+    create_key(first, key)
 first.stop()
 first.close()
 threads = [threading.Thread(target=run, args=(n,), daemon=True) for n in range(9)]

@@ -1,5 +1,5 @@
-// Curator's recipes against the ensemble that is given: each prints "ok NAME", the first failure ends the run. After "kill the
-// leader" it waits for a line on standard input.
+// Runs Curator's recipes against an ensemble. Each step prints "ok NAME", and the first failure ends the run.
+// After printing "kill the leader", the program waits for a line on stdin.
 // usage: java -cp LIBS CuratorRecipes.java CONNECT-STRING
 import java.time.Duration;
 import java.util.*;
@@ -36,14 +36,14 @@ public class CuratorRecipes {
   static void await(String what, Callable<Boolean> condition) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     while (!condition.call()) {
-      check(System.nanoTime() < deadline, "not within 40 s: " + what);
+      check(System.nanoTime() < deadline, "timed out after 60 s waiting for: " + what);
       Thread.sleep(5);
     }
   }
   static void step(String name, Step s) throws Exception { s.run(); System.out.println("ok " + name); }
   static byte[] b(String s) { return s.getBytes(); }
 
-  /** Workers that each enter the section some times: never more at once than allowed. */
+  /** Four workers enter a critical section repeatedly. At most `allowed` may be inside at a time. */
   static void exclusive(int allowed, Callable<AutoCloseable> enter) throws Exception {
     AtomicInteger inside = new AtomicInteger(), entered = new AtomicInteger();
     ExecutorService pool = Executors.newFixedThreadPool(4);
@@ -72,7 +72,7 @@ public class CuratorRecipes {
       a.create().withTtl(100).withMode(CreateMode.PERSISTENT_WITH_TTL).forPath("/ttl", b("x"));
       a.create().withTtl(100).withMode(CreateMode.PERSISTENT_SEQUENTIAL_WITH_TTL).forPath("/ttl-", b("x"));
       a.delete().forPath("/cont/ainer/leaf");
-      await("the container, its container and the TTL nodes go", () -> a.checkExists().forPath("/cont") == null
+      await("both containers and the TTL znodes to be deleted", () -> a.checkExists().forPath("/cont") == null
           && a.getChildren().forPath("/").stream().noneMatch(n -> n.startsWith("ttl")));
     });
     step("transaction", () -> {
@@ -86,7 +86,7 @@ public class CuratorRecipes {
       } catch (KeeperException.NoNodeException e) {
         check(e.getResults().size() == 2, "per-operation results");
       }
-      check(other.getChildren().forPath("/t").size() == 1, "nothing of it");
+      check(other.getChildren().forPath("/t").size() == 1, "the failed transaction changed nothing");
       a.delete().guaranteed().deletingChildrenIfNeeded().forPath("/t");
     });
     step("mutex", () -> exclusive(1, () -> {
@@ -98,7 +98,7 @@ public class CuratorRecipes {
       InterProcessReadWriteLock x = new InterProcessReadWriteLock(a, "/rw"), y = new InterProcessReadWriteLock(other, "/rw");
       x.readLock().acquire();
       check(y.readLock().acquire(60, TimeUnit.SECONDS), "two readers");
-      check(!new InterProcessReadWriteLock(other, "/rw").writeLock().acquire(50, TimeUnit.MILLISECONDS), "no writer beside them");
+      check(!new InterProcessReadWriteLock(other, "/rw").writeLock().acquire(50, TimeUnit.MILLISECONDS), "readers exclude a writer");
       x.readLock().release();
       y.readLock().release();
       check(y.writeLock().acquire(60, TimeUnit.SECONDS), "a writer");
@@ -117,7 +117,7 @@ public class CuratorRecipes {
       while (!latches.isEmpty()) {
         await("one leads", () -> latches.stream().filter(LeaderLatch::hasLeadership).count() == 1);
         LeaderLatch leader = latches.stream().filter(LeaderLatch::hasLeadership).findFirst().get();
-        check(latches.get(0).getLeader().getId().equals(leader.getId()), "who leads");
+        check(latches.get(0).getLeader().getId().equals(leader.getId()), "leader id");
         latches.remove(leader);
         leader.close();
       }
@@ -146,7 +146,7 @@ public class CuratorRecipes {
       CountDownLatch ready = new CountDownLatch(1);
       w.getResetListenable().addListener(ready::countDown);
       w.start();
-      check(ready.await(60, TimeUnit.SECONDS), "it is set");
+      check(ready.await(60, TimeUnit.SECONDS), "watcher registered");
       other.create().forPath("/watched", b("1"));
       other.create().forPath("/watched/child", b("1"));
       other.setData().forPath("/watched/child", b("2"));
@@ -160,7 +160,8 @@ public class CuratorRecipes {
     });
     step("caches", () -> {
       other.create().forPath("/cached", b("0"));
-      // On a connection of its own: until 3.9 a server forgets a persistent watch when the same client sets a plain one there.
+      // Use a separate connection: before 3.9, a server drops a persistent watch when the same client sets a standard
+      // watch on that path.
       CuratorCache cache = CuratorCache.build(client(), "/cached");
       TreeCache tree = new TreeCache(a, "/cached");
       PathChildrenCache children = new PathChildrenCache(a, "/cached", true);
@@ -184,7 +185,7 @@ public class CuratorRecipes {
       t.start();
       for (int i = 0; i < 100; i++) while (!n.increment().succeeded()) { }
       t.join();
-      await("200", () -> n.get().postValue() == 200);  // the other's server may be ahead of ours
+      await("200", () -> n.get().postValue() == 200);  // the other client's server may be ahead of this one
       SharedCount one = new SharedCount(a, "/shared", 0), two = new SharedCount(other, "/shared", 0);
       one.start();
       two.start();
@@ -213,13 +214,13 @@ public class CuratorRecipes {
     step("persistent nodes and members", () -> {
       PersistentNode node = new PersistentNode(a, CreateMode.EPHEMERAL, false, "/persistent", b("here"));
       node.start();
-      check(node.waitForInitialCreate(60, TimeUnit.SECONDS), "made");
+      check(node.waitForInitialCreate(60, TimeUnit.SECONDS), "created");
       other.delete().forPath("/persistent");
-      await("it comes back", () -> other.checkExists().forPath("/persistent") != null);
+      await("the znode to be recreated", () -> other.checkExists().forPath("/persistent") != null);
       node.close();
       PersistentTtlNode ttl = new PersistentTtlNode(a, "/kept", 400, b("x"));
       ttl.start();
-      check(ttl.waitForInitialCreate(60, TimeUnit.SECONDS), "made");
+      check(ttl.waitForInitialCreate(60, TimeUnit.SECONDS), "created");
       long mzxid = other.checkExists().forPath("/kept").getMzxid();
       await("touched", () -> other.getChildren().forPath("/kept").size() == 1
           && other.checkExists().forPath("/kept/touch") != null && other.checkExists().forPath("/kept/touch").getVersion() > 1);
@@ -228,7 +229,7 @@ public class CuratorRecipes {
       GroupMember one = new GroupMember(a, "/group", "one"), two = new GroupMember(other, "/group", "two");
       one.start();
       two.start();
-      await("both know both", () -> one.getCurrentMembers().keySet().equals(Set.of("one", "two")) && two.getCurrentMembers().size() == 2);
+      await("both members to see each other", () -> one.getCurrentMembers().keySet().equals(Set.of("one", "two")) && two.getCurrentMembers().size() == 2);
       one.close();
       await("one is left", () -> two.getCurrentMembers().size() == 1);
       two.close();
@@ -254,7 +255,7 @@ public class CuratorRecipes {
       ZooKeeper copy = new ZooKeeper(connect, 20000, e -> { }, zk.getSessionId(), zk.getSessionPasswd());
       await("taken over", () -> copy.getState() == ZooKeeper.States.CONNECTED);
       copy.close();
-      await("it is gone", () -> other.checkExists().forPath("/mine") == null);
+      await("the ephemeral znode to be deleted", () -> other.checkExists().forPath("/mine") == null);
       c.create().withMode(CreateMode.EPHEMERAL).forPath("/mine");
     });
     step("a lock outlives the leader", () -> {

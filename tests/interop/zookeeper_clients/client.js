@@ -1,5 +1,5 @@
-// node-zookeeper-client against the servers that are given: each part prints "ok NAME". After "kill the leader" it waits for a line
-// on standard input.
+// Runs node-zookeeper-client against the given servers. Each part prints "ok NAME".
+// After printing "kill the leader", the program waits for a line on stdin.
 // usage: node client.js HOST:PORT,HOST:PORT...
 const zookeeper = require('node-zookeeper-client')
 const assert = require('assert')
@@ -57,7 +57,7 @@ async function failover(a, b) {
   }
   await changed
   const stat = await call(a, 'exists', '/js/mine')
-  assert(stat, 'the ephemeral lives')
+  assert(stat, 'the ephemeral znode must survive')
   assert.equal(a.getSessionId().toString('hex'), session)
 }
 
@@ -71,5 +71,5 @@ async function main() {
   b.close()
   process.stdin.unref()
 }
-setTimeout(() => { console.log('too slow'); process.exit(1) }, 120000).unref()
+setTimeout(() => { console.log('timed out'); process.exit(1) }, 120000).unref()
 main().catch(e => { console.log(e); process.exit(1) })

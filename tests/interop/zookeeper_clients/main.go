@@ -1,5 +1,5 @@
-// The Go client (Kafka exporters, Vitess, Thanos and others use it) against the servers that are given: each part prints "ok NAME". After
-// "kill the leader" it waits for a line on standard input.
+// Runs go-zookeeper (used by Kafka exporters, Vitess and Thanos) against the given servers. Each part prints "ok NAME".
+// After printing "kill the leader", the program waits for a line on stdin.
 // usage: go run . HOST:PORT...
 package main
 
@@ -114,7 +114,7 @@ func locks(c, other *zk.Conn) {
 			for i := 0; i < 10; i++ {
 				must(lock.Lock(), "lock")
 				inside++
-				check(inside == 1, "alone")
+				check(inside == 1, "mutual exclusion")
 				inside--
 				count++
 				must(lock.Unlock(), "unlock")
@@ -122,16 +122,16 @@ func locks(c, other *zk.Conn) {
 		}(n, zk.NewLock(conn, "/lock", everyone))
 	}
 	all.Wait()
-	check(count == 40, "all of them")
+	check(count == 40, "lock count")
 }
 
-// The client reads these words' text.
+// Tests the four-letter words whose output the client parses.
 func words(servers []string) {
 	for _, ok := range zk.FLWRuok(servers, 20*time.Second) {
 		check(ok, "ruok")
 	}
-	// Not srvr: the client wants the build date as releases up to 3.6 wrote it.
-	conns, _ := zk.FLWCons(servers, 20*time.Second) // the asking connection has no session, which it does not expect
+	// srvr is skipped, because the client expects the build date format of ZooKeeper 3.6 and earlier.
+	conns, _ := zk.FLWCons(servers, 20*time.Second) // the client cannot parse its own sessionless connection
 	total := 0
 	for _, server := range conns {
 		for _, client := range server.Clients {
@@ -164,7 +164,7 @@ func failover(c, other *zk.Conn) {
 	for {
 		found, _, err := c.Exists("/mine")
 		if err == nil {
-			check(found, "the ephemeral lives")
+			check(found, "the ephemeral znode must survive")
 			break
 		}
 		check(time.Now().Before(deadline), fmt.Sprint("a read after the leader died: ", err))
