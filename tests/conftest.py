@@ -36,7 +36,7 @@ def kz():
 
 
 @pytest.fixture(scope="session", autouse=True)
-def patient_clients():
+def longer_client_timeouts():
     """Raises kafka-python's timeout for detecting the broker version. Its default of two seconds is too short on a busy machine."""
     import kafka
     import kafka.admin

@@ -93,7 +93,7 @@ def main():
         runs = []
         for _ in range(args.rounds):  # use a new broker each round, because replaced segments are deleted a minute later
             with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
-                cluster = Cluster(build / "kz", directory, makes=("kz",), extra=EXTRA)
+                cluster = Cluster(build / "kz", directory, implementations=("kz",), extra=EXTRA)
                 try:
                     runs.append(one_round(build, cluster, "keyed", args.records, rate, check=not runs))
                 finally:

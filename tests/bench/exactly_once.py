@@ -36,11 +36,11 @@ def produce(cluster, name, topic, records):
     return spent / records * 1e6, float(re.findall(r"([\d.]+) records/sec", p.stdout)[-1])
 
 
-def measure(make, kz, rounds, records):
+def measure(implementation, kz, rounds, records):
     """Returns {producer name: the results of produce() for each round}."""
     out = {name: [] for name in PRODUCERS}
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
-        cluster = Cluster(kz, directory, makes=(make,), extra=EXTRA)
+        cluster = Cluster(kz, directory, implementations=(implementation,), extra=EXTRA)
         try:
             for i in range(-1, rounds):
                 for name in random.Random(i).sample(list(out), len(out)):
@@ -64,13 +64,13 @@ def main():
     parser.add_argument("--apache", action="store_true", help="also measure Apache Kafka 3.4.0")
     args = parser.parse_args()
     print("| broker | producer | records/s | broker CPU per record | relative to plain | standard error |\n|---|---|---|---|---|---|")
-    for make in ("kz", "3.4.0") if args.apache else ("kz",):
-        found = measure(make, args.kz, args.rounds, args.records)
+    for implementation in ("kz", "3.4.0") if args.apache else ("kz",):
+        found = measure(implementation, args.kz, args.rounds, args.records)
         for name, runs in found.items():
             cpu_us, rate = map(statistics.median, zip(*runs))
             logs = [math.log(run[0] / plain[0]) for run, plain in zip(runs, found["plain"])]
             ratio, error = math.exp(statistics.mean(logs)), statistics.stdev(logs) / len(logs) ** 0.5
-            print(f"| {make} | {name} | {rate:,.0f} | {cpu_us:.3f} us | x{ratio:.2f} | {error:.2f} |", flush=True)
+            print(f"| {implementation} | {name} | {rate:,.0f} | {cpu_us:.3f} us | x{ratio:.2f} | {error:.2f} |", flush=True)
 
 
 if __name__ == "__main__":

@@ -39,7 +39,7 @@ def main():
     args = parser.parse_args()
     stops, starts, after_kill = [], [], []
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
-        cluster = Cluster(args.kz, directory, makes=("kz",), extra="offsets.topic.replication.factor=1\n")
+        cluster = Cluster(args.kz, directory, implementations=("kz",), extra="offsets.topic.replication.factor=1\n")
         try:
             broker = cluster.brokers[0]
             empty_mb = rss_mb(broker.process.pid)

@@ -74,11 +74,11 @@ def settled(broker, topic, partitions, dead):
     return len(found) == partitions and all(p.leader not in (-1, dead) for p in found.values())
 
 
-def many_partitions(make, kz, count=2000):
+def many_partitions(implementation, kz, count=2000):
     """Measures the time from killing a broker until the others know all new leaders, with the default session timeout."""
     out = {}
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
-        cluster = Cluster(kz, directory, makes=[make] * 3, extra=DEFAULTS)
+        cluster = Cluster(kz, directory, implementations=[implementation] * 3, extra=DEFAULTS)
         try:
             # not checked: with Apache, the tool times out first
             cluster.tool("topics", "--create", "--topic", "many", "--partitions", count, "--replication-factor", 3)
@@ -94,7 +94,7 @@ def many_partitions(make, kz, count=2000):
                     if b is not victim:
                         kzlib.wait_for("leaders", lambda: settled(b, "many", count, victim.id), 120)
                 out[f"{count:,} partitions, {what} killed: new leaders known, ms"] = (time.monotonic() - at) * 1000
-                if make != "kz":  # an Apache broker cannot register until its old session has expired
+                if implementation != "kz":  # an Apache broker cannot register until its old session has expired
                     kzlib.wait_for("the old session to expire", lambda: str(victim.id) not in kzlib.run(
                         kz, "zk-cli", "-server", cluster.zookeeper, "ls", "/brokers/ids").stdout.split("\n")[-2])
                 victim.start()
@@ -108,7 +108,7 @@ def many_partitions(make, kz, count=2000):
     return out
 
 
-def far_apart(make, kz, tools, delay=0.005):
+def far_apart(implementation, kz, tools, delay=0.005):
     """Measures acks=all throughput over one producer connection, with `delay` seconds of one-way latency between brokers."""
     relays = []
 
@@ -120,7 +120,7 @@ def far_apart(make, kz, tools, delay=0.005):
                 "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,INTERNAL:PLAINTEXT\n")
 
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
-        cluster = Cluster(kz, directory, makes=[make] * 3, extra=DEFAULTS, extra_of=lines)
+        cluster = Cluster(kz, directory, implementations=[implementation] * 3, extra=DEFAULTS, extra_of=lines)
         try:
             cluster.create_topic("far")
             cluster.wait_in_sync("far")
@@ -153,10 +153,10 @@ def throughput(cluster, tools, directory, topic, records=300_000, runs=3):
     return speed, cpu / (runs * records * 1024 / 1e9)
 
 
-def measure(make, kz, tools, rounds):
+def measure(implementation, kz, tools, rounds):
     out = {}
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
-        cluster = Cluster(kz, directory, makes=[make] * 3, extra=DEFAULTS + "log.segment.delete.delay.ms=500\n")
+        cluster = Cluster(kz, directory, implementations=[implementation] * 3, extra=DEFAULTS + "log.segment.delete.delay.ms=500\n")
         try:
             cluster.create_topic("t")
             cluster.wait_in_sync("t")
@@ -197,11 +197,11 @@ def main():
     args = parser.parse_args()
     kzlib.Jvm.as_shipped = True
     columns = {}
-    for name, make in (("kz", "kz"), ("apache", "3.4.0")):
+    for name, implementation in (("kz", "kz"), ("apache", "3.4.0")):
         if args.only in (None, name):
             kz, tools = args.kz.resolve(), args.build.resolve() / "tests/bench"
             columns[name] = {}
-            for part in lambda: measure(make, kz, tools, args.rounds), lambda: far_apart(make, kz, tools), lambda: many_partitions(make, kz):
+            for part in lambda: measure(implementation, kz, tools, args.rounds), lambda: far_apart(implementation, kz, tools), lambda: many_partitions(implementation, kz):
                 found = part()
                 print(name, json.dumps(found), file=sys.stderr, flush=True)  # keep partial results if a later part fails
                 columns[name] |= found

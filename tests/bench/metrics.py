@@ -38,12 +38,12 @@ def full_batch(size):
 def one_round(kz, order, batch, count):
     """Yields the median CPU ratio (metrics on / off) for produce, then for fetch."""
     def produce(s, _):
-        answer = request(s, 0, 3, struct.pack(">hhi", -1, 1, 30000) + PARTITION + struct.pack(">i", len(batch)) + batch)
-        assert answer.startswith(PARTITION + bytes(2)), answer
+        response = request(s, 0, 3, struct.pack(">hhi", -1, 1, 30000) + PARTITION + struct.pack(">i", len(batch)) + batch)
+        assert response.startswith(PARTITION + bytes(2)), response
 
     def fetch(s, i):
-        answer = request(s, 1, 4, struct.pack(">iiiib", -1, 0, 1, len(batch), 0) + PARTITION + struct.pack(">qi", i * count, len(batch)))
-        assert len(answer) > len(batch), answer
+        response = request(s, 1, 4, struct.pack(">iiiib", -1, 0, 1, len(batch), 0) + PARTITION + struct.pack(">qi", i * count, len(batch)))
+        assert len(response) > len(batch), response
 
     with contextlib.ExitStack() as stack:
         brokers = []
@@ -53,7 +53,7 @@ def one_round(kz, order, batch, count):
             stack.callback(dev.kill)
             dev.create_topic("t")
             brokers.append((counts, dev.process.pid, stack.enter_context(socket.create_connection(("127.0.0.1", dev.port)))))
-        for ask in produce, fetch:
+        for send in produce, fetch:
             ratios = []
             for turn in range(TURNS):
                 spent = {}
@@ -61,7 +61,7 @@ def one_round(kz, order, batch, count):
                 for counts, pid, s in brokers:
                     before = cpu_seconds(pid)
                     for i in range(REQUESTS):
-                        ask(s, turn * REQUESTS + i)
+                        send(s, turn * REQUESTS + i)
                     spent[counts] = cpu_seconds(pid) - before
                 ratios.append(spent[True] / spent[False])
             yield statistics.median(ratios)

@@ -24,29 +24,29 @@ CLIENTS = {"kz": by_kz, "librdkafka": by_librdkafka, "Java": by_java}
 
 
 @contextlib.contextmanager
-def broker_of(make, build):
+def broker_of(implementation, build):
     """Starts a broker and yields (cluster, {listener: (port, CA certificate)})."""
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
         authority, stores = secured.stores(pathlib.Path(directory) / "certs")
         port = kzlib.free_port()
-        with contextlib.closing(Cluster(build / "kz", directory, makes=(make,), extra_of=lambda b: (
+        with contextlib.closing(Cluster(build / "kz", directory, implementations=(implementation,), extra_of=lambda b: (
                 f"listeners=PLAINTEXT://localhost:{b.port},SSL://localhost:{port}\noffsets.topic.replication.factor=1\n"
                 f"group.initial.rebalance.delay.ms=0\nlog.segment.delete.delay.ms=0\n{stores}"))) as cluster:
             yield cluster, {"plain": (cluster.brokers[0].port, None), "TLS": (port, authority.pem)}
 
 
-def measure(makes, clients, build, rounds):
+def measure(implementations, clients, build, rounds):
     """Returns MB/s by (implementation, client, operation, listener). Runs are interleaved, because machine speed drifts over time."""
     out = {}
     with contextlib.ExitStack() as stack:
-        brokers = {make: stack.enter_context(broker_of(make, build)) for make in makes}
-        for i, client, name, make in itertools.product(range(rounds), clients, ("plain", "TLS"), makes):
-            cluster, listeners = brokers[make]
+        brokers = {implementation: stack.enter_context(broker_of(implementation, build)) for implementation in implementations}
+        for i, client, name, implementation in itertools.product(range(rounds), clients, ("plain", "TLS"), implementations):
+            cluster, listeners = brokers[implementation]
             topic, (at, trusted) = f"{client}-{name}-{i}", listeners[name]
             cluster.create_topic(topic, 1, 1)
             warm_page_cache(tempfile.gettempdir(), 1000)
             for what, speed in zip(("produce", "fetch"), CLIENTS[client](build, f"localhost:{at}", topic, trusted)):
-                out.setdefault((make, client, what, name), []).append(speed)
+                out.setdefault((implementation, client, what, name), []).append(speed)
             cluster.tool("topics", "--delete", "--topic", topic, check=0)
     return {key: statistics.median(values) for key, values in out.items()}
 
@@ -59,12 +59,12 @@ def main():
     parser.add_argument("--apache", action="store_true", help="also measure Apache Kafka 3.4.0")
     args = parser.parse_args()
     kzlib.Jvm.as_shipped = True
-    makes = ("kz", "3.4.0") if args.apache else ("kz",)
-    found = measure(makes, args.clients, args.build.resolve(), args.rounds)
+    implementations = ("kz", "3.4.0") if args.apache else ("kz",)
+    found = measure(implementations, args.clients, args.build.resolve(), args.rounds)
     print("| broker | client | operation | plain MB/s | TLS MB/s | ratio |\n|---|---|---|---|---|---|")
-    for make, client, what in itertools.product(makes, args.clients, ("produce", "fetch")):
-        plain, tls = found[make, client, what, "plain"], found[make, client, what, "TLS"]
-        print(f"| {make} | {client} | {what} | {plain:.0f} | {tls:.0f} | {tls / plain:.2f} |")
+    for implementation, client, what in itertools.product(implementations, args.clients, ("produce", "fetch")):
+        plain, tls = found[implementation, client, what, "plain"], found[implementation, client, what, "TLS"]
+        print(f"| {implementation} | {client} | {what} | {plain:.0f} | {tls:.0f} | {tls / plain:.2f} |")
     most = json.loads(kzlib.run(args.build / "tests/bench/kz_ceilings", tempfile.gettempdir(), "tls", check=0).stdout)["mb_s"]
     plain = max(found["kz", client, "fetch", "plain"] for client in args.clients)
     print(f"| baseline: a file streamed with OpenSSL | | fetch | {plain:.0f} | {most} | {most / plain:.2f} |")

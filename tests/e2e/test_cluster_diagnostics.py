@@ -57,7 +57,7 @@ def test_offsets_with_one_replica_and_a_coordinator_that_is_down(kz, tmp_path):
 
 
 def test_running_reassignment_is_not_a_problem(kz, tmp_path):
-    with contextlib.closing(Cluster(kz, tmp_path, makes=("kz", "kz"), extra="replica.fetch.max.bytes=1000\n")) as cluster:
+    with contextlib.closing(Cluster(kz, tmp_path, implementations=("kz", "kz"), extra="replica.fetch.max.bytes=1000\n")) as cluster:
         cluster.tool("topics", "--create", "--topic", "t", "--replica-assignment", 0, check=0)
         cluster.tool("console-producer", "--topic", "t", input=("x" * 10000 + "\n") * 100, check=0)
         (tmp_path / "plan").write_text('{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[0,1]}]}')
@@ -69,7 +69,7 @@ def test_running_reassignment_is_not_a_problem(kz, tmp_path):
 
 def test_an_authorizer_locks_out_the_controller(kz, tmp_path):
     """Broker 1 rejects the controller's requests, so it never receives the cluster metadata."""
-    with contextlib.closing(Cluster(kz, tmp_path, makes=("kz",))) as cluster:
+    with contextlib.closing(Cluster(kz, tmp_path, implementations=("kz",))) as cluster:
         cluster.create_topic("t", 1, 1)
         locked_out = Broker(cluster, 1)
         locked_out.extra = AUTHORIZER
@@ -129,7 +129,7 @@ def test_zookeeper_without_a_quorum(kz, tmp_path):
 
 
 def test_a_cluster_under_a_chroot(kz, tmp_path):
-    with contextlib.closing(Cluster(kz, tmp_path, makes=(), extra="offsets.topic.replication.factor=1\n")) as cluster:
+    with contextlib.closing(Cluster(kz, tmp_path, implementations=(), extra="offsets.topic.replication.factor=1\n")) as cluster:
         root = cluster.zookeeper
         cluster.zookeeper += "/apps/kafka"
         cluster.brokers.append(broker := Broker(cluster, 0))

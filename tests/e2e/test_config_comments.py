@@ -32,7 +32,7 @@ def test_values_that_may_contain_a_hash(dev, tmp_path):
                                                 "ssl.key.password=hunter2 # secret\nssl.keystore.password=a#b\nbroker.rack=r1 # first\n")
     p = kzlib.Process([dev.kz, "kafka-server-start", tmp_path / "server.properties"], tmp_path / "out")
     try:
-        kzlib.wait_for("the broker", lambda: p.must_live() or "started (kafka.server.KafkaServer)" in p.output())
+        kzlib.wait_for("the broker", lambda: p.assert_alive() or "started (kafka.server.KafkaServer)" in p.output())
     finally:
         p.stop()
     assert bad_lines(p.output(), "server.properties") == [4, 6] and "exists and is used" in p.output() and "hunter2" not in p.output()

@@ -14,7 +14,7 @@ def test_password_is_the_resolved_value_not_the_variable(kz, tmp_path):
     (tmp_path / "secrets").write_text("admin=se${env:HOME}cret\n")
     (tmp_path / "password").write_text("se${env:HOME}cret")
     variable = f"${{file:{tmp_path}/secrets:admin}}"
-    cluster = Cluster(kz, tmp_path, makes=("kz",), extra_of=lambda broker: (
+    cluster = Cluster(kz, tmp_path, implementations=("kz",), extra_of=lambda broker: (
         f"{PROVIDERS}config.providers.file.param.allowed.paths=/nowhere,{tmp_path}\nlisteners=SASL_PLAINTEXT://localhost:{broker.port}\n"
         "inter.broker.listener.name=SASL_PLAINTEXT\nsasl.enabled.mechanisms=PLAIN\nsasl.mechanism.inter.broker.protocol=PLAIN\n"
         f'listener.name.sasl_plaintext.plain.sasl.jaas.config={MODULE} username="admin" password="{variable}" user_admin="{variable}";\n'))
@@ -53,7 +53,7 @@ def test_a_variable_without_a_value_is_an_error(kz, tmp_path, lines, expected):
 
 
 def test_variable_stored_by_apache_does_not_block_changes_to_other_keys(kz, tmp_path):
-    cluster = Cluster(kz, tmp_path, makes=("kz",))
+    cluster = Cluster(kz, tmp_path, implementations=("kz",))
     alter = "configs", "--alter", "--broker", 0, "--add-config"
     try:
         cluster.tool(*alter, "log.cleaner.backoff.ms=1000", check=0)

@@ -24,7 +24,7 @@ class DevCluster(kzlib.Dev):
                                       *self.options], self.dir / f"dev-{self.starts}.log")
 
         def ready():
-            self.process.must_live()
+            self.process.assert_alive()
             return re.search(r"started: ZooKeeper on (\S+), brokers 0 to 2 on (\S+)\n(?s:.*)Ctrl-C", self.process.output())
 
         self.zk, self.addresses = kzlib.wait_for("kz dev to start", ready).groups()
@@ -118,7 +118,7 @@ def test_restart_keeps_topics_and_offsets(three):
     three.tool("topics", "--create", "--topic", "kept", "--partitions", 3, check=0)
     three.round_trip("kept", "one")
     assert "kz dev has stopped" in three.control("stop").stdout
-    assert three.process.ends() == 0
+    assert three.process.wait_for_exit() == 0
     three.start()
     three.wait_in_sync("kept")
     assert all(replicas and len(replicas) == 3 for _, replicas, _ in three.partitions("kept").values())

@@ -12,7 +12,7 @@ FETCH = 1
 def test_dynamic_threads(kz, tmp_path):
     relays = []
     extra = "num.io.threads=1\nlog.cleaner.backoff.ms=86400000\n"
-    with contextlib.closing(Cluster(kz, tmp_path, makes=("kz", "kz"), extra=extra, extra_of=Relay.before(relays))) as c:
+    with contextlib.closing(Cluster(kz, tmp_path, implementations=("kz", "kz"), extra=extra, extra_of=Relay.before(relays))) as c:
         follower = c.brokers[1]
         c.tool("topics", "--create", "--topic", "t", "--replica-assignment", ",".join(["0:1"] * 4), "--config", "cleanup.policy=compact",
                "--config", "segment.bytes=100", check=0)

@@ -18,7 +18,7 @@ def long_times():
     "replica.lag.time.max.ms=0\nreplica.fetch.wait.max.ms=0\n",
 ], ids=["never", "at once"])
 def test_a_broker_serves_and_stops(kz, tmp_path, settings):
-    cluster = Cluster(kz, tmp_path, makes=("kz",), extra=settings + "offsets.topic.replication.factor=1\n")
+    cluster = Cluster(kz, tmp_path, implementations=("kz",), extra=settings + "offsets.topic.replication.factor=1\n")
     try:
         cluster.create_topic("t", 1, 1)
         cluster.tool("console-producer", "--topic", "t", "--max-block-ms", LONG_MAX, input="a\n", check=0)
@@ -30,7 +30,7 @@ def test_a_broker_serves_and_stops(kz, tmp_path, settings):
 
 
 def test_invalid_cluster_default_does_not_discard_the_others(kz, tmp_path):
-    cluster = Cluster(kz, tmp_path, makes=("kz",), extra="log.retention.ms=1000\n")
+    cluster = Cluster(kz, tmp_path, implementations=("kz",), extra="log.retention.ms=1000\n")
     try:
         broker = cluster.brokers[0]
         alter = "configs", "--alter", "--entity-type", "brokers", "--entity-default", "--add-config"

@@ -143,6 +143,6 @@ def test_broker_exits_with_the_reason_when_all_log_directories_fail(broker, tmp_
     broker.tool("--create", "--topic", "t", "--partitions", 1)
     (tmp_path / "a").rename(tmp_path / "gone")
     kzlib.run("kcat", "-b", broker.bootstrap, "-P", "-t", "t", "-X", "message.timeout.ms=2000", input="a checkpoint has news\n")
-    assert broker.process.ends() == 1
+    assert broker.process.wait_for_exit() == 1
     [reason] = [line for line in broker.process.output().splitlines() if "Shutdown broker because" in line]
     assert f"all log dirs in {tmp_path}/a have failed" in reason and "then start this broker again" in reason

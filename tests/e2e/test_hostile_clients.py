@@ -53,7 +53,7 @@ group.initial.rebalance.delay.ms=0
         self.create("t")
 
     def logged(self, text):
-        kzlib.wait_for(text, lambda: self.process.must_live() or text in self.process.output())
+        kzlib.wait_for(text, lambda: self.process.assert_alive() or text in self.process.output())
 
     def create(self, topic, partitions=1, **configs):
         configs = [{"Name": key.replace("_", "."), "Value": str(value)} for key, value in configs.items()]
@@ -363,7 +363,7 @@ def test_shutdown_has_a_deadline(kz, own_dev, tmp_path):
         own_dev.process.kill(signal.SIGSTOP)  # the shutdown waits for ZooKeeper
         try:
             broker.process.kill(signal.SIGTERM)
-            assert broker.process.ends() == 1
+            assert broker.process.wait_for_exit() == 1
         finally:
             own_dev.process.kill(signal.SIGCONT)
         assert "Shutdown did not finish within 200 ms" in broker.process.output()

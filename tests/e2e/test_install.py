@@ -190,7 +190,7 @@ def test_daemons_start_and_stop(home, tmp_path, isolated):
         kzlib.wait_for("the broker to exit", lambda: isolated.run(kafka_home / "bin/kafka-server-stop.sh").returncode == 1 or
                        not kzlib.processes(str(kafka_home)))
     finally:
-        kzlib.end_processes(str(kafka_home))
+        kzlib.kill_processes(str(kafka_home))
         stopped = isolated.run(zk_server, "stop")
     assert stopped.stdout.rstrip().endswith("STOPPED")
     assert isolated.run(zk_server, "status").returncode == 1
@@ -210,7 +210,7 @@ def test_daemon_start_reports_why_the_broker_is_not_ready(home, tmp_path, isolat
         missing = isolated.run(start, "-daemon", tmp_path / "nowhere.properties", check=1).stderr
         assert "nowhere.properties: not found" in missing and "Connecting to zookeeper" not in missing, missing
     finally:
-        kzlib.end_processes(str(tmp_path))
+        kzlib.kill_processes(str(tmp_path))
 
 
 def test_failed_daemon_start_shows_complete_log_lines(home, tmp_path, isolated, dev):

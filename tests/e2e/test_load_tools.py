@@ -45,7 +45,7 @@ def test_perf_tools(dev, topic):
         (total,) = json.loads(late.stdout)
         return total
 
-    total = kzlib.read_patiently(read_late, lambda total: total["records"] >= 20600)
+    total = kzlib.read_with_retries(read_late, lambda total: total["records"] >= 20600)
     assert total["records"] == 20600
     # No new records were produced, so no record is older than this test.
     assert 0 < total["record_age_p50_ms"] <= total["record_age_p99_ms"] <= total["record_age_max_ms"] < 600_000

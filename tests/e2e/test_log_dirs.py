@@ -8,12 +8,12 @@ import pytest
 
 import kzlib
 from kafka_cluster import Cluster, Writer
-from log_dirs import move, places, throttle
+from log_dirs import move, replica_dirs, throttle
 
 
 @pytest.fixture(scope="module")
 def cluster(kz, tmp_path_factory):
-    c = Cluster(kz, tmp_path_factory.mktemp("cluster"), makes=("kz", "kz"), log_dirs=3,
+    c = Cluster(kz, tmp_path_factory.mktemp("cluster"), implementations=("kz", "kz"), log_dirs=3,
                 extra="replica.fetch.backoff.ms=100\noffsets.topic.replication.factor=2\nfile.delete.delay.ms=0\n")
     yield c
     c.close()
@@ -71,7 +71,7 @@ def test_moves_under_load_and_sigkill(cluster, topic):
         victim.kill()
         victim.start()
         for b, directory in wanted.items():
-            kzlib.wait_for(f"broker {b.id} to have {topic}-0 in {directory}", lambda: places(b, topic, 0) == (str(directory), None))
+            kzlib.wait_for(f"broker {b.id} to have {topic}-0 in {directory}", lambda: replica_dirs(b, topic, 0) == (str(directory), None))
         cluster.wait_in_sync(topic)
     writer.stop()
     writer.check(cluster.bootstrap)
@@ -83,17 +83,17 @@ def test_moves_under_load_and_sigkill(cluster, topic):
 def test_a_move_is_shown_replaced_and_cancelled(cluster, topic):
     broker = cluster.brokers[0]
     create(cluster, topic, 1)
-    here, _ = places(broker, topic, 0)
+    here, _ = replica_dirs(broker, topic, 0)
     one, other = (str(d) for d in broker.dirs if str(d) != here)
     throttle(broker, 1000)
     try:
         assert move(broker, topic, 0, one) == 0
-        directory, lag = places(broker, topic, 0)[1]
+        directory, lag = replica_dirs(broker, topic, 0)[1]
         assert directory == one and lag > 0
         assert move(broker, topic, 0, other) == 0
-        assert places(broker, topic, 0)[1][0] == other
+        assert replica_dirs(broker, topic, 0)[1][0] == other
         assert move(broker, topic, 0, here) == 0
-        assert places(broker, topic, 0) == (here, None)
+        assert replica_dirs(broker, topic, 0) == (here, None)
         assert move(broker, topic, 0, "/nowhere") == 57  # LOG_DIR_NOT_FOUND
         # Deleting the topic during a move leaves no directory.
         assert move(broker, topic, 0, one) == 0

@@ -55,21 +55,21 @@ def scenario(kz, directory, kinds):
         assert config["server.2"].startswith("10.91.1.2:2888:3888|10.91.2.2:2888:3888:participant;"), config
         close(c)
         load = Load(e.addresses)
-        load.goes_on()
+        load.wait_for_progress()
         disconnect(NETWORKS[0])
-        load.goes_on()
+        load.wait_for_progress()
         e.wait_serving()
         # Leader election also works without the first network.
         leader = e.wait_serving()
         e[leader].kill()
         rest = [s for s in e.members if s != leader]
         kzlib.wait_for("a quorum of two", lambda: sorted(str(e[s].mode()) for s in rest) == ["follower", "leader"])
-        load.goes_on()
+        load.wait_for_progress()
         e[leader].start()
         kzlib.wait_for("all servers to serve", lambda: None not in e.modes().values())
         connect(NETWORKS[0])
         disconnect(NETWORKS[1])
-        load.goes_on()
+        load.wait_for_progress()
         e.wait_serving()
         # Reconfigure one server to a single address.
         follower = next(s for s, mode in e.modes().items() if mode == "follower")
@@ -78,7 +78,7 @@ def scenario(kz, directory, kinds):
         data, _ = admin.retry(admin.reconfig, joining=line, leaving=None, new_members=None)
         assert "|" not in members_of(data)[f"server.{follower}"]
         close(admin)
-        load.goes_on()
+        load.wait_for_progress()
         load.stop()
         c = zklib.client(e.addresses)
         c.sync("/")

@@ -14,7 +14,7 @@ from kafka_cluster import Cluster
 
 @pytest.fixture
 def cluster(kz, tmp_path):
-    c = Cluster(kz, tmp_path, makes=("kz", "kz"), log_dirs=2)
+    c = Cluster(kz, tmp_path, implementations=("kz", "kz"), log_dirs=2)
     yield c
     c.close()
 
@@ -46,7 +46,7 @@ def test_dynamic_listeners_that_cannot_be_bound_fail_the_next_start(cluster):
               "--add-config", "listeners=PLAINTEXT://192.0.2.1:9092", check=0)
     broker.stop()
     broker.start(wait=False)
-    assert broker.process.ends() == 1
+    assert broker.process.wait_for_exit() == 1
     logged = lines(broker, "listeners=PLAINTEXT://192.0.2.1:9092 comes from ZooKeeper")[-1]
     kzlib.run(cluster.kz, *logged.split("To take it back: kz ")[1].split(), check=0)
     broker.start()
@@ -124,7 +124,7 @@ def test_broker_does_not_start_on_an_empty_zookeeper(cluster):
         kzlib.wait_for("the brokers to log the data loss", lambda: lines(broker, "ZooKeeper no longer has any data for this Kafka cluster"))  # noqa: B023
     first.stop()
     first.start(wait=False)
-    assert first.process.ends() == 1
+    assert first.process.wait_for_exit() == 1
     assert lines(first, "The Cluster ID (none: ZooKeeper is empty) doesn't match stored clusterId Some(")
     assert kzlib.run(cluster.kz, "zk-cli", "-server", cluster.zookeeper, "ls", "/", check=0).stdout.endswith("[zookeeper]\n")
     # Whichever broker was the controller, the remaining broker reports why there is no controller instead of timing out after a minute.
@@ -145,7 +145,7 @@ def test_failed_start_does_not_cause_log_recovery(cluster):
     broker = cluster.brokers[1]
     broker.stop()
     with socket.create_server(("127.0.0.1", broker.port)):
-        assert broker.start(wait=False).process.ends() == 1
+        assert broker.start(wait=False).process.wait_for_exit() == 1
     assert lines(broker, "Loading 1 logs") and lines(broker, "failed to bind")
     broker.start()
     assert len(lines(broker, "after clean shutdown")) == 2
@@ -178,7 +178,7 @@ def test_corruption_found_by_a_fetch_is_logged_once(own_dev, length, code, what)
 
 
 def test_session_expiry_logs_at_most_one_warning(kz, tmp_path):
-    c = Cluster(kz, tmp_path, makes=("kz",), extra="zookeeper.session.timeout.ms=2000\n")
+    c = Cluster(kz, tmp_path, implementations=("kz",), extra="zookeeper.session.timeout.ms=2000\n")
     try:
         c.create_topic("t", 440, 1)
         broker = c.brokers[0]

@@ -7,7 +7,7 @@ import pytest
 
 import kzlib
 from kafka_cluster import Cluster, Writer
-from reassignments import ask, controller_of, moving, pause, reassign, resume
+from reassignments import ask, controller_of, reassignments_in_progress, pause, reassign, resume
 
 
 @pytest.fixture(scope="module")
@@ -33,7 +33,7 @@ def wait_in_place(cluster, topic, replicas):
         return all(found.get(p, (-1, [], []))[1:] == (wanted, sorted(wanted)) and found[p][0] in wanted for p, wanted in replicas.items())
 
     kzlib.wait_for(f"{topic} to have the replicas {replicas}", there)
-    kzlib.wait_for("the reassignments to complete", lambda: not moving(cluster, topic))
+    kzlib.wait_for("the reassignments to complete", lambda: not reassignments_in_progress(cluster, topic))
 
 
 def wait_moved(cluster, topic, replicas):
@@ -75,13 +75,13 @@ def test_controller_failover_during_a_reassignment(cluster, topic):
     kzlib.wait_for("records", lambda: writer.count() > 200)
     pause(cluster.brokers[target])
     assert reassign(cluster, topic, p0=[target, other]) == {0: (0, None)}
-    assert moving(cluster, topic) == {0: ([target, other, old], [target], [old])}
+    assert reassignments_in_progress(cluster, topic) == {0: ([target, other, old], [target], [old])}
     live = f"127.0.0.1:{cluster.brokers[other].port}"
     shown = kzlib.run(cluster.kz, "topics", "--bootstrap-server", live, "--describe", "--topic", topic, check=0).stdout
     assert "ReplicationFactor: 2" in shown and f"Adding Replicas: {target}\tRemoving Replicas: {old}" in shown
     cluster.brokers[old].kill()
     kzlib.wait_for("another controller", lambda: controller_of(cluster) != old)
-    assert moving(cluster, topic) == {0: ([target, other, old], [target], [old])}
+    assert reassignments_in_progress(cluster, topic) == {0: ([target, other, old], [target], [old])}
     resume(cluster.brokers[target])
     cluster.brokers[old].start()
     wait_moved(cluster, topic, {0: [target, other]})
@@ -101,7 +101,7 @@ def test_target_broker_fails_during_a_reassignment(cluster, topic):
     new.kill()
     seen = writer.count()
     kzlib.wait_for("records", lambda: writer.count() > seen + 200)
-    assert moving(cluster, topic) == {0: ([new.id, stays, goes], [new.id], [goes])}
+    assert reassignments_in_progress(cluster, topic) == {0: ([new.id, stays, goes], [new.id], [goes])}
     new.start()
     wait_moved(cluster, topic, {0: [new.id, stays]})
     writer.stop()

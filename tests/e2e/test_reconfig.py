@@ -68,18 +68,18 @@ def test_add_and_remove_a_server_under_load(three):
     assert config["server.4"] == three.lines[4] and config["version"] > before
     assert stat.mzxid == config["version"] and stat.version == -1
     three.wait_config(config["version"])
-    load.goes_on()
+    load.wait_for_progress()
     # With four voters, the quorum is three.
     followers = [sid for sid, mode in three.modes().items() if mode == "follower" and sid != 4]
     three[followers[0]].kill()
-    load.goes_on()
+    load.wait_for_progress()
     three[followers[0]].start()
     three.wait_serving()
     data, _ = admin.reconfig(joining=None, leaving="4", new_members=None)
     assert "server.4" not in members_of(data)
     three.wait_config(members_of(data)["version"])
     joiner.stop()
-    load.goes_on()
+    load.wait_for_progress()
     load.stop()
     c = zklib.client(three.addresses)
     c.sync("/")
@@ -98,7 +98,7 @@ def test_the_removed_leader_hands_over_and_all_restart_with_the_new_members(thre
     rest = [sid for sid in three.members if sid != leader]
     kzlib.wait_for("another leader", lambda: "leader" in [three[s].mode() for s in rest])
     kzlib.wait_for("the old leader to become a non-voting follower", lambda: three[leader].mode() == "follower")
-    load.goes_on()
+    load.wait_for_progress()
     load.stop()
     three.wait_config(config["version"], rest)
     close(admin)

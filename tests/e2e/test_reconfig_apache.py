@@ -49,7 +49,7 @@ def test_a_mixed_ensemble_changes_under_load(kz, tmp_path, kinds, joining):
         data, _ = admin.retry(admin.reconfig, joining=e.line(4), leaving=None, new_members=None)
         assert agreed(e) == members_of(data)
         e.wait_config(members_of(data)["version"])
-        load.goes_on()
+        load.wait_for_progress()
 
         # Each follower becomes an observer and a follower again.
         for sid in [s for s, mode in e.modes().items() if mode == "follower"]:
@@ -58,7 +58,7 @@ def test_a_mixed_ensemble_changes_under_load(kz, tmp_path, kinds, joining):
             kzlib.wait_for(f"server {sid} to become an observer", lambda: e[sid].mode() == "observer")
             admin.retry(admin.reconfig, joining=e.line(sid), leaving=None, new_members=None)
             kzlib.wait_for(f"server {sid} to become a follower again", lambda: e[sid].mode() == "follower")
-        load.goes_on()
+        load.wait_for_progress()
 
         # Remove the leader and add it again without restarting it.
         leader = e.wait_serving()
@@ -66,9 +66,9 @@ def test_a_mixed_ensemble_changes_under_load(kz, tmp_path, kinds, joining):
         admin.retry(admin.reconfig, joining=None, leaving=str(leader), new_members=None)
         kzlib.wait_for("another leader", lambda: modes(e, rest) == ["follower", "follower", "leader"])
         kzlib.wait_for("the old leader to follow", lambda: e[leader].mode() == "follower")
-        load.goes_on()
+        load.wait_for_progress()
         data, _ = admin.retry(admin.reconfig, joining=e.line(leader), leaving=None, new_members=None)
-        load.goes_on()
+        load.wait_for_progress()
         load.stop()
         config = agreed(e)
         assert config == members_of(data) and len(config) == 5

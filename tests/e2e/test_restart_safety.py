@@ -27,7 +27,7 @@ def cluster(kz, tmp_path):
 
 @pytest.fixture
 def single(kz, tmp_path):
-    created = kafka_cluster.Cluster(kz, tmp_path, makes=["kz"], extra=CONFIG)
+    created = kafka_cluster.Cluster(kz, tmp_path, implementations=["kz"], extra=CONFIG)
     yield created
     created.close()
 
@@ -69,7 +69,7 @@ def wait_equal_logs(cluster):
 
 @pytest.mark.parametrize("loss", ["tail", "disk", "old copy"])
 def test_controller_that_restarts_undetected_loses_no_acknowledged_record(cluster, loss):
-    lossy_restart.restart_unseen(cluster, loss)
+    lossy_restart.restart_undetected(cluster, loss)
 
 
 @pytest.mark.parametrize("remedy", ["unclean election", "restored disk"])
@@ -101,7 +101,7 @@ def test_the_last_isr_member_does_not_lead_with_an_empty_disk(cluster, remedy):
 
 @pytest.mark.parametrize("loss", ["second disk", "hot backup", "directory, then a failed start"])
 def test_lost_log_is_not_mistaken_for_one_that_was_never_created(kz, tmp_path, loss):
-    cluster = kafka_cluster.Cluster(kz, tmp_path, makes=["kz"] * 2, log_dirs=2,
+    cluster = kafka_cluster.Cluster(kz, tmp_path, implementations=["kz"] * 2, log_dirs=2,
                                     extra=CONFIG + "replica.high.watermark.checkpoint.interval.ms=50\n")
     try:
         last, follower = cluster.brokers

@@ -30,7 +30,7 @@ class Secured(Cluster):
                     f"listener.name.sasl_ssl.plain.sasl.jaas.config={secured.PLAIN}\n"
                     "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:ANONYMOUS;User:admin\n")
 
-        super().__init__(kz, directory, makes=("kz",), extra_of=listeners)
+        super().__init__(kz, directory, implementations=("kz",), extra_of=listeners)
         self.broker = self.brokers[0]
         with self.admin() as admin:
             secured.allow(admin, "*", READ, GROUP, "*")
@@ -224,7 +224,7 @@ def test_controller_uses_the_control_plane_listener(kz, tmp_path, topic):
         lines = [line.split() for name in ("tcp", "tcp6") for line in open(f"/proc/net/{name}")]
         return sum(1 for line in lines if line[3] == "01" and int(line[1].rpartition(":")[2], 16) in ports)
 
-    cluster = Cluster(kz, tmp_path, makes=("kz", "kz"), extra_of=listeners)
+    cluster = Cluster(kz, tmp_path, implementations=("kz", "kz"), extra_of=listeners)
     try:
         cluster.create_topic(topic, 4, 2)
         cluster.wait_in_sync(topic)
@@ -260,7 +260,7 @@ def test_config_change_with_an_unloadable_store_is_rejected(kz, cluster, tmp_pat
 def test_listener_key_store_can_be_configured_only_in_zookeeper(kz, tmp_path):
     authority = certs.Authority(tmp_path / "certs")
     authority.issue("broker", names=certs.HERE)
-    cluster = Cluster(kz, tmp_path, makes=("kz",), extra="offsets.topic.replication.factor=1\n")
+    cluster = Cluster(kz, tmp_path, implementations=("kz",), extra="offsets.topic.replication.factor=1\n")
     try:
         broker, tls = cluster.brokers[0], kzlib.free_port()
         broker.stop()
@@ -275,7 +275,7 @@ def test_listener_key_store_can_be_configured_only_in_zookeeper(kz, tmp_path):
         broker.stop()
         broker.extra = f"{listeners}password.encoder.secret=two\n"
         broker.start(wait=False)
-        assert broker.process.ends() != 0
+        assert broker.process.wait_for_exit() != 0
         assert f"Dynamic password config {key}password could not be decoded" in broker.process.output()
         assert "the password is wrong" in broker.process.output()
     finally:
@@ -285,7 +285,7 @@ def test_listener_key_store_can_be_configured_only_in_zookeeper(kz, tmp_path):
 def test_brokers_use_renewed_certificates_between_each_other(kz, tmp_path):
     """One running broker renews its certificate with a new subject. The other restarts and authorizes only the new principal."""
     authority, stores = secured.stores(tmp_path / "certs", "pem")
-    cluster = Cluster(kz, tmp_path, makes=("kz", "kz"), extra_of=lambda b: (
+    cluster = Cluster(kz, tmp_path, implementations=("kz", "kz"), extra_of=lambda b: (
         f"listeners=SSL://localhost:{b.port}\nsecurity.inter.broker.protocol=SSL\nssl.client.auth=required\nssl.principal.mapping.rules=RULE:^CN=(.*)$/$1/\n"
         f"authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:admin;User:renewed;User:broker\n{stores}"))
     try:
@@ -311,7 +311,7 @@ def test_stores_that_would_break_inter_broker_tls_are_rejected(kz, tmp_path):
     other = certs.Authority(tmp_path / "other", "another authority")
     key, both = other.issue("broker", names=certs.HERE), tmp_path / "both.pem"
     both.write_text(authority.pem.read_text() + other.pem.read_text())
-    cluster = Cluster(kz, tmp_path, makes=("kz",), extra_of=lambda b: (
+    cluster = Cluster(kz, tmp_path, implementations=("kz",), extra_of=lambda b: (
         f"listeners=SSL://localhost:{b.port}\nsecurity.inter.broker.protocol=SSL\nssl.client.auth=required\n{stores}"))
     broker = cluster.brokers[0]
     file = secured.client_file(tmp_path / "admin.properties", "SSL", authority, key=authority.issue("admin"))
@@ -327,7 +327,7 @@ def test_stores_that_would_break_inter_broker_tls_are_rejected(kz, tmp_path):
         assert "to the trust stores first" in change(1, keystore=key, truststore=both)
         broker.stop()
         usual, broker.extra = broker.extra, f"{broker.extra}ssl.keystore.location={key}\n"
-        assert broker.start(wait=False).process.ends() == 1
+        assert broker.start(wait=False).process.wait_for_exit() == 1
         assert "brokers would not let each other in" in broker.process.output()
         broker.extra = usual
         broker.start()
@@ -342,5 +342,5 @@ def test_one_file_as_key_store_and_trust_store(kz, tmp_path):
     authority.issue("broker", names=certs.HERE)
     store = authority.store("broker", "jks")  # contains only the private key entry
     stores = "".join(f"ssl.{name}.location={store}\nssl.{name}.password={certs.STORE_PASSWORD}\n" for name in ("keystore", "truststore"))
-    Cluster(kz, tmp_path, makes=("kz",), extra_of=lambda b: (
+    Cluster(kz, tmp_path, implementations=("kz",), extra_of=lambda b: (
         f"listeners=SSL://localhost:{b.port}\nsecurity.inter.broker.protocol=SSL\nssl.client.auth=required\n{stores}")).close()

@@ -33,7 +33,7 @@ def broker_file(directory, zookeeper, port, extra=""):
 def running_broker(kz, file, env=None):
     process = kzlib.Process([kz, "kafka-server-start", file], file.parent / "broker.log", env=env)
     try:
-        kzlib.wait_for("the broker to start", lambda: process.must_live() or "started (kafka.server.KafkaServer)" in process.output())
+        kzlib.wait_for("the broker to start", lambda: process.assert_alive() or "started (kafka.server.KafkaServer)" in process.output())
         yield process
     finally:
         process.stop()
@@ -62,7 +62,7 @@ def test_zookeeper_requires_sasl_by_any_variable(kz, tmp_path, script, variable)
     process = kzlib.Process([kz, *script.split(), server.config], tmp_path / "zk.log",
                             env={variable: f"{login} -Dzookeeper.sessionRequireClientSASLAuth=true"})
     try:
-        kzlib.wait_for("ZooKeeper", lambda: process.must_live() or kzlib.four_letter(server.port, "ruok") == "imok")
+        kzlib.wait_for("ZooKeeper", lambda: process.assert_alive() or kzlib.four_letter(server.port, "ruok") == "imok")
         assert "Created /x" in run(kz, "zookeeper-shell.sh", server.address, "create", "/x", env={"KAFKA_OPTS": login}, check=0).stderr
         p = run(kz, "zookeeper-shell.sh", server.address, "create", "/y", check=1)
         assert "KeeperErrorCode" in p.stderr, p.stderr
@@ -150,7 +150,7 @@ def test_brokers_and_tools_log_in_with_unsecured_tokens(kz, tmp_path):
                 f'listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config={OAUTH} unsecuredLoginStringClaim_sub="admin";\n'
                 "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:admin\n")
 
-    with contextlib.closing(Cluster(kz, tmp_path, makes=("kz", "kz"), extra_of=settings)) as cluster:
+    with contextlib.closing(Cluster(kz, tmp_path, implementations=("kz", "kz"), extra_of=settings)) as cluster:
         admin = oauth_client(tmp_path / "admin.properties", 'unsecuredLoginStringClaim_sub="admin"')
         for broker in cluster.brokers:  # each broker gets the metadata from the controller, which must authenticate
             kzlib.wait_for("both brokers", lambda: run(kz, "broker-api-versions", "--bootstrap-server", f"127.0.0.1:{broker.port}",  # noqa: B023

@@ -20,7 +20,7 @@ class SaslCluster(Cluster):
 
     def __init__(self, kz, directory):
         self.provider = Provider(directory)
-        super().__init__(kz, directory, makes=("kz",), extra_of=lambda broker: (
+        super().__init__(kz, directory, implementations=("kz",), extra_of=lambda broker: (
             f"listeners=CLIENT://localhost:{broker.port}\nlistener.security.protocol.map=CLIENT:SASL_PLAINTEXT\ninter.broker.listener.name=CLIENT\n"
             "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER\nsasl.mechanism.inter.broker.protocol=PLAIN\n"
             "listener.name.client.scram-sha-256.connections.max.reauth.ms=16000\n"
@@ -194,7 +194,7 @@ def test_brokers_authenticate_to_each_other_with_oauth(kz, tmp_path):
     file.write_text(provider.token("broker", 3000))
     urls = f"file://{file}", provider.url
     module = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"
-    c = Cluster(kz, tmp_path, makes=("kz", "kz"), extra_of=lambda broker: (
+    c = Cluster(kz, tmp_path, implementations=("kz", "kz"), extra_of=lambda broker: (
         f"listeners=CLIENT://localhost:{broker.port}\nlistener.security.protocol.map=CLIENT:SASL_PLAINTEXT\ninter.broker.listener.name=CLIENT\n"
         "sasl.enabled.mechanisms=PLAIN,OAUTHBEARER\nsasl.mechanism.inter.broker.protocol=OAUTHBEARER\n"
         f"listener.name.client.plain.sasl.jaas.config={secured.PLAIN}\noffsets.topic.replication.factor=2\n"

@@ -192,7 +192,7 @@ def test_offset_reset_that_skips_a_group_fails(dev, topic, tmp_path):
 
 
 def test_unknown_lag_is_null_not_zero(kz, tmp_path):
-    cluster = Cluster(kz, tmp_path, makes=("kz", "kz"), extra="offsets.topic.replication.factor=2\n")
+    cluster = Cluster(kz, tmp_path, implementations=("kz", "kz"), extra="offsets.topic.replication.factor=2\n")
     try:
         def lags(tool):
             found = json.loads(kzlib.run(kz, tool, "--bootstrap-server", f"127.0.0.1:{cluster.brokers[0].port}", "-o", "json").stdout)
@@ -256,7 +256,7 @@ def test_watch_continues_after_an_error(dev, topic, tmp_path):
 
 
 def test_status_fails_while_a_broker_hangs(kz, tmp_path):
-    cluster = Cluster(kz, tmp_path, makes=("kz", "kz"), extra="zookeeper.session.timeout.ms=120000\n")
+    cluster = Cluster(kz, tmp_path, implementations=("kz", "kz"), extra="zookeeper.session.timeout.ms=120000\n")
     try:
         cluster.brokers[1].process.p.send_signal(signal.SIGSTOP)
         p = kzlib.run(kz, "status", "--bootstrap-server", f"127.0.0.1:{cluster.brokers[0].port}", check=1)

@@ -11,7 +11,7 @@ from confluent_kafka import TopicPartition
 import kafkawire
 import kzlib
 from kafka_cluster import Cluster
-from transactions import Copier, check_appends_through_deaths, everything, producer
+from transactions import Copier, check_appends_with_broker_failures, committed_records, producer
 
 
 def assert_consumes(dev, topic, wanted, *args):
@@ -19,7 +19,7 @@ def assert_consumes(dev, topic, wanted, *args):
     def read(ms):
         return dev.tool("console-consumer", "--topic", topic, "--partition", 0, "--offset", "earliest", "--timeout-ms", ms, *args).stdout.split()
 
-    assert kzlib.read_patiently(read, lambda found: len(found) >= len(wanted)) == wanted
+    assert kzlib.read_with_retries(read, lambda found: len(found) >= len(wanted)) == wanted
 
 
 def test_read_committed_consumers_see_only_committed_records(dev, topic):
@@ -112,10 +112,10 @@ def test_a_hanging_transaction_is_found_and_aborted(dev, topic):
     _, line = dev.tool("kafka-transactions.sh", "find-hanging", "--topic", topic, check=0).stdout.splitlines()
     *words, minutes = line.split()
     assert words == f"{topic} 0 {given['ProducerId']} 0 -1 1 {then}".split() and int(minutes) >= 60
-    assert [m.value() for m in everything(dev.bootstrap, topic, 0)] == [b"before"]
+    assert [m.value() for m in committed_records(dev.bootstrap, topic, 0)] == [b"before"]
     dev.tool("transactions", "abort", "--topic", topic, "--partition", 0, "--start-offset", 1, check=0)
     assert hanging("--topic", topic) == []
-    assert [m.value() for m in everything(dev.bootstrap, topic, 0, b"behind")] == [b"before", b"behind"]
+    assert [m.value() for m in committed_records(dev.bootstrap, topic, 0, b"behind")] == [b"before", b"behind"]
     known.commit_transaction(kzlib.LIMIT)
 
 
@@ -147,7 +147,7 @@ def test_transactions_are_atomic_across_broker_failures(kz, tmp_path):
     """Each of three brokers is killed and paused in turn. The partitions, the consumer and the copy must agree on every transaction."""
     cluster = Cluster(kz, tmp_path, extra="transaction.state.log.num.partitions=5\n")
     try:
-        check_appends_through_deaths(cluster, cluster.brokers, pauses=True)
+        check_appends_with_broker_failures(cluster, cluster.brokers, pauses=True)
     finally:
         cluster.close()
 
@@ -170,7 +170,7 @@ def test_copies_survive_kills(own_dev, topic):
         own_dev.start()
 
     def copied():
-        return [m.value().decode() for p in (0, 1) for m in everything(own_dev.bootstrap, target, p)]
+        return [m.value().decode() for p in (0, 1) for m in committed_records(own_dev.bootstrap, target, p)]
 
     try:
         kzlib.wait_for(f"all to be copied (seed {seed})", lambda: len(copied()) >= count)

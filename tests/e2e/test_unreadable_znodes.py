@@ -93,7 +93,7 @@ def test_acl_change_notification_is_created_after_a_lost_response(dev, znodes, t
 
 
 def test_child_list_over_4_mb_breaks_neither_broker_nor_tool(kz, tmp_path):
-    with contextlib.closing(Cluster(kz, tmp_path, makes=("kz",))) as cluster:
+    with contextlib.closing(Cluster(kz, tmp_path, implementations=("kz",))) as cluster:
         cluster.brokers[0].stop()
         client = zklib.client(cluster.zookeeper)
         for i in range(140):

@@ -156,7 +156,7 @@ def test_admin_server_port_in_use_disabled_or_relocated(kz, tmp_path):
         taken.listen()
         # A standalone server exits with the same status as Apache's.
         s = ours(kz, tmp_path / "standalone", port, admin)
-        assert s.ends() == 4
+        assert s.wait_for_exit() == 4
         assert f"Unable to start AdminServer, exiting abnormally: Problem starting AdminServer on address 127.0.0.1, port {admin}" in s.output()
         off = ours(kz, tmp_path / "off", port, admin, "admin.enableServer=false\n")
         kzlib.wait_for("the server without an AdminServer", lambda: kzlib.four_letter(port, "ruok") == "imok")
@@ -292,4 +292,4 @@ def test_prometheus(kz, tmp_path):
             c.close()
         s.stop()
     bad = ours(kz, tmp_path / "bad", port, admin, "metricsProvider.className=com.example.Mine\n")
-    assert bad.ends() == 1 and "Cannot boot MetricsProvider com.example.Mine" in bad.output()
+    assert bad.wait_for_exit() == 1 and "Cannot boot MetricsProvider com.example.Mine" in bad.output()

@@ -161,7 +161,7 @@ def test_wrong_checksum_fails_the_start_and_names_the_file(kz, tmp_path):
     data[at + 10] ^= 1
     log.write_bytes(data)
     process = server.launch().process
-    assert process.ends() == 1
+    assert process.wait_for_exit() == 1
     assert re.search(rf"{log} is corrupt at byte \d+: wrong checksum .*zkTxnLogToolkit.sh", process.output())
 
 
@@ -178,7 +178,7 @@ def test_zeroed_sector_after_a_clean_stop_fails_the_start(kz, tmp_path):
     for at in *range(0, 4096, 512), len(whole) // 512 * 512 - 1024:
         log.write_bytes(whole[:at] + bytes(512) + whole[at + 512:])
         process = server.launch().process
-        assert process.ends() == 1, at
+        assert process.wait_for_exit() == 1, at
         assert f"{log} is corrupt at byte" in process.output()
         assert log.stat().st_size == len(whole)
 
@@ -197,7 +197,7 @@ def test_corrupt_end_marker_fails_the_start_and_is_repaired_without_loss(kz, tmp
     mark = data.index(b"/n05") + data[data.index(b"/n05"):].index(b"B\0\0\0\0")
     data[mark] = 0x43
     log.write_bytes(data)
-    assert server.launch().process.ends() == 1
+    assert server.launch().process.wait_for_exit() == 1
     output = server.process.output()
     assert re.search(rf"{log} is corrupt at byte \d+: wrong end mark after zxid 0x\w+\. The transaction itself is intact", output)
     assert log.read_bytes() == data
@@ -233,7 +233,7 @@ def test_each_start_writes_a_complete_snapshot(kz, tmp_path):
 def test_data_directory_in_use_is_rejected(kz, tmp_path):
     server = zklib.ZkServer(kz, tmp_path / "a").start()
     other = zklib.ZkServer(kz, tmp_path / "b", data=server.data)
-    assert other.launch().process.ends() == 3
+    assert other.launch().process.wait_for_exit() == 3
     assert "is in use by another server" in other.process.output()
     server.stop()
 
@@ -242,7 +242,7 @@ def test_port_in_use_is_reported(kz, tmp_path):
     server = zklib.ZkServer(kz, tmp_path / "a").start()
     other = zklib.ZkServer(kz, tmp_path / "b")
     other.config.write_text(other.config.read_text().replace(str(other.port), str(server.port)))
-    assert other.launch().process.ends() == 1
+    assert other.launch().process.wait_for_exit() == 1
     assert f"Cannot listen on 0.0.0.0:{server.port}: address already in use" in other.process.output()
     server.stop()
 
@@ -257,7 +257,7 @@ def test_separate_log_directory_and_swapped_directories(kz, tmp_path):
     server.stop()
     assert not list(server.version_2.glob("log.*")) and list((tmp_path / "txn/version-2").glob("log.*"))
     swapped = zklib.ZkServer(kz, tmp_path / "s", f"dataLogDir={server.data}\n", data=tmp_path / "txn")
-    assert swapped.launch().process.ends() == 1
+    assert swapped.launch().process.wait_for_exit() == 1
     assert "Check if dataLogDir and dataDir configuration is correct" in swapped.process.output()
 
 

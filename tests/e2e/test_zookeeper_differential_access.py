@@ -3,7 +3,7 @@ import hashlib
 import re
 import shutil
 
-from zkdifferential import Apache, Ours, compare, create, look, path_int, path_watch, same, set_acl, set_data, transcript
+from zkdifferential import Apache, Kz, compare, create, read_znode, path_int, path_watch, same, set_acl, set_data, transcript
 from zkwire import OPEN, Closed, acls, buf, digest, i32, multi
 
 
@@ -18,7 +18,7 @@ ACL_NODES = {"none": acls((1, "digest", digest("alice:secret"))), "read": acls((
 def use_nodes(s):
     for name in ACL_NODES:
         path = "/" + name
-        look(s, path)
+        read_znode(s, path)
         s("setData", set_data(path, b"x"))
         s("setData", set_data(path, b"x", 99))
         s("create", create(path + "/c"))
@@ -50,8 +50,8 @@ def permissions(recorder):
     bob.auth("digest", "")
     bob.auth("ip", "")
     bob("whoAmI", listed="pairs")
-    look(bob, "/mine")
-    look(creator, "/mine")
+    read_znode(bob, "/mine")
+    read_znode(creator, "/mine")
     super_user = recorder.session("super")
     super_user.auth("digest", "super:admin")
     super_user("whoAmI", listed="pairs")
@@ -205,7 +205,7 @@ def quotas(recorder):
         for path in ("/later/b", "/later/a", "/later"):
             s("delete", path_int(path))
     s("create", create("/zookeeper/x", b"1"))
-    look(s, "/")
+    read_znode(s, "/")
 
 
 def quotas_after_a_crash(recorder):
@@ -222,7 +222,7 @@ def show_quotas(s):
     for root in ("/a", "/a/b", "/later"):
         for name in ("zookeeper_limits", "zookeeper_stats"):
             s("getData", path_watch(f"/zookeeper/quota{root}/{name}"))
-    look(s, "/a")
+    read_znode(s, "/a")
 
 
 def test_quotas_enforced(kz, tmp_path):
@@ -234,7 +234,7 @@ def test_quotas_enforced(kz, tmp_path):
     def statistics(recorder):
         show_quotas(recorder.session())
 
-    same(transcript(Apache(tmp_path / "apache", settings, ()), statistics), transcript(Ours(kz, tmp_path / "again", settings, ()), statistics))
+    same(transcript(Apache(tmp_path / "apache", settings, ()), statistics), transcript(Kz(kz, tmp_path / "again", settings, ()), statistics))
 
 
 def test_quotas_soft(kz, tmp_path):
@@ -297,7 +297,7 @@ def sasl(recorder):
                              acls((31, "sasl", "a/b/c@d")), acls((31, "sasl", "a/b/c")), acls((31, "sasl", "super")))):
         bob("create", create(f"/s{n}", b"x", acl))
         for s in (bob, super_user, other):
-            look(s, f"/s{n}")
+            read_znode(s, f"/s{n}")
             s("setData", set_data(f"/s{n}", b"y"))
     other("sasl", buf(None))
     early = recorder.session("a token too early")

@@ -3,7 +3,7 @@ and watches."""
 import struct
 
 import kzlib
-from zkdifferential import compare, create, create_ttl, look, path_int, path_watch, set_acl, set_data
+from zkdifferential import compare, create, create_ttl, read_znode, path_int, path_watch, set_acl, set_data
 from zkwire import OPEN, Connection, acls, buf, i32, i64, multi, vec
 
 
@@ -22,7 +22,7 @@ def paths(recorder):
             s("create", create(path, flags=flags))
         s("create2", create(path, b"x"))
         s("createContainer", create(path, b"x", flags=4))
-        look(s, path)
+        read_znode(s, path)
         s("setData", set_data(path, b"new"))
         s("setACL", set_acl(path, OPEN))
         s("multi", multi(("check", path_int(path))))
@@ -31,9 +31,9 @@ def paths(recorder):
         s("multiRead", multi(("getData", path_watch(path)), ("getData", path_watch("/p"))))
         s("getEphemerals", buf(path))
         s("delete", path_int(path))
-    look(s, "/")
-    look(s, "/p")
-    look(s, "/zookeeper")
+    read_znode(s, "/")
+    read_znode(s, "/p")
+    read_znode(s, "/zookeeper")
 
 
 def test_paths(kz, tmp_path):
@@ -90,9 +90,9 @@ def creations(recorder):
     s("closeSession")
     s.expect_close()
     t = recorder.session("b")
-    look(t, "/")
-    look(t, "/null")
-    look(t, "/createContainer-4-")
+    read_znode(t, "/")
+    read_znode(t, "/null")
+    read_znode(t, "/createContainer-4-")
 
 
 def test_creations(kz, tmp_path):
@@ -118,7 +118,7 @@ def versions(recorder):
     s("setData", set_data("/v/none", b""))
     s("setACL", set_acl("/v/none", OPEN))
     s("setACL", set_acl("/v/none", acls()))
-    look(s, "/v")
+    read_znode(s, "/v")
     # multis
     for ops in ((), (("create", create("/m1")), ("create", create("/m1/a")), ("setData", set_data("/m1", b"q")), ("delete", path_int("/m1/a"))),
                 (("create2", create("/m2")), ("createContainer", create("/m3", flags=4)), ("createTTL", create_ttl("/m4", 1000))),
@@ -136,7 +136,7 @@ def versions(recorder):
     s("setData", set_data("/v", b"seen?"))
     s("create", create("/v/d"))
     s.ping()
-    look(s, "/")
+    read_znode(s, "/")
     s("whoAmI", listed="pairs")
     s("getEphemerals")
     s("reconfig", buf("server.1=x:1:2;3") + buf(None) + buf(None) + i64(-1))
@@ -171,13 +171,13 @@ def lifetimes(recorder):
     s("create", create("/parent/child"))
     s("createTTL", create_ttl("/seq-", 100, flags=6))
     gone("/seq-0000000004")
-    look(s, "/parent")
+    read_znode(s, "/parent")
     s("delete", path_int("/parent/child"))
     gone("/parent")
     s("multi", multi(("createContainer", create("/in-multi", flags=4)), ("create", create("/in-multi/x")), ("delete", path_int("/in-multi/x"))))
     gone("/in-multi")
-    look(s, "/unused")
-    look(s, "/")
+    read_znode(s, "/unused")
+    read_znode(s, "/")
 
 
 def test_lifetimes(kz, tmp_path):

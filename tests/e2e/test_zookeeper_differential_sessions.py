@@ -4,7 +4,7 @@ import pytest
 
 from test_zookeeper_differential_access import SUPER, permissions, quotas
 from test_zookeeper_differential_nodes import creations, paths, versions, watches
-from zkdifferential import Three, compare, create, create_ttl, look, path_int, path_watch, same, set_acl, set_data, transcript
+from zkdifferential import ThreeServers, compare, create, create_ttl, read_znode, path_int, path_watch, same, set_acl, set_data, transcript
 from zkwire import OPEN, Closed, Connection, acls, buf, i32, i64, multi, vec
 
 
@@ -28,8 +28,8 @@ def malformed(recorder):
         s("delete", path_int("/t/c"))
         s("delete", path_int("/t/k"))
         s("delete", path_int("/t/ttl"))
-    look(s, "/t")
-    look(s, "/")
+    read_znode(s, "/t")
+    read_znode(s, "/")
     for op in (0, 10, 12345, 23, 108, -1, -12, 99):
         t = recorder.session(f"op {op}")
         t(op, b"", label="unknown")
@@ -58,7 +58,7 @@ def malformed(recorder):
             recorder.note("connect request cut", n, c.read_frame())
         except Closed:
             recorder.note("connect request cut", n, "closed")
-    look(recorder.session("end"), "/")
+    read_znode(recorder.session("end"), "/")
 
 
 def test_malformed(kz, tmp_path):
@@ -102,12 +102,12 @@ def everything(recorder):
 def test_through_a_follower(kz, tmp_path, extra):
     """The same scripts on ensembles: every write is forwarded to the leader."""
     extra += SUPER + "extendedTypesEnabled=true\nenforceQuota=true\n"
-    mine = transcript(Three(kz, tmp_path / "kz", "kz", extra), everything)
+    mine = transcript(ThreeServers(kz, tmp_path / "kz", "kz", extra), everything)
     for attempt in range(4):
         # Under load, Apache 3.8.0 sometimes never responds to a write, or checks it against quota statistics that lack the previous write.
         # Retry, so that only a repeatable difference fails the test.
         try:
-            return same(transcript(Three(kz, tmp_path / f"apache{attempt}", "apache", extra), everything), mine)
+            return same(transcript(ThreeServers(kz, tmp_path / f"apache{attempt}", "apache", extra), everything), mine)
         except (TimeoutError, AssertionError):
             if attempt == 3:
                 raise

@@ -144,7 +144,7 @@ def test_server_exits_after_election_port_bind_retries(kz, tmp_path):
         e.start(1)
         kzlib.wait_for("server 1 to bind the port", lambda: kzlib.can_connect(int(port)))
         e.start(2)
-        assert e[2].process.ends() == 14
+        assert e[2].process.wait_for_exit() == 14
         log = e[2].process.output()
         assert log.count(f"Cannot listen on port {port}: address already in use") == 2
         assert f"Cannot listen on the election port {port} of server.2 (127.0.0.1): address already in use" in log

@@ -176,5 +176,5 @@ def test_port_unification(kz, ca, tmp_path):
 ])
 def test_invalid_tls_settings_fail_the_start(kz, ca, tmp_path, settings, expected):
     s = zklib.ZkServer(kz, tmp_path, f"secureClientPort={kzlib.free_port()}\n" + settings.format(jks=ca.store("server", "jks"))).launch()
-    assert s.process.ends() != 0
+    assert s.process.wait_for_exit() != 0
     assert expected in s.process.output()

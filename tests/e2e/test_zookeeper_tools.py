@@ -88,7 +88,7 @@ def test_suggested_fix_for_corruption_works(kz, tmp_path):
     data = bytearray(path.read_bytes())
     data[data.rfind(b"x" * 300) + 7] ^= 1
     path.write_bytes(data)
-    assert server.launch().process.ends() == 1
+    assert server.launch().process.wait_for_exit() == 1
     advice = server.process.output().split("zkTxnLogToolkit.sh ")[1].split(" (put ")[0].split()
     run(kz, "zk-txn-log-toolkit", *advice, check=0)
     next(server.version_2.glob("*.chopped*")).rename(path)

@@ -19,36 +19,36 @@ class Broker:
 
     data: the broker's log directory.
     helper: a privileged connection, for setup that must succeed regardless of the tested user's permissions.
-    left_out: (label, API) pairs to skip."""
+    skipped: (label, API) pairs to skip."""
 
-    def __init__(self, port, data, helper=None, login=None, left_out=()):
-        self.connection, self.data, self.answers = kafkawire.Connection(port, login=login), str(data), {}
+    def __init__(self, port, data, helper=None, login=None, skipped=()):
+        self.connection, self.data, self.responses = kafkawire.Connection(port, login=login), str(data), {}
         self.helper = helper or self.connection
-        self.section, self.ids, self.left_out = "", {}, left_out
+        self.section, self.ids, self.skipped = "", {}, skipped
 
     def ask(self, label, api, versions=None, **values):
         """Sends a request in each version. `values` are the request fields; a callable value is called with the version."""
-        if (label, api) in self.left_out:
+        if (label, api) in self.skipped:
             return None
         schema = kafkawire.MESSAGES[api + "Request"]
-        answer = None
+        response = None
         for version in versions or range(schema.first, schema.last + 1):
             given = {k: v(version) if callable(v) else v for k, v in values.items()}
             try:
-                answer = self.connection.ask(api, version, **given)
+                response = self.connection.ask(api, version, **given)
             except TimeoutError:
                 self.connection.close()
-                answer = "no response"
-            self.answers[f"{self.section}: {label}", api, version] = answer
-        return answer
+                response = "no response"
+            self.responses[f"{self.section}: {label}", api, version] = response
+        return response
 
     def until(self, ready, api, version, **values):
         """Repeats a request, without recording it, until ready(response) is true."""
         deadline = time.monotonic() + kzlib.LIMIT
-        while not ready(answer := self.helper.ask(api, version, **values)):
-            assert time.monotonic() < deadline, f"{api}: {answer}"
+        while not ready(response := self.helper.ask(api, version, **values)):
+            assert time.monotonic() < deadline, f"{api}: {response}"
             time.sleep(0.05)
-        return answer
+        return response
 
     def also(self, api, version, **values):
         """Repeats a request on the helper connection, because later requests depend on it and the tested user may be unauthorized."""
@@ -66,13 +66,13 @@ class Broker:
                            "Metadata", 12, Topics=[dict(Name=t) for t in topics], AllowAutoTopicCreation=False)
         self.ids.update((t["Name"], t["TopicId"]) for t in known["Topics"])
 
-    def converse(self):
+    def run_requests(self):
         """Runs all sections and returns {(label, api, version): response or None}."""
         for section in SECTIONS:
             self.section = section.__name__
             section(self)
         self.connection.close()
-        return self.answers
+        return self.responses
 
 
 def one(name, **more):

@@ -75,8 +75,8 @@ def interrupt(cleaned, original):
     (cleaned.parent / ".kafka_cleanshutdown").unlink()
 
 
-def move(broker, make, data, extra):
-    broker.make, broker.data, broker.dirs, broker.cluster.extra = make, data, [data], extra
+def move(broker, implementation, data, extra):
+    broker.implementation, broker.data, broker.dirs, broker.cluster.extra = implementation, data, [data], extra
 
 
 def test_cleaned_logs_match_apache(kz, tmp_path):
@@ -89,24 +89,24 @@ def test_cleaned_logs_match_apache(kz, tmp_path):
             fill(cluster.bootstrap, topic, topic)
         broker.stop()
         written, dumps = broker.data, {}
-        for make in ("3.4.0", "kz"):
-            move(broker, make, tmp_path / f"cleaned-by-{make}", ON)
+        for implementation in ("3.4.0", "kz"):
+            move(broker, implementation, tmp_path / f"cleaned-by-{implementation}", ON)
             shutil.copytree(written, broker.data)
             broker.start()
             wait_clean(broker.data, topics)
             broker.stop()
-            dumps[make] = {topic: dump(broker.data / f"{topic}-0") for topic in topics}
+            dumps[implementation] = {topic: dump(broker.data / f"{topic}-0") for topic in topics}
         for topic in topics:
             assert "deleteHorizonMs: set" in dumps["kz"][topic]  # a tombstone
             assert re.search(r"count: 0 baseSequence: \d+ .* isControl: false", dumps["kz"][topic])  # a producer's last batch
             assert dumps["kz"][topic] == dumps["3.4.0"][topic]
 
         seen = {}
-        for make, cleaned_by in (("kz", "3.4.0"), ("3.4.0", "kz")):
-            move(broker, make, tmp_path / f"cleaned-by-{cleaned_by}", OFF)
+        for implementation, cleaned_by in (("kz", "3.4.0"), ("3.4.0", "kz")):
+            move(broker, implementation, tmp_path / f"cleaned-by-{cleaned_by}", OFF)
             interrupt(broker.data / "lz4-0", written / "lz4-0")
             broker.start()
-            seen[make] = {topic: contents(broker, topic) for topic in topics}
+            seen[implementation] = {topic: contents(broker, topic) for topic in topics}
             broker.stop()
         assert seen["kz"] == seen["3.4.0"]
         assert all(" end " in text for text in seen["kz"].values())

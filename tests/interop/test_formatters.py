@@ -38,7 +38,7 @@ def test_internal_topics_are_formatted_like_apache(dev, groups, release, formatt
     args = ["--bootstrap-server", dev.bootstrap, "--topic", "__consumer_offsets", "--from-beginning", "--formatter", formatter,
             "--consumer-property", "exclude.internal.topics=false", "--timeout-ms"]
     theirs = kzlib.java_tool(release, "kafka.tools.ConsoleConsumer", *args, 15000)
-    mine = kzlib.read_patiently(lambda ms: of_groups(kzlib.run(dev.kz, "console-consumer", *args, ms).stdout),
+    mine = kzlib.read_with_retries(lambda ms: of_groups(kzlib.run(dev.kz, "console-consumer", *args, ms).stdout),
                                 lambda found: len(found) >= len(of_groups(theirs.stdout)))
     if release == "2.7.1":  # 2.7.1 prints a missing instance id as Some(null) and an extra comma; kz follows 3.4.0
         theirs.stdout = theirs.stdout.replace("groupInstanceId=Some(null)", "groupInstanceId=None").replace("List(range), )", "List(range))")

@@ -6,7 +6,7 @@ import pytest
 
 import kzlib
 from kafka_cluster import Cluster
-from transactions import check_appends_through_deaths, everything
+from transactions import check_appends_with_broker_failures, committed_records
 
 
 @pytest.mark.parametrize("release", ["2.7.1", "3.4.0", "4.4.0"])
@@ -18,7 +18,7 @@ def test_transactional_copies(dev, topic, release):
     dev.tool("console-producer", "--topic", topic, input="".join(f"{i}\n" for i in range(count)), check=0)
     kzlib.run("java", "-cp", kzlib.kafka_classpath(release), kzlib.REPO / "tests/interop/TransactionalCopier.java", dev.bootstrap, topic,
               topic + "-copy", count, check=0)
-    assert [m.value().decode() for m in everything(dev.bootstrap, topic + "-copy", 0)] == [f"{i}!" for i in range(count)]
+    assert [m.value().decode() for m in committed_records(dev.bootstrap, topic + "-copy", 0)] == [f"{i}!" for i in range(count)]
 
 
 def test_words_are_counted_exactly_once(dev, topic, tmp_path):
@@ -34,7 +34,7 @@ def test_words_are_counted_exactly_once(dev, topic, tmp_path):
 
     def counts():
         found = collections.defaultdict(list)
-        for m in everything(dev.bootstrap, target, 0) + everything(dev.bootstrap, target, 1):
+        for m in committed_records(dev.bootstrap, target, 0) + committed_records(dev.bootstrap, target, 1):
             found[m.key().decode()].append(int(m.value()))
         return found
 
@@ -63,9 +63,9 @@ def test_words_are_counted_exactly_once(dev, topic, tmp_path):
 
 def test_transactions_in_mixed_cluster(kz, tmp_path):
     """Both implementations act as coordinators and leaders, and each completes transactions that the other started."""
-    cluster = Cluster(kz, tmp_path, makes=("kz", "3.4.0", "kz"), extra=(
+    cluster = Cluster(kz, tmp_path, implementations=("kz", "3.4.0", "kz"), extra=(
         "transaction.state.log.num.partitions=5\ntransaction.state.log.replication.factor=3\ntransaction.state.log.min.isr=2\n"))
     try:
-        check_appends_through_deaths(cluster, cluster.brokers[:2])
+        check_appends_with_broker_failures(cluster, cluster.brokers[:2])
     finally:
         cluster.close()

@@ -36,7 +36,7 @@ class Load:
             self.producer.poll(0)
         self.producer.flush(kzlib.LIMIT)
 
-    def goes_on(self):
+    def wait_for_progress(self):
         at = len(self.acknowledged)
         kzlib.wait_for("more acknowledged records", lambda: self.errors or len(self.acknowledged) > at + 100)
         assert not self.errors, self.errors[:3]
@@ -68,7 +68,7 @@ def test_brokers_survive_zookeeper_leader_failure(kz, tmp_path, release):
             admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": bootstrap})
             admin.create_topics([confluent_kafka.admin.NewTopic("t", 4, 2)])["t"].result()
             load = Load(bootstrap, "t")
-            load.goes_on()
+            load.wait_for_progress()
             zk = zklib.client(e.addresses, timeout=20)
 
             def controller_id():
@@ -81,7 +81,7 @@ def test_brokers_survive_zookeeper_leader_failure(kz, tmp_path, release):
             before = state()
             e[leader].kill()
             e.wait_serving()
-            load.goes_on()
+            load.wait_for_progress()
             zk.retry(zk.sync, "/kafka")
             assert state() == before
             # Creating a topic and adding partitions both require a working controller and ensemble.
@@ -95,7 +95,7 @@ def test_brokers_survive_zookeeper_leader_failure(kz, tmp_path, release):
             kzlib.wait_for("the other broker to become controller", lambda: zk.exists("/kafka/controller") and controller_id() == 1 - controller)
             kzlib.wait_for("the other broker to lead all partitions", lambda: all(
                 p.leader == 1 - controller for t in admin.list_topics(timeout=kzlib.LIMIT).topics.values() for p in t.partitions.values()))
-            load.goes_on()
+            load.wait_for_progress()
             back = kzlib.ApacheBroker(release, tmp_path / f"broker{controller}", zookeeper, broker_id=controller, extra=CONFIG,
                                       port=brokers[controller].port).wait_ready()
             brokers.append(back)

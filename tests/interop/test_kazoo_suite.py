@@ -102,6 +102,6 @@ def test_kazoos_own_suite(suites, servers):
     failed = failures(results)
     if failed:  # kazoo's timeouts assume an idle machine, so rerun failures; a real bug fails again
         assert len(failed) < 10, "\n".join(f"{name}: {why}" for name, why in failed.items())
-        suite.start("again", *(results[name][0] for name in failed)).ends()
+        suite.start("again", *(results[name][0] for name in failed)).wait_for_exit()
         failed = failures(suite.results("again"))
     assert not failed, "\n".join(f"{name}: {why}" for name, why in failed.items())

@@ -19,8 +19,8 @@ OFFSETS_PARTITIONS = 5
 
 @pytest.fixture(scope="module", params=CLUSTERS)
 def cluster(kz, tmp_path_factory, request):
-    makes, extra, zookeeper = CLUSTERS[request.param]
-    c = Cluster(kz, tmp_path_factory.mktemp("mixed"), makes, extra, zookeeper=zookeeper)
+    implementations, extra, zookeeper = CLUSTERS[request.param]
+    c = Cluster(kz, tmp_path_factory.mktemp("mixed"), implementations, extra, zookeeper=zookeeper)
     yield c
     c.close()
     # Search the logs for control requests or responses that were rejected or could not be parsed. Rejections for a stale broker or
@@ -102,7 +102,7 @@ def test_controller_failover_between_implementations(cluster, topic, how):
     """Under load, the controller stops and another broker takes over as controller, partition leader and group coordinator."""
     cluster.create_topic(topic, 3, 3, "--config", "min.insync.replicas=2")
     cluster.wait_in_sync(topic)
-    writer = Writer(cluster.bootstrap, topic, 3, may_end_it=cluster.apache)
+    writer = Writer(cluster.bootstrap, topic, 3, tolerate_fatal_from=cluster.apache)
     kzlib.wait_for("records", lambda: writer.count() > 200)
     read(cluster, topic, "first", 1)  # creates __consumer_offsets
     cluster.wait_in_sync("__consumer_offsets")
@@ -203,13 +203,13 @@ def test_rolling_replacement(kz, tmp_path, topic, release):
     try:
         c.create_topic(topic, 3, 3, "--config", "min.insync.replicas=2")
         c.wait_in_sync(topic)
-        writer = Writer(c.bootstrap, topic, 3, may_end_it=c.apache)
+        writer = Writer(c.bootstrap, topic, 3, tolerate_fatal_from=c.apache)
         reader = Reader(c.bootstrap, topic, 3)
         kzlib.wait_for("the group to consume and commit", lambda: reader.count() > 200 and any(reader.committed.values()))
-        for make in "kz", release:
+        for implementation in "kz", release:
             for broker in c.brokers:
                 broker.stop()
-                broker.make = make
+                broker.implementation = implementation
                 broker.start()
                 c.wait_in_sync(topic)
                 c.wait_in_sync("__consumer_offsets")

@@ -81,7 +81,7 @@ def test_data_directory_exchange_keeps_sessions(kz, tmp_path, kind, how):
         before = contents(s.address)
         assert [before[f"/e{i}"][2][7] for i in range(n + 1)] == [session[0]] * (n + 1)
         s.kill(how) if who != "kz" else s.process.kill(how)
-        (s if who != "kz" else s.process).ends()
+        (s if who != "kz" else s.process).wait_for_exit()
         raw.close()
     s = server(kz, "kz", tmp_path / "last", data)
     assert contents(s.address) == before

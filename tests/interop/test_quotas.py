@@ -21,13 +21,13 @@ def produce_throttle_ms(broker, client):
     c = kafkawire.Connection(broker.port, client=client)
     records = kafkawire.batch((None, b"x" * 500000, 0))
     topics = [{"Name": "t", "PartitionData": [{"Index": 0, "Records": records}]}]
-    answer = c.ask("Produce", 9, TransactionalId=None, Acks=1, TimeoutMs=5000, TopicData=topics)
+    response = c.ask("Produce", 9, TransactionalId=None, Acks=1, TimeoutMs=5000, TopicData=topics)
     c.close()
-    return answer["ThrottleTimeMs"]
+    return response["ThrottleTimeMs"]
 
 
 def test_quotas_apply_on_both_implementations(kz, tmp_path):
-    cluster = Cluster(kz, tmp_path, makes=("kz", "3.4.0"), extra="offsets.topic.replication.factor=1\n")
+    cluster = Cluster(kz, tmp_path, implementations=("kz", "3.4.0"), extra="offsets.topic.replication.factor=1\n")
     try:
         ours, theirs = cluster.brokers
         cluster.create_topic("t", 1, 1, "--config", "max.message.bytes=1000000")
@@ -69,7 +69,7 @@ def test_encrypted_passwords_are_read_by_other_implementation(kz, tmp_path, firs
         pem = ssl.get_server_certificate(("127.0.0.1", tls)).strip()
         return next(name for name in ("static", "dynamic") if pem in (authority.dir / f"{name}.crt").read_text())
 
-    cluster = Cluster(kz, tmp_path, makes=(first,), extra_of=lambda b: STATIC.format(port=b.port, tls=tls, keys=static, secret="first-secret"))
+    cluster = Cluster(kz, tmp_path, implementations=(first,), extra_of=lambda b: STATIC.format(port=b.port, tls=tls, keys=static, secret="first-secret"))
     try:
         broker = cluster.brokers[0]
         assert shown() == "static"
@@ -81,7 +81,7 @@ def test_encrypted_passwords_are_read_by_other_implementation(kz, tmp_path, firs
         assert "keyFactoryAlgorithm:PBKDF2" in stored and certs.STORE_PASSWORD not in stored, stored
         assert certs.STORE_PASSWORD not in broker.process.output().replace(str(static), "")
         broker.stop()
-        broker.make = second
+        broker.implementation = second
         broker.start()
         assert shown() == "dynamic"
         # Rotate the secret. The broker re-encrypts the passwords at startup, after which the old secret is no longer needed.
@@ -92,7 +92,7 @@ def test_encrypted_passwords_are_read_by_other_implementation(kz, tmp_path, firs
         kzlib.wait_for("the passwords to be re-encrypted", lambda: kzlib.run(kz, "zk-cli", "-server", cluster.zookeeper, "get", f"/config/brokers/{broker.id}",
                                                                check=0).stdout != stored)
         broker.stop()
-        broker.make = first
+        broker.implementation = first
         broker.extra = STATIC.format(port=broker.port, tls=tls, keys=static, secret="second-secret")
         broker.start()
         assert shown() == "dynamic"

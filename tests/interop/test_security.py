@@ -15,10 +15,10 @@ SERVER = ("listeners=PLAINTEXT://localhost:{port},SASL_SSL://localhost:{secure}\
 class SecuredBroker:
     """One broker of the given implementation, with a PLAINTEXT and a SASL_SSL listener."""
 
-    def __init__(self, kz, directory, make):
+    def __init__(self, kz, directory, implementation):
         self.authority, stores = secured.stores(directory / "certs", "jks")
         self.secure = kzlib.free_port()
-        self.cluster = Cluster(kz, directory, makes=(make,), extra_of=lambda b: SERVER.format(
+        self.cluster = Cluster(kz, directory, implementations=(implementation,), extra_of=lambda b: SERVER.format(
             port=b.port, secure=self.secure, plain=secured.PLAIN, scram=secured.SCRAM) + stores)
         self.directory = directory
 
@@ -63,7 +63,7 @@ def test_java_4_4_clients_authenticate(kz, tmp_path):
     authority, stores = secured.stores(tmp_path / "certs", "pem")
     provider = Provider(tmp_path, seconds=3600)
     ports = {"SSL": kzlib.free_port(), "SASL_SSL": kzlib.free_port()}
-    cluster = Cluster(kz, tmp_path, makes=("kz",), extra_of=lambda b: (
+    cluster = Cluster(kz, tmp_path, implementations=("kz",), extra_of=lambda b: (
         f"listeners=PLAINTEXT://localhost:{b.port},SSL://localhost:{ports['SSL']},SASL_SSL://localhost:{ports['SASL_SSL']}\n{stores}"
         "listener.name.ssl.ssl.client.auth=required\nsasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER\n"
         f"listener.name.sasl_ssl.plain.sasl.jaas.config={secured.PLAIN}\noffsets.topic.replication.factor=1\n"
@@ -120,7 +120,7 @@ def test_kz_tools_on_secured_apache_broker(kz, tmp_path, topic):
 def test_secured_mixed_cluster(kz, tmp_path):
     """kz and Apache brokers authenticate to each other over TLS, share ACLs, and fail over to each other."""
     authority, stores = secured.stores(tmp_path / "certs", "jks")
-    cluster = Cluster(kz, tmp_path, makes=("kz", "3.4.0", "kz"), extra_of=lambda b: (
+    cluster = Cluster(kz, tmp_path, implementations=("kz", "3.4.0", "kz"), extra_of=lambda b: (
         f"listeners=SASL_SSL://localhost:{b.port}\nsecurity.inter.broker.protocol=SASL_SSL\nsasl.enabled.mechanisms=PLAIN\n"
         f"sasl.mechanism.inter.broker.protocol=PLAIN\nlistener.name.sasl_ssl.plain.sasl.jaas.config={secured.PLAIN}\n{stores}"
         "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:admin\n"))

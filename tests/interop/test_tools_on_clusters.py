@@ -96,8 +96,8 @@ class Side:
 def clusters(kz, tmp_path_factory):
     created = []
     try:
-        for name, make in (("Apache", "3.4.0"), ("kz", "kz")):
-            created.append((name, Cluster(kz, tmp_path_factory.mktemp(name), makes=[make] * 3, extra=SETTINGS, log_dirs=2)))
+        for name, implementation in (("Apache", "3.4.0"), ("kz", "kz")):
+            created.append((name, Cluster(kz, tmp_path_factory.mktemp(name), implementations=[implementation] * 3, extra=SETTINGS, log_dirs=2)))
         yield created
     finally:
         for _, cluster in created:

@@ -19,7 +19,7 @@ def possible():
     return os.geteuid() == 0 and subprocess.run(["unshare", "-n", "-m", "true"], capture_output=True).returncode == 0
 
 
-def begun(holder, *argv):
+def namespaces_ready(holder, *argv):
     """Returns whether the `unshare ... sleep` process with PID `holder` has finished creating its namespaces.
 
     `argv` is the command prefix that enters the namespace in which the PID is valid. The check must not enter the new PID namespace: the
@@ -37,7 +37,7 @@ class Processes:
         if possible():
             self.holder = subprocess.Popen(["unshare", "-m", "--propagation", "private", *more, "-p", "-f", "--kill-child", "--mount-proc",
                                             "sleep", "100000"])
-            kzlib.wait_for("the namespaces", lambda: begun(self.holder.pid))
+            kzlib.wait_for("the namespaces", lambda: namespaces_ready(self.holder.pid))
 
     def argv(self, *argv):
         if not self.holder:
@@ -89,7 +89,7 @@ class Host:
         self.holder = subprocess.Popen(cluster.argv("sh", "-c", "echo $$; exec unshare -n -u -m --propagation private -p -f --kill-child "
                                                                 "--mount-proc sleep 100000"), stdout=subprocess.PIPE, text=True)
         self.pid = int(self.holder.stdout.readline())  # PID of unshare in the cluster's namespace; its child is the host's init
-        kzlib.wait_for("the host", lambda: begun(self.pid, *cluster.argv()))
+        kzlib.wait_for("the host", lambda: namespaces_ready(self.pid, *cluster.argv()))
         port = f"v{len(cluster.hosts)}"
         cluster.ip("link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", self.pid)
         cluster.ip("link", "set", port, "master", "br0", "up")

@@ -14,10 +14,10 @@ import kzlib
 class Broker:
     """One broker of a Cluster. `implementation` is "kz" or an Apache Kafka version, and may be changed between restarts."""
 
-    def __init__(self, cluster, broker_id, make="kz"):
+    def __init__(self, cluster, broker_id, implementation="kz"):
         self.cluster = cluster
         self.id = broker_id
-        self.make = make
+        self.implementation = implementation
         self.port = kzlib.free_port()
         self.data = cluster.dir / f"broker-{broker_id}"
         self.extra = cluster.extra_of(self) if cluster.extra_of else ""
@@ -32,13 +32,13 @@ class Broker:
         log_dirs = ",".join(map(str, self.dirs))
         extra = ("offsets.topic.num.partitions=5\noffsets.topic.replication.factor=3\ngroup.initial.rebalance.delay.ms=0\n"
                  f"controlled.shutdown.retry.backoff.ms=500\nzookeeper.session.timeout.ms=6000\n{self.cluster.extra}{self.extra}")
-        if self.make == "kz":
+        if self.implementation == "kz":
             properties = directory / "server.properties"
             properties.write_text(f"broker.id={self.id}\nlisteners=PLAINTEXT://127.0.0.1:{self.port}\nlog.dirs={log_dirs}\n"
                                   f"zookeeper.connect={self.cluster.zookeeper}\n{extra}")
             self.process = kzlib.Process([self.cluster.kz, "kafka-server-start", properties], directory / "broker.log")
         else:
-            self.process = kzlib.ApacheBroker(self.make, directory, self.cluster.zookeeper, data=log_dirs, extra=extra, port=self.port,
+            self.process = kzlib.ApacheBroker(self.implementation, directory, self.cluster.zookeeper, data=log_dirs, extra=extra, port=self.port,
                                               broker_id=self.id)
         if wait:
             self.wait_ready()
@@ -55,21 +55,21 @@ class Broker:
                 return self.id in [b["NodeId"] for b in c.ask("Metadata", 1, Topics=[])["Brokers"]]
 
         for other in self.cluster.running():
-            if other.takes_anybody():
+            if other.allows_anonymous():
                 kzlib.wait_for(f"broker {other.id} to have broker {self.id} in its metadata", lambda: knows(other.port))  # noqa: B023
 
-    def takes_anybody(self):
+    def allows_anonymous(self):
         """Returns whether the broker accepts unauthenticated connections on its port."""
         listeners = re.search(r"^listeners=(.*)$", self.cluster.extra + self.extra, re.M)
         return not listeners or re.search(rf"\bPLAINTEXT://[^,]*:{self.port}\b", listeners[1]) is not None
 
-    def runs(self):
+    def is_running(self):
         """Returns whether the process is alive and not stopped by SIGSTOP."""
         return self.process.alive() and pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()[0] != "T"
 
     def wait_ready(self):
         def ready():
-            self.process.must_live()
+            self.process.assert_alive()
             return re.search(r"\[KafkaServer id=\d+\] started", self.process.output()) and kzlib.can_connect(self.port)
 
         kzlib.wait_for(f"broker {self.id} to start (its log: {self.process.log})", ready, 2 * kzlib.LIMIT)
@@ -90,7 +90,7 @@ def described(text):
 
 
 class Cluster:
-    def __init__(self, kz, directory, makes=("kz", "kz", "kz"), extra="", extra_of=None, log_dirs=1, zookeeper="kz"):
+    def __init__(self, kz, directory, implementations=("kz", "kz", "kz"), extra="", extra_of=None, log_dirs=1, zookeeper="kz"):
         """Starts ZooKeeper and one broker for each entry of `implementations`.
 
         extra: lines added to every server.properties.
@@ -112,7 +112,7 @@ class Cluster:
             config.write_text(f"tickTime=1000\ndataDir={self.dir}/zookeeper\nclientPort={port}\nadmin.enableServer=false\n")
             self.zk = kzlib.Process([kz, "zk-server", "start-foreground", config], self.dir / "zookeeper.log")
             kzlib.wait_for("ZooKeeper", lambda: kzlib.can_connect(port))
-        self.brokers = [Broker(self, i, make) for i, make in enumerate(makes)]
+        self.brokers = [Broker(self, i, implementation) for i, implementation in enumerate(implementations)]
         for b in self.brokers:
             b.start(wait=False)
         for b in self.brokers:
@@ -125,10 +125,10 @@ class Cluster:
         return ",".join(f"127.0.0.1:{b.port}" for b in self.brokers)
 
     def running(self):
-        return [b for b in self.brokers if b.process and b.runs()]
+        return [b for b in self.brokers if b.process and b.is_running()]
 
     def apache(self):
-        return {b.id for b in self.brokers if b.make != "kz"}
+        return {b.id for b in self.brokers if b.implementation != "kz"}
 
     def tool(self, name, *args, **kw):
         return kzlib.run(self.kz, name, "--bootstrap-server", self.bootstrap, *args, **kw)
@@ -173,19 +173,19 @@ FATAL = confluent_kafka.KafkaError._FATAL
 class Writer:
     """Produces increasing numbers with an idempotent acks=all producer until stopped, and records the acknowledgments.
 
-    `may_end_it` is a function that returns the ids of the brokers from which a fatal producer error is tolerated. During a leader change,
+    `tolerate_fatal_from` is a function that returns the ids of the brokers from which a fatal producer error is tolerated. During a leader change,
     an Apache broker can reject one batch with NOT_LEADER_OR_FOLLOWER, become leader again, and reject the next batch on the same connection
     for its sequence number. librdkafka treats that as fatal. The writer then continues with a new producer, and the outcome of the
     in-flight records is unknown. The same error from any other broker fails the test."""
 
-    def __init__(self, bootstrap, topic, partitions, pause=0.002, may_end_it=set, **config):
+    def __init__(self, bootstrap, topic, partitions, pause=0.002, tolerate_fatal_from=set, **config):
         self.topic = topic
         self.partitions = partitions
         self.pause = pause
-        self.may_end_it = may_end_it
+        self.tolerate_fatal_from = tolerate_fatal_from
         self.acknowledged = {p: [] for p in range(partitions)}
-        self.somewhere = {p: [] for p in range(partitions)}  # acknowledged as duplicates, without an offset
-        self.under_way = set()
+        self.acknowledged_without_offset = {p: [] for p in range(partitions)}  # acknowledged as duplicates, without an offset
+        self.in_flight = set()
         self.unknown = set()
         self.failures = []
         self.errors = []
@@ -198,22 +198,22 @@ class Writer:
         self.thread = threading.Thread(target=self.run, daemon=True)
         self.thread.start()
 
-    def unknown_at_start(self, error):
+    def is_missing_metadata_error(self, error):
         """Returns whether the error may come from a newly started Apache broker that lacks the topic's metadata and tries to auto-create
         it."""
         codes = confluent_kafka.KafkaError.INVALID_REPLICATION_FACTOR, confluent_kafka.KafkaError._UNKNOWN_PARTITION
-        return error.code() in codes and bool(self.may_end_it())
+        return error.code() in codes and bool(self.tolerate_fatal_from())
 
     def delivered(self, error, message):
         if error:
-            if not self.unknown_at_start(error):
+            if not self.is_missing_metadata_error(error):
                 self.failures.append(error)
             return
         if message.offset() is None:
-            self.somewhere[message.partition()].append(message.value())
+            self.acknowledged_without_offset[message.partition()].append(message.value())
         else:
             self.acknowledged[message.partition()].append((message.offset(), message.value()))
-        self.under_way.discard(int(message.value()))
+        self.in_flight.discard(int(message.value()))
 
     def run(self):
         i = 0
@@ -224,17 +224,17 @@ class Writer:
                 except BufferError:
                     break
                 except confluent_kafka.KafkaException as e:
-                    if e.args[0].code() == FATAL or self.unknown_at_start(e.args[0]):
+                    if e.args[0].code() == FATAL or self.is_missing_metadata_error(e.args[0]):
                         break  # the next poll() reports the cause
                     self.failures.append(e.args[0])
                     return
-                self.under_way.add(i)
+                self.in_flight.add(i)
                 i += 1
-            if not self.goes_on(lambda: self.producer.poll(0)):
+            if not self.serve_producer(lambda: self.producer.poll(0)):
                 return
-        self.goes_on(lambda: self.producer.flush(2 * kzlib.LIMIT))
+        self.serve_producer(lambda: self.producer.flush(2 * kzlib.LIMIT))
 
-    def goes_on(self, act):
+    def serve_producer(self, act):
         """Calls act() to serve delivery callbacks. Replaces the producer after a tolerated fatal error; returns False after any other."""
         try:
             act()
@@ -242,15 +242,15 @@ class Writer:
         except confluent_kafka.KafkaException as e:
             reason = e.args[0]
         broker = re.search(r"sequence (?:desynchronization with|number on) broker (\d+)", reason.str())
-        if not broker or int(broker[1]) not in self.may_end_it():
+        if not broker or int(broker[1]) not in self.tolerate_fatal_from():
             self.failures.append(f"{reason}; {self.errors[-3:]}")
             return False
         self.producer.purge()
         self.producer.flush(10)  # deliver the acknowledgments that have already arrived
         ends = {reason.code(), FATAL, confluent_kafka.KafkaError._PURGE_QUEUE, confluent_kafka.KafkaError._PURGE_INFLIGHT}
         self.failures = [f for f in self.failures if f.code() not in ends]
-        self.unknown |= self.under_way
-        self.under_way.clear()
+        self.unknown |= self.in_flight
+        self.in_flight.clear()
         self.producer = confluent_kafka.Producer(self.config)
         return True
 
@@ -283,5 +283,5 @@ class Writer:
             known = [n for n in numbers if n not in self.unknown]  # records with an unknown outcome may have been appended late
             assert known == sorted(known), f"partition {p}: out of order"
             lost = [(o, v) for o, v in acknowledged if records.get(o) != v]
-            lost += [(None, v) for v in set(self.somewhere[p]) - set(records.values())]
+            lost += [(None, v) for v in set(self.acknowledged_without_offset[p]) - set(records.values())]
             assert not lost, f"partition {p}: {len(lost)} of {len(acknowledged)} acknowledged records lost, starting with {lost[:3]}"

@@ -232,8 +232,8 @@ class Connection:
         self.socket = socket.create_connection(self.address, self.timeout)
         if self.login:
             self.ask("SaslHandshake", 1, Mechanism="PLAIN")
-            answer = self.ask("SaslAuthenticate", 2, AuthBytes="\0{}\0{}".format(*self.login).encode())
-            assert answer["ErrorCode"] == 0, answer
+            response = self.ask("SaslAuthenticate", 2, AuthBytes="\0{}\0{}".format(*self.login).encode())
+            assert response["ErrorCode"] == 0, response
 
     def close(self):
         if self.socket:

@@ -45,7 +45,7 @@ def run(*argv, input=None, timeout=LIMIT, env=None, check=None, cwd=None):
     return p
 
 
-class Ended(AssertionError):
+class ProcessExited(AssertionError):
     """A server exited unexpectedly. wait_for() fails immediately on this exception instead of retrying."""
 
 
@@ -60,7 +60,7 @@ def wait_for(what, condition, seconds=LIMIT):
             value = condition()
             if value:
                 return value
-        except (Ended, NameError):
+        except (ProcessExited, NameError):
             raise
         except Exception as e:
             last = e
@@ -68,7 +68,7 @@ def wait_for(what, condition, seconds=LIMIT):
     raise AssertionError(f"timed out after {seconds} s waiting for: {what}" + (f" (last error: {last!r})" if last else ""))
 
 
-def read_patiently(read, enough):
+def read_with_retries(read, enough):
     """Calls read(idle_timeout_ms) with increasing timeouts until enough(result) is true, and returns the last result.
 
     On a busy machine, a consumer's idle timeout can expire before the first record arrives."""
@@ -120,7 +120,7 @@ def processes(text):
     return [int(pid) for pid in run("pgrep", "-f", "--", text).stdout.split()]
 
 
-def end_processes(text):
+def kill_processes(text):
     for pid in processes(text):
         with contextlib.suppress(ProcessLookupError):  # it has already exited
             os.kill(pid, signal.SIGKILL)
@@ -162,9 +162,9 @@ class Process:
     def alive(self):
         return self.p.poll() is None
 
-    def must_live(self):
+    def assert_alive(self):
         if not self.alive():
-            raise Ended(f"{self.p.args} exited with status {self.p.returncode}; end of its log:\n{self.output()[-3000:]}")
+            raise ProcessExited(f"{self.p.args} exited with status {self.p.returncode}; end of its log:\n{self.output()[-3000:]}")
 
     def kill(self, sig=signal.SIGKILL):
         if not self.alive():
@@ -175,7 +175,7 @@ class Process:
             wait_for("all threads to stop", lambda: all(
                 (task / "stat").read_text().rpartition(")")[2].split()[0] == "T" for task in tasks.iterdir()))
 
-    def ends(self):
+    def wait_for_exit(self):
         """Waits for the process to exit and returns its exit status."""
         return self.p.wait(LIMIT)
 
@@ -183,7 +183,7 @@ class Process:
         if self.alive():
             os.kill(self.pid, sig)
             try:
-                self.ends()
+                self.wait_for_exit()
             except subprocess.TimeoutExpired:
                 self.p.kill()
                 self.p.wait()
@@ -226,7 +226,7 @@ class Dev:
                                 *self.options], self.dir / f"dev-{self.starts}.log")
 
         def ready():
-            self.process.must_live()
+            self.process.assert_alive()
             return can_connect(self.port) and "Ctrl-C" in self.process.output()  # the last line of the startup banner
 
         wait_for(f"kz dev to start (its log: {self.process.log})", ready)
@@ -354,7 +354,7 @@ class JavaBroker(Process):
 
     def wait_ready(self):
         def ready():
-            self.must_live()
+            self.assert_alive()
             return self.STARTED in self.output() and can_connect(self.port)
 
         wait_for(f"Apache Kafka to start (log {self.log})", ready, 2 * LIMIT)

@@ -6,12 +6,12 @@ THROTTLE = "replica.alter.log.dirs.io.max.bytes.per.second"
 
 def move(broker, topic, partition, directory):
     """Sends AlterReplicaLogDirs and returns the error code."""
-    answer = kafkawire.Connection(broker.port).ask("AlterReplicaLogDirs", 1, Dirs=[
+    response = kafkawire.Connection(broker.port).ask("AlterReplicaLogDirs", 1, Dirs=[
         dict(Path=str(directory), Topics=[dict(Name=topic, Partitions=[partition])])])
-    return answer["Results"][0]["Partitions"][0]["ErrorCode"]
+    return response["Results"][0]["Partitions"][0]["ErrorCode"]
 
 
-def places(broker, topic, partition):
+def replica_dirs(broker, topic, partition):
     """Returns (current log directory, future replica). The future replica is (log directory, offset lag), or None."""
     now = future = None
     for d in kafkawire.Connection(broker.port).ask("DescribeLogDirs", 1, Topics=[dict(Topic=topic, Partitions=[partition])])["Results"]:
@@ -25,7 +25,7 @@ def places(broker, topic, partition):
 
 def throttle(broker, bytes_per_second):
     """Sets the throttle for moves between log directories. None removes it."""
-    answer = kafkawire.Connection(broker.port).ask("IncrementalAlterConfigs", 1, Resources=[dict(
+    response = kafkawire.Connection(broker.port).ask("IncrementalAlterConfigs", 1, Resources=[dict(
         ResourceType=4, ResourceName=str(broker.id),
         Configs=[dict(Name=THROTTLE, ConfigOperation=int(bytes_per_second is None), Value=bytes_per_second and str(bytes_per_second))])])
-    assert answer["Responses"][0]["ErrorCode"] == 0, answer
+    assert response["Responses"][0]["ErrorCode"] == 0, response

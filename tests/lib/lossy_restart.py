@@ -50,7 +50,7 @@ def hand_over_controller(cluster, frozen):
     victim.process.p.send_signal(signal.SIGCONT)
 
 
-def restart_unseen(cluster, loss):
+def restart_undetected(cluster, loss):
     """Kills the controller, which leads t-0, removes data ("tail", "disk" or "old copy") and restarts it while the others are frozen."""
     victim = controller(cluster)
     others = [b for b in cluster.brokers if b is not victim]

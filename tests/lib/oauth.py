@@ -29,7 +29,7 @@ class Provider:
         class Handler(http.server.BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
 
-            def answer(self, body):
+            def respond(self, body):
                 """Responds like an Envoy proxy: rejects HTTP/1.0 and uses chunked encoding."""
                 self.send_response(200 if self.request_version == "HTTP/1.1" else 426)
                 self.send_header("Transfer-Encoding", "chunked")
@@ -38,13 +38,13 @@ class Provider:
                     self.wfile.write(f"{len(chunk):x}\r\n{chunk}\r\n".encode())
 
             def do_GET(self):
-                self.answer(provider.keys)
+                self.respond(provider.keys)
 
             def do_POST(self):
                 allowed = self.headers["Authorization"] == "Basic " + base64.b64encode(b"kz:client-secret").decode()
                 self.rfile.read(int(self.headers["Content-Length"]))
                 provider.asked += 1
-                self.answer(json.dumps({"access_token": provider.token("carol", provider.seconds)} if allowed else {}))
+                self.respond(json.dumps({"access_token": provider.token("carol", provider.seconds)} if allowed else {}))
 
             def log_message(self, *_):
                 pass

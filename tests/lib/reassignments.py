@@ -16,8 +16,8 @@ def controller_of(cluster):
 def ask(cluster, api, version, **values):
     """Sends a request to the current controller and returns the response. Retries if the controller moves."""
     def attempt():
-        answer = kafkawire.Connection(cluster.brokers[controller_of(cluster)].port).ask(api, version, **values)
-        return answer if answer and answer["ErrorCode"] != 41 else None  # NOT_CONTROLLER
+        response = kafkawire.Connection(cluster.brokers[controller_of(cluster)].port).ask(api, version, **values)
+        return response if response and response["ErrorCode"] != 41 else None  # NOT_CONTROLLER
 
     return kzlib.wait_for(f"a response to {api}", attempt)
 
@@ -33,13 +33,13 @@ def resume(broker):
 def reassign(cluster, topic, **partitions):
     """Reassigns partitions, given as p0=[1, 2]; None cancels. Returns {partition: (error code, error message)}."""
     wanted = [dict(PartitionIndex=int(p[1:]), Replicas=replicas) for p, replicas in partitions.items()]
-    answer = ask(cluster, "AlterPartitionReassignments", 0, TimeoutMs=30000, Topics=[dict(Name=topic, Partitions=wanted)])
-    assert answer["ErrorCode"] == 0
-    return {p["PartitionIndex"]: (p["ErrorCode"], p["ErrorMessage"]) for t in answer["Responses"] for p in t["Partitions"]}
+    response = ask(cluster, "AlterPartitionReassignments", 0, TimeoutMs=30000, Topics=[dict(Name=topic, Partitions=wanted)])
+    assert response["ErrorCode"] == 0
+    return {p["PartitionIndex"]: (p["ErrorCode"], p["ErrorMessage"]) for t in response["Responses"] for p in t["Partitions"]}
 
 
-def moving(cluster, topic):
+def reassignments_in_progress(cluster, topic):
     """Returns the reassignments in progress as {partition: (replicas, adding replicas, removing replicas)}."""
-    answer = ask(cluster, "ListPartitionReassignments", 0, TimeoutMs=30000, Topics=None)
+    response = ask(cluster, "ListPartitionReassignments", 0, TimeoutMs=30000, Topics=None)
     return {p["PartitionIndex"]: (p["Replicas"], p["AddingReplicas"], p["RemovingReplicas"])
-            for t in answer["Topics"] if t["Name"] == topic for p in t["Partitions"]}
+            for t in response["Topics"] if t["Name"] == topic for p in t["Partitions"]}

@@ -54,17 +54,17 @@ def librdkafka(protocol, authority=None, mechanism=None, user=None, password=Non
 def set_scram(connection, user, password, mechanism=2, iterations=4096):
     """Sends AlterUserScramCredentials. The connection's principal must be authorized for it."""
     salted = hashlib.pbkdf2_hmac("sha512" if mechanism == 2 else "sha256", password.encode(), b"salt", iterations)
-    answer = connection.ask("AlterUserScramCredentials", 0, Deletions=[], Upsertions=[
+    response = connection.ask("AlterUserScramCredentials", 0, Deletions=[], Upsertions=[
         {"Name": user, "Mechanism": mechanism, "Iterations": iterations, "Salt": b"salt", "SaltedPassword": salted}])
-    assert answer["Results"][0]["ErrorCode"] == 0, answer
+    assert response["Results"][0]["ErrorCode"] == 0, response
 
 
 def allow(connection, user, operation, kind, name, prefixed=False):
     """Sends CreateAcls. `operation` and `kind` (the resource type) are protocol codes."""
-    answer = connection.ask("CreateAcls", 3, Creations=[
+    response = connection.ask("CreateAcls", 3, Creations=[
         {"ResourceType": kind, "ResourceName": name, "ResourcePatternType": 4 if prefixed else 3, "Principal": f"User:{user}", "Host": "*",
          "Operation": operation, "PermissionType": 3}])
-    assert answer["Results"][0]["ErrorCode"] == 0, answer
+    assert response["Results"][0]["ErrorCode"] == 0, response
 
 
 def wait_for_log(broker, text):

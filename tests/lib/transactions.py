@@ -8,7 +8,7 @@ from confluent_kafka import TopicPartition
 
 import kzlib
 
-THROUGH_FAULTS = {"transaction.timeout.ms": 10000}  # also limits the wait for a paused broker
+FAULT_CONFIG = {"transaction.timeout.ms": 10000}  # also limits the wait for a paused broker
 
 
 def producer(bootstrap, transactional_id, **config):
@@ -18,7 +18,7 @@ def producer(bootstrap, transactional_id, **config):
     return p
 
 
-def everything(bootstrap, topic, partition, last=None):
+def committed_records(bootstrap, topic, partition, last=None):
     """Returns all committed records of a partition, up to the record with value `last` if given.
 
     Pass `last` in a multi-broker cluster: a newly elected leader may report an end offset that is too low (KIP-207)."""
@@ -78,7 +78,7 @@ class Appender(Client):
         self.committed, self.offered = set(), set()  # offered: a commit was requested
 
     def work(self):
-        p = producer(self.bootstrap, self.name, **THROUGH_FAULTS)
+        p = producer(self.bootstrap, self.name, **FAULT_CONFIG)
         while not self.stop.is_set():
             self.append(p, commit=self.number % 4 != 3)
 
@@ -132,7 +132,7 @@ class Copier(Client):
 
     After a failure it resumes from the committed offsets. The group id is the name of the source topic."""
 
-    AT_ONCE, CONFIG = 50, {}
+    BATCH_SIZE, CONFIG = 50, {}
 
     def __init__(self, bootstrap, source, target):
         super().__init__(bootstrap, "copier")
@@ -143,7 +143,7 @@ class Copier(Client):
             p = producer(self.bootstrap, self.source, **self.CONFIG)
             self.begin(c)
             while not self.stop.is_set():
-                if messages := [m for m in c.consume(self.AT_ONCE, 0.2) if not m.error()]:
+                if messages := [m for m in c.consume(self.BATCH_SIZE, 0.2) if not m.error()]:
                     p.begin_transaction()
                     for m in messages:
                         p.produce(self.target, m.value() + b"!", partition=m.partition())
@@ -162,7 +162,7 @@ class Copier(Client):
 class AbortingCopier(Copier):
     """Aborts every fourth transaction and resumes from the group's offsets. The copy differs if offsets and records are not atomic."""
 
-    AT_ONCE, CONFIG = 5000, THROUGH_FAULTS
+    BATCH_SIZE, CONFIG = 5000, FAULT_CONFIG
 
     def __init__(self, bootstrap, source, target, partitions):
         super().__init__(bootstrap, source, target)
@@ -184,12 +184,12 @@ class AbortingCopier(Copier):
         self.begin(c)
 
 
-def go_on(clients, count):
+def wait_for_progress(clients, count):
     for client, before in [(c, c.done) for c in clients]:
         kzlib.wait_for(f"{client.name} to make progress", lambda: client.done >= before + count)  # noqa: B023
 
 
-def check_appends_through_deaths(cluster, brokers, pauses=False):
+def check_appends_with_broker_failures(cluster, brokers, pauses=False):
     """A list-append test in the style of Jepsen.
 
     Three producers append to the same partitions while a reader and a copier consume them. Each of `brokers` is killed and restarted in
@@ -209,9 +209,9 @@ def check_appends_through_deaths(cluster, brokers, pauses=False):
         for client in clients:
             client.start()
         for broker in brokers:
-            go_on(clients, 2)
+            wait_for_progress(clients, 2)
             broker.kill()
-            go_on(appenders, 10)
+            wait_for_progress(appenders, 10)
             broker.start()
             heal()
             if pauses:
@@ -223,13 +223,13 @@ def check_appends_through_deaths(cluster, brokers, pauses=False):
         for appender in appenders:
             appender.end()
         *_, last = [appender.append_last() for appender in appenders]
-        lists = [everything(at, "t", p, last) for p in range(count)]
+        lists = [committed_records(at, "t", p, last) for p in range(count)]
         for appender in appenders:
             appender.check(lists)
         kzlib.wait_for("the reader to reach the end", lambda: all(seen[-1][1] == last for seen in reader.seen))
         for p, found in enumerate(lists):
             assert reader.seen[p] == [(m.offset(), m.value()) for m in found], f"partition {p}: the live reader saw different records"
-            assert [m.value() for m in everything(at, "t-copy", p, last + b"!")] == [m.value() + b"!" for m in found], f"partition {p}: the copy differs"
+            assert [m.value() for m in committed_records(at, "t-copy", p, last + b"!")] == [m.value() + b"!" for m in found], f"partition {p}: the copy differs"
         with contextlib.closing(consumer(at, "t")) as c:
             kzlib.wait_for("the copier's offsets to reach the end", lambda: [p.offset for p in c.committed(copier.partitions, kzlib.LIMIT)] == [
                 found[-1].offset() + 1 for found in lists])

@@ -23,21 +23,21 @@ from zkwire import OPEN, Closed, Connection, buf, i32, i64
 
 # Expiry of sessions, containers and TTL znodes consumes a zxid at an unpredictable time. These settings postpone it.
 LONG_MS = 3_600_000
-LASTING = f"maxSessionTimeout={LONG_MS}\n"
-UNTENDED = f"-Dznode.container.checkIntervalMs={LONG_MS}"
+LONG_SESSIONS = f"maxSessionTimeout={LONG_MS}\n"
+NO_CONTAINER_CHECKS = f"-Dznode.container.checkIntervalMs={LONG_MS}"
 
 
 class Session:
     """A connection that records its requests and masked responses in a transcript."""
 
-    def __init__(self, book, name, **options):
-        self.book, self.name = book, name
-        self.c = Connection(book.port, **{"timeout_ms": LONG_MS, **options})
+    def __init__(self, recorder, name, **options):
+        self.recorder, self.name = recorder, name
+        self.c = Connection(recorder.port, **{"timeout_ms": LONG_MS, **options})
         if options.get("connect", True):
-            book.sessions.setdefault(self.c.session, b"<session %d>" % len(book.sessions))
-            book.sessions.setdefault(struct.unpack(">q", self.c.password[:8])[0], b"<password>")
-            book.sessions.setdefault(struct.unpack(">q", self.c.password[8:])[0], b"<password>")
-            book.note(name, "connect", self.c.connect_response)
+            recorder.sessions.setdefault(self.c.session, b"<session %d>" % len(recorder.sessions))
+            recorder.sessions.setdefault(struct.unpack(">q", self.c.password[:8])[0], b"<password>")
+            recorder.sessions.setdefault(struct.unpack(">q", self.c.password[8:])[0], b"<password>")
+            recorder.note(name, "connect", self.c.connect_response)
 
     def __call__(self, op, body=b"", xid=None, listed=None, label=""):
         """Sends a request and records the response. `listed` sorts a leading vector in the response: 'names' (strings) or 'pairs'."""
@@ -46,12 +46,12 @@ class Session:
             xid, zxid, err, reply = self.c.call(op, body, xid)
         except Closed:
             self.events(what)
-            self.book.note(self.name, what, "closed")
+            self.recorder.note(self.name, what, "closed")
             return None
         self.events(what)
         if listed and err == 0:
             reply = sort_strings(reply, 2 if listed == "pairs" else 1)
-        self.book.note(self.name, what, xid, zxid, err, reply)
+        self.recorder.note(self.name, what, xid, zxid, err, reply)
         return reply
 
     def auth(self, scheme, data):
@@ -59,7 +59,7 @@ class Session:
 
     def events(self, what=""):
         for frame in self.c.take_events():
-            self.book.note(self.name, "event before the response to " + what, frame)
+            self.recorder.note(self.name, "event before the response to " + what, frame)
 
     def ping(self):
         self("ping", xid=-2)
@@ -72,9 +72,9 @@ class Session:
             while time.monotonic() < deadline:
                 self.c.ping()
                 time.sleep(0.1)
-            self.book.note(self.name, "stays open")
+            self.recorder.note(self.name, "stays open")
         except Closed:
-            self.book.note(self.name, "closed")
+            self.recorder.note(self.name, "closed")
 
 
 def sort_strings(reply, width):
@@ -90,7 +90,7 @@ def sort_strings(reply, width):
     return reply[:4] + b"".join(sorted(items)) + reply[at:]
 
 
-class Book:
+class Transcript:
     def __init__(self, server):
         self.server = server
         self.port = server.port
@@ -134,7 +134,7 @@ class Apache:
         self.server.stop(signal.SIGKILL)
 
 
-class Ours:
+class Kz:
     def __init__(self, kz, directory, extra, jvm):
         self.server = zklib.ZkServer(kz, directory, "tickTime=2000\n" + extra, env={"SERVER_JVMFLAGS": " ".join(jvm)}).start()
         self.port = self.server.port
@@ -147,12 +147,12 @@ class Ours:
         self.server.stop()
 
 
-class Three:
+class ThreeServers:
     """A three-server ensemble. Clients connect to follower 1; server 3 is the leader."""
 
     def __init__(self, kz, directory, kind, extra):
-        self.ensemble = zkensemble.Ensemble(kz, directory, {1: kind, 2: kind, 3: kind}, extra=LASTING + extra +
-                                            f"znode.container.checkIntervalMs={LONG_MS}\n", tick_ms=2000, jvm=[UNTENDED])
+        self.ensemble = zkensemble.Ensemble(kz, directory, {1: kind, 2: kind, 3: kind}, extra=LONG_SESSIONS + extra +
+                                            f"znode.container.checkIntervalMs={LONG_MS}\n", tick_ms=2000, jvm=[NO_CONTAINER_CHECKS])
         self.ensemble.start(2, 3)
         assert self.ensemble.wait_serving() == 3
         self.ensemble.start(1)
@@ -165,10 +165,10 @@ class Three:
 
 def transcript(server, script):
     try:
-        book = Book(server)
-        script(book)
-        assert len(book.lines) > 3
-        return book.lines
+        recorder = Transcript(server)
+        script(recorder)
+        assert len(recorder.lines) > 3
+        return recorder.lines
     finally:
         server.stop()
 
@@ -186,10 +186,10 @@ def same(theirs, mine):
     assert not differences, f"{len(differences)} differences:\n" + "\n".join(differences[:40])
 
 
-def compare(kz, tmp_path, script, extra="", jvm=(UNTENDED,), lasting=LASTING):
+def compare(kz, tmp_path, script, extra="", jvm=(NO_CONTAINER_CHECKS,), lasting=LONG_SESSIONS):
     """Runs the script against both servers and reports all differences."""
     extra = lasting + extra
-    same(transcript(Apache(tmp_path / "apache", extra, jvm), script), transcript(Ours(kz, tmp_path / "kz", extra, jvm), script))
+    same(transcript(Apache(tmp_path / "apache", extra, jvm), script), transcript(Kz(kz, tmp_path / "kz", extra, jvm), script))
 
 
 def create(path, data=b"", acl=OPEN, flags=0):
@@ -216,7 +216,7 @@ def set_acl(path, acl, version=-1):
     return buf(path) + acl + i32(version)
 
 
-def look(s, path):
+def read_znode(s, path):
     """Sends every kind of read request for a znode."""
     s("exists", path_watch(path))
     s("getData", path_watch(path))

@@ -112,7 +112,7 @@ class Load:
             except KazooException:
                 time.sleep(0.01)
 
-    def goes_on(self):
+    def wait_for_progress(self):
         at = len(self.acknowledged)
         kzlib.wait_for("more acknowledged writes", lambda: len(self.acknowledged) > at + 20)
 

@@ -57,7 +57,7 @@ class Member:
         return None
 
     def mode(self):
-        self.process.must_live()
+        self.process.assert_alive()
         return self.srvr("Mode")
 
 

@@ -39,7 +39,7 @@ class ZkServer:
         self.launch()
 
         def ready():
-            self.process.must_live()
+            self.process.assert_alive()
             return "imok" == kzlib.four_letter(self.port, "ruok")
 
         kzlib.wait_for("the ZooKeeper server", ready)

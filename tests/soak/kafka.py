@@ -344,8 +344,8 @@ class History:
         def fetch():
             """Fetches only if all brokers agree on the coordinator, because a partitioned coordinator may not know that it was replaced."""
             coordinator, = {h.ask("FindCoordinator", 3, Key="soak")["NodeId"] for h in self.soak.hosts}
-            answer = self.soak.hosts[coordinator].ask("OffsetFetch", 7, GroupId="soak", Topics=[dict(Name="t", PartitionIndexes=range(PARTITIONS))])
-            return answer["ErrorCode"] == 0 and {p["PartitionIndex"]: p["CommittedOffset"] for p in answer["Topics"][0]["Partitions"]}
+            response = self.soak.hosts[coordinator].ask("OffsetFetch", 7, GroupId="soak", Topics=[dict(Name="t", PartitionIndexes=range(PARTITIONS))])
+            return response["ErrorCode"] == 0 and {p["PartitionIndex"]: p["CommittedOffset"] for p in response["Topics"][0]["Partitions"]}
 
         before = [*self.offsets.items(), *dict(self.group.committed).items()]
         self.offsets = kzlib.wait_for("the group's offsets", fetch)

@@ -9,7 +9,7 @@ TESTS = '''
 import kzlib
 
 def start_apache(tmp_path):
-    kzlib.Process(["true", "java", "kafka.Kafka"], tmp_path / "log").ends()
+    kzlib.Process(["true", "java", "kafka.Kafka"], tmp_path / "log").wait_for_exit()
 
 def test_apache(tmp_path):
     start_apache(tmp_path)

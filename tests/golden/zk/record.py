@@ -64,11 +64,11 @@ class Conn:
 
     def connect(self, timeout=10000, session=0, password=b"\0" * 16, tail=b"\0"):
         self.send(i32(0) + i64(0) + i32(timeout) + i64(session) + buf(password) + tail)
-        answer = self.receive()
-        if answer:
-            self.session = struct.unpack(">q", answer[8:16])[0]
-            self.password = answer[20:36]
-        return answer
+        response = self.receive()
+        if response:
+            self.session = struct.unpack(">q", response[8:16])[0]
+            self.password = response[20:36]
+        return response
 
     # Sends a request and reads until its reply arrives or the connection closes. Preceding watch events are recorded too.
     def op(self, op, body=b"", xid=None, events=()):
@@ -77,12 +77,12 @@ class Conn:
             xid = self.xid
         self.send(i32(xid) + i32(op) + body)
         while True:
-            answer = self.receive()
-            if answer is None or struct.unpack(">i", answer[:4])[0] == xid:
+            response = self.receive()
+            if response is None or struct.unpack(">i", response[:4])[0] == xid:
                 break
         for other in events:
             other.receive()
-        return answer
+        return response
 
 
 def drive(port):

@@ -15,7 +15,7 @@ import kafka_requests  # noqa: E402
 import kafkawire  # noqa: E402
 import kzlib  # noqa: E402
 import secured  # noqa: E402
-import test_kafka_answers  # noqa: E402
+import test_kafka_responses  # noqa: E402
 from kafka_cluster import Cluster  # noqa: E402
 
 # Intentional differences, in addition to those in test_kafka_responses.py.
@@ -35,7 +35,7 @@ OPERATIONS = dict(Write=4, Read=3, Create=5, Alter=7, ClusterAction=9, DescribeC
 PERMISSIONS = {"stranger": [], "reader": [(GROUP, "Read"), (TOPIC, "Describe"), (TRANSACTION, "Write")],
           "groups": [(GROUP, "All")], "transactions": [(TRANSACTION, "All")], "topics": [(TOPIC, "All")], "cluster": [(CLUSTER, "All")],
           **{operation: [(kind, operation) for kind in KINDS] for operation in OPERATIONS}}
-UNANSWERED = [("None", "DescribeUserScramCredentials")]  # Apache sends no response when it denies this request
+NO_RESPONSE = [("None", "DescribeUserScramCredentials")]  # Apache sends no response when it denies this request
 SETTINGS = """listeners=PLAINTEXT://127.0.0.1:{port},LOGIN://127.0.0.1:{login}
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,LOGIN:SASL_PLAINTEXT
 sasl.enabled.mechanisms=PLAIN
@@ -53,11 +53,11 @@ transaction.state.log.num.partitions=5
 Place = collections.namedtuple("Place", "port data")
 
 
-def answers(kz, directory, make):
+def responses(kz, directory, implementation):
     """Returns the responses by user, and the broker's port and data directory."""
     login = kzlib.free_port()
     users = " ".join(f'user_{name}="secret"' for name in PERMISSIONS)
-    cluster = Cluster(kz, directory, makes=(make,), extra_of=lambda b: SETTINGS.format(port=b.port, login=login, users=users))
+    cluster = Cluster(kz, directory, implementations=(implementation,), extra_of=lambda b: SETTINGS.format(port=b.port, login=login, users=users))
     out = {}
     try:
         broker = cluster.brokers[0]
@@ -67,7 +67,7 @@ def answers(kz, directory, make):
                      Host="*", Operation=OPERATIONS[operation], PermissionType=3) for name, permissions in PERMISSIONS.items() for kind, operation in permissions])
             assert all(r["ErrorCode"] == 0 for r in granted["Results"]), granted
             for name in PERMISSIONS:
-                out[name] = kafka_requests.Broker(login, broker.data, helper=admin, login=(name, "secret"), left_out=UNANSWERED).converse()
+                out[name] = kafka_requests.Broker(login, broker.data, helper=admin, login=(name, "secret"), skipped=NO_RESPONSE).run_requests()
     finally:
         cluster.close()
     return out, Place(login, broker.data)
@@ -77,19 +77,19 @@ def differences(kz, directory):
     directory = pathlib.Path(directory)
     (directory / "apache").mkdir()
     (directory / "kz").mkdir()
-    theirs, apache = answers(kz, directory / "apache", "3.4.0")
-    ours, here = answers(kz, directory / "kz", "kz")
+    theirs, apache = responses(kz, directory / "apache", "3.4.0")
+    ours, here = responses(kz, directory / "kz", "kz")
     served = {(api["ApiKey"], v) for api in theirs["All"]["cluster: all", "ApiVersions", 3]["ApiKeys"] for v in range(api["MinVersion"], api["MaxVersion"] + 1)}
     for name in PERMISSIONS:
         never = {(kafkawire.REQUESTS[key], v) for key, v in served} - {(api, v) for _, api, v in ours[name]}
         assert not never, f"{name} has not sent {sorted(never)}"
-        for (line, a, b), versions in test_kafka_answers.differences(theirs[name], ours[name], apache, here).items():
+        for (line, a, b), versions in test_kafka_responses.differences(theirs[name], ours[name], apache, here).items():
             yield f"{name}: {line}", a, b, versions
 
 
 def reason(line):
     own = next((why for pattern, why in ALLOWED.items() if re.fullmatch(pattern, line)), None)
-    return own or test_kafka_answers.reason(line.partition(": ")[2])
+    return own or test_kafka_responses.reason(line.partition(": ")[2])
 
 
 def test_authorization_matches_apache(kz, tmp_path):

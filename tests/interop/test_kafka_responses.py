@@ -90,12 +90,12 @@ def reason(line):
     return next((why for pattern, why in ALLOWED.items() if re.fullmatch(pattern, line)), None)
 
 
-def converse(kz, directory):
+def run_requests(kz, directory):
     directory = pathlib.Path(directory)
     zk = kzlib.ApacheZooKeeper(directory / "apache").wait_ready()
     apache = kzlib.ApacheBroker("3.4.0", directory / "apache", zk.address, extra=SETTINGS)
     try:
-        theirs = kafka_requests.Broker(apache.wait_ready().port, apache.data).converse()
+        theirs = kafka_requests.Broker(apache.wait_ready().port, apache.data).run_requests()
     finally:
         apache.kill()
         zk.kill()
@@ -103,14 +103,14 @@ def converse(kz, directory):
     dev.start()
     dev.data = dev.data / "kafka"
     try:
-        ours = kafka_requests.Broker(dev.port, dev.data).converse()
+        ours = kafka_requests.Broker(dev.port, dev.data).run_requests()
     finally:
         dev.stop()
     return differences(theirs, ours, apache, dev)
 
 
 def test_responses_match_apache(kz, tmp_path):
-    found = converse(kz, tmp_path)
+    found = run_requests(kz, tmp_path)
     unexpected = [f"{line} v{versions}\n    Apache {a[:300]}\n    kz     {b[:300]}"
                   for (line, a, b), versions in found.items() if not reason(line)]
     assert not unexpected, "\n".join(unexpected[:40])
@@ -120,5 +120,5 @@ def test_responses_match_apache(kz, tmp_path):
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as where:
-        for (line, a, b), versions in converse(os.environ.get("KZ", str(kzlib.REPO / "build" / "kz")), where).items():
+        for (line, a, b), versions in run_requests(os.environ.get("KZ", str(kzlib.REPO / "build" / "kz")), where).items():
             print(f"{'(' + reason(line) + ') ' if reason(line) else ''}{line} v{versions}\n    Apache {a[:400]}\n    kz     {b[:400]}")
