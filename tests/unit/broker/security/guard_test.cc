@@ -180,7 +180,7 @@ void walk_groups(Walk& walk) {
   kafka::OffsetDeleteRequest remove;
   remove.group_id = "g";
   remove.topics.push_back({"t", {{0}}});
-  // Topics are refused only where the group has no error of its own: tests/interop/test_rights.py has both.
+  // Topics are refused only where the group has no error of its own: tests/interop/test_authorization.py has both.
   walk.grant(on_topic(kRead), true);
   walk.check<API(OffsetDelete)>(remove, {{on_group(kDelete), kGroupRefused}});
   walk.grant(on_topic(kRead), false);
