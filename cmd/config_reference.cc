@@ -54,7 +54,7 @@ const char* update_mode(broker::ConfigDynamic dynamic) {
 std::string kafka_key_row(const broker::ConfigKey& key, std::string_view dynamic) {
   return markdown_row({markdown_code(key.name), lower(broker::config_type_name(key.type)),
                        key.default_value == nullptr ? "" : markdown_code(key.default_value), dynamic,
-                       key.honoured ? "yes" : fmt::format("no ({})", broker::no_effect_reason(key)),
+                       key.implemented ? "yes" : fmt::format("no ({})", broker::no_effect_reason(key)),
                        key.documentation});
 }
 
