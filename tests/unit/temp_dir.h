@@ -1,4 +1,4 @@
-// A directory on the real disk, gone with the test, also with one that fails.
+// A temporary directory on the real disk. The destructor removes it, even if the test fails.
 #pragma once
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
-// A whole broker of one: what it answers about ACLs, authentication, quotas, reassignments and transactions, of which
-// it has none; and that whoever changes something finds it changed when the answer is there.
+// Admin requests against a single broker: configs, ACLs, SASL, quotas, reassignments and transactions. A change must be
+// visible by the time its response arrives.
 #include "core/base/log_levels.h"
 #include "tests/unit/broker/member_node.h"
 
@@ -9,9 +9,9 @@ using namespace kz::broker::test;
 
 namespace {
 
-// Lets the broker work until it answers, and no longer.
+// Runs the broker only until it responds, leaving any later work pending.
 template <class Res, class Req>
-Res ask_only(Node& n, const Req& request, int16_t version = Req::kMaxVersion) {
+Res call_until_response(Node& n, const Req& request, int16_t version = Req::kMaxVersion) {
   const auto answer = n.data.send(request, version);
   while (answer->pending()) REQUIRE(n.data.reactor.step());
   return DataFixture::decode<Res>(*answer, version);
@@ -23,7 +23,7 @@ std::string described(Node& n, int8_t type, const std::string& name, const std::
   resource.resource_type = type;
   resource.resource_name = name;
   resource.configuration_keys->push_back(key);
-  const auto response = ask_only<kafka::DescribeConfigsResponse>(n, request);
+  const auto response = call_until_response<kafka::DescribeConfigsResponse>(n, request);
   return response.results.at(0).configs.empty() ? "<none>" : text(response.results[0].configs[0].value);
 }
 
@@ -51,15 +51,15 @@ TEST_CASE("a topic's configuration is known to brokers without a replica of it")
   CHECK(described(n, 2, "far", "retention.ms") == "1000");
 }
 
-TEST_CASE("a broker that cannot register again answers a change, and follows it if the cluster is its own") {
+TEST_CASE("a broker that cannot re-register applies a config change only if the cluster id matches") {
   Node n;
   n.create("t");
   std::string expected = "1000", cluster = n.data.broker->cluster_id();
-  SUBCASE("its own") {
+  SUBCASE("same cluster id") {
     n.session->remove(zkpath::broker(7), -1, [](const ZkResult&) {});
     n.session->create(zkpath::broker(7), "{}", ZkMode::kPersistent, [](const ZkResult&) {});
   }
-  SUBCASE("another") {
+  SUBCASE("different cluster id") {
     cluster = "another";
     expected = "604800000";
   }
@@ -73,14 +73,14 @@ TEST_CASE("a broker that cannot register again answers a change, and follows it 
   CHECK(described(n, 2, "t", "retention.ms") == expected);
 }
 
-TEST_CASE("a topic does not inherit the configuration of an earlier one of its name") {
+TEST_CASE("a topic does not inherit the config of a deleted topic with the same name") {
   Node n;
   n.create("t", 1, 1, {{"retention.ms", "1000"}});
   kafka::DeleteTopicsRequest gone;
   gone.timeout_ms = 1000;
   gone.topics.push_back({"t", {}});
   CHECK(n.ask<kafka::DeleteTopicsResponse>(gone).responses.at(0).error_code == ErrorCode::kNone);
-  // As by hand: without a node for its configuration.
+  // Create the topic by hand, without a config znode.
   TopicNode node;
   node.partitions[0].replicas = {7};
   n.session->create(zkpath::topic("t"), encode_topic(node), ZkMode::kPersistent, [](const ZkResult&) {});
@@ -89,33 +89,34 @@ TEST_CASE("a topic does not inherit the configuration of an earlier one of its n
   CHECK(n.data.store.log("t", 0).config().retention_ms == 604800000);
 }
 
-TEST_CASE("who changes a configuration finds the new value when the answer is there") {
+TEST_CASE("an altered config is visible when the response arrives") {
   Node n;
   n.create("t");
   for (int i = 1; i <= 20; ++i) {
     const std::string value = std::to_string(i * 1000);
-    const auto done = ask_only<kafka::IncrementalAlterConfigsResponse>(n, alteration(2, "t", "retention.ms", value));
+    const auto done =
+        call_until_response<kafka::IncrementalAlterConfigsResponse>(n, alteration(2, "t", "retention.ms", value));
     CHECK(done.responses.at(0).error_code == ErrorCode::kNone);
     CHECK(described(n, 2, "t", "retention.ms") == value);
     CHECK(n.data.store.log("t", 0).config().retention_ms == i * 1000);
   }
   kafka::AlterConfigsRequest replace;
   replace.resources.push_back({2, "t", {{"segment.bytes", "5000"}}});
-  ask_only<kafka::AlterConfigsResponse>(n, replace);
+  call_until_response<kafka::AlterConfigsResponse>(n, replace);
   CHECK(described(n, 2, "t", "segment.bytes") == "5000");
   CHECK(described(n, 2, "t", "retention.ms") == "604800000");
-  ask_only<kafka::IncrementalAlterConfigsResponse>(n, alteration(4, "", "log.retention.ms", "7"));
+  call_until_response<kafka::IncrementalAlterConfigsResponse>(n, alteration(4, "", "log.retention.ms", "7"));
   CHECK(described(n, 4, "7", "log.retention.ms") == "7");
 }
 
-TEST_CASE("who makes, grows or deletes a topic finds it so when the answer is there") {
+TEST_CASE("CreateTopics, CreatePartitions and DeleteTopics are visible when the response arrives") {
   Node n;
   const auto partitions = [&] {
     kafka::MetadataRequest request;
     request.topics.emplace();
     request.topics->emplace_back().name = "t";
     request.allow_auto_topic_creation = false;
-    const auto response = ask_only<kafka::MetadataResponse>(n, request);
+    const auto response = call_until_response<kafka::MetadataResponse>(n, request);
     for (const auto& p : response.topics.at(0).partitions) CHECK(p.error_code == ErrorCode::kNone);
     return response.topics[0].partitions.size();
   };
@@ -126,23 +127,23 @@ TEST_CASE("who makes, grows or deletes a topic finds it so when the answer is th
   topic.num_partitions = 3;
   topic.replication_factor = 1;
   topic.configs.push_back({"retention.ms", "5"});
-  CHECK(ask_only<kafka::CreateTopicsResponse>(n, create).topics.at(0).error_code == ErrorCode::kNone);
+  CHECK(call_until_response<kafka::CreateTopicsResponse>(n, create).topics.at(0).error_code == ErrorCode::kNone);
   CHECK(partitions() == 3);
   CHECK(described(n, 2, "t", "retention.ms") == "5");
   kafka::CreatePartitionsRequest grow;
   grow.timeout_ms = 1000;
   grow.topics.push_back({"t", 5, std::nullopt});
-  CHECK(ask_only<kafka::CreatePartitionsResponse>(n, grow).results.at(0).error_code == ErrorCode::kNone);
+  CHECK(call_until_response<kafka::CreatePartitionsResponse>(n, grow).results.at(0).error_code == ErrorCode::kNone);
   CHECK(partitions() == 5);
   kafka::DeleteTopicsRequest drop;
   drop.timeout_ms = 1000;
   drop.topics.push_back({"t", {}});
-  CHECK(ask_only<kafka::DeleteTopicsResponse>(n, drop).responses.at(0).error_code == ErrorCode::kNone);
+  CHECK(call_until_response<kafka::DeleteTopicsResponse>(n, drop).responses.at(0).error_code == ErrorCode::kNone);
   CHECK(partitions() == 0);
   CHECK(described(n, 2, "t", "retention.ms") == "<none>");
 }
 
-TEST_CASE("levels of loggers change while the broker runs") {
+TEST_CASE("logger levels can be changed at runtime") {
   Node n;
   const log::Logger noisy("kafka.log.LogLoader");
   static int lines;
@@ -174,7 +175,7 @@ TEST_CASE("levels of loggers change while the broker runs") {
   CHECK(set("root", std::nullopt).second == "Removing the log level of the root logger is not allowed");
 }
 
-TEST_CASE("without an authorizer there are no ACLs, and nobody authenticates on a plain listener") {
+TEST_CASE("ACL, SASL and delegation token requests fail when security is disabled") {
   Node n;
   CHECK(n.ask<kafka::DescribeAclsResponse>(kafka::DescribeAclsRequest{}).error_code == ErrorCode::kSecurityDisabled);
   kafka::CreateAclsRequest create;
@@ -195,14 +196,14 @@ TEST_CASE("without an authorizer there are no ACLs, and nobody authenticates on 
         ErrorCode::kDelegationTokenRequestNotAllowed);
 }
 
-TEST_CASE("quotas and SCRAM credentials are told as they are stored") {
+TEST_CASE("quotas and SCRAM credentials are described as stored in ZooKeeper") {
   Node n;
   const auto ask = [&](std::vector<kafka::DescribeClientQuotasRequest::ComponentData> components, bool strict) {
     return n.ask<kafka::DescribeClientQuotasResponse>(
         kafka::DescribeClientQuotasRequest{std::move(components), strict});
   };
   CHECK(ask({}, false).entries->empty());
-  // As Apache's kafka-configs leaves them.
+  // The znodes that Apache's kafka-configs writes.
   const auto store = [&](const std::string& path, const ConfigMap& config) {
     n.session->create("/config/" + path, encode_config(config), ZkMode::kPersistent, [](const ZkResult&) {});
     n.data.reactor.run();
@@ -237,7 +238,7 @@ TEST_CASE("quotas and SCRAM credentials are told as they are stored") {
         ErrorCode::kResourceNotFound);
 }
 
-TEST_CASE("replicas stay where they are: asking for that succeeds, for anything else it does not") {
+TEST_CASE("reassigning a replica to its current broker or log directory succeeds; invalid targets fail") {
   Node n;
   n.create("t");
   const auto reassign = [&](const std::string& topic, std::optional<std::vector<int32_t>> replicas) {
@@ -265,7 +266,7 @@ TEST_CASE("replicas stay where they are: asking for that succeeds, for anything 
   CHECK(move("/data", "nope") == ErrorCode::kUnknownTopicOrPartition);
 }
 
-TEST_CASE("there are no transactions until somebody begins one") {
+TEST_CASE("ListTransactions and DescribeTransactions on a broker without transactions") {
   Node n;
   kafka::ListTransactionsRequest list;
   list.state_filters = {"Ongoing", "Lost"};

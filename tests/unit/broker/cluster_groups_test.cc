@@ -1,4 +1,4 @@
-// A whole broker of one: consumer groups over the wire, and what is found of them again after a crash.
+// Consumer group requests against a single broker, and recovery of group state after a crash.
 #include "tests/unit/broker/member_node.h"
 
 #include "core/kafka/consumer_protocol.h"
@@ -9,7 +9,7 @@ using namespace kz::broker::test;
 
 namespace {
 
-// A consumer of one group as a client sees it.
+// Sends the requests of one group member.
 struct Consumer {
   explicit Consumer(Node& node, std::string id = "g", std::string member_id = {}, int32_t at = -1)
       : n(node), group(std::move(id)), member(std::move(member_id)), generation(at) {}
@@ -98,7 +98,7 @@ TEST_CASE("FindCoordinator creates __consumer_offsets with its configuration") {
   CHECK(old.port == 9092);
 }
 
-TEST_CASE("__consumer_offsets with more replicas than brokers is never made") {
+TEST_CASE("__consumer_offsets is not created if its replication factor exceeds the broker count") {
   ConfigMap config = kSmall;
   config["offsets.topic.replication.factor"] = "3";
   Node n(config);
@@ -111,7 +111,7 @@ TEST_CASE("__consumer_offsets with more replicas than brokers is never made") {
   CHECK(!n.zk.has("/brokers/topics/__consumer_offsets"));
 }
 
-TEST_CASE("a consumer's life over the wire, and again after a crash") {
+TEST_CASE("a consumer joins, commits and leaves, and the group state survives crashes") {
   Node n;
   n.create("t");
   Consumer c{n};
@@ -172,7 +172,7 @@ TEST_CASE("a consumer's life over the wire, and again after a crash") {
   CHECK(left.members.at(1).error_code == ErrorCode::kUnknownMemberId);
   CHECK(again.fetch() == 42);
 
-  // Empty groups are found again too, and deleted ones are not.
+  // Empty groups are reloaded; deleted groups are not.
   n.crash_and_restart();
   CHECK(n.ask<kafka::ListGroupsResponse>(kafka::ListGroupsRequest{}).groups.at(0).group_state == "Empty");
   remove.groups_names = {"g"};
@@ -183,7 +183,7 @@ TEST_CASE("a consumer's life over the wire, and again after a crash") {
   CHECK(Consumer{n}.fetch() == -1);
 }
 
-TEST_CASE("offsets without a group, all offsets of a group, and those of a topic that is deleted") {
+TEST_CASE("offsets can be committed without joining, and are removed with their topic") {
   Node n;
   n.create("t");
   n.create("u");
@@ -203,8 +203,8 @@ TEST_CASE("offsets without a group, all offsets of a group, and those of a topic
   CHECK(fetched.topics.at(0).partitions.at(0).committed_offset == 6);
   CHECK(fetched.topics[0].partitions.at(1).committed_offset == -1);
   CHECK(fetched.topics[0].partitions[1].error_code == ErrorCode::kNone);
-  Consumer stranger{n, "g", "somebody", 3};
-  CHECK(stranger.commit(9) == ErrorCode::kUnknownMemberId);
+  Consumer non_member{n, "g", "somebody", 3};
+  CHECK(non_member.commit(9) == ErrorCode::kUnknownMemberId);
   Consumer unknown{n, "new", "somebody", 3};
   CHECK(unknown.commit(9) == ErrorCode::kIllegalGeneration);
 
@@ -215,13 +215,13 @@ TEST_CASE("offsets without a group, all offsets of a group, and those of a topic
   CHECK(n.ask<kafka::OffsetFetchResponse>(all).groups.at(0).topics.size() == 1);
   n.crash_and_restart();
   CHECK(n.ask<kafka::OffsetFetchResponse>(all).groups.at(0).topics.size() == 1);
-  // A week later nothing is left.
+  // The remaining offsets expire after a week.
   n.data.reactor.advance(ms(7LL * 24 * 60 * 60 * 1000 + 600'000));
   CHECK(n.ask<kafka::OffsetFetchResponse>(all).groups.at(0).topics.empty());
   CHECK(n.ask<kafka::ListGroupsResponse>(kafka::ListGroupsRequest{}).groups.empty());
 }
 
-TEST_CASE("session time-outs outside the broker's limits are refused") {
+TEST_CASE("JoinGroup rejects a session timeout outside the broker's limits") {
   Node n;
   find_coordinator(n);
   kafka::JoinGroupRequest request;
@@ -237,7 +237,7 @@ TEST_CASE("session time-outs outside the broker's limits are refused") {
   CHECK(n.ask<kafka::JoinGroupResponse>(request).error_code == ErrorCode::kInvalidGroupId);
 }
 
-TEST_CASE("offsets expire by the times that old clients name, also the largest and the smallest") {
+TEST_CASE("offsets expire by the timestamp or retention time of old OffsetCommit versions, without overflow") {
   Node n;
   n.create("t");
   find_coordinator(n);
@@ -257,7 +257,7 @@ TEST_CASE("offsets expire by the times that old clients name, also the largest a
   CHECK(Consumer(n, "for ever").fetch() == 3);
 }
 
-TEST_CASE("coordinators do not serve a log that they could not read") {
+TEST_CASE("coordinators do not serve a partition that failed to load") {
   Node n;
   n.create("t");
   find_coordinator(n);
@@ -276,7 +276,7 @@ TEST_CASE("coordinators do not serve a log that they could not read") {
     for (const auto& [tp, log] : n.data.store.logs) log->read_error = code;
   };
 
-  SUBCASE("without descriptors they go on loading") {
+  SUBCASE("loading is retried while file descriptors are exhausted") {
     fail_reads(Errc::kTooManyOpenFiles);
     n.crash_and_restart();
     n.data.reactor.advance(ms(20'000));
@@ -287,7 +287,7 @@ TEST_CASE("coordinators do not serve a log that they could not read") {
     CHECK(c.fetch() == 7);
     CHECK(init().producer_epoch == 1);
   }
-  SUBCASE("an error of the disk leaves it to another broker") {
+  SUBCASE("an I/O error takes the partition offline") {
     fail_reads(Errc::kIo);
     n.crash_and_restart();
     CHECK(n.data.store.log("__consumer_offsets", coordinator_partition("g", 3)).offline());

@@ -1,4 +1,4 @@
-// A whole broker of one: topics through the znodes, configurations and their notifications, automatic creation.
+// Topic creation and deletion, config changes and auto-creation against a single broker.
 #include "core/broker/api/table.h"
 #include "core/kafka/api.h"
 #include "tests/unit/broker/member_node.h"
@@ -7,7 +7,7 @@ using namespace kz;
 using namespace kz::broker;
 using namespace kz::broker::test;
 
-TEST_CASE("what is served is served in every version of a 3.4 broker") {
+TEST_CASE("every served API supports all versions that Kafka 3.4 does") {
   for (const ServedApi& range : served_apis()) {
     const kafka::ApiInfo* api = kafka::find_api(range.api_key);
     REQUIRE(api != nullptr);
@@ -17,51 +17,51 @@ TEST_CASE("what is served is served in every version of a 3.4 broker") {
   }
 }
 
-TEST_CASE("CreateTopics: znodes, leaders, ids and configurations in the answer") {
+TEST_CASE("CreateTopics writes the znodes and returns the topic id and configs") {
   Node n;
-  const auto made = n.create("t", -1, -1, {{"retention.ms", "1000"}});
-  CHECK(made.error_code == ErrorCode::kNone);
-  CHECK(!made.error_message);
-  CHECK(made.num_partitions == 2);
-  CHECK(made.replication_factor == 1);
-  CHECK(made.topic_id == decode_topic(n.zk.data("/brokers/topics/t"))->topic_id);
+  const auto created = n.create("t", -1, -1, {{"retention.ms", "1000"}});
+  CHECK(created.error_code == ErrorCode::kNone);
+  CHECK(!created.error_message);
+  CHECK(created.num_partitions == 2);
+  CHECK(created.replication_factor == 1);
+  CHECK(created.topic_id == decode_topic(n.zk.data("/brokers/topics/t"))->topic_id);
   CHECK(*decode_config(n.zk.data("/config/topics/t")) == ConfigMap{{"retention.ms", "1000"}});
-  REQUIRE(made.configs);
+  REQUIRE(created.configs);
   bool found = false;
-  for (const auto& c : *made.configs) {
+  for (const auto& c : *created.configs) {
     if (c.name != "retention.ms") continue;
     found = true;
     CHECK(text(c.value) == "1000");
     CHECK(c.config_source == 1);
   }
   CHECK(found);
-  // The log was made with its configuration.
+  // The log was created with the topic's config.
   CHECK(n.data.store.log("t", 0).config().retention_ms == 1000);
   CHECK(n.data.broker->image()->partition("t", 1)->leader == DataFixture::kSelf);
-  // Old versions know neither.
+  // Version 0 has neither topic ids nor configs.
   CHECK(n.create("old", 1, 1, {}, false, 0).error_code == ErrorCode::kNone);
 }
 
-TEST_CASE("CreateTopics: what is refused, in Kafka's words") {
+TEST_CASE("CreateTopics rejects invalid topics with Kafka's error messages") {
   Node n;
   n.create("t");
-  const auto refused = [&](const auto& result, ErrorCode code, const std::string& message) {
+  const auto rejected = [&](const auto& result, ErrorCode code, const std::string& message) {
     CHECK(result.error_code == code);
     CHECK(text(result.error_message) == message);
     CHECK(result.num_partitions == -1);
   };
-  refused(n.create("t"), ErrorCode::kTopicAlreadyExists, "Topic 't' already exists.");
-  refused(n.create("rf", 1, 2), ErrorCode::kInvalidReplicationFactor,
-          "Replication factor: 2 larger than available brokers: 1.");
-  refused(n.create("p", 0, 1), ErrorCode::kInvalidPartitions, "Number of partitions must be larger than 0.");
-  refused(n.create("p", 1, 0), ErrorCode::kInvalidReplicationFactor, "Replication factor must be larger than 0.");
-  refused(n.create("a b"), ErrorCode::kInvalidTopicException,
-          "Topic name is invalid: 'a b' contains one or more characters other than ASCII alphanumerics, '.', '_' and "
-          "'-'");
+  rejected(n.create("t"), ErrorCode::kTopicAlreadyExists, "Topic 't' already exists.");
+  rejected(n.create("rf", 1, 2), ErrorCode::kInvalidReplicationFactor,
+           "Replication factor: 2 larger than available brokers: 1.");
+  rejected(n.create("p", 0, 1), ErrorCode::kInvalidPartitions, "Number of partitions must be larger than 0.");
+  rejected(n.create("p", 1, 0), ErrorCode::kInvalidReplicationFactor, "Replication factor must be larger than 0.");
+  rejected(n.create("a b"), ErrorCode::kInvalidTopicException,
+           "Topic name is invalid: 'a b' contains one or more characters other than ASCII alphanumerics, '.', '_' and "
+           "'-'");
   n.create("a.b");
-  refused(n.create("a_b"), ErrorCode::kInvalidTopicException, "Topic 'a_b' collides with existing topics: a.b");
-  refused(n.create("c", 1, 1, {{"retention.ms", "abc"}}), ErrorCode::kInvalidConfig,
-          "Invalid value abc for configuration retention.ms: Not a number of type LONG");
+  rejected(n.create("a_b"), ErrorCode::kInvalidTopicException, "Topic 'a_b' collides with existing topics: a.b");
+  rejected(n.create("c", 1, 1, {{"retention.ms", "abc"}}), ErrorCode::kInvalidConfig,
+           "Invalid value abc for configuration retention.ms: Not a number of type LONG");
   CHECK(n.create("c", 1, 1, {{"foo.bar", "1"}}).error_code == ErrorCode::kInvalidConfig);
   CHECK(!n.zk.has("/brokers/topics/c"));
   CHECK(!n.zk.has("/config/topics/c"));
@@ -103,7 +103,7 @@ TEST_CASE("CreateTopics: manual assignments and validate_only") {
   CHECK(!n.zk.has("/config/topics/dry"));
 }
 
-TEST_CASE("without a time-out nobody waits, and a topic that gets no leader is answered late") {
+TEST_CASE("CreateTopics times out immediately with timeout 0, and after the timeout if a partition has no leader") {
   Node n;
   kafka::CreateTopicsRequest request;
   request.timeout_ms = 0;
@@ -111,7 +111,7 @@ TEST_CASE("without a time-out nobody waits, and a topic that gets no leader is a
   request.topics[0].num_partitions = request.topics[0].replication_factor = 1;
   CHECK(n.ask<kafka::CreateTopicsResponse>(request).topics[0].error_code == ErrorCode::kRequestTimedOut);
   CHECK(n.zk.has("/brokers/topics/now"));
-  // Its only replica is on a broker that is not there.
+  // The only replica is on a broker that is not running.
   kafka::CreateTopicsRequest lost;
   lost.timeout_ms = 500;
   auto& topic = lost.topics.emplace_back();
@@ -128,10 +128,10 @@ TEST_CASE("without a time-out nobody waits, and a topic that gets no leader is a
         "The request timed out. The topic is made, but nobody leads partition 0 until one of its brokers runs: 9");
 }
 
-TEST_CASE("a controller makes topics before its own orders have told it who there is") {
+TEST_CASE("a controller can create topics before it has applied its own UpdateMetadata") {
   Node n;
-  std::vector<std::move_only_function<void()>> orders;
-  n.run_orders = [&](std::move_only_function<void()> order) { orders.push_back(std::move(order)); };
+  std::vector<std::move_only_function<void()>> control_requests;
+  n.run_control_requests = [&](std::move_only_function<void()> order) { control_requests.push_back(std::move(order)); };
   n.crash_and_restart();
   REQUIRE(n.data.broker->image()->brokers().empty());
   kafka::CreateTopicsRequest request;
@@ -140,14 +140,14 @@ TEST_CASE("a controller makes topics before its own orders have told it who ther
   request.topics[0].num_partitions = request.topics[0].replication_factor = 1;
   CHECK(n.ask<kafka::CreateTopicsResponse>(request).topics[0].error_code == ErrorCode::kRequestTimedOut);
   REQUIRE(n.zk.has("/brokers/topics/early"));
-  while (!orders.empty()) {
-    for (auto& order : std::exchange(orders, {})) order();
+  while (!control_requests.empty()) {
+    for (auto& order : std::exchange(control_requests, {})) order();
     n.data.reactor.run();
   }
   CHECK(n.data.broker->image()->partition("early", 0)->leader == DataFixture::kSelf);
 }
 
-TEST_CASE("more partitions than one request may create are refused at once") {
+TEST_CASE("a request that exceeds the partition limit is rejected") {
   Node n;
   n.create("t");
   const auto huge = n.create("huge", INT32_MAX);
@@ -157,7 +157,7 @@ TEST_CASE("more partitions than one request may create are refused at once") {
   kafka::CreatePartitionsRequest grow;
   grow.topics.push_back({"t", INT32_MAX, std::nullopt});
   CHECK(n.ask<kafka::CreatePartitionsResponse>(grow).results.at(0).error_code == ErrorCode::kInvalidPartitions);
-  // All topics of a request count.
+  // The limit applies to the sum over all topics in the request.
   kafka::CreateTopicsRequest several;
   several.validate_only = true;
   for (const char* name : {"a", "b", "c"}) {
@@ -171,7 +171,7 @@ TEST_CASE("more partitions than one request may create are refused at once") {
   CHECK(answer.topics.at(2).error_code == ErrorCode::kInvalidPartitions);
 }
 
-TEST_CASE("a topic that ZooKeeper has no room for is one error, and nothing of it stays") {
+TEST_CASE("a topic that exceeds jute.maxbuffer is rejected and leaves no znodes") {
   Node n;
   const auto big = n.create("big", 100'000, 1, {{"retention.ms", "5"}});
   CHECK(big.error_code == ErrorCode::kInvalidRequest);
@@ -219,7 +219,7 @@ TEST_CASE("DeleteTopics by name and by id") {
   CHECK(n.zk.children("/brokers/topics").empty());
   CHECK(!n.data.broker->image()->topic("t"));
   CHECK(n.data.store.logs.empty());
-  // The name is free at once.
+  // The name can be reused immediately.
   CHECK(n.create("t").error_code == ErrorCode::kNone);
 }
 
@@ -256,12 +256,12 @@ TEST_CASE("configurations are altered through /config/changes and reach the log"
   CHECK(text(alter("nope", "retention.ms", 0, "1").error_message) == "The topic 'nope' does not exist.");
   CHECK(text(alter("t", "foo.bar", 0, "1").error_message) == "Unknown topic config name: foo.bar");
 
-  // The old request replaces everything.
+  // AlterConfigs replaces the whole config.
   kafka::AlterConfigsRequest replace;
   replace.resources.push_back({2, "t", {{"retention.ms", "5"}}});
   CHECK(n.ask<kafka::AlterConfigsResponse>(replace).responses.at(0).error_code == ErrorCode::kNone);
   CHECK(*decode_config(n.zk.data("/config/topics/t")) == ConfigMap{{"retention.ms", "5"}});
-  // Another process, a tool that writes the znodes, is heard as well.
+  // Changes that a tool writes directly to ZooKeeper are applied too.
   n.session->set("/config/topics/t", encode_config({{"retention.ms", "6"}}), -1, [](const ZkResult&) {});
   n.session->create(zkpath::kConfigChangePrefix, encode_config_change("topics/t"), ZkMode::kPersistentSequential,
                     [](const ZkResult&) {});
@@ -269,21 +269,21 @@ TEST_CASE("configurations are altered through /config/changes and reach the log"
   CHECK(n.data.store.log("t", 0).config().retention_ms == 6);
 }
 
-TEST_CASE("a broker's configuration that is refused is an invalid request") {
+TEST_CASE("an invalid dynamic broker config is rejected with INVALID_REQUEST") {
   Node n;
   const auto alter = [&](const std::string& key, const std::string& value) {
     kafka::IncrementalAlterConfigsRequest request;
     request.resources.push_back({4, "", {{key, 0, value}}});
     return n.ask<kafka::IncrementalAlterConfigsResponse>(request).responses.at(0);
   };
-  const auto refused = alter("log.dirs", "/x");
-  CHECK(refused.error_code == ErrorCode::kInvalidRequest);
-  CHECK(text(refused.error_message) == "Cannot update these configs dynamically: Set(log.dirs)");
+  const auto rejected = alter("log.dirs", "/x");
+  CHECK(rejected.error_code == ErrorCode::kInvalidRequest);
+  CHECK(text(rejected.error_message) == "Cannot update these configs dynamically: Set(log.dirs)");
   CHECK(text(alter("log.retention.ms", "x").error_message) ==
         "Invalid value x for configuration log.retention.ms: Not a number of type LONG");
-  CHECK(n.configs_told == 0);
+  CHECK(n.config_notifications == 0);
   CHECK(alter("log.retention.ms", "7").error_code == ErrorCode::kNone);
-  CHECK(n.configs_told == 1);  // whoever runs the broker follows
+  CHECK(n.config_notifications == 1);  // the host is notified
 }
 
 TEST_CASE("old notifications of configuration changes are purged") {
@@ -298,7 +298,7 @@ TEST_CASE("old notifications of configuration changes are purged") {
   CHECK(n.zk.children("/config/changes") == std::vector<std::string>{"config_change_0000000001"});
 }
 
-TEST_CASE("a change whose reading the session's end cut off is read again with the next session") {
+TEST_CASE("a config read that is interrupted by session expiry is retried in the next session") {
   Node n;
   n.create("t");
   n.session->lose_get = "/config/topics/t";
@@ -312,7 +312,7 @@ TEST_CASE("a change whose reading the session's end cut off is read again with t
   CHECK(n.data.store.log("t", 0).config().retention_ms == 6);
 }
 
-TEST_CASE("a failed log directory: the controller is told, its partitions are offline, the others go on") {
+TEST_CASE("a log directory failure notifies the controller and takes only its partitions offline") {
   Node n;
   n.create("t");
   n.create("u");
@@ -347,7 +347,7 @@ TEST_CASE("a failed log directory: the controller is told, its partitions are of
   CHECK(produced.responses.at(1).partition_responses.at(0).error_code == ErrorCode::kNone);
 }
 
-TEST_CASE("a broker that is not the controller makes the topic of the groups too") {
+TEST_CASE("a broker that is not the controller also creates __consumer_offsets") {
   Node n;
   ControllerNode other;
   other.broker = 9;
@@ -362,7 +362,7 @@ TEST_CASE("a broker that is not the controller makes the topic of the groups too
   CHECK(decode_topic(n.zk.data("/brokers/topics/__consumer_offsets"))->partitions.size() == 3);
 }
 
-TEST_CASE("Metadata makes an unknown topic with the broker's defaults") {
+TEST_CASE("Metadata auto-creates an unknown topic with the broker's defaults") {
   Node n;
   kafka::MetadataRequest request;
   request.topics.emplace();

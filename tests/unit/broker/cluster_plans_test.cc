@@ -1,4 +1,4 @@
-// Plans about brokers, requested elections and deletions, as tables.
+// The controller's plans for broker changes, requested elections and topic deletion.
 #include "core/broker/controller/cluster_plans.h"
 
 #include <doctest/doctest.h>
@@ -30,7 +30,7 @@ void lead(ControllerContext& c, const TopicPartition& tp, Ids replicas, BrokerId
 
 }  // namespace
 
-TEST_CASE("brokers that came, went, and came again in between") {
+TEST_CASE("compare_brokers finds added, bounced and dead brokers") {
   const BrokerChanges c = compare_brokers(nodes({{1, 10}, {2, 20}, {3, 30}}), nodes({{1, 10}, {3, 31}, {4, 40}}));
   CHECK(c.added == Ids{4});
   CHECK(c.bounced == Ids{3});
@@ -38,7 +38,7 @@ TEST_CASE("brokers that came, went, and came again in between") {
   CHECK(compare_brokers(nodes({{1, 10}}), nodes({{1, 10}})).empty());
 }
 
-TEST_CASE("a broker that leaves hands over what others can take") {
+TEST_CASE("controlled shutdown moves only partitions that have other replicas") {
   ControllerContext c;
   c.live = nodes({{1, 1}, {2, 2}});
   lead(c, {"led", 0}, {1, 2}, 1, {1, 2});
@@ -52,7 +52,7 @@ TEST_CASE("a broker that leaves hands over what others can take") {
   CHECK(plan.followed == std::vector<PartitionReplica>{{{"followed", 0}, 1}});
 }
 
-TEST_CASE("elections by request") {
+TEST_CASE("requested preferred and unclean elections select only the partitions that need them") {
   ControllerContext c;
   c.live = nodes({{1, 1}, {2, 2}});
   lead(c, {"away", 0}, {1, 2}, 2, {1, 2});
@@ -68,18 +68,18 @@ TEST_CASE("elections by request") {
   CHECK(unclean.rejected.empty());
 }
 
-TEST_CASE("leaders are handed back when a broker leads too few of its own") {
+TEST_CASE("preferred leaders are elected when a broker's imbalance exceeds the threshold") {
   ControllerContext c;
   c.live = nodes({{1, 1}, {2, 2}});
   for (int32_t i = 0; i < 10; ++i) lead(c, {"t", i}, {1, 2}, i < 1 ? 2 : 1, {1, 2});
   CHECK(plan_rebalance(c, 10).empty());
   CHECK(plan_rebalance(c, 9) == std::vector<TopicPartition>{{"t", 0}});
-  // A partition whose preferred leader lags counts, but cannot move.
+  // A partition whose preferred leader is out of sync adds to the imbalance but cannot move.
   lead(c, {"t", 1}, {1, 2}, 2, {2});
   CHECK(plan_rebalance(c, 10) == std::vector<TopicPartition>{{"t", 0}});
 }
 
-TEST_CASE("deletions: znodes go when all replicas are gone, others wait for that") {
+TEST_CASE("a topic's znodes are deleted after all its replicas, and before other deletions start") {
   ControllerContext c;
   c.live = nodes({{1, 1}});
   for (const char* topic : {"gone", "new", "stuck", "kept"}) lead(c, {topic, 0}, {1}, 1, {1});

@@ -1,5 +1,4 @@
-// The controller's orders by wire: fenced as Kafka's broker does, and with the same care as those of the own
-// controller.
+// LeaderAndIsr, UpdateMetadata and StopReplica requests from a remote controller: fencing and validation.
 #include "core/broker/control_request_handler.h"
 
 #include "tests/unit/broker/member_node.h"
@@ -12,7 +11,7 @@ namespace {
 
 constexpr BrokerId kSelf = DataFixture::kSelf;
 
-// The next controller, on another broker.
+// Builds a request from the next controller, which runs on another broker.
 kafka::LeaderAndIsrRequest lead(const std::string& topic, int32_t partition, LeaderEpoch epoch = 0) {
   kafka::LeaderAndIsrRequest request;
   request.controller_id = 9;
@@ -49,7 +48,7 @@ kafka::StopReplicaRequest stop(const std::string& topic) {
 
 }  // namespace
 
-TEST_CASE("a topic's configuration is read before an order by wire makes its log") {
+TEST_CASE("LeaderAndIsr reads the topic's config before it creates the log") {
   Node n;
   n.session->create("/config/topics/w", encode_config({{"segment.bytes", "4096"}}), ZkMode::kPersistent,
                     [](const ZkResult& r) { REQUIRE(r.ok()); });
@@ -63,27 +62,27 @@ TEST_CASE("a topic's configuration is read before an order by wire makes its log
   CHECK(n.data.store.logs.empty());
 }
 
-TEST_CASE("orders of a deposed controller change nothing") {
+TEST_CASE("control requests with a stale controller epoch are rejected") {
   Node n;
   CHECK(n.ask<kafka::UpdateMetadataResponse>(metadata("seen", kSelf)).error_code == ErrorCode::kNone);
   auto leadership = lead("w", 0);
   auto update = metadata("w", kSelf);
   auto stopping = stop("seen");
   leadership.controller_epoch = update.controller_epoch = stopping.controller_epoch = 1;
-  static int told;
-  told = 0;
-  log::set_sink([](const log::Line& line) { told += line.message.starts_with("Ignoring an order") ? 1 : 0; });
+  static int warnings;
+  warnings = 0;
+  log::set_sink([](const log::Line& line) { warnings += line.message.starts_with("Ignoring an order") ? 1 : 0; });
   CHECK(n.ask<kafka::LeaderAndIsrResponse>(leadership).error_code == ErrorCode::kStaleControllerEpoch);
   CHECK(n.ask<kafka::UpdateMetadataResponse>(update).error_code == ErrorCode::kStaleControllerEpoch);
   CHECK(n.ask<kafka::StopReplicaResponse>(stopping).error_code == ErrorCode::kStaleControllerEpoch);
   log::set_sink(nullptr);
-  CHECK(told == 1);
+  CHECK(warnings == 1);
   CHECK(n.data.store.logs.empty());
   CHECK(n.data.broker->image()->topic("seen"));
   CHECK(!n.data.broker->image()->topic("w"));
 }
 
-TEST_CASE("orders to an earlier start of this broker change nothing") {
+TEST_CASE("control requests with a stale broker epoch are rejected") {
   Node n;
   const int64_t epoch = n.member->orders().broker_epoch();
   REQUIRE(epoch > 0);
@@ -95,13 +94,13 @@ TEST_CASE("orders to an earlier start of this broker change nothing") {
   CHECK(n.ask<kafka::UpdateMetadataResponse>(update).error_code == ErrorCode::kStaleBrokerEpoch);
   CHECK(n.ask<kafka::StopReplicaResponse>(stopping).error_code == ErrorCode::kStaleBrokerEpoch);
   CHECK(!n.data.broker->image()->topic("w"));
-  // The controller may have heard of a registration before its answer came here.
+  // The controller may see a registration before the broker receives ZooKeeper's response.
   update.broker_epoch = epoch + 1;
   CHECK(n.ask<kafka::UpdateMetadataResponse>(update).error_code == ErrorCode::kNone);
   CHECK(n.data.broker->image()->topic("w"));
 }
 
-TEST_CASE("groups forget the offsets of a topic that another controller deletes") {
+TEST_CASE("committed offsets are removed when a remote controller deletes the topic") {
   Node n;
   n.create("t");
   kafka::FindCoordinatorRequest find;
@@ -126,7 +125,7 @@ TEST_CASE("groups forget the offsets of a topic that another controller deletes"
   CHECK(committed() == -1);
 }
 
-TEST_CASE("a partition number that no topic has sizes nothing") {
+TEST_CASE("control requests with an out-of-range partition index are rejected") {
   Node n;
   for (const int32_t number : {-1, INT32_MAX}) {
     CHECK(n.ask<kafka::LeaderAndIsrResponse>(lead("w", number)).error_code == ErrorCode::kInvalidRequest);
@@ -137,7 +136,7 @@ TEST_CASE("a partition number that no topic has sizes nothing") {
   CHECK(!n.data.broker->image()->topic("w"));
 }
 
-TEST_CASE("a state that no partition has makes no log") {
+TEST_CASE("LeaderAndIsr with an invalid partition state creates no log") {
   Node n;
   const auto rejection = [&](const kafka::LeaderAndIsrRequest& request) {
     return n.ask<kafka::LeaderAndIsrResponse>(request).topics.at(0).partition_errors.at(0).error_code;
@@ -151,7 +150,7 @@ TEST_CASE("a state that no partition has makes no log") {
   CHECK(n.data.store.logs.empty());
 }
 
-TEST_CASE("a name that no topic has makes no log") {
+TEST_CASE("LeaderAndIsr with an invalid topic name creates no log") {
   Node n;
   for (const std::string& name : {std::string("../outside"), std::string(300, 'x')}) {
     const auto response = n.ask<kafka::LeaderAndIsrResponse>(lead(name, 0));
@@ -160,7 +159,7 @@ TEST_CASE("a name that no topic has makes no log") {
   CHECK(n.data.store.logs.empty());
 }
 
-TEST_CASE("a partition with a high number takes no room for those below it") {
+TEST_CASE("a high partition index allocates nothing for lower indexes") {
   Node n;
   for (const int32_t number : {999'999, 1, 500}) {
     auto update = metadata("w", kSelf);
@@ -176,7 +175,7 @@ TEST_CASE("a partition with a high number takes no room for those below it") {
   for (const int32_t number : {-1, 0, 2, 1'000'000}) CHECK(!replicas.find("w", number));
 }
 
-TEST_CASE("znodes of topics that cannot be do not keep brokers from hearing of the others") {
+TEST_CASE("invalid topic znodes do not block the metadata of valid topics") {
   Node n;
   n.create("t");
   const auto put = [&](const std::string& topic, const char* data) {

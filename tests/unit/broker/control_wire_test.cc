@@ -1,4 +1,4 @@
-// The controller's orders as messages: what a version can say arrives as it was sent.
+// Control requests keep every field that their version supports when encoded and decoded.
 #include "core/broker/controller/control_wire.h"
 
 #include <doctest/doctest.h>
@@ -11,9 +11,9 @@ using kafka::ErrorCode;
 
 namespace {
 
-// Through the bytes of a version.
+// Encodes and decodes the message in the given version.
 template <class Message>
-Message travel(const Message& message, int16_t version) {
+Message round_trip(const Message& message, int16_t version) {
   const Slice frame = kafka::encode_request(version, 1, "test", message);
   Reader reader(frame);
   REQUIRE(kafka::decode_request_header(reader).has_value());
@@ -55,10 +55,10 @@ TEST_CASE("LeaderAndIsr at every version") {
       }
       sent.topic_states.clear();
     }
-    const auto message = travel(sent, version);
-    const ControlRequest order = from_wire(message);
-    CHECK(order.broker_epoch == (version >= 2 ? 77 : -1));
-    const auto& got = std::get<LeaderAndIsrUpdate>(order.body);
+    const auto message = round_trip(sent, version);
+    const ControlRequest control = from_wire(message);
+    CHECK(control.broker_epoch == (version >= 2 ? 77 : -1));
+    const auto& got = std::get<LeaderAndIsrUpdate>(control.body);
     CHECK(got.controller_id == 1);
     CHECK(got.controller_epoch == 6);
     REQUIRE(got.live_leaders.size() == 1);
@@ -77,7 +77,7 @@ TEST_CASE("LeaderAndIsr at every version") {
     CHECK(p.removing.size() == (version >= 3 ? 1 : 0));
     CHECK(p.topic_id == (version >= 5 ? update.partitions[1].topic_id : kafka::Uuid{}));
     CHECK(p.recovering == (version >= 6));
-    // The answer names topics by id once the request does.
+    // The response identifies topics by id in the versions where the request does.
     const LeadershipResult result = {ErrorCode::kNone,
                                      {{{"a", 4}, ErrorCode::kNone}, {{"b", 4}, ErrorCode::kKafkaStorageError}}};
     const LeadershipResult back = from_response(to_response(message, result, version), update);
@@ -106,9 +106,9 @@ TEST_CASE("UpdateMetadata at every version") {
       sent.ungrouped_partition_states[0].topic_name = "t";
       sent.topic_states.clear();
     }
-    const ControlRequest order = from_wire(travel(sent, version));
-    CHECK(order.broker_epoch == (version >= 5 ? 77 : -1));
-    const auto& got = std::get<MetadataUpdate>(order.body);
+    const ControlRequest control = from_wire(round_trip(sent, version));
+    CHECK(control.broker_epoch == (version >= 5 ? 77 : -1));
+    const auto& got = std::get<MetadataUpdate>(control.body);
     CHECK(got.controller_epoch == 6);
     REQUIRE(got.live_brokers.size() == 1);
     const BrokerInfo& broker = got.live_brokers[0];
@@ -128,7 +128,7 @@ TEST_CASE("UpdateMetadata at every version") {
   }
 }
 
-TEST_CASE("StopReplica at every version: old ones delete all their partitions or none") {
+TEST_CASE("StopReplica at every version; before version 3 the delete flag covers all partitions") {
   StopReplicaUpdate update;
   update.controller_id = 1;
   update.controller_epoch = 6;
@@ -142,9 +142,9 @@ TEST_CASE("StopReplica at every version: old ones delete all their partitions or
     }
     if (version == 0) sent.ungrouped_partitions = {{"a", 1}, {"a", 2}, {"b", 0}};
     if (version == 1 || version == 2) sent.topics = {{"a", {1, 2}}, {"b", {0}}};
-    const ControlRequest order = from_wire(travel(sent, version));
-    CHECK(order.broker_epoch == (version >= 1 ? 77 : -1));
-    const auto& got = std::get<StopReplicaUpdate>(order.body).partitions;
+    const ControlRequest control = from_wire(round_trip(sent, version));
+    CHECK(control.broker_epoch == (version >= 1 ? 77 : -1));
+    const auto& got = std::get<StopReplicaUpdate>(control.body).partitions;
     REQUIRE(got.size() == 3);
     for (size_t i = 0; i < 3; ++i) {
       const StopReplicaPartition& p = update.partitions[i];
@@ -155,7 +155,7 @@ TEST_CASE("StopReplica at every version: old ones delete all their partitions or
   }
 }
 
-TEST_CASE("the versions that all brokers of a cluster read") {
+TEST_CASE("control request versions follow inter.broker.protocol.version") {
   CHECK(control_versions(304).leader_and_isr == 7);
   CHECK(control_versions(303).leader_and_isr == 6);
   CHECK(control_versions(208).update_metadata == 7);

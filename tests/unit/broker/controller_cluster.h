@@ -1,4 +1,4 @@
-// Controllers of several brokers on one ZooKeeper in memory; what each broker is told is recorded.
+// Controllers of several brokers on one in-memory ZooKeeper. Records the control requests sent to each broker.
 #pragma once
 #include <doctest/doctest.h>
 
@@ -14,8 +14,8 @@ using kz::test::FakeZk;
 using kz::test::FakeZkSession;
 using kz::test::ManualExecutor;
 
-// What one broker was told, answered with success unless the test says otherwise.
-struct Told {
+// The control requests that one broker received. They succeed unless the test sets stop_error.
+struct ReceivedRequests {
   std::vector<ControlRequest> requests;
   kafka::ErrorCode stop_error = kafka::ErrorCode::kNone;
   template <class T>
@@ -30,30 +30,31 @@ struct Told {
 
 class RecordingChannel final : public BrokerChannel {
  public:
-  explicit RecordingChannel(Told& told) : told_(told) {}
+  explicit RecordingChannel(ReceivedRequests& received) : received_(received) {}
   void send(ControlRequest request, Done done) override {
     LeadershipResult result;
     if (auto* l = std::get_if<LeaderAndIsrUpdate>(&request.body)) {
       for (const auto& p : l->partitions) result.partitions.push_back({p.tp, kafka::ErrorCode::kNone});
     } else if (auto* s = std::get_if<StopReplicaUpdate>(&request.body)) {
-      for (const auto& p : s->partitions) result.partitions.push_back({p.tp, told_.stop_error});
+      for (const auto& p : s->partitions) result.partitions.push_back({p.tp, received_.stop_error});
     }
-    told_.requests.push_back(std::move(request));
+    received_.requests.push_back(std::move(request));
     done(std::move(result));
   }
 
  private:
-  Told& told_;
+  ReceivedRequests& received_;
 };
 
-// A broker process: its session, its registration, its candidate for controller.
+// One broker process: its ZooKeeper session, registration and controller.
 struct Member {
-  Member(FakeZk& zk, ManualExecutor& executor, Rng& rng, std::map<BrokerId, Told>& told, BrokerId broker)
+  Member(FakeZk& zk, ManualExecutor& executor, Rng& rng, std::map<BrokerId, ReceivedRequests>& received,
+         BrokerId broker)
       : id(broker), session(zk), registration(session, executor, rng) {
     ControllerConfig config;
     config.broker_id = id;
     Controller::Host host;
-    host.channels = [&told](const BrokerNode& to) { return std::make_unique<RecordingChannel>(told[to.id]); };
+    host.channels = [&received](const BrokerNode& to) { return std::make_unique<RecordingChannel>(received[to.id]); };
     host.reregister = [this](std::move_only_function<void(bool)> done) {
       registration.register_broker(node, 0, [d = std::move(done)](Outcome<int64_t> r) mutable { d(r.has_value()); });
     };
@@ -79,7 +80,7 @@ struct Cluster {
   ManualExecutor executor;
   FakeZk zk{executor};
   Rng rng{42};
-  std::map<BrokerId, Told> told;
+  std::map<BrokerId, ReceivedRequests> received;
   FakeZkSession admin{zk};
   std::map<BrokerId, std::unique_ptr<Member>> members;
 
@@ -91,7 +92,7 @@ struct Cluster {
     REQUIRE(ok);
   }
   Member& start(BrokerId id) {
-    members[id] = std::make_unique<Member>(zk, executor, rng, told, id);
+    members[id] = std::make_unique<Member>(zk, executor, rng, received, id);
     members[id]->join();
     executor.run();
     return *members[id];

@@ -1,4 +1,4 @@
-// The controller: leaders and ISRs after deaths, takeovers and shutdowns; a deposed controller writes nothing.
+// Leader election and ISR changes after broker failures, controller failover and controlled shutdown.
 #include "core/broker/replica/isr_in_zookeeper.h"
 #include "tests/unit/broker/controller_cluster.h"
 
@@ -19,7 +19,7 @@ TEST_CASE("a broker that dies loses its leaderships and its place in the ISR") {
   CHECK(c.state("t", 0).leader == 1);
   CHECK(c.state("t", 0).isr == std::vector<BrokerId>{1});
   CHECK(c.state("t", 0).leader_epoch == 1);
-  // The only member of an ISR stays in it, without leading.
+  // The last ISR member stays in the ISR, and the partition has no leader.
   CHECK(c.state("alone", 0).leader == kNoLeader);
   CHECK(c.state("alone", 0).isr == std::vector<BrokerId>{2});
   const LeaderEpoch epoch = c.state("alone", 0).leader_epoch;
@@ -52,7 +52,7 @@ TEST_CASE("an unclean election happens only where the topic allows it") {
   CHECK(c.state("unclean", 0).recovering);
 }
 
-TEST_CASE("failover: the next controller takes over with a higher epoch and finishes what it finds") {
+TEST_CASE("failover: the new controller has a higher epoch and completes pending work") {
   Cluster c;
   c.start(1);
   c.start(2);
@@ -61,7 +61,7 @@ TEST_CASE("failover: the next controller takes over with a higher epoch and fini
   CHECK(c.members[2]->controller->active_controller() == 1);
   c.create_topic("t", {{1, 2}});
   c.members[1]->session.abandon();
-  // A topic appears while nobody acts.
+  // A topic is created while no controller is active.
   c.create_topic("between", {{2}});
   CHECK(!c.zk.has(zkpath::state({"between", 0})));
   c.members[1]->session.close();
@@ -77,7 +77,7 @@ TEST_CASE("a deposed controller writes nothing more and resigns") {
   Cluster c;
   Member& one = c.start(1);
   c.start(2);
-  // Another controller raised the epoch without this one having heard of it.
+  // Another controller has bumped the epoch, and this one has not noticed.
   c.admin.set("/controller_epoch", "9", -1, [](const ZkResult&) {});
   c.executor.run();
   c.create_topic("t", {{1}});
@@ -85,7 +85,7 @@ TEST_CASE("a deposed controller writes nothing more and resigns") {
   CHECK(!one.controller->ready());
 }
 
-TEST_CASE("after its session expired a broker registers again and stands for election") {
+TEST_CASE("after session expiry a broker re-registers and runs for controller") {
   Cluster c;
   Member& m = c.start(1);
   const int64_t old_epoch = m.epoch;
@@ -98,7 +98,7 @@ TEST_CASE("after its session expired a broker registers again and stands for ele
   CHECK(c.state("t", 0).leader == 1);
 }
 
-TEST_CASE("a controller that resigns answers what it was asked") {
+TEST_CASE("a resigning controller fails pending requests with NOT_CONTROLLER") {
   Cluster c;
   Member& m = c.start(1);
   c.create_topic("t", {{1, 2}});
@@ -108,7 +108,7 @@ TEST_CASE("a controller that resigns answers what it was asked") {
   request.broker_epoch = m.epoch;
   request.topics.push_back({"t", {}, {}});
   request.topics[0].partitions.emplace_back().new_isr = {1};
-  // One is under way and one is queued when the session ends.
+  // One request is in progress and one is queued when the session expires.
   m.controller->alter_partitions(request, 1, [&](const kafka::AlterPartitionResponse& r) { altered = r.error_code; });
   m.controller->controlled_shutdown(1, m.epoch, [&](kafka::ErrorCode code, auto) { left = code; });
   c.executor.step();
@@ -119,7 +119,7 @@ TEST_CASE("a controller that resigns answers what it was asked") {
   CHECK(left == kafka::ErrorCode::kNotController);
 }
 
-TEST_CASE("controlled shutdown moves leaders before the broker goes") {
+TEST_CASE("controlled shutdown moves leadership before the broker stops") {
   Cluster c;
   c.start(1);
   Member& two = c.start(2);
@@ -142,7 +142,7 @@ TEST_CASE("controlled shutdown moves leaders before the broker goes") {
   CHECK(code == kafka::ErrorCode::kStaleBrokerEpoch);
 }
 
-TEST_CASE("a leader of the time before AlterPartition records its ISR itself, and the controller tells of it") {
+TEST_CASE("without AlterPartition the leader writes the ISR to ZooKeeper and the controller propagates it") {
   Cluster c;
   c.start(1);
   Member& two = c.start(2);
@@ -164,7 +164,7 @@ TEST_CASE("a leader of the time before AlterPartition records its ISR itself, an
     c.executor.run();
     return out;
   };
-  for (auto& [id, told] : c.told) told.requests.clear();
+  for (auto& [id, received] : c.received) received.requests.clear();
   const auto done = record({2}, before.leader_epoch, before.partition_epoch);
   CHECK(done.error_code == kafka::ErrorCode::kNone);
   CHECK(done.isr == std::vector<BrokerId>{2});
@@ -172,11 +172,12 @@ TEST_CASE("a leader of the time before AlterPartition records its ISR itself, an
   CHECK(c.state("t", 0).isr == std::vector<BrokerId>{2});
   CHECK(c.state("t", 0).controller_epoch == before.controller_epoch);
   CHECK(c.zk.children(zkpath::kIsrNotifications).empty());
-  REQUIRE(!c.told[1].all<MetadataUpdate>().empty());
-  CHECK(c.told[1].all<MetadataUpdate>().back().topics.at(0).partitions.at(0).second.isr == std::vector<BrokerId>{2});
+  REQUIRE(!c.received[1].all<MetadataUpdate>().empty());
+  CHECK(c.received[1].all<MetadataUpdate>().back().topics.at(0).partitions.at(0).second.isr ==
+        std::vector<BrokerId>{2});
 
   CHECK(record({2}, before.leader_epoch, before.partition_epoch).partition_epoch ==
-        done.partition_epoch);  // lost answer
+        done.partition_epoch);  // retry after a lost response
   CHECK(record({2, 1}, before.leader_epoch, before.partition_epoch).error_code ==
         kafka::ErrorCode::kInvalidUpdateVersion);
   CHECK(record({2, 1}, before.leader_epoch - 1, done.partition_epoch).error_code ==
@@ -184,7 +185,7 @@ TEST_CASE("a leader of the time before AlterPartition records its ISR itself, an
   CHECK(c.state("t", 0).isr == std::vector<BrokerId>{2});
 }
 
-TEST_CASE("producer ids for another broker follow those that were taken") {
+TEST_CASE("AllocateProducerIds returns consecutive blocks and validates the broker") {
   Cluster c;
   Member& one = c.start(1);
   Member& two = c.start(2);
@@ -207,7 +208,7 @@ TEST_CASE("producer ids for another broker follow those that were taken") {
   CHECK(got[4].error() == kafka::ErrorCode::kNotController);
 }
 
-TEST_CASE("preferred leaders: by znode, by request, and by the balancer") {
+TEST_CASE("preferred leader election by znode, by request and by automatic rebalance") {
   Cluster c;
   c.start(1);
   c.start(2);
@@ -241,7 +242,7 @@ TEST_CASE("preferred leaders: by znode, by request, and by the balancer") {
   CHECK(c.state("t", 0).leader == 2);
 }
 
-TEST_CASE("a state znode with the last leader epoch stops no controller") {
+TEST_CASE("a partition at the maximum leader epoch does not block other elections") {
   Cluster c;
   c.start(1);
   c.start(2);
@@ -259,7 +260,7 @@ TEST_CASE("a state znode with the last leader epoch stops no controller") {
   CHECK(c.zk.data(zkpath::state({"t", 0})) == encode_partition_state(forged));
 }
 
-TEST_CASE("the last controller epoch does not wrap") {
+TEST_CASE("the controller epoch does not overflow") {
   Cluster c;
   c.start(1);
   c.start(2);

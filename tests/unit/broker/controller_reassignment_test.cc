@@ -1,4 +1,4 @@
-// The controller moves replicas: by request and by znode, replaced, cancelled, and taken over by the next controller.
+// Partition reassignment by request and by znode, including replacement, cancellation and controller failover.
 #include "tests/unit/broker/controller_cluster.h"
 
 using namespace kz;
@@ -27,7 +27,7 @@ struct Moving : Cluster {
     return results->at(kT).code;
   }
   ReplicaAssignment assignment() { return decode_topic(zk.data(zkpath::topic("t")))->partitions.at(0); }
-  // The leader has these in sync now.
+  // Sends an AlterPartition request with this ISR on behalf of the leader.
   void join(Moved isr) {
     const PartitionStateNode now = state("t", 0);
     kafka::AlterPartitionRequest request;
@@ -39,14 +39,14 @@ struct Moving : Cluster {
     p.leader_epoch = now.leader_epoch;
     p.new_isr = std::move(isr);
     p.partition_epoch = now.partition_epoch;
-    std::optional<kafka::AlterPartitionResponse> answer;
-    controller().alter_partitions(request, 2, [&](auto r) { answer = std::move(r); });
+    std::optional<kafka::AlterPartitionResponse> response;
+    controller().alter_partitions(request, 2, [&](auto r) { response = std::move(r); });
     executor.run();
-    REQUIRE(answer);
-    CHECK(answer->topics.at(0).partitions.at(0).error_code == kafka::ErrorCode::kNone);
+    REQUIRE(response);
+    CHECK(response->topics.at(0).partitions.at(0).error_code == kafka::ErrorCode::kNone);
   }
   bool log_deleted(BrokerId id) {
-    for (const StopReplicaUpdate& stop : told[id].all<StopReplicaUpdate>()) {
+    for (const StopReplicaUpdate& stop : received[id].all<StopReplicaUpdate>()) {
       for (const StopReplicaPartition& p : stop.partitions) {
         if (p.tp == kT && p.delete_partition) return true;
       }
@@ -57,16 +57,16 @@ struct Moving : Cluster {
 
 }  // namespace
 
-TEST_CASE("replicas move: the new ones start, the leader goes with them, the old ones are deleted") {
+TEST_CASE("a reassignment starts the new replicas, moves the leader and deletes the old replicas") {
   Moving c;
   CHECK(c.reassign(Moved{3, 4}) == kafka::ErrorCode::kNone);
   CHECK(c.assignment() == ReplicaAssignment{{3, 4, 1, 2}, {3, 4}, {1, 2}});
   CHECK(c.state("t", 0).leader == 1);
-  const LeaderAndIsrPartition started = c.told[3].all<LeaderAndIsrUpdate>().back().partitions.at(0);
+  const LeaderAndIsrPartition started = c.received[3].all<LeaderAndIsrUpdate>().back().partitions.at(0);
   CHECK(started.is_new);
   CHECK(started.adding == Moved{3, 4});
   CHECK(started.leader_epoch == c.state("t", 0).leader_epoch);
-  CHECK(!c.told[1].all<LeaderAndIsrUpdate>().back().partitions.at(0).is_new);
+  CHECK(!c.received[1].all<LeaderAndIsrUpdate>().back().partitions.at(0).is_new);
 
   c.join({1, 2, 3});
   CHECK(c.assignment().being_reassigned());
@@ -77,13 +77,13 @@ TEST_CASE("replicas move: the new ones start, the leader goes with them, the old
   CHECK(c.log_deleted(1));
   CHECK(c.log_deleted(2));
   CHECK(!c.log_deleted(3));
-  const MetadataUpdate seen = c.told[2].all<MetadataUpdate>().back();
+  const MetadataUpdate seen = c.received[2].all<MetadataUpdate>().back();
   CHECK(seen.topics.at(0).partitions.at(0).second.replicas == Moved{3, 4});
-  // The topic's other partition is as it was.
+  // The topic's other partition is unchanged.
   CHECK(decode_topic(c.zk.data(zkpath::topic("t")))->partitions.at(1).replicas == Moved{1});
 }
 
-TEST_CASE("a move can be replaced and cancelled") {
+TEST_CASE("a reassignment can be replaced and canceled") {
   Moving c;
   CHECK(c.reassign(std::nullopt) == kafka::ErrorCode::kNoReassignmentInProgress);
   c.reassign(Moved{3, 2});
@@ -100,10 +100,10 @@ TEST_CASE("a move can be replaced and cancelled") {
   CHECK(c.state("t", 0).leader >= 2);
 }
 
-TEST_CASE("the leader of a cancelled move hands over before it goes") {
+TEST_CASE("canceling a reassignment moves leadership off the added replica") {
   Moving c;
   c.reassign(Moved{3, 2});
-  // As after the old leader's death and return.
+  // Simulate a failure and restart of the old leader.
   PartitionStateNode s = c.state("t", 0);
   s.isr = {1, 3, 2};
   s.leader = 3;
@@ -117,7 +117,7 @@ TEST_CASE("the leader of a cancelled move hands over before it goes") {
   CHECK(c.log_deleted(3));
 }
 
-TEST_CASE("the next controller goes on with a move") {
+TEST_CASE("a new controller resumes a reassignment") {
   Moving c;
   c.reassign(Moved{3, 2});
   const LeaderEpoch epoch = c.state("t", 0).leader_epoch;
@@ -133,7 +133,7 @@ TEST_CASE("the next controller goes on with a move") {
   CHECK(c.state("t", 0).leader == 2);
 }
 
-TEST_CASE("a broker that was away when its replica moved deletes the log when it is back") {
+TEST_CASE("a broker that was down during a reassignment deletes its old replica when it returns") {
   Moving c;
   c.reassign(Moved{3, 1});
   c.members[2]->session.abandon();
@@ -144,14 +144,14 @@ TEST_CASE("a broker that was away when its replica moved deletes the log when it
   CHECK(!c.log_deleted(2));
   c.start(2);
   CHECK(c.log_deleted(2));
-  c.told[2] = {};
+  c.received[2] = {};
   c.members[2]->session.abandon();
   c.members[2]->session.close();
   c.start(2);
   CHECK(!c.log_deleted(2));
 }
 
-TEST_CASE("the znode of wanted moves is taken, shrunk and removed") {
+TEST_CASE("/admin/reassign_partitions shrinks as reassignments complete and is then deleted") {
   Moving c;
   const TopicPartition second{"t", 1};
   c.put(zkpath::kReassign, encode_reassignment({{kT, {3, 2}}, {second, {4}}, {{"nope", 0}, {1}}}));
@@ -160,13 +160,13 @@ TEST_CASE("the znode of wanted moves is taken, shrunk and removed") {
   c.join({1, 2, 3});
   CHECK(c.assignment() == ReplicaAssignment{{3, 2}, {}, {}});
   CHECK(*decode_reassignment(c.zk.data(zkpath::kReassign)) == ListedReplicas{{second, {4}}});
-  // A wish by request takes the place of the one in the znode.
+  // A reassignment request overrides the entry in the znode.
   std::optional<ReassignmentErrors> results;
   c.controller().alter_reassignments({{second, std::nullopt}}, [&](auto r) { results = std::move(r); });
   c.executor.run();
   CHECK(results->at(second).ok());
   CHECK(!c.zk.has(zkpath::kReassign));
-  // It is watched again, and one that cannot be read does not stay in the way.
+  // The znode is watched again, and is deleted if it is malformed.
   c.put(zkpath::kReassign, "{");
   CHECK(!c.zk.has(zkpath::kReassign));
   c.put(zkpath::kReassign, encode_reassignment({{kT, {2, 3}}}));
@@ -174,7 +174,7 @@ TEST_CASE("the znode of wanted moves is taken, shrunk and removed") {
   CHECK(!c.zk.has(zkpath::kReassign));
 }
 
-TEST_CASE("a topic is deleted while its replicas move") {
+TEST_CASE("a topic can be deleted during a reassignment") {
   Moving c;
   const TopicPartition other{"u", 0};
   c.create_topic("u", {{1}});
@@ -185,7 +185,7 @@ TEST_CASE("a topic is deleted while its replicas move") {
   CHECK(*decode_reassignment(c.zk.data(zkpath::kReassign)) == ListedReplicas{{other, {2}}});
 }
 
-TEST_CASE("the moves of a topic whose deletion waits for a broker do not go on") {
+TEST_CASE("reassignments are paused while the topic's deletion waits for a broker") {
   Moving c;
   c.reassign(Moved{3});
   c.members[2]->session.abandon();
@@ -194,7 +194,7 @@ TEST_CASE("the moves of a topic whose deletion waits for a broker do not go on")
   c.put(zkpath::delete_topic("t"));
   CHECK(c.zk.has(zkpath::topic("t")));
   CHECK(c.reassign(Moved{4}) == kafka::ErrorCode::kUnknownTopicOrPartition);
-  // Also for the next controller.
+  // The same holds after controller failover.
   c.members[1]->session.abandon();
   c.members[1]->session.close();
   c.executor.run();

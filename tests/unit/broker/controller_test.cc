@@ -1,4 +1,4 @@
-// The controller: the znodes it writes and in which order, what brokers are told of topics made, grown and deleted.
+// The znodes that the controller writes and the requests that it sends when topics are created, expanded and deleted.
 #include "tests/unit/broker/controller_cluster.h"
 
 using namespace kz;
@@ -15,19 +15,19 @@ TEST_CASE("the first broker becomes controller with epoch 1") {
   CHECK(decode_controller(c.zk.data("/controller"))->broker == 1);
   CHECK(c.zk.stat("/controller").ephemeral_owner == m.session.session_id());
   CHECK(decode_feature_enabled(c.zk.data("/feature")));
-  // It is told who lives before anything else.
-  const auto updates = c.told[1].all<MetadataUpdate>();
+  // The first request lists the live brokers.
+  const auto updates = c.received[1].all<MetadataUpdate>();
   REQUIRE(!updates.empty());
   CHECK(updates[0].controller_id == 1);
   REQUIRE(updates[0].live_brokers.size() == 1);
   CHECK(updates[0].live_brokers[0].epoch == m.epoch);
 }
 
-TEST_CASE("a topic's znodes are written in Kafka's order and its leader is told") {
+TEST_CASE("a topic's znodes are written in Kafka's order and its leader is notified") {
   Cluster c;
   c.start(1);
   c.zk.writes.clear();
-  c.told[1].requests.clear();
+  c.received[1].requests.clear();
   c.create_topic("t", {{1}, {1}});
   const std::vector<std::string> expected = {
       "create /config/topics/t",
@@ -45,14 +45,14 @@ TEST_CASE("a topic's znodes are written in Kafka's order and its leader is told"
   CHECK(s.isr == std::vector<BrokerId>{1});
   CHECK(s.controller_epoch == 1);
   // LeaderAndIsr, then UpdateMetadata.
-  REQUIRE(c.told[1].requests.size() == 2);
-  const auto& leadership = std::get<LeaderAndIsrUpdate>(c.told[1].requests[0].body);
-  CHECK(c.told[1].requests[0].broker_epoch == c.members[1]->epoch);
+  REQUIRE(c.received[1].requests.size() == 2);
+  const auto& leadership = std::get<LeaderAndIsrUpdate>(c.received[1].requests[0].body);
+  CHECK(c.received[1].requests[0].broker_epoch == c.members[1]->epoch);
   REQUIRE(leadership.partitions.size() == 2);
   CHECK(leadership.partitions[0].is_new);
   CHECK(leadership.partitions[0].leader == 1);
   CHECK(!leadership.partitions[0].topic_id.is_zero());
-  const auto& metadata = std::get<MetadataUpdate>(c.told[1].requests[1].body);
+  const auto& metadata = std::get<MetadataUpdate>(c.received[1].requests[1].body);
   REQUIRE(metadata.topics.size() == 1);
   CHECK(metadata.topics[0].partitions.size() == 2);
 }
@@ -65,10 +65,10 @@ TEST_CASE("a topic without an id gets one") {
   CHECK(c.state("old", 0).leader == 1);
 }
 
-TEST_CASE("a partition whose state is written already is taken over") {
+TEST_CASE("the controller adopts an existing state znode of a new partition") {
   Cluster c;
   c.start(1);
-  // As after a write whose answer was lost, or by a controller that died in the middle.
+  // Simulate a write whose response was lost, or a controller that crashed midway.
   c.create_topic("t", {{1}});
   c.put("/brokers/topics/t/partitions/1");
   PartitionStateNode s;
@@ -77,18 +77,18 @@ TEST_CASE("a partition whose state is written already is taken over") {
   s.controller_epoch = 1;
   s.leader_epoch = 4;
   c.put(zkpath::state({"t", 1}), encode_partition_state(s));
-  c.told[1].requests.clear();
+  c.received[1].requests.clear();
   TopicNode node = *decode_topic(c.zk.data("/brokers/topics/t"));
   node.partitions[1].replicas = {1};
   c.admin.set("/brokers/topics/t", encode_topic(node), -1, [](const ZkResult&) {});
   c.executor.run();
-  const auto orders = c.told[1].all<LeaderAndIsrUpdate>();
-  REQUIRE(!orders.empty());
-  CHECK(orders.back().partitions.at(0).leader == 1);
-  CHECK(orders.back().partitions.at(0).leader_epoch == 4);
+  const auto updates = c.received[1].all<LeaderAndIsrUpdate>();
+  REQUIRE(!updates.empty());
+  CHECK(updates.back().partitions.at(0).leader == 1);
+  CHECK(updates.back().partitions.at(0).leader_epoch == 4);
 }
 
-TEST_CASE("partitions are added to a topic; a topic under deletion is put back") {
+TEST_CASE("partitions can be added to a topic unless it is being deleted") {
   Cluster c;
   c.start(1);
   c.create_topic("t", {{1}});
@@ -97,8 +97,8 @@ TEST_CASE("partitions are added to a topic; a topic under deletion is put back")
   c.admin.set("/brokers/topics/t", encode_topic(node), -1, [](const ZkResult&) {});
   c.executor.run();
   CHECK(c.state("t", 1).leader == 1);
-  // While a replica cannot be deleted the topic stays, and grows no more.
-  c.told[1].stop_error = kafka::ErrorCode::kKafkaStorageError;
+  // While a replica cannot be deleted, the topic remains and new partitions are reverted.
+  c.received[1].stop_error = kafka::ErrorCode::kKafkaStorageError;
   c.put("/admin/delete_topics/t");
   REQUIRE(c.zk.has("/brokers/topics/t"));
   node.partitions[2].replicas = {1};
@@ -108,21 +108,21 @@ TEST_CASE("partitions are added to a topic; a topic under deletion is put back")
   CHECK(!c.zk.has("/brokers/topics/t/partitions/2"));
 }
 
-TEST_CASE("deletion: leader -2, stop, stop and delete, then the znodes with the request last") {
+TEST_CASE("topic deletion sends leader -2, stops and deletes the replicas, and removes the marker znode last") {
   Cluster c;
   c.start(1);
   c.create_topic("t", {{1}});
-  c.told[1].requests.clear();
+  c.received[1].requests.clear();
   c.zk.writes.clear();
   c.put("/admin/delete_topics/t");
   CHECK(!c.zk.has("/brokers/topics/t"));
   CHECK(!c.zk.has("/config/topics/t"));
   CHECK(!c.zk.has("/admin/delete_topics/t"));
   CHECK(c.zk.writes.back() == "delete /admin/delete_topics/t");
-  const auto metadata = c.told[1].all<MetadataUpdate>();
+  const auto metadata = c.received[1].all<MetadataUpdate>();
   REQUIRE(!metadata.empty());
   CHECK(metadata[0].topics.at(0).partitions.at(0).second.leader == kLeaderDuringDelete);
-  const auto stops = c.told[1].all<StopReplicaUpdate>();
+  const auto stops = c.received[1].all<StopReplicaUpdate>();
   REQUIRE(stops.size() == 2);
   CHECK(!stops[0].partitions.at(0).delete_partition);
   CHECK(stops[1].partitions.at(0).delete_partition);
@@ -132,7 +132,7 @@ TEST_CASE("deletion: leader -2, stop, stop and delete, then the znodes with the 
   CHECK(c.state("t", 0).leader == 1);
 }
 
-TEST_CASE("deletion waits for a dead broker and goes on when it is back") {
+TEST_CASE("topic deletion waits for a dead broker and resumes when it returns") {
   Cluster c;
   c.start(1);
   c.start(2);
@@ -154,7 +154,7 @@ TEST_CASE("a request to delete an unknown topic is removed") {
   CHECK(!c.zk.has("/admin/delete_topics/nope"));
 }
 
-TEST_CASE("registration: a predecessor of the same address is waited for, another broker is refused") {
+TEST_CASE("registration waits for the broker's previous session and rejects a duplicate broker id") {
   Cluster c;
   Member& first = c.start(1);
   first.session.abandon();
@@ -178,13 +178,13 @@ TEST_CASE("registration: a predecessor of the same address is waited for, anothe
   c.executor.run();
   REQUIRE(result);
   REQUIRE(!result->has_value());
-  // Whose the id is, and what to do.
+  // The error names the conflicting broker and the fix.
   CHECK(result->error() ==
         "Broker id 1 is taken by the broker at PLAINTEXT://localhost:9093: give this one another broker.id in its "
         "server.properties (and its own log.dirs), or stop the other");
 }
 
-TEST_CASE("registration: an address that another broker has told clients is refused, until that broker is gone") {
+TEST_CASE("registration fails while another broker advertises the same address") {
   Cluster c;
   Member& first = c.start(1);
   FakeZkSession session(c.zk);
@@ -204,7 +204,7 @@ TEST_CASE("registration: an address that another broker has told clients is refu
   CHECK(
       result->error().starts_with("Configured end points localhost:9093 in advertised listeners are already "
                                   "registered by broker 1: give each broker a unique, reachable address"));
-  session.failing["/brokers/ids"] = ZkCode::kNoAuth;  // which does not mean that there are no brokers
+  session.failing["/brokers/ids"] = ZkCode::kNoAuth;  // must not be treated as an empty list
   join();
   CHECK(!result->has_value());
   session.failing.clear();

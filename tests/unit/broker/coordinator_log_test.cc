@@ -1,4 +1,4 @@
-// Coordinators read their states back also where an older broker wrote them as messages of before record batches.
+// Coordinators also load state that an older broker wrote in message format v0 or v1.
 #include "core/broker/coordinator/coordinator_log.h"
 
 #include <doctest/doctest.h>
@@ -13,7 +13,7 @@
 
 namespace kz::broker {
 
-TEST_CASE("states of before record batches are read back with the others, in order") {
+TEST_CASE("legacy messages and record batches are loaded in offset order") {
   sim::SimDisk disk(1);
   const auto environment = std::make_shared<storage::LogEnvironment>();
   environment->fs = &disk;

@@ -1,5 +1,5 @@
-// A ZooKeeper in one object for tests of what the broker does with it: nodes, versions, ephemerals, watches, multi,
-// sessions that expire. Every write is noted, so that tests can compare orders.
+// An in-memory ZooKeeper for broker tests, with versions, ephemeral nodes, watches, multi and session expiry. Records
+// every write so that tests can check their order.
 #pragma once
 #include <algorithm>
 #include <map>
@@ -34,7 +34,7 @@ class FakeZk {
   };
   // "create /a", "set /a", "delete /a" in the order in which they took effect.
   std::vector<std::string> writes;
-  size_t data_max = 0xfffff;  // of a node; the client gives a longer write up
+  size_t data_max = 0xfffff;  // bytes per znode; larger writes fail
 
   bool has(const std::string& path) const { return nodes_.contains(path); }
   std::string data(const std::string& path) const { return nodes_.at(path).data; }
@@ -49,7 +49,7 @@ class FakeZk {
     return out;
   }
   Executor& executor() { return executor_; }
-  // As with an empty dataDir.
+  // Simulates a restart with an empty dataDir.
   void lose_everything() {
     nodes_.clear();
     nodes_["/"] = {};
@@ -61,7 +61,7 @@ class FakeZk {
     const size_t slash = path.rfind('/');
     return slash == 0 ? "/" : path.substr(0, slash);
   }
-  // One operation; on success appends the watches that it fires.
+  // Applies one operation. On success, appends the triggered watches to `fired`.
   ZkCode apply(const ZkOp& op, SessionId session, std::string& created, ZkStat& stat,
                std::vector<std::pair<ZkWatch, std::string>>& fired) {
     auto node = nodes_.find(op.path);
@@ -82,14 +82,14 @@ class FakeZk {
         if (nodes_.contains(path)) return ZkCode::kNodeExists;
         ++up->second.next_sequence;
         ++up->second.stat.cversion;
-        Node& made = nodes_[path];
-        made.data = op.data;
-        made.stat.czxid = made.stat.mzxid = made.stat.pzxid = ++zxid_;
-        made.stat.ctime = made.stat.mtime = executor_.now().wall_ms;
+        Node& added = nodes_[path];
+        added.data = op.data;
+        added.stat.czxid = added.stat.mzxid = added.stat.pzxid = ++zxid_;
+        added.stat.ctime = added.stat.mtime = executor_.now().wall_ms;
         if (op.mode == ZkMode::kEphemeral || op.mode == ZkMode::kEphemeralSequential)
-          made.stat.ephemeral_owner = session;
+          added.stat.ephemeral_owner = session;
         created = path;
-        stat = made.stat;
+        stat = added.stat;
         writes.push_back("create " + path);
         fired.emplace_back(ZkWatch::kCreated, path);
         fired.emplace_back(ZkWatch::kChildrenChanged, parent(path));
@@ -135,30 +135,30 @@ class FakeZkSession final : public ZkPort {
     std::erase(zk_.sessions_, this);
   }
 
-  // The server drops the session: ephemerals go, watches are forgotten. With anew, the client makes another one.
-  void expire(bool anew = true) {
+  // Expires the session, removing its ephemeral nodes and watches. If `reconnect` is set, starts a new session.
+  void expire(bool reconnect = true) {
     close();
     const auto listeners = listeners_;
     for (Listener* l : listeners) l->on_session_expired();
-    if (!anew) return;
+    if (!reconnect) return;
     id_ = ++zk_.last_session_;
     for (Listener* l : listeners) l->on_session_ready();
   }
-  // A read of this path is answered as when the session ends before the answer.
+  // The next get() of this path fails with SESSIONEXPIRED.
   std::string lose_get;
-  // What get and children of these paths answer.
+  // Errors that get() and children() return, by path.
   std::map<std::string, ZkCode> failing;
   // The same for exists, which needs READ permission only from ZooKeeper 3.8.4 on.
   std::map<std::string, ZkCode> failing_exists;
-  // The next write of this path loses its answer with the connection, and is sent again.
+  // The next write to this path is applied twice, like a retry after a lost response.
   std::string send_twice;
-  // Keeps its ephemerals, as after SIGKILL: nobody hears of it any more.
+  // Simulates SIGKILL: callbacks stop, but the ephemeral nodes remain.
   void abandon() {
     abandoned_ = true;
     data_.clear();
     child_.clear();
   }
-  // The server notices that the abandoned session is over.
+  // Ends the session on the server side and deletes its ephemeral nodes.
   void close() {
     data_.clear();
     child_.clear();
@@ -190,22 +190,22 @@ class FakeZkSession final : public ZkPort {
     }
     if (r.ok()) r.data = zk_.data(path);
     if (r.ok() && watch) data_.insert(path);
-    answer(std::move(done), std::move(r));
+    respond(std::move(done), std::move(r));
   }
   void exists(std::string path, bool watch, Done done) override {
-    ZkResult r = look(path);
+    ZkResult r = lookup(path);
     if (failing_exists.contains(path)) {
       r.code = failing_exists.at(path);
     } else if (watch) {
       data_.insert(path);
     }
-    answer(std::move(done), std::move(r));
+    respond(std::move(done), std::move(r));
   }
   void children(std::string path, bool watch, Done done) override {
     ZkResult r = read(path);
     if (r.ok()) r.children = zk_.children(path);
     if (r.ok() && watch) child_.insert(path);
-    answer(std::move(done), std::move(r));
+    respond(std::move(done), std::move(r));
   }
   void multi(std::vector<ZkOp> ops, Done done) override {
     if (!ops.empty() && sent_twice(ops.front())) multi(ops, [](const ZkResult&) {});
@@ -229,7 +229,7 @@ class FakeZkSession final : public ZkPort {
     } else {
       zk_.fire(fired);
     }
-    answer(std::move(done), std::move(r));
+    respond(std::move(done), std::move(r));
   }
   SessionId session_id() const override { return id_; }
   void add_listener(Listener* l) override { listeners_.push_back(l); }
@@ -237,7 +237,7 @@ class FakeZkSession final : public ZkPort {
 
  private:
   friend class FakeZk;
-  ZkResult look(const std::string& path) {
+  ZkResult lookup(const std::string& path) {
     ZkResult r;
     r.path = path;
     if (zk_.has(path)) {
@@ -249,7 +249,7 @@ class FakeZkSession final : public ZkPort {
     return r;
   }
   ZkResult read(const std::string& path) {
-    if (!failing.contains(path)) return look(path);
+    if (!failing.contains(path)) return lookup(path);
     ZkResult r;
     r.path = path;
     r.code = failing.at(path);
@@ -263,9 +263,9 @@ class FakeZkSession final : public ZkPort {
     r.path = op.path;
     r.code = zk_.apply(op, id_, r.path, r.stat, fired);
     zk_.fire(fired);
-    answer(std::move(done), std::move(r));
+    respond(std::move(done), std::move(r));
   }
-  void answer(Done done, ZkResult r) {
+  void respond(Done done, ZkResult r) {
     if (abandoned_) return;
     zk_.executor_.post([d = std::move(done), r = std::move(r)]() mutable { d(std::move(r)); });
   }

@@ -1,4 +1,4 @@
-// The group machine: commits, expiry of offsets, what is read back from the log, and groups that move away.
+// The group state machine: offset commits, offset expiration, loading and unloading.
 #include "core/broker/group/coordinator.h"
 #include "core/bytes/writer.h"
 #include "tests/unit/broker/group_trace.h"
@@ -7,12 +7,12 @@ using namespace kz;
 using namespace kz::broker;
 using namespace kz::broker::test;
 
-TEST_CASE("who may commit") {
+TEST_CASE("commits are validated against member id, generation and group state") {
   Trace t;
   const auto check = [&](const std::string& id, int32_t generation, std::optional<std::string> instance = {}) {
     return t.group.check_commit(id, instance, generation, t.now);
   };
-  CHECK(check("", -1) == ErrorCode::kNone);  // nobody is a member
+  CHECK(check("", -1) == ErrorCode::kNone);  // the group is empty
   CHECK(check("x", 0) == ErrorCode::kUnknownMemberId);
   const Joined a = t.join(Trace::input(""));
   t.advance(3'000);
@@ -25,10 +25,10 @@ TEST_CASE("who may commit") {
   CHECK(check("nobody", 1) == ErrorCode::kUnknownMemberId);
   CHECK(check(id, 1, "i") == ErrorCode::kUnknownMemberId);
   t.join(Trace::input(""));
-  CHECK(check(id, 1) == ErrorCode::kNone);  // its last commit before it rejoins
+  CHECK(check(id, 1) == ErrorCode::kNone);  // a member may commit before it rejoins
 }
 
-TEST_CASE("commits count in the order of the log, not of their answers") {
+TEST_CASE("commits apply in log order, not in completion order") {
   Trace t;
   t.hold = true;
   const auto commit = [&](Offset offset) {
@@ -61,7 +61,7 @@ TEST_CASE("commits count in the order of the log, not of their answers") {
   CHECK(!t.group.has_pending_offset({"t", 0}));
 }
 
-TEST_CASE("a fenced producer's refused offsets leave those that its successor has committed") {
+TEST_CASE("a fenced producer's rejected offsets do not discard those of its successor") {
   Trace t;
   t.hold = true;
   GroupEffects out;
@@ -82,7 +82,7 @@ TEST_CASE("a fenced producer's refused offsets leave those that its successor ha
   CHECK(t.group.offsets().at({"t", 0}).offset == 5);
   CHECK(!t.group.has_pending_offset({"t", 0}));
 
-  // What is not known to be in the log when the transaction ends is given up, and takes no part in the next one.
+  // An offset whose append is unconfirmed when the transaction ends is dropped. It does not join the next transaction.
   GroupAppend late = commit(15, 6);
   t.group.end_txn(1000, true);
   late.done(&t.group, ErrorCode::kNone, 101, t.now, out);
@@ -90,7 +90,7 @@ TEST_CASE("a fenced producer's refused offsets leave those that its successor ha
   CHECK(!t.group.has_pending_offset({"t", 0}));
 }
 
-TEST_CASE("offsets expire by the time since the group emptied, or since their commit, never while subscribed") {
+TEST_CASE("offsets expire relative to their commit or to the group becoming empty, but never while subscribed") {
   Trace t;
   constexpr int64_t kDay = 24LL * 60 * 60 * 1000;
   const auto put = [&](const std::string& topic, int64_t commit_ms, int64_t expire_ms = -1) {
@@ -122,7 +122,7 @@ TEST_CASE("offsets expire by the time since the group emptied, or since their co
   CHECK(!t.group.has_offsets());
 }
 
-TEST_CASE("a subscription of version 1 with the fields of version 0 is read as far as it goes") {
+TEST_CASE("a version 1 subscription with only the version 0 fields is accepted") {
   Trace t;
   Buffer old;
   old.i16(1), old.i32(1), old.i16(1), old.raw("t"), old.i32(-1);
@@ -134,7 +134,7 @@ TEST_CASE("a subscription of version 1 with the fields of version 0 is read as f
   REQUIRE(t.group.is(GroupState::kStable));
   CHECK(t.group.subscribed_to("t"));
   CHECK(!t.group.subscribed_to("other"));
-  // So the offsets of topics that nobody reads any more expire.
+  // Offsets of unsubscribed topics therefore still expire.
   CommittedOffset value;
   value.offset = 1;
   value.commit_ms = t.now.wall_ms;
@@ -144,7 +144,7 @@ TEST_CASE("a subscription of version 1 with the fields of version 0 is read as f
   CHECK(t.group.remove_expired(t.now.wall_ms + 1000, 1000) == std::vector<TopicPartition>{{"other", 0}});
 }
 
-TEST_CASE("a group read from its record goes on where it was") {
+TEST_CASE("a group loaded from its record resumes in the same generation") {
   Trace t;
   const std::string id = t.stable_one();
   Trace u;
@@ -161,7 +161,7 @@ TEST_CASE("a group read from its record goes on where it was") {
   CHECK(u.group.members().empty());
 }
 
-TEST_CASE("a group that moves away answers NOT_COORDINATOR to all who wait") {
+TEST_CASE("unloading a group fails pending requests with NOT_COORDINATOR") {
   Trace t;
   const std::string id = t.stable_one();
   JoinInput pending = Trace::input("");
@@ -176,7 +176,7 @@ TEST_CASE("a group that moves away answers NOT_COORDINATOR to all who wait") {
   CHECK(t.group.deadline() == TimePoint::max());
 }
 
-TEST_CASE("a group's partition is Java's") {
+TEST_CASE("group ids map to the same coordinator partition as in Java") {
   // Utils.abs("...".hashCode()) % 50, computed by a JVM.
   CHECK(coordinator_partition("", 50) == 0);
   CHECK(coordinator_partition("a", 50) == 97 % 50);

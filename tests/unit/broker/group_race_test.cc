@@ -1,4 +1,4 @@
-// What is asked of groups while their partition is being given up.
+// Group requests that race with the coordinator's resignation.
 #include <atomic>
 #include <map>
 #include <optional>
@@ -12,9 +12,9 @@
 namespace kz::broker::test {
 namespace {
 
-// The one partition of __consumer_offsets comes and goes.
-struct ComesAndGoes {
-  ComesAndGoes() {
+// A coordinator that repeatedly gains and loses the only partition of __consumer_offsets.
+struct FlappingCoordinator {
+  FlappingCoordinator() {
     const std::string topic(kafka::kOffsetsTopic);
     f.make_topic(topic, 1);
     CoordinatorConfig config;
@@ -25,22 +25,22 @@ struct ComesAndGoes {
     gained.leaders.push_back(f.broker->replicas().find(topic, 0));
     lost.resigned.push_back({topic, 0});
   }
-  ~ComesAndGoes() { f.reactor.forget(); }
+  ~FlappingCoordinator() { f.reactor.forget(); }
 
   DataFixture f;
   std::optional<GroupCoordinator> groups;
   ReplicaManager::LeadershipChange gained, lost;
 };
 
-// The next load would take it for the stored group and drop the stored offsets.
-TEST_CASE("no group is left of a partition that was given up, however late it was made") {
-  ComesAndGoes c;
+// The next load would mistake a leftover group for the stored one and drop the stored offsets.
+TEST_CASE("no group remains after resignation, even if it was created concurrently") {
+  FlappingCoordinator c;
   GroupCoordinator& groups = *c.groups;
 
-  // Another reactor brings members to groups that nobody knows yet.
+  // Another reactor joins members to new groups.
   std::atomic<bool> stop{false};
-  std::atomic<int64_t> made{0};
-  HandExecutor other;
+  std::atomic<int64_t> created{0};
+  SteppedExecutor other;
   std::thread joiner([&] {
     for (int64_t i = 0; !stop.load(); ++i) {
       JoinInput input;
@@ -49,13 +49,13 @@ TEST_CASE("no group is left of a partition that was given up, however late it wa
       input.protocol_type = "consumer";
       input.protocols = {{"range", {}}};
       groups.join("g" + std::to_string(i), std::move(input), {other.now(), &other}, [&](const JoinResult& result) {
-        if (result.error == kafka::ErrorCode::kMemberIdRequired) ++made;
+        if (result.error == kafka::ErrorCode::kMemberIdRequired) ++created;
       });
     }
   });
   size_t left = 0;
   constexpr int64_t kGroups = 20'000;
-  for (int rounds = 0; rounds < 2000 || made.load() < kGroups; ++rounds) {
+  for (int rounds = 0; rounds < 2000 || created.load() < kGroups; ++rounds) {
     groups.on_leadership_change(c.gained);
     for (int spin = 0; spin < 50; ++spin) std::this_thread::yield();
     groups.on_leadership_change(c.lost);
@@ -66,9 +66,9 @@ TEST_CASE("no group is left of a partition that was given up, however late it wa
   CHECK(left == 0);
 }
 
-// Who is told that there is none begins to read elsewhere.
-TEST_CASE("a committed offset is never answered as missing, whenever its partition is given up") {
-  ComesAndGoes c;
+// A consumer that is told that it has no committed offset resets its position.
+TEST_CASE("OffsetFetch never reports a committed offset as missing during resignation") {
+  FlappingCoordinator c;
   GroupCoordinator& groups = *c.groups;
   const TopicPartition tp{"t", 0};
   groups.on_leadership_change(c.gained);
@@ -82,18 +82,18 @@ TEST_CASE("a committed offset is never answered as missing, whenever its partiti
   REQUIRE(committed == kafka::ErrorCode::kNone);
 
   std::atomic<bool> stop{false};
-  std::atomic<int64_t> answers{0};
+  std::atomic<int64_t> responses{0};
   std::atomic<int64_t> missing{0};
   std::thread reader([&] {
     while (!stop.load()) {
       std::map<TopicPartition, GroupCoordinator::FetchedOffset> out;
       if (groups.fetch("g", std::vector{tp}, false, out) != kafka::ErrorCode::kNone) continue;
-      ++answers;
+      ++responses;
       if (out.at(tp).value.offset != 7) ++missing;
     }
   });
-  constexpr int64_t kAnswers = 20'000;
-  for (int rounds = 0; rounds < 2000 || answers.load() < kAnswers; ++rounds) {
+  constexpr int64_t kResponses = 20'000;
+  for (int rounds = 0; rounds < 2000 || responses.load() < kResponses; ++rounds) {
     groups.on_leadership_change(c.lost);
     groups.on_leadership_change(c.gained);
     for (int spin = 0; spin < 50; ++spin) std::this_thread::yield();

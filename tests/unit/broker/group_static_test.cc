@@ -1,11 +1,11 @@
-// The group machine: static members (KIP-345, KIP-814) and the limit of members.
+// The group state machine: static membership (KIP-345, KIP-814) and group.max.size.
 #include "tests/unit/broker/group_trace.h"
 
 using namespace kz;
 using namespace kz::broker;
 using namespace kz::broker::test;
 
-TEST_CASE("KIP-345: a static member that comes back takes its place without a rebalance") {
+TEST_CASE("KIP-345: a static member rejoins without a rebalance") {
   Trace t;
   const Joined first = t.join(Trace::fixed("i1"));
   t.advance(3'000);
@@ -17,7 +17,7 @@ TEST_CASE("KIP-345: a static member that comes back takes its place without a re
   const std::string new_id = (*back)->member_id;
   CHECK(new_id != old_id);
   CHECK((*back)->generation == 1);
-  CHECK((*back)->leader == old_id);  // so that it does not assign anew
+  CHECK((*back)->leader == old_id);  // so that the member does not compute a new assignment
   CHECK((*back)->members.empty());
   CHECK(t.group.is(GroupState::kStable));
   CHECK(t.stored.back().members.at(0).member_id == new_id);
@@ -29,7 +29,7 @@ TEST_CASE("KIP-345: a static member that comes back takes its place without a re
   CHECK(code(t.join(Trace::fixed("i1", old_id))) == ErrorCode::kFencedInstanceId);
   CHECK(t.leave(old_id, "i1") == ErrorCode::kFencedInstanceId);
   CHECK(t.group.heartbeat(new_id, "i2", 1, t.now) == ErrorCode::kUnknownMemberId);
-  // An administrator names the instance alone.
+  // An admin client removes the member by instance id only.
   CHECK(t.leave("", "i1") == ErrorCode::kNone);
   CHECK(t.group.members().empty());
 }
@@ -59,7 +59,7 @@ TEST_CASE("a static member with another protocol, or between join and sync, does
   t.sync(id, 2, {{id, "x"}}, "i1");
   JoinInput in = Trace::fixed("i1");
   in.protocols = {{"sticky", subscription({"t"})}};
-  // Alone in its group, no protocol of its own is known to the others.
+  // The new protocol must be one that the group currently supports.
   CHECK(code(t.join(in)) == ErrorCode::kInconsistentGroupProtocol);
   in.protocols = {{"roundrobin", subscription({"t"})}};
   const Joined changed = t.join(in);
@@ -82,7 +82,7 @@ TEST_CASE("a static member whose new id cannot be stored keeps the old one") {
   CHECK(t.group.heartbeat(old_id, "i1", 1, t.now) == ErrorCode::kNone);
 }
 
-TEST_CASE("static members are not dropped for missing a rebalance, only by their session") {
+TEST_CASE("a static member is not removed for missing a rebalance") {
   Trace t;
   const Joined s = t.join(Trace::fixed("i1"));
   JoinInput in = Trace::input("", 10'000, 6'000);
@@ -109,7 +109,7 @@ TEST_CASE("group.max.size") {
   CHECK(code(t.join(Trace::input(""))) == ErrorCode::kGroupMaxSizeReached);
 }
 
-TEST_CASE("members always have a protocol in common: one named twice, and one taken back") {
+TEST_CASE("members keep a common protocol after a duplicate protocol and a rolled-back rejoin") {
   Trace t;
   JoinInput twice = Trace::fixed("i1");
   twice.protocols[1].first = "range";

@@ -1,4 +1,4 @@
-// The group machine, rule by rule: joining, syncing, sessions, rebalances; who is answered what and when.
+// The group state machine: JoinGroup, SyncGroup, heartbeats, session timeouts and rebalances.
 #include "tests/unit/broker/group_trace.h"
 
 using namespace kz;
@@ -27,7 +27,7 @@ TEST_CASE("KIP-394: a new member is given its id first") {
   CHECK((*second)->members.size() == 1);
 }
 
-TEST_CASE("an id that was given expires with the session timeout and blocks the rebalance until then") {
+TEST_CASE("a pending member id blocks the rebalance until its session timeout expires") {
   Trace t;
   const std::string leader = t.stable_one();
   JoinInput in = Trace::input("");
@@ -51,7 +51,7 @@ TEST_CASE("the first rebalance waits for more members, at most the rebalance tim
   CHECK(!a->has_value());
   const Joined b = t.join(in);
   t.advance(1);
-  CHECK(!a->has_value());  // somebody came: another round
+  CHECK(!a->has_value());  // a member joined, so the delay is extended
   t.advance(3'000);
   REQUIRE(a->has_value());
   REQUIRE(b->has_value());
@@ -61,14 +61,14 @@ TEST_CASE("the first rebalance waits for more members, at most the rebalance tim
   CHECK((a_leads ? *b : *a)->members.empty());
 }
 
-TEST_CASE("without a delay the first member is answered at once") {
+TEST_CASE("without an initial rebalance delay the first join completes immediately") {
   Trace t({.initial_rebalance_delay_ms = 0});
   const Joined a = t.join(Trace::input(""));
   REQUIRE(a->has_value());
   CHECK((*a)->generation == 1);
 }
 
-TEST_CASE("joins that are refused") {
+TEST_CASE("JoinGroup rejects unknown members and inconsistent protocols") {
   Trace t;
   CHECK(code(t.join(Trace::input("nobody"))) == ErrorCode::kUnknownMemberId);
   JoinInput none = Trace::input("");
@@ -83,7 +83,7 @@ TEST_CASE("joins that are refused") {
   CHECK(code(t.join(foreign)) == ErrorCode::kInconsistentGroupProtocol);
 }
 
-TEST_CASE("the protocol is voted among those that all members know") {
+TEST_CASE("the protocol is chosen by vote among those that all members support") {
   Trace t;
   JoinInput a = Trace::input("");
   a.protocols = {{"x", {}}, {"range", subscription({"t"})}, {"roundrobin", subscription({"t"})}};
@@ -98,7 +98,7 @@ TEST_CASE("the protocol is voted among those that all members know") {
   CHECK((*first)->protocol_name == "roundrobin");
 }
 
-TEST_CASE("sync: followers wait for the leader's assignment and its record") {
+TEST_CASE("sync: followers wait until the leader's assignment is stored") {
   Trace t;
   const Joined a = t.join(Trace::input(""));
   const Joined b = t.join(Trace::input(""));
@@ -114,17 +114,17 @@ TEST_CASE("sync: followers wait for the leader's assignment and its record") {
   t.release();
   CHECK((*l)->assignment.text() == "x");
   CHECK((*l)->protocol_name == "range");
-  CHECK((*f)->assignment.empty());  // the leader forgot it
+  CHECK((*f)->assignment.empty());  // the leader assigned it nothing
   CHECK(t.group.is(GroupState::kStable));
   REQUIRE(t.stored.size() == 1);
   CHECK(t.stored[0].generation == 1);
   CHECK(t.stored[0].members.size() == 2);
   CHECK(t.stored[0].leader == leader);
-  // Asked again, the answer is the same.
+  // A retry gets the same response.
   CHECK((*t.sync(leader, 1))->assignment.text() == "x");
 }
 
-TEST_CASE("sync: what is refused") {
+TEST_CASE("sync: a wrong member, generation, protocol or group state is rejected") {
   Trace t;
   const std::string id = t.stable_one();
   CHECK(code(t.sync("nobody", 1)) == ErrorCode::kUnknownMemberId);
@@ -143,7 +143,7 @@ TEST_CASE("sync: what is refused") {
   CHECK(code(t.sync(id, 1)) == ErrorCode::kRebalanceInProgress);
 }
 
-TEST_CASE("sync: a record that cannot be stored fails all and starts over") {
+TEST_CASE("sync: a failure to store the group fails the request and starts a rebalance") {
   Trace t;
   const Joined a = t.join(Trace::input(""));
   t.advance(3'000);
@@ -167,7 +167,7 @@ TEST_CASE("a member that does not sync in the rebalance timeout is removed") {
   CHECK(t.group.is(GroupState::kPreparingRebalance));
 }
 
-TEST_CASE("heartbeats by state") {
+TEST_CASE("the heartbeat response depends on the group state") {
   Trace t;
   const auto beat = [&](const std::string& id, int32_t generation) {
     return t.group.heartbeat(id, {}, generation, t.now);
@@ -175,7 +175,7 @@ TEST_CASE("heartbeats by state") {
   const Joined a = t.join(Trace::input(""));
   t.advance(3'000);
   const std::string id = (*a)->member_id;
-  CHECK(beat(id, 1) == ErrorCode::kNone);  // completing
+  CHECK(beat(id, 1) == ErrorCode::kNone);  // CompletingRebalance
   t.sync(id, 1, {{id, "x"}});
   CHECK(beat(id, 1) == ErrorCode::kNone);
   CHECK(beat(id, 2) == ErrorCode::kIllegalGeneration);
@@ -184,7 +184,7 @@ TEST_CASE("heartbeats by state") {
   CHECK(beat(id, 1) == ErrorCode::kRebalanceInProgress);
 }
 
-TEST_CASE("a session that runs out removes the member, unless it waits") {
+TEST_CASE("a session timeout removes the member unless its JoinGroup is pending") {
   Trace t;
   const auto [leader, other] = t.stable_two();
   const auto beat = [&] { return t.group.heartbeat(leader, {}, 1, t.now); };
@@ -196,7 +196,7 @@ TEST_CASE("a session that runs out removes the member, unless it waits") {
   const Joined rejoin = t.join(Trace::input(leader));
   REQUIRE(rejoin->has_value());
   CHECK((*rejoin)->generation == 2);
-  // While its JoinGroup is parked, no heartbeat is expected of it.
+  // A member need not send heartbeats while its JoinGroup is pending.
   t.sync(leader, 2, {{leader, "x"}});
   t.advance(9'000);
   t.group.heartbeat(leader, {}, 2, t.now);
@@ -225,7 +225,7 @@ TEST_CASE("a new member whose client vanished is dropped after five minutes") {
   CHECK(code(ghost) == ErrorCode::kUnknownMemberId);
 }
 
-TEST_CASE("rejoining: an unchanged follower gets the present, a change or the leader starts a rebalance") {
+TEST_CASE("a rejoin starts a rebalance only if it comes from the leader or changes the metadata") {
   Trace t;
   const auto [leader, other] = t.stable_two();
   const Joined same = t.join(Trace::input(other));
@@ -241,7 +241,7 @@ TEST_CASE("rejoining: an unchanged follower gets the present, a change or the le
   const Joined l = t.join(Trace::input(leader));
   REQUIRE(c->has_value());
   CHECK((*l)->generation == 2);
-  // The leader once more, now between join and sync: the same answer.
+  // The leader rejoins during CompletingRebalance and gets the same response.
   const Joined again = t.join(Trace::input(leader));
   REQUIRE(again->has_value());
   CHECK((*again)->members.size() == 2);
@@ -251,7 +251,7 @@ TEST_CASE("rejoining: an unchanged follower gets the present, a change or the le
   CHECK(t.group.is(GroupState::kPreparingRebalance));
 }
 
-TEST_CASE("a newcomer during CompletingRebalance sends those who wait back to join") {
+TEST_CASE("a new member during CompletingRebalance fails pending syncs with REBALANCE_IN_PROGRESS") {
   Trace t;
   const Joined a = t.join(Trace::input(""));
   const Joined b = t.join(Trace::input(""));
@@ -263,7 +263,7 @@ TEST_CASE("a newcomer during CompletingRebalance sends those who wait back to jo
   CHECK(code(waiting) == ErrorCode::kRebalanceInProgress);
 }
 
-TEST_CASE("who does not rejoin in the rebalance timeout is left behind; the leader stays if it is there") {
+TEST_CASE("a leader that misses the rebalance timeout is removed and replaced") {
   Trace t;
   const Joined a = t.join(Trace::input("", 300'000, 20'000));
   const Joined b = t.join(Trace::input("", 300'000, 20'000));
@@ -284,7 +284,7 @@ TEST_CASE("who does not rejoin in the rebalance timeout is left behind; the lead
   CHECK(!t.group.members().contains(leader));
 }
 
-TEST_CASE("leaving: the group rebalances, and is stored empty by the last one") {
+TEST_CASE("the group is stored as empty when its last member leaves") {
   Trace t;
   const std::string id = t.stable_one();
   CHECK(t.leave("nobody") == ErrorCode::kUnknownMemberId);
@@ -303,7 +303,7 @@ TEST_CASE("leaving: the group rebalances, and is stored empty by the last one") 
   CHECK(code(t.join(Trace::input(pending))) == ErrorCode::kUnknownMemberId);
 }
 
-TEST_CASE("the id of a member with the longest name fits a string of the protocol") {
+TEST_CASE("the member id fits a protocol string even with the longest client id") {
   Trace t;
   JoinInput in = Trace::input("");
   in.require_known_member_id = true;
@@ -312,7 +312,7 @@ TEST_CASE("the id of a member with the longest name fits a string of the protoco
   CHECK((*t.join(std::move(in)))->member_id.size() == kafka::kStringBytesMax - 1);
 }
 
-TEST_CASE("a record with members twice and a leader that is none makes a group that works") {
+TEST_CASE("a stored group with duplicate members and an unknown leader is usable after loading") {
   Trace t;
   const std::string id = t.stable_one();
   kafka::GroupMetadataValue record = t.stored.back();

@@ -1,5 +1,5 @@
-// A group that dies and comes back at the same moment: the tombstones of the old one must not lie behind the first
-// commit of the new one, or the commit is lost at the next load.
+// Races between group removal, loading and commits. An old group's tombstones must not follow the new group's first
+// commit in the log, or the next load loses that commit.
 #include "core/broker/group/coordinator.h"
 #include "core/kafka/internal_topics.h"
 #include "tests/unit/broker/data/data_fixture.h"
@@ -50,12 +50,12 @@ struct CoordinatorFixture {
   std::unique_ptr<GroupCoordinator> groups;
 };
 
-TEST_CASE("a commit in the middle of the group's death is refused or survives the next load") {
+TEST_CASE("a commit that races with group expiration is rejected or survives the next load") {
   CoordinatorFixture c;
   const int64_t now = c.f.reactor.now().wall_ms;
   REQUIRE(c.commit(7, now) == kafka::ErrorCode::kNone);
   c.f.reactor.advance(ms(5000));
-  // The expiry writes tombstones; in that moment a client commits to the same group.
+  // A client commits to the group while expiration is writing its tombstones.
   kafka::ErrorCode meanwhile = kafka::ErrorCode::kUnknownServerError;
   c.f.store.log(kTopic, 0).before_append = [&] {
     c.f.store.log(kTopic, 0).before_append = nullptr;
@@ -68,13 +68,13 @@ TEST_CASE("a commit in the middle of the group's death is refused or survives th
   CHECK((meanwhile == kafka::ErrorCode::kNone) == (before == 9));
   c.boot();
   CHECK(c.committed() == before);
-  // And a commit after it is kept in any case.
+  // A later commit is always kept.
   CHECK(c.commit(11, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
   c.boot();
   CHECK(c.committed() == 11);
 }
 
-TEST_CASE("a coordinator loads behind the last append of its time as a follower") {
+TEST_CASE("a new coordinator loads only after its last follower append has completed") {
   CoordinatorFixture c;
   REQUIRE(c.commit(7, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
   FakeLog& log = c.f.store.log(kTopic, 0);
@@ -91,7 +91,7 @@ TEST_CASE("a coordinator loads behind the last append of its time as a follower"
   CHECK(c.committed() == 7);
 }
 
-TEST_CASE("offsets of a topic that was deleted while their load was put off are never served") {
+TEST_CASE("offsets of a topic that was deleted during a delayed load are never served") {
   CoordinatorFixture c;
   REQUIRE(c.commit(7, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
   c.f.store.log(kTopic, 0).read_error = Errc::kTooManyOpenFiles;

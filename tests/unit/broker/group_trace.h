@@ -1,4 +1,4 @@
-// The group machine under a clock that the test moves, with a log that confirms each append at once unless held.
+// Drives the group state machine with a manual clock and a fake log.
 #pragma once
 #include <doctest/doctest.h>
 
@@ -25,7 +25,7 @@ inline Slice subscription(const std::vector<std::string>& topics) {
   return kafka::encode_subscription(s);
 }
 
-// A group, its clock, and its log: every append is confirmed at once unless held.
+// A group with its clock and log. Appends complete immediately unless `hold` is set.
 struct Trace {
   explicit Trace(GroupConfig c = {}) : config(c), group("g", c, {{1'000'000'000}, 1'700'000'000'000}) {}
   GroupConfig config;

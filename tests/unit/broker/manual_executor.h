@@ -21,7 +21,7 @@ class ManualExecutor final : public Executor {
   }
   Now now() const override { return now_; }
 
-  // Until nothing is left to do at the present time.
+  // Runs posted work and due timers until none are left. Does not advance the clock.
   void run() {
     for (;;) {
       if (!queue_.empty()) {
@@ -35,13 +35,13 @@ class ManualExecutor final : public Executor {
       node.mapped()();
     }
   }
-  // The next piece of posted work alone.
+  // Runs only the next posted task.
   void step() {
     Work work = std::move(queue_.front());
     queue_.pop_front();
     work();
   }
-  // Runs what becomes due on the way, in order.
+  // Advances the clock, running timers in order as they become due.
   void advance(Duration by) {
     run();
     const TimePoint end = now_.mono + by;

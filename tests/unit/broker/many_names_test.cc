@@ -1,4 +1,4 @@
-// Requests that name more things than a thread has room for calls, or a broker for answers.
+// Requests with enough entries to overflow the stack or exhaust memory in a naive handler.
 #include "core/kafka/storage_format/transaction_records.h"
 #include "tests/unit/broker/member_node.h"
 
@@ -6,7 +6,7 @@ using namespace kz;
 using namespace kz::broker;
 using namespace kz::broker::test;
 
-TEST_CASE("a request may name any number of things that cannot be") {
+TEST_CASE("a request with 50,000 invalid entries gets an error for each") {
   constexpr size_t kNames = 50'000;
   Node n;
   n.find_host = [](const std::string&, std::move_only_function<void(bool)> done) { done(false); };
@@ -51,7 +51,7 @@ bool closes_connection(Node& n, const Request& request, int16_t version = Reques
 }
 }  // namespace
 
-TEST_CASE("a request is refused whose names, copied for each of its entries, would fill the memory") {
+TEST_CASE("a request is rejected if copying its names for each entry would exhaust memory") {
   Node n;
   kafka::OffsetFetchRequest fetch;
   fetch.topics->push_back({std::string(249, 'x'), std::vector<int32_t>(10'000)});
@@ -62,7 +62,7 @@ TEST_CASE("a request is refused whose names, copied for each of its entries, wou
   CHECK(closes_connection(n, fetch, 7));
 }
 
-TEST_CASE("stored records are weighed like requests; responses and lists of replicas are not") {
+TEST_CASE("the decoding limit applies to stored records, but not to responses or replica lists") {
   const auto readable = []<class M>(const M& message) {
     return kafka::decode_versioned<M>(kafka::encode_versioned(message, M::kMaxVersion)).has_value();
   };
@@ -74,32 +74,32 @@ TEST_CASE("stored records are weighed like requests; responses and lists of repl
   kafka::DescribeTransactionsResponse response;
   response.transaction_states.emplace_back().topics.push_back({name, numbers});
   CHECK(readable(response));
-  kafka::UpdateMetadataRequest order;
-  order.topic_states.emplace_back(name).partition_states.emplace_back().replicas = numbers;
-  CHECK(readable(order));
+  kafka::UpdateMetadataRequest update;
+  update.topic_states.emplace_back(name).partition_states.emplace_back().replicas = numbers;
+  CHECK(readable(update));
 }
 
-TEST_CASE("a request may name a thing twice, but not without end") {
+TEST_CASE("the number of duplicate entries in a request is limited") {
   Node n;
   const kafka::Uuid id = n.create("t").topic_id;
   for (const size_t times : {size_t{2}, size_t{20'000}}) {
-    const bool absurd = times > 2;
-    CHECK(closes_connection(n, kafka::DescribeGroupsRequest{.groups = {times, "g"}}) == absurd);
-    CHECK(closes_connection(n, kafka::DescribeTransactionsRequest{.transactional_ids = {times, "tx"}}) == absurd);
+    const bool excessive = times > 2;
+    CHECK(closes_connection(n, kafka::DescribeGroupsRequest{.groups = {times, "g"}}) == excessive);
+    CHECK(closes_connection(n, kafka::DescribeTransactionsRequest{.transactional_ids = {times, "tx"}}) == excessive);
     kafka::OffsetFetchRequest offsets;
     offsets.groups.resize(times, {"g", std::nullopt});
-    CHECK(closes_connection(n, offsets) == absurd);
+    CHECK(closes_connection(n, offsets) == excessive);
     kafka::DescribeProducersRequest producers;
     producers.topics.push_back({"t", std::vector<int32_t>(times)});
-    CHECK(closes_connection(n, producers) == absurd);
+    CHECK(closes_connection(n, producers) == excessive);
     kafka::ListOffsetsRequest segments;
     segments.topics.emplace_back("t").partitions.resize(times);
-    CHECK(closes_connection(n, segments, 0) == absurd);
+    CHECK(closes_connection(n, segments, 0) == excessive);
     kafka::MetadataRequest metadata;
     metadata.topics.emplace().resize(times, {.topic_id = id});
     CHECK(n.ask<kafka::MetadataResponse>(metadata).topics.size() == 1);
   }
-  // What is large counts for more, however it is spelled.
+  // Entries with large responses weigh more, and different spellings of a broker id are duplicates.
   kafka::DescribeConfigsRequest configs;
   for (size_t zeros = 0; zeros < 1000; ++zeros) configs.resources.push_back({4, std::string(zeros, '0') + "7", {}});
   CHECK(closes_connection(n, configs));

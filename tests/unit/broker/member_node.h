@@ -1,4 +1,4 @@
-// A whole broker of one on a ZooKeeper in memory and logs in memory: requests go in as bytes. Outlives its crashes.
+// A complete single broker on an in-memory ZooKeeper and in-memory logs. Requests are passed as encoded bytes.
 #pragma once
 #include <doctest/doctest.h>
 
@@ -23,7 +23,7 @@ inline const ConfigMap kSmall = {{"offsets.topic.num.partitions", "3"},
                                  {"group.initial.rebalance.delay.ms", "0"},
                                  {"num.partitions", "2"}};
 
-// Outlives restarts of the broker: ZooKeeper's nodes. The logs are the fixture's.
+// The znodes and logs survive crash_and_restart().
 struct Node {
   explicit Node(ConfigMap properties = kSmall)
       : configs_of_restart([&] {
@@ -42,9 +42,9 @@ struct Node {
     const auto in_place = [](std::move_only_function<void()> job) { job(); };
     moves = std::make_unique<LogDirMoves>(LogDirMovesConfig{}, data.broker->replicas(), data.reactor, in_place);
     ClusterMember::Host host;
-    host.on_config = [this] { ++configs_told; };
-    host.on_address_rates = [this] { ++address_rates_told; };
-    host.run = run_orders;
+    host.on_config = [this] { ++config_notifications; };
+    host.on_address_rates = [this] { ++address_rate_notifications; };
+    host.run = run_control_requests;
     member = std::make_unique<ClusterMember>(*data.broker, *session, data.reactor, rng, std::move(host));
     data.directory_failed = [this] { member->tell_of_failed_directory(); };
     Services services = member->services();
@@ -66,7 +66,7 @@ struct Node {
     REQUIRE(joined);
     REQUIRE(member->controller().ready());
   }
-  // SIGKILL, and the predecessor's session closed by the next start: memory is gone, znodes and logs are not.
+  // Simulates SIGKILL and a restart that closes the previous session. Only znodes and logs survive.
   void crash_and_restart() {
     session->abandon();
     member.reset();
@@ -80,7 +80,7 @@ struct Node {
 
   template <class Res, class Req>
   Res ask(const Req& request, int16_t version = Req::kMaxVersion, ConnId conn = 1) {
-    const std::shared_ptr<Answer> answer = data.send(request, version, "test", conn);
+    const std::shared_ptr<RequestOutcome> answer = data.send(request, version, "test", conn);
     data.reactor.run();
     return DataFixture::decode<Res>(*answer, version);
   }
@@ -107,10 +107,10 @@ struct Node {
   std::unique_ptr<FakeZkSession> session;
   std::unique_ptr<ClusterMember> member;
   std::unique_ptr<LogDirMoves> moves;
-  decltype(FakeZkSession::failing) failing_reads;  // from the next start on
-  int configs_told = 0, address_rates_told = 0;
-  decltype(Services::find_host) find_host;        // empty: every name means something
-  decltype(ClusterMember::Host::run) run_orders;  // from the next start on
+  decltype(FakeZkSession::failing) failing_reads;  // applies from the next start
+  int config_notifications = 0, address_rate_notifications = 0;
+  decltype(Services::find_host) find_host;                  // if empty, every host name resolves
+  decltype(ClusterMember::Host::run) run_control_requests;  // applies from the next start
 };
 
 inline std::string text(const std::optional<std::string>& s) { return s.value_or("<null>"); }

@@ -1,20 +1,20 @@
-// A whole broker whose ZooKeeper loses its data or its session, or is changed by hand.
+// A broker whose ZooKeeper loses its data, expires the session or is modified by hand.
 #include "tests/unit/broker/member_node.h"
 
 using namespace kz;
 using namespace kz::broker;
 using namespace kz::broker::test;
 
-TEST_CASE("a ZooKeeper that lost its data is told to who wants to create a topic") {
+TEST_CASE("admin requests report that ZooKeeper has lost its data") {
   Node n;
   n.zk.lose_everything();
   n.session->expire();
   n.data.reactor.run();
-  const auto refused = n.create("t");
-  CHECK(refused.error_code == ErrorCode::kUnknownServerError);
+  const auto rejected = n.create("t");
+  CHECK(rejected.error_code == ErrorCode::kUnknownServerError);
   const std::string lost = "ZooKeeper no longer has any data for this Kafka cluster";
-  CHECK(text(refused.error_message).starts_with(lost));
-  // `topics --describe` asks for moves; NOT_CONTROLLER would have it ask for a minute.
+  CHECK(text(rejected.error_message).starts_with(lost));
+  // `topics --describe` lists reassignments, and would retry NOT_CONTROLLER for a minute.
   const auto moves = n.ask<kafka::ListPartitionReassignmentsResponse>(kafka::ListPartitionReassignmentsRequest{});
   CHECK(moves.error_code == ErrorCode::kUnknownServerError);
   CHECK(text(moves.error_message).starts_with(lost));
@@ -28,7 +28,7 @@ TEST_CASE("a ZooKeeper that lost its data is told to who wants to create a topic
   CHECK(text(elections.replica_election_results[0].partition_result.at(0).error_message).starts_with(lost));
 }
 
-TEST_CASE("a session that ends is a few lines in the log, however many partitions there are") {
+TEST_CASE("session expiry logs only a few warnings, regardless of the partition count") {
   Node n;
   n.create("t", 440);
   static int lines = 0;
@@ -41,15 +41,15 @@ TEST_CASE("a session that ends is a few lines in the log, however many partition
   CHECK(lines <= 3);
 }
 
-TEST_CASE("a registration that somebody deletes comes back, however often, also after a change of listeners") {
+TEST_CASE("a broker re-registers whenever its znode is deleted, also after a listener change") {
   Node n;
-  FakeZkSession somebody(n.zk);
+  FakeZkSession other_client(n.zk);
   const std::string path = zkpath::broker(DataFixture::kSelf);
   for (int port = 1; port <= 3; ++port) {
     const auto before = n.zk.stat(path).czxid;
     n.member->set_endpoints({{"PLAINTEXT", "PLAINTEXT", "broker.example", port}});
     n.data.reactor.run();
-    somebody.remove(path, -1, [](const ZkResult& r) { REQUIRE(r.ok()); });
+    other_client.remove(path, -1, [](const ZkResult& r) { REQUIRE(r.ok()); });
     n.data.reactor.run();
     REQUIRE(n.zk.has(path));
     CHECK(n.zk.stat(path).czxid > before);
@@ -58,30 +58,30 @@ TEST_CASE("a registration that somebody deletes comes back, however often, also 
   CHECK(n.create("t").error_code == ErrorCode::kNone);
 }
 
-TEST_CASE("a registration that somebody replaces at once is not this broker's") {
+TEST_CASE("a broker is not registered after another session replaces its znode") {
   Node n;
-  FakeZkSession somebody(n.zk);
+  FakeZkSession other_client(n.zk);
   const std::string path = zkpath::broker(DataFixture::kSelf);
-  somebody.remove(path, -1, [](const ZkResult& r) { REQUIRE(r.ok()); });
-  somebody.create(path, "{}", ZkMode::kEphemeral, [](const ZkResult& r) { REQUIRE(r.ok()); });
+  other_client.remove(path, -1, [](const ZkResult& r) { REQUIRE(r.ok()); });
+  other_client.create(path, "{}", ZkMode::kEphemeral, [](const ZkResult& r) { REQUIRE(r.ok()); });
   n.data.reactor.run();
   CHECK_FALSE(n.member->registered());
 }
 
-TEST_CASE("a topic whose znodes were removed by hand is named as that when it is made again") {
+TEST_CASE("recreating a topic whose znodes were removed by hand explains the problem") {
   Node n;
   n.create("t");
-  static std::string said;
-  said.clear();
+  static std::string logged;
+  logged.clear();
   log::set_sink([](const log::Line& line) {
-    if (line.message.contains("were removed from ZooKeeper without a topic deletion")) said = line.message;
+    if (line.message.contains("were removed from ZooKeeper without a topic deletion")) logged = line.message;
   });
   for (const char* path : {"/partitions/0/state", "/partitions/0", "/partitions", ""}) {
     n.session->remove(zkpath::topic("t") + path, -1, [](const ZkResult& r) { REQUIRE(r.ok()); });
   }
   n.data.reactor.run();
   log::set_sink(nullptr);
-  CHECK(said.find("[t]") != std::string::npos);
+  CHECK(logged.find("[t]") != std::string::npos);
   kafka::CreateTopicsRequest again;
   again.timeout_ms = 60'000;
   auto& topic = again.topics.emplace_back();
@@ -89,13 +89,13 @@ TEST_CASE("a topic whose znodes were removed by hand is named as that when it is
   topic.num_partitions = topic.replication_factor = 1;
   const auto answer = n.data.send(again, 7, "test", 1);
   n.data.reactor.advance(ms(15'000));
-  const auto refused = DataFixture::decode<kafka::CreateTopicsResponse>(*answer, 7).topics.at(0);
-  CHECK(refused.error_code == ErrorCode::kTopicAlreadyExists);
-  CHECK(text(refused.error_message)
+  const auto rejected = DataFixture::decode<kafka::CreateTopicsResponse>(*answer, 7).topics.at(0);
+  CHECK(rejected.error_code == ErrorCode::kTopicAlreadyExists);
+  CHECK(text(rejected.error_message)
             .starts_with("Topic 't' was taken out of ZooKeeper without being deleted. To clean up"));
 }
 
-TEST_CASE("clients of a broker without a cluster are told by itself, not sent to a controller that may be gone") {
+TEST_CASE("a broker that has lost its cluster reports itself as the controller") {
   Node n;
   MetadataUpdate update;
   update.controller_id = 9;
@@ -112,7 +112,7 @@ TEST_CASE("clients of a broker without a cluster are told by itself, not sent to
   CHECK(controllers() == std::pair(DataFixture::kSelf, DataFixture::kSelf));
 }
 
-TEST_CASE("a broker does not join another cluster that has begun in its ZooKeeper") {
+TEST_CASE("a broker does not join a different cluster that appears in its ZooKeeper") {
   Node n;
   n.create("t");
   n.zk.lose_everything();

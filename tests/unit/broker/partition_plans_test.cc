@@ -1,4 +1,4 @@
-// Plans for the state of partitions, as tables: what is known, what is to be written.
+// Table-driven tests of the controller's plans for partition state changes.
 #include "core/broker/controller/partition_plans.h"
 
 #include <doctest/doctest.h>
@@ -11,8 +11,8 @@ using kafka::ErrorCode;
 
 namespace {
 
-// Brokers 1 to 3 live with epochs 10 times their ids; this controller has epoch 5.
-ControllerContext known() {
+// Brokers 1 to 3 are live, with epochs of 10 times their ids. The controller epoch is 5.
+ControllerContext three_broker_context() {
   ControllerContext c;
   c.epoch = 5;
   for (const BrokerId id : {1, 2, 3}) {
@@ -47,10 +47,10 @@ const TopicPartition kPlanned{"t", 0};
 TEST_CASE("the first leader is the first live replica, and all live ones are in sync") {
   struct Row {
     Ids replicas;
-    Ids isr;  // empty: refused
+    Ids isr;  // empty: rejected
   };
   for (const Row& row : {Row{{2, 1}, {2, 1}}, Row{{9, 3, 1}, {3, 1}}, Row{{9}, {}}, Row{{}, {}}}) {
-    ControllerContext c = known();
+    ControllerContext c = three_broker_context();
     add(c, kPlanned, row.replicas);
     const StatePlan plan = plan_new_partitions(c, {kPlanned});
     CHECK(plan.rejected.size() == (row.isr.empty() ? 1 : 0));
@@ -66,7 +66,7 @@ TEST_CASE("the first leader is the first live replica, and all live ones are in 
 }
 
 TEST_CASE("znodes of new partitions: parents first, the states last") {
-  ControllerContext c = known();
+  ControllerContext c = three_broker_context();
   add(c, {"a", 0}, {1});
   add(c, {"a", 1}, {1});
   add(c, {"b", 0}, {1});
@@ -79,7 +79,7 @@ TEST_CASE("znodes of new partitions: parents first, the states last") {
                                           "/brokers/topics/b/partitions/0/state"});
 }
 
-TEST_CASE("elections") {
+TEST_CASE("each election strategy picks the expected leader and ISR") {
   struct Row {
     const char* what;
     ElectionKind kind;
@@ -87,23 +87,30 @@ TEST_CASE("elections") {
     PartitionStateNode now;
     Ids leaving;
     bool unclean;
-    BrokerId leader;  // -1: refused
+    BrokerId leader;  // -1: rejected
     Ids isr;
   };
   using enum ElectionKind;
   const Row rows[] = {
       {"the leader died", kOffline, {9, 2, 1}, state(9, {9, 1, 2}), {}, false, 2, {1, 2}},
-      {"nobody in sync lives", kOffline, {9, 2}, state(-1, {9}), {}, false, -1, {}},
-      {"nobody in sync lives, records may be lost", kOffline, {9, 2}, state(-1, {9}), {}, true, 2, {2}},
+      {"no ISR member is live", kOffline, {9, 2}, state(-1, {9}), {}, false, -1, {}},
+      {"no ISR member is live, unclean election allowed", kOffline, {9, 2}, state(-1, {9}), {}, true, 2, {2}},
       {"back to the preferred leader", kPreferred, {1, 2}, state(2, {1, 2}), {}, false, 1, {1, 2}},
       {"the preferred leader lags", kPreferred, {1, 2}, state(2, {2}), {}, false, -1, {}},
       {"the preferred leader is dead", kPreferred, {9, 2}, state(2, {9, 2}), {}, false, -1, {}},
-      {"the leader wants to go", kControlledShutdown, {1, 2}, state(1, {1, 2}), {1}, false, 2, {2}},
-      {"the leader wants to go, alone in sync", kControlledShutdown, {1, 2}, state(1, {1}), {1}, false, -1, {}},
+      {"the leader shuts down", kControlledShutdown, {1, 2}, state(1, {1, 2}), {1}, false, 2, {2}},
+      {"the leader shuts down and is the only ISR member",
+       kControlledShutdown,
+       {1, 2},
+       state(1, {1}),
+       {1},
+       false,
+       -1,
+       {}},
   };
   for (const Row& row : rows) {
     CAPTURE(row.what);
-    ControllerContext c = known();
+    ControllerContext c = three_broker_context();
     add(c, kPlanned, row.replicas, row.now);
     c.shutting_down.insert(row.leaving.begin(), row.leaving.end());
     ElectionRules rules;
@@ -128,7 +135,7 @@ TEST_CASE("elections") {
 }
 
 TEST_CASE("a state that a later controller wrote is not touched") {
-  ControllerContext c = known();
+  ControllerContext c = three_broker_context();
   PartitionStateNode later = state(9, {9, 1});
   later.controller_epoch = 6;
   add(c, kPlanned, {9, 1}, later);
@@ -136,7 +143,7 @@ TEST_CASE("a state that a later controller wrote is not touched") {
   CHECK(plan_isr_removal(c, {{kPlanned, 9}}).changes.empty());
 }
 
-TEST_CASE("replicas that fail leave the ISR in one write; the last one stays without leading") {
+TEST_CASE("failed replicas leave the ISR in one write; the last member stays but does not lead") {
   struct Row {
     PartitionStateNode now;
     Ids failed;
@@ -148,7 +155,7 @@ TEST_CASE("replicas that fail leave the ISR in one write; the last one stays wit
       {state(1, {1, 3}), {2}, 0, {}},        {state(-1, {1}), {1}, 0, {}},          {state(2, {1, 2}), {1, 2}, -1, {2}},
   };
   for (const Row& row : rows) {
-    ControllerContext c = known();
+    ControllerContext c = three_broker_context();
     add(c, kPlanned, {1, 2, 3}, row.now);
     std::vector<PartitionReplica> failed;
     for (const BrokerId id : row.failed) failed.push_back({kPlanned, id});
@@ -162,8 +169,8 @@ TEST_CASE("replicas that fail leave the ISR in one write; the last one stays wit
   }
 }
 
-TEST_CASE("AlterPartition: what a leader may ask for") {
-  // In force: leader 1, leader epoch 7, version 3, ISR 1 and 2.
+TEST_CASE("AlterPartition: proposals are validated against the current state") {
+  // Current state: leader 1, leader epoch 7, partition epoch 3, ISR {1, 2}.
   struct Row {
     const char* what;
     IsrProposal wanted;
@@ -175,8 +182,8 @@ TEST_CASE("AlterPartition: what a leader may ask for") {
       {"from before the last election", {kPlanned, 1, 6, {1}, false, 3}, ErrorCode::kFencedLeaderEpoch},
       {"this controller is an old one", {kPlanned, 1, 8, {1}, false, 3}, ErrorCode::kNotController},
       {"this controller missed a change", {kPlanned, 1, 7, {1}, false, 4}, ErrorCode::kNotController},
-      {"made from an old state", {kPlanned, 1, 7, {1}, false, 2}, ErrorCode::kInvalidUpdateVersion},
-      {"a dead broker in it", {kPlanned, 1, 7, {1, 9}, false, 3}, ErrorCode::kIneligibleReplica},
+      {"stale partition epoch", {kPlanned, 1, 7, {1}, false, 2}, ErrorCode::kInvalidUpdateVersion},
+      {"the ISR contains a dead broker", {kPlanned, 1, 7, {1, 9}, false, 3}, ErrorCode::kIneligibleReplica},
       {"not the leader", {kPlanned, 2, 7, {2}, false, 3}, ErrorCode::kInvalidRequest},
       {"without the leader", {kPlanned, 1, 7, {2}, false, 3}, ErrorCode::kInvalidRequest},
       {"back into recovery", {kPlanned, 1, 7, {1}, true, 3}, ErrorCode::kInvalidRequest},
@@ -184,7 +191,7 @@ TEST_CASE("AlterPartition: what a leader may ask for") {
   };
   for (const Row& row : rows) {
     CAPTURE(row.what);
-    ControllerContext c = known();
+    ControllerContext c = three_broker_context();
     add(c, kPlanned, {1, 2, 3}, state(1, {1, 2}));
     const IsrPlan plan = plan_alter_partitions(c, {row.wanted});
     CHECK(plan.unchanged.empty());
@@ -198,22 +205,22 @@ TEST_CASE("AlterPartition: what a leader may ask for") {
     CHECK(plan.changes[0].state.leader_epoch == 7);
     CHECK(plan.changes[0].state.partition_epoch == 3);
   }
-  // The answer was lost and the leader asks again with the old version.
-  ControllerContext c = known();
+  // The response was lost, and the leader retries with the old partition epoch.
+  ControllerContext c = three_broker_context();
   add(c, kPlanned, {1, 2, 3}, state(1, {1, 2}));
   CHECK(plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2}, false, 2}}).unchanged ==
         std::vector<TopicPartition>{kPlanned});
-  // A leader of Kafka 2.7 wants a dead broker back.
+  // A Kafka 2.7 leader proposes adding a dead broker.
   const IsrPlan of_old = plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2, 9}, false, 3, false}});
   REQUIRE(of_old.changes.size() == 1);
   CHECK(of_old.changes[0].state.isr == std::vector<BrokerId>{1, 2});
-  // That answer was lost as well; but a wish from an old state that lacks a member stays refused.
+  // A retry of that proposal is recognized. A stale proposal that omits an ISR member is still rejected.
   CHECK(plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 2, 9}, false, 2, false}}).unchanged.size() == 1);
   CHECK(plan_alter_partitions(c, {{kPlanned, 1, 7, {1, 3}, false, 2, false}}).rejected.size() == 1);
 }
 
 TEST_CASE("AlterPartition: a replica does not join the ISR for what it fetched before it restarted (KAFKA-14139)") {
-  ControllerContext c = known();
+  ControllerContext c = three_broker_context();
   add(c, kPlanned, {1, 2, 3}, state(1, {1, 2}));
   c.partition(kPlanned)->leadership_zxid = 15;  // before brokers 2 and 3 registered
   const IsrProposal proposal{kPlanned, 1, 7, {1, 2, 3}, false, 3};

@@ -1,4 +1,4 @@
-// Plans for moving replicas, as tables: what is known and wanted, what becomes of it.
+// Table-driven tests of the controller's plans for partition reassignment.
 #include "core/broker/controller/reassignment_plans.h"
 
 #include <doctest/doctest.h>
@@ -12,7 +12,7 @@ namespace {
 using Brokers = std::vector<BrokerId>;
 const TopicPartition kMoved{"t", 0};
 
-// Brokers 1 to 5 live. The partition's leader is the first of the ISR.
+// Brokers 1 to 5 are live. The first ISR member is the leader.
 ControllerContext context_with(ReplicaAssignment assignment, Brokers isr) {
   ControllerContext c;
   c.epoch = 5;
@@ -33,7 +33,7 @@ ControllerContext context_with(ReplicaAssignment assignment, Brokers isr) {
 
 }  // namespace
 
-TEST_CASE("an assignment in flight lists the wanted replicas first and what it adds and removes") {
+TEST_CASE("an ongoing reassignment lists the target replicas first, with adding and removing replicas") {
   struct Row {
     ReplicaAssignment now;
     Brokers target;
@@ -44,8 +44,8 @@ TEST_CASE("an assignment in flight lists the wanted replicas first and what it a
            Row{{{1, 2, 3}, {}, {}}, {4, 5}, {{4, 5, 1, 2, 3}, {4, 5}, {1, 2, 3}}},
            Row{{{1, 2, 3}, {}, {}}, {3, 4, 2}, {{3, 4, 2, 1}, {4}, {1}}},
            Row{{{1, 2}, {}, {}}, {2, 1}, {{2, 1}, {}, {}}}, Row{{{1, 2}, {}, {}}, {1}, {{1, 2}, {}, {2}}},
-           Row{moving, {4, 3}, {{4, 3, 1, 2}, {4, 3}, {1, 2}}},  // replaced: counted from where the replicas were
-           Row{moving, {1, 2}, {{1, 2}, {}, {}}},                // cancelled
+           Row{moving, {4, 3}, {{4, 3, 1, 2}, {4, 3}, {1, 2}}},  // replaced: relative to the original replicas
+           Row{moving, {1, 2}, {{1, 2}, {}, {}}},                // canceled
        }) {
     const ReplicaAssignment next = reassigned(row.now, row.target);
     CHECK(next == row.next);
@@ -53,7 +53,7 @@ TEST_CASE("an assignment in flight lists the wanted replicas first and what it a
   }
 }
 
-TEST_CASE("impossible moves get Kafka's errors") {
+TEST_CASE("invalid reassignments get Kafka's errors") {
   struct Row {
     TopicPartition tp;
     std::optional<Brokers> wanted;
@@ -82,23 +82,23 @@ TEST_CASE("impossible moves get Kafka's errors") {
     CHECK(plan.next.size() == (row.code == ErrorCode::kNone ? 1 : 0));
     if (row.code != ErrorCode::kNone) CHECK(plan.rejected.at(row.tp) == ApiError{row.code, row.text});
   }
-  // By znode, a broker may still have to come; a list that is none is refused all the same.
+  // The znode may name a broker that is not running yet, but an empty replica list is still rejected.
   CHECK(plan_reassignments(c, {{kMoved, Brokers{1, 8}}}, false).next.at(kMoved).adding == Brokers{8});
   CHECK(plan_reassignments(c, {{kMoved, Brokers{}}}, false).next.empty());
 }
 
-TEST_CASE("a move is not cancelled when only a new replica is in sync") {
+TEST_CASE("a reassignment cannot be canceled while only an adding replica is in sync") {
   const ReplicaAssignment moving{{4, 5, 1, 2}, {4, 5}, {1, 2}};
   const ReassignmentTargets cancel{{kMoved, std::nullopt}};
   CHECK(plan_reassignments(context_with(moving, {4, 1}), cancel, true).next.at(kMoved).replicas == Brokers{1, 2});
   const ReassignmentPlan plan = plan_reassignments(context_with(moving, {4}), cancel, true);
   CHECK(plan.next.empty());
   CHECK(plan.rejected.at(kMoved).code == ErrorCode::kInvalidReplicaAssignment);
-  // What keeps that replica can be done.
+  // A new target that keeps the in-sync replica is allowed.
   CHECK(plan_reassignments(context_with(moving, {4}), {{kMoved, Brokers{4, 3}}}, true).rejected.empty());
 }
 
-TEST_CASE("replicas of a replaced move go at once") {
+TEST_CASE("replacing a reassignment drops the adding replicas that are no longer needed") {
   const ControllerContext c = context_with({{4, 5, 1, 2}, {4, 5}, {1, 2}}, {1, 2});
   const auto dropped = [&](const Brokers& target) {
     return plan_dropped_replicas(c, {{kMoved, reassigned(c.partition(kMoved)->assignment, target)}});
@@ -108,7 +108,7 @@ TEST_CASE("replicas of a replaced move go at once") {
   CHECK(dropped({4, 5}).empty());
 }
 
-TEST_CASE("a move is complete when all wanted replicas are in sync and one of them is there to lead") {
+TEST_CASE("a reassignment is complete when all target replicas are in sync and one is live") {
   struct Row {
     ReplicaAssignment assignment;
     Brokers isr;
@@ -120,7 +120,7 @@ TEST_CASE("a move is complete when all wanted replicas are in sync and one of th
            Row{moving, {1, 2}, {}, false}, Row{moving, {1, 2, 4}, {}, false}, Row{moving, {1, 4, 5}, {}, true},
            Row{moving, {1, 4, 5}, {4}, true}, Row{moving, {1, 4, 5}, {4, 5}, false}, Row{moving, {}, {}, false},
            Row{{{1, 2}, {}, {2}}, {1, 2}, {}, true},
-           Row{{{2, 1}, {}, {}}, {1}, {2}, true},  // another order needs nothing
+           Row{{{2, 1}, {}, {}}, {1}, {2}, true},  // reordering completes immediately
        }) {
     ControllerContext c = context_with(row.assignment, row.isr);
     for (const BrokerId id : row.dead) c.live.erase(id);
@@ -128,7 +128,7 @@ TEST_CASE("a move is complete when all wanted replicas are in sync and one of th
   }
 }
 
-TEST_CASE("a broker that comes back is told of the moves towards it") {
+TEST_CASE("reassignments to a broker resume when it starts") {
   ControllerContext c = context_with({{4, 5, 1, 2}, {4, 5}, {1, 2}}, {1, 2});
   CHECK(reassignments_to(c, Brokers{4}) == std::vector<TopicPartition>{kMoved});
   CHECK(reassignments_to(c, Brokers{1}).empty());
@@ -138,7 +138,7 @@ TEST_CASE("a broker that comes back is told of the moves towards it") {
   CHECK(reassignments_to(c, std::nullopt).empty());
 }
 
-TEST_CASE("a new epoch changes nothing else") {
+TEST_CASE("bumping the leader epoch leaves the leader and ISR unchanged") {
   const ControllerContext c = context_with({{4, 1}, {4}, {1}}, {1});
   const std::vector<StateChange> changes = plan_new_epochs(c, {kMoved, {"u", 0}});
   REQUIRE(changes.size() == 1);
@@ -148,7 +148,7 @@ TEST_CASE("a new epoch changes nothing else") {
   CHECK(changes[0] == StateChange{kMoved, expected, {4, 1}});
 }
 
-TEST_CASE("the znode of wanted moves: what is new in it, and what is done with") {
+TEST_CASE("new and completed entries of /admin/reassign_partitions are detected") {
   const ControllerContext c = context_with({{4, 5, 1, 2}, {4, 5}, {1, 2}}, {1, 2});
   const TopicPartition other{"u", 0};
   CHECK(plan_listed(c, {{kMoved, {4, 5}}}).empty());
@@ -157,6 +157,6 @@ TEST_CASE("the znode of wanted moves: what is new in it, and what is done with")
   const ControllerContext done = context_with({{4, 5}, {}, {}}, {4, 5});
   const ListedReplicas listed{{kMoved, {4, 5}}, {other, {1}}};
   CHECK(plan_unlisting(done, listed, {kMoved}, false) == ListedReplicas{{other, {1}}});
-  CHECK(plan_unlisting(done, {{kMoved, {3}}}, {kMoved}, false).size() == 1);  // came in meanwhile
+  CHECK(plan_unlisting(done, {{kMoved, {3}}}, {kMoved}, false).size() == 1);  // a new entry, written meanwhile
   CHECK(plan_unlisting(done, {{kMoved, {3}}}, {kMoved}, true).empty());
 }

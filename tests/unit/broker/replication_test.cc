@@ -1,4 +1,4 @@
-// Whom a broker copies from as its roles change. Source: ReplicaFetcherManager.scala @ 3.4.0.
+// Which leaders a broker fetches from as its roles change. Source: ReplicaFetcherManager.scala @ 3.4.0.
 #include "core/broker/replica/replica_fetcher_manager.h"
 
 #include <doctest/doctest.h>
@@ -39,8 +39,8 @@ struct ReplicationFixture {
     config.fetcher.suspected_leaders = &replicas.suspected_leaders();
     replication = std::make_unique<ReplicaFetcherManager>(config, replicas, connector, executor, rng);
   }
-  // The hosts that are asked for the first time after the order.
-  std::set<std::string> order(int32_t partition, BrokerId leader, LeaderEpoch epoch) {
+  // Applies a LeaderAndIsr update and returns the hosts that the broker then connects to.
+  std::set<std::string> set_leader(int32_t partition, BrokerId leader, LeaderEpoch epoch) {
     asked.clear();
     LeaderAndIsrPartition p;
     p.tp = {"t", partition};
@@ -54,22 +54,22 @@ struct ReplicationFixture {
   }
 };
 
-TEST_CASE("a broker that is about to stop goes on copying, and begins with nothing new") {
+TEST_CASE("during shutdown a broker keeps replicating but does not start following partitions that it led") {
   ReplicationFixture f;
-  CHECK(f.order(0, 1, 0) == std::set<std::string>{"b1"});
-  CHECK(f.order(1, 0, 0).empty());
+  CHECK(f.set_leader(0, 1, 0) == std::set<std::string>{"b1"});
+  CHECK(f.set_leader(1, 0, 0).empty());
   f.replication->begin_shutdown();
-  CHECK(f.order(1, 3, 1).empty());  // led here until now
-  CHECK(f.order(0, 2, 1) == std::set<std::string>{"b2"});
+  CHECK(f.set_leader(1, 3, 1).empty());  // led here until now
+  CHECK(f.set_leader(0, 2, 1) == std::set<std::string>{"b2"});
 }
 
-TEST_CASE("a leader whose connection breaks while it is asked is doubted") {
+TEST_CASE("a leader is suspected when its connection breaks during a fetch") {
   ReplicationFixture f;
   client::test::FakeCluster leaders(f.connector);
   leaders.max_version[kafka::FetchRequest::kApiKey] = kafka::FetchRequest::kMaxVersion;
-  f.order(0, 1, 0);
+  f.set_leader(0, 1, 0);
   const ConnId connection = f.connector.last();
-  f.order(1, 2, 0);
+  f.set_leader(1, 2, 0);
   const auto is_suspected = [&](BrokerId id) {
     return f.replicas.suspected_leaders().is_suspected(id, f.executor.now().mono);
   };
@@ -80,7 +80,7 @@ TEST_CASE("a leader whose connection breaks while it is asked is doubted") {
   CHECK(!is_suspected(2));
 }
 
-TEST_CASE("a leader that has not yet heard of its role is asked again within milliseconds") {
+TEST_CASE("a fetch that fails with NOT_LEADER_OR_FOLLOWER is retried within milliseconds") {
   ReplicationFixture f;
   client::test::FakeCluster leaders(f.connector);
   int asked = 0;
@@ -95,14 +95,14 @@ TEST_CASE("a leader that has not yet heard of its role is asked again within mil
     ++asked;
     return std::optional(response);
   });
-  f.order(0, 1, 0);
+  f.set_leader(0, 1, 0);
   f.executor.advance(ms(50));
   CHECK(asked >= 3);
-  f.executor.advance(ms(60000));  // and seldom when that lasts
+  f.executor.advance(ms(60000));  // the backoff grows while the error persists
   CHECK(asked < 80);
 }
 
-TEST_CASE("a leader without this broker's inter.broker.listener.name is named once, with what to do") {
+TEST_CASE("a leader without the inter-broker listener is logged once, with the fix") {
   ReplicationFixture f;
   MetadataUpdate update;
   update.live_brokers.push_back({1, {{"OUTSIDE", "PLAINTEXT", "b1", 9092}}, {}, 1});
@@ -112,7 +112,7 @@ TEST_CASE("a leader without this broker's inter.broker.listener.name is named on
   log::set_sink([](const log::Line& line) {
     if (line.message.find("listener") != std::string_view::npos) lines.emplace_back(line.message);
   });
-  f.order(0, 1, 0);
+  f.set_leader(0, 1, 0);
   f.replication->metadata_changed();
   f.executor.advance(ms(1000));
   log::set_sink(nullptr);
@@ -124,17 +124,17 @@ TEST_CASE("a leader without this broker's inter.broker.listener.name is named on
         "one the name that they have");
 }
 
-TEST_CASE("another number of fetchers spreads the partitions anew, and each has one") {
+TEST_CASE("changing num.replica.fetchers assigns each partition to exactly one fetcher") {
   ReplicationFixture f;
   client::test::FakeCluster leaders(f.connector);
-  std::map<ConnId, client::test::FakeCluster::Asked> polls;
+  std::map<ConnId, client::test::FakeCluster::ReceivedRequest> polls;
   std::multiset<int32_t> partitions;
   leaders.on<kafka::FetchRequest, kafka::FetchResponse>([&](const kafka::FetchRequest& request, int16_t) {
     polls[leaders.last_request.conn] = leaders.last_request;
     for (const auto& p : request.topics.at(0).partitions) partitions.insert(p.partition);
     return std::optional<kafka::FetchResponse>{};
   });
-  for (int32_t p = 0; p < 6; ++p) f.order(p, 1, 0);
+  for (int32_t p = 0; p < 6; ++p) f.set_leader(p, 1, 0);
   for (const int32_t count : {2, 3, 1}) {
     f.replication->set_fetchers(count);
     f.executor.advance(ms(10));
@@ -147,14 +147,14 @@ TEST_CASE("another number of fetchers spreads the partitions anew, and each has 
   }
 }
 
-TEST_CASE("a throttled follower that is behind keeps its rate by itself, with a leader that knows of none") {
+TEST_CASE("a lagging follower enforces its throttle even if the leader has none") {
   constexpr Offset kBatches = 100;
   std::string throttled = "0:0";
   Offset committed = kBatches;
   bool slow = false;
   SUBCASE("behind") { slow = true; }
-  SUBCASE("another replica is named") { throttled = "0:2"; }
-  SUBCASE("it has all that is committed") { committed = 0; }
+  SUBCASE("the throttle names another replica") { throttled = "0:2"; }
+  SUBCASE("the follower has all committed records") { committed = 0; }
   kafka::BatchBuilder builder;
   builder.append(1, std::nullopt, as_bytes(std::string_view("record")));
   const Slice batch = builder.finish();
@@ -175,8 +175,8 @@ TEST_CASE("a throttled follower that is behind keeps its rate by itself, with a 
     partition.records = kafka::RecordsOut(batch);
     return std::optional(response);
   });
-  f.executor.advance(ms(60'000));  // no clock is at its beginning
-  f.order(0, 1, 0);
+  f.executor.advance(ms(60'000));  // a real clock does not start near zero
+  f.set_leader(0, 1, 0);
   const FakeLog& copy = f.store.log("t", 0);
   if (slow) {
     f.executor.advance(ms(30'000));
@@ -188,7 +188,7 @@ TEST_CASE("a throttled follower that is behind keeps its rate by itself, with a 
   CHECK(copy.log_end_offset() == kBatches);
 }
 
-TEST_CASE("a follower asks for nothing until the cut of the epoch before has ended, then for all at once") {
+TEST_CASE("a follower fetches only after the previous epoch's truncation has completed") {
   ReplicationFixture f;
   client::test::FakeCluster leaders(f.connector);
   std::vector<Offset> offsets;
@@ -196,15 +196,15 @@ TEST_CASE("a follower asks for nothing until the cut of the epoch before has end
     for (const auto& p : request.topics.at(0).partitions) offsets.push_back(p.fetch_offset);
     return std::optional<kafka::FetchResponse>{};
   });
-  f.order(0, -1, 6);
+  f.set_leader(0, -1, 6);
   FakeLog& copy = f.store.log("t", 0);
   kafka::BatchBuilder builder;
   builder.append(1, std::nullopt, as_bytes(std::string_view("record")));
   const Slice batch = builder.finish();
   for (int i = 0; i < 3; ++i) copy.append_as_follower(batch, 6, {}, [](const AppendResult&) {});
   copy.busy = true;
-  f.order(0, 1, 7);
-  f.order(1, 1, 7);
+  f.set_leader(0, 1, 7);
+  f.set_leader(1, 1, 7);
   copy.truncate_to(2, 6, [](Status) {});
   copy.drain_queue();
   f.executor.advance(ms(10));

@@ -13,7 +13,7 @@ TEST_CASE("the controller warns of replication factors only where they have an e
   REQUIRE(replication_warnings(config, context).size() == 1);
   CHECK(replication_warnings(config, context)[0].contains("consumer groups wait"));
 
-  SUBCASE("a broker that is down counts") {
+  SUBCASE("a broker that is down is counted") {
     context.topics["t"].partitions[0].assignment.replicas = {0, 1, 2};
     CHECK(replication_warnings(config, context).empty());
   }

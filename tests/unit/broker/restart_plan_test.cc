@@ -1,4 +1,4 @@
-// What a restarted broker does about a partition state that no controller has updated, as a table.
+// Table-driven test of how a restarted broker changes a partition state that no controller has updated.
 #include "core/broker/restart_plan.h"
 
 #include <doctest/doctest.h>

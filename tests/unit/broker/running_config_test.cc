@@ -1,4 +1,4 @@
-// What a running broker does about keys that change, and what it says of those that it does not follow.
+// How a running broker applies dynamic config changes, and what it logs for those that it cannot apply.
 #include "tests/unit/broker/member_node.h"
 #include "tests/unit/client/fake_broker.h"
 
@@ -7,7 +7,7 @@ namespace {
 
 constexpr const char* kUncleanKey = "unclean.leader.election.enable";
 
-// t-0 was in sync on broker 8 alone, which is gone.
+// The only ISR member of t-0 is broker 8, which is down.
 struct LeaderlessNode : Node {
   static constexpr int8_t kOfTopic = 2, kOfBroker = 4;
 
@@ -41,7 +41,7 @@ TEST_CASE("unclean elections begin when the brokers' default allows them") {
   }
 }
 
-TEST_CASE("unclean elections: the topic goes before the dynamic default, and that before the file") {
+TEST_CASE("unclean elections: the topic config overrides the dynamic default, which overrides the file") {
   LeaderlessNode n({{kUncleanKey, "true"}}, {{kUncleanKey, "False"}});
   CHECK(n.leader_after(n.kOfBroker, "", {{kUncleanKey, "true"}}) == kNoLeader);
   SUBCASE("allowed") { CHECK(n.leader_after(n.kOfTopic, "t", {}) == 7); }
@@ -61,7 +61,7 @@ TEST_CASE("no unclean election for a topic whose configuration cannot be read") 
   CHECK(n.leader_after(n.kOfBroker, "", {{kUncleanKey, "true"}}) == kNoLeader);
 }
 
-TEST_CASE("true is true however it is written") {
+TEST_CASE("boolean configs ignore case and surrounding whitespace") {
   for (const char* yes : {"True", " TRUE "}) {
     LeaderlessNode n;
     CHECK(n.leader_after(n.kOfTopic, "t", {{kUncleanKey, yes}}) == 7);
@@ -72,7 +72,7 @@ TEST_CASE("true is true however it is written") {
   }
 }
 
-TEST_CASE("sasl.login.* says when a broker asks for its next token") {
+TEST_CASE("sasl.login.* configures the broker's token refresh") {
   const BrokerConfigs configs(
       ConfigMap{{"zookeeper.connect", "z"},
                 {"listeners", "SASL_PLAINTEXT://h:1"},
@@ -89,28 +89,28 @@ TEST_CASE("sasl.login.* says when a broker asks for its next token") {
   CHECK(renewal.retry_max_ms == 10000);
 }
 
-TEST_CASE("a dynamic key is named in the log only when it does not apply at once") {
+TEST_CASE("a dynamic config is logged only if it does not apply immediately") {
   DataFixture f(ConfigMap{{"password.encoder.secret", "secret"}});
   ConfigMap stored;
-  const auto said = [&](const char* key, const char* value) {
+  const auto logged = [&](const char* key, const char* value) {
     const client::test::CapturedLog captured;
     stored[key] = value;
     f.broker->set_dynamic_broker_config(
         true, f.broker->passwords().close(stored, {}, [](size_t n) { return std::string(n, 'r'); }).value());
     return captured.lines().empty() ? std::string() : captured.lines().front();
   };
-  CHECK(said("num.io.threads", "6") == "");  // this start applies it
+  CHECK(logged("num.io.threads", "6") == "");  // applied during startup
   f.broker->mark_configured();
-  CHECK(said("log.cleaner.threads", "2") == "");
-  CHECK(said("listener.name.other.plain.sasl.jaas.config", "PlainLoginModule required;") == "");
-  CHECK(said("listener.name.plaintext.plain.sasl.jaas.config", "PlainLoginModule required;").contains("own login"));
-  CHECK(said("log.cleaner.backoff.ms", "2") == "");
-  CHECK(said("num.replica.fetchers", "2") == "");
-  CHECK(said("listener.name.plaintext.max.connections", "2") == "");
-  CHECK(said("num.io.threads", "4").contains("when the broker starts"));
-  CHECK(said("sasl.mechanism.inter.broker.protocol", "PLAIN").contains("when the broker starts"));
-  CHECK(said("listener.name.plaintext.num.network.threads", "2").contains("no effect"));
-  CHECK(said("sasl.login.refresh.window.jitter", "0.1").contains("only sasl.login.refresh.window.factor"));
+  CHECK(logged("log.cleaner.threads", "2") == "");
+  CHECK(logged("listener.name.other.plain.sasl.jaas.config", "PlainLoginModule required;") == "");
+  CHECK(logged("listener.name.plaintext.plain.sasl.jaas.config", "PlainLoginModule required;").contains("own login"));
+  CHECK(logged("log.cleaner.backoff.ms", "2") == "");
+  CHECK(logged("num.replica.fetchers", "2") == "");
+  CHECK(logged("listener.name.plaintext.max.connections", "2") == "");
+  CHECK(logged("num.io.threads", "4").contains("when the broker starts"));
+  CHECK(logged("sasl.mechanism.inter.broker.protocol", "PLAIN").contains("when the broker starts"));
+  CHECK(logged("listener.name.plaintext.num.network.threads", "2").contains("no effect"));
+  CHECK(logged("sasl.login.refresh.window.jitter", "0.1").contains("only sasl.login.refresh.window.factor"));
 }
 
 }  // namespace

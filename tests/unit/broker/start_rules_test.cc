@@ -1,4 +1,4 @@
-// What a broker decides when it starts, before it has done anything.
+// Settings that a broker derives at startup.
 #include <doctest/doctest.h>
 
 #include "core/broker/zk/broker_id.h"
@@ -7,7 +7,7 @@
 using namespace kz;
 using namespace kz::broker;
 
-TEST_CASE("a broker's id: what its logs say, else its configuration, else ZooKeeper's if that is allowed") {
+TEST_CASE("the broker id comes from the log directories, then the config, then ZooKeeper if generation is enabled") {
   KafkaConfig config;
   config.broker_id = 4;
   config.broker_id_generation_enable = true;

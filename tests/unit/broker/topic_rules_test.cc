@@ -1,4 +1,4 @@
-// Which brokers get the replicas of a new topic. The expected ones are those of Kafka's algorithm for the same start.
+// Replica assignment for new topics. Expected values come from Kafka's algorithm with the same start index.
 #include "core/broker/admin/topic_rules.h"
 
 #include <doctest/doctest.h>
@@ -18,7 +18,7 @@ Assignments assigned(const std::vector<AssignmentBroker>& brokers, int32_t parti
 
 }  // namespace
 
-TEST_CASE("replicas go to different racks, and leaders round all brokers") {
+TEST_CASE("replicas are spread over racks, and leaders over all brokers") {
   const std::vector<AssignmentBroker> brokers = {{1, "a"}, {2, "a"}, {3, "b"}, {4, "b"}, {5, "a"}};
   CHECK(assigned(brokers, 6, 3, 1) ==
         Assignments{{0, {3, 5, 1}}, {1, {2, 3, 4}}, {2, {4, 2, 5}}, {3, {5, 4, 1}}, {4, {1, 4, 5}}, {5, {3, 2, 4}}});
@@ -30,11 +30,11 @@ TEST_CASE("without racks each round of leaders shifts the followers") {
   const Assignments expected = {{0, {1, 2}}, {1, {2, 3}}, {2, {3, 4}}, {3, {4, 5}}, {4, {5, 1}}, {5, {1, 3}}};
   CHECK(assigned(brokers, 6, 2, 0) == expected);
   std::vector<AssignmentBroker> some = brokers;
-  some[0].rack = "a";  // a rack that not every broker has says nothing
+  some[0].rack = "a";  // racks are ignored unless every broker has one
   CHECK(assigned(some, 6, 2, 0) == expected);
 }
 
-TEST_CASE("topics made on first use follow the broker, internal ones settings of their own") {
+TEST_CASE("auto-created topics use the broker's defaults; internal topics have their own settings") {
   KafkaConfig config;
   config.num_partitions = 7;
   config.default_replication_factor = 2;

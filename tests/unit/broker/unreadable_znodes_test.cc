@@ -1,4 +1,4 @@
-// A whole broker whose reads of ZooKeeper fail: nothing is taken for empty, and all is made up for.
+// A broker whose ZooKeeper reads fail. A failed read must never be treated as an empty znode, and must be retried.
 #include "core/broker/zk/zk_reads.h"
 #include "tests/unit/broker/member_node.h"
 #include "tests/unit/client/fake_broker.h"
@@ -6,17 +6,17 @@
 namespace kz::broker::test {
 namespace {
 
-struct HinderedNode : Node {
+struct FailingReadsNode : Node {
   static constexpr const char* kOfTopic = "/config/topics/t";
-  static constexpr const char* kSlip = R"({"version":1,"config":{"retention.ms":-1}})";
+  static constexpr const char* kMalformedConfig = R"({"version":1,"config":{"retention.ms":-1}})";
 
-  HinderedNode() { create("t", 1, 1, {{"retention.ms", "5"}, {"cleanup.policy", "compact"}}); }
+  FailingReadsNode() { create("t", 1, 1, {{"retention.ms", "5"}, {"cleanup.policy", "compact"}}); }
   void write(const std::string& path, const std::string& content) {
     session->create(path, content, ZkMode::kPersistent, [](const ZkResult&) {});
     session->set(path, content, -1, [](const ZkResult&) {});
     data.reactor.run();
   }
-  void note(const std::string& entity) {
+  void notify_change(const std::string& entity) {
     session->create(zkpath::kConfigChangePrefix, encode_config_change(entity), ZkMode::kPersistentSequential,
                     [](const ZkResult&) {});
     data.reactor.run();
@@ -39,11 +39,11 @@ struct HinderedNode : Node {
   LogConfig config(const char* topic = "t") { return data.broker->configs().log_config(topic); }
 };
 
-TEST_CASE("unreadable: a topic keeps all records, with one line, until its configuration can be read") {
-  HinderedNode n;
+TEST_CASE("unreadable: a topic keeps all records until its config can be read, and the error is logged once") {
+  FailingReadsNode n;
   const std::string stored = n.zk.data(n.kOfTopic);
-  SUBCASE("no right") { n.failing_reads[n.kOfTopic] = ZkCode::kNoAuth; }
-  SUBCASE("no configuration") { n.write(n.kOfTopic, n.kSlip); }
+  SUBCASE("no permission") { n.failing_reads[n.kOfTopic] = ZkCode::kNoAuth; }
+  SUBCASE("malformed config") { n.write(n.kOfTopic, n.kMalformedConfig); }
   const client::test::CapturedLog captured;
   n.crash_and_restart();
   n.data.reactor.advance(ms(35'000));
@@ -56,22 +56,22 @@ TEST_CASE("unreadable: a topic keeps all records, with one line, until its confi
   CHECK(n.config().compact);
 }
 
-TEST_CASE("unreadable: what was known of a topic holds, but not for the next one of its name") {
-  HinderedNode n;
+TEST_CASE("unreadable: a topic keeps its last known config, but a recreated topic does not inherit it") {
+  FailingReadsNode n;
   n.session->failing[n.kOfTopic] = ZkCode::kNoAuth;
-  n.note("topics/t");
+  n.notify_change("topics/t");
   CHECK(n.config().retention_ms == 5);
   n.write(zkpath::delete_topic("t"), "");
   REQUIRE(n.create("t").error_code == ErrorCode::kNone);
   CHECK(n.data.store.log("t", 0).config().retention_ms == -1);
 }
 
-TEST_CASE("unreadable: no start without answers, lists, or the brokers' configuration") {
-  const std::map<std::string, ZkCode> failures = {{HinderedNode::kOfTopic, ZkCode::kSessionExpired},
+TEST_CASE("unreadable: startup fails on session expiry, a failed listing or an unreadable broker config") {
+  const std::map<std::string, ZkCode> failures = {{FailingReadsNode::kOfTopic, ZkCode::kSessionExpired},
                                                   {"/config/users", ZkCode::kMarshalling},
                                                   {"/config/brokers/<default>", ZkCode::kNoAuth}};
   for (const auto& failure : failures) {
-    HinderedNode n;
+    FailingReadsNode n;
     n.session->failing = {failure};
     std::string why;
     n.member->load_configs([&](const Outcome<void>& loaded) { why = loaded ? "" : loaded.error(); });
@@ -80,8 +80,8 @@ TEST_CASE("unreadable: no start without answers, lists, or the brokers' configur
   }
 }
 
-TEST_CASE("unreadable: one user costs no other its login, and is neither shown as none nor overwritten") {
-  HinderedNode n;
+TEST_CASE("unreadable: a user's znode does not affect other users, and is neither hidden nor overwritten") {
+  FailingReadsNode n;
   n.add_user("a");
   n.add_user("b");
   n.failing_reads["/config/users/a"] = ZkCode::kNoAuth;
@@ -101,8 +101,8 @@ TEST_CASE("unreadable: one user costs no other its login, and is neither shown a
 }
 
 TEST_CASE("unreadable: a configuration is not altered, but can be replaced") {
-  HinderedNode n;
-  n.write(n.kOfTopic, n.kSlip);
+  FailingReadsNode n;
+  n.write(n.kOfTopic, n.kMalformedConfig);
   kafka::IncrementalAlterConfigsRequest alter;
   alter.resources.push_back({2, "t", {{"segment.ms", 0, "9"}}});
   const auto rejection = [&] {
@@ -111,14 +111,14 @@ TEST_CASE("unreadable: a configuration is not altered, but can be replaced") {
   CHECK(rejection().contains("kz zk-cli set"));
   n.session->lose_get = n.kOfTopic;
   CHECK(rejection().contains("SESSIONEXPIRED"));
-  CHECK(n.zk.data(n.kOfTopic) == n.kSlip);
+  CHECK(n.zk.data(n.kOfTopic) == n.kMalformedConfig);
   kafka::AlterConfigsRequest replace;
   replace.resources.push_back({2, "t", {{"retention.ms", "6"}}});
   n.ask<kafka::AlterConfigsResponse>(replace);
   CHECK(n.config().retention_ms == 6);
 }
 
-TEST_CASE("unreadable: no request stores what would keep brokers from starting") {
+TEST_CASE("unreadable: AlterConfigs cannot store a value that would prevent startup") {
   Node n;
   kafka::AlterConfigsRequest replace;
   replace.resources.push_back({4, "", {{"of.a.plugin\xc0", "\xff"}}});
@@ -126,34 +126,34 @@ TEST_CASE("unreadable: no request stores what would keep brokers from starting")
   n.crash_and_restart();
 }
 
-TEST_CASE("unreadable: notes only delay a configuration") {
+TEST_CASE("unreadable: an unreadable change notification only delays the config change") {
   for (const char* path : {"/config/changes", "/config/changes/config_change_0000000000"}) {
-    HinderedNode n;
+    FailingReadsNode n;
     n.session->failing[path] = ZkCode::kNoAuth;
     n.write(n.kOfTopic, encode_config({{"retention.ms", "6"}}));
-    n.note("topics/t");
+    n.notify_change("topics/t");
     n.end_failures();
     CHECK(n.config().retention_ms == 6);
     n.write(n.kOfTopic, encode_config({{"retention.ms", "7"}}));
-    n.note("topics/t");
+    n.notify_change("topics/t");
     CHECK(n.config().retention_ms == 7);
   }
 }
 
-TEST_CASE("unreadable: a list of users keeps no topic's note from being applied") {
-  HinderedNode n;
+TEST_CASE("unreadable: a failure to list users does not block a topic config change") {
+  FailingReadsNode n;
   n.session->failing = {{"/config/changes", ZkCode::kNoAuth}, {"/config/users", ZkCode::kNoAuth}};
   n.write(n.kOfTopic, encode_config({{"retention.ms", "6"}}));
-  n.note("topics/t");
+  n.notify_change("topics/t");
   n.session->failing.erase("/config/changes");
   n.data.reactor.advance(ms(35'000));
   CHECK(n.config().retention_ms == 6);
 }
 
-TEST_CASE("a new session finds changes whose notes are gone, but takes none from an empty ZooKeeper") {
-  HinderedNode n;
+TEST_CASE("a new session reloads configs whose notifications are gone, but not from an empty ZooKeeper") {
+  FailingReadsNode n;
   n.add_user("a");
-  n.note("users/a");
+  n.notify_change("users/a");
   REQUIRE(n.knows("a"));
   n.session->remove("/config/users/a", -1, [](const ZkResult&) {});
   n.write(n.kOfTopic, encode_config({{"retention.ms", "6"}}));
@@ -176,7 +176,7 @@ TEST_CASE("a new session registers no broker that has not joined yet") {
 }
 
 TEST_CASE("unreadable: the controller keeps brokers and topics that it cannot list, and lists them again") {
-  HinderedNode n;
+  FailingReadsNode n;
   const ControllerContext& known = n.member->controller().context();
   n.session->failing = {{zkpath::kBrokerIds, ZkCode::kNoAuth}, {zkpath::kTopics, ZkCode::kMarshalling}};
   TopicNode topic;
@@ -192,7 +192,7 @@ TEST_CASE("unreadable: the controller keeps brokers and topics that it cannot li
 
 TEST_CASE("unreadable: a new controller waits for brokers and topics, and for no other list") {
   for (const std::string_view path : {zkpath::kBrokerIds, zkpath::kTopics, zkpath::kDeleteTopics}) {
-    HinderedNode n;
+    FailingReadsNode n;
     n.session->failing.emplace(path, ZkCode::kNoAuth);
     n.new_session();
     CHECK(n.member->controller().ready() == (path == zkpath::kDeleteTopics));
@@ -203,7 +203,7 @@ TEST_CASE("unreadable: a new controller waits for brokers and topics, and for no
 }
 
 TEST_CASE("unreadable: admin requests name the znode, and do not call the topic unknown") {
-  HinderedNode n;
+  FailingReadsNode n;
   const std::string path = zkpath::topic("t");
   n.session->failing[path] = n.session->failing_exists[path] = ZkCode::kNoAuth;
   const auto check = [&](const auto& result) {
@@ -222,7 +222,7 @@ TEST_CASE("unreadable: admin requests name the znode, and do not call the topic 
 }
 
 TEST_CASE("unreadable: no topic is created unless collisions and a pending deletion are ruled out") {
-  HinderedNode n;
+  FailingReadsNode n;
   SUBCASE("the list of topics") { n.session->failing[zkpath::kTopics] = ZkCode::kMarshalling; }
   SUBCASE("the deletion marker") { n.session->failing_exists[zkpath::delete_topic("a.b")] = ZkCode::kNoAuth; }
   CHECK(n.create("a.b").error_code == ErrorCode::kUnknownServerError);
@@ -230,7 +230,7 @@ TEST_CASE("unreadable: no topic is created unless collisions and a pending delet
 }
 
 TEST_CASE("unreadable: the configuration of a topic on other brokers is not described as the default") {
-  HinderedNode n;
+  FailingReadsNode n;
   MetadataUpdate update = n.data.cluster();
   update.topics.push_back({"far", {1, 1}, {{0, PartitionInfo{9, 0, 0, 0, {9}, {9}, {}}}}});
   n.data.broker->apply_metadata(update);
@@ -240,8 +240,8 @@ TEST_CASE("unreadable: the configuration of a topic on other brokers is not desc
   CHECK(n.ask<kafka::DescribeConfigsResponse>(request).results.at(0).error_code == ErrorCode::kUnknownServerError);
 }
 
-TEST_CASE("unreadable: a broker is not taken for dead") {
-  HinderedNode n;
+TEST_CASE("unreadable: a broker with an unreadable registration is not treated as dead") {
+  FailingReadsNode n;
   n.session->failing[zkpath::broker(7)] = ZkCode::kNoAuth;
   n.write(zkpath::broker(8), n.zk.data(zkpath::broker(7)));
   CHECK(n.member->controller().context().live_brokers() == std::vector<BrokerId>{7, 8});
@@ -249,7 +249,7 @@ TEST_CASE("unreadable: a broker is not taken for dead") {
 
 TEST_CASE("unreadable: a new controller takes over a topic or a partition state once it can read it") {
   for (const std::string& path : {zkpath::topic("t"), zkpath::state({"t", 0})}) {
-    HinderedNode n;
+    FailingReadsNode n;
     n.session->failing[path] = ZkCode::kNoAuth;
     n.new_session();
     REQUIRE(n.member->controller().ready());
@@ -261,7 +261,7 @@ TEST_CASE("unreadable: a new controller takes over a topic or a partition state 
 }
 
 TEST_CASE("unreadable: the request to delete a topic is kept until the topic can be read") {
-  HinderedNode n;
+  FailingReadsNode n;
   n.session->failing[zkpath::topic("t")] = ZkCode::kNoAuth;
   n.new_session();
   n.write(zkpath::delete_topic("t"), "");
@@ -272,7 +272,7 @@ TEST_CASE("unreadable: the request to delete a topic is kept until the topic can
 }
 
 TEST_CASE("unreadable: the controller reads new partitions and admin znodes again") {
-  HinderedNode n;
+  FailingReadsNode n;
   n.session->failing = {{zkpath::topic("t"), ZkCode::kNoAuth},
                         {zkpath::kPreferredElection, ZkCode::kNoAuth},
                         {zkpath::kReassign, ZkCode::kNoAuth}};
@@ -288,7 +288,7 @@ TEST_CASE("unreadable: the controller reads new partitions and admin znodes agai
 }
 
 TEST_CASE("unreadable: the controller does not resign because it cannot read /controller") {
-  HinderedNode n;
+  FailingReadsNode n;
   n.session->failing[zkpath::kController] = ZkCode::kNoAuth;
   n.write(zkpath::kController, n.zk.data(zkpath::kController));
   CHECK(n.member->controller().ready());
@@ -298,7 +298,7 @@ TEST_CASE("unreadable: the controller does not resign because it cannot read /co
 }
 
 TEST_CASE("unreadable: an ISR change reaches the metadata although its notification cannot be read") {
-  HinderedNode n;
+  FailingReadsNode n;
   const std::string state = zkpath::state({"t", 0}), notification = "/isr_change_notification/isr_change_0000000000";
   n.write(state, n.zk.data(state));
   n.session->failing[notification] = ZkCode::kNoAuth;

@@ -1,4 +1,4 @@
-// The znodes' JSON against the examples of Kafka 3.4.0's ZkData and of nodes that Apache brokers wrote.
+// JSON payloads of znodes, checked against Kafka 3.4.0's ZkData examples and znodes written by Apache brokers.
 #include <doctest/doctest.h>
 
 #include "core/broker/zk/paths.h"
@@ -20,7 +20,7 @@ TEST_CASE("broker registration of an Apache 3.4 broker") {
   REQUIRE(node->endpoints.size() == 2);
   CHECK(node->endpoints[0] == Endpoint{"PLAINTEXT", "PLAINTEXT", "kafka-1.example.org", 9092});
   CHECK(node->endpoints[1] == Endpoint{"INTERNAL", "SASL_SSL", "fe80::1", 9093});
-  // What we write, we read; a broker without a plain listener says host null and port -1.
+  // Encoding round-trips. A broker without a PLAINTEXT listener writes host null and port -1.
   CHECK(*decode_broker(3, encode_broker(*node)) == *node);
   BrokerNode secure;
   secure.endpoints = {{"SSL", "SSL", "h", 1}};
@@ -121,7 +121,7 @@ TEST_CASE("lists of partitions and names of nodes") {
   CHECK(zkpath::state({"a.b", 3}) == "/brokers/topics/a.b/partitions/3/state");
 }
 
-TEST_CASE("what is cut off or no object is refused, never trusted") {
+TEST_CASE("truncated and non-object znode payloads are rejected") {
   TopicNode topic;
   topic.partitions[0] = {{1, 2}, {3}, {}};
   const std::string whole = encode_topic(topic);

@@ -1,5 +1,4 @@
-// Admin and its calls: who is asked, what is asked again, and what an answer that was lost may have done.
-// Facts: KafkaAdminClient.java @ 3.4.0.
+// The admin client: request routing, retries and lost responses. Source: KafkaAdminClient.java @ 3.4.0.
 #include "core/admin/admin.h"
 
 #include <doctest/doctest.h>
@@ -38,7 +37,7 @@ struct AdminFixture {
   // The host that the last request went to.
   std::string asked() const { return connector.conn(brokers.last_request.conn).host; }
 
-  // Creates "t"; each answer is the next of codes, nullopt leaves the request without one.
+  // Creates topic "t". Each attempt gets the next of `codes`; nullopt means no response.
   AdminResult<void> create(std::vector<std::optional<ErrorCode>> codes, Duration wait) {
     auto next = codes.begin();
     brokers.on<kafka::CreateTopicsRequest, kafka::CreateTopicsResponse>(
@@ -89,7 +88,7 @@ TEST_CASE("the controller is found, and found again when it moved") {
   CHECK(result.error().message == "Replication factor: 2 larger than available brokers: 1.");
 }
 
-TEST_CASE("a controller that died is looked for again until another one is known") {
+TEST_CASE("the admin client refreshes metadata until a dead controller is replaced") {
   AdminFixture f;
   f.connector.refuse = [](const std::string& host, uint16_t) { return host == "b0"; };
   std::vector<std::string> hosts;
@@ -110,7 +109,7 @@ TEST_CASE("a controller that died is looked for again until another one is known
   CHECK(hosts == std::vector<std::string>{"b1"});
 }
 
-TEST_CASE("without a broker a call ends after its minute, in Java's words") {
+TEST_CASE("without a reachable broker a call times out after a minute with Java's message") {
   AdminFixture f;
   f.connector.refuse = [](auto&&...) { return true; };
   std::string message;
@@ -121,7 +120,7 @@ TEST_CASE("without a broker a call ends after its minute, in Java's words") {
   CHECK(message == "Timed out waiting for a node assignment. Call: listTopics");
 }
 
-TEST_CASE("the broker's own timeout is heard: the client waits longer than it lets the broker take") {
+TEST_CASE("the client waits longer than the request's timeout, so it receives the broker's timeout error") {
   AdminFixture f;
   f.brokers.on<kafka::CreateTopicsRequest, kafka::CreateTopicsResponse>(
       [&](const kafka::CreateTopicsRequest& request, int16_t version) -> std::optional<kafka::CreateTopicsResponse> {
@@ -143,23 +142,23 @@ TEST_CASE("the broker's own timeout is heard: the client waits longer than it le
   CHECK(f.timeouts_ms == std::vector<int32_t>{30000});
 }
 
-TEST_CASE("what an earlier try may have done is no obstacle to the next") {
+TEST_CASE("a retry allows for an earlier attempt having succeeded") {
   AdminFixture f;
-  SUBCASE("create: nobody knows whose topic it is") {
+  SUBCASE("create: TOPIC_ALREADY_EXISTS after a lost response is reported as a timeout") {
     const auto result = f.create({std::nullopt, ErrorCode::kTopicAlreadyExists}, ms(36000));
     REQUIRE_FALSE(result);
     CHECK(result.error().message == "The request timed out.");
-    // The second try has what the first one left of the minute.
+    // The retry gets the remainder of the one-minute timeout.
     REQUIRE(f.timeouts_ms.size() == 2);
     CHECK(f.timeouts_ms[1] < 25000);
   }
-  SUBCASE("create: it was not there before") { CHECK(f.create({std::nullopt, ErrorCode::kNone}, ms(36000))); }
-  SUBCASE("create: a topic that was there is told at once") {
+  SUBCASE("create: the retry succeeds") { CHECK(f.create({std::nullopt, ErrorCode::kNone}, ms(36000))); }
+  SUBCASE("create: TOPIC_ALREADY_EXISTS on the first attempt is reported immediately") {
     const auto result = f.create({ErrorCode::kTopicAlreadyExists}, ms(100));
     REQUIRE_FALSE(result);
     CHECK(result.error().code == ErrorCode::kTopicAlreadyExists);
   }
-  SUBCASE("delete: gone is gone") {
+  SUBCASE("delete: an unknown topic on a retry is a success") {
     int tries = 0;
     f.brokers.on<kafka::DeleteTopicsRequest, kafka::DeleteTopicsResponse>(
         [&](const auto&, int16_t) -> std::optional<kafka::DeleteTopicsResponse> {
@@ -239,7 +238,7 @@ TEST_CASE("requests reach a group's coordinator, a partition's leader and a name
   CHECK(hosts.size() == 2);
 }
 
-TEST_CASE("each broker has a request of its own, and tells who it is") {
+TEST_CASE("a call can send a different request to each broker, and each response names its broker") {
   AdminFixture f;
   std::map<std::string, std::string> asked;  // the topic by host
   f.brokers.on<kafka::DeleteRecordsRequest, kafka::DeleteRecordsResponse>([&](const auto& request, int16_t) {

@@ -36,7 +36,7 @@ TEST_CASE("range: static members come first, by instance id") {
   CHECK(a.at("a").empty());
 }
 
-TEST_CASE("round robin: all partitions around the ring, past members that do not want the topic") {
+TEST_CASE("round robin: partitions are assigned in turn, skipping members that are not subscribed") {
   auto a = assign_partitions(Strategy::kRoundRobin, {member("C0", {"t0", "t1"}), member("C1", {"t0", "t1"})},
                              {{"t0", 3}, {"t1", 3}});
   CHECK(text(a.at("C0")) == "t0-0 t0-2 t1-1");
@@ -49,7 +49,7 @@ TEST_CASE("round robin: all partitions around the ring, past members that do not
   CHECK(text(a.at("C2")) == "t1-1 t2-0 t2-1 t2-2");
 }
 
-TEST_CASE("sticky: balanced, and nothing moves that need not") {
+TEST_CASE("sticky: the assignment is balanced and moves as few partitions as possible") {
   std::vector<GroupMemberInfo> members = {member("C0", {"t0", "t1", "t2"}), member("C1", {"t0", "t1", "t2"}),
                                           member("C2", {"t0", "t1", "t2"})};
   const std::map<std::string, int32_t> counts = {{"t0", 3}, {"t1", 3}, {"t2", 3}};
@@ -68,7 +68,7 @@ TEST_CASE("sticky: balanced, and nothing moves that need not") {
   }
 }
 
-TEST_CASE("sticky: of two claims the newer generation's holds; two of the same one hold neither") {
+TEST_CASE("sticky: a partition claimed by two members goes to the newer generation") {
   auto a = member("A", {"t"}), b = member("B", {"t"});
   a.owned = b.owned = {{"t", 0}};
   a.generation = 1;
@@ -76,7 +76,7 @@ TEST_CASE("sticky: of two claims the newer generation's holds; two of the same o
   CHECK(text(assign_partitions(Strategy::kSticky, {a, b}, {{"t", 1}}).at("B")) == "t-0");
 }
 
-TEST_CASE("cooperative: what another still holds is held back for one round") {
+TEST_CASE("cooperative: a partition is reassigned only after its owner has revoked it") {
   auto a = member("A", {"t"}), b = member("B", {"t"});
   a.owned = {{"t", 0}, {"t", 1}};
   a.generation = 4;
@@ -90,7 +90,7 @@ TEST_CASE("cooperative: what another still holds is held back for one round") {
   CHECK(second.at("B").size() == 1);
 }
 
-TEST_CASE("random groups: every wanted partition has one reader who wants it, loads as even as can be") {
+TEST_CASE("random groups: every subscribed partition has exactly one owner, and assignments are balanced") {
   Rng rng(11);
   for (int round = 0; round < 300; ++round) {
     CAPTURE(round);
@@ -131,7 +131,7 @@ TEST_CASE("random groups: every wanted partition has one reader who wants it, lo
   }
 }
 
-TEST_CASE("what a member says of itself is read back, by every strategy") {
+TEST_CASE("sticky member metadata round-trips") {
   const std::vector<TopicPartition> owned = {{"a", 1}, {"b", 0}};
   for (Strategy s : {Strategy::kSticky, Strategy::kCooperativeSticky}) {
     const auto m = read_member(s, "id", std::nullopt, member_metadata(s, {"a", "b"}, owned, 6));

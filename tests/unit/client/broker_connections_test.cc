@@ -1,5 +1,5 @@
-// BrokerConnections: addresses that change, negotiation, several requests in flight, deadlines, back-off, logins.
-// Facts: NetworkClient.java, ClusterConnectionStates.java @ 3.4.0; KIP-35, KIP-144, KIP-511.
+// BrokerConnections: address changes, version negotiation, pipelining, timeouts, backoff and authentication. Sources:
+// NetworkClient.java, ClusterConnectionStates.java @ 3.4.0; KIP-35, KIP-144, KIP-511.
 #include "core/client/broker_connections.h"
 
 #include <doctest/doctest.h>
@@ -35,7 +35,7 @@ struct Links {
     links->set_address(kBroker, {"b7", 9});
     brokers.on<HeartbeatRequest, HeartbeatResponse>([](const auto&, int16_t) { return HeartbeatResponse{}; });
   }
-  void nobody_answers() {
+  void stop_responding() {
     brokers.on<HeartbeatRequest, HeartbeatResponse>(
         [](const auto&, int16_t) -> std::optional<HeartbeatResponse> { return std::nullopt; });
   }
@@ -45,52 +45,52 @@ struct Links {
     Errc error;  // kInternal: none
     int16_t version;
   };
-  std::vector<Answer> answers;
+  std::vector<Answer> responses;
   int requests = 0;
-  void ask(SendOptions options = {}, BrokerId node = kBroker) {
+  void send_heartbeat(SendOptions options = {}, BrokerId node = kBroker) {
     links->send<HeartbeatRequest, HeartbeatResponse>(
         node, {}, options, [this, request = ++requests](Result<HeartbeatResponse> r, int16_t version) {
-          answers.push_back({request, r ? Errc::kInternal : r.error().code, version});
+          responses.push_back({request, r ? Errc::kInternal : r.error().code, version});
         });
   }
   std::vector<Errc> errors() const {
     std::vector<Errc> out;
-    for (const Answer& a : answers) out.push_back(a.error);
+    for (const Answer& a : responses) out.push_back(a.error);
     return out;
   }
 };
 
-TEST_CASE("a request waits for the connection and goes in the highest common version") {
+TEST_CASE("a request waits for the connection and uses the highest common version") {
   Links f;
   f.brokers.max_version[HeartbeatRequest::kApiKey] = 2;
-  f.ask();
-  CHECK(f.answers.empty());
+  f.send_heartbeat();
+  CHECK(f.responses.empty());
   f.executor.settle();
-  REQUIRE(f.answers.size() == 1);
-  CHECK(f.answers[0].error == Errc::kInternal);
-  CHECK(f.answers[0].version == 2);
-  f.ask({.min_version = 3});
-  CHECK(f.answers.size() == 1);  // never inside the call
+  REQUIRE(f.responses.size() == 1);
+  CHECK(f.responses[0].error == Errc::kInternal);
+  CHECK(f.responses[0].version == 2);
+  f.send_heartbeat({.min_version = 3});
+  CHECK(f.responses.size() == 1);  // the callback never runs inline
   f.executor.settle();
-  CHECK(f.answers[1].error == Errc::kUnsupportedVersion);
+  CHECK(f.responses[1].error == Errc::kUnsupportedVersion);
 }
 
-TEST_CASE("a broker that does not know ApiVersions v3 is asked again in what it has") {
+TEST_CASE("ApiVersions falls back to v0 if the broker does not support v3") {
   Links f;
   f.brokers.api_versions_max = 0;
-  f.ask();
+  f.send_heartbeat();
   f.executor.settle();
   CHECK(f.errors() == std::vector{Errc::kInternal});
   CHECK(f.brokers.seen[0] == std::pair<int16_t, int16_t>{18, 3});
   CHECK(f.brokers.seen[1] == std::pair<int16_t, int16_t>{18, 0});
 }
 
-TEST_CASE("requests do not wait for each other's answers") {
+TEST_CASE("requests are pipelined") {
   Links f;
-  f.nobody_answers();
-  std::vector<test::FakeCluster::Asked> asked;
+  f.stop_responding();
+  std::vector<test::FakeCluster::ReceivedRequest> asked;
   for (int i = 0; i < 3; ++i) {
-    f.ask();
+    f.send_heartbeat();
     f.executor.settle();
     asked.push_back(f.brokers.last_request);
   }
@@ -98,43 +98,43 @@ TEST_CASE("requests do not wait for each other's answers") {
   CHECK(f.connector.attempts.size() == 1);
   for (const auto& a : asked) f.brokers.reply(a.conn, a.id, a.version, HeartbeatResponse{});
   CHECK(f.errors() == std::vector(3, Errc::kInternal));
-  CHECK(f.answers[2].request == 3);
+  CHECK(f.responses[2].request == 3);
   CHECK(f.links->in_flight(kBroker) == 0);
 }
 
-TEST_CASE("no answer in time closes the connection; the late request failed by time, the others by the loss") {
+TEST_CASE("a request timeout closes the connection and fails the other requests as disconnected") {
   Links f;
-  f.nobody_answers();
-  f.ask({.timeout_ms = 1000});
-  f.ask({.timeout_ms = 5000});
+  f.stop_responding();
+  f.send_heartbeat({.timeout_ms = 1000});
+  f.send_heartbeat({.timeout_ms = 5000});
   f.executor.advance(ms(999));
-  CHECK(f.answers.empty());
+  CHECK(f.responses.empty());
   f.executor.advance(ms(2));
   CHECK(f.errors() == std::vector{Errc::kTimeout, Errc::kDisconnected});
   f.executor.advance(ms(10000));
-  CHECK(f.answers.size() == 2);
+  CHECK(f.responses.size() == 2);
 }
 
-TEST_CASE("a request that waits for a connection ends at its deadline, the others go on waiting") {
+TEST_CASE("a request that waits for a connection times out without affecting the others") {
   Links f;
   f.connector.silent = [](auto&&...) { return true; };
-  f.ask({.timeout_ms = 5000});
-  f.ask({.timeout_ms = 1000});
+  f.send_heartbeat({.timeout_ms = 5000});
+  f.send_heartbeat({.timeout_ms = 1000});
   f.executor.advance(ms(1000));
-  REQUIRE(f.answers.size() == 1);
-  CHECK(f.answers[0].request == 2);
-  CHECK(f.answers[0].error == Errc::kUnreachable);
+  REQUIRE(f.responses.size() == 1);
+  CHECK(f.responses[0].request == 2);
+  CHECK(f.responses[0].error == Errc::kUnreachable);
   CHECK(f.links->in_flight(kBroker) == 1);
 }
 
-TEST_CASE("a broker that moved is asked at its new address, without a back-off") {
+TEST_CASE("a broker with a new address is reconnected without backoff") {
   Links f;
-  f.nobody_answers();
+  f.stop_responding();
   f.connector.refuse = [](const std::string& host, uint16_t) { return host == "b7"; };
-  f.ask();
+  f.send_heartbeat();
   f.executor.settle();
   CHECK(f.errors() == std::vector{Errc::kUnreachable});
-  f.ask();  // waits for the back-off
+  f.send_heartbeat();  // waits for the back-off
   f.links->set_address(kBroker, {"b7", 9});
   f.executor.settle();
   CHECK(f.connector.attempts == std::vector<std::string>{"b7:9"});
@@ -143,28 +143,28 @@ TEST_CASE("a broker that moved is asked at its new address, without a back-off")
   CHECK(f.connector.attempts == std::vector<std::string>{"b7:9", "new:10"});
   CHECK(f.links->in_flight(kBroker) == 1);
 
-  // What was sent to the old address will not be answered.
+  // Requests in flight to the old address fail.
   f.links->set_address(kBroker, {"newer", 11});
-  CHECK(f.answers.size() == 1);
+  CHECK(f.responses.size() == 1);
   f.executor.settle();
   CHECK(f.errors() == std::vector{Errc::kUnreachable, Errc::kDisconnected});
   CHECK_FALSE(f.connector.conn(2).open);
 }
 
-TEST_CASE("a forgotten broker: its requests fail, later ones too, and nothing is left to run") {
+TEST_CASE("removing a broker fails its pending and future requests and stops reconnecting") {
   Links f;
   f.connector.refuse = [](auto&&...) { return true; };
-  f.ask();
+  f.send_heartbeat();
   f.executor.settle();
-  f.ask();  // behind the back-off
+  f.send_heartbeat();  // waits for the backoff
   f.links->forget(kBroker);
-  f.ask();
+  f.send_heartbeat();
   f.executor.advance(ms(60000));
   CHECK(f.errors() == std::vector{Errc::kUnreachable, Errc::kUnreachable, Errc::kNotFound});
   CHECK(f.connector.attempts.size() == 1);
 }
 
-TEST_CASE("the back-off doubles from 50 ms to a second, a fifth more or less") {
+TEST_CASE("the reconnect backoff doubles from 50 ms to one second, with 20% jitter") {
   Links f;
   f.connector.refuse = [](auto&&...) { return true; };
   std::vector<int64_t> waits_ms;
@@ -185,16 +185,16 @@ TEST_CASE("the back-off doubles from 50 ms to a second, a fifth more or less") {
   }
 }
 
-TEST_CASE("the owner hears of losses that it did not ask for") {
+TEST_CASE("the loss listener is called only for unexpected disconnects") {
   Links f;
   std::vector<ConnectionLoss> losses;
   f.links->set_loss_listener([&](const ConnectionLoss& l) { losses.push_back(l); });
-  f.ask();
+  f.send_heartbeat();
   f.executor.settle();
   f.links->disconnect(kBroker);
   CHECK(losses.empty());
   f.executor.advance(ms(100));
-  f.ask();
+  f.send_heartbeat();
   f.executor.settle();
   f.connector.drop(f.connector.last());
   REQUIRE(losses.size() == 1);
@@ -205,24 +205,24 @@ TEST_CASE("the owner hears of losses that it did not ask for") {
 
 // A login with one SaslHandshake, as a mechanism would begin.
 using Verdict = std::expected<int64_t, Rejection>;
-Login handshake(std::function<Verdict(const kafka::SaslHandshakeResponse&)> judge) {
-  return [judge = std::move(judge)](BrokerConnections& links, BrokerId node, LoginDone done) {
+Login handshake(std::function<Verdict(const kafka::SaslHandshakeResponse&)> validate) {
+  return [validate = std::move(validate)](BrokerConnections& links, BrokerId node, LoginDone done) {
     kafka::SaslHandshakeRequest request;
     request.mechanism = "PLAIN";
     links.send<kafka::SaslHandshakeRequest, kafka::SaslHandshakeResponse>(
         node, std::move(request), {.login = true},
-        [judge, done = std::move(done)](Result<kafka::SaslHandshakeResponse> r, int16_t) mutable {
-          if (r) done(judge(*r));
+        [validate, done = std::move(done)](Result<kafka::SaslHandshakeResponse> r, int16_t) mutable {
+          if (r) done(validate(*r));
         });
   };
 }
 
-TEST_CASE("a login comes before the first request; a refused one closes the connection") {
+TEST_CASE("authentication precedes the first request, and a failure closes the connection") {
   Verdict verdict = 0;
   Links f(handshake([&](const auto&) { return verdict; }));
   f.brokers.on<kafka::SaslHandshakeRequest, kafka::SaslHandshakeResponse>(
       [](const auto&, int16_t) { return kafka::SaslHandshakeResponse{}; });
-  f.ask();
+  f.send_heartbeat();
   f.executor.settle();
   CHECK(f.errors() == std::vector{Errc::kInternal});
   std::vector<int16_t> keys;
@@ -234,7 +234,7 @@ TEST_CASE("a login comes before the first request; a refused one closes the conn
   std::vector<ConnectionLoss> losses;
   f.links->set_loss_listener([&](const ConnectionLoss& loss) { losses.push_back(loss); });
   verdict = std::unexpected(Rejection{"x.SaslAuthenticationException", "Authentication failed"});
-  f.ask();
+  f.send_heartbeat();
   f.executor.settle();
   CHECK(f.errors() == std::vector{Errc::kInternal, Errc::kUnreachable});
   CHECK_FALSE(f.connector.conn(f.connector.last()).open);
@@ -244,11 +244,11 @@ TEST_CASE("a login comes before the first request; a refused one closes the conn
   CHECK(losses[0].rejection->message == "Authentication failed");
 }
 
-TEST_CASE("a login that ends is renewed on the same connection, and requests wait for it") {
+TEST_CASE("an expiring SASL session is re-authenticated on the same connection") {
   Links f(handshake([](const auto&) { return Verdict(10'000); }));
   f.brokers.on<kafka::SaslHandshakeRequest, kafka::SaslHandshakeResponse>(
       [](const auto&, int16_t) { return kafka::SaslHandshakeResponse{}; });
-  f.ask();
+  f.send_heartbeat();
   f.executor.settle();
   f.executor.advance(ms(8'400));
   const auto logins = [&] {
@@ -257,19 +257,19 @@ TEST_CASE("a login that ends is renewed on the same connection, and requests wai
   CHECK(logins() == 1);
   f.executor.advance(ms(1'200));
   CHECK(logins() == 2);
-  f.ask();
+  f.send_heartbeat();
   f.executor.settle();
   CHECK(f.errors() == std::vector{Errc::kInternal, Errc::kInternal});
   CHECK(f.connector.last() == 1);
 }
 
-TEST_CASE("a login that is never answered ends like any other silence") {
+TEST_CASE("authentication times out if the broker does not respond") {
   Links f(handshake([](const auto&) { return Verdict(0); }));
   f.brokers.on<kafka::SaslHandshakeRequest, kafka::SaslHandshakeResponse>(
       [](const auto&, int16_t) -> std::optional<kafka::SaslHandshakeResponse> { return std::nullopt; });
-  f.ask({.timeout_ms = 60000});
+  f.send_heartbeat({.timeout_ms = 60000});
   f.executor.advance(ms(29000));
-  CHECK(f.answers.empty());
+  CHECK(f.responses.empty());
   f.executor.advance(ms(1001));
   CHECK(f.errors() == std::vector{Errc::kUnreachable});
 }

@@ -1,4 +1,4 @@
-// Releases by what their brokers take; the versions are those of the releases' schemas.
+// Detecting a broker's release from its API versions. The versions come from each release's schemas.
 #include "core/client/broker_release.h"
 
 #include <doctest/doctest.h>
@@ -12,7 +12,7 @@ std::string release_of(std::map<int16_t, int16_t> newest) {
   return broker_release([&](int16_t key) { return newest.contains(key) ? newest[key] : int16_t{-1}; });
 }
 
-TEST_CASE("a broker's release by the requests that it takes") {
+TEST_CASE("a broker's release is inferred from its API versions") {
   CHECK(release_of({{0, 8}, {1, 12}}) == "2.6 or older");
   CHECK(release_of({{1, 12}, {3, 9}, {10, 3}, {51, 0}}) == "2.7");
   CHECK(release_of({{1, 13}, {5, 4}, {10, 4}, {11, 9}, {35, 4}, {51, 0}, {60, 0}}) == "3.4");

@@ -1,5 +1,4 @@
-// A consumer in a scripted cluster of one topic, t, with two partitions; the test sets what the brokers hold and
-// answer.
+// A consumer and a scripted cluster with one topic, t, of two partitions. Tests set the brokers' data and errors.
 #pragma once
 #include <doctest/doctest.h>
 
@@ -29,9 +28,9 @@ struct ConsumerFixture {
   Rng rng{3};
   std::unique_ptr<KafkaClient> client;
   std::unique_ptr<Consumer> consumer;
-  std::map<std::pair<int32_t, Offset>, Slice> data;  // partition, offset -> what a fetch there gives
+  std::map<std::pair<int32_t, Offset>, Slice> data;  // fetch results by partition and offset
   std::map<int32_t, Offset> begin, end, committed;
-  std::map<int32_t, ErrorCode> fetch_errors;  // once
+  std::map<int32_t, ErrorCode> fetch_errors;  // each is returned once
   std::vector<std::string> read;
   std::vector<std::string> failures;
   std::vector<std::vector<TopicPartition>> assignments;

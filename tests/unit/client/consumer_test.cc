@@ -26,7 +26,7 @@ Slice batch_of(Offset base, const std::vector<std::string>& values, kafka::Codec
   return *bytes;
 }
 
-TEST_CASE("a group of one: joins, starts where it was told, reads, commits, leaves") {
+TEST_CASE("a single consumer joins, starts at the committed or reset offset, commits and leaves") {
   ConsumerFixture f({.reset = OffsetReset::kEarliest});
   f.begin = {{0, 3}, {1, 0}};
   f.committed = {{1, 5}};
@@ -48,7 +48,7 @@ TEST_CASE("a group of one: joins, starts where it was told, reads, commits, leav
   CHECK(f.leaves == 1);
 }
 
-TEST_CASE("who leaves while the group still gathers does not wait for it, nor makes it wait") {
+TEST_CASE("closing during a pending JoinGroup sends LeaveGroup on another connection") {
   ConsumerFixture f;
   f.others_join = false;
   f.consumer->subscribe({"t"});
@@ -68,14 +68,14 @@ TEST_CASE("only what the application released is committed") {
   f.data[{0, 0}] = batch_of(0, {"a", "b", "c"});
   f.consumer->subscribe({"t"});
   f.executor.advance(ms(6000));
-  CHECK(f.committed == std::map<int32_t, Offset>{{0, 0}, {1, 0}});  // where it began
+  CHECK(f.committed == std::map<int32_t, Offset>{{0, 0}, {1, 0}});  // the start positions
   f.consumer->release({"t", 0}, 10, 2);
   f.consumer->close([] {});
   f.executor.settle();
   CHECK(f.committed == std::map<int32_t, Offset>{{0, 2}, {1, 0}});
 }
 
-TEST_CASE("a group that has read nothing goes on where it began") {
+TEST_CASE("a consumer that has read nothing commits its start positions") {
   ConsumerFixture f({.reset = OffsetReset::kLatest});
   f.end = {{0, 7}, {1, 9}};
   f.consumer->subscribe({"t"});
@@ -85,7 +85,7 @@ TEST_CASE("a group that has read nothing goes on where it began") {
   CHECK(f.committed == std::map<int32_t, Offset>{{0, 7}, {1, 9}});
 }
 
-TEST_CASE("the last commit is tried again while the coordinator moves") {
+TEST_CASE("the final commit is retried while the coordinator moves") {
   for (const ErrorCode rejection : {ErrorCode::kNotCoordinator, ErrorCode::kCoordinatorLoadInProgress}) {
     ConsumerFixture f({.reset = OffsetReset::kEarliest});
     f.data[{0, 0}] = batch_of(0, {"a"});
@@ -151,7 +151,7 @@ TEST_CASE("a member leaves although its coordinator is gone") {
   }
 }
 
-TEST_CASE("who closes waits a moment for a cluster that is gone, and some seconds for brokers that do not answer") {
+TEST_CASE("close is bounded when brokers are unreachable or do not respond") {
   for (const bool gone : {true, false}) {
     ConsumerFixture f({.reset = OffsetReset::kEarliest, .auto_commit = !gone});
     f.data[{0, 0}] = batch_of(0, {"a"});
@@ -170,7 +170,7 @@ TEST_CASE("who closes waits a moment for a cluster that is gone, and some second
   }
 }
 
-TEST_CASE("a coordinator that goes on refusing the last commit does not keep the consumer") {
+TEST_CASE("close gives up if the coordinator keeps rejecting the final commit") {
   ConsumerFixture f({.reset = OffsetReset::kEarliest});
   f.data[{0, 0}] = batch_of(0, {"a"});
   f.consumer->subscribe({"t"});
@@ -186,7 +186,7 @@ TEST_CASE("a coordinator that goes on refusing the last commit does not keep the
   CHECK(closed);
 }
 
-TEST_CASE("who commits by hand commits only what it has read") {
+TEST_CASE("a manual commit covers only partitions that were consumed") {
   ConsumerFixture f({.reset = OffsetReset::kEarliest, .auto_commit = false});
   f.data[{0, 0}] = batch_of(0, {"a"});
   f.consumer->subscribe({"t"});
@@ -196,7 +196,7 @@ TEST_CASE("who commits by hand commits only what it has read") {
   CHECK(f.committed == std::map<int32_t, Offset>{{0, 1}});
 }
 
-TEST_CASE("by hand: an offset, the beginning, the end; no group is joined") {
+TEST_CASE("manual assignment starts at an offset or at the end, and joins no group") {
   ConsumerFixture f;
   f.begin = {{0, 2}, {1, 2}};
   f.end = {{0, 9}, {1, 9}};
@@ -236,7 +236,7 @@ TEST_CASE("out of range resets by the policy, or fails where there is none") {
   }
 }
 
-TEST_CASE("a moved leader is asked for and the fetch goes on") {
+TEST_CASE("NOT_LEADER_OR_FOLLOWER refreshes metadata and the fetch resumes") {
   ConsumerFixture f;
   f.data[{0, 0}] = batch_of(0, {"x"});
   f.fetch_errors[0] = ErrorCode::kNotLeaderOrFollower;
@@ -248,7 +248,7 @@ TEST_CASE("a moved leader is asked for and the fetch goes on") {
   CHECK(f.read == std::vector<std::string>{"0:0=x"});
 }
 
-TEST_CASE("a rebalance commits first and joins again; a forgotten member starts over") {
+TEST_CASE("a consumer commits before it rejoins, and rejoins after UNKNOWN_MEMBER_ID") {
   ConsumerFixture f({.reset = OffsetReset::kEarliest});
   f.data[{0, 0}] = batch_of(0, {"a"});
   f.consumer->subscribe({"t"});
@@ -265,7 +265,7 @@ TEST_CASE("a rebalance commits first and joins again; a forgotten member starts 
   CHECK(f.read == std::vector<std::string>{"0:0=a"});
 }
 
-TEST_CASE("new partitions make the leader rebalance; a pattern takes new topics in") {
+TEST_CASE("a new topic that matches the subscription pattern triggers a rebalance") {
   ConsumerFixture f({.reset = OffsetReset::kEarliest});
   f.consumer->subscribe_matching([](const std::string& name) { return name.starts_with("t"); });
   f.executor.advance(ms(500));
@@ -278,7 +278,7 @@ TEST_CASE("new partitions make the leader rebalance; a pattern takes new topics 
   CHECK(f.assignments.back().size() == 3);
 }
 
-TEST_CASE("metadata that changes between the leader's assignment and its answer makes the group rebalance") {
+TEST_CASE("a metadata change during SyncGroup triggers another rebalance") {
   ConsumerFixture f({.reset = OffsetReset::kEarliest});
   bool grown = false;
   f.brokers.on<kafka::SyncGroupRequest, kafka::SyncGroupResponse>(
@@ -290,7 +290,7 @@ TEST_CASE("metadata that changes between the leader's assignment and its answer 
         partitions.push_back(partitions.back());
         partitions.back().partition_index = 2;
         f.brokers.add_topic("other", 1);
-        f.client->add_topic("other");  // asks at once, and is answered first
+        f.client->add_topic("other");  // the Metadata response arrives first
         f.executor.after(ms(20), [&f, response, asked = f.brokers.last_request] {
           f.brokers.reply(asked.conn, asked.id, asked.version, response);
         });
@@ -302,7 +302,7 @@ TEST_CASE("metadata that changes between the leader's assignment and its answer 
   CHECK(f.assignments.back().size() == 3);
 }
 
-TEST_CASE("no more is asked for while too much waits to be read") {
+TEST_CASE("fetching pauses while the buffer is full") {
   ConsumerFixture f({.reset = OffsetReset::kEarliest, .buffer_bytes_max = 10});
   f.auto_release = false;
   f.data[{0, 0}] = batch_of(0, {"a"});
@@ -316,7 +316,7 @@ TEST_CASE("no more is asked for while too much waits to be read") {
   CHECK(f.read.size() == 2);
 }
 
-TEST_CASE("a topic with an illegal name ends the consumer") {
+TEST_CASE("subscribing to an invalid topic name fails the consumer") {
   ConsumerFixture f;
   f.brokers.add_topic("no good", 0);
   f.brokers.cluster.topics.back().error_code = ErrorCode::kInvalidTopicException;
@@ -325,7 +325,7 @@ TEST_CASE("a topic with an illegal name ends the consumer") {
   CHECK(f.failures == std::vector<std::string>{"org.apache.kafka.common.errors.InvalidTopicException"});
 }
 
-TEST_CASE("a subscription without a group's id is refused") {
+TEST_CASE("subscribing without a group id fails") {
   ConsumerFixture f;
   std::vector<std::string> failures;
   Consumer consumer(*f.client, ConsumerConfig{});
@@ -340,7 +340,7 @@ TEST_CASE("a subscription without a group's id is refused") {
   CHECK(closed);
 }
 
-TEST_CASE("a corrupt batch is named with its offset, unless CRCs are not to be checked") {
+TEST_CASE("a corrupt batch is reported with its offset unless CRC checks are disabled") {
   Slice bytes = batch_of(4, {"hello"});
   bytes.mutable_bytes()[bytes.size() - 2] ^= std::byte{1};
   FetchedChunk chunk;

@@ -1,5 +1,5 @@
-// A scripted Kafka cluster behind the fake connector: answers ApiVersions and Metadata itself, everything else by
-// handlers of the test. Single-threaded.
+// A scripted Kafka cluster for FakeConnector. It handles ApiVersions and Metadata itself and passes other requests to
+// the test's handlers. Single-threaded.
 #pragma once
 #include <functional>
 #include <map>
@@ -39,7 +39,7 @@ class FakeCluster {
     cluster.topics.push_back(std::move(t));
   }
 
-  // The answer to requests of Req's type; without one they hang.
+  // Sets the handler for requests of type Req. If it returns nullopt, no response is sent.
   template <class Req, class Resp>
   void on(std::function<std::optional<Resp>(const Req&, int16_t version)> handler) {
     handlers_[Req::kApiKey] = [this, handler](ConnId conn, Reader& r, int16_t version, int32_t id) {
@@ -61,8 +61,8 @@ class FakeCluster {
   std::map<int16_t, int16_t> max_version;  // advertised, by api key
   int16_t api_versions_max = 3;
   int metadata_requests = 0;
-  // The request that a handler is called for, to be answered later with reply().
-  struct Asked {
+  // Identifies the request being handled, so that the test can respond later with reply().
+  struct ReceivedRequest {
     ConnId conn = 0;
     int32_t id = 0;
     int16_t version = 0;

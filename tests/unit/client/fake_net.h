@@ -1,5 +1,4 @@
-// A virtual clock and a scripted network for the client machines: time moves only when the test says so, and the peer
-// is a function of the test. Single-threaded.
+// A virtual clock and a scripted network for client tests. The test advances time and plays the peer. Single-threaded.
 #pragma once
 #include <functional>
 #include <map>
@@ -29,7 +28,7 @@ class FakeExecutor final : public Executor {
   }
   Now now() const override { return {now_, 1'700'000'000'000 + now_.ns / 1'000'000}; }
 
-  // Runs all that is due until the clock has moved by d.
+  // Advances the clock by d, running all tasks that become due.
   void advance(Duration d) {
     const TimePoint end = now_ + d;
     while (!queue_.empty() && queue_.begin()->first.first <= end.ns) {
@@ -49,7 +48,7 @@ class FakeExecutor final : public Executor {
   std::map<TimerId, int64_t> when_;
 };
 
-// Connections are opened at once unless refuse is set; frames that the machine sends are kept in order.
+// Connections succeed unless `refuse` or `silent` returns true. Sent frames are recorded in order.
 class FakeConnector final : public Connector {
  public:
   explicit FakeConnector(FakeExecutor& executor) : executor_(executor) {}

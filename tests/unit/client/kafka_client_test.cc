@@ -1,4 +1,4 @@
-// KafkaClient: metadata and the WARN lines that people grep for. Facts: NetworkClient.java, Metadata.java @ 3.4.0.
+// KafkaClient: metadata, and the WARN lines that users search for. Sources: NetworkClient.java, Metadata.java @ 3.4.0.
 #include "core/client/kafka_client.h"
 
 #include <doctest/doctest.h>
@@ -43,7 +43,7 @@ TEST_CASE("host lists") {
   CHECK(parse_host_port("PLAINTEXT://h:1")->host == "h");
 }
 
-TEST_CASE("refused: Java's two lines, and a back-off that doubles from 50 ms to a second") {
+TEST_CASE("a refused connection logs Java's two warnings and backs off from 50 ms to one second") {
   KafkaClientFixture f;
   f.connector.refuse = [](auto&&...) { return true; };
   f.client->request_metadata();
@@ -59,12 +59,12 @@ TEST_CASE("refused: Java's two lines, and a back-off that doubles from 50 ms to 
   const size_t before = f.connector.attempts.size();
   f.executor.advance(ms(10000));
   const size_t attempts = f.connector.attempts.size() - before;
-  CHECK(attempts >= 9);  // 50+100+200+400+800, then one a second, each a fifth more or less, plus the waits between
+  CHECK(attempts >= 9);  // 50+100+200+400+800 ms, then one per second, with 20% jitter
   CHECK(attempts <= 16);
-  CHECK(CapturedLog::lines().size() <= 10);  // at the first, second, fourth, eighth and sixteenth
+  CHECK(CapturedLog::lines().size() <= 10);  // logged on attempts 1, 2, 4, 8 and 16
 }
 
-TEST_CASE("the admin client says nothing of bootstrap brokers") {
+TEST_CASE("the admin client does not log the bootstrap broker warning") {
   KafkaClientFixture f(false);
   f.connector.refuse = [](auto&&...) { return true; };
   f.client->request_metadata();
@@ -72,7 +72,7 @@ TEST_CASE("the admin client says nothing of bootstrap brokers") {
   CHECK(CapturedLog::lines().size() == 1);
 }
 
-TEST_CASE("metadata: asked for when a topic is new, with errors named; unknown topics are asked for again") {
+TEST_CASE("metadata is requested for new topics, and retried with a warning for unknown ones") {
   KafkaClientFixture f;
   f.brokers.add_topic("t", 2);
   f.client->add_topic("t");
@@ -98,7 +98,7 @@ TEST_CASE("metadata: asked for when a topic is new, with errors named; unknown t
   CHECK(f.brokers.metadata_requests == quiet + 1);
 }
 
-TEST_CASE("an older leader epoch does not take a partition back") {
+TEST_CASE("metadata with an older leader epoch is ignored") {
   KafkaClientFixture f;
   f.brokers.cluster.brokers.push_back({1, "b1", 1001, std::nullopt});
   f.brokers.add_topic("t", 1, 1);
@@ -112,23 +112,23 @@ TEST_CASE("an older leader epoch does not take a partition back") {
   CHECK(f.client->cluster().leader({"t", 0}) == 1);
 }
 
-TEST_CASE("TLS, HTTP and ssh are told by their first bytes") {
+TEST_CASE("TLS, HTTP and SSH peers are identified by their first bytes") {
   CHECK(identify_peer(std::string("\x15\x03\x03\x00\x02\x02", 6)) == PeerKind::kTls);
   CHECK(identify_peer("HTTP/1.1 400 Bad Request") == PeerKind::kHttp);
   CHECK(identify_peer("SSH-2.0-OpenSSH") == PeerKind::kSsh);
   CHECK(identify_peer(std::string("\x00\x00\x00\x20", 4)) == PeerKind::kUnknown);
   KafkaClientFixture f;
-  PeerKind told = PeerKind::kUnknown;
-  f.client->set_loss_listener([&](const ConnectionLoss& loss) { told = identify_peer(loss.first_bytes); });
+  PeerKind identified = PeerKind::kUnknown;
+  f.client->set_loss_listener([&](const ConnectionLoss& loss) { identified = identify_peer(loss.first_bytes); });
   f.connector.on_send = [&](ConnId conn, const Slice&) {
     f.connector.drop(conn, Errc::kTooLarge, std::string("\x15\x03\x03\x00\x02\x02", 6));
   };
   f.client->connections().connect(-1);
   f.executor.settle();
-  CHECK(told == PeerKind::kTls);
+  CHECK(identified == PeerKind::kTls);
 }
 
-TEST_CASE("a broker's address in the place of ZooKeeper's is told") {
+TEST_CASE("a ZooKeeper address that looks like a Kafka broker gets a hint") {
   const Error silent{Errc::kTimeout, "no answer", 0};
   CHECK(zookeeper_peer_hint("h:9092", silent, "").find("Kafka broker") != std::string::npos);
   CHECK(zookeeper_peer_hint("h:2181", silent, "").empty());

@@ -1,4 +1,4 @@
-// What a client keeps of a topic's partitions.
+// The client's cached partition metadata.
 #include "core/client/partitions.h"
 
 #include <doctest/doctest.h>
@@ -8,7 +8,7 @@
 namespace kz::client {
 namespace {
 
-TEST_CASE("partitions are sorted, whatever the order in which a broker names them") {
+TEST_CASE("partitions are sorted regardless of their order in the response") {
   kafka::MetadataResponse response;
   response.brokers.emplace_back();
   auto& topic = response.topics.emplace_back();
@@ -33,7 +33,7 @@ TEST_CASE("partitions are sorted, whatever the order in which a broker names the
   CHECK(cluster.find({"t", 5})->replicas == BrokerIds{1, 2, 3, 4});
 }
 
-TEST_CASE("a partition that is asked for is made in its place") {
+TEST_CASE("operator[] inserts a missing partition in sorted order") {
   Partitions partitions;
   partitions[3].leader = 3;
   partitions[1].leader = 1;

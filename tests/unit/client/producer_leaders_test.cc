@@ -1,5 +1,5 @@
-// Producer while leaders change, stand still and answer late or never: nothing is lost, doubled or out of order. The
-// partitions' leaders judge sequences as brokers do, and keep one log, as with acks=all.
+// The producer must not lose, duplicate or reorder records while leaders change or stall. The fake leaders validate
+// sequences like real brokers and share one log per partition, as with acks=all.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -22,9 +22,9 @@ constexpr BrokerId kBrokers = 3;
 
 struct MovingLeaders {
   struct Held {
-    test::FakeCluster::Asked asked;
+    test::FakeCluster::ReceivedRequest asked;
     kafka::ProduceRequest request;
-    std::optional<Answer> answer;  // it has the records, and has not said so
+    std::optional<Answer> answer;  // set if the records were appended but not acknowledged
   };
   struct Broker {
     bool silent = false;
@@ -72,11 +72,11 @@ struct MovingLeaders {
   std::optional<Answer> arrived(const kafka::ProduceRequest& r) {
     const BrokerId id = connector.conn(brokers.last_request.conn).port - 1000;
     Broker& b = broker[id];
-    if (!b.silent) return judge(id, r);
-    b.held.push_back({brokers.last_request, r, b.appends ? std::optional(judge(id, r)) : std::nullopt});
+    if (!b.silent) return handle_produce(id, r);
+    b.held.push_back({brokers.last_request, r, b.appends ? std::optional(handle_produce(id, r)) : std::nullopt});
     return std::nullopt;
   }
-  Answer judge(BrokerId id, const kafka::ProduceRequest& request) {
+  Answer handle_produce(BrokerId id, const kafka::ProduceRequest& request) {
     Answer out;
     auto& topic = out.responses.emplace_back();
     topic.name = "t";
@@ -115,7 +115,7 @@ struct MovingLeaders {
     Broker& b = broker[id];
     b.silent = false;
     for (Held& h : std::exchange(b.held, {})) {
-      const Answer answer = h.answer ? *h.answer : judge(id, h.request);
+      const Answer answer = h.answer ? *h.answer : handle_produce(id, h.request);
       brokers.reply(h.asked.conn, h.asked.id, h.asked.version, answer);
     }
   }
@@ -129,7 +129,7 @@ struct MovingLeaders {
     producer->send(r);
     executor.settle();
   }
-  // Each value is there once and in order, all that were acknowledged among them.
+  // Checks that the logs contain every acknowledged record, in order and without duplicates.
   void check() {
     std::set<uint64_t> there;
     for (const auto& [index, log] : logs) {
@@ -145,8 +145,8 @@ struct MovingLeaders {
 
 }  // namespace
 
-TEST_CASE("what is under way to a former leader goes to the new one at once, in order") {
-  for (const int had : {0, 2, 5}) {  // batches that the former leader appended without a word
+TEST_CASE("batches in flight to a former leader are resent to the new one immediately, in order") {
+  for (const int had : {0, 2, 5}) {  // batches that the former leader appended without responding
     CAPTURE(had);
     MovingLeaders f(1, {});
     f.send(0);
@@ -161,7 +161,7 @@ TEST_CASE("what is under way to a former leader goes to the new one at once, in 
     f.executor.advance(ms(500));
     CHECK(f.logs[0].values == std::vector{0, 1, 2, 3, 4, 5, 6, 7, 8});
     CHECK(f.delivered.size() == 9);
-    f.wake(0);  // what it says then is of no interest
+    f.wake(0);  // its late responses are ignored
     f.send(0);
     f.executor.advance(ms(60'000));
     CHECK(f.delivered.size() == 10);
@@ -169,7 +169,7 @@ TEST_CASE("what is under way to a former leader goes to the new one at once, in 
   }
 }
 
-TEST_CASE("leaders change and stand still at any time, and every record arrives once and in order") {
+TEST_CASE("every record is delivered once and in order while leaders change and stall at random") {
   for (const bool patient : {true, false}) {
     for (uint64_t seed = 1; seed <= sim::seeds(300); ++seed) {
       CAPTURE(patient);
@@ -181,10 +181,10 @@ TEST_CASE("leaders change and stand still at any time, and every record arrives 
         const auto index = static_cast<int32_t>(rng.below(3));
         switch (rng.below(10)) {
           case 0:
-            if (!f.broker[id].silent) f.lead(index, id);  // nobody elects a broker that is not there
+            if (!f.broker[id].silent) f.lead(index, id);  // a stalled broker is never elected
             break;
           case 1:
-            if (f.broker[id].silent) break;  // a broker takes requests in order: those that it holds come first
+            if (f.broker[id].silent) break;  // keep request order: its held requests come first
             f.broker[id].silent = true;
             f.broker[id].appends = rng.below(2) == 0;
             break;

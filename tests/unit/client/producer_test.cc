@@ -27,7 +27,7 @@ struct ProducerFixture {
   int requests = 0;
   int64_t producer_id = 7;
   int16_t last_epoch = -1;
-  // What to do with the n-th batch (from 1): nullopt = no answer at all.
+  // The error code for the n-th batch, counting from 1. nullopt means no response.
   std::function<std::optional<ErrorCode>(int n)> fate = [](int) { return ErrorCode::kNone; };
   int batches = 0;
 
@@ -109,7 +109,7 @@ struct ProducerFixture {
   }
 };
 
-TEST_CASE("records linger into one batch, and leave at once on a flush") {
+TEST_CASE("records are batched for linger.ms, and sent immediately on flush") {
   ProducerFixture f({.linger_ms = 1000});
   for (int i = 0; i < 5; ++i) f.send(std::to_string(i));
   f.executor.advance(ms(900));
@@ -127,7 +127,7 @@ TEST_CASE("records linger into one batch, and leave at once on a flush") {
   CHECK(f.producer->outstanding() == 0);
 }
 
-TEST_CASE("a full batch does not wait, and at most five requests are under way") {
+TEST_CASE("a full batch is sent immediately, with at most five requests in flight") {
   ProducerFixture f({.batch_size = 200, .linger_ms = 100000});
   f.fate = [](int) { return std::nullopt; };
   for (int i = 0; i < 40; ++i) f.send(std::string(150, 'x'));
@@ -136,7 +136,7 @@ TEST_CASE("a full batch does not wait, and at most five requests are under way")
 }
 
 TEST_CASE("sequences keep the order over losses, retries and duplicates") {
-  // Each script: which batches fare how on their n-th arrival.
+  // Each script maps the n-th received batch to its error, or to a lost response.
   const std::vector<std::map<int, std::optional<ErrorCode>>> scripts = {
       {{1, ErrorCode::kNotLeaderOrFollower}},
       {{2, ErrorCode::kNotLeaderOrFollower}},
@@ -159,13 +159,13 @@ TEST_CASE("sequences keep the order over losses, retries and duplicates") {
   }
 }
 
-TEST_CASE("a batch that the leader has but whose answer was lost counts once") {
+TEST_CASE("a batch whose response was lost is not duplicated") {
   ProducerFixture f({.batch_size = 80, .request_timeout_ms = 1000});
   int arrivals = 0;
   f.brokers.on<kafka::ProduceRequest, kafka::ProduceResponse>(
       [&](const kafka::ProduceRequest& r, int16_t) -> std::optional<kafka::ProduceResponse> {
         auto response = f.produce(r);
-        if (++arrivals == 2) return std::nullopt;  // appended, not answered
+        if (++arrivals == 2) return std::nullopt;  // appended, but the response is lost
         return response;
       });
   for (int i = 0; i < 10; ++i) f.send(std::to_string(i));
@@ -174,7 +174,7 @@ TEST_CASE("a batch that the leader has but whose answer was lost counts once") {
   CHECK(f.failed() == 0);
 }
 
-TEST_CASE("a batch that was given up moves the partition to a new epoch, so that the rest goes on") {
+TEST_CASE("a failed batch bumps the producer epoch so that later batches succeed") {
   ProducerFixture f({.batch_size = 80});
   f.fate = [](int n) { return n == 2 ? ErrorCode::kInvalidRecord : ErrorCode::kNone; };
   for (int i = 0; i < 6; ++i) {
@@ -188,8 +188,8 @@ TEST_CASE("a batch that was given up moves the partition to a new epoch, so that
   CHECK(f.producer->outstanding() == 0);
 }
 
-TEST_CASE("retries end with their number, and with the delivery timeout in Java's words") {
-  SUBCASE("number") {
+TEST_CASE("retries stop at the retry limit or at delivery.timeout.ms") {
+  SUBCASE("retry limit") {
     ProducerFixture f({.retries = 3});
     f.fate = [](int) { return ErrorCode::kNotEnoughReplicas; };
     f.send("x");
@@ -198,7 +198,7 @@ TEST_CASE("retries end with their number, and with the delivery timeout in Java'
     REQUIRE(f.deliveries.size() == 1);
     CHECK(f.deliveries[0].exception == "org.apache.kafka.common.errors.NotEnoughReplicasException");
   }
-  SUBCASE("time, counted from the batch's creation, without a broker to send to") {
+  SUBCASE("delivery timeout without a reachable broker") {
     ProducerFixture f({.delivery_timeout_ms = 1500, .request_timeout_ms = 1000});
     f.send("x", "t");
     f.executor.settle();
@@ -244,7 +244,7 @@ TEST_CASE("records wait for a topic that cannot be created yet") {
   CHECK(f.appended == std::vector<std::string>{"x"});
 }
 
-TEST_CASE("a batch that is too large for the broker goes again in halves") {
+TEST_CASE("a batch that is too large for the broker is split and retried") {
   ProducerFixture f({.linger_ms = 100});
   f.fate = [](int n) { return n == 1 ? ErrorCode::kMessageTooLarge : ErrorCode::kNone; };
   for (int i = 0; i < 7; ++i) f.send(std::to_string(i));
@@ -254,7 +254,7 @@ TEST_CASE("a batch that is too large for the broker goes again in halves") {
   CHECK(f.failed() == 0);
 }
 
-TEST_CASE("a record above max.request.size is refused by itself") {
+TEST_CASE("a record above max.request.size fails without affecting others") {
   ProducerFixture f({.max_request_size = 1000});
   f.send(std::string(2000, 'x'));
   f.send("ok");
@@ -264,7 +264,7 @@ TEST_CASE("a record above max.request.size is refused by itself") {
   CHECK(f.appended == std::vector<std::string>{"ok"});
 }
 
-TEST_CASE("without acknowledgement nothing is waited for") {
+TEST_CASE("acks=0 does not wait for a response") {
   ProducerFixture f({.acks = 0, .idempotence = false});
   f.brokers.on<kafka::ProduceRequest, kafka::ProduceResponse>(
       [&](const kafka::ProduceRequest& r, int16_t) -> std::optional<kafka::ProduceResponse> {
@@ -277,7 +277,7 @@ TEST_CASE("without acknowledgement nothing is waited for") {
   CHECK(f.appended == std::vector<std::string>{"x"});
 }
 
-TEST_CASE("keys go where Java's murmur2 sends them; keyless records change partition from batch to batch") {
+TEST_CASE("keys are partitioned with Java's murmur2; records without keys switch partition per batch") {
   ProducerFixture f({.batch_size = 100, .linger_ms = 10});
   std::map<int32_t, int> spread;
   f.brokers.on<kafka::ProduceRequest, kafka::ProduceResponse>([&](const kafka::ProduceRequest& r, int16_t) {

@@ -94,12 +94,12 @@ using Events = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("a partition belongs to the transaction before its first record, and the end follows the last") {
+TEST_CASE("AddPartitionsToTxn precedes a partition's first record, and EndTxn follows the last") {
   TransactionFixture f;
   CHECK(f.transaction(0) == "committed");
   CHECK(f.happened == Events{"add 0", "produce 0 epoch 0", "commit"});
   f.happened.clear();
-  f.end_error = ErrorCode::kConcurrentTransactions;  // passes
+  f.end_error = ErrorCode::kConcurrentTransactions;  // retriable
   CHECK(f.transaction(1) == "committed");
   CHECK(f.happened == Events{"add 1", "produce 1 epoch 0", "commit", "commit"});
 }
@@ -124,13 +124,13 @@ TEST_CASE("a partition that is being added when its transaction fails is added t
     topic.results.push_back({partition, ErrorCode::kNone});
     return response;
   };
-  std::optional<test::FakeCluster::Asked> slow;
+  std::optional<test::FakeCluster::ReceivedRequest> slow;
   bool answered = false;
   f.brokers.on<kafka::AddPartitionsToTxnRequest, kafka::AddPartitionsToTxnResponse>(
       [&](const auto& r, int16_t) -> std::optional<kafka::AddPartitionsToTxnResponse> {
         const int32_t partition = r.topics.at(0).partitions.at(0);
         f.happened.push_back("add " + std::to_string(partition));
-        if (partition == 0) {  // a record for the other one comes meanwhile
+        if (partition == 0) {  // meanwhile, send a record to the other partition
           ProducerRecord record;
           record.topic = "t";
           record.partition = 1;
@@ -143,7 +143,7 @@ TEST_CASE("a partition that is being added when its transaction fails is added t
         return added(partition);
       });
   f.brokers.on<kafka::EndTxnRequest, kafka::EndTxnResponse>([&](const auto& r, int16_t) {
-    // A broker answers in the order of the requests.
+    // A broker responds in request order.
     if (slow && !std::exchange(answered, true)) f.brokers.reply(slow->conn, slow->id, slow->version, added(1));
     f.happened.push_back(r.committed ? "commit" : "abort");
     return kafka::EndTxnResponse{};

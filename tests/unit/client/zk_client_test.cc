@@ -1,5 +1,5 @@
-// ZkClient against a scripted server: what it sends, in which order, and what it makes of answers, losses and expiry.
-// Wire facts: ClientCnxn.java @ release-3.8.0.
+// ZkClient against a scripted server: request order, responses, connection loss and session expiry. Source:
+// ClientCnxn.java @ release-3.8.0.
 #include "core/client/zk/zk_client.h"
 
 #include <doctest/doctest.h>
@@ -24,7 +24,7 @@ struct Sent {
   std::string body;
 };
 
-// A server that answers connect requests as told; everything else is answered by the test.
+// A server that responds to connect requests and pings. The test sends all other responses.
 struct ZkClientFixture {
   FakeExecutor executor;
   FakeConnector connector{executor};
@@ -99,7 +99,7 @@ TEST_CASE("a connect string has hosts, ports and a chroot") {
   CHECK_FALSE(parse_zk_connect("a:70000"));
 }
 
-TEST_CASE("a session is made, operations wait for it and are answered in order") {
+TEST_CASE("operations wait for the session and complete in order") {
   ZkClientFixture f;
   std::vector<std::string> log;
   f.client->start();
@@ -130,7 +130,7 @@ TEST_CASE("a session is made, operations wait for it and are answered in order")
   CHECK(f.client->last_zxid() == 78);
 }
 
-TEST_CASE("an idle session pings at a third of its timeout and gives a silent server up at two thirds") {
+TEST_CASE("an idle session pings after a third of its timeout and reconnects after two thirds without a response") {
   ZkClientFixture f;
   f.up();
   f.executor.advance(ms(1999));
@@ -148,7 +148,7 @@ TEST_CASE("an idle session pings at a third of its timeout and gives a silent se
   CHECK(f.client->resumed());
 }
 
-TEST_CASE("watches fire once, by kind, and are armed again on the next connection with the last zxid seen") {
+TEST_CASE("watches fire once and are re-registered on reconnect with the last zxid") {
   ZkClientFixture f;
   f.up();
   std::vector<std::string> log;
@@ -180,7 +180,7 @@ TEST_CASE("watches fire once, by kind, and are armed again on the next connectio
   CHECK(set.exist == std::vector<std::string>{"/e"});
   CHECK(set.child == std::vector<std::string>{"/c"});
   f.reply(-8, 8, KeeperCode::kOk);
-  f.event(zk::EventType::kNodeDataChanged, "/c");  // a child watch does not hear of data
+  f.event(zk::EventType::kNodeDataChanged, "/c");  // a child watch ignores data changes
   CHECK(log.empty());
   f.event(zk::EventType::kNodeDataChanged, "/d");
   f.event(zk::EventType::kNodeDataChanged, "/d");
@@ -189,7 +189,7 @@ TEST_CASE("watches fire once, by kind, and are armed again on the next connectio
   CHECK(log == std::vector<std::string>{"data:/d:3", "exists:/e:1", "child:/c:2"});
 }
 
-TEST_CASE("persistent watches are armed again with setWatches2; removed ones are told and forgotten") {
+TEST_CASE("persistent watches are re-registered with setWatches2, and removal notifies the watcher") {
   ZkClientFixture f({.connect = "a:1/root", .read_only = true});
   std::vector<std::string> log;
   f.client->set_default_watcher(
@@ -229,7 +229,7 @@ TEST_CASE("persistent watches are armed again with setWatches2; removed ones are
   CHECK(codes == std::vector{KeeperCode::kOk, KeeperCode::kOk, KeeperCode::kOk, KeeperCode::kNoWatcher});
 }
 
-TEST_CASE("a chroot is put on and taken off") {
+TEST_CASE("the chroot is added to request paths and stripped from responses") {
   ZkClientFixture f({.connect = "a:1/kafka"});
   f.up();
   std::string created;
@@ -249,7 +249,7 @@ TEST_CASE("a chroot is put on and taken off") {
   CHECK(watched == "/");
 }
 
-TEST_CASE("what was sent and not answered fails with the connection, or is sent again where that was asked for") {
+TEST_CASE("requests in flight fail with ConnectionLoss, or are resent if retry_lost is set") {
   for (bool retry : {false, true}) {
     CAPTURE(retry);
     ZkClientFixture f({.connect = "a:1", .retry_lost = retry});
@@ -306,7 +306,7 @@ TEST_CASE("an expired session fails everything, drops its watches, and a new one
   CHECK(fired == 0);
 }
 
-TEST_CASE("an old session is taken over with its password and closed") {
+TEST_CASE("an existing session can be resumed with its password and closed") {
   ZkClientFixture f;
   f.client->resume(0x1234, std::string(16, 'q'));
   f.executor.settle();
@@ -323,7 +323,7 @@ TEST_CASE("an old session is taken over with its password and closed") {
   CHECK(f.connects.size() == 1);
 }
 
-TEST_CASE("a login refused while the client closes ends it too") {
+TEST_CASE("an authentication failure during close completes the close") {
   ZkClientFixture f({.connect = "a:1", .sasl = zk::SaslLogin{"bob", "wrong"}});
   f.client->start();
   f.executor.settle();
@@ -335,7 +335,7 @@ TEST_CASE("a login refused while the client closes ends it too") {
   CHECK(f.events == std::vector{ZkEvent::kClosed});
 }
 
-TEST_CASE("close gives up when nobody answers") {
+TEST_CASE("close times out if no server is reachable") {
   ZkClientFixture f;
   f.connector.refuse = [](auto&&...) { return true; };
   f.client->start();
@@ -350,7 +350,7 @@ TEST_CASE("close gives up when nobody answers") {
   CHECK(f.connector.attempts.size() == attempts);
 }
 
-TEST_CASE("hosts are tried in turn; a silent one is given up after its share of the timeout") {
+TEST_CASE("hosts are tried in turn, each for its share of the connection timeout") {
   ZkClientFixture f({.connect = "a:1,b:2,c:3", .connection_timeout_ms = 3000});
   f.connector.refuse = [](const std::string& host, uint16_t) { return host == "a"; };
   f.connector.silent = [](const std::string& host, uint16_t) { return host == "b"; };
@@ -362,7 +362,7 @@ TEST_CASE("hosts are tried in turn; a silent one is given up after its share of 
   CHECK(f.client->connected());
 }
 
-TEST_CASE("credentials are sent before anything else on every connection; a refusal ends the session") {
+TEST_CASE("credentials are sent first on every connection, and AuthFailed ends the session") {
   ZkClientFixture f;
   std::vector<KeeperCode> codes;
   f.client->add_auth("digest", "u:p", [&](KeeperCode err) { codes.push_back(err); });
@@ -382,7 +382,7 @@ TEST_CASE("credentials are sent before anything else on every connection; a refu
   CHECK(codes.size() == 1);
 }
 
-TEST_CASE("no credentials are told from empty ones") {
+TEST_CASE("null credentials are distinguished from empty ones") {
   for (const auto& auth : {std::optional<std::string>(), std::optional<std::string>("")}) {
     ZkClientFixture f;
     f.client->add_auth("digest", auth, [](KeeperCode) {});
@@ -392,7 +392,7 @@ TEST_CASE("no credentials are told from empty ones") {
   }
 }
 
-TEST_CASE("a failed multi answers with its first real error") {
+TEST_CASE("a failed multi returns its first real error") {
   ZkClientFixture f;
   f.up();
   KeeperCode code = KeeperCode::kOk;
@@ -424,7 +424,7 @@ TEST_CASE("a failed multi answers with its first real error") {
   CHECK(results[0].err == KeeperCode::kOk);
 }
 
-TEST_CASE("an answer that does not fit drops the connection") {
+TEST_CASE("a response with an unexpected xid closes the connection") {
   ZkClientFixture f;
   f.up();
   f.reply(5, 5, KeeperCode::kOk);

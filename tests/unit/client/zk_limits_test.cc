@@ -1,5 +1,4 @@
-// ZkClient and a server whose limits it passes: one request fails, the others get their answers, and reconnecting slows
-// down.
+// ZkClient when a request or response exceeds jute.maxbuffer: only that request fails, and reconnects back off.
 #include <doctest/doctest.h>
 
 #include "core/bytes/reader.h"
@@ -14,15 +13,15 @@ using test::FakeConnector;
 using test::FakeExecutor;
 using zk::KeeperCode;
 
-// Answers every request with OK; one that is longer than jute.maxbuffer ends the connection, as does, if wanted, every
-// connect request.
+// Responds with OK, but closes the connection on getData and on requests above jute.maxbuffer. With `hang_up` it also
+// closes after the handshake.
 struct LimitedServer {
   static constexpr size_t kMaxBuffer = 0xfffff;
   FakeExecutor executor;
   FakeConnector connector{executor};
   Rng rng{7};
   std::map<ConnId, bool> greeted;
-  Errc answer_ends_with = Errc::kDisconnected;  // of a read
+  Errc read_close_reason = Errc::kDisconnected;  // for getData
   bool hang_up = false;
   ZkClient client{{.connect = "a:1", .retry_lost = true}, connector, executor, rng};
 
@@ -47,12 +46,12 @@ struct LimitedServer {
     Reader r(frame);
     const int32_t xid = r.i32();
     const auto type = static_cast<zk::OpCode>(r.i32());
-    if (type == zk::OpCode::kGetData) return connector.drop(conn, answer_ends_with);
+    if (type == zk::OpCode::kGetData) return connector.drop(conn, read_close_reason);
     connector.deliver(conn, zk::jute::encode(zk::ReplyHeader{xid, 1, 0}));
   }
 };
 
-TEST_CASE("a request that the server does not take ends with one error, and the others are answered") {
+TEST_CASE("a request that is too large for the server fails without affecting the others") {
   LimitedServer s;
   std::vector<std::string> log;
   s.client.remove("/before", -1,
@@ -68,9 +67,9 @@ TEST_CASE("a request that the server does not take ends with one error, and the 
   CHECK(s.client.connected());
 }
 
-TEST_CASE("an answer that this client does not take ends its request") {
+TEST_CASE("a response that is too large for the client fails its request") {
   LimitedServer s;
-  s.answer_ends_with = Errc::kTooLarge;
+  s.read_close_reason = Errc::kTooLarge;
   std::vector<KeeperCode> codes;
   s.client.get("/wide", {},
                [&](KeeperCode err, const std::optional<std::string>&, const zk::Stat&) { codes.push_back(err); });
@@ -79,12 +78,12 @@ TEST_CASE("an answer that this client does not take ends its request") {
   CHECK(codes == std::vector{KeeperCode::kMarshallingError, KeeperCode::kOk});
 }
 
-TEST_CASE("connections that end as soon as they are up are tried ever more seldom") {
+TEST_CASE("reconnects back off if connections close right after the handshake") {
   LimitedServer s;
   s.hang_up = true;
   s.connector.drop(s.connector.last());
   s.executor.advance(ms(60'000));
-  // Without pauses there is no end to them in the first millisecond.
+  // Without backoff the client would reconnect in a tight loop.
   CHECK(s.connector.attempts.size() > 30);
   CHECK(s.connector.attempts.size() < 300);
   s.hang_up = false;

@@ -1,4 +1,4 @@
-// A client that logs in by SASL: nothing but the exchange goes out before it is done.
+// ZooKeeper client SASL authentication. No other request is sent until it completes.
 #include <doctest/doctest.h>
 
 #include "core/bytes/reader.h"
@@ -11,14 +11,14 @@ namespace {
 using zk::KeeperCode;
 using zk::OpCode;
 
-struct CommandContext {
+struct SaslExchange {
   ZkSession session{false};
   zk::SaslUsers users{{"bob", "pw"}};
   zk::DigestMd5Server server{zk::kClientSaslService, users, "server nonce"};
   ZkSession::Output out;
   int32_t xid = 0;
 
-  explicit CommandContext(const char* password) {
+  explicit SaslExchange(const char* password) {
     session.set_login({"bob", password}, [] { return std::string("client nonce"); });
     session.begin(0, {}, 6000);
     session.add_auth("digest", "u:p", [](KeeperCode) {}, {}, out);
@@ -45,7 +45,7 @@ struct CommandContext {
     out = {};
     return std::string(token.token->text());
   }
-  void answer(KeeperCode code, const zk::NullableBytes& token) {
+  void respond(KeeperCode code, const zk::NullableBytes& token) {
     session.on_frame(zk::jute::encode(zk::ReplyHeader{xid, 0, static_cast<int32_t>(code)}, zk::SaslToken{token}), {},
                      out);
   }
@@ -54,37 +54,37 @@ struct CommandContext {
 }  // namespace
 
 TEST_CASE("SASL first, then credentials and requests") {
-  CommandContext d("pw");
+  SaslExchange d("pw");
   CHECK_FALSE(d.session.connected());
   const std::string first = d.token();
   CHECK(first.empty());
-  d.answer(KeeperCode::kOk, Slice::copy_of(d.server.step(first).token));
+  d.respond(KeeperCode::kOk, Slice::copy_of(d.server.step(first).token));
   const zk::SaslStep end = d.server.step(d.token());
   REQUIRE(end.kind == zk::SaslStep::Kind::kDone);
-  d.answer(KeeperCode::kOk, Slice::copy_of(end.token));
+  d.respond(KeeperCode::kOk, Slice::copy_of(end.token));
   CHECK(d.session.connected());
   CHECK(d.out.happened == ZkSession::SessionEvent::kConnected);
   CHECK(d.out.frames.size() == 2);  // auth, sync
 }
 
-TEST_CASE("a refused login, a server without SASL, a server that does not know the password") {
-  CommandContext refused("wrong");
-  refused.answer(KeeperCode::kOk, Slice::copy_of(refused.server.step(refused.token()).token));
-  CHECK(refused.server.step(refused.token()).kind == zk::SaslStep::Kind::kFailed);
-  refused.answer(KeeperCode::kAuthFailed, {});
-  CHECK(refused.out.happened == ZkSession::SessionEvent::kAuthFailed);
-  CHECK(refused.session.over());
+TEST_CASE("SASL fails with a wrong password, a server without SASL, or an invalid server proof") {
+  SaslExchange rejected("wrong");
+  rejected.respond(KeeperCode::kOk, Slice::copy_of(rejected.server.step(rejected.token()).token));
+  CHECK(rejected.server.step(rejected.token()).kind == zk::SaslStep::Kind::kFailed);
+  rejected.respond(KeeperCode::kAuthFailed, {});
+  CHECK(rejected.out.happened == ZkSession::SessionEvent::kAuthFailed);
+  CHECK(rejected.session.over());
 
-  CommandContext without("pw");
+  SaslExchange without("pw");
   CHECK(without.token().empty());
-  without.answer(KeeperCode::kOk, {});
+  without.respond(KeeperCode::kOk, {});
   CHECK(without.out.happened == ZkSession::SessionEvent::kAuthFailed);
 
-  CommandContext liar("pw");
-  liar.answer(KeeperCode::kOk, Slice::copy_of(liar.server.step(liar.token()).token));
-  CHECK_FALSE(liar.token().empty());
-  liar.answer(KeeperCode::kOk, Slice::copy_of(std::string_view("rspauth=00000000000000000000000000000000")));
-  CHECK(liar.out.happened == ZkSession::SessionEvent::kAuthFailed);
+  SaslExchange impostor("pw");
+  impostor.respond(KeeperCode::kOk, Slice::copy_of(impostor.server.step(impostor.token()).token));
+  CHECK_FALSE(impostor.token().empty());
+  impostor.respond(KeeperCode::kOk, Slice::copy_of(std::string_view("rspauth=00000000000000000000000000000000")));
+  CHECK(impostor.out.happened == ZkSession::SessionEvent::kAuthFailed);
 }
 
 }  // namespace kz::client

@@ -1,4 +1,4 @@
-// Who is told of which event, and what removeWatches takes away. Expected: ZKWatchManager.java @ release-3.8.0.
+// Which watchers receive which events, and what removeWatches removes. Source: ZKWatchManager.java @ release-3.8.0.
 #include "core/client/zk/zk_watches.h"
 
 #include <doctest/doctest.h>
@@ -16,16 +16,16 @@ struct ZkWatchesFixture {
   ZkWatches::Watcher one = std::make_shared<ZkWatches::WatchFn>([](EventType, const std::string&) {});
   ZkWatches::Watcher two = std::make_shared<ZkWatches::WatchFn>([](EventType, const std::string&) {});
 
-  // "1" for each event told to `one`, "2" for `two`.
+  // Returns "1" for each event delivered to `one`, and "2" for each delivered to `two`.
   std::string fire(EventType type, const std::string& path) {
     std::vector<ZkWatches::Event> events;
     watches.fire(type, path, events);
-    std::string told;
+    std::string delivered;
     for (const auto& e : events) {
       CHECK((e.type == type && e.path == path));
-      told += e.watcher == one ? '1' : '2';
+      delivered += e.watcher == one ? '1' : '2';
     }
-    return told;
+    return delivered;
   }
   // The code, then the events' types.
   std::pair<KeeperCode, std::vector<EventType>> remove(const std::string& path, WatcherType type,
@@ -38,7 +38,7 @@ struct ZkWatchesFixture {
   }
 };
 
-TEST_CASE_FIXTURE(ZkWatchesFixture, "a watcher is told once of an event, whatever it left there") {
+TEST_CASE_FIXTURE(ZkWatchesFixture, "a watcher gets an event once, even if it has several watches on the path") {
   watches.add(Kind::kData, "/a", one);
   watches.add(Kind::kData, "/a", one);
   watches.add(Kind::kChild, "/a", one);
@@ -48,7 +48,7 @@ TEST_CASE_FIXTURE(ZkWatchesFixture, "a watcher is told once of an event, whateve
   CHECK(fire(EventType::kNodeDeleted, "/a").empty());
 }
 
-TEST_CASE_FIXTURE(ZkWatchesFixture, "events take the watches of their kind and leave the others") {
+TEST_CASE_FIXTURE(ZkWatchesFixture, "an event consumes only the watches of its kind") {
   watches.add(Kind::kData, "/a", one);
   watches.add(Kind::kChild, "/a", one);
   watches.add(Kind::kExists, "/b", two);
@@ -59,7 +59,7 @@ TEST_CASE_FIXTURE(ZkWatchesFixture, "events take the watches of their kind and l
   CHECK(fire(EventType::kNodeCreated, "/b").empty());
 }
 
-TEST_CASE_FIXTURE(ZkWatchesFixture, "persistent watches stay; recursive ones hear of what is below") {
+TEST_CASE_FIXTURE(ZkWatchesFixture, "persistent watches remain, and recursive ones match descendants") {
   watches.add(Kind::kPersistent, "/a", one);
   watches.add(Kind::kRecursive, "/a", two);
   CHECK(fire(EventType::kNodeDataChanged, "/a") == "12");
@@ -72,7 +72,7 @@ TEST_CASE_FIXTURE(ZkWatchesFixture, "persistent watches stay; recursive ones hea
   CHECK(fire(EventType::kNodeDeleted, "/a/z") == "21");
 }
 
-TEST_CASE_FIXTURE(ZkWatchesFixture, "removing: what was there is told, what was not is an error") {
+TEST_CASE_FIXTURE(ZkWatchesFixture, "removing a watch notifies its watcher; removing a missing one fails") {
   CHECK(remove("/a", WatcherType::kAny).first == KeeperCode::kNoWatcher);
   watches.add(Kind::kData, "/a", one);
   CHECK(remove("/a", WatcherType::kChildren).first == KeeperCode::kNoWatcher);
@@ -89,7 +89,7 @@ TEST_CASE_FIXTURE(ZkWatchesFixture, "removing: what was there is told, what was 
   CHECK(fire(EventType::kNodeDeleted, "/a").empty());
 }
 
-TEST_CASE_FIXTURE(ZkWatchesFixture, "a persistent watch answers for the other types and is not removed by them") {
+TEST_CASE_FIXTURE(ZkWatchesFixture, "removing data watches leaves a persistent watch in place") {
   watches.add(Kind::kPersistent, "/a", one);
   CHECK(remove("/a", WatcherType::kData, KeeperCode::kConnectionLoss).first == KeeperCode::kConnectionLoss);
   CHECK(remove("/a", WatcherType::kData).first == KeeperCode::kNoWatcher);

@@ -1,4 +1,4 @@
-// kz acls: what options ask for. Expected: AclCommand.scala, AclCommandTest.scala @ 3.4.0.
+// Option parsing of kz acls. Expected values: AclCommand.scala, AclCommandTest.scala @ 3.4.0.
 #include "cmd/kafka/access/acls.h"
 
 #include <doctest/doctest.h>
@@ -27,7 +27,7 @@ std::string texts(const Acls& acls) {
   return out;
 }
 
-TEST_CASE("entries to add") {
+TEST_CASE("acls: options expand to the expected entries") {
   const Given alice{
       {"add", {}}, {"topic", {"foo"}}, {"allow-principal", {"User:alice"}}, {"operation", {"Read", "write"}}};
   CHECK(texts(request(alice).entries) ==
@@ -47,7 +47,7 @@ TEST_CASE("entries to add") {
   CHECK(texts(request(idempotent).entries).ends_with("operation=IDEMPOTENT_WRITE, permissionType=ALLOW)\n"));
 }
 
-TEST_CASE("what does not go together") {
+TEST_CASE("acls: invalid option combinations are rejected") {
   CHECK(request({{"add", {}}, {"list", {}}}).problem ==
         "Command must include exactly one action: --list, --add, --remove. ");
   CHECK(request({{"add", {}}, {"topic", {"t"}}}).problem ==

@@ -1,4 +1,4 @@
-// Command lines of tools that the original parses with argparse4j 0.7.0. Expected texts are its own.
+// Command lines of the tools that Kafka parses with argparse4j 0.7.0. The expected texts are argparse4j's.
 #include <doctest/doctest.h>
 
 #include "cmd/cli/argparse.h"
@@ -59,7 +59,7 @@ TEST_CASE("usage and errors of argparse4j, blanks included") {
         "error: one of  the arguments --record-size --payload-\nfile is required\n");
 }
 
-TEST_CASE("words up to the next option, negative numbers, beginnings and newer names of options") {
+TEST_CASE("argparse: multiple values, negative numbers, abbreviations and newer option names") {
   const ParseOutcome outcome = parse_argparse(
       kProducerPerfTestCommand,
       {"--topic=t", "--num-rec", "5", "--throughput", "-1", "--command-property", "a=b", "c=d", "--record-size", "10"},
@@ -71,7 +71,7 @@ TEST_CASE("words up to the next option, negative numbers, beginnings and newer n
   CHECK(parse_argparse(kProducerPerfTestCommand, {}, {}).help);
 }
 
-TEST_CASE("sub commands have options of their own") {
+TEST_CASE("subcommands have their own options") {
   const ParseOutcome outcome =
       parse_argparse(kWithSubCommands, {"--bootstrap-server", "h:1", "desc", "-t", "foo", "--id", "3"}, {});
   REQUIRE(outcome.errors.empty());

@@ -1,11 +1,11 @@
-// What kz status finds wrong, and what kz config explain knows.
+// The problems that kz status detects, and the output of kz config explain.
 #include "cmd/kafka/cluster/cluster_status.h"
 
 #include <doctest/doctest.h>
 
+#include "cmd/kafka/cluster/daily.h"
 #include "cmd/kafka/common/client_keys.h"
 #include "cmd/kafka/configs/config_meanings.h"
-#include "cmd/kafka/cluster/daily.h"
 #include "core/zk/config/config.h"
 
 namespace kz::cmd {
@@ -27,9 +27,9 @@ ClusterStatus two_brokers() {
   return s;
 }
 
-TEST_CASE("a cluster in order has no problems") { CHECK(problems_of(two_brokers()).empty()); }
+TEST_CASE("a healthy cluster has no problems") { CHECK(problems_of(two_brokers()).empty()); }
 
-TEST_CASE("each problem leads to what to do") {
+TEST_CASE("each problem comes with advice") {
   ClusterStatus s = two_brokers();
   s.brokers.erase(2);
   s.topics["t"].partitions[0] = partition_of(1, {1, 2}, {1});
@@ -53,7 +53,7 @@ TEST_CASE("each problem leads to what to do") {
   CHECK(problems_of(s)[4].advice.starts_with("start brokers 2, 3, or"));
 }
 
-TEST_CASE("a reassignment excuses only the replicas that it adds") {
+TEST_CASE("only adding replicas may be out of sync during a reassignment") {
   ClusterStatus s = two_brokers();
   s.brokers[3].id = 3;
   s.reassigning[{"t", 0}] = {3};
@@ -63,7 +63,7 @@ TEST_CASE("a reassignment excuses only the replicas that it adds") {
   CHECK(problems_of(s).size() == 1);
 }
 
-TEST_CASE("more replicas in sync are asked for than there are: no broker that starts helps") {
+TEST_CASE("min.insync.replicas above the replication factor is reported separately") {
   ClusterStatus s = two_brokers();
   s.min_isr["t"] = 2;
   CHECK(problems_of(s).empty());
@@ -74,7 +74,7 @@ TEST_CASE("more replicas in sync are asked for than there are: no broker that st
   CHECK(problems_of(s)[0].advice.starts_with("lower it (`kz configs --alter --topic t --add-config min.insync.rep"));
 }
 
-TEST_CASE("what the user may not see, and what the controller cannot do, is a problem") {
+TEST_CASE("missing permissions and controller errors are reported as problems") {
   ClusterStatus s = two_brokers();
   s.unseen = {.cluster = true, .topics = false, .groups = true};
   REQUIRE(problems_of(s).size() == 1);
@@ -87,7 +87,7 @@ TEST_CASE("what the user may not see, and what the controller cannot do, is a pr
   CHECK(problems_of(s)[0].advice == "Put its dataDir back");
 }
 
-TEST_CASE("a key is explained for each place that has it") {
+TEST_CASE("a key is explained for each component that has it") {
   const auto found = explain_config_key("compression.type");
   REQUIRE(found.size() == 3);
   CHECK(found[0].of == "broker");
@@ -98,7 +98,7 @@ TEST_CASE("a key is explained for each place that has it") {
   CHECK(explain_config_key("no.such.key").empty());
 }
 
-TEST_CASE("zoo.cfg's keys for TLS are explained one by one, and only those that there are") {
+TEST_CASE("only existing zoo.cfg TLS keys are explained") {
   const auto found = explain_config_key("ssl.quorum.keyStore.location");
   REQUIRE(found.size() == 1);
   CHECK(found[0].meaning == "TLS between servers: file with the private key and its certificates");
@@ -107,14 +107,14 @@ TEST_CASE("zoo.cfg's keys for TLS are explained one by one, and only those that 
   for (const auto& place : explain_config_key("ssl.keystore.location")) CHECK(place.of != "zookeeper");  // Kafka's
 }
 
-TEST_CASE("where a key is set and whether it has an effect is told") {
+TEST_CASE("the explanation says where a key is set and whether it has an effect") {
   CHECK(explain_config_key("jute.maxbuffer")[0].set_in.starts_with("-Djute.maxbuffer in SERVER_JVMFLAGS"));
   CHECK(explain_config_key("snapCount")[0].set_in == "zoo.cfg, or -Dzookeeper.snapCount in SERVER_JVMFLAGS");
   CHECK(explain_config_key("snapCount")[0].note.empty());
   CHECK(explain_config_key("watchManagerName")[0].note.starts_with("by kz's server ignored"));
 }
 
-TEST_CASE("a part of a key's name leads to the keys") {
+TEST_CASE("a partial or misspelled key gets suggestions") {
   CHECK(similar_config_keys("log.retention.hour") == "did you mean log.retention.hours?");
   CHECK(similar_config_keys("RETENTION.MS") == "did you mean retention.ms?");
   CHECK(similar_config_keys("log.retnetion.hours") == "did you mean log.retention.hours?");
@@ -123,7 +123,7 @@ TEST_CASE("a part of a key's name leads to the keys") {
   CHECK(similar_config_keys("log").find(" more") != std::string::npos);
 }
 
-TEST_CASE("every key has a meaning") {
+TEST_CASE("every key has a description") {
   for (const ClientKey& key : client_keys()) {
     CAPTURE(key.key.name);
     CHECK(!explain_config_key(std::string(key.key.name)).back().meaning.empty());

@@ -1,3 +1,4 @@
+// Command line parsing compatible with joptsimple, help texts, and defaults from kz.toml.
 #include "cmd/cli/command_line.h"
 
 #include <doctest/doctest.h>
@@ -72,7 +73,7 @@ TEST_CASE("a required argument may look like an option; an optional one may not"
   CHECK(parse_command_line(kTool, {"--compression-codec", "lz4"}).parsed.get("compression-codec") == "lz4");
 }
 
-TEST_CASE("the original's texts for wrong command lines") {
+TEST_CASE("invalid command lines get joptsimple's error messages") {
   CHECK(error_of({"--bogus"}) == "bogus is not a recognized option");
   CHECK(error_of({"--topic"}) == "Option topic requires an argument");
   CHECK(error_of({"--partitions", "abc"}) == "Cannot parse argument 'abc' of option partitions");
@@ -82,7 +83,7 @@ TEST_CASE("the original's texts for wrong command lines") {
         "Found multiple arguments for option topic, but you asked for only one");
 }
 
-TEST_CASE("the nearest option is named, a far one is not") {
+TEST_CASE("a misspelled option gets a suggestion only if one is close") {
   CHECK(parse_command_line(kTool, {"--topik", "x"}).errors[0].hint == "did you mean --topic?");
   CHECK(parse_command_line(kTool, {"--versoin"}).errors[0].hint == "did you mean --version?");
   CHECK(parse_command_line(kTool, {"--xyzzyplugh"}).errors[0].hint.empty());
@@ -90,7 +91,7 @@ TEST_CASE("the nearest option is named, a far one is not") {
         "a space is missing: --zookeeper 192.168.30.18:2181");
 }
 
-TEST_CASE("options of Kafka before 2.0 are led to the brokers") {
+TEST_CASE("options from before Kafka 2.0 get a hint to use --bootstrap-server") {
   const auto outcome = parse_command_line(*find_command("console-consumer"), {"--zookeeper", "z:2181", "--topic", "t"});
   CHECK(outcome.errors[0].hint.find("--bootstrap-server") != std::string::npos);
 }
@@ -215,7 +216,7 @@ TEST_CASE("kz.toml fills in the servers that a command line leaves out, and noth
   CHECK_FALSE(given.has("bootstrap-server"));
   const auto zk_cli = toml_defaults(*find_command("zk-cli"));
   CHECK(parse_command_line(*find_command("zk-cli"), {"ls", "/"}, *zk_cli).parsed.get("server") == "z:2");
-  // A load test goes where its properties say.
+  // bootstrap.servers in --producer-props overrides the context.
   write("context = 'a'\n[contexts.a]\nbootstrap-server = 'h:1'\ncommand-config = 'f'\nsecurity.protocol = 'SSL'\n");
   const Command& perf = *find_command("producer-perf-test");
   const std::vector<std::string> load{"--topic", "t", "--num-records", "1", "--record-size", "1", "--throughput", "1"};

@@ -1,4 +1,4 @@
-// Values that shells offer. Those of a cluster are in tests/e2e/test_completion.py.
+// Shell completion of values. tests/e2e/test_completion.py covers values that come from a cluster.
 #include "cmd/complete.h"
 
 #include <doctest/doctest.h>
@@ -68,11 +68,11 @@ TEST_CASE("files are offered to options that take one, and to no others") {
   CHECK_FALSE(no_file("delete-records", "offset-json-file"));
 }
 
-TEST_CASE("an option's value is no place for another option") {
+TEST_CASE("options are not offered where a value is expected") {
   CHECK(is_option_value({"reassign-partitions", "--reassignment-json-file", ""}));
   CHECK(is_option_value({"topics", "--create", "--partitions", ""}));
   CHECK_FALSE(is_option_value({"topics", "--create", ""}));
-  CHECK_FALSE(is_option_value({"console-producer", "--compression-codec", ""}));  // it may be without one
+  CHECK_FALSE(is_option_value({"console-producer", "--compression-codec", ""}));  // its value is optional
   CHECK_FALSE(is_option_value({"topics"}));
 }
 

@@ -1,4 +1,4 @@
-// What kz configs reads, and the secrets that it makes.
+// Option parsing of kz configs, and the credentials that it generates.
 #include "cmd/kafka/configs/configs.h"
 
 #include <doctest/doctest.h>
@@ -18,11 +18,11 @@ std::expected<ConfigRequest, ToolError> config_request(std::vector<std::string> 
   printed([&](Output& out) { request = read_config_request(outcome.parsed, args, out); });
   return request;
 }
-std::string refusal_of(std::vector<std::string> args) { return config_request(std::move(args)).error().message; }
+std::string config_error_of(std::vector<std::string> args) { return config_request(std::move(args)).error().message; }
 
 using Configs = std::map<std::string, std::string>;
 
-TEST_CASE("configurations to add, with brackets around what has commas") {
+TEST_CASE("--add-config accepts brackets around values with commas") {
   CHECK(read_added_configs("a=1,b=[x,y], c = ") == Configs{{"a", "1"}, {"b", "x,y"}, {"c", ""}});
   CHECK(read_added_configs("SCRAM-SHA-256=[iterations=8192,password=a=b]") ==
         Configs{{"SCRAM-SHA-256", "iterations=8192,password=a=b"}});
@@ -41,16 +41,16 @@ TEST_CASE("names and defaults keep their order") {
   CHECK(config_request({"--describe", "--broker-defaults"})->names == std::vector<std::string>{""});
 }
 
-TEST_CASE("what configs refuses") {
-  CHECK(refusal_of({"--describe"}) == "At least one entity type must be specified");
+TEST_CASE("configs: invalid options are rejected") {
+  CHECK(config_error_of({"--describe"}) == "At least one entity type must be specified");
   CHECK(
-      refusal_of({"--describe", "--entity-type", "x"}) ==
+      config_error_of({"--describe", "--entity-type", "x"}) ==
       "Invalid entity type x, the entity type must be one of topics, clients, users, brokers, ips, broker-loggers with "
       "the --bootstrap-server argument");
-  CHECK(refusal_of({"--alter", "--topic", "t"}).starts_with("At least one of --add-config"));
-  CHECK(refusal_of({"--alter", "--entity-type", "topics", "--add-config", "a=b"}) ==
+  CHECK(config_error_of({"--alter", "--topic", "t"}).starts_with("At least one of --add-config"));
+  CHECK(config_error_of({"--alter", "--entity-type", "topics", "--add-config", "a=b"}) ==
         "an entity name must be specified with --alter of topics");
-  CHECK(refusal_of({"--describe", "--broker", "x"}) ==
+  CHECK(config_error_of({"--describe", "--broker", "x"}) ==
         "The entity name for brokers must be a valid integer broker id, but it is: x");
 }
 
@@ -67,13 +67,13 @@ TEST_CASE("a dry run says what would change, without secrets") {
   CHECK(planned({"--user", "u", "--add-config", "SCRAM-SHA-256=[password=x]"}, {}) == "change user u: SCRAM-SHA-256");
 }
 
-TEST_CASE("passwords of users come with their iterations") {
+TEST_CASE("SCRAM passwords are parsed with their iteration count") {
   CHECK(read_scram_password("SCRAM-SHA-256", "iterations=8192,password=a,b")->password == "a,b");
   CHECK(!read_scram_password("SCRAM-SHA-256", "iterations=1,password=a"));
   CHECK(!read_scram_password("SCRAM-SHA-256", "secret"));
 }
 
-TEST_CASE("an encrypted password says how it was made") {
+TEST_CASE("an encrypted password includes its encryption parameters") {
   const auto text = encrypted_password("secret", {{"password.encoder.secret", "s"}});
   REQUIRE(text);
   CHECK(text->starts_with(

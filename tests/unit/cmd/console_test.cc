@@ -1,5 +1,5 @@
-// The console tools' own parts: lines to records, records to lines. Expected texts: Apache Kafka 3.4.0's
-// (ConsoleProducer.LineMessageReader, DefaultMessageFormatter).
+// Line parsing in the console producer and formatting in the console consumer. Expected texts:
+// ConsoleProducer.LineMessageReader and DefaultMessageFormatter @ 3.4.0.
 #include <doctest/doctest.h>
 
 #include "cmd/kafka/common/client_keys.h"
@@ -22,7 +22,7 @@ std::vector<std::string> lines_of(const std::vector<std::string>& pieces) {
   return out;
 }
 
-TEST_CASE("lines end as BufferedReader.readLine ends them, wherever the reads are cut") {
+TEST_CASE("lines are split like BufferedReader.readLine, regardless of read boundaries") {
   const std::string text = "a\r\nb\rc\n\n\r\nd";
   const std::vector<std::string> expected = {"a", "b", "c", "", "", "d"};
   CHECK(lines_of({text}) == expected);
@@ -61,7 +61,7 @@ TEST_CASE("a line is headers, key and value, by separators") {
 
 TEST_CASE("headers.separator is a regular expression, split as Java splits") {
   ParsedLine line;
-  std::string text;  // that `line` looks at
+  std::string text;  // `line` points into this
   const auto count = [&](const std::string& separator, const std::string& headers) {
     const auto o = options({{"parse.headers", "true"}, {"headers.separator", separator}, {"ignore.error", "true"}});
     text = headers + "\tv";
@@ -71,8 +71,8 @@ TEST_CASE("headers.separator is a regular expression, split as Java splits") {
   CHECK(count("[;|]+", "a:1;|b:2|c:3") == 3);
   CHECK(line.headers[1].first == "b");
   CHECK(count("\\.", "a:1.b:2") == 2);
-  CHECK(count("\\.", "a:1.b:2...") == 2);  // empty parts at the end do not count,
-  CHECK(count(";", ";a:1;;b:2") == 4);     // others do
+  CHECK(count("\\.", "a:1.b:2...") == 2);  // trailing empty parts are dropped
+  CHECK(count(";", ";a:1;;b:2") == 4);     // other empty parts are kept
   CHECK(count(".", "a:1") == 0);           // all of it is separators
   CHECK(count(";", "") == 1);
   std::vector<std::string> unknown;
@@ -81,7 +81,7 @@ TEST_CASE("headers.separator is a regular expression, split as Java splits") {
   CHECK(bad.error().exception == "java.util.regex.PatternSyntaxException");
 }
 
-TEST_CASE("a line without its separator is refused in Kafka's words, or taken whole") {
+TEST_CASE("a line without its separator fails with Kafka's message unless ignore.error is set") {
   ParsedLine line;
   auto bad = parse_line(options({{"parse.key", "true"}}), "abc", 2, line);
   REQUIRE_FALSE(bad);
@@ -157,7 +157,7 @@ TEST_CASE("numbers as Java prints them") {
   CHECK(java_float(3.4028235e38F) == "3.4028235E38");
 }
 
-TEST_CASE("the consumer's command line: which rule speaks first") {
+TEST_CASE("console consumer options are validated in Kafka's order") {
   const auto problem = [](std::map<std::string, std::vector<std::string>, std::less<>> values) {
     Parsed p;
     values.emplace("bootstrap-server", std::vector<std::string>{"h:1"});
@@ -173,7 +173,7 @@ TEST_CASE("the consumer's command line: which rule speaks first") {
   CHECK(problem({{"topic", {"t"}}, {"partition", {"0"}}, {"offset", {"Earliest"}}}).empty());
 }
 
-TEST_CASE("client configuration: types are checked, idempotence gives way unless it was asked for") {
+TEST_CASE("client configs are type-checked, and acks=1 disables idempotence unless it is set explicitly") {
   ClientConfig c(ClientKind::kProducer);
   c.set("linger.ms", "abc");
   auto bad = c.check();

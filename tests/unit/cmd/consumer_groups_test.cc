@@ -1,4 +1,4 @@
-// What kz consumer-groups reads: options, times, durations and the CSV of --reset-offsets.
+// Input parsing of kz consumer-groups: options, times, durations and the CSV of --reset-offsets.
 #include <doctest/doctest.h>
 
 #include "cmd/cli/command_line.h"
@@ -41,11 +41,11 @@ TEST_CASE("a duration has its parts in order") {
   }
 }
 
-TEST_CASE("a reset plan comes back from its CSV") {
+TEST_CASE("a reset plan round-trips through CSV") {
   const ResetPlan plan = {{"a, \"b\"", {{{"t", 1}, 5}, {{"a-topic-whose-name-is-longer", 0}, 7}}}};
   CHECK(csv_of(plan, true) == "\"a, \"\"b\"\"\",t,1,5\n\"a, \"\"b\"\"\",\"a-topic-whose-name-is-longer\",0,7\n");
   CHECK(read_reset_plan(csv_of(plan, true), "") == plan);
-  // For one group the column may be there or not.
+  // The group column is optional for a single group.
   CHECK(read_reset_plan("t,1,5\n\n", "g") == ResetPlan{{"g", {{{"t", 1}, 5}}}});
   CHECK(read_reset_plan("t,1,5\nt,0,4\nt,1,6\n", "g") == ResetPlan{{"g", {{{"t", 1}, 6}, {{"t", 0}, 4}}}});
   CHECK(read_reset_plan("h,t,1,5\n", "g") == ResetPlan{{"h", {{{"t", 1}, 5}}}});
@@ -55,7 +55,7 @@ TEST_CASE("a reset plan comes back from its CSV") {
 }
 
 TEST_CASE("regular expressions of RE2") {
-  // What RE2/J 1.8 says.
+  // Expected results are those of RE2/J 1.8.
   for (const char* valid :
        {"", "orders-.*", "(?i)a{2,}?|[^[:alpha:]\\d-]", "\\Q(\\E\\x{41}\\p{Greek}", "(?P<n>a)", "a{,2}"}) {
     CAPTURE(valid);

@@ -1,4 +1,4 @@
-// The pure checks of kz doctor: facts in, findings out.
+// The checks of kz doctor that derive findings from collected facts, without I/O.
 #include <doctest/doctest.h>
 
 #include "cmd/doctor/broker_file.h"
@@ -27,7 +27,7 @@ const Finding* finding_of(const Findings& findings, std::string_view text) {
   return nullptr;
 }
 
-TEST_CASE("errors of the logs lead to their causes") {
+TEST_CASE("known log errors map to a cause and a remedy") {
   struct Known {
     const char* line;
     const char* cause;
@@ -109,7 +109,7 @@ TEST_CASE("errors of the logs lead to their causes") {
   }
 }
 
-TEST_CASE("a log tells each error once, with its first line") {
+TEST_CASE("each error in a log is reported once, with its first line number") {
   const Findings found = known_errors_in("all well\nNo route to host\nmore\nNo route to host\n", "server.log");
   REQUIRE(found.size() == 1);
   CHECK(found[0].where == "server.log:2 and 1 more line");
@@ -120,8 +120,8 @@ TEST_CASE("a log tells each error once, with its first line") {
   CHECK(known_errors_in(past + "No route to host\n", "server.log")[0].level == Level::kProblem);
 }
 
-TEST_CASE("a message that somebody pasted always gets an answer") {
-  // Errors of the protocol without an entry of their own have Kafka's text.
+TEST_CASE("a pasted message always gets an explanation") {
+  // Protocol errors without a specific entry use Kafka's default message.
   const Findings by_name = explain_message("org.apache.kafka.common.errors.InvalidPartitionsException");
   REQUIRE(by_name.size() == 1);
   CHECK(by_name[0].what == "Number of partitions is below 1");
@@ -134,18 +134,18 @@ TEST_CASE("a message that somebody pasted always gets an answer") {
   CHECK(!names_error("KAFKA1"));
 }
 
-TEST_CASE("what is in the way of a host is told apart") {
+TEST_CASE("DNS failures, refused connections and firewalls are distinguished") {
   CHECK(address_findings({{gone("h", 1, Errc::kRefused), true}})[0].remedy.starts_with(
       "start a server of Kafka or ZooKeeper there;"));
   CHECK(unreachable_finding(gone("h", 9092, Errc::kResolve), "Kafka").remedy.find("/etc/hosts") != std::string::npos);
   CHECK(unreachable_finding(gone("h", 9092, Errc::kRefused), "Kafka").what.find("nobody listens") != std::string::npos);
   CHECK(unreachable_finding(gone("h", 9092, Errc::kUnreachable), "Kafka").what.find("firewall") != std::string::npos);
   CHECK(unreachable_finding(gone("h", 9092, Errc::kTimeout), "Kafka").what.find("drops") != std::string::npos);
-  // A host that answers elsewhere is up, so it is the firewall.
+  // The host responds on another port, so a firewall is the cause.
   const Findings firewall =
       address_findings({{there("h", 2181, Answer::kZooKeeper), true}, {gone("h", 9092, Errc::kTimeout), true}});
   CHECK(problems(firewall) == "h:9092: a firewall keeps port 9092 closed: the host is up\n");
-  // Ports that nobody named: one of the two is enough.
+  // If the user named no port, one of the two default ports is enough.
   CHECK(problems(
             address_findings({{there("h", 2181, Answer::kZooKeeper), false}, {gone("h", 9092, Errc::kRefused), false}}))
             .empty());
@@ -205,7 +205,7 @@ broker::BrokerNode node_at(BrokerId id, const char* host) {
   return node;
 }
 
-TEST_CASE("a broker's file in order has no problems") {
+TEST_CASE("a valid server.properties has no problems") {
   CHECK(problems(broker_file_findings(server_properties())).empty());
 }
 
@@ -244,7 +244,7 @@ TEST_CASE("the cause of a cluster id mismatch comes before the start-up error") 
   CHECK(broker_file_findings(facts)[0].remedy == "set zookeeper.connect=z:2181/kafka");
 }
 
-TEST_CASE("what a broker needs of its machine and of ZooKeeper") {
+TEST_CASE("doctor reports a full disk, an unreachable ZooKeeper and misspelled keys") {
   BrokerFileFacts facts = server_properties("num.partitons=3\n");
   facts.log_dirs[0].used_percent = 97;
   facts.zookeeper[0] = gone("z", 2181, Errc::kUnreachable);

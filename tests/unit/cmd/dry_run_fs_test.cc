@@ -43,7 +43,7 @@ TEST_CASE("a renamed directory keeps its real, new and removed files") {
   CHECK(storage::posix_fs().list(from)->size() == 2);
 }
 
-TEST_CASE("a lock that somebody holds is seen, and none is taken") {
+TEST_CASE("a dry run detects a held lock but takes none") {
   const test::TempDir dir;
   const std::string path = dir.path + "/.lock";
   const auto dry = make_dry_run_fs(false)->lock(path);

@@ -1,5 +1,5 @@
-// What kafka-dump-log prints. Expected texts: Apache's own of the same files (tests/golden/kafka_dump), and of damaged
-// ones those of DumpLogSegments.scala @ 3.4.0.
+// Output of kafka-dump-log. Expected texts come from Apache's tool (tests/golden/kafka_dump), and for corrupt files
+// from DumpLogSegments.scala @ 3.4.0.
 #include <doctest/doctest.h>
 
 #include <map>
@@ -56,7 +56,7 @@ std::string records_of(const std::string& out) {
   return lines;
 }
 
-std::string big(int32_t value) {
+std::string big_endian(int32_t value) {
   std::string out;
   for (int shift = 24; shift >= 0; shift -= 8) out += static_cast<char>(value >> shift);
   return out;
@@ -115,7 +115,7 @@ TEST_CASE("records of internal topics are decoded") {
         "partitions=[foo-0],txnLastUpdateTimestamp=9,txnTimeoutMs=60000\n");
 }
 
-TEST_CASE("records of a KRaft controller are JSON, and those that cannot be read say so") {
+TEST_CASE("KRaft metadata records are printed as JSON, and undecodable ones as errors") {
   // Frame 1, PartitionChangeRecord (5) version 0: partition 1, a zero topic id, and a new leader in tag 1.
   std::string change("\x01\x05\x00\x00\x00\x00\x01", 7);
   change += std::string(16, '\0') + std::string("\x01\x01\x04\x00\x00\x00\x02", 7);
@@ -198,7 +198,7 @@ TEST_CASE("records of share groups and of tiered storage") {
   }
 }
 
-TEST_CASE("a log of many pieces is printed in order, and gaps are found across them") {
+TEST_CASE("a large log is printed in order, and offset gaps are found across chunks") {
   std::string log;
   for (Offset base = 0; base < 600; base += 2) {
     log += batch(base, {{"k", std::string(10000, 'v')}, {"k", "w"}},
@@ -219,10 +219,10 @@ TEST_CASE("a log of many pieces is printed in order, and gaps are found across t
   CHECK(d.findings.text() == std::string("Non-consecutive offsets in ") + kLogName + "\n  401 is followed by 412\n");
 }
 
-TEST_CASE("lines of JSON instead") {
+TEST_CASE("dump-log can print JSON lines") {
   const std::string log = batch(5, {{"k", "a\"b"}, {"", std::nullopt}});
   const std::string index = "/l/00000000000000000000.index";
-  fuzz::MemoryFs fs({{kLogName, log}, {index, big(6) + big(0)}});
+  fuzz::MemoryFs fs({{kLogName, log}, {index, big_endian(6) + big_endian(0)}});
   DumpOptions options = everything();
   options.batches.json = true;
   const std::string out = dump(fs, kLogName, options).out;
@@ -242,7 +242,7 @@ TEST_CASE("lines of JSON instead") {
   CHECK(dump(fs, index, options).out.ends_with("\n{\"kind\":\"index_entry\",\"offset\":6,\"position\":0}\n"));
 }
 
-TEST_CASE("old messages") {
+TEST_CASE("legacy messages are printed") {
   Buffer set;
   kafka::write_legacy(set, 1, 3, 77, false, as_bytes("k"), as_bytes("v"));
   fuzz::MemoryFs fs({{kLogName, std::string(as_text(set.bytes()))}});
@@ -254,7 +254,7 @@ TEST_CASE("old messages") {
             "} key: k payload: v\n");
 }
 
-TEST_CASE("damage ends the output where the original's ends") {
+TEST_CASE("corruption ends the output at the same point as in Apache's tool") {
   const std::string good = batch(0, {{"k", "v"}});
   std::string broken = batch(1, {{"k", "v"}, {"l", "w"}});
   broken[61] = 'z';  // the first record's length
@@ -283,13 +283,14 @@ TEST_CASE("damage ends the output where the original's ends") {
   CHECK(dump(fs, "/l/partition.metadata", {}).err == "Ignoring unknown file /l/partition.metadata\n");
 }
 
-TEST_CASE("indexes that do not fit their log") {
+TEST_CASE("index entries that do not match the log are reported") {
   const std::string first = batch(0, {{"k", "v"}}), second = batch(1, {{"k", "v"}, {"k", "v"}});
   const std::string index = "/l/00000000000000000000.index", times = "/l/00000000000000000000.timeindex";
   const auto position = static_cast<int32_t>(first.size());
-  fuzz::MemoryFs fs({{kLogName, first + second},
-                     {index, big(1) + big(position) + big(2) + big(0) + std::string(16, '\0')},
-                     {times, big(0) + big(1001) + big(2) + big(0) + big(999) + big(1)}});
+  fuzz::MemoryFs fs(
+      {{kLogName, first + second},
+       {index, big_endian(1) + big_endian(position) + big_endian(2) + big_endian(0) + std::string(16, '\0')},
+       {times, big_endian(0) + big_endian(1001) + big_endian(2) + big_endian(0) + big_endian(999) + big_endian(1)}});
   Dumped d = dump(fs, index, {});
   CHECK(d.out ==
         "Dumping " + index + "\noffset: 1 position: " + std::to_string(position) + "\noffset: 2 position: 0\n");

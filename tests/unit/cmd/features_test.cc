@@ -1,4 +1,4 @@
-// kz features: levels by their releases. Expected: MetadataVersion.java, FeatureCommand.scala @ 3.4.0.
+// kz features: feature levels and their releases. Expected values: MetadataVersion.java, FeatureCommand.scala @ 3.4.0.
 #include "cmd/kafka/cluster/features.h"
 
 #include <doctest/doctest.h>
@@ -32,7 +32,7 @@ TEST_CASE("metadata levels") {
   CHECK(metadata_level("1.0") == 0);
 }
 
-TEST_CASE("what a feature needs") {
+TEST_CASE("feature dependencies are listed") {
   const auto needs = [](const char* feature, int16_t level) {
     const auto found = feature_dependencies(feature, level);
     return found ? *found : found.error().message;
@@ -46,7 +46,7 @@ TEST_CASE("what a feature needs") {
   CHECK(needs("a", 1) == "Unknown feature: a");
 }
 
-TEST_CASE("a new controller by its properties") {
+TEST_CASE("a new voter is read from its controller properties") {
   std::map<std::string, std::string> properties{{"node.id", "4"},
                                                 {"process.roles", "controller"},
                                                 {"log.dirs", "/a, /b"},
@@ -65,7 +65,7 @@ TEST_CASE("a new controller by its properties") {
         "file?");
 }
 
-TEST_CASE("what is to change") {
+TEST_CASE("feature options are parsed into updates") {
   CHECK(updates("upgrade", {{"metadata", {"3.4"}}, {"feature", {"a = 2"}}}) == "a=2 metadata.version=8 ");
   CHECK(updates("upgrade", {{"release-version", {"4.0"}}}) ==
         "eligible.leader.replicas.version=0 group.version=1 kraft.version=1 metadata.version=25 share.version=0 "

@@ -1,12 +1,12 @@
-// Formatters of internal topics and the dialect of --include, against what Apache Kafka 3.4.0 (Scala 2.13) printed for
-// the same records and what java.util.regex says.
+// Formatters of internal topics and the regex syntax of --include. Expected results come from Apache Kafka 3.4.0 (Scala
+// 2.13) and java.util.regex.
 #include "cmd/kafka/records/internal_formatters.h"
 
 #include <doctest/doctest.h>
 
-#include "core/text/java_regex.h"
 #include "core/kafka/storage_format/group_records.h"
 #include "core/kafka/storage_format/transaction_records.h"
+#include "core/text/java_regex.h"
 
 namespace kz::cmd {
 namespace {

@@ -1,4 +1,4 @@
-// Parts of the tools that measure: what they send, what they count, and how they print it.
+// The performance test tools: payloads, latency statistics and output.
 #include <doctest/doctest.h>
 
 #include <cstdlib>
@@ -29,7 +29,7 @@ TEST_CASE("random payloads are those of java.util.Random with seed 0") {
   CHECK(as_text(numbers.next()) == "1");
 }
 
-TEST_CASE("latencies are known to within one percent") {
+TEST_CASE("latency quantiles are accurate to about one percent") {
   LatencyHistogram h;
   for (int64_t us = 1; us <= 100000; ++us) h.add(us);
   CHECK(h.count() == 100000);
@@ -42,7 +42,7 @@ TEST_CASE("latencies are known to within one percent") {
   h.add(other);
   CHECK(h.quantile_ms(1) == 200);
   CHECK(LatencyHistogram().quantile_ms(0.5) == 0);
-  LatencyHistogram old;  // records of 300 years, whose sum has more than 64 bits
+  LatencyHistogram old;  // 300-year latencies, whose sum overflows 64 bits
   for (int i = 0; i < 1000; ++i) old.add(9'460'800'000'000'000);
   CHECK(old.mean_ms() == doctest::Approx(9'460'800'000'000.0));
 }

@@ -1,4 +1,4 @@
-// The document of kz log-dirs.
+// The JSON output of kz log-dirs.
 #include "cmd/kafka/cluster/log_dirs.h"
 
 #include <doctest/doctest.h>
@@ -8,7 +8,7 @@
 namespace kz::cmd {
 namespace {
 
-TEST_CASE("the log directories in the original's one line") {
+TEST_CASE("log directories are printed as one JSON line, as in Apache's tool") {
   std::map<BrokerId, kafka::DescribeLogDirsResponse> brokers;
   auto& good = brokers[1].results.emplace_back();
   good.log_dir = "/data/\"a\"";

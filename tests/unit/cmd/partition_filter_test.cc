@@ -1,4 +1,4 @@
-// --topic-partitions and its like. Expected: GetOffsetShellParsingTest.scala @ 3.4.0.
+// --topic-partitions and related options. Expected values: GetOffsetShellParsingTest.scala @ 3.4.0.
 #include "cmd/kafka/common/partition_filter.h"
 
 #include <doctest/doctest.h>
@@ -46,7 +46,7 @@ TEST_CASE("a topic and its partitions") {
         "--partitions expects a comma separated list of numeric partition ids, but received: x");
 }
 
-TEST_CASE("times") {
+TEST_CASE("--time accepts keywords and timestamps") {
   CHECK(*parse_offset_time("latest") == -1);
   CHECK(*parse_offset_time("earliest") == -2);
   CHECK(*parse_offset_time("max-timestamp") == -3);

@@ -1,4 +1,4 @@
-// What kz's own names make of Java's exceptions.
+// How Java exception messages are simplified when a tool runs as `kz COMMAND`.
 #include "cmd/kafka/common/plain_error.h"
 
 #include <doctest/doctest.h>
@@ -6,7 +6,7 @@
 namespace kz::cmd {
 namespace {
 
-TEST_CASE("an exception is told without the names of classes") {
+TEST_CASE("exception class names are stripped from messages") {
   const std::string execution = "java.util.concurrent.ExecutionException";
   const std::string unknown = "org.apache.kafka.common.errors.UnknownTopicOrPartitionException";
   CHECK(plain_error(unknown, "Topic foo not found.") == "Topic foo not found.");
@@ -15,7 +15,7 @@ TEST_CASE("an exception is told without the names of classes") {
   CHECK(plain_error("java.lang.NumberFormatException", "For input string: \"x\"") == "For input string: \"x\"");
 }
 
-TEST_CASE("where the message does not say what it is about, the class does") {
+TEST_CASE("the exception class is spelled out if the message alone is unclear") {
   const std::string unknown = "org.apache.kafka.common.errors.UnknownTopicOrPartitionException";
   CHECK(plain_error(unknown, "") == "unknown topic or partition");
   CHECK(plain_error("java.util.concurrent.ExecutionException", unknown + ": ") == "unknown topic or partition");

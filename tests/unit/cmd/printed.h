@@ -1,4 +1,4 @@
-// What a function prints through an Output.
+// Captures the text that a function writes to an Output.
 #pragma once
 #include <doctest/doctest.h>
 #include <unistd.h>

@@ -15,7 +15,7 @@ std::expected<ReassignmentFile, ToolError> parse_plan(std::string text) {
   return parse_reassignment_file(*file);
 }
 
-std::string refused(std::string text) {
+std::string plan_error(std::string text) {
   const auto file = parse_plan(std::move(text));
   REQUIRE(file);
   const Done done = check_reassignment(*file);
@@ -46,8 +46,8 @@ TEST_CASE("reassignment files") {
             .message.starts_with("Size of replicas list"));
 }
 
-TEST_CASE("what --execute refuses") {
-  const auto plan = [](const std::string& parts) { return refused("{\"partitions\":[" + parts + "]}"); };
+TEST_CASE("--execute rejects empty and duplicate entries") {
+  const auto plan = [](const std::string& parts) { return plan_error("{\"partitions\":[" + parts + "]}"); };
   const std::string foo = "{\"topic\":\"foo\",\"partition\":0,\"replicas\":[1]}";
   CHECK(plan(foo).empty());
   CHECK(plan("") == "Partition reassignment list cannot be empty");
@@ -57,7 +57,7 @@ TEST_CASE("what --execute refuses") {
         "Partition replica lists may not contain duplicate entries: foo-0 contains multiple entries for 1");
 }
 
-TEST_CASE("throttles cover whom data comes from and goes to") {
+TEST_CASE("throttles cover the source and destination replicas") {
   const std::map<TopicPartition, client::Reassignment> running{{{"foo", 0}, {{1, 2, 3, 4}, {4}, {3}}}};
   const Moves moves = plan_moves(running, {{{"foo", 0}, {1, 2, 5}}, {{"bar", 1}, {2, 3}}}, {{{"bar", 1}, {1, 2}}});
   CHECK(leader_throttles(moves) == std::map<std::string, std::string>{{"bar", "1:1,1:2"}, {"foo", "0:1,0:2,0:3"}});
@@ -65,7 +65,7 @@ TEST_CASE("throttles cover whom data comes from and goes to") {
   CHECK(moving_brokers(moves) == std::set<BrokerId>{1, 2, 3, 5});
 }
 
-TEST_CASE("a replication factor that must stay") {
+TEST_CASE("replication factor changes are detected") {
   const std::map<TopicPartition, client::Reassignment> running{{{"foo", 0}, {{1, 2, 3}, {3}, {1}}}};
   const ReplicaMap current{{{"foo", 0}, {1, 2, 3}}, {{"bar", 1}, {1, 2}}};
   CHECK(factor_changes(running, {{{"foo", 0}, {4, 5}}, {{"bar", 1}, {2, 3}}, {{"new", 0}, {1}}}, current).empty());
@@ -85,7 +85,7 @@ TEST_CASE("a proposal keeps each topic's partitions and replicas") {
         "Replication factor: 2 larger than available brokers: 1.");
 }
 
-TEST_CASE("states as the original words them") {
+TEST_CASE("reassignment states use the wording of Apache's tool") {
   const TopicPartition tp{"foo", 0};
   CHECK(state_text(tp, {{1, 2}, {1, 2}, true}) == "Reassignment of partition foo-0 is completed.");
   CHECK(state_text(tp, {{1, 2, 3}, {3}, false}) == "Reassignment of partition foo-0 is still in progress.");
@@ -101,7 +101,7 @@ TEST_CASE("states as the original words them") {
   CHECK(reassignment_text(tp, {{1, 2}, {2}, {1}}) == "foo-0: replicas: 1,2. adding: 2. removing: 1.");
 }
 
-TEST_CASE("controllers instead of brokers") {
+TEST_CASE("--bootstrap-controller replaces --bootstrap-server") {
   const auto given = parse_command_line(kReassignPartitionsCommand, {"--bootstrap-controller", "c:1", "--list"});
   REQUIRE(given.errors.empty());
   CHECK(given.parsed.get("bootstrap-server") == "c:1");

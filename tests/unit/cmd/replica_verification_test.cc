@@ -1,4 +1,4 @@
-// kz replica-verification: what is told of replicas side by side. Expected: ReplicaBuffer.verifyCheckSum @ 3.4.0.
+// Replica comparison in kz replica-verification. Expected values: ReplicaBuffer.verifyCheckSum @ 3.4.0.
 #include "cmd/kafka/partitions/replica_verification.h"
 
 #include <doctest/doctest.h>
@@ -10,7 +10,7 @@ namespace {
 
 const TopicPartition kFoo{"foo", 0};
 
-// Batches of these values, one behind the other.
+// Builds a replica with consecutive batches of these values.
 FetchedReplica replica(std::vector<std::vector<std::string>> batches, Offset high_watermark) {
   std::string bytes;
   Offset next = 0;

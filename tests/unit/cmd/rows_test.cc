@@ -1,4 +1,4 @@
-// One description of the columns gives tables, JSON and YAML.
+// Rows prints the same columns as a table, JSON or YAML.
 #include <doctest/doctest.h>
 
 #include <boost/json.hpp>
@@ -21,7 +21,7 @@ std::string rows_as(const char* format) {
   return printed([&](Output& out) { rows.print(out); });
 }
 
-TEST_CASE("rows in every form") {
+TEST_CASE("rows are printed in every output format") {
   CHECK(rows_as("table") ==
         "TOPIC       LOG-END  ISR\n"
         "no                5  1,2\n"
@@ -45,13 +45,13 @@ TEST_CASE("rows in every form") {
         "  configs: {}\n");
 }
 
-TEST_CASE("a cell neither breaks its line nor speaks to the terminal") {
+TEST_CASE("newlines and terminal escapes in a cell are escaped") {
   Rows rows(Format::kTable, std::span(kColumns).first(1));
   rows.add("a\nb\x1b[2J");
   CHECK(printed([&](Output& out) { rows.print(out); }) == "TOPIC\n\"a\\nb\\u001b[2J\"\n");
 }
 
-TEST_CASE("what YAML's parsers refuse is escaped") {
+TEST_CASE("characters that YAML parsers reject are escaped") {
   Rows rows(Format::kYaml, std::span(kColumns).first(2));
   rows.add("\x7f\xc2\x9b\xef\xbf\xbf\xc2\xa7", std::vector<std::string>{"\x7f"});
   CHECK(printed([&](Output& out) { rows.print(out); }) ==
@@ -66,7 +66,7 @@ TEST_CASE("a very long cell does not widen the other rows") {
   CHECK(printed([&](Output& out) { rows.print(out); }).ends_with("x  a\nt      b\n"));
 }
 
-TEST_CASE("rows that leave one by one make the same text") {
+TEST_CASE("streamed rows produce the same output") {
   for (const char* format : {"table", "json", "jsonl", "yaml"}) {
     CAPTURE(format);
     const std::string apart = printed([&](Output& out) {

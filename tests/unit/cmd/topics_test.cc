@@ -14,7 +14,7 @@ Parsed given(std::map<std::string, std::vector<std::string>, std::less<>> values
   return p;
 }
 
-TEST_CASE("which options go together") {
+TEST_CASE("topics: invalid option combinations are rejected") {
   CHECK(topic_usage_problem(given({{"create", {}}}), false) == "Missing required argument \"[topic]\"");
   CHECK(topic_usage_problem(given({{"alter", {}}, {"topic", {"t"}}}), false) ==
         "Missing required argument \"[partitions]\"");
@@ -56,7 +56,7 @@ TEST_CASE("values: assignments and configurations") {
   });
 }
 
-TEST_CASE("--topic is a regular expression for the whole name; commas are alternatives, quotes go") {
+TEST_CASE("--topic is a regex for the whole name; commas separate alternatives and quotes are stripped") {
   const std::vector<std::string> all = {"b", "a.b", "axb", "__consumer_offsets"};
   TopicOptions o;
   CHECK(select_topics(all, o) == std::vector<std::string>{"__consumer_offsets", "a.b", "axb", "b"});
@@ -72,7 +72,7 @@ TEST_CASE("--topic is a regular expression for the whole name; commas are altern
   CHECK(select_topics(all, o).error().message == "* is an invalid regex.");
 }
 
-TEST_CASE("--describe, to the byte") {
+TEST_CASE("--describe output matches Kafka's byte for byte") {
   TopicView t;
   t.name = "foo";
   t.partitions[0] = {.leader = 0, .replicas = {0, 1}, .isr = {0}};

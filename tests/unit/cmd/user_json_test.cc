@@ -1,4 +1,4 @@
-// JSON files of users. Expected texts: kafka.utils.json @ 3.4.0.
+// Parsing of user-supplied JSON files. Expected texts: kafka.utils.json @ 3.4.0.
 #include "cmd/kafka/common/user_json.h"
 
 #include <doctest/doctest.h>
@@ -25,7 +25,7 @@ ToolError json_error(std::string text, Ask ask) {
   return *file.error();
 }
 
-TEST_CASE("what is no JSON is told with its place") {
+TEST_CASE("a JSON syntax error is reported with its position") {
   const auto bad = UserJson::parse("f.json", "{\"a\": 1,\n  b: 2}", kNotJson);
   REQUIRE(!bad);
   CHECK(bad.error().message == "no JSON");
@@ -35,7 +35,7 @@ TEST_CASE("what is no JSON is told with its place") {
   CHECK(UserJson::parse("f.json", "{} and more", kNotJson));  // as Jackson reads it
 }
 
-TEST_CASE("values of another kind are told with their place") {
+TEST_CASE("a JSON type mismatch is reported with its position") {
   const std::string text =
       "{\"skip\": [[1, {\"a\\\"]\": 2}], \"x,}\"], \"list\": [\n  {\"n\": 1},\n  {\"n\": \"one\"}]}";
   const auto numbers = [](const UserJson::Value& root) {

@@ -19,7 +19,7 @@ TEST_CASE("quotes group words") {
   CHECK(split_words("set /a b'c d'") == std::vector<std::string>{"set", "/a", "b'c", "d'"});
 }
 
-TEST_CASE("options may be bundled and stand anywhere; negative numbers after -v are values") {
+TEST_CASE("options may be bundled and appear anywhere; negative numbers after -v are values") {
   constexpr ZkOption kOptions[] = {{"s"}, {"e"}, {"c"}, {"v", true}, {"members", true}};
   const auto parse = [&](const std::vector<std::string>& words) { return parse_zk_args(words, kOptions); };
   auto a = parse({"create", "-se", "/p", "data"});
@@ -45,7 +45,7 @@ TEST_CASE("options may be bundled and stand anywhere; negative numbers after -v 
   CHECK(parse({"set", "-v", "-x"})->has("v"));
 }
 
-TEST_CASE("of some options only one may be given, and one must") {
+TEST_CASE("an option group allows only one option, and may require one") {
   constexpr ZkOption kOptions[] = {{"n", true, "num", true}, {"b", true, "bytes", true}};
   CHECK(parse_zk_args({"setquota", "/p"}, kOptions, true).error().text() ==
         "org.apache.commons.cli.MissingOptionException: Missing required option: [-n num, -b bytes]");
@@ -55,7 +55,7 @@ TEST_CASE("of some options only one may be given, and one must") {
   CHECK(parse_zk_args({"delquota", "/p"}, kOptions));
 }
 
-TEST_CASE("completion: the common beginning, and columns") {
+TEST_CASE("completion finds the common prefix and prints columns") {
   CHECK(common_prefix({"getAcl", "get", "getEphemerals"}) == "get");
   CHECK(common_prefix({}).empty());
   CHECK(common_prefix({"gr\u00f6", "gr\u00fc"}) == "gr");  // not half a character
@@ -63,7 +63,7 @@ TEST_CASE("completion: the common beginning, and columns") {
   CHECK(in_columns({"long-name"}, 4) == "long-name\n");
 }
 
-TEST_CASE("ACL text, both ways") {
+TEST_CASE("ACL strings are parsed and formatted") {
   std::vector<std::string> complaints;
   const auto acl = parse_acl("world:anyone:cdrwa,digest:bob:aGFzaA=:r,nonsense,ip:1.2.3.4:q", complaints);
   REQUIRE(acl.size() == 3);
@@ -90,7 +90,7 @@ TEST_CASE("the eleven lines of a stat") {
         "numChildren = 0\n");
 }
 
-TEST_CASE("paths are refused in ZooKeeper's words") {
+TEST_CASE("invalid paths are rejected with ZooKeeper's messages") {
   CHECK(path_problem("/").empty());
   CHECK(path_problem("/a/b.c").empty());
   CHECK(path_problem("/a/..b").empty());

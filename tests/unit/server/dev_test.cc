@@ -1,4 +1,4 @@
-// DevServer: its directory's rules, start and stop over real ports, what a wrong start says.
+// DevServer: its data directory, start and stop on real ports, and startup errors.
 #include "cmd/server/dev_server.h"
 
 #include <doctest/doctest.h>
@@ -24,7 +24,7 @@ DevOptions options_in(const std::string& directory) {
   return options;
 }
 
-// The answer to a Metadata v1 request for no topics.
+// Returns the response to a Metadata v1 request for no topics.
 std::string metadata(uint16_t port) {
   SocketClient client(port);
   client.write(net::test::framed(std::string("\0\3\0\1\0\0\0\7\0\1x\0\0\0\0", 15)));
@@ -41,7 +41,7 @@ int brokers_known(uint16_t port) { return metadata(port)[7]; }
 
 }  // namespace
 
-TEST_CASE("a directory is ours, empty or a copy of data; anything else is left alone") {
+TEST_CASE("only an empty directory, a dev directory or a copy of Kafka data is accepted") {
   TempDir dir;
   const std::string path = dir.path + "/d";
   {
@@ -69,7 +69,7 @@ TEST_CASE("a directory is ours, empty or a copy of data; anything else is left a
   CHECK_FALSE(fs().exists(precious + "/.kz-dev"));
 }
 
-TEST_CASE("starts, names a controller, stops, and starts again with the same data") {
+TEST_CASE("the dev server elects a controller, stops and restarts with the same data") {
   TempDir dir;
   std::string cluster;
   for (int round = 0; round < 2; ++round) {
@@ -91,11 +91,11 @@ TEST_CASE("starts, names a controller, stops, and starts again with the same dat
   }
 }
 
-TEST_CASE("three brokers: one goes, or dies, and comes back to its port and its data") {
+TEST_CASE("one of three brokers can be stopped or killed, and restarts with its port and data") {
   TempDir dir;
   DevOptions options = options_in(dir.path + "/d");
   options.brokers = 3;
-  options.port = net::test::unused_port(3);  // nobody else is given them while a broker is down
+  options.port = net::test::unused_port(3);  // the ports must stay free while a broker is down
   auto dev = DevServer::start(fs(), options);
   REQUIRE_MESSAGE(dev, dev.error());
   const auto before = (*dev)->brokers();
@@ -114,7 +114,7 @@ TEST_CASE("three brokers: one goes, or dies, and comes back to its port and its 
   }
 }
 
-TEST_CASE("a directory stays with its number of brokers") {
+TEST_CASE("a data directory cannot be reopened with a different broker count") {
   TempDir dir;
   const std::string path = dir.path + "/d";
   CHECK(DevServer::prepare_directory(fs(), path, false, 3));
@@ -128,7 +128,7 @@ TEST_CASE("a directory stays with its number of brokers") {
   CHECK_FALSE(DevServer::prepare_directory(fs(), path, false, 2));
 }
 
-TEST_CASE("a taken port is named") {
+TEST_CASE("the error for a port in use names the port") {
   TempDir dir;
   auto dev = DevServer::start(fs(), options_in(dir.path + "/d"));
   REQUIRE_MESSAGE(dev, dev.error());
@@ -145,7 +145,7 @@ TEST_CASE("a taken port is named") {
   CHECK(third.error().find(std::to_string(taken.zookeeper_port)) != std::string::npos);
 }
 
-TEST_CASE("a directory of another broker id or cluster is refused with Kafka's words") {
+TEST_CASE("a mismatched broker id or cluster id is rejected with Kafka's message") {
   TempDir dir;
   {
     REQUIRE(DevServer::start(fs(), options_in(dir.path + "/d")));

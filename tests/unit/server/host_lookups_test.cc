@@ -1,4 +1,4 @@
-// HostLookups while the resolver is silent: who waits, who does not, and what becomes of a question whose owner ends.
+// HostLookups with a DNS resolver that does not respond.
 #include "cmd/server/kafka/host_lookups.h"
 
 #include <doctest/doctest.h>
@@ -42,7 +42,7 @@ struct SilentResolver {
 
 }  // namespace
 
-TEST_CASE("who waits for a host goes with the broker, not with the thread that still asks") {
+TEST_CASE("destroying HostLookups releases pending callbacks while the resolver is still blocked") {
   bool dropped = false, answered = false;
   const SilentResolver resolver;
   net::Reactor home("home");
@@ -56,7 +56,7 @@ TEST_CASE("who waits for a host goes with the broker, not with the thread that s
   CHECK_FALSE(answered);
 }
 
-TEST_CASE("limits of connections do not wait for the names of hosts") {
+TEST_CASE("connection limits do not wait for host name resolution") {
   const SilentResolver resolver;
   net::Reactor home("home");
   home.start_thread();

@@ -1,4 +1,4 @@
-// An identity provider that changes its keys. Facts: RefreshingHttpsJwks.maybeExpediteRefresh @ 3.4.0.
+// JWKS refresh after an identity provider rotates its keys. Source: RefreshingHttpsJwks.maybeExpediteRefresh @ 3.4.0.
 #include "cmd/environment/issuer_keys.h"
 
 #include <doctest/doctest.h>
@@ -24,7 +24,7 @@ constexpr const char* kProviderKeys =
 
 }  // namespace
 
-TEST_CASE("keys are read again soon after a token of another one was shown, not only when their time has come") {
+TEST_CASE("a token with an unknown key id triggers an early JWKS refresh") {
   std::atomic<int> asked{0};
   broker::Credentials credentials;
   broker::TokenIssuer issuer;

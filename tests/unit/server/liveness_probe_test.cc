@@ -1,3 +1,4 @@
+// LivenessProbe detects stuck reactors and disk pools.
 #include "cmd/server/common/liveness_probe.h"
 
 #include <doctest/doctest.h>

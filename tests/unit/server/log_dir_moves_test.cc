@@ -1,4 +1,4 @@
-// Replicas on their way between log directories, over logs on a simulated disk: time and threads are the test's.
+// Moving replicas between log directories, on a simulated disk with a manual clock and executor.
 #include "core/broker/replica/log_dir_moves.h"
 
 #include <map>
@@ -21,9 +21,9 @@ struct Moves : WatchedManagerFixture {
   }
   // This broker leads the partition, or follows broker 1.
   std::shared_ptr<Log> host(const TopicPartition& tp, BrokerId leader = 0, LeaderEpoch epoch = 0) {
-    broker::LeaderAndIsrUpdate orders;
-    orders.partitions.push_back({tp, kId, 0, leader, epoch, {0}, 0, {0, 1}, true});
-    REQUIRE(replicas.become_leader_or_follower(orders).partitions.at(0).code == ErrorCode::kNone);
+    broker::LeaderAndIsrUpdate leadership;
+    leadership.partitions.push_back({tp, kId, 0, leader, epoch, {0}, 0, {0, 1}, true});
+    REQUIRE(replicas.become_leader_or_follower(leadership).partitions.at(0).code == ErrorCode::kNone);
     return m->find_log(tp);
   }
   void write(Log& log, int batches, LeaderEpoch epoch = 0) {
@@ -38,7 +38,7 @@ struct Moves : WatchedManagerFixture {
     REQUIRE(out.has_value());
     return *out;
   }
-  // What disk threads have to do now, but for what that leads to.
+  // Runs the queued disk jobs, but not the jobs that they queue.
   void disk() {
     for (auto& job : std::exchange(disk_jobs, {})) job();
     executor.run();
@@ -79,7 +79,7 @@ TEST_CASE("a replica moves while it is written to") {
   CHECK(f.m->directory_of(kTp) == "/a");
 }
 
-TEST_CASE("wishes are answered as Apache's broker answers them") {
+TEST_CASE("AlterReplicaLogDirs returns the same errors as Kafka") {
   Moves f;
   f.host(kTp);
   broker::MetadataUpdate update;
@@ -94,7 +94,7 @@ TEST_CASE("wishes are answered as Apache's broker answers them") {
   CHECK(f.m->directory_of(later) == "/a");
 }
 
-TEST_CASE("a copy keeps nothing of a log that is cut and filled again in the middle of a round") {
+TEST_CASE("the future log drops records that are truncated and replaced during a copy round") {
   Moves f({.threads = 1, .round_bytes = 1});
   const auto log = f.host(kTp, 1, 4);
   const auto fill = [&](LeaderEpoch epoch) {
@@ -116,7 +116,7 @@ TEST_CASE("a copy keeps nothing of a log that is cut and filled again in the mid
   CHECK(BatchView(as_bytes(second)).leader_epoch() == 5);
 }
 
-TEST_CASE("what the log loses, its copy loses: truncation, deleted records, a log that starts anew") {
+TEST_CASE("the future log follows truncation, DeleteRecords and a full reset of the current log") {
   Moves f({.threads = 1, .round_bytes = 1});  // a batch a round
   const auto log = f.host(kTp, 1, 4);
   REQUIRE(follow(*log, batch_of(10, kTime, {.leader_epoch = 4}), 4));
@@ -140,7 +140,7 @@ TEST_CASE("what the log loses, its copy loses: truncation, deleted records, a lo
   CHECK(copy->latest_epoch() == 5);
   REQUIRE(restart(*log, 500, 5));
   REQUIRE(follow(*log, batch_of(1, kTime, {.base_offset = 500, .leader_epoch = 5}), 5));
-  f.run();  // which would have been the end of the move
+  f.run();  // would otherwise have completed the move
   f.executor.advance(ms(1000));
   f.run();
   CHECK(f.m->directory_of(kTp) == "/b");
@@ -148,7 +148,7 @@ TEST_CASE("what the log loses, its copy loses: truncation, deleted records, a lo
   CHECK(read_bases(*log, 500) == std::vector<Offset>{500});
 }
 
-TEST_CASE("as many replicas at a time as there are threads, in the order of their names") {
+TEST_CASE("concurrent moves are limited to the thread count and run in partition order") {
   Moves f({.threads = 2, .round_bytes = 1});
   broker::LogDirMoves::Destinations destinations;
   std::map<int, std::shared_ptr<Log>> logs;
@@ -167,7 +167,7 @@ TEST_CASE("as many replicas at a time as there are threads, in the order of thei
   for (const auto& [tp, directory] : destinations) CHECK(f.m->directory_of(tp) == directory);
 }
 
-TEST_CASE("moves keep to their quota") {
+TEST_CASE("log directory moves respect their throttle") {
   Moves f({.threads = 1, .round_bytes = 1 << 20});
   const auto log = f.host(kTp);
   f.write(*log, 100);  // 100 KB and more
@@ -185,7 +185,7 @@ TEST_CASE("moves keep to their quota") {
   CHECK(log->log_end_offset() == 100);
 }
 
-TEST_CASE("a move goes on when its broker has been started again") {
+TEST_CASE("a log directory move resumes after a broker restart") {
   Moves f({.threads = 1, .round_bytes = 1});
   f.write(*f.host(kTp), 5);
   f.alter({{kTp, "/b"}});
@@ -199,9 +199,9 @@ TEST_CASE("a move goes on when its broker has been started again") {
   broker::ReplicaManager replicas(0, *f.m, ms(30000), {});
   f.moves.emplace(broker::LogDirMovesConfig{}, replicas, f.executor,
                   [&](std::move_only_function<void()> job) { f.disk_jobs.push_back(std::move(job)); });
-  broker::LeaderAndIsrUpdate orders;
-  orders.partitions.push_back({kTp, kId, 0, 0, 1, {0}, 0, {0}, false});
-  replicas.become_leader_or_follower(orders);
+  broker::LeaderAndIsrUpdate leadership;
+  leadership.partitions.push_back({kTp, kId, 0, 0, 1, {0}, 0, {0}, false});
+  replicas.become_leader_or_follower(leadership);
   f.moves->resume_moves({kTp});
   f.executor.run();
   f.run();

@@ -1,4 +1,4 @@
-// What of the memory a process can have, as /proc and /sys tell it in each kind of container.
+// The memory available to the process, as /proc and /sys report it in each kind of container.
 #include "cmd/process/memory_limits.h"
 
 #include <doctest/doctest.h>
@@ -19,13 +19,13 @@ struct Machine {
 
 }  // namespace
 
-TEST_CASE("available memory: the least of the machine's and the control groups'") {
+TEST_CASE("available memory: the minimum of the machine's memory and the cgroup limits") {
   Machine m;
   CHECK(m.memory() == 8192);
   m.disk.put("/proc/self/cgroup", "0::/system.slice/kz.service\n");
   m.disk.put("/sys/fs/cgroup/system.slice/kz.service/memory.max", "max\n");
   CHECK(m.memory() == 8192);
-  m.disk.put("/sys/fs/cgroup/system.slice/memory.max", "1073741824\n");  // of the slice that the service is in
+  m.disk.put("/sys/fs/cgroup/system.slice/memory.max", "1073741824\n");  // the parent slice
   CHECK(m.memory() == 1024);
   m.disk.put("/sys/fs/cgroup/memory.max", "268435456\n");  // a container's own group is its root
   CHECK(m.memory() == 256);
@@ -37,11 +37,11 @@ TEST_CASE("available memory: control groups of version 1") {
   m.disk.put("/proc/self/cgroup", "5:cpu,cpuacct:/docker/1\n4:memory:/docker/1\n1:name=systemd:/docker/1\n");
   m.disk.put("/sys/fs/cgroup/memory/memory.limit_in_bytes", "536870912\n");
   CHECK(m.memory() == 512);
-  m.disk.put("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");  // none
+  m.disk.put("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");  // unlimited
   CHECK(m.memory() == 8192);
 }
 
-TEST_CASE("available memory: a system that says nothing sets no limit") {
+TEST_CASE("available memory: no limit without /proc and /sys") {
   sim::SimDisk disk(1);
   CHECK(server::available_memory(disk) == 0);
   CHECK(server::request_memory_limit(disk) == 0);

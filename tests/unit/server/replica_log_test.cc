@@ -1,4 +1,4 @@
-// A replica and its log on disk: what a former leader had begun to append does not land behind its new role.
+// A replica with a real log: a leader append that is still queued must not be written after a role change.
 #include <doctest/doctest.h>
 
 #include <memory>
@@ -16,18 +16,18 @@ namespace {
 
 struct Replica : LogFixture {
   Replica() {
-    // The disk is slow: appends wait in the queue of its thread, which run() works off.
+    // Simulate a slow disk: appends stay queued until run() is called.
     environment->slow_writes_left = 1000;
     environment->slow_append_pool = [this](std::move_only_function<void()> job) {
-      lane.push_back(std::move(job));
+      queued_jobs.push_back(std::move(job));
       return true;
     };
     log = create();
     partition = std::make_shared<broker::Partition>(0, tp, log);
-    REQUIRE(partition->make_leader(order(0, 4)));
+    REQUIRE(partition->make_leader(partition_state(0, 4)));
     run();
   }
-  broker::LeaderAndIsrPartition order(BrokerId leader, LeaderEpoch epoch) const {
+  broker::LeaderAndIsrPartition partition_state(BrokerId leader, LeaderEpoch epoch) const {
     broker::LeaderAndIsrPartition out;
     out.tp = tp;
     out.leader = leader;
@@ -43,9 +43,9 @@ struct Replica : LogFixture {
                           [this](AppendResult r) { result = std::move(r); });
   }
   void run() {
-    for (auto& job : std::exchange(lane, {})) job();
+    for (auto& job : std::exchange(queued_jobs, {})) job();
   }
-  std::vector<std::move_only_function<void()>> lane;
+  std::vector<std::move_only_function<void()>> queued_jobs;
   std::shared_ptr<Log> log;
   std::shared_ptr<broker::Partition> partition;
   std::optional<AppendResult> result;
@@ -53,10 +53,10 @@ struct Replica : LogFixture {
 
 }  // namespace
 
-TEST_CASE("an append that was on its way when the replica became a follower is refused") {
+TEST_CASE("a queued append is rejected after the replica becomes a follower") {
   Replica f;
   f.begin_append();
-  REQUIRE(f.partition->make_follower(f.order(1, 5)));
+  REQUIRE(f.partition->make_follower(f.partition_state(1, 5)));
   f.run();
   REQUIRE(f.result);
   REQUIRE(!*f.result);
@@ -64,7 +64,7 @@ TEST_CASE("an append that was on its way when the replica became a follower is r
   CHECK(f.log->log_end_offset() == 0);
 }
 
-TEST_CASE("an append that was on its way when the replica was stopped is refused") {
+TEST_CASE("a queued append is rejected after the replica is stopped") {
   Replica f;
   f.begin_append();
   f.partition->stop();
@@ -74,10 +74,10 @@ TEST_CASE("an append that was on its way when the replica was stopped is refused
   CHECK(f.log->log_end_offset() == 0);
 }
 
-TEST_CASE("an append that was on its way when the leader's epoch rose is refused, and the new epoch begins there") {
+TEST_CASE("a queued append is rejected after a leader epoch bump, and the new epoch starts at its offset") {
   Replica f;
   f.begin_append();
-  REQUIRE(f.partition->make_leader(f.order(0, 6)));
+  REQUIRE(f.partition->make_leader(f.partition_state(0, 6)));
   CHECK(f.partition->state().leader_epoch_start_offset == INT64_MAX);
   f.run();
   REQUIRE(f.result);

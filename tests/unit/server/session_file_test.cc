@@ -1,4 +1,4 @@
-// The saved ZooKeeper session: what is written is read back, anything else is no session.
+// The file that stores the broker's ZooKeeper session across restarts.
 #include "cmd/server/kafka/session_file.h"
 
 #include <doctest/doctest.h>
@@ -10,7 +10,7 @@
 using namespace kz;
 using namespace kz::server;
 
-TEST_CASE("a session survives the file, damaged files are no session") {
+TEST_CASE("the session file round-trips, and a corrupt file yields no session") {
   const test::TempDir dir;
   storage::FileSystem& fs = storage::posix_fs();
   const std::string file = dir.path + "/" + kSessionFile;
@@ -24,8 +24,8 @@ TEST_CASE("a session survives the file, damaged files are no session") {
   CHECK(back->opened_ms == 1234);
   CHECK((std::filesystem::status(file).permissions() & std::filesystem::perms::all) ==
         (std::filesystem::perms::owner_read | std::filesystem::perms::owner_write));
-  for (const char* damaged : {"", "id=0\npassword=00\n", "id=xyz\npassword=00\n", "id=12\npassword=0g\n"}) {
-    REQUIRE(fs.write_atomically(file, damaged, false));
+  for (const char* corrupt : {"", "id=0\npassword=00\n", "id=xyz\npassword=00\n", "id=12\npassword=0g\n"}) {
+    REQUIRE(fs.write_atomically(file, corrupt, false));
     CHECK_FALSE(read_session(fs, file));
   }
   remove_session(fs, file);

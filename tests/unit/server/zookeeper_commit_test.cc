@@ -1,4 +1,4 @@
-// GroupCommit when the process is out of descriptors: nothing fails, nothing is lost, nothing is written twice.
+// GroupCommit must not fail, lose or duplicate transactions when file descriptors are exhausted.
 #include "cmd/server/zookeeper/zookeeper_commit.h"
 
 #include <doctest/doctest.h>
@@ -57,7 +57,7 @@ struct Server {
 
 }  // namespace
 
-TEST_CASE("a transaction log that cannot be opened for want of descriptors waits for them") {
+TEST_CASE("opening the transaction log is retried while file descriptors are exhausted") {
   Server s;
   s.disk.fail_paths("/log.", Errc::kTooManyOpenFiles);
   s.append(3);
@@ -75,7 +75,7 @@ TEST_CASE("a transaction log that cannot be opened for want of descriptors waits
   CHECK(s.logged() == std::vector<Zxid>{1, 2, 3, 4, 5, 6});
 }
 
-TEST_CASE("what waited for descriptors is written when the server stops") {
+TEST_CASE("transactions that waited for a file descriptor are written at shutdown") {
   Server s;
   s.disk.fail_paths("/log.", Errc::kTooManyOpenFiles);
   s.append(3);

@@ -76,7 +76,7 @@ class ThreadExecutor final : public Executor {
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<Work> queue_;
-  std::map<TimerId, std::pair<TimePoint, Work>> timers_;  // the executor's thread alone
+  std::map<TimerId, std::pair<TimePoint, Work>> timers_;  // used only by the executor's thread
   TimerId next_ = 0;
   bool stop_ = false;
   std::thread thread_;
@@ -123,7 +123,7 @@ class Link {
   const std::shared_ptr<ClientSession> session_;
 };
 
-// Sends its records one request after the other.
+// Sends produce requests one at a time.
 struct ProducerLoop {
   Link link;
   int left;
@@ -135,7 +135,7 @@ struct ProducerLoop {
     request.timeout_ms = 60000;
     request.topic_data.push_back({"t", {{0, DataFixture::batch({"record"})}}});
     link.request(kafka::encode_request<kafka::ProduceRequest>(9, 42, "p", request), [this](Chain chain) {
-      const Answer answer{whole(chain), false, false};
+      const RequestOutcome answer{whole(chain), false, false};
       Reader reader(*answer.frame);
       const auto header = kafka::decode_response_header(reader, 0, 9);
       const auto body = kafka::decode_body<kafka::ProduceResponse>(reader, 9);
@@ -145,7 +145,7 @@ struct ProducerLoop {
   }
 };
 
-// Reads from the start to `goal`, each fetch after the last one's answer.
+// Consumes from offset 0 to `goal`, one fetch at a time.
 struct ConsumerLoop {
   Link link;
   Offset goal;
@@ -199,7 +199,7 @@ TEST_CASE("no wake-up is lost between reactors") {
     producers.push_back(std::make_unique<ProducerLoop>(Link(*f.apis, *reactors[i], 10 + i), kRecords, failed));
   }
   for (ConnId i = 0; i < 6; ++i) {
-    // One record at a time with an endless wait, or enough for a few with a short one.
+    // Half of the consumers wait indefinitely for one record. The others wait briefly for several.
     const bool eager = i % 2 == 0;
     consumers.push_back(std::make_unique<ConsumerLoop>(Link(*f.apis, *reactors[i % 3], 100 + i), 3 * kRecords,
                                                        eager ? 1 : 400, eager ? 600000 : 20, finished));

@@ -1,4 +1,4 @@
-// A key is called honoured exactly when some code reads it: the members of KafkaConfig are looked for in the sources.
+// Checks the config table's `implemented` flags by searching the sources for each KafkaConfig member.
 #include <doctest/doctest.h>
 
 #include <filesystem>
@@ -15,7 +15,7 @@ namespace {
 
 bool word(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
 
-// Every identifier of the program's sources, but for the files that only fill and check the struct.
+// Returns all identifiers in the sources, except in the files that only parse and validate KafkaConfig.
 std::set<std::string> identifiers() {
   const std::set<std::string> own = {"config_keys.h", "kafka_config.h", "config_parse.cc"};
   std::set<std::string> out;
@@ -27,7 +27,7 @@ std::set<std::string> identifiers() {
       std::ifstream in(path);
       std::stringstream text;
       text << in.rdbuf();
-      // Relations between keys are checked in kafka_config.cc; only what it derives from them counts.
+      // Skip the cross-key validation in kafka_config.cc: validating a key does not implement it.
       std::string all = text.str();
       if (path.filename() == "kafka_config.cc") {
         const size_t relations = all.find("std::string check_relations");
@@ -50,9 +50,9 @@ std::set<std::string> identifiers() {
   return out;
 }
 
-TEST_CASE("honoured keys are read somewhere, and keys that are read are called honoured") {
+TEST_CASE("a config key is marked as implemented if and only if some code reads it") {
   const std::set<std::string> used = identifiers();
-  // Those of TLS and SASL are read by name, for each listener and as other tools' files have them too.
+  // TLS and SASL keys are looked up by name, because they can be set per listener and in client config files.
   std::stringstream text;
   for (const char* file : {"cmd/environment/zk_tls.cc", "core/tls/settings.cc", "core/sasl/builtin_classes.h",
                            "core/broker/security/listener_security.cc"}) {
@@ -60,16 +60,16 @@ TEST_CASE("honoured keys are read somewhere, and keys that are read are called h
     text << in.rdbuf();
   }
   const std::string by_name = text.str();
-  // Read by the topic's effective configuration for a log that does not convert yet.
+  // Read only through the topic's effective config.
   const std::set<std::string> prepared = {"log_message_downconversion_enable", "log_message_format_version"};
   // Read only to reject values that select Java code.
   const std::set<std::string> checked = {"security_providers", "ssl_keymanager_algorithm", "ssl_provider",
                                          "ssl_trustmanager_algorithm"};
 #define X(kind, member, name, default_value, constraint, dynamic, implemented, documentation) \
-  {                                                                                        \
-    INFO(name);                                                                            \
-    const bool named = by_name.find("\"" name "\"") != std::string::npos;                  \
-    const bool exempt = prepared.contains(#member) || checked.contains(#member);           \
+  {                                                                                           \
+    INFO(name);                                                                               \
+    const bool named = by_name.find("\"" name "\"") != std::string::npos;                     \
+    const bool exempt = prepared.contains(#member) || checked.contains(#member);              \
     if (!exempt) CHECK((named || used.contains(#member)) == implemented);                     \
   }
   KZ_BROKER_CONFIG_TABLE(X)

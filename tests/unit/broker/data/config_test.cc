@@ -1,5 +1,5 @@
-// The configuration table against Kafka's own (tests/golden/kafka_config), parsing and its errors, what follows from
-// several keys.
+// The config table compared with Kafka's (tests/golden/kafka_config), parse errors, and values derived from several
+// keys.
 #include <fstream>
 #include <sstream>
 
@@ -10,7 +10,7 @@
 namespace kz::broker::test {
 namespace {
 
-std::vector<std::vector<std::string>> facts(const std::string& name) {
+std::vector<std::vector<std::string>> golden_rows(const std::string& name) {
   std::ifstream file(std::string(KZ_SOURCE_DIR) + "/tests/golden/kafka_config/" + name);
   REQUIRE(file.good());
   std::vector<std::vector<std::string>> out;
@@ -65,9 +65,9 @@ void check_row(const std::vector<std::string>& row, const ConfigKey* key) {
   CHECK(constraint_text(*key) == constraint);
 }
 
-TEST_CASE("every broker key of Kafka's table is ours, fact by fact") {
+TEST_CASE("every broker config matches Kafka's type, default, constraint and update mode") {
   size_t known = 0;
-  for (const auto& row : facts("broker.tsv")) {
+  for (const auto& row : golden_rows("broker.tsv")) {
     if (row[4].starts_with("removed")) {
       const auto removed = removed_config_keys();
       CHECK(std::ranges::find(removed, row[0], &RemovedConfigKey::name) != removed.end());
@@ -87,8 +87,8 @@ TEST_CASE("every broker key of Kafka's table is ours, fact by fact") {
   CHECK(known + static_cast<size_t>(own) == broker_config_keys().size());
 }
 
-TEST_CASE("every topic key of Kafka's table is ours, with its broker keys") {
-  const auto rows = facts("topic.tsv");
+TEST_CASE("every topic config matches Kafka's definition and synonyms") {
+  const auto rows = golden_rows("topic.tsv");
   CHECK(rows.size() == topic_config_keys().size());
   for (const auto& row : rows) {
     const ConfigKey* key = find_topic_key(row[0]);
@@ -97,7 +97,7 @@ TEST_CASE("every topic key of Kafka's table is ours, with its broker keys") {
   }
 }
 
-TEST_CASE("bad values are refused in Java's words") {
+TEST_CASE("invalid values are rejected with Kafka's error messages") {
   const auto error = [](const char* key, const char* value) {
     const auto parsed = parse_config(*find_broker_key(key), value);
     return parsed ? std::string("ok") : parsed.error();
@@ -126,7 +126,7 @@ TEST_CASE("bad values are refused in Java's words") {
   CHECK(error("ssl.key.password", "secret") == "ok");
 }
 
-TEST_CASE("versions order across their spellings") {
+TEST_CASE("protocol versions compare correctly in all their spellings") {
   for (const char* old : {"2.6", "2.7-IV0", "2.7-IV1"}) {
     CHECK_FALSE(KafkaConfig::from({{"inter.broker.protocol.version", old}})->controller_records_isr);
   }
@@ -137,7 +137,7 @@ TEST_CASE("versions order across their spellings") {
   CHECK(parse_protocol_version("2.7-IV2") == 207);
   CHECK(parse_protocol_version("2.7.1") == 207);
   CHECK(parse_protocol_version("3.4-IV0") == 304);
-  // Parts that do not count are cut off, as fromVersionString does.
+  // Extra components are ignored, as in MetadataVersion.fromVersionString.
   CHECK(parse_protocol_version("2.8.1.1") == 208);
   CHECK(parse_protocol_version("3.4.0-rc1") == 304);
   CHECK(parse_protocol_version("0.11.0.0") == parse_protocol_version("0.11.0-IV2"));
@@ -168,7 +168,7 @@ ServerProperties file(const std::string& text) {
   return out;
 }
 
-TEST_CASE("a problem names file, line, key, value and what is allowed") {
+TEST_CASE("a config error names the file, line, key, value and allowed values") {
   const auto loaded = load_config(file("broker.id=1\nnum.partitions=many\n"));
   REQUIRE_FALSE(loaded.has_value());
   CHECK(
@@ -180,7 +180,7 @@ TEST_CASE("a problem names file, line, key, value and what is allowed") {
   CHECK(secret.error().to_string().find("hunter2") == std::string::npos);
 }
 
-TEST_CASE("keys that contradict each other are refused") {
+TEST_CASE("inconsistent configs are rejected") {
   const auto problem = [](const std::string& text) {
     const auto loaded = load_config(file(text));
     return loaded ? std::string() : loaded.error().to_string();
@@ -201,19 +201,18 @@ TEST_CASE("keys that contradict each other are refused") {
   CHECK(
       problem("advertised.listeners=OTHER://h:1\nlistener.security.protocol.map=OTHER:PLAINTEXT,PLAINTEXT:PLAINTEXT\n")
           .find("must be equal to or a subset") != std::string::npos);
-  // Who asks for a guard that is not here must not get an open broker.
+  // An unsupported authorizer must not silently leave the broker unprotected.
   CHECK(problem("authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:a\n").empty());
-  CHECK(
-      problem("authorizer.class.name=com.example.Open\n") ==
-      "server.properties:2: authorizer.class.name=com.example.Open: Java classes cannot be loaded by kz, and without "
-      "an authorizer all requests are allowed; kafka.security.authorizer.AclAuthorizer is built in");
+  CHECK(problem("authorizer.class.name=com.example.Open\n") ==
+        "server.properties:2: authorizer.class.name=com.example.Open: Java classes cannot be loaded by kz, and without "
+        "an authorizer all requests are allowed; kafka.security.authorizer.AclAuthorizer is built in");
   CHECK(problem("authorizer.zookeeper.url=z:1\n").find("the broker's own ZooKeeper") != std::string::npos);
   CHECK(problem("create.topic.policy.class.name=com.example.Names\n").find("cannot be loaded by kz") !=
         std::string::npos);
   CHECK(problem("alter.config.policy.class.name=com.example.Names\n").find("cannot be loaded by kz") !=
         std::string::npos);
   CHECK(problem("authorizer.class.name=\ncreate.topic.policy.class.name=\n").empty());
-  // Nor who says it for one listener alone.
+  // Per-listener security settings are validated too.
   CHECK(
       problem("listener.name.plaintext.ssl.client.auth=REQUIRED\n").find("must be one of: none, requested, required") !=
       std::string::npos);
@@ -238,14 +237,14 @@ TEST_CASE("keys that contradict each other are refused") {
         "server.properties: Missing required configuration `zookeeper.connect` which has no default value.");
 }
 
-TEST_CASE("old versions in a file are those of the releases that wrote them") {
+TEST_CASE("version strings from old releases are accepted") {
   const auto loaded = load_config(file("log.message.format.version=0.11.0.0\ninter.broker.protocol.version=2.8.1.1\n"));
   REQUIRE(loaded.has_value());
   CHECK(loaded->config.protocol_version == 208);
   CHECK(validate_topic_config({{"message.format.version", "0.10.2.1"}}).has_value());
 }
 
-TEST_CASE("unknown, removed and idle keys warn and do not stop the broker") {
+TEST_CASE("unknown, removed and unimplemented keys cause warnings, not errors") {
   const auto loaded = load_config(file("hostname=x\nhost.name=y\nsasl.kerberos.kinit.cmd=k\nsecurity.providers=x\n"));
   REQUIRE(loaded.has_value());
   REQUIRE(loaded->warnings.size() == 4);
@@ -256,7 +255,7 @@ TEST_CASE("unknown, removed and idle keys warn and do not stop the broker") {
   CHECK(loaded->warnings[3] == "No effect, there is no JVM, so no Java classes and no JMX: security.providers");
 }
 
-TEST_CASE("every key without effect has a reason of its own kind") {
+TEST_CASE("every unimplemented key has a specific explanation") {
   for (const ConfigKey& key : broker_config_keys()) {
     INFO(key.name);
     CHECK(no_effect_reason(key).empty() == key.implemented);
@@ -264,7 +263,7 @@ TEST_CASE("every key without effect has a reason of its own kind") {
   }
 }
 
-TEST_CASE("limits of connections: overrides per address, listeners of their own, dynamic thread counts") {
+TEST_CASE("per-address and per-listener connection limits, and dynamic thread count validation") {
   const auto loaded =
       load_config(file("max.connections.per.ip=0\nmax.connections.per.ip.overrides=127.0.0.1:5, ::1:6\n"
                        "listener.name.plaintext.max.connections=7\n"));
@@ -295,7 +294,7 @@ TEST_CASE("limits of connections: overrides per address, listeners of their own,
         "Log cleaner threads cannot be increased to more than double the current value 1");
 }
 
-TEST_CASE("listeners that a running broker may change to") {
+TEST_CASE("dynamic listener changes are validated") {
   BrokerConfigs configs({{"broker.id", "1"},
                          {"listeners", "PLAINTEXT://:9092"},
                          {"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,EXTRA:PLAINTEXT,SECURE:SSL"}});
@@ -304,7 +303,7 @@ TEST_CASE("listeners that a running broker may change to") {
   CHECK(configs.check_listeners({{"listeners", "PLAINTEXT://:9092,OTHER://:9093"}}).error() ==
         "Error creating broker listeners from 'PLAINTEXT://:9092,OTHER://:9093': No security protocol defined for "
         "listener OTHER");
-  CHECK_FALSE(configs.check_listeners({{"listeners", "EXTRA://:9093"}}).has_value());  // that between brokers is needed
+  CHECK_FALSE(configs.check_listeners({{"listeners", "EXTRA://:9093"}}).has_value());  // no inter-broker listener
   CHECK_FALSE(configs.check_listeners({{"advertised.listeners", "EXTRA://h:9093"}}).has_value());
   configs.set_dynamic(true, {{"listeners", "PLAINTEXT://:9092,EXTRA://:9093"}});
   CHECK(configs.current()->bind_endpoints.size() == 2);
@@ -330,13 +329,13 @@ TEST_CASE("listeners, directories and times derive as Kafka derives them") {
   CHECK(c.advertised.size() == 1);
   CHECK(c.inter_broker_listener == "PLAINTEXT");
   CHECK(c.data_dirs == std::vector<std::string>{"/a", "/b"});
-  CHECK(c.retention_ms == 5 * 60 * 1000);  // minutes beat hours
+  CHECK(c.retention_ms == 5 * 60 * 1000);  // minutes override hours
   CHECK(c.roll_ms == 2 * 3600 * 1000);
   CHECK(load_config(file("log.retention.hours=-1\n"))->config.retention_ms == -1);
   CHECK(load_config(file("node.id=4\n"))->config.broker_id == 4);
 }
 
-TEST_CASE("container variables name keys; the start scripts' own do not") {
+TEST_CASE("KAFKA_* environment variables map to config keys, except those of the start scripts") {
   const std::vector<std::string> environment = {
       "PATH=/bin",
       "KAFKA_LISTENERS=PLAINTEXT://:9092",
@@ -356,7 +355,7 @@ TEST_CASE("container variables name keys; the start scripts' own do not") {
                            {"zookeeper.connect", "li-zookeeper:2181"}});
 }
 
-TEST_CASE("container variables reach the keys of plug-ins and listeners, and the others are reported") {
+TEST_CASE("environment variables set plugin and listener keys; unknown ones are reported") {
   const std::vector<std::string> environment{"KAFKA_CFG_SUPER_USERS=User:a",
                                              "KAFKA_SUPER_USERS=User:b",
                                              "KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND=false",
@@ -391,7 +390,7 @@ TEST_CASE("topic overrides: names, types, ranges, relations") {
   CHECK_FALSE(validate_topic_config({{"leader.replication.throttled.replicas", "0-1"}}).has_value());
 }
 
-TEST_CASE("a topic's effective configuration: broker's values, then its own") {
+TEST_CASE("topic overrides take precedence over dynamic and static broker configs") {
   BrokerConfigs configs({{"zookeeper.connect", "z"}, {"log.segment.bytes", "2000"}, {"log.retention.hours", "2"}});
   configs.set_topic("t", {{"segment.bytes", "3000"}, {"cleanup.policy", "compact"}, {"min.insync.replicas", "2"}});
   const LogConfig own = configs.log_config("t");

@@ -1,5 +1,5 @@
-// A broker with one hand-driven reactor and an in-memory store: requests go in as bytes and come out as decoded
-// responses, time moves only when a test says so.
+// A broker with a manually driven reactor and an in-memory log store. Requests are passed as encoded bytes and
+// responses are decoded. Time advances only when the test says so.
 #pragma once
 #include <doctest/doctest.h>
 
@@ -18,7 +18,7 @@
 
 namespace kz::broker::test {
 
-class HandExecutor final : public Executor {
+class SteppedExecutor final : public Executor {
  public:
   void post(Work work) override { posted_.push_back(std::move(work)); }
   TimerId at(TimePoint when, Work work) override {
@@ -29,11 +29,11 @@ class HandExecutor final : public Executor {
     std::erase_if(timers_, [&](const Timer& t) { return t.id == id; });
   }
   Now now() const override { return now_; }
-  // Every look at the clock finds it later by work_per_look: whoever measures work finds some.
-  TimePoint clock() const override { return now_.mono + work_per_look * ++looks_; }
-  Duration work_per_look{};
+  // Each call advances the result by time_per_clock_read, so that measured handler time can be nonzero.
+  TimePoint clock() const override { return now_.mono + time_per_clock_read * ++clock_reads_; }
+  Duration time_per_clock_read{};
 
-  // Runs what was posted, and what that posts. How many ran.
+  // Runs posted tasks, including those that they post. Returns how many ran.
   int run() {
     int n = 0;
     for (; !posted_.empty(); ++n) {
@@ -43,7 +43,7 @@ class HandExecutor final : public Executor {
     }
     return n;
   }
-  // One piece of posted work; false when there is none.
+  // Runs one posted task. Returns false if there is none.
   bool step() {
     if (posted_.empty()) return false;
     Work work = std::move(posted_.front());
@@ -65,7 +65,7 @@ class HandExecutor final : public Executor {
     }
   }
   size_t timers() const { return timers_.size(); }
-  // As the end of a reactor: what was to be done is dropped.
+  // Drops all pending tasks and timers, as a reactor does when it stops.
   void forget() {
     posted_.clear();
     timers_.clear();
@@ -80,24 +80,24 @@ class HandExecutor final : public Executor {
   std::deque<Work> posted_;
   std::vector<Timer> timers_;
   TimerId next_ = 0;
-  mutable int64_t looks_ = 0;
+  mutable int64_t clock_reads_ = 0;
   Now now_{{1000000000}, 1700000000000};
 };
 
-// What became of a request.
-struct Answer {
+// The outcome of a request.
+struct RequestOutcome {
   std::optional<Slice> frame;
-  bool last = false;  // the connection ends behind it
+  bool last = false;  // the connection closes after this response
   bool no_response = false;
   bool closed = false;
   bool next_may_start = false;
-  Duration rest{};  // of the connection, behind the answer
+  Duration rest{};  // how long the connection is muted after the response
   bool pending() const { return !frame && !no_response && !closed; }
 };
 
 class TestReply final : public Reply {
  public:
-  explicit TestReply(std::shared_ptr<Answer> answer) : answer_(std::move(answer)) {}
+  explicit TestReply(std::shared_ptr<RequestOutcome> answer) : answer_(std::move(answer)) {}
   void allow_pipelining() override { answer_->next_may_start = true; }
   void throttle(Duration time) override { answer_->rest = time; }
   void send(Chain body) override {
@@ -125,7 +125,7 @@ class TestReply final : public Reply {
   }
 
  private:
-  std::shared_ptr<Answer> answer_;
+  std::shared_ptr<RequestOutcome> answer_;
 };
 
 class DataFixture {
@@ -152,20 +152,20 @@ class DataFixture {
     broker = std::make_unique<Broker>(configs, store, kSelf, "cluster-id-0123456789a", std::move(host));
   }
 
-  // A topic led by this broker; visible in the image.
+  // Creates a topic led by this broker and adds it to the metadata image.
   void make_topic(const std::string& name, int32_t partitions, kafka::Uuid id = {1, 2},
                   std::vector<BrokerId> isr = {kSelf}, LeaderEpoch epoch = 0) {
-    LeaderAndIsrUpdate orders;
-    orders.controller_id = kSelf;
+    LeaderAndIsrUpdate leadership;
+    leadership.controller_id = kSelf;
     MetadataUpdate update = cluster();
     auto& topic = update.topics.emplace_back();
     topic.name = name;
     topic.id = id;
     for (int32_t p = 0; p < partitions; ++p) {
-      orders.partitions.push_back({{name, p}, id, 0, kSelf, epoch, isr, 0, isr, true});
+      leadership.partitions.push_back({{name, p}, id, 0, kSelf, epoch, isr, 0, isr, true});
       topic.partitions.emplace_back(p, PartitionInfo{kSelf, epoch, 0, 0, isr, isr, {}});
     }
-    const LeadershipResult result = broker->become_leader_or_follower(orders);
+    const LeadershipResult result = broker->become_leader_or_follower(leadership);
     for (const auto& p : result.partitions) REQUIRE(p.code == kafka::ErrorCode::kNone);
     broker->apply_metadata(update);
   }
@@ -177,12 +177,12 @@ class DataFixture {
   }
 
   template <class Req>
-  std::shared_ptr<Answer> send(const Req& request, int16_t version, std::optional<std::string_view> client = "test",
-                               ConnId conn = 1) {
+  std::shared_ptr<RequestOutcome> send(const Req& request, int16_t version,
+                                       std::optional<std::string_view> client = "test", ConnId conn = 1) {
     return send_frame(kafka::encode_request(version, 42, client, request), conn);
   }
-  std::shared_ptr<Answer> send_frame(Slice frame, ConnId conn = 1) {
-    auto answer = std::make_shared<Answer>();
+  std::shared_ptr<RequestOutcome> send_frame(Slice frame, ConnId conn = 1) {
+    auto answer = std::make_shared<RequestOutcome>();
     session(conn).on_request({std::move(frame), reactor.now(), &reactor, std::make_shared<TestReply>(answer)});
     return answer;
   }
@@ -192,7 +192,7 @@ class DataFixture {
     return *session;
   }
   template <class Res>
-  static Res decode(const Answer& answer, int16_t version) {
+  static Res decode(const RequestOutcome& answer, int16_t version) {
     REQUIRE(answer.frame.has_value());
     Reader reader(*answer.frame);
     const auto correlation = kafka::decode_response_header(reader, Res::kApiKey, version);
@@ -203,7 +203,7 @@ class DataFixture {
     CHECK(reader.at_end());
     return std::move(*response);
   }
-  // Sends and expects an answer at once.
+  // Sends a request and requires an immediate response.
   template <class Res, class Req>
   Res call(const Req& request, int16_t version, std::optional<std::string_view> client = "test", ConnId conn = 1) {
     return decode<Res>(*send(request, version, client, conn), version);
@@ -215,7 +215,7 @@ class DataFixture {
     return builder.finish();
   }
 
-  HandExecutor reactor;
+  SteppedExecutor reactor;
   FakeStore store;
 
  private:
@@ -225,7 +225,7 @@ class DataFixture {
   std::function<void()> directory_failed;
   std::unique_ptr<Broker> broker;
   std::unique_ptr<KafkaApis> apis;
-  std::map<ConnId, std::shared_ptr<ClientSession>> sessions;  // end with their broker
+  std::map<ConnId, std::shared_ptr<ClientSession>> sessions;  // must not outlive the broker
 };
 
 }  // namespace kz::broker::test

@@ -1,4 +1,4 @@
-// DescribeConfigs: where described values come from, against a recording of a real 3.4.0 broker.
+// DescribeConfigs values and sources, compared with a recording of an Apache Kafka 3.4.0 broker.
 #include <filesystem>
 #include <fstream>
 #include <regex>
@@ -71,7 +71,7 @@ TEST_CASE("topic and broker are described as a real 3.4.0 broker with the same s
   update.topics.push_back({"described", {1, 1}, {{0, PartitionInfo{0, 0, 0, 0, {0}, {0}, {}}}}});
   real.apply_metadata(update);
   const auto answers = [&](int8_t type, const std::string& name) {
-    auto answer = std::make_shared<Answer>();
+    auto answer = std::make_shared<RequestOutcome>();
     IncomingRequest request;
     request.frame = kafka::encode_request<DescribeConfigsRequest>(4, 42, "c", describe(type, name));
     request.reactor = &f.reactor;
@@ -113,7 +113,7 @@ TEST_CASE("describing a topic: own, static and default values, as kafka-topics -
   CHECK(own->synonyms[1].source == 5);
   CHECK(own->config_type == 3);
   CHECK_FALSE(own->read_only);
-  // Only log.retention.hours is given: upstream drops it as a synonym, and calls the value a default.
+  // Only log.retention.hours is set. Kafka omits it from the synonyms and reports the value as a default.
   const auto* retention = entry(response, "retention.ms");
   CHECK(retention->value == "360000000");
   CHECK(retention->config_source == 5);
@@ -177,7 +177,7 @@ TEST_CASE("describing a broker: read-only, sensitive and dynamic values") {
   CHECK(retention->value == "7000");
   CHECK(retention->config_source == 2);
   CHECK_FALSE(retention->read_only);
-  // dynamic of this broker, dynamic default; then hours' default
+  // Synonyms: the per-broker value, the cluster-wide default, then the default of log.retention.hours.
   REQUIRE(retention->synonyms.size() == 3);
   CHECK(retention->synonyms[1].source == 3);
   CHECK(retention->synonyms[2].name == "log.retention.hours");
@@ -187,25 +187,26 @@ TEST_CASE("describing a broker: read-only, sensitive and dynamic values") {
   CHECK(defaults.results[0].configs[0].value == "9000");
 }
 
-TEST_CASE("describing what is not there") {
+TEST_CASE("DescribeConfigs rejects unknown and invalid resources") {
   DataFixture f;
   using kafka::ErrorCode;
-  const auto refused = [&](int8_t type, const std::string& name) {
+  const auto rejection = [&](int8_t type, const std::string& name) {
     const auto r = f.call<DescribeConfigsResponse>(describe(type, name), 4).results.at(0);
     return std::pair(r.error_code, r.error_message.value_or("null"));
   };
-  CHECK(refused(2, "nope") == std::pair(ErrorCode::kUnknownTopicOrPartition, std::string()));
-  CHECK(refused(2, "a b").first == ErrorCode::kInvalidTopicException);
-  CHECK(refused(4, "9") == std::pair(ErrorCode::kInvalidRequest,
-                                     std::string("Unexpected broker id, expected 7 or empty string, but received 9")));
-  CHECK(refused(4, "x") ==
+  CHECK(rejection(2, "nope") == std::pair(ErrorCode::kUnknownTopicOrPartition, std::string()));
+  CHECK(rejection(2, "a b").first == ErrorCode::kInvalidTopicException);
+  CHECK(rejection(4, "9") ==
+        std::pair(ErrorCode::kInvalidRequest,
+                  std::string("Unexpected broker id, expected 7 or empty string, but received 9")));
+  CHECK(rejection(4, "x") ==
         std::pair(ErrorCode::kInvalidRequest, std::string("Broker id must be an integer, but it is: x")));
-  CHECK(refused(8, "").second == "Broker id must not be empty");
-  CHECK(refused(8, "9").second == "Unexpected broker id, expected 7 but received 9");
-  CHECK(refused(1, "").second == "Unsupported resource type: 1");
+  CHECK(rejection(8, "").second == "Broker id must not be empty");
+  CHECK(rejection(8, "9").second == "Unexpected broker id, expected 7 but received 9");
+  CHECK(rejection(1, "").second == "Unsupported resource type: 1");
 }
 
-TEST_CASE("asked keys only; an empty list means all") {
+TEST_CASE("DescribeConfigs returns only the requested keys; an empty list means all") {
   DataFixture f;
   f.make_topic("t", 1);
   DescribeConfigsRequest request = describe(2, "t");

@@ -1,4 +1,4 @@
-// Values of a running broker: which may change, and what a wrong one does to the others.
+// Dynamic broker configs: which keys may change, and how an invalid value affects the others.
 #include "core/config/dynamic_config.h"
 
 #include "tests/unit/broker/data/data_fixture.h"
@@ -6,7 +6,7 @@
 namespace kz::broker::test {
 namespace {
 
-TEST_CASE("a dynamic value with which no broker would start is refused; one that is stored takes no other with it") {
+TEST_CASE("an invalid dynamic value is rejected; if already stored, only that key is ignored") {
   for (const auto& [key, value] : ConfigMap{{"max.connections.per.ip.overrides", "10.0.0.5"},
                                             {"max.connections.per.ip", "0"},
                                             {"log.roll.ms", "0"},
@@ -24,7 +24,7 @@ TEST_CASE("a dynamic value with which no broker would start is refused; one that
   }
 }
 
-TEST_CASE("a running broker keeps a key's last right value, and blames no key that is right") {
+TEST_CASE("a running broker keeps a key's last valid value and reports only the invalid key") {
   BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"}});
   ConfigMap stored{{"log.retention.ms", "-1"}, {"log.cleaner.dedupe.buffer.size", "268435456"}};
   configs.set_dynamic(false, stored);
@@ -38,7 +38,7 @@ TEST_CASE("a running broker keeps a key's last right value, and blames no key th
   CHECK((left_out.size() == 1 && left_out.contains("log.cleaner.threads")));
 }
 
-TEST_CASE("a default that needs a value of the broker's own counts while that is there") {
+TEST_CASE("a cluster-wide default that depends on a per-broker value applies while that value is set") {
   BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"}});
   configs.set_dynamic(false, {{"max.connections.per.ip", "0"}});
   CHECK(configs.set_dynamic(true, {{"max.connections.per.ip.overrides", "10.0.0.5:1"}}).empty());
@@ -46,7 +46,7 @@ TEST_CASE("a default that needs a value of the broker's own counts while that is
   CHECK_FALSE(configs.check_consistency(true, {}));
 }
 
-TEST_CASE("the text of a variable never becomes a dynamic password") {
+TEST_CASE("a config provider placeholder is rejected as a dynamic password") {
   const ConfigMap stored{{"listener.name.a.ssl.key.password", "${file:/secrets:key}"}};
   CHECK(!BrokerConfigs::validate_dynamic(stored, true));
   BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"}});
@@ -56,7 +56,7 @@ TEST_CASE("the text of a variable never becomes a dynamic password") {
   }
 }
 
-TEST_CASE("what may change at run time, and where") {
+TEST_CASE("dynamic updates respect each key's update mode") {
   const auto why = [](const ConfigMap& m, bool per_broker) {
     const auto r = BrokerConfigs::validate_dynamic(m, per_broker);
     return r ? std::string() : r.error();

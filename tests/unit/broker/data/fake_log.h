@@ -1,5 +1,5 @@
-// An in-memory PartitionLog and LogStore for tests of the data path: real validation, no files. Appends can be held
-// back to stand for a busy disk; a log can be taken offline.
+// An in-memory PartitionLog and LogStore with real batch validation. Tests can delay appends to simulate a busy disk,
+// and can take a log offline.
 #pragma once
 #include <algorithm>
 #include <atomic>
@@ -23,13 +23,13 @@ class FakeLog final : public PartitionLog {
       : tp_(std::move(tp)), id_(id), config_(std::move(config)) {}
 
   bool hold_appends = false;
-  bool busy = false;  // with a job, behind which changes of the role are held
+  bool busy = false;  // simulates a running job; role changes wait until drain_queue()
   std::function<void()> before_append;
   std::vector<std::move_only_function<void()>> held;
   bool is_offline = false;
   std::optional<Errc> read_error;
   std::vector<SegmentTime> segments{{}};
-  std::optional<log_state::ProducerStateTable> sequences;  // when set, those of producers are judged
+  std::optional<log_state::ProducerStateTable> sequences;  // if set, producer sequences are validated
 
   const TopicPartition& topic_partition() const override { return tp_; }
   kafka::Uuid topic_id() const override { return id_; }

@@ -1,5 +1,5 @@
-// The asking side of incremental fetch sessions (KIP-227), held against the answering side of fetch_session.h; and
-// where logs part (KIP-279).
+// The client side of incremental fetch sessions (KIP-227), tested against the broker side, and log divergence
+// (KIP-279).
 #include "core/broker/replica/fetch_session_handler.h"
 
 #include <doctest/doctest.h>
@@ -20,12 +20,12 @@ FetchSessionHandler::PartitionFetch at(int32_t partition, Offset offset, kafka::
   return fetch;
 }
 
-// A leader that remembers, and what it understood of each request.
+// A leader with a fetch session cache. `understood` holds the fetch offsets that it derived from the last request.
 struct Leader {
   FetchSessions sessions{10, 1, RequestLimits{}.fetch_sessions};
   std::map<int32_t, Offset> understood;
 
-  kafka::FetchResponse answer(FetchSessionHandler& session_handler, int16_t version = 13) {
+  kafka::FetchResponse respond(FetchSessionHandler& session_handler, int16_t version = 13) {
     kafka::FetchRequest request;
     request.replica_id = 1;
     session_handler.build_request(request, version >= 13);
@@ -54,53 +54,53 @@ struct Leader {
 
 }  // namespace
 
-TEST_CASE("fetch asker: after the first request only what changed is named, and the leader knows the whole") {
+TEST_CASE("FetchSessionHandler: incremental requests list only changed partitions") {
   FetchSessionHandler session_handler;
   Leader leader;
   for (int32_t p = 0; p < 4; ++p) session_handler.add_partition({"t", p}, at(p, 10 * p));
-  CHECK(session_handler.handle_response(leader.answer(session_handler)));
+  CHECK(session_handler.handle_response(leader.respond(session_handler)));
   CHECK(leader.named == 4);
   CHECK(leader.understood == std::map<int32_t, Offset>{{0, 0}, {1, 10}, {2, 20}, {3, 30}});
 
   session_handler.add_partition({"t", 2}, at(2, 25));
-  CHECK(session_handler.handle_response(leader.answer(session_handler)));
+  CHECK(session_handler.handle_response(leader.respond(session_handler)));
   CHECK(leader.named == 1);
   CHECK(leader.understood == std::map<int32_t, Offset>{{0, 0}, {1, 10}, {2, 25}, {3, 30}});
 
   session_handler.remove_partition({"t", 0});
-  CHECK(session_handler.handle_response(leader.answer(session_handler)));
+  CHECK(session_handler.handle_response(leader.respond(session_handler)));
   CHECK(leader.understood == std::map<int32_t, Offset>{{1, 10}, {2, 25}, {3, 30}});
   session_handler.add_partition({"t", 0}, at(0, 7));
-  CHECK(session_handler.handle_response(leader.answer(session_handler)));
+  CHECK(session_handler.handle_response(leader.respond(session_handler)));
   CHECK(leader.understood.at(0) == 7);
 }
 
-TEST_CASE("fetch asker: a lost answer or a forgotten session makes the next request whole") {
+TEST_CASE("FetchSessionHandler: a lost response or session forces a full request") {
   FetchSessionHandler session_handler;
   Leader leader;
   session_handler.add_partition({"t", 0}, at(0, 1));
   session_handler.add_partition({"t", 1}, at(1, 1));
-  CHECK(session_handler.handle_response(leader.answer(session_handler)));
-  SUBCASE("no answer came") {
+  CHECK(session_handler.handle_response(leader.respond(session_handler)));
+  SUBCASE("the response was lost") {
     session_handler.add_partition({"t", 0}, at(0, 2));
-    leader.answer(session_handler);
+    leader.respond(session_handler);
     session_handler.handle_error();
   }
-  SUBCASE("the leader was started anew") {
+  SUBCASE("the leader restarted") {
     Leader again;
-    CHECK_FALSE(session_handler.handle_response(again.answer(session_handler)));
+    CHECK_FALSE(session_handler.handle_response(again.respond(session_handler)));
   }
-  SUBCASE("the topic was made anew") { session_handler.add_partition({"t", 0}, at(0, 0, {2, 2})); }
-  SUBCASE("another version names topics by name") {
-    CHECK(session_handler.handle_response(leader.answer(session_handler, 12)));
+  SUBCASE("the topic was recreated") { session_handler.add_partition({"t", 0}, at(0, 0, {2, 2})); }
+  SUBCASE("the version changes to one without topic ids") {
+    CHECK(session_handler.handle_response(leader.respond(session_handler, 12)));
     CHECK(leader.named == 2);
     return;
   }
-  CHECK(session_handler.handle_response(leader.answer(session_handler)));
+  CHECK(session_handler.handle_response(leader.respond(session_handler)));
   CHECK(leader.named == 2);
 }
 
-TEST_CASE("truncation: up to where the epochs part, never above either log's end") {
+TEST_CASE("a follower truncates to where the epochs diverge, never beyond either log's end") {
   test::FakeLog log({"t", 0}, {}, {});
   const auto append = [&](LeaderEpoch epoch, int records) {
     log.begin_leader_epoch(epoch, {});
@@ -113,17 +113,17 @@ TEST_CASE("truncation: up to where the epochs part, never above either log's end
   append(3, 5);   // [10, 15)
   CHECK(truncation_offset(log, {3, 12}) == 12);
   CHECK(truncation_offset(log, {3, 40}) == 15);
-  CHECK(truncation_offset(log, {1, 8}) == 8);    // the leader has less of it
-  CHECK(truncation_offset(log, {1, 14}) == 10);  // and here more
-  CHECK(truncation_offset(log, {2, 12}) == 10);  // an epoch that was never ours: what came before it
+  CHECK(truncation_offset(log, {1, 8}) == 8);    // the leader's epoch 1 ends earlier
+  CHECK(truncation_offset(log, {1, 14}) == 10);  // the leader's epoch 1 ends later
+  CHECK(truncation_offset(log, {2, 12}) == 10);  // unknown epoch: use the end of the previous one
   log.force_high_watermark(6);
   CHECK(truncation_offset(log, {-1, -1}) == 6);
 }
 
-TEST_CASE("a tail that may stand in a gap of the leader's log is fetched again, but never by a member of the ISR") {
+TEST_CASE("a log tail that may lie in a gap of the leader's log is refetched, but never by an ISR member") {
   LogConfig config;
   SUBCASE("compacted") { config.compact = true; }
-  SUBCASE("not, or no longer") {}
+  SUBCASE("not compacted") {}
   test::FakeLog log({"t", 0}, {}, config);
   log.begin_leader_epoch(1, {});
   const auto batch = [](Offset base, LeaderEpoch epoch) {
@@ -138,8 +138,8 @@ TEST_CASE("a tail that may stand in a gap of the leader's log is fetched again, 
   CHECK(stale(5, 2, 0));
   CHECK(stale(2, 2, 3) == config.compact);
   CHECK(tail_may_be_stale(log, {}, 3) == config.compact);
-  CHECK_FALSE(stale(2, 2, 2));  // it has all that is committed
-  CHECK_FALSE(stale(5, 1, 9));  // its own epoch goes on
+  CHECK_FALSE(stale(2, 2, 2));  // the follower has all committed records
+  CHECK_FALSE(stale(5, 1, 9));  // the batch continues the follower's epoch
   log.force_high_watermark(2);
   CHECK_FALSE(stale(5, 2, 9));
 }

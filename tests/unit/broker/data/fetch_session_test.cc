@@ -11,7 +11,7 @@ using kafka::ErrorCode;
 using kafka::FetchRequest;
 using kafka::FetchResponse;
 
-FetchRequest::FetchPartition asked(int32_t partition, Offset offset) {
+FetchRequest::FetchPartition fetch_at(int32_t partition, Offset offset) {
   FetchRequest::FetchPartition p;
   p.partition = partition;
   p.fetch_offset = offset;
@@ -47,10 +47,10 @@ struct SessionFixture : DataFixture {
   }
 };
 
-TEST_CASE("a session answers with news alone, and each partition gets its turn") {
+TEST_CASE("an incremental fetch returns only changed partitions and rotates their order") {
   for (const int16_t version : std::initializer_list<int16_t>{7, 12, 13}) {
     SessionFixture f;
-    const auto full = f.fetch(request(0, 0, {asked(0, 0), asked(1, 0), asked(2, 0)}), version);
+    const auto full = f.fetch(request(0, 0, {fetch_at(0, 0), fetch_at(1, 0), fetch_at(2, 0)}), version);
     const int32_t id = full.session_id;
     CHECK(id > 0);
     CHECK(partitions_of(full) == Ints{0, 1, 2});
@@ -60,12 +60,12 @@ TEST_CASE("a session answers with news alone, and each partition gets its turn")
     const auto one = f.fetch(request(id, 2, {}), version);
     CHECK(one.session_id == id);
     CHECK(partitions_of(one) == Ints{1});
-    // Partition 1 had its turn: it comes last now. The offset asked for is remembered until it is changed.
+    // Partition 1 returned data, so it moves to the end. The session keeps each fetch offset until it is changed.
     f.append(0);
     f.append(2);
     CHECK(partitions_of(f.fetch(request(id, 3, {}), version)) == Ints{0, 2, 1});
-    CHECK(partitions_of(f.fetch(request(id, 4, {asked(0, 1), asked(1, 1)}), version)) == Ints{2});
-    // A forgotten partition is not read any more; the last one ends the session.
+    CHECK(partitions_of(f.fetch(request(id, 4, {fetch_at(0, 1), fetch_at(1, 1)}), version)) == Ints{2});
+    // A forgotten partition is no longer read. Forgetting the last one closes the session.
     FetchRequest forget = request(id, 5, {});
     forget.forgotten_topics_data.push_back({"t", {1, 2}, {2, 1}});
     CHECK(partitions_of(f.fetch(forget, version)) == Ints{});
@@ -81,7 +81,7 @@ TEST_CASE("a session answers with news alone, and each partition gets its turn")
 
 TEST_CASE("a waiting fetch of a session wakes for a partition that the request did not name") {
   SessionFixture f;
-  const int32_t id = f.fetch(request(0, 0, {asked(0, 0), asked(1, 0)})).session_id;
+  const int32_t id = f.fetch(request(0, 0, {fetch_at(0, 0), fetch_at(1, 0)})).session_id;
   FetchRequest wait = request(id, 1, {});
   wait.max_wait_ms = 500;
   const auto answer = f.send(wait, 12);
@@ -91,9 +91,9 @@ TEST_CASE("a waiting fetch of a session wakes for a partition that the request d
   CHECK(partitions_of(f.decode<FetchResponse>(*answer, 12)) == Ints{1});
 }
 
-TEST_CASE("after an error a partition is told once more") {
+TEST_CASE("a partition is included once more after its error clears") {
   SessionFixture f;
-  const int32_t id = f.fetch(request(0, 0, {asked(0, 0), asked(1, 0)})).session_id;
+  const int32_t id = f.fetch(request(0, 0, {fetch_at(0, 0), fetch_at(1, 0)})).session_id;
   f.store.log("t", 0).is_offline = true;
   CHECK(partitions_of(f.fetch(request(id, 1, {}))) == Ints{0});
   CHECK(partitions_of(f.fetch(request(id, 2, {}))) == Ints{0});
@@ -102,29 +102,29 @@ TEST_CASE("after an error a partition is told once more") {
   CHECK(partitions_of(f.fetch(request(id, 4, {}))) == Ints{});
 }
 
-TEST_CASE("wrong ids, epochs and versions are refused whole; a full request closes its old session") {
+TEST_CASE("a wrong session id, epoch or version fails the whole fetch; a full request closes the old session") {
   SessionFixture f;
-  const auto refused = [&](const FetchRequest& r, int16_t version, ErrorCode code) {
+  const auto rejected = [&](const FetchRequest& r, int16_t version, ErrorCode code) {
     const auto response = f.fetch(r, version);
     CHECK(response.error_code == code);
     CHECK(response.responses.empty());
   };
-  const int32_t id = f.fetch(request(0, 0, {asked(0, 0)})).session_id;
-  refused(request(id == 5 ? 6 : 5, 1, {}), 12, ErrorCode::kFetchSessionIdNotFound);
-  refused(request(id, 2, {}), 12, ErrorCode::kInvalidFetchSessionEpoch);
-  refused(request(id, 1, {}), 13, ErrorCode::kFetchSessionTopicIdError);
+  const int32_t id = f.fetch(request(0, 0, {fetch_at(0, 0)})).session_id;
+  rejected(request(id == 5 ? 6 : 5, 1, {}), 12, ErrorCode::kFetchSessionIdNotFound);
+  rejected(request(id, 2, {}), 12, ErrorCode::kInvalidFetchSessionEpoch);
+  rejected(request(id, 1, {}), 13, ErrorCode::kFetchSessionTopicIdError);
   CHECK(f.fetch(request(id, 1, {})).error_code == ErrorCode::kNone);
-  refused(request(id, 1, {}), 12, ErrorCode::kInvalidFetchSessionEpoch);
-  CHECK(f.fetch(request(id, -1, {asked(0, 0)})).session_id == 0);
-  refused(request(id, 2, {}), 12, ErrorCode::kFetchSessionIdNotFound);
-  // Below version 7 there are none.
-  CHECK(f.fetch(request(0, 0, {asked(0, 0)}), 6).session_id == 0);
+  rejected(request(id, 1, {}), 12, ErrorCode::kInvalidFetchSessionEpoch);
+  CHECK(f.fetch(request(id, -1, {fetch_at(0, 0)})).session_id == 0);
+  rejected(request(id, 2, {}), 12, ErrorCode::kFetchSessionIdNotFound);
+  // Versions below 7 have no sessions.
+  CHECK(f.fetch(request(0, 0, {fetch_at(0, 0)}), 6).session_id == 0);
   CHECK(f.broker->fetch_sessions().size() == 0);
 }
 
-TEST_CASE("a copy of a request that came while the first one waited ends the first with an error") {
+TEST_CASE("a delayed fetch fails if a newer request advances its session's epoch") {
   SessionFixture f;
-  const int32_t id = f.fetch(request(0, 0, {asked(0, 0)})).session_id;
+  const int32_t id = f.fetch(request(0, 0, {fetch_at(0, 0)})).session_id;
   FetchRequest wait = request(id, 1, {});
   wait.max_wait_ms = 500;
   const auto first = f.send(wait, 12, "c", 1);
@@ -133,7 +133,7 @@ TEST_CASE("a copy of a request that came while the first one waited ends the fir
   CHECK(f.decode<FetchResponse>(*first, 12).error_code == ErrorCode::kInvalidFetchSessionEpoch);
 }
 
-TEST_CASE("slots are limited: idle sessions go first, then small ones; followers come before consumers") {
+TEST_CASE("eviction prefers idle sessions, then small ones, and followers may evict consumers") {
   FetchSessions sessions(2, 1, RequestLimits{}.fetch_sessions);
   TimePoint now{1'000'000'000'000};
   const auto open = [&](int count, int32_t replica) {
@@ -143,7 +143,7 @@ TEST_CASE("slots are limited: idle sessions go first, then small ones; followers
     FetchResponse response;
     response.responses.push_back({"t", {}, {}});
     for (int32_t i = 0; i < count; ++i) {
-      r.topics[0].partitions.push_back(asked(i, 0));
+      r.topics[0].partitions.push_back(fetch_at(i, 0));
       response.responses[0].partitions.emplace_back().partition_index = i;
     }
     const auto context = sessions.begin(r, 12, now);
@@ -158,7 +158,7 @@ TEST_CASE("slots are limited: idle sessions go first, then small ones; followers
   };
   const int32_t small = open(1, -1);
   const int32_t large = open(5, -1);
-  CHECK(open(9, -1) == 0);  // both are young
+  CHECK(open(9, -1) == 0);  // both sessions are too new to evict
   const int32_t follower = open(1, 2);
   CHECK(follower != 0);
   CHECK_FALSE(alive(small));
@@ -176,12 +176,12 @@ TEST_CASE("slots are limited: idle sessions go first, then small ones; followers
   CHECK(sessions.size() == 2);
 }
 
-TEST_CASE("all sessions together hold a limited number of bytes") {
+TEST_CASE("the total size of all fetch sessions is limited") {
   SessionFixture f;
   const auto heavy = [](int32_t id, int32_t epoch, char letter) {
     FetchRequest r = request(id, epoch, {});
     r.topics.push_back({std::string(kafka::kStringBytesMax, letter), {}, {}});
-    for (int32_t p = 0; p < 2100; ++p) r.topics[0].partitions.push_back(asked(p, 0));
+    for (int32_t p = 0; p < 2100; ++p) r.topics[0].partitions.push_back(fetch_at(p, 0));
     return r;
   };
   const int32_t id = f.fetch(heavy(0, 0, 'a')).session_id;
@@ -193,9 +193,9 @@ TEST_CASE("all sessions together hold a limited number of bytes") {
 
 }  // namespace
 
-TEST_CASE("topic ids that are made to be alike cost a session no more than others" * doctest::timeout(120)) {
+TEST_CASE("topic ids crafted to collide do not slow down a session" * doctest::timeout(120)) {
   FetchRequest many;
-  for (uint64_t high = 1; high <= 400'000; ++high) many.topics.push_back({"", {high, 1}, {asked(0, 0)}});
+  for (uint64_t high = 1; high <= 400'000; ++high) many.topics.push_back({"", {high, 1}, {fetch_at(0, 0)}});
   FetchSession session(1, true);
   session.update(many);
   CHECK(session.size() == many.topics.size());

@@ -61,7 +61,7 @@ TEST_CASE("every served version reads what was written") {
   }
 }
 
-TEST_CASE("an unknown topic id waits with the rest; a wrong one is inconsistent") {
+TEST_CASE("Fetch reports unknown and inconsistent topic ids") {
   DataFixture f;
   f.make_topic("t", 1);
   FetchRequest request = fetch("t", 0, 0);
@@ -74,7 +74,7 @@ TEST_CASE("an unknown topic id waits with the rest; a wrong one is inconsistent"
   CHECK(only(f.call<FetchResponse>(request, 13)).error_code == ErrorCode::kInconsistentTopicId);
 }
 
-TEST_CASE("offsets outside the log are OFFSET_OUT_OF_RANGE with nothing else known") {
+TEST_CASE("offsets outside the log get OFFSET_OUT_OF_RANGE without a high watermark") {
   DataFixture f;
   f.make_topic("t", 1);
   append(f, "t", 0, {"a", "b", "c"});
@@ -97,7 +97,7 @@ TEST_CASE("an empty fetch waits, and an append wakes it on its own reactor") {
   CHECK(p.high_watermark == 1);
   CHECK(base_offset(p) == 0);
   CHECK(f.reactor.timers() == 0);
-  // Nobody waits any more: an append posts nothing.
+  // No fetch is waiting, so an append posts nothing.
   append(f, "t", 0, {"b"});
   CHECK(f.reactor.run() == 0);
 }
@@ -122,7 +122,7 @@ TEST_CASE("max_wait 0 never waits") {
   CHECK(f.reactor.timers() == 0);
 }
 
-TEST_CASE("min_bytes holds small appends back until together they are enough") {
+TEST_CASE("a fetch waits until min_bytes have accumulated across its partitions") {
   DataFixture f;
   f.make_topic("t", 2);
   const auto bytes = static_cast<int32_t>(f.batch({"a"}).size());
@@ -143,17 +143,17 @@ TEST_CASE("min_bytes holds small appends back until together they are enough") {
   CHECK(response.responses[0].partitions[1].records.size() == static_cast<size_t>(2 * bytes));
 }
 
-TEST_CASE("an append between the first look and the registration is not lost") {
+TEST_CASE("an append between the first read and the watcher registration is not missed") {
   DataFixture f;
   f.make_topic("t", 1);
-  // Data that is there already satisfies the second look, without any wake-up.
+  // Existing data satisfies the second read without a wake-up.
   append(f, "t", 0, {"a"});
   FetchRequest request = fetch("t", 0, 0);
   request.min_bytes = 1;
   CHECK_FALSE(f.send(request, 12)->pending());
 }
 
-TEST_CASE("the first batch comes whole even above every limit, later partitions respect them") {
+TEST_CASE("the first batch is returned even if it exceeds the size limits; later batches are not") {
   DataFixture f;
   f.make_topic("t", 2);
   append(f, "t", 0, {std::string(3000, 'x')});
@@ -175,7 +175,7 @@ TEST_CASE("the first batch comes whole even above every limit, later partitions 
   CHECK(p1.error_code == ErrorCode::kNone);
 }
 
-TEST_CASE("the broker's fetch.max.bytes bounds a request's") {
+TEST_CASE("fetch.max.bytes caps the request's max_bytes") {
   DataFixture f(ConfigMap{{"fetch.max.bytes", "1024"}});
   f.make_topic("t", 1);
   for (int i = 0; i < 10; ++i) append(f, "t", 0, {std::string(500, 'x')});
@@ -204,7 +204,7 @@ TEST_CASE("consumers see up to the high watermark, read_committed to the last st
   CHECK(only(f.call<FetchResponse>(request, 12)).records.size() == committed.records.size());
 }
 
-TEST_CASE("leader epochs of the request are judged first") {
+TEST_CASE("Fetch validates current_leader_epoch") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {DataFixture::kSelf}, 4);
   append(f, "t", 0, {"a"});
@@ -217,7 +217,7 @@ TEST_CASE("leader epochs of the request are judged first") {
   CHECK(only(f.call<FetchResponse>(request, 12)).error_code == ErrorCode::kNone);
 }
 
-TEST_CASE("a reader whose epoch ended earlier than its offset is told where to truncate") {
+TEST_CASE("Fetch returns the diverging epoch when the fetcher's log has diverged") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {DataFixture::kSelf}, 0);
   append(f, "t", 0, {"a"});
@@ -233,7 +233,7 @@ TEST_CASE("a reader whose epoch ended earlier than its offset is told where to t
   CHECK(p.records.size() == 0);
 }
 
-TEST_CASE("deletion and leadership loss end a wait") {
+TEST_CASE("partition deletion and leadership loss complete a delayed fetch") {
   DataFixture f;
   f.make_topic("t", 2);
   const auto deleted = f.send(fetch("t", 0, 0), 12, "c", 1);
@@ -250,7 +250,7 @@ TEST_CASE("deletion and leadership loss end a wait") {
   CHECK(f.store.logs.count({"t", 0}) == 0);
 }
 
-TEST_CASE("a failed directory ends a wait") {
+TEST_CASE("a log directory failure completes a delayed fetch") {
   DataFixture f;
   f.make_topic("t", 1);
   const auto answer = f.send(fetch("t", 0, 0), 12);
@@ -260,7 +260,7 @@ TEST_CASE("a failed directory ends a wait") {
   CHECK(only(f.decode<FetchResponse>(*answer, 12)).error_code == ErrorCode::kKafkaStorageError);
 }
 
-TEST_CASE("a closed connection drops its wait and its slots") {
+TEST_CASE("closing the connection cancels its delayed fetch") {
   DataFixture f;
   f.make_topic("t", 1);
   const auto answer = f.send(fetch("t", 0, 0), 12, "c", 5);
@@ -272,7 +272,7 @@ TEST_CASE("a closed connection drops its wait and its slots") {
   CHECK_FALSE(answer->frame.has_value());
 }
 
-TEST_CASE("old readers: what topics forbid, and what has no old form") {
+TEST_CASE("down-conversion fails if the topic disables it or the records use zstd") {
   DataFixture f;
   f.make_topic("t", 1);
   append(f, "t", 0, {"a"});
@@ -295,14 +295,14 @@ TEST_CASE("old readers: what topics forbid, and what has no old form") {
   request.acks = 1;
   request.topic_data.push_back({"t", {{0, builder.finish()}}});
   CHECK(f.call<kafka::ProduceResponse>(request, 9).responses[0].partition_responses[0].error_code == ErrorCode::kNone);
-  // What comes before it is read; then the reader hears why it cannot go on.
+  // Batches before the zstd batch are returned. The next fetch gets the error.
   const auto before = only(f.call<FetchResponse>(fetch("t", 0, 0), 2));
   CHECK(before.error_code == ErrorCode::kNone);
   CHECK(base_offset(before) == 0);
   CHECK(only(f.call<FetchResponse>(fetch("t", 0, 1), 2)).error_code == ErrorCode::kUnsupportedCompressionType);
 }
 
-TEST_CASE("operations that still wait when the broker ends are let go, and nothing keeps them") {
+TEST_CASE("delayed operations are released when the broker is destroyed") {
   DataFixture f;
   f.make_topic("t", 2, {1, 2}, {7, 8});  // 8 never fetches: acks=all waits
   FetchRequest request = fetch("t", 0, 0, 60000);
@@ -325,7 +325,7 @@ TEST_CASE("operations that still wait when the broker ends are let go, and nothi
   CHECK(writing.use_count() == 1);
 }
 
-TEST_CASE("a replica that is not assigned is refused by the rule of its version") {
+TEST_CASE("a fetch from an unassigned replica is rejected") {
   DataFixture f;
   f.make_topic("t", 1);
   FetchRequest request = fetch("t", 0, 0, 0);
@@ -365,12 +365,12 @@ TEST_CASE("a consumer is sent to the replica of its rack, and a follower serves 
     CHECK(data.error_code == ErrorCode::kNone);
     return data.preferred_read_replica;
   };
-  CHECK(preferred("b", 0) == 8);   // the furthest
-  CHECK(preferred("b", 2) == 8);   // at once: nothing to wait for here
-  CHECK(preferred("a", 0) == -1);  // the leader's
+  CHECK(preferred("b", 0) == 8);   // the replica that is most caught up
+  CHECK(preferred("b", 2) == 8);   // redirected without waiting for data
+  CHECK(preferred("a", 0) == -1);  // the leader's rack
   CHECK(preferred("", 0) == -1);
   CHECK(preferred("c", 0) == -1);
-  CHECK(preferred("b", 0, 10) == -1);  // cannot say where it is
+  CHECK(preferred("b", 0, 10) == -1);  // version 10 has no rack id
 
   LeaderAndIsrUpdate away;
   away.partitions.push_back({{"t", 0}, {1, 2}, 0, 8, 1, {7, 8, 9}, 1, {7, 8, 9}, false});

@@ -1,4 +1,4 @@
-// The rules by which a leader counts its followers: KIP-497 (AlterPartition), Partition.scala @ 3.4.0.
+// How a leader tracks its followers and the ISR. Sources: KIP-497 (AlterPartition), Partition.scala @ 3.4.0.
 #include "core/broker/replica/isr.h"
 
 #include <doctest/doctest.h>
@@ -18,7 +18,7 @@ Isr three(Ids isr = {0, 1, 2}) {
 }
 }  // namespace
 
-TEST_CASE("isr: what all in sync have is replicated; who was not heard of holds it back") {
+TEST_CASE("isr: the replicated offset is the minimum over the ISR, and unknown until all members have fetched") {
   Isr isr = three();
   CHECK(isr.replicated_offset(10, second(1), kLag) == -1);
   isr.on_fetch(1, 7, 0, 10, second(1));
@@ -30,37 +30,37 @@ TEST_CASE("isr: what all in sync have is replicated; who was not heard of holds 
   CHECK_FALSE(isr.on_fetch(5, 10, 0, 10, second(1)));
 }
 
-TEST_CASE("isr: a follower outside joins once it has what is committed and what the epoch found") {
+TEST_CASE("isr: a follower joins once it reaches the high watermark and the leader epoch's start offset") {
   Isr isr = three({0, 1});
   isr.on_fetch(2, 5, 0, 10, second(1));
   CHECK_FALSE(isr.expand(2, 6, 0));
   CHECK_FALSE(isr.expand(2, 5, 6));
   CHECK(isr.expand(2, 5, 5) == Ids{0, 1, 2});
-  CHECK_FALSE(isr.expand(2, 5, 5));  // asked already
+  CHECK_FALSE(isr.expand(2, 5, 5));  // already proposed
 }
 
-TEST_CASE("isr: until a wish is answered the largest set counts") {
+TEST_CASE("isr: the maximal ISR applies while an AlterPartition is in flight") {
   Isr isr = three({0, 1});
   isr.on_fetch(1, 10, 0, 10, second(1));
   isr.on_fetch(2, 6, 0, 10, second(1));
   CHECK(isr.replicated_offset(10, second(1), kLag) == 10);
   REQUIRE(isr.expand(2, 6, 0));
   CHECK(isr.maximal_size() == 3);
-  CHECK(isr.replicated_offset(10, second(1), kLag) == 6);  // it may be in sync already, for all we know
-  SUBCASE("recorded") {
+  CHECK(isr.replicated_offset(10, second(1), kLag) == 6);  // the controller may already have added it
+  SUBCASE("accepted") {
     isr.commit({0, 1, 2});
     CHECK(isr.replicated_offset(10, second(1), kLag) == 6);
   }
-  SUBCASE("refused") {
+  SUBCASE("rejected") {
     isr.abort_pending();
     CHECK(isr.maximal_size() == 2);
     CHECK(isr.replicated_offset(10, second(1), kLag) == 10);
   }
 }
 
-TEST_CASE("isr: a follower leaves a lag time after it last had everything, and counts until that is recorded") {
+TEST_CASE("isr: a lagging follower is removed, but holds back the high watermark until the shrink is committed") {
   Isr isr = three();
-  CHECK_FALSE(isr.shrink(10, second(0), kLag));  // the clock is looked at for the first time
+  CHECK_FALSE(isr.shrink(10, second(0), kLag));  // the first check starts the lag timer
   isr.on_fetch(1, 10, 0, 10, second(5));
   CHECK(isr.shrink(20, second(11), kLag) == Ids{0, 1});
   isr.on_fetch(1, 20, 0, 20, second(12));
@@ -69,7 +69,7 @@ TEST_CASE("isr: a follower leaves a lag time after it last had everything, and c
   CHECK(isr.replicated_offset(20, second(12), kLag) == 20);
 }
 
-TEST_CASE("isr: one that always has what there was a fetch ago keeps up, however fast the log grows") {
+TEST_CASE("isr: a follower that always reaches the previous fetch's log end offset stays in sync") {
   Isr isr = three({0, 1});
   CHECK_FALSE(isr.shrink(0, second(0), kLag));
   Offset end = 0;
@@ -78,11 +78,11 @@ TEST_CASE("isr: one that always has what there was a fetch ago keeps up, however
     end += 100;
     CHECK_FALSE(isr.shrink(end, second(s), kLag));
   }
-  // It stands still at its place.
+  // The follower stops fetching.
   CHECK(isr.shrink(end, second(80), kLag) == Ids{0});
 }
 
-TEST_CASE("isr: one that the controller took out holds back nothing, however lately it had everything") {
+TEST_CASE("isr: a follower that the controller removed does not hold back the high watermark") {
   Isr isr = three();
   isr.on_fetch(1, 10, 0, 10, second(1));
   isr.on_fetch(2, 10, 0, 10, second(1));
@@ -91,7 +91,7 @@ TEST_CASE("isr: one that the controller took out holds back nothing, however lat
   CHECK(isr.replicated_offset(20, second(2), kLag) == 20);
 }
 
-TEST_CASE("isr: one whose broker has left is not waited for, though it fetched from the new leader before") {
+TEST_CASE("isr: a caught-up follower outside the ISR is not waited for after its broker leaves") {
   Isr isr = three({0, 1});
   isr.on_fetch(2, 10, 0, 10, second(1));
   isr.on_fetch(1, 11, 0, 11, second(2));
@@ -104,7 +104,7 @@ TEST_CASE("isr: one whose broker has left is not waited for, though it fetched f
   CHECK(isr.replicated_offset(12, second(4), kLag) == 11);
 }
 
-TEST_CASE("isr: alone is who has nobody else in sync, whatever was asked") {
+TEST_CASE("isr: leader_only ignores a pending shrink") {
   Isr isr = three({0, 1});
   CHECK_FALSE(isr.leader_only(0));
   isr.shrink(5, second(0), kLag);

@@ -1,6 +1,7 @@
-// Metadata and DescribeCluster against KafkaApis.handleTopicMetadataRequest @ 3.4.0, and the image they answer from.
+// Metadata, DescribeCluster and the metadata image. Source: KafkaApis.handleTopicMetadataRequest @ 3.4.0.
 #include "core/kafka/message/metadata.h"
 
+#include "core/broker/admin/topic_admin.h"
 #include "core/kafka/message/describe_cluster.h"
 #include "tests/unit/broker/data/data_fixture.h"
 
@@ -11,13 +12,13 @@ using kafka::ErrorCode;
 using kafka::MetadataRequest;
 using kafka::MetadataResponse;
 
-MetadataRequest ask(std::initializer_list<const char*> names) {
+MetadataRequest metadata_for(std::initializer_list<const char*> names) {
   MetadataRequest request;
   for (const char* n : names) request.topics->push_back({{}, n});
   return request;
 }
 
-// Creates what it is told to, at once or when told.
+// Creates topics immediately, or keeps the callback in `held` if `hold` is set.
 struct FakeAdmin final : TopicAdmin {
   DataFixture* fixture = nullptr;
   std::vector<std::string> asked;
@@ -64,7 +65,7 @@ TEST_CASE("all topics: null, or empty in version 0 only") {
 TEST_CASE("a partition's leader, epoch, replicas and ISR") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7}, 5);
-  const auto response = f.call<MetadataResponse>(ask({"t"}), 12);
+  const auto response = f.call<MetadataResponse>(metadata_for({"t"}), 12);
   const auto& p = response.topics.at(0).partitions.at(0);
   CHECK(p.leader_id == 7);
   CHECK(p.leader_epoch == 5);
@@ -81,20 +82,20 @@ TEST_CASE("a dead leader, and a leader without this listener, by version") {
   update.topics.push_back({"dead", {4, 4}, {{0, PartitionInfo{9, 0, 0, 0, {9, 7}, {7}, {}}}}});
   update.topics.push_back({"hidden", {5, 5}, {{0, PartitionInfo{8, 0, 0, 0, {8}, {8}, {}}}}});
   f.broker->apply_metadata(update);
-  const auto v12 = f.call<MetadataResponse>(ask({"dead", "hidden"}), 12);
-  CHECK(v12.brokers.size() == 1);  // the broker that this listener does not reach is not listed
+  const auto v12 = f.call<MetadataResponse>(metadata_for({"dead", "hidden"}), 12);
+  CHECK(v12.brokers.size() == 1);  // a broker without this listener is omitted
   CHECK(v12.topics[0].partitions[0].error_code == ErrorCode::kLeaderNotAvailable);
   CHECK(v12.topics[0].partitions[0].leader_id == -1);
   CHECK(v12.topics[0].partitions[0].offline_replicas == std::vector<int32_t>{9});
   CHECK(v12.topics[0].partitions[0].replica_nodes == std::vector<int32_t>{9, 7});
   CHECK(v12.topics[1].partitions[0].error_code == ErrorCode::kListenerNotFound);
-  const auto v5 = f.call<MetadataResponse>(ask({"hidden"}), 5);
+  const auto v5 = f.call<MetadataResponse>(metadata_for({"hidden"}), 5);
   CHECK(v5.topics[0].partitions[0].error_code == ErrorCode::kLeaderNotAvailable);
-  const auto v0 = f.call<MetadataResponse>(ask({"dead"}), 0);
+  const auto v0 = f.call<MetadataResponse>(metadata_for({"dead"}), 0);
   CHECK(v0.topics[0].partitions[0].replica_nodes == std::vector<int32_t>{7});
 }
 
-TEST_CASE("while a leader is lost, who asks for its partitions waits for the next one") {
+TEST_CASE("Metadata for a partition with a suspected leader waits for the next leader") {
   DataFixture f;
   f.make_topic("t", 1);
   f.make_topic("other", 1, {2, 2});
@@ -104,10 +105,10 @@ TEST_CASE("while a leader is lost, who asks for its partitions waits for the nex
   f.broker->apply_metadata(update);
   const auto leader = [](const MetadataResponse& r) { return r.topics.at(0).partitions.at(0).leader_id; };
   f.broker->replicas().suspected_leaders().on_disconnect(8, f.reactor.now().mono);
-  CHECK(leader(f.call<MetadataResponse>(ask({"other"}), 12)) == 7);
+  CHECK(leader(f.call<MetadataResponse>(metadata_for({"other"}), 12)) == 7);
 
-  SUBCASE("it is named") {
-    const auto answer = f.send(ask({"t"}), 12);
+  SUBCASE("a new leader is elected") {
+    const auto answer = f.send(metadata_for({"t"}), 12);
     f.reactor.advance(ms(100));
     REQUIRE(answer->pending());
     update.topics[0].partitions[0].second = {7, 2, 2, 0, {7, 8}, {7}, {}};
@@ -115,39 +116,39 @@ TEST_CASE("while a leader is lost, who asks for its partitions waits for the nex
     f.reactor.advance(ms(5));
     CHECK(leader(f.decode<MetadataResponse>(*answer, 12)) == 7);
   }
-  SUBCASE("nobody is named: the answer comes all the same") {
-    const auto answer = f.send(ask({"t"}), 12);
+  SUBCASE("no leader is elected before the timeout") {
+    const auto answer = f.send(metadata_for({"t"}), 12);
     f.reactor.advance(ms(500));
     CHECK(leader(f.decode<MetadataResponse>(*answer, 12)) == 8);
   }
-  SUBCASE("it answers again") {
+  SUBCASE("the suspected leader reconnects") {
     f.broker->replicas().suspected_leaders().on_reconnect(8);
-    CHECK(leader(f.call<MetadataResponse>(ask({"t"}), 12)) == 8);
+    CHECK(leader(f.call<MetadataResponse>(metadata_for({"t"}), 12)) == 8);
   }
 }
 
-TEST_CASE("who asks again after a while may know of a dead leader before the broker does") {
+TEST_CASE("a repeated Metadata request is briefly delayed in case the client noticed a leader failure first") {
   DataFixture f;
   f.make_topic("t", 1);
   MetadataUpdate update = f.cluster();
   update.live_brokers.push_back({8, {{"PLAINTEXT", "PLAINTEXT", "x", 1}}, std::nullopt, 1});
   f.broker->apply_metadata(update);
-  CHECK(!f.send(ask({"t"}), 12)->pending());
+  CHECK(!f.send(metadata_for({"t"}), 12)->pending());
   f.reactor.advance(ms(900));
-  CHECK(!f.send(ask({"t"}), 12)->pending());
+  CHECK(!f.send(metadata_for({"t"}), 12)->pending());
   f.reactor.advance(ms(1100));
-  const auto answer = f.send(ask({"t"}), 12);
+  const auto answer = f.send(metadata_for({"t"}), 12);
   f.reactor.advance(ms(15));
   CHECK(answer->pending());
   f.reactor.advance(ms(5));
   CHECK(!answer->pending());
 }
 
-TEST_CASE("unknown topics without auto-creation, illegal names always") {
+TEST_CASE("without auto-creation, Metadata reports unknown topics and invalid names") {
   FakeAdmin admin;
   DataFixture f({}, &admin);
   admin.fixture = &f;
-  MetadataRequest request = ask({"nope", "bad/name", ""});
+  MetadataRequest request = metadata_for({"nope", "bad/name", ""});
   request.allow_auto_topic_creation = false;
   const auto response = f.call<MetadataResponse>(request, 9);
   CHECK(response.topics[0].error_code == ErrorCode::kUnknownTopicOrPartition);
@@ -156,42 +157,42 @@ TEST_CASE("unknown topics without auto-creation, illegal names always") {
   CHECK(admin.asked.empty());
 }
 
-TEST_CASE("topics made by the question are LEADER_NOT_AVAILABLE, each of them, also if the leader is known by then") {
+TEST_CASE("auto-created topics get LEADER_NOT_AVAILABLE even if the leader is already known") {
   FakeAdmin admin;
   DataFixture f({}, &admin);
   admin.fixture = &f;
-  // Versions below 4 cannot say no to it.
-  const auto response = f.call<MetadataResponse>(ask({"fresh", "new", "fresh"}), 1);
+  // Versions below 4 cannot disable auto-creation.
+  const auto response = f.call<MetadataResponse>(metadata_for({"fresh", "new", "fresh"}), 1);
   CHECK(admin.asked == std::vector<std::string>{"fresh", "new"});
   REQUIRE(response.topics.size() == 2);
   for (const auto& topic : response.topics) {
     CHECK(topic.error_code == ErrorCode::kLeaderNotAvailable);
     CHECK(topic.partitions.empty());
   }
-  CHECK(f.call<MetadataResponse>(ask({"fresh"}), 1).topics.at(0).partitions.size() == 1);
+  CHECK(f.call<MetadataResponse>(metadata_for({"fresh"}), 1).topics.at(0).partitions.size() == 1);
 }
 
-TEST_CASE("auto-creation in progress is LEADER_NOT_AVAILABLE, a refusal keeps its code, and the answer may come late") {
+TEST_CASE("auto-creation returns LEADER_NOT_AVAILABLE while in progress, and the error code if rejected") {
   FakeAdmin admin;
   DataFixture f({}, &admin);
   admin.fixture = &f;
   admin.create = false;
-  CHECK(f.call<MetadataResponse>(ask({"x"}), 9).topics[0].error_code == ErrorCode::kLeaderNotAvailable);
+  CHECK(f.call<MetadataResponse>(metadata_for({"x"}), 9).topics[0].error_code == ErrorCode::kLeaderNotAvailable);
   admin.code = ErrorCode::kInvalidReplicationFactor;
-  CHECK(f.call<MetadataResponse>(ask({"x"}), 9).topics[0].error_code == ErrorCode::kInvalidReplicationFactor);
+  CHECK(f.call<MetadataResponse>(metadata_for({"x"}), 9).topics[0].error_code == ErrorCode::kInvalidReplicationFactor);
   admin.hold = true;
-  const auto answer = f.send(ask({"x"}), 9);
+  const auto answer = f.send(metadata_for({"x"}), 9);
   CHECK(answer->pending());
   admin.held({ErrorCode::kTopicAlreadyExists});
   CHECK(f.decode<MetadataResponse>(*answer, 9).topics[0].error_code == ErrorCode::kLeaderNotAvailable);
 }
 
-TEST_CASE("a controller that does not answer leaves nobody waiting") {
+TEST_CASE("auto-creation times out if the controller does not respond") {
   FakeAdmin admin;
   DataFixture f({}, &admin);
   admin.fixture = &f;
   admin.hold = true;
-  const auto answer = f.send(ask({"x"}), 9);
+  const auto answer = f.send(metadata_for({"x"}), 9);
   f.reactor.advance(ms(4999));
   CHECK(answer->pending());
   f.reactor.advance(ms(1));
@@ -199,10 +200,10 @@ TEST_CASE("a controller that does not answer leaves nobody waiting") {
   admin.held({ErrorCode::kNone});  // too late, and harmless
 }
 
-TEST_CASE("a broker that no controller has told of the cluster yet calls no topic unknown") {
+TEST_CASE("a broker without cluster metadata does not report topics as unknown") {
   DataFixture f;
   f.broker->apply_metadata({});
-  MetadataRequest request = ask({"t"});
+  MetadataRequest request = metadata_for({"t"});
   request.allow_auto_topic_creation = false;
   const auto answer = f.send(request, 9);
   f.reactor.advance(ms(100));
@@ -210,7 +211,7 @@ TEST_CASE("a broker that no controller has told of the cluster yet calls no topi
   f.make_topic("t", 1);
   f.reactor.advance(ms(10));
   CHECK(f.decode<MetadataResponse>(*answer, 9).topics[0].partitions.size() == 1);
-  // Without a controller nobody waits for ever.
+  // The wait is bounded if no controller sends metadata.
   f.broker->apply_metadata({});
   request.topics->front().name = "untold";
   const auto second = f.send(request, 9);
@@ -222,11 +223,11 @@ TEST_CASE("a broker that no controller has told of the cluster yet calls no topi
   CHECK(untold.topics[0].error_code == ErrorCode::kLeaderNotAvailable);
 }
 
-TEST_CASE("auto.create.topics.enable=false wins over the client's wish") {
+TEST_CASE("auto.create.topics.enable=false overrides allow_auto_topic_creation") {
   FakeAdmin admin;
   DataFixture f(ConfigMap{{"auto.create.topics.enable", "false"}}, &admin);
   admin.fixture = &f;
-  CHECK(f.call<MetadataResponse>(ask({"x"}), 9).topics[0].error_code == ErrorCode::kUnknownTopicOrPartition);
+  CHECK(f.call<MetadataResponse>(metadata_for({"x"}), 9).topics[0].error_code == ErrorCode::kUnknownTopicOrPartition);
   CHECK(admin.asked.empty());
 }
 
@@ -244,15 +245,15 @@ TEST_CASE("topic ids work from version 12; before that a request with them is in
   CHECK(f.call<MetadataResponse>(request, 10).topics[0].error_code == ErrorCode::kInvalidRequest);
 }
 
-TEST_CASE("authorized operations are all of them, and only when asked") {
+TEST_CASE("without an authorizer all operations are authorized, and they are returned only on request") {
   DataFixture f;
   f.make_topic("t", 1);
-  MetadataRequest request = ask({"t"});
+  MetadataRequest request = metadata_for({"t"});
   CHECK(f.call<MetadataResponse>(request, 8).topics[0].topic_authorized_operations == INT32_MIN);
   request.include_topic_authorized_operations = true;
   request.include_cluster_authorized_operations = true;
   const auto response = f.call<MetadataResponse>(request, 8);
-  CHECK(response.topics[0].topic_authorized_operations == 3576);  // what a 3.4.0 broker without an authorizer answers
+  CHECK(response.topics[0].topic_authorized_operations == 3576);  // as Kafka 3.4.0 returns
   CHECK(response.cluster_authorized_operations == 8096);
   kafka::DescribeClusterRequest cluster;
   CHECK(f.call<kafka::DescribeClusterResponse>(cluster, 0).cluster_authorized_operations == INT32_MIN);
@@ -263,7 +264,7 @@ TEST_CASE("authorized operations are all of them, and only when asked") {
   CHECK(described.brokers.size() == 1);
 }
 
-TEST_CASE("image: deletion removes, a new id under an old name starts afresh, old images stay as they were") {
+TEST_CASE("the metadata image is immutable, removes deleted topics and resets recreated ones") {
   MetadataUpdate one;
   one.live_brokers.push_back({1, {}, std::nullopt, 1});
   one.topics.push_back(

@@ -32,7 +32,7 @@ ListOffsetsRequest ask_offsets(int64_t timestamp, const std::string& topic = "t"
 }
 const auto& only_offsets(const ListOffsetsResponse& response) { return response.topics.at(0).partitions.at(0); }
 
-TEST_CASE("earliest, latest, by timestamp, none, and the maximum") {
+TEST_CASE("ListOffsets finds the earliest, latest, by-timestamp and max-timestamp offsets") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7}, 3);
   append_offsets(f, "t", f.batch({"a", "b"}, 1000));
@@ -54,7 +54,7 @@ TEST_CASE("earliest, latest, by timestamp, none, and the maximum") {
   }
 }
 
-TEST_CASE("version 0: the starts of segments by the time of their files, newest first") {
+TEST_CASE("ListOffsets v0 returns segment base offsets by modification time, newest first") {
   DataFixture f;
   f.make_topic("t", 1);
   for (int i = 0; i < 5; ++i) append_offsets(f, "t", f.batch({"a", "b"}));
@@ -98,7 +98,7 @@ TEST_CASE("read_committed stops at the last stable offset, consumers at the high
   CHECK(only_offsets(f.call<ListOffsetsResponse>(request, 7)).offset == 3);
 }
 
-TEST_CASE("a new leader whose high watermark lags does not answer latest") {
+TEST_CASE("a new leader does not return the latest offset until its high watermark catches up") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7, 8});
   append_offsets(f, "t", f.batch({"a", "b"}));  // not committed: 8 has not fetched
@@ -110,7 +110,7 @@ TEST_CASE("a new leader whose high watermark lags does not answer latest") {
   CHECK(only_offsets(f.call<ListOffsetsResponse>(ask_offsets(-2), 5)).offset == 0);
 }
 
-TEST_CASE("duplicates, strangers and stale epochs are refused one by one") {
+TEST_CASE("ListOffsets rejects duplicate partitions, unknown topics and stale epochs individually") {
   DataFixture f;
   f.make_topic("t", 2, {1, 2}, {7}, 2);
   ListOffsetsRequest request = ask_offsets(-1);
@@ -124,7 +124,7 @@ TEST_CASE("duplicates, strangers and stale epochs are refused one by one") {
   CHECK(response.topics[1].partitions[0].error_code == ErrorCode::kUnknownTopicOrPartition);
 }
 
-TEST_CASE("OffsetForLeaderEpoch tells where an epoch ended") {
+TEST_CASE("OffsetForLeaderEpoch returns the end offset of an epoch") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7}, 1);
   append_offsets(f, "t", f.batch({"a", "b"}));
@@ -156,7 +156,7 @@ TEST_CASE("DeleteRecords raises the log start, up to the high watermark") {
     return f.call<kafka::DeleteRecordsResponse>(request, 2).topics.at(0).partitions.at(0);
   };
   CHECK(remove("t", 2).low_watermark == 2);
-  CHECK(remove("t", 1).low_watermark == 2);  // never back
+  CHECK(remove("t", 1).low_watermark == 2);  // the log start offset never decreases
   CHECK(remove("t", 4).error_code == ErrorCode::kOffsetOutOfRange);
   CHECK(remove("t", -5).error_code == ErrorCode::kOffsetOutOfRange);
   CHECK(remove("t", -1).low_watermark == 3);
@@ -167,7 +167,7 @@ TEST_CASE("DeleteRecords raises the log start, up to the high watermark") {
   CHECK(remove("k", 0).error_code == ErrorCode::kPolicyViolation);
 }
 
-TEST_CASE("DeleteRecords answers when the live followers have deleted as well") {
+TEST_CASE("DeleteRecords responds after all live followers have advanced their log start offset") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7, 8, 9});
   append_offsets(f, "t", f.batch({"a", "b", "c"}));
@@ -208,7 +208,7 @@ TEST_CASE("DeleteRecords answers when the live followers have deleted as well") 
   CHECK(late.low_watermark == 2);
 }
 
-TEST_CASE("DescribeLogDirs lists healthy and failed directories; DescribeProducers the remembered ids") {
+TEST_CASE("DescribeLogDirs lists online and offline directories; DescribeProducers lists active producers") {
   DataFixture f;
   f.make_topic("t", 2);
   append_offsets(f, "t", f.batch({"a"}));

@@ -24,7 +24,7 @@ const auto& only_produce(const ProduceResponse& response) {
   return response.responses[0].partition_responses[0];
 }
 
-TEST_CASE("every served version appends and answers the offsets") {
+TEST_CASE("Produce appends and returns the base offset in versions 3 to 9") {
   DataFixture f;
   f.make_topic("t", 1);
   Offset next = 0;
@@ -39,7 +39,7 @@ TEST_CASE("every served version appends and answers the offsets") {
   CHECK(f.store.log("t", 0).high_watermark() == next);
 }
 
-TEST_CASE("versions below 3 bring messages of the formats before record batches") {
+TEST_CASE("Produce versions below 3 accept legacy message sets") {
   DataFixture f;
   f.make_topic("t", 1);
   for (int16_t version = 0; version <= 2; ++version) {
@@ -51,14 +51,14 @@ TEST_CASE("versions below 3 bring messages of the formats before record batches"
     CHECK(p.error_code == ErrorCode::kNone);
     CHECK(p.base_offset == 2 * version);
   }
-  // A message set may not come with a newer version.
+  // Newer versions reject legacy message sets.
   Buffer set;
   kafka::write_legacy(set, 1, 0, 1700000000000, false, std::nullopt, as_bytes("a"));
   CHECK(only_produce(f.call<ProduceResponse>(produce("t", 0, set.to_slice()), 3)).error_code ==
         ErrorCode::kInvalidRecord);
 }
 
-TEST_CASE("acks=0 has no answer, and an error closes the connection") {
+TEST_CASE("acks=0 gets no response, and an error closes the connection") {
   DataFixture f;
   f.make_topic("t", 1);
   CHECK(f.send(produce("t", 0, f.batch({"a"}), 0), 9)->no_response);
@@ -67,7 +67,7 @@ TEST_CASE("acks=0 has no answer, and an error closes the connection") {
   CHECK(f.send(produce("nope", 0, f.batch({"a"}), 0), 9)->closed);
 }
 
-TEST_CASE("unknown partitions, foreign leaders and acks out of range are told apart") {
+TEST_CASE("unknown partitions, partitions led elsewhere and invalid acks get distinct errors") {
   DataFixture f;
   f.make_topic("t", 1);
   CHECK(only_produce(f.call<ProduceResponse>(produce("t", 9, f.batch({"a"})), 9)).error_code ==
@@ -84,7 +84,7 @@ TEST_CASE("unknown partitions, foreign leaders and acks out of range are told ap
   CHECK(f.store.log("t", 0).log_end_offset() == 0);
 }
 
-TEST_CASE("one bad partition does not hurt the others of its request") {
+TEST_CASE("an error in one partition does not affect the others in the request") {
   DataFixture f;
   f.make_topic("t", 3);
   ProduceRequest request;
@@ -99,7 +99,7 @@ TEST_CASE("one bad partition does not hurt the others of its request") {
   CHECK(f.store.log("t", 2).log_end_offset() == 1);
 }
 
-TEST_CASE("internal topics are for coordinators and Java's admin client") {
+TEST_CASE("only Java's admin client may produce to internal topics") {
   DataFixture f;
   f.make_topic("__consumer_offsets", 1);
   CHECK(only_produce(f.call<ProduceResponse>(produce("__consumer_offsets", 0, f.batch({"a"})), 9)).error_code ==
@@ -108,7 +108,7 @@ TEST_CASE("internal topics are for coordinators and Java's admin client") {
             .error_code == ErrorCode::kNone);
 }
 
-TEST_CASE("records of a transaction come with a transactional id") {
+TEST_CASE("transactional records require a transactional id") {
   DataFixture f;
   f.make_topic("t", 1);
   ProduceRequest request = produce("t", 0, f.batch({"a"}));
@@ -121,7 +121,7 @@ TEST_CASE("records of a transaction come with a transactional id") {
   CHECK(f.store.log("t", 0).log_end_offset() == 1);
 }
 
-TEST_CASE("a refused record is named from version 8 on") {
+TEST_CASE("rejected records are listed from Produce version 8 on") {
   DataFixture f;
   f.broker->set_topic_overrides("c", {{"cleanup.policy", "compact"}});
   f.make_topic("c", 1);
@@ -147,27 +147,27 @@ TEST_CASE("a flipped byte is CORRUPT_MESSAGE and nothing is appended") {
   CHECK(f.store.log("t", 0).log_end_offset() == 0);
 }
 
-TEST_CASE("clients have their own words for a refused batch: only refused records are told in ours") {
+TEST_CASE("a rejected batch has no error message unless it has record errors") {
   DataFixture f(ConfigMap{{"message.max.bytes", "100"}});
   f.make_topic("t", 1);
-  const auto refused = [&](Slice batch, ErrorCode code) {
+  const auto rejected = [&](Slice batch, ErrorCode code) {
     const auto p = only_produce(f.call<ProduceResponse>(produce("t", 0, std::move(batch)), 9));
     CHECK(p.error_code == code);
     CHECK_FALSE(p.error_message.has_value());
   };
-  refused(f.batch({std::string(200, 'x')}), ErrorCode::kMessageTooLarge);
+  rejected(f.batch({std::string(200, 'x')}), ErrorCode::kMessageTooLarge);
   Slice bad = f.batch({"hello"});
   bad.mutable_bytes().back() ^= std::byte{1};
-  refused(std::move(bad), ErrorCode::kCorruptMessage);
+  rejected(std::move(bad), ErrorCode::kCorruptMessage);
   kafka::BatchBuilder control({.producer_id = 5, .producer_epoch = 0, .base_sequence = 0, .control = true});
   control.append(1, as_bytes("k"), as_bytes("v"));
-  refused(control.finish(), ErrorCode::kInvalidRecord);
-  // Says gzip and is not: no invalid record, but an error of the broker's own, as Java has it.
+  rejected(control.finish(), ErrorCode::kInvalidRecord);
+  // The batch claims gzip but is uncompressed. Kafka returns UNKNOWN_SERVER_ERROR, not INVALID_RECORD.
   Slice packed = f.batch({"hello"});
   kafka::MutableBatch header(packed.mutable_bytes());
   header.set_attributes(static_cast<int16_t>(kafka::Codec::kGzip));
   header.update_crc();
-  refused(std::move(packed), ErrorCode::kUnknownServerError);
+  rejected(std::move(packed), ErrorCode::kUnknownServerError);
 }
 
 TEST_CASE("acks=all needs min.insync.replicas before the append; acks=1 does not") {
@@ -182,7 +182,7 @@ TEST_CASE("acks=all needs min.insync.replicas before the append; acks=1 does not
   CHECK(only_produce(f.call<ProduceResponse>(produce("t", 0, f.batch({"a"})), 9)).error_code == ErrorCode::kNone);
 }
 
-TEST_CASE("acks=all waits for the high watermark, then answers once") {
+TEST_CASE("acks=all responds once the high watermark passes the batch") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7, 8});
   FakeLog& log = f.store.log("t", 0);
@@ -196,7 +196,7 @@ TEST_CASE("acks=all waits for the high watermark, then answers once") {
   CHECK(f.reactor.timers() == 0);
 }
 
-TEST_CASE("acks=all times out with REQUEST_TIMED_OUT after the request's own time") {
+TEST_CASE("acks=all fails with REQUEST_TIMED_OUT after the request's timeout") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7, 8});
   const auto answer = f.send(produce("t", 0, f.batch({"a"})), 9);
@@ -208,7 +208,7 @@ TEST_CASE("acks=all times out with REQUEST_TIMED_OUT after the request's own tim
   CHECK(p.base_offset == 0);
 }
 
-TEST_CASE("acks=all: who has gone waits no longer") {
+TEST_CASE("closing the connection cancels a delayed produce") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7, 8});
   const auto answer = f.send(produce("t", 0, f.batch({"a"})), 9, "c", 5);
@@ -221,7 +221,7 @@ TEST_CASE("acks=all: who has gone waits no longer") {
   CHECK_FALSE(answer->frame.has_value());
 }
 
-TEST_CASE("losing leadership while waiting answers NOT_LEADER_OR_FOLLOWER") {
+TEST_CASE("losing leadership fails a delayed produce with NOT_LEADER_OR_FOLLOWER") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7, 8});
   const auto answer = f.send(produce("t", 0, f.batch({"a"})), 9);
@@ -232,7 +232,7 @@ TEST_CASE("losing leadership while waiting answers NOT_LEADER_OR_FOLLOWER") {
   CHECK(only_produce(f.decode<ProduceResponse>(*answer, 9)).error_code == ErrorCode::kNotLeaderOrFollower);
 }
 
-TEST_CASE("an append that the disk thread finishes later answers then, in its own order") {
+TEST_CASE("the response waits for a slow append and keeps the request's partition order") {
   DataFixture f;
   f.make_topic("t", 2);
   FakeLog& slow = f.store.log("t", 0);
@@ -243,7 +243,7 @@ TEST_CASE("an append that the disk thread finishes later answers then, in its ow
   const auto answer = f.send(request, 9);
   CHECK(answer->pending());
   CHECK(f.store.log("t", 1).log_end_offset() == 2);
-  std::exchange(slow.held, {}).at(0)();  // nothing may keep what it answers to
+  std::exchange(slow.held, {}).at(0)();  // also releases the held callback
   const auto response = f.decode<ProduceResponse>(*answer, 9);
   CHECK(response.responses[0].partition_responses[0].index == 0);
   CHECK(response.responses[0].partition_responses[0].base_offset == 0);
@@ -258,7 +258,7 @@ TEST_CASE("an offline directory is KAFKA_STORAGE_ERROR") {
         ErrorCode::kKafkaStorageError);
 }
 
-TEST_CASE("null records are refused, not dereferenced") {
+TEST_CASE("null records are rejected") {
   DataFixture f;
   f.make_topic("t", 1);
   ProduceRequest request;
@@ -268,7 +268,7 @@ TEST_CASE("null records are refused, not dereferenced") {
   CHECK(f.store.log("t", 0).log_end_offset() == 0);
 }
 
-// A connection of an idempotent producer whose broker begins to lead between two of its requests.
+// An idempotent producer's connection to a broker that becomes leader between two requests.
 struct Sequences {
   Sequences() {
     f.make_topic("t", 1, {1, 2}, {DataFixture::kSelf}, 1);
@@ -282,18 +282,19 @@ struct Sequences {
     return only_produce(f.decode<ProduceResponse>(*answer, 9)).error_code;
   }
   void lead(bool self) {
-    LeaderAndIsrUpdate order;
+    LeaderAndIsrUpdate leadership;
     const BrokerId leader = self ? DataFixture::kSelf : 8;
-    order.partitions.push_back({{"t", 0}, {1, 2}, 0, leader, ++epoch, {leader}, epoch, {DataFixture::kSelf, 8}, false});
-    REQUIRE(f.broker->become_leader_or_follower(order).partitions.at(0).code == ErrorCode::kNone);
+    leadership.partitions.push_back(
+        {{"t", 0}, {1, 2}, 0, leader, ++epoch, {leader}, epoch, {DataFixture::kSelf, 8}, false});
+    REQUIRE(f.broker->become_leader_or_follower(leadership).partitions.at(0).code == ErrorCode::kNone);
   }
   DataFixture f;
   LeaderEpoch epoch = 1;
 };
 
-TEST_CASE("a batch behind one that came before this broker led is repeated with it") {
+TEST_CASE("a batch that follows one rejected with NOT_LEADER_OR_FOLLOWER gets the same error") {
   Sequences s;
-  bool known = false;  // a log takes any sequence as the first one of a producer
+  bool known = false;  // a log accepts any sequence from an unknown producer
   SUBCASE("the log knows the producer") { known = true; }
   SUBCASE("the log does not know the producer") {}
   const int32_t next = known ? 1 : 0;
@@ -317,7 +318,7 @@ TEST_CASE("requests for other partitions between two batches do not turn the sec
   CHECK(s.send(2) == ErrorCode::kNotLeaderOrFollower);
 }
 
-TEST_CASE("a gap is told as such: at once, or when its producer must have known of the refusal") {
+TEST_CASE("a sequence gap is reported immediately, or once the producer must have seen the earlier rejection") {
   Sequences s;
   CHECK(s.send(0) == ErrorCode::kNone);
   CHECK(s.send(2) == ErrorCode::kOutOfOrderSequenceNumber);
@@ -328,7 +329,7 @@ TEST_CASE("a gap is told as such: at once, or when its producer must have known 
   CHECK(s.send(2) == ErrorCode::kOutOfOrderSequenceNumber);
 }
 
-TEST_CASE("the next request of a connection may start: with sequences when these are in the log") {
+TEST_CASE("pipelining starts immediately, or after the append for batches with sequence numbers") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {DataFixture::kSelf, 8});
   FakeLog& log = f.store.log("t", 0);
@@ -340,12 +341,12 @@ TEST_CASE("the next request of a connection may start: with sequences when these
     CHECK(answer->next_may_start == !sequence);
     std::exchange(log.held, {}).at(0)();
     f.reactor.run();
-    CHECK(answer->pending());  // for the other replica
+    CHECK(answer->pending());  // still waiting for the follower
     CHECK(answer->next_may_start);
   }
 }
 
-TEST_CASE("the refused records that one answer lists are limited") {
+TEST_CASE("the number of record errors in one response is limited") {
   DataFixture f;
   f.broker->set_topic_overrides("c", {{"cleanup.policy", "compact"}});
   f.make_topic("c", 1);

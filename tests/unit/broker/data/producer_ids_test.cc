@@ -1,4 +1,4 @@
-// Blocks of producer ids against ZkProducerIdManager @ 3.4.0: claimed by conditional set, never handed out twice.
+// Producer id blocks are claimed with a conditional write and never reused. Source: ZkProducerIdManager @ 3.4.0.
 #include "core/broker/producer_ids.h"
 
 #include "core/broker/zk/payloads.h"
@@ -7,7 +7,7 @@
 namespace kz::broker::test {
 namespace {
 
-// One node with a version; other brokers may write between our read and our write.
+// A single versioned znode. `before_set` simulates another broker writing between our read and write.
 struct OneNode final : ZkPort {
   bool exists_ = true;
   std::string data_;
@@ -55,7 +55,7 @@ struct OneNode final : ZkPort {
 };
 
 TEST_CASE("the first id is 0, a block serves 1000, the next block follows") {
-  HandExecutor executor;
+  SteppedExecutor executor;
   OneNode zk;
   ProducerIds ids(7, zk, executor);
   std::vector<int64_t> got;
@@ -71,7 +71,7 @@ TEST_CASE("the first id is 0, a block serves 1000, the next block follows") {
 }
 
 TEST_CASE("callers that wait for a block are all served from one read") {
-  HandExecutor executor;
+  SteppedExecutor executor;
   OneNode zk;
   zk.data_ = encode_producer_id_block({3, 5000, 5999});
   zk.version_ = 4;
@@ -84,8 +84,8 @@ TEST_CASE("callers that wait for a block are all served from one read") {
   CHECK(zk.sets == 1);
 }
 
-TEST_CASE("a block that another broker took first is not ours") {
-  HandExecutor executor;
+TEST_CASE("a block that another broker claimed first is skipped") {
+  SteppedExecutor executor;
   OneNode zk;
   zk.before_set = [&] {
     zk.data_ = encode_producer_id_block({8, 0, 999});
@@ -99,8 +99,8 @@ TEST_CASE("a block that another broker took first is not ours") {
   CHECK(zk.sets == 2);
 }
 
-TEST_CASE("a missing node is made; a lost session is a retriable error and the next call tries again") {
-  HandExecutor executor;
+TEST_CASE("a missing producer id znode is created, and session expiry is a retriable error") {
+  SteppedExecutor executor;
   OneNode zk;
   zk.exists_ = false;
   zk.failure = ZkCode::kSessionExpired;
@@ -116,16 +116,16 @@ TEST_CASE("a missing node is made; a lost session is a retriable error and the n
   CHECK(got.value() == 0);
 }
 
-TEST_CASE("a node that does not parse or is used up gives no ids") {
-  HandExecutor executor;
+TEST_CASE("a malformed or exhausted producer id znode yields no ids") {
+  SteppedExecutor executor;
   OneNode zk;
   ProducerIds ids(7, zk, executor);
   for (const std::string& data : {std::string("{"), encode_producer_id_block({1, INT64_MAX - 999, INT64_MAX})}) {
     zk.data_ = data;
-    bool refused = false;
-    ids.next([&](KafkaResult<int64_t> id) { refused = !id; });
+    bool failed = false;
+    ids.next([&](KafkaResult<int64_t> id) { failed = !id; });
     executor.run();
-    CHECK(refused);
+    CHECK(failed);
     CHECK(zk.data_ == data);
   }
 }

@@ -10,13 +10,13 @@ namespace {
 
 constexpr TimePoint millis(int64_t n) { return TimePoint{n * 1000000}; }
 
-TEST_CASE("the rate is that of the last samples, and of a whole one at least") {
+TEST_CASE("the replication rate is measured over the recent samples, and over at least one full sample") {
   ReplicationQuota quota(3, ms(1000));
   quota.record(1 << 30, millis(5000));
   CHECK_FALSE(quota.exceeded(millis(5000)));  // no limit yet
   quota.set_rate(100);
   CHECK(quota.exceeded(millis(5000)));
-  CHECK_FALSE(quota.exceeded(millis(8000)));  // forgotten
+  CHECK_FALSE(quota.exceeded(millis(8000)));  // the sample has expired
   quota.record(100, millis(8000));
   CHECK_FALSE(quota.exceeded(millis(8001)));
   quota.record(100, millis(8500));
@@ -33,7 +33,7 @@ TEST_CASE("lists of throttled replicas") {
   CHECK_FALSE(includes_replica({}, 3, 1));
 }
 
-TEST_CASE("a leader holds throttled followers back, but not those in sync") {
+TEST_CASE("a leader throttles only followers that are not in the ISR") {
   DataFixture f;
   f.broker->set_topic_overrides("t", {{"leader.replication.throttled.replicas", "0:7"}});
   f.make_topic("t", 1, {1, 2}, {7, 8, 9});

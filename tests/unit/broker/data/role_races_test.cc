@@ -1,4 +1,5 @@
-// What other threads may do between two steps of a replica. The log holds its jobs back, and the test is those threads.
+// Races between a replica's role changes and other threads. The log delays its jobs so that the test controls the
+// interleaving.
 #include "core/kafka/message/fetch.h"
 #include "tests/unit/broker/data/data_fixture.h"
 
@@ -14,26 +15,26 @@ struct RacingReplica : DataFixture {
   RacingReplica() { make_topic("t", 2, {1, 2}, {kHere, kPeer}); }
   FakeLog& log() { return store.log("t", 0); }
   Partition& partition() { return *broker->replicas().find("t", 0); }
-  void order(BrokerId leader, LeaderEpoch epoch, const std::vector<BrokerId>& isr = {kHere, kPeer}) {
+  void set_leader(BrokerId leader, LeaderEpoch epoch, const std::vector<BrokerId>& isr = {kHere, kPeer}) {
     LeaderAndIsrUpdate update;
     update.partitions.push_back({{"t", 0}, {1, 2}, 0, leader, epoch, isr, 0, {kHere, kPeer}, false});
     REQUIRE(broker->become_leader_or_follower(update).partitions.at(0).code == ErrorCode::kNone);
   }
-  // A record of which the partition is not told.
-  void land() {
+  // Appends a record to the log without notifying the partition.
+  void append_directly() {
     log().append_as_follower(batch({"a"}), 0, reactor.now(), [](const AppendResult&) {});
   }
-  void cut(Offset offset) {
+  void truncate_log(Offset offset) {
     log().truncate_to(offset, 1, [](Status) {});
   }
-  // With acks=all, to the first partitions.
+  // Produces with acks=all to the first `partitions` partitions.
   void produce(size_t partitions = 1) {
     std::vector<AppendEntry> entries(partitions);
     for (size_t p = 0; p < partitions; ++p) entries[p] = {"t", static_cast<int32_t>(p), batch({"a"})};
     broker->replicas().append(reactor, {}, std::move(entries), reactor.now(),
                               [this](const std::vector<AppendOutcome>& all) { produced = all.at(0).code; });
   }
-  std::shared_ptr<Answer> fetch(BrokerId replica, Offset offset, size_t min_bytes = 1, int8_t isolation = 0) {
+  std::shared_ptr<RequestOutcome> fetch(BrokerId replica, Offset offset, size_t min_bytes = 1, int8_t isolation = 0) {
     kafka::FetchRequest request;
     request.replica_id = replica;
     request.max_wait_ms = 500;
@@ -48,7 +49,7 @@ struct RacingReplica : DataFixture {
     reactor.run();
     return answer;
   }
-  static auto data(const Answer& answer) {
+  static auto data(const RequestOutcome& answer) {
     return decode<kafka::FetchResponse>(answer, 12).responses.at(0).partitions.at(0);
   }
 
@@ -56,32 +57,32 @@ struct RacingReplica : DataFixture {
   ConnId connections = 0;
 };
 
-TEST_CASE("a follower's fetch waits until the new leader's log has ended its last job") {
+TEST_CASE("a follower's fetch waits until the new leader's log has finished its pending job") {
   RacingReplica f;
-  f.order(kPeer, 1);
-  f.land();
-  f.land();
+  f.set_leader(kPeer, 1);
+  f.append_directly();
+  f.append_directly();
   f.log().busy = true;
-  f.order(kHere, 2);
+  f.set_leader(kHere, 2);
   CHECK(!f.partition().end_offset_for_epoch(2, 0));
-  SUBCASE("a cut: the follower does not count for what takes the place") {
+  SUBCASE("a truncation: the fetch does not acknowledge the records that replace the truncated ones") {
     const auto answer = f.fetch(kPeer, 2);
-    f.cut(1);
+    f.truncate_log(1);
     f.log().drain_queue();
     f.produce();
     f.reactor.run();
     CHECK(!f.produced);
     CHECK(RacingReplica::data(*answer).diverging_epoch.end_offset == 1);
   }
-  SUBCASE("an append: the follower counts without asking again") {
+  SUBCASE("an append: the fetch advances the high watermark without a retry") {
     const auto answer = f.fetch(kPeer, 3);
     CHECK(answer->pending());
-    f.land();
+    f.append_directly();
     f.log().drain_queue();
     f.reactor.run();
     CHECK(f.log().high_watermark() == 3);
   }
-  SUBCASE("a long one: neither records nor an error") {
+  SUBCASE("a slow job: the fetch returns no records and no error") {
     const auto answer = f.fetch(kPeer, 1);
     f.reactor.advance(ms(500));
     CHECK(RacingReplica::data(*answer).error_code == ErrorCode::kNone);
@@ -89,30 +90,30 @@ TEST_CASE("a follower's fetch waits until the new leader's log has ended its las
   }
 }
 
-TEST_CASE("a new leader that is alone in sync commits the append that was still landing") {
+TEST_CASE("a new leader that is the only ISR member commits an append that was still in flight") {
   RacingReplica f;
-  f.order(kPeer, 1);
+  f.set_leader(kPeer, 1);
   f.log().busy = true;
-  f.order(kHere, 2, {kHere});
-  f.land();
+  f.set_leader(kHere, 2, {kHere});
+  f.append_directly();
   f.log().drain_queue();
   CHECK(f.log().high_watermark() == 1);
 }
 
-TEST_CASE("an append is acknowledged in a later epoch only if the replica has led all the time") {
+TEST_CASE("an append is acknowledged in a later epoch only if the replica led without interruption") {
   RacingReplica f;
   FakeLog& slow = f.store.log("t", 1);
   slow.hold_appends = true;
   f.produce(2);
   ErrorCode expected = ErrorCode::kNone;
-  SUBCASE("it has") {}
+  SUBCASE("uninterrupted leadership") {}
   SUBCASE("another record has the offset") {
-    f.order(kPeer, 1);
-    f.cut(0);
-    f.land();
+    f.set_leader(kPeer, 1);
+    f.truncate_log(0);
+    f.append_directly();
     expected = ErrorCode::kNotLeaderOrFollower;
   }
-  f.order(kHere, 2, {kHere});
+  f.set_leader(kHere, 2, {kHere});
   slow.drain_queue();
   f.reactor.advance(ms(30000));
   CHECK(f.produced == expected);
@@ -120,11 +121,11 @@ TEST_CASE("an append is acknowledged in a later epoch only if the replica has le
   CHECK(f.partition().follower_fetched(0, kPeer, 1, 0, {}).has_value() == (expected == ErrorCode::kNone));
 }
 
-TEST_CASE("a reader of committed records is woken by a marker that was replicated before its append ended") {
+TEST_CASE("a read_committed fetch is woken by a marker that was replicated before its append completed") {
   RacingReplica f;
   f.log().set_last_stable(0);
   const auto answer = f.fetch(-1, 0, 1, 1);
-  f.land();
+  f.append_directly();
   f.fetch(kPeer, 1);
   REQUIRE(answer->pending());
   f.log().set_last_stable(1);
@@ -133,9 +134,9 @@ TEST_CASE("a reader of committed records is woken by a marker that was replicate
   CHECK(!answer->pending());
 }
 
-TEST_CASE("a leader whose only follower may not join acknowledges what waited for it") {
+TEST_CASE("a rejected ISR expansion completes produce requests that waited for the follower") {
   RacingReplica f;
-  f.order(kHere, 1, {kHere});
+  f.set_leader(kHere, 1, {kHere});
   f.fetch(kPeer, 0);
   f.produce();
   REQUIRE(!f.produced);
@@ -153,7 +154,7 @@ TEST_CASE("a reader is woken when its bytes are committed in several steps") {
   REQUIRE(answer->pending());
   SUBCASE("on the leader") { f.fetch(kPeer, 3); }
   SUBCASE("on a follower") {
-    f.order(kPeer, 1);
+    f.set_leader(kPeer, 1);
     f.reactor.run();
     REQUIRE(answer->pending());
     f.partition().follow_high_watermark(1, 3);
@@ -162,7 +163,7 @@ TEST_CASE("a reader is woken when its bytes are committed in several steps") {
   CHECK(!answer->pending());
 }
 
-TEST_CASE("hidden bytes do not pile up while followers stay one step behind") {
+TEST_CASE("uncommitted bytes do not accumulate while followers stay one batch behind") {
   UncommittedBytes hidden;
   for (Offset end = 2; end < 10; ++end) {
     hidden.add(100);
@@ -170,15 +171,15 @@ TEST_CASE("hidden bytes do not pile up while followers stay one step behind") {
   }
 }
 
-TEST_CASE("replicas that are stopped together are each judged by themselves") {
+TEST_CASE("StopReplica validates each partition independently") {
   DataFixture f;
   f.make_topic("t", 4, {1, 2}, {kHere}, 5);
   StopReplicaUpdate update;
   for (const int32_t number : {3, 1, 0, 3}) {
-    auto& order = update.partitions.emplace_back();
-    order.tp = {"t", number};
-    order.leader_epoch = number == 1 ? 4 : 5;
-    order.delete_partition = number != 0;
+    auto& set_leader = update.partitions.emplace_back();
+    set_leader.tp = {"t", number};
+    set_leader.leader_epoch = number == 1 ? 4 : 5;
+    set_leader.delete_partition = number != 0;
   }
   ReplicaManager::LeadershipChange change;
   CHECK(f.broker->stop_replicas(update, &change).partitions.at(1).code == ErrorCode::kFencedLeaderEpoch);

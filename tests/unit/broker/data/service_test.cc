@@ -1,5 +1,4 @@
-// Dispatch: what is advertised is what is served, bad frames close one connection, replicas follow the controller's
-// orders by epoch.
+// Request dispatch: ApiVersions, malformed frames, and epoch checks on control requests.
 #include "core/broker/service.h"
 
 #include "core/broker/api/table.h"
@@ -22,7 +21,7 @@ ApiVersionsRequest versions() {
   return request;
 }
 
-TEST_CASE("what is advertised is what is served") {
+TEST_CASE("ApiVersions advertises exactly the served APIs") {
   DataFixture f;
   for (int16_t version = 0; version <= 3; ++version) {
     const auto response = f.call<ApiVersionsResponse>(versions(), version);
@@ -36,13 +35,13 @@ TEST_CASE("what is advertised is what is served") {
     };
     CHECK(range(0) == std::pair<int16_t, int16_t>(0, 9));
     CHECK(range(24) == std::pair<int16_t, int16_t>(0, 3));
-    CHECK(range(58) == std::pair<int16_t, int16_t>(-1, -1));  // Envelope is for brokers of KRaft
+    CHECK(range(58) == std::pair<int16_t, int16_t>(-1, -1));  // Envelope is KRaft only
   }
   for (const ServedApi& api : served_apis()) CHECK(find_served_api(api.api_key) == &api);
   for (const int key : {-1, 52, 58, 68, INT16_MAX}) CHECK(find_served_api(static_cast<int16_t>(key)) == nullptr);
 }
 
-TEST_CASE("a version of the future gets a version 0 body with error 35 and its own range") {
+TEST_CASE("an unsupported ApiVersions version gets a v0 response with UNSUPPORTED_VERSION and the valid range") {
   DataFixture f;
   Slice frame = kafka::encode_request<ApiVersionsRequest>(3, 42, "future", versions()).detach();
   frame.mutable_bytes()[3] = std::byte{77};  // api version
@@ -62,7 +61,7 @@ TEST_CASE("client software names are checked from version 3") {
   CHECK(f.call<ApiVersionsResponse>(request, 2).error_code == ErrorCode::kNone);
 }
 
-TEST_CASE("what cannot be read or is not served closes the connection") {
+TEST_CASE("a malformed or unsupported request closes the connection") {
   DataFixture f;
   f.make_topic("t", 1);
   CHECK(f.send_frame(Slice::copy_of(std::string_view("\x00", 1)))->closed);
@@ -84,8 +83,8 @@ TEST_CASE("what cannot be read or is not served closes the connection") {
   CHECK(f.send_frame(std::move(other))->closed);
 }
 
-TEST_CASE("a context dropped without an answer closes its connection") {
-  auto answer = std::make_shared<Answer>();
+TEST_CASE("a RequestContext destroyed without a response closes its connection") {
+  auto answer = std::make_shared<RequestOutcome>();
   {
     IncomingRequest request;
     request.reply = std::make_shared<TestReply>(answer);
@@ -97,34 +96,34 @@ TEST_CASE("a context dropped without an answer closes its connection") {
   CHECK(answer->closed);
 }
 
-TEST_CASE("leadership orders: epochs, ids and assignment") {
+TEST_CASE("LeaderAndIsr validates leader epochs, topic ids and the assignment") {
   DataFixture f;
-  LeaderAndIsrUpdate orders;
-  orders.controller_epoch = 5;
-  orders.partitions.push_back({{"t", 0}, {1, 1}, 5, 7, 3, {7}, 0, {7}, true});
-  CHECK(f.broker->become_leader_or_follower(orders).partitions.at(0).code == ErrorCode::kNone);
-  // The same epoch again, an older one. (The controller's epoch is ControlRequestHandler' to check.)
-  CHECK(f.broker->become_leader_or_follower(orders).partitions.at(0).code == ErrorCode::kStaleControllerEpoch);
-  orders.partitions[0].leader_epoch = 2;
-  CHECK(f.broker->become_leader_or_follower(orders).partitions.at(0).code == ErrorCode::kStaleControllerEpoch);
-  orders.partitions[0].leader_epoch = 9;
-  orders.partitions[0].topic_id = {2, 2};
-  CHECK(f.broker->become_leader_or_follower(orders).partitions.at(0).code == ErrorCode::kInconsistentTopicId);
-  orders.partitions[0] = {{"t", 1}, {1, 1}, 5, 8, 1, {8}, 0, {8, 9}, true};
-  CHECK(f.broker->become_leader_or_follower(orders).partitions.at(0).code == ErrorCode::kUnknownTopicOrPartition);
+  LeaderAndIsrUpdate update;
+  update.controller_epoch = 5;
+  update.partitions.push_back({{"t", 0}, {1, 1}, 5, 7, 3, {7}, 0, {7}, true});
+  CHECK(f.broker->become_leader_or_follower(update).partitions.at(0).code == ErrorCode::kNone);
+  // The same leader epoch, then an older one. ControlRequestHandler checks the controller epoch.
+  CHECK(f.broker->become_leader_or_follower(update).partitions.at(0).code == ErrorCode::kStaleControllerEpoch);
+  update.partitions[0].leader_epoch = 2;
+  CHECK(f.broker->become_leader_or_follower(update).partitions.at(0).code == ErrorCode::kStaleControllerEpoch);
+  update.partitions[0].leader_epoch = 9;
+  update.partitions[0].topic_id = {2, 2};
+  CHECK(f.broker->become_leader_or_follower(update).partitions.at(0).code == ErrorCode::kInconsistentTopicId);
+  update.partitions[0] = {{"t", 1}, {1, 1}, 5, 8, 1, {8}, 0, {8, 9}, true};
+  CHECK(f.broker->become_leader_or_follower(update).partitions.at(0).code == ErrorCode::kUnknownTopicOrPartition);
   f.store.fail_creation = true;
-  orders.partitions[0] = {{"t", 1}, {1, 1}, 5, 7, 1, {7}, 0, {7}, true};
-  CHECK(f.broker->become_leader_or_follower(orders).partitions.at(0).code == ErrorCode::kKafkaStorageError);
+  update.partitions[0] = {{"t", 1}, {1, 1}, 5, 7, 1, {7}, 0, {7}, true};
+  CHECK(f.broker->become_leader_or_follower(update).partitions.at(0).code == ErrorCode::kKafkaStorageError);
   CHECK(f.broker->replicas().find("t", 1) == nullptr);
 }
 
-TEST_CASE("whoever gives an order hears of partitions gained and lost") {
+TEST_CASE("LeadershipChange reports the partitions gained and lost") {
   DataFixture f;
-  std::vector<std::string> heard;
+  std::vector<std::string> changes;
   ReplicaManager::LeadershipChange change;
   const auto note = [&] {
-    for (const auto& p : change.leaders) heard.push_back("+" + std::to_string(p->topic_partition().partition));
-    for (const auto& tp : change.resigned) heard.push_back("-" + std::to_string(tp.partition));
+    for (const auto& p : change.leaders) changes.push_back("+" + std::to_string(p->topic_partition().partition));
+    for (const auto& tp : change.resigned) changes.push_back("-" + std::to_string(tp.partition));
   };
   LeaderAndIsrUpdate here;
   for (const int32_t p : {0, 1}) here.partitions.push_back({{"t", p}, {1, 2}, 0, 7, 0, {7}, 0, {7}, true});
@@ -138,11 +137,11 @@ TEST_CASE("whoever gives an order hears of partitions gained and lost") {
   stop.partitions.push_back({{"t", 0}, 5, false});
   f.broker->stop_replicas(stop, &change);
   note();
-  CHECK(heard == std::vector<std::string>{"+0", "+1", "-1", "-0"});
+  CHECK(changes == std::vector<std::string>{"+0", "+1", "-1", "-0"});
   CHECK(f.store.logs.count({"t", 0}) == 1);  // stopped, not deleted
 }
 
-TEST_CASE("StopReplica with an older epoch is fenced, a deletion never") {
+TEST_CASE("StopReplica with an older leader epoch is fenced, except for topic deletion") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7}, 4);
   StopReplicaUpdate stop;
@@ -151,7 +150,7 @@ TEST_CASE("StopReplica with an older epoch is fenced, a deletion never") {
   stop.partitions[0].leader_epoch = -2;
   CHECK(f.broker->stop_replicas(stop).partitions.at(0).code == ErrorCode::kNone);
   CHECK(f.store.logs.empty());
-  // A replica that is not there is already stopped.
+  // Stopping an unknown replica succeeds.
   CHECK(f.broker->stop_replicas(stop).partitions.at(0).code == ErrorCode::kNone);
 }
 

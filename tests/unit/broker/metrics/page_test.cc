@@ -1,4 +1,4 @@
-// A broker's page of metrics: its text, what is counted, and whether the broker is ready.
+// The broker's metrics endpoint: the Prometheus text format, the reported values, and readiness.
 #include "core/broker/metrics/metrics_writer.h"
 
 #include <charconv>
@@ -11,7 +11,7 @@
 namespace kz::broker::test {
 namespace {
 
-// The page as a strict reader takes it: every family once, with its head before its samples.
+// A strict parser: each metric family must appear once, with HELP and TYPE before its samples.
 struct ReadPage {
   std::map<std::string, std::string> samples;  // "name{labels}" -> value
   std::set<std::string> families;
@@ -48,8 +48,9 @@ struct ReadPage {
   }
 };
 
-std::string whole(BrokerMetrics figures, std::shared_ptr<const RemoteLogEndOffsets> ends = std::make_shared<RemoteLogEndOffsets>(0)) {
-  MetricsWriter page(std::move(figures), std::move(ends));
+std::string whole(BrokerMetrics metrics,
+                  std::shared_ptr<const RemoteLogEndOffsets> ends = std::make_shared<RemoteLogEndOffsets>(0)) {
+  MetricsWriter page(std::move(metrics), std::move(ends));
   std::string out;
   while (true) {
     const MetricsWriter::Next next = page.write(out);
@@ -58,7 +59,7 @@ std::string whole(BrokerMetrics figures, std::shared_ptr<const RemoteLogEndOffse
   }
 }
 
-TEST_CASE("numbers and names are written as Prometheus reads them") {
+TEST_CASE("metrics are written in the Prometheus text format") {
   BrokerMetrics f;
   f.id = 3;
   f.topics.push_back({"topic=\"a\"", {7, 700}});
@@ -102,10 +103,10 @@ TEST_CASE("numbers and names are written as Prometheus reads them") {
   CHECK(page["kafka_network_socketserver_networkprocessoravgidle_percent"] == "0.25");
   CHECK(page["kafka_server_socket_server_metrics_connection_count{listener=\"PLAINTEXT\"}"] == "2");
   CHECK(page["kafka_controller_kafkacontroller_activecontrollercount"] == "0");
-  CHECK(page["kafka_brokers"] == "(none)");  // the controller tells
+  CHECK(page["kafka_brokers"] == "(none)");  // only the controller reports it
 }
 
-TEST_CASE("the controller tells of all brokers and topics, and of partitions that nobody leads") {
+TEST_CASE("the controller reports all brokers, topics and offline partitions") {
   BrokerMetrics f;
   f.cluster = BrokerMetrics::Cluster{};
   f.cluster->brokers = {{0, "h:9092"}, {1, "h:9093"}};
@@ -124,7 +125,7 @@ TEST_CASE("the controller tells of all brokers and topics, and of partitions tha
   CHECK(page["kafka_topic_partition_current_offset{topic=\"a\",partition=\"1\"}"] == "(none)");
 }
 
-TEST_CASE("groups lag behind their partitions' leaders, whose answers the page waits for") {
+TEST_CASE("consumer lag waits for the log end offsets from remote leaders") {
   BrokerMetrics f;
   f.id = 0;
   f.groups.push_back({"g", GroupState::kStable, 2, {{{"a", 0}, 3}, {{"a", 1}, 8}, {{"b", 0}, 5}}});
@@ -138,7 +139,7 @@ TEST_CASE("groups lag behind their partitions' leaders, whose answers the page w
   CHECK(text.size() == before);
   ends->add_response({{{"a", 1}, 7}});
   CHECK(written.write(text) == MetricsWriter::Next::kLater);
-  ends->give_up();  // b's leader says nothing
+  ends->give_up();  // b's leader does not respond
   CHECK(written.write(text) == MetricsWriter::Next::kLast);
   const ReadPage page(text);
   CHECK(page["kafka_consumergroup_members{consumergroup=\"g\"}"] == "2");
@@ -151,7 +152,7 @@ TEST_CASE("groups lag behind their partitions' leaders, whose answers the page w
   CHECK(page["kafka_coordinator_group_groupmetadatamanager_numgroupsstable"] == "1");
 }
 
-TEST_CASE("ends are asked of the leaders, once each") {
+TEST_CASE("each missing log end offset is requested from its leader once") {
   MetadataUpdate update;
   update.live_brokers = {{0, {}, std::nullopt, 1}, {1, {}, std::nullopt, 1}};
   const auto led_by = [](BrokerId id) { return PartitionInfo{id, 0, 0, 0, {0, 1, 2}, {0}, {}}; };
@@ -168,7 +169,7 @@ TEST_CASE("ends are asked of the leaders, once each") {
   CHECK(asked.at(1) == std::vector<TopicPartition>{{"a", 1}, {"a", 2}});
 }
 
-TEST_CASE("ten thousand partitions come in pieces") {
+TEST_CASE("the metrics of ten thousand partitions are written in chunks") {
   BrokerMetrics f;
   for (int i = 0; i < 10'000; ++i) {
     BrokerMetrics::Replica r{{}, "topic=\"a\",partition=\"" + std::to_string(i) + "\""};
@@ -187,7 +188,7 @@ TEST_CASE("ten thousand partitions come in pieces") {
   CHECK(lines > 100'000);
 }
 
-TEST_CASE("a broker's page shows what it did") {
+TEST_CASE("the metrics reflect the requests that the broker handled") {
   Node n;
   n.data.broker->count_for_metrics();
   REQUIRE(n.create("t", 2).error_code == ErrorCode::kNone);
@@ -223,7 +224,7 @@ TEST_CASE("a broker's page shows what it did") {
     CHECK(page["kafka_brokers"] == "1");
     CHECK(page["kafka_topic_partitions{topic=\"t\"}"] == "2");
   }
-  // A topic that goes takes its own numbers along; those of the broker stay.
+  // Deleting a topic removes its metrics. The broker totals remain.
   kafka::DeleteTopicsRequest remove;
   remove.topic_names = {"t"};
   remove.timeout_ms = 1000;
@@ -233,7 +234,7 @@ TEST_CASE("a broker's page shows what it did") {
   CHECK(page["kafka_server_brokertopicmetrics_messagesin_total"] == "3");
 }
 
-TEST_CASE("clients with quotas are on the page, under the names of the JMX exporter") {
+TEST_CASE("quota metrics use the JMX exporter's names") {
   Node n;
   REQUIRE(n.create("t").error_code == ErrorCode::kNone);
   const auto page = [&] {
@@ -262,7 +263,7 @@ TEST_CASE("a broker is ready when it has all its partitions") {
   Node n;
   REQUIRE(n.create("t", 2).error_code == ErrorCode::kNone);
   CHECK(readiness_problems(*n.data.broker, *n.member).empty());
-  // Partitions that it should have and that it was not told to open yet.
+  // Add partitions that are assigned to this broker but have had no LeaderAndIsr yet.
   MetadataUpdate update = n.data.cluster();
   const std::vector<BrokerId> here = {DataFixture::kSelf}, there = {8};
   update.topics.push_back({"u",

@@ -1,4 +1,4 @@
-// How long requests take: buckets, quantiles, who worked and who waited.
+// Request latency metrics: histogram buckets, quantiles, and local and remote time.
 #include "core/broker/metrics/request_times.h"
 
 #include <doctest/doctest.h>
@@ -38,7 +38,7 @@ const RequestMetrics* kind_of(const std::vector<RequestMetrics>& all, size_t kin
   return it == all.end() ? nullptr : &*it;
 }
 
-TEST_CASE("a duration is known to an eighth, from a microsecond to an hour") {
+TEST_CASE("histogram buckets are accurate to 12.5% from a microsecond to an hour") {
   size_t last = 0;
   for (int64_t us = 0; us < 4'000'000'000; us += 1 + us / 5) {
     const size_t bucket = LatencyHistogram::bucket_of(microseconds(us));
@@ -69,7 +69,7 @@ TEST_CASE("quantiles") {
   CHECK(d.quantile_ms(0.999) == doctest::Approx(0.003));
 }
 
-TEST_CASE("who answers at once has worked, who answers later has waited") {
+TEST_CASE("the wait of a delayed request is remote time, not local time") {
   DataFixture f;
   f.broker->count_for_metrics();
   f.make_topic("t", 1);
@@ -101,7 +101,7 @@ TEST_CASE("who answers at once has worked, who answers later has waited") {
   CHECK(kind_of(all, RequestTimes::kFollowerFetch) == nullptr);
 }
 
-TEST_CASE("fetches of followers are a kind of their own, in every version") {
+TEST_CASE("follower fetches are reported separately in every version") {
   DataFixture f;
   f.broker->count_for_metrics();
   f.make_topic("t", 1, {1, 2}, {DataFixture::kSelf, 8});
@@ -116,7 +116,7 @@ TEST_CASE("fetches of followers are a kind of their own, in every version") {
   for (size_t version = 0; version <= 13; ++version) CHECK(followers->completed[version] == 1);
 }
 
-TEST_CASE("times are those of the last minutes, numbers those since the start") {
+TEST_CASE("latencies cover the last minutes; request counts are cumulative") {
   RecentRequests recent;
   RequestMetrics grows;
   TimePoint now{1'000'000'000};

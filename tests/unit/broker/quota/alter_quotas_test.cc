@@ -1,5 +1,4 @@
-// AlterClientQuotas on a whole broker: what is stored, what is refused, and that it holds when the answer is there; and
-// the quota of partitions that a client creates and deletes.
+// AlterClientQuotas and the controller mutation quota, against a single broker.
 #include "tests/unit/broker/member_node.h"
 
 using namespace kz;
@@ -28,7 +27,7 @@ std::string stored_quota(Node& n, const std::string& path) {
 
 }  // namespace
 
-TEST_CASE("quotas are stored as Kafka stores them and hold at once") {
+TEST_CASE("quotas are stored in Kafka's format and apply immediately") {
   Node n;
   const auto fine = alter_quota(n, {{{"user", "al@x"}, {"client-id", std::nullopt}},
                                     {{"producer_byte_rate", 1024, false}, {"request_percentage", 12.5, false}}});
@@ -49,20 +48,20 @@ TEST_CASE("quotas are stored as Kafka stores them and hold at once") {
   CHECK(alter_quota(n, {{{"ip", "10.1.2.3"}}, {{"connection_creation_rate", 3, false}}}).error_code ==
         ErrorCode::kNone);
   CHECK(n.data.broker->quotas().address_rates() == std::map<std::string, int32_t>{{"10.1.2.3", 3}});
-  CHECK(n.address_rates_told == 1);
-  // They are there again after a restart.
+  CHECK(n.address_rate_notifications == 1);
+  // Quotas survive a restart.
   n.crash_and_restart();
   CHECK(n.data.broker->quotas().any(QuotaKind::kRequest));
   CHECK(n.data.broker->quotas().address_rates().size() == 1);
 }
 
-TEST_CASE("quotas that cannot be are refused with Kafka's texts") {
+TEST_CASE("invalid quotas are rejected with Kafka's error messages") {
   Node n;
   n.find_host = [](const std::string& host, std::move_only_function<void(bool)> done) { done(host != "no.such.host"); };
   const auto why = [&](QuotaEntry entry) {
-    const auto refused = alter_quota(n, std::move(entry));
-    CHECK(refused.error_code == ErrorCode::kInvalidRequest);
-    return text(refused.error_message);
+    const auto rejected = alter_quota(n, std::move(entry));
+    CHECK(rejected.error_code == ErrorCode::kInvalidRequest);
+    return text(rejected.error_message);
   };
   CHECK(why({}) == "Invalid empty client quota entity");
   CHECK(why({{{"planet", "x"}}, {}}) == "Unhandled client quota entity type: planet");
@@ -81,19 +80,19 @@ TEST_CASE("quotas that cannot be are refused with Kafka's texts") {
   CHECK(alter_quota(n, {{{"ip", "a.host"}}, {{"connection_creation_rate", 1, false}}}).error_code == ErrorCode::kNone);
 }
 
-TEST_CASE("who has overdrawn the quota of partitions is refused, or waits if it asks as old clients do") {
+TEST_CASE("exceeding the mutation quota rejects new request versions and throttles old ones") {
   Node n;
   alter_quota(n, {{{"client-id", "test"}}, {{"controller_mutation_rate", 1, false}}});
-  CHECK(n.create("a", 20).error_code == ErrorCode::kNone);  // 11 were there
+  CHECK(n.create("a", 20).error_code == ErrorCode::kNone);  // the burst is 11
   kafka::CreateTopicsRequest create;
   create.timeout_ms = 1000;
   auto& topic = create.topics.emplace_back();
   topic.name = "b";
   topic.num_partitions = topic.replication_factor = 1;
-  const auto refused = n.ask<kafka::CreateTopicsResponse>(create, 7);
-  CHECK(refused.topics.at(0).error_code == ErrorCode::kThrottlingQuotaExceeded);
-  CHECK(text(refused.topics[0].error_message) == "The throttling quota has been exceeded.");
-  CHECK(refused.throttle_time_ms == 9000);
+  const auto rejected = n.ask<kafka::CreateTopicsResponse>(create, 7);
+  CHECK(rejected.topics.at(0).error_code == ErrorCode::kThrottlingQuotaExceeded);
+  CHECK(text(rejected.topics[0].error_message) == "The throttling quota has been exceeded.");
+  CHECK(rejected.throttle_time_ms == 9000);
   kafka::CreatePartitionsRequest grow;
   grow.timeout_ms = 1000;
   grow.topics.push_back({"a", 21, std::nullopt});

@@ -1,5 +1,4 @@
-// Quotas under a clock that the test moves; the numbers are what ClientQuotaManager and its relatives give for the same
-// steps.
+// Client quotas with a manual clock. Expected values are those of Kafka's ClientQuotaManager and its subclasses.
 #include "core/broker/quota/client_quotas.h"
 
 #include <doctest/doctest.h>
@@ -30,7 +29,7 @@ struct QuotaFixture {
 
 }  // namespace
 
-TEST_CASE("a spike is waited for until the average is down at the limit") {
+TEST_CASE("a spike is throttled until the average rate is back at the quota") {
   QuotaFixture f;
   CHECK_FALSE(f.quotas.any(QuotaKind::kProduce));
   CHECK(f.use(QuotaKind::kProduce, 1e12) == 0);
@@ -55,7 +54,7 @@ TEST_CASE("a spike is waited for until the average is down at the limit") {
   CHECK(f.use(QuotaKind::kProduce, 1e12) == 0);
 }
 
-TEST_CASE("the time of requests is waited for one sample at most") {
+TEST_CASE("the request quota throttles for at most one sample window") {
   QuotaFixture f;
   f.quotas.set("users", "alice", {{"request_percentage", "1"}});  // 10 ms a second
   const auto work = [&](double time_ms) { return f.use(QuotaKind::kRequest, time_ms / 10); };
@@ -69,7 +68,7 @@ TEST_CASE("the time of requests is waited for one sample at most") {
   CHECK(work(5000) == 1000);
 }
 
-TEST_CASE("the first limit that is set holds, and who shares it waits together") {
+TEST_CASE("the most specific quota applies, and clients that share it are throttled together") {
   QuotaTable table;
   const std::array<QuotaOwner, 8> owners = {
       {{"u", "c"}, {"u", ""}, {"u", {}}, {"", "c"}, {"", ""}, {"", {}}, {{}, "c"}, {{}, ""}}};
@@ -85,7 +84,7 @@ TEST_CASE("the first limit that is set holds, and who shares it waits together")
   CHECK(table.empty());
   table.set({"", ""}, 1);
   table.set({{}, ""}, 2);
-  CHECK_FALSE(table.find("u", "").has_value());  // without an id it is no client of the defaults
+  CHECK_FALSE(table.find("u", "").has_value());  // defaults do not match an empty client id
   CHECK(table.find("u", "x")->limit == 1);
 
   QuotaFixture f;
@@ -93,11 +92,11 @@ TEST_CASE("the first limit that is set holds, and who shares it waits together")
   f.quotas.set("users", "b%40x/clients/<default>", {{"producer_byte_rate", "1000000"}});
   CHECK(f.use(QuotaKind::kProduce, 2000, "alice", "one") > 0);
   CHECK(f.use(QuotaKind::kProduce, 1, "alice", "two") > 0);
-  CHECK(f.use(QuotaKind::kProduce, 1, "carol", "one") == 0);  // each user has a share of her own
+  CHECK(f.use(QuotaKind::kProduce, 1, "carol", "one") == 0);  // the default applies per user
   CHECK(f.use(QuotaKind::kProduce, 2000, "b@x", "one") == 0);
 }
 
-TEST_CASE("a consumer gets nothing beyond its quota, but what is larger than the whole window gets through") {
+TEST_CASE("a fetch over quota returns no data, unless it alone exceeds the whole window") {
   QuotaFixture f;
   const QuotaClient client{"alice", "app"};
   CHECK(f.quotas.fetch_bytes_max(client) == INT64_MAX);
@@ -108,7 +107,7 @@ TEST_CASE("a consumer gets nothing beyond its quota, but what is larger than the
   CHECK(more.wait_ms == 8000);
   CHECK_FALSE(more.deliver);
   f.pass(more.wait_ms + 4000);
-  CHECK(f.quotas.fetch(client, 9000, f.now).deliver);  // what was not sent was not counted
+  CHECK(f.quotas.fetch(client, 9000, f.now).deliver);  // unsent bytes were not recorded
   f.pass(12000);
   const auto large = f.quotas.fetch(client, 30000, f.now);
   CHECK(large.deliver);
@@ -116,16 +115,16 @@ TEST_CASE("a consumer gets nothing beyond its quota, but what is larger than the
   CHECK_FALSE(f.quotas.fetch(client, 30000, f.now).deliver);
 }
 
-TEST_CASE("partitions: what a window brings may be overdrawn once") {
+TEST_CASE("the mutation quota's token bucket may be overdrawn once") {
   QuotaFixture f(ConfigMap{{"controller.quota.window.num", "11"}});
   const QuotaClient client{"alice", "app"};
   CHECK(f.quotas.mutate(client, 1'000'000, true, f.now).allowed);
   f.quotas.set("users", "alice", {{"controller_mutation_rate", "10.0"}});
-  CHECK(f.quotas.mutate(client, 200, true, f.now).allowed);  // 110 were there
-  const auto refused = f.quotas.mutate(client, 1, true, f.now);
-  CHECK_FALSE(refused.allowed);
-  CHECK(refused.wait_ms == 9000);
-  const auto old_client = f.quotas.mutate(client, 10, false, f.now);  // does not understand a refusal
+  CHECK(f.quotas.mutate(client, 200, true, f.now).allowed);  // the burst is 110
+  const auto rejected = f.quotas.mutate(client, 1, true, f.now);
+  CHECK_FALSE(rejected.allowed);
+  CHECK(rejected.wait_ms == 9000);
+  const auto old_client = f.quotas.mutate(client, 10, false, f.now);  // old versions are only throttled
   CHECK(old_client.allowed);
   CHECK(old_client.wait_ms == 10000);
   f.pass(9999);
@@ -134,7 +133,7 @@ TEST_CASE("partitions: what a window brings may be overdrawn once") {
   CHECK(f.quotas.mutate(client, 1, true, f.now).allowed);
 }
 
-TEST_CASE("a limit of zero lets through one request a window, and none below zero holds") {
+TEST_CASE("a zero quota allows one request per window, and a negative quota is ignored") {
   QuotaFixture f(ConfigMap{{"quota.window.num", "3"}, {"quota.window.size.seconds", "2"}});
   f.quotas.set("users", "alice", {{"producer_byte_rate", "0"}});
   CHECK(f.use(QuotaKind::kProduce, 1) == 6000);
@@ -142,7 +141,7 @@ TEST_CASE("a limit of zero lets through one request a window, and none below zer
   CHECK_FALSE(f.quotas.any(QuotaKind::kProduce));
 }
 
-TEST_CASE("what clients with quotas use, and how long they wait, is there for monitors") {
+TEST_CASE("usage and throttle times are reported for clients with quotas") {
   QuotaFixture f;
   f.quotas.set("users", "alice", {{"producer_byte_rate", "1000"}, {"controller_mutation_rate", "2"}});
   f.quotas.set("clients", "<default>", {{"consumer_byte_rate", "1000"}});
@@ -156,7 +155,7 @@ TEST_CASE("what clients with quotas use, and how long they wait, is there for mo
   REQUIRE(used.size() == 3);
   CHECK(used[0].kind == QuotaKind::kProduce);
   CHECK(used[0].user == "alice");
-  CHECK(used[0].client_id.empty());  // her quota is for all that she uses
+  CHECK(used[0].client_id.empty());  // a user quota covers all client ids
   CHECK(used[0].rate == 500);        // 5000 in the ten whole seconds of a window
   CHECK(used[0].wait_ms == 200);
   CHECK(used[1].kind == QuotaKind::kFetch);
@@ -166,7 +165,7 @@ TEST_CASE("what clients with quotas use, and how long they wait, is there for mo
   CHECK(used[1].wait_ms == 0);
   CHECK(used[2].kind == QuotaKind::kMutation);
   CHECK(used[2].rate == 0.5);
-  CHECK(used[2].tokens == 17);  // of 2 a second in 11 seconds
+  CHECK(used[2].tokens == 17);  // 2 per second for 11 seconds, minus 5
   f.pass(20'000);
   CHECK(f.quotas.usage(f.now)[0].rate == 0);
   CHECK(f.quotas.usage(f.now)[0].wait_ms == 0);
@@ -174,7 +173,7 @@ TEST_CASE("what clients with quotas use, and how long they wait, is there for mo
   CHECK(f.quotas.usage(f.now).empty());
 }
 
-TEST_CASE("rates of addresses") {
+TEST_CASE("connection creation rates are tracked per IP address") {
   QuotaFixture f;
   f.quotas.set("ips", "<default>", {{"connection_creation_rate", "5"}});
   f.quotas.set("ips", "%3A%3A1", {{"connection_creation_rate", "7"}});

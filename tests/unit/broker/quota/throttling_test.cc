@@ -1,4 +1,4 @@
-// Clients beyond their quotas, as they see it: the answer comes at once and says how long the connection rests
+// Throttling as clients see it: the broker responds immediately with the throttle time and mutes the connection
 // (KIP-219).
 #include "core/kafka/message/api_versions.h"
 #include "core/kafka/message/fetch.h"
@@ -33,7 +33,7 @@ kafka::FetchRequest fetch_of(Offset offset, int32_t replica = -1) {
 
 }  // namespace
 
-TEST_CASE("a producer beyond its quota is answered at once, and its connection rests for as long as it is told") {
+TEST_CASE("a producer over its quota gets an immediate response and is muted for the throttle time") {
   DataFixture f;
   f.make_topic("t", 1);
   CHECK(f.call<kafka::ProduceResponse>(produce_of(100000), 9).throttle_time_ms == 0);
@@ -44,35 +44,35 @@ TEST_CASE("a producer beyond its quota is answered at once, and its connection r
   CHECK(response.throttle_time_ms > 10000);
   CHECK(response.throttle_time_ms < 10500);
   CHECK(first->rest == ms(response.throttle_time_ms));
-  // Without an answer there is still the rest.
+  // With acks=0 there is no response, but the connection is still muted.
   const auto silent = f.send(produce_of(20000, 0), 9);
   CHECK(silent->no_response);
   CHECK(silent->rest > ms(30000));
-  // Versions before 1 have no place for the time.
+  // Version 0 has no throttle_time_ms field.
   CHECK(f.send(produce_of(1), 0)->rest > ms(30000));
   f.reactor.advance(ms(60000));
   CHECK(f.send(produce_of(1), 9)->rest == Duration{});
 }
 
-TEST_CASE("a consumer beyond its quota is told to wait and finds its records later; followers have no quota") {
+TEST_CASE("a consumer over its quota gets an empty throttled response; followers are exempt") {
   DataFixture f;
   f.make_topic("t", 1);
   for (int i = 0; i < 3; ++i) f.call<kafka::ProduceResponse>(produce_of(8000), 9);
   f.broker->quotas().set("clients", "test", {{"consumer_byte_rate", "1000"}});
-  CHECK(f.call<kafka::FetchResponse>(fetch_of(0), 12).throttle_time_ms == 0);  // 8 KB: no more than 10 KB at once
+  CHECK(f.call<kafka::FetchResponse>(fetch_of(0), 12).throttle_time_ms == 0);  // 8 KB; a fetch is capped at 10 KB
   const auto answer = f.send(fetch_of(1), 12);
-  const auto refused = DataFixture::decode<kafka::FetchResponse>(*answer, 12);
-  CHECK(refused.error_code == kafka::ErrorCode::kNone);
-  CHECK(refused.responses.empty());
-  CHECK(refused.throttle_time_ms > 5000);
-  CHECK(answer->rest == ms(refused.throttle_time_ms));
+  const auto throttled = DataFixture::decode<kafka::FetchResponse>(*answer, 12);
+  CHECK(throttled.error_code == kafka::ErrorCode::kNone);
+  CHECK(throttled.responses.empty());
+  CHECK(throttled.throttle_time_ms > 5000);
+  CHECK(answer->rest == ms(throttled.throttle_time_ms));
   CHECK(f.call<kafka::FetchResponse>(fetch_of(0, 9), 12).throttle_time_ms == 0);
   CHECK(f.call<kafka::FetchResponse>(fetch_of(1), 12, "another").responses.size() == 1);
-  f.reactor.advance(ms(refused.throttle_time_ms) + ms(5000));
+  f.reactor.advance(ms(throttled.throttle_time_ms) + ms(5000));
   CHECK(f.call<kafka::FetchResponse>(fetch_of(1), 12).responses.at(0).partitions.at(0).records.size() > 8000);
 }
 
-TEST_CASE("an incremental fetch that was held back changes nothing for its session") {
+TEST_CASE("a throttled incremental fetch leaves its session unchanged") {
   DataFixture f;
   f.make_topic("t", 1);
   kafka::FetchRequest begin = fetch_of(0);
@@ -87,21 +87,21 @@ TEST_CASE("an incremental fetch that was held back changes nothing for its sessi
   next.max_wait_ms = 0;
   next.session_id = session;
   next.session_epoch = 1;
-  const auto refused = f.call<kafka::FetchResponse>(next, 12);
-  CHECK(refused.session_id == session);
-  CHECK(refused.error_code == kafka::ErrorCode::kNone);
-  CHECK(refused.responses.empty());
-  CHECK(refused.throttle_time_ms > 0);
+  const auto throttled = f.call<kafka::FetchResponse>(next, 12);
+  CHECK(throttled.session_id == session);
+  CHECK(throttled.error_code == kafka::ErrorCode::kNone);
+  CHECK(throttled.responses.empty());
+  CHECK(throttled.throttle_time_ms > 0);
   f.reactor.advance(ms(12000));
   next.session_epoch = 2;
   CHECK(f.call<kafka::FetchResponse>(next, 12).responses.at(0).partitions.at(0).records.size() > 8000);
 }
 
-TEST_CASE("request_percentage counts what handlers take, of clients alone") {
+TEST_CASE("request_percentage measures handler time and exempts followers") {
   DataFixture f;
   f.make_topic("t", 1);
   f.broker->quotas().set("users", "<default>", {{"request_percentage", "1"}});
-  f.reactor.work_per_look = ms(50);
+  f.reactor.time_per_clock_read = ms(50);
   const auto ask = [&] { return f.call<kafka::MetadataResponse>(kafka::MetadataRequest{}, 12).throttle_time_ms; };
   CHECK(ask() == 0);
   CHECK(ask() == 0);  // 100 ms in 10 s

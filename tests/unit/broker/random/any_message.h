@@ -1,4 +1,4 @@
-// Requests and responses of any API without their static types, for tests that make them up from their schemas.
+// Type-erased requests and responses, for tests that generate messages from their schemas.
 #pragma once
 #include <memory>
 #include <vector>

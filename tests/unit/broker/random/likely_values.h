@@ -1,4 +1,4 @@
-// Values for the fields of random requests that get past a handler's first refusal: what exists, and edges.
+// Field values for random requests that get past a handler's initial validation: existing names and boundary values.
 #pragma once
 #include <limits>
 
@@ -8,7 +8,7 @@
 
 namespace kz::broker::test {
 
-// Of broker 7 with the topic t, the group g and the transactional id tx.
+// Assumes broker 7, topic t, group g and transactional id tx.
 class LikelyValues {
  public:
   explicit LikelyValues(Rng& rng) : rng_(rng) {}

@@ -1,6 +1,6 @@
-// Well-formed nonsense of every API and version through the handlers of a whole broker: each request comes to an end,
-// each answer can be read, and the broker starts on what was stored. The rest is for assertions and sanitizers.
-// KZ_REQUEST_SEED is the first seed and KZ_REQUEST_SEEDS their number; KZ_REQUEST_TRACE=1 prints what is sent.
+// Sends well-formed random requests of every API and version to a broker. Every request must complete, every response
+// must decode, and the broker must restart afterward. Assertions and sanitizers catch the rest.
+// KZ_REQUEST_SEED sets the first seed and KZ_REQUEST_SEEDS the number of seeds. KZ_REQUEST_TRACE=1 prints each request.
 #include <cstdlib>
 
 #include "tests/unit/broker/member_node.h"
@@ -15,8 +15,8 @@ uint64_t number_in_environment(const char* name, uint64_t otherwise) {
   return given ? std::strtoull(given, nullptr, 10) : otherwise;
 }
 
-// Records, a group with a member, and an open transaction.
-void put_to_use(Node& n, LikelyValues& likely) {
+// Creates records, a group with one member, and an open transaction.
+void populate_broker(Node& n, LikelyValues& likely) {
   likely.broker_epoch = n.member->orders().broker_epoch();
   likely.topic_id = n.create("t", 2).topic_id;
   n.create("__consumer_offsets", 3);
@@ -58,8 +58,8 @@ void send_at_random(std::span<const ApiAtVersion> apis, Rng& rng) {
   }
   Node n(properties);
   LikelyValues likely(rng);
-  put_to_use(n, likely);
-  std::vector<std::pair<std::string, std::shared_ptr<Answer>>> sent;
+  populate_broker(n, likely);
+  std::vector<std::pair<std::string, std::shared_ptr<RequestOutcome>>> sent;
   for (const ApiAtVersion& api : apis) {
     const auto& schema = *api.request.schema;
     const auto request = api.request.value();
@@ -71,15 +71,15 @@ void send_at_random(std::span<const ApiAtVersion> apis, Rng& rng) {
     const ConnId own = sent.size() + 2;  // a connection has one request at a time
     sent.emplace_back(
         shown, n.data.send_frame(kafka::schema::encode_request(schema, request.get(), api.version, 42, "test"), own));
-    // Else the next one meets what this one has begun.
+    // Sometimes send the next request while this one is still in progress.
     if (rng.chance(0.7)) n.data.reactor.advance(ms(rng.between(0, 500)));
   }
-  // Time makes most of what was stored expire, so it passes for some brokers only.
+  // Advancing the clock expires most stored state, so do it only in some runs.
   const bool waited = rng.chance(0.5);
   for (int i = 0; i < 3; ++i) n.data.reactor.advance(ms(waited ? INT32_MAX : 0));
   for (size_t i = 0; i < apis.size(); ++i) {
     INFO(sent[i].first);
-    const Answer& answer = *sent[i].second;
+    const RequestOutcome& answer = *sent[i].second;
     if (waited) CHECK(!answer.pending());
     if (!answer.frame) continue;
     const AnyMessage& response = apis[i].response;
@@ -93,7 +93,7 @@ void send_at_random(std::span<const ApiAtVersion> apis, Rng& rng) {
 }
 
 TEST_CASE("random requests of every API and version") {
-  constexpr size_t kPerBroker = 64;  // later ones would find little left that works
+  constexpr size_t kPerBroker = 64;  // after more, little usable state is left
   const uint64_t first = number_in_environment("KZ_REQUEST_SEED", 1);
   for (uint64_t seed = first; seed < first + number_in_environment("KZ_REQUEST_SEEDS", 4); ++seed) {
     CAPTURE(seed);

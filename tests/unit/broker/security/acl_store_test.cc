@@ -1,5 +1,4 @@
-// Access control lists by request and in ZooKeeper, with another broker that changes them too. Facts:
-// AclAuthorizer.scala, ZkData.scala @ 3.4.0.
+// ACL requests and ACL storage in ZooKeeper, with two brokers. Sources: AclAuthorizer.scala, ZkData.scala @ 3.4.0.
 #include "core/broker/security/acl_store.h"
 
 #include "core/broker/zk/zk_reads.h"
@@ -19,7 +18,7 @@ AclBinding binding(const std::string& topic, const std::string& user,
 
 // Two brokers' stores on one ZooKeeper.
 struct Stores {
-  HandExecutor executor;
+  SteppedExecutor executor;
   FakeZk zk{executor};
   FakeZkSession sessions[2] = {FakeZkSession(zk), FakeZkSession(zk)};
   Authorizer authorizers[2] = {Authorizer({}), Authorizer({})};
@@ -38,7 +37,7 @@ struct Stores {
     return out;
   }
   size_t known(int i) const { return authorizers[i].find({}).size(); }
-  void write(const std::string& path, const std::string& data) {  // as somebody with zk-cli
+  void write(const std::string& path, const std::string& data) {  // like a manual edit with zk-cli
     sessions[0].set(path, data, -1, [](const ZkResult&) {});
     executor.run();
   }
@@ -51,7 +50,7 @@ struct Stores {
 
 }  // namespace
 
-TEST_CASE("a list that one broker changes holds on the others, and after a start") {
+TEST_CASE("ACL changes reach other brokers and are loaded at startup") {
   Stores s;
   s.start(0);
   const auto results = s.create(0, {binding("t", "a"), binding("t", "b"), binding("x/y", "a"),
@@ -82,7 +81,7 @@ TEST_CASE("a list that one broker changes holds on the others, and after a start
   CHECK(s.known(1) == 0);
 }
 
-TEST_CASE("a name that is no text does not make the others' rights unreadable") {
+TEST_CASE("a principal with invalid UTF-8 is rejected without corrupting the other ACLs") {
   Stores s;
   s.start(0);
   const auto results = s.create(0, {binding("t", "a"), binding("t", "J\xfcrgen"), binding("t", "J\xc3\xbcrgen")});
@@ -94,7 +93,7 @@ TEST_CASE("a name that is no text does not make the others' rights unreadable") 
   CHECK(s.known(1) == 2);
 }
 
-TEST_CASE("a list that cannot be read opens nothing: what was known holds, and after a start nobody gets in") {
+TEST_CASE("a corrupt ACL znode fails closed: cached ACLs still apply, and a new broker denies access") {
   Stores s;
   s.start(0);
   AclBinding denial = binding("secret", "mallory");
@@ -103,30 +102,30 @@ TEST_CASE("a list that cannot be read opens nothing: what was known holds, and a
   CHECK(s.may_read(0, "alice", "secret"));
   CHECK_FALSE(s.may_read(0, "mallory", "secret"));
 
-  const std::string damaged = s.zk.data("/kafka-acl/Topic/secret").substr(0, 40);
-  s.write("/kafka-acl/Topic/secret", damaged);
-  s.sessions[0].expire();  // reads all anew
+  const std::string corrupt = s.zk.data("/kafka-acl/Topic/secret").substr(0, 40);
+  s.write("/kafka-acl/Topic/secret", corrupt);
+  s.sessions[0].expire();  // reloads all ACLs
   s.executor.run();
   CHECK(s.may_read(0, "alice", "secret"));
   CHECK_FALSE(s.may_read(0, "mallory", "secret"));
   s.start(1);
   CHECK_FALSE(s.may_read(1, "mallory", "secret"));
-  CHECK_FALSE(s.may_read(1, "alice", "secret"));  // she may have been forbidden it, too
+  CHECK_FALSE(s.may_read(1, "alice", "secret"));  // the corrupt znode might deny her too
   CHECK(s.may_read(1, "alice", "other"));
 
-  SUBCASE("a filter that finds nothing there leaves what an operator may still mend") {
+  SUBCASE("a delete filter that matches nothing leaves the corrupt znode for an operator to repair") {
     AclFilter of_bob;
     of_bob.principal = "User:bob";
     s.stores[1].remove({of_bob}, [](auto) {});
     s.executor.run();
-    CHECK(s.zk.data("/kafka-acl/Topic/secret") == damaged);
+    CHECK(s.zk.data("/kafka-acl/Topic/secret") == corrupt);
   }
-  SUBCASE("the broker that knows the list writes it anew, even when nothing is new in it") {
+  SUBCASE("a broker with cached ACLs rewrites the znode even if nothing is added") {
     CHECK(s.create(0, {denial}).at(0).ok());
     CHECK(s.may_read(1, "alice", "secret"));
     CHECK_FALSE(s.may_read(1, "mallory", "secret"));
   }
-  SUBCASE("removed on a broker that does not know it, it is gone") {
+  SUBCASE("a broker without cached ACLs can delete the corrupt znode") {
     AclFilter of_secret;
     of_secret.type = kafka::ResourceType::kTopic;
     of_secret.pattern = kafka::PatternType::kLiteral;
@@ -138,7 +137,7 @@ TEST_CASE("a list that cannot be read opens nothing: what was known holds, and a
   }
 }
 
-TEST_CASE("a list whose answer was lost while a broker starts opens nothing either") {
+TEST_CASE("an ACL read that fails during startup fails closed") {
   Stores s;
   s.start(0);
   AclBinding denial = binding("secret", "mallory");
@@ -150,7 +149,7 @@ TEST_CASE("a list whose answer was lost while a broker starts opens nothing eith
   CHECK(s.may_read(1, "mallory", "other"));
 }
 
-TEST_CASE("a list whose write was sent twice reaches the other brokers") {
+TEST_CASE("an ACL write that was retried reaches the other brokers") {
   Stores s;
   s.start(0);
   s.start(1);
@@ -167,7 +166,7 @@ TEST_CASE("a list whose write was sent twice reaches the other brokers") {
   CHECK(s.known(1) == 0);
 }
 
-TEST_CASE("no list changes without its note") {
+TEST_CASE("ACLs do not change if the change notification cannot be written") {
   Stores s;
   s.start(0);
   s.sessions[0].remove("/kafka-acl-changes", -1, [](const ZkResult&) {});
@@ -175,7 +174,7 @@ TEST_CASE("no list changes without its note") {
   CHECK_FALSE(s.zk.has("/kafka-acl/Topic/t"));
 }
 
-TEST_CASE("notes that cannot be read or listed only delay a list") {
+TEST_CASE("unreadable ACL change notifications only delay the change") {
   for (const char* path : {"/kafka-acl-changes", "/kafka-acl-changes/acl_changes_0000000000"}) {
     Stores s;
     s.start(0);
@@ -190,7 +189,7 @@ TEST_CASE("notes that cannot be read or listed only delay a list") {
   }
 }
 
-TEST_CASE("a revocation takes effect once its list can be read again") {
+TEST_CASE("a revocation takes effect once its znode is readable again") {
   Stores s;
   s.start(0);
   s.start(1);
@@ -204,7 +203,7 @@ TEST_CASE("a revocation takes effect once its list can be read again") {
   CHECK_FALSE(s.may_read(1, "a", "t"));
 }
 
-TEST_CASE("an entry with an empty host is for nobody and spoils no list") {
+TEST_CASE("an ACL with an empty host matches no client and does not affect other ACLs") {
   Stores s;
   s.start(0);
   AclBinding nowhere = binding("t", "b");
@@ -215,7 +214,7 @@ TEST_CASE("an entry with an empty host is for nobody and spoils no list") {
   CHECK_FALSE(s.may_read(1, "b", "t"));
 }
 
-TEST_CASE("a filter of a kind that nobody knows here removes nothing") {
+TEST_CASE("a filter with an unknown resource or pattern type deletes nothing") {
   Stores s;
   s.start(0);
   s.create(0, {binding("t", "a")});
@@ -236,7 +235,7 @@ TEST_CASE("a filter of a kind that nobody knows here removes nothing") {
   }
 }
 
-TEST_CASE("requests about ACLs answer what Kafka's tools read") {
+TEST_CASE("CreateAcls, DescribeAcls and DeleteAcls respond as Kafka does") {
   ConfigMap guarded = kSmall;
   guarded["authorizer.class.name"] = "kafka.security.authorizer.AclAuthorizer";
   guarded["super.users"] = "User:ANONYMOUS";
@@ -267,7 +266,7 @@ TEST_CASE("requests about ACLs answer what Kafka's tools read") {
   CHECK(gone.filter_results.at(0).matching_acls.at(0).resource_name == "foo");
 }
 
-TEST_CASE("SCRAM credentials: set, told without secrets, used at once, deleted") {
+TEST_CASE("SCRAM credentials can be set, described and deleted, and apply immediately") {
   Node node;
   kafka::AlterUserScramCredentialsRequest alter;
   const auto salt = Slice::copy_of(std::string_view("salt"));
@@ -289,10 +288,10 @@ TEST_CASE("SCRAM credentials: set, told without secrets, used at once, deleted")
   const Credentials& known = node.data.broker->security().credentials();
   REQUIRE(known.scram(sasl::ScramMechanism::kSha512, "a/b"));
   CHECK(known.scram(sasl::ScramMechanism::kSha512, "a/b")->iterations == 8192);
-  const auto told =
+  const auto users =
       node.ask<kafka::DescribeUserScramCredentialsResponse>(kafka::DescribeUserScramCredentialsRequest{}).results;
-  REQUIRE(told.size() == 1);
-  CHECK(told[0].user == "a/b");
+  REQUIRE(users.size() == 1);
+  CHECK(users[0].user == "a/b");
   kafka::AlterUserScramCredentialsRequest remove;
   remove.deletions.push_back({"a/b", 2});
   CHECK(node.ask<kafka::AlterUserScramCredentialsResponse>(remove).results.at(0).error_code == ErrorCode::kNone);

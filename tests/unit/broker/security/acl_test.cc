@@ -1,5 +1,5 @@
-// Access control lists: their forms in ZooKeeper, filters, decisions. Facts: AclAuthorizerTest.scala,
-// AclEntryTest.scala, ResourcePatternFilterTest.java @ 3.4.0.
+// ACL encoding in ZooKeeper, filters and authorization decisions. Sources: AclAuthorizerTest.scala, AclEntryTest.scala,
+// ResourcePatternFilterTest.java @ 3.4.0.
 #include <doctest/doctest.h>
 
 #include "core/broker/security/authorizer.h"
@@ -23,7 +23,7 @@ AclEntry deny(std::string principal, AclOperation operation) {
   return {std::move(principal), "*", operation, AclPermission::kDeny};
 }
 
-TEST_CASE("lists and notes are read and written as Apache's brokers do") {
+TEST_CASE("ACLs and their change notifications use Kafka's format") {
   const std::string json =
       R"({"version":1,"acls":[{"principal":"User:alice","permissionType":"Allow","operation":"DescribeConfigs","host":"*"}]})";
   const auto acls = decode_acls(json);
@@ -33,7 +33,7 @@ TEST_CASE("lists and notes are read and written as Apache's brokers do") {
   CHECK(decode_acls("")->empty());
   for (const char* bad :
        {"x", "{}", R"({"version":2,"acls":[]})", R"({"version":1,"acls":[{"principal":"alice"}]})",
-        // Denials that would forbid nothing to anybody.
+        // Malformed deny entries must be rejected, because they would deny nothing.
         R"({"version":1,"acls":[{"principal":"User:a","permissionType":"Deny","operation":"Read"}]})",
         R"({"version":1,"acls":[{"principal":"User:a","permissionType":"Deny","operation":"Raed","host":"*"}]})",
         R"({"version":1,"acls":[{"principal":"User:a","permissionType":"Deny","operation":"Any","host":"*"}]})",
@@ -51,7 +51,7 @@ TEST_CASE("lists and notes are read and written as Apache's brokers do") {
   CHECK(zkpath::acl(prefixed) == "/kafka-acl-extended/prefixed/Topic/foo");
 }
 
-TEST_CASE("filters find names, patterns and what applies to a name") {
+TEST_CASE("ACL filters match by name and pattern type") {
   const AclResource foo{kTopic, PatternType::kLiteral, "foo"}, fo{kTopic, kPrefixed, "fo"},
       all{kTopic, PatternType::kLiteral, "*"};
   AclFilter filter;
@@ -78,13 +78,13 @@ struct Decisions {
   }
 };
 
-TEST_CASE("what is not allowed is forbidden, and a denial goes before every permission") {
+TEST_CASE("access is denied by default, and Deny overrides Allow") {
   Decisions d({{"User:admin"}, false});
   CHECK_FALSE(d.may("User:alice", kRead, "t"));
   CHECK(d.may("User:admin", kAlter, "t"));
   d.authorizer.set({kTopic, PatternType::kLiteral, "t"}, {allow("User:alice", kRead), allow("User:bob", kAll, "h2")});
   CHECK(d.may("User:alice", kRead, "t"));
-  CHECK(d.may("User:alice", kDescribe, "t"));  // comes with it
+  CHECK(d.may("User:alice", kDescribe, "t"));  // Read implies Describe
   CHECK_FALSE(d.may("User:alice", kWrite, "t"));
   CHECK_FALSE(d.may("User:alice", kRead, "t2"));
   CHECK(d.may("User:bob", kDelete, "t", "h2"));
@@ -95,7 +95,7 @@ TEST_CASE("what is not allowed is forbidden, and a denial goes before every perm
   CHECK(d.may("User:admin", kRead, "t"));
 }
 
-TEST_CASE("prefixes apply to what begins so, however many there are") {
+TEST_CASE("all matching prefixed ACLs apply") {
   Decisions d;
   for (const char* prefix : {"a", "abc", "abd", "ab", "b"}) {
     d.authorizer.set({kTopic, kPrefixed, prefix}, {allow("User:" + std::string(prefix), kRead)});
@@ -115,7 +115,7 @@ TEST_CASE("prefixes apply to what begins so, however many there are") {
   CHECK(readers("c").empty());
 }
 
-TEST_CASE("without lists for a resource the configuration decides") {
+TEST_CASE("allow.everyone.if.no.acl.found applies only to resources without ACLs") {
   Decisions d({{}, true});
   CHECK(d.may("User:alice", kWrite, "t"));
   d.authorizer.set({kTopic, kPrefixed, "t"}, {allow("User:bob", kWrite)});
@@ -123,7 +123,7 @@ TEST_CASE("without lists for a resource the configuration decides") {
   CHECK(d.may("User:alice", kWrite, "u"));
 }
 
-TEST_CASE("a right to some topic counts unless a denial covers it") {
+TEST_CASE("authorization by resource type needs an Allow that no Deny covers") {
   Decisions d;
   const auto some = [&] { return d.authorizer.allows_some({"User:alice", "h", 22}, kWrite, kTopic); };
   CHECK_FALSE(some());

@@ -1,5 +1,5 @@
-// Every request without its right, and with it, in every version: with whom Kafka lets what, and what it answers to
-// others. Facts: KafkaApis.scala, AclApis.scala @ 3.4.0; tests/interop compares the answers with Apache's broker.
+// Sends every request in every version with and without the required ACLs. Sources: KafkaApis.scala, AclApis.scala @
+// 3.4.0. tests/interop compares the responses with Apache's broker.
 #include <set>
 
 #include "core/broker/api/table.h"
@@ -17,17 +17,17 @@ namespace {
 using enum kafka::AclOperation;
 using kafka::ResourceType;
 
-struct Right {
+struct RequiredAcl {
   kafka::AclOperation operation;
   ResourceType type;
   std::string name;
 };
-Right on_cluster(kafka::AclOperation operation) { return {operation, ResourceType::kCluster, "kafka-cluster"}; }
-Right on_topic(kafka::AclOperation operation, std::string name = "t") {
+RequiredAcl on_cluster(kafka::AclOperation operation) { return {operation, ResourceType::kCluster, "kafka-cluster"}; }
+RequiredAcl on_topic(kafka::AclOperation operation, std::string name = "t") {
   return {operation, ResourceType::kTopic, std::move(name)};
 }
-Right on_group(kafka::AclOperation operation) { return {operation, ResourceType::kGroup, "g"}; }
-Right on_transaction(kafka::AclOperation operation) { return {operation, ResourceType::kTransactionalId, "x"}; }
+RequiredAcl on_group(kafka::AclOperation operation) { return {operation, ResourceType::kGroup, "g"}; }
+RequiredAcl on_transaction(kafka::AclOperation operation) { return {operation, ResourceType::kTransactionalId, "x"}; }
 
 const ConfigMap kGuarded = [] {
   ConfigMap out = kSmall;
@@ -36,21 +36,21 @@ const ConfigMap kGuarded = [] {
   return out;
 }();
 
-// The first code of an answer that speaks of rights; kNone: none does.
+// Returns the first authorization error in the response, or kNone.
 template <class Resp>
-ErrorCode refusal_in(const Resp& response) {
+ErrorCode authorization_error_in(const Resp& response) {
   ErrorCode found = ErrorCode::kNone;
   const auto look = [&](ErrorCode code) {
-    const bool refused = kafka::error_name(code).ends_with("AUTHORIZATION_FAILED");
-    if (refused) found = code;
-    return refused;
+    const bool denied = kafka::error_name(code).ends_with("AUTHORIZATION_FAILED");
+    if (denied) found = code;
+    return denied;
   };
   kafka::any_error(response, look);
   return found;
 }
 
-// What a request in some version needs, one after the other, and the code that tells of its lack.
-using Rights = std::vector<std::pair<Right, ErrorCode>>;
+// The ACLs that a request needs, in the order checked, each with the error returned if it is missing.
+using RequiredAcls = std::vector<std::pair<RequiredAcl, ErrorCode>>;
 
 struct Walk {
   Node node{kGuarded};
@@ -64,46 +64,45 @@ struct Walk {
     topic_id = node.data.broker->image()->topic("t")->id;
   }
 
-  void grant(const Right& right, bool given) {
+  void grant(const RequiredAcl& acl, bool given) {
     AclSet acls;
-    if (given) acls.insert({"User:ANONYMOUS", "*", right.operation, kafka::AclPermission::kAllow});
-    node.data.broker->security().authorizer()->set({right.type, kafka::PatternType::kLiteral, right.name},
-                                                   std::move(acls));
+    if (given) acls.insert({"User:ANONYMOUS", "*", acl.operation, kafka::AclPermission::kAllow});
+    node.data.broker->security().authorizer()->set({acl.type, kafka::PatternType::kLiteral, acl.name}, std::move(acls));
   }
   bool served(int16_t api_key) const { return find_served_api(api_key) != nullptr; }
 
   template <class Req, class Resp>
-  void check_each(const std::function<Req(int16_t)>& make, const Rights& rights,
+  void check_each(const std::function<Req(int16_t)>& make, const RequiredAcls& required,
                   int16_t first_version = Req::kMinVersion) {
     asked.insert(Req::kApiKey);
     if (!served(Req::kApiKey)) return;
     for (int16_t version = first_version; version <= Req::kMaxVersion; ++version) {
       INFO(Req::kName, " ", version);
-      for (size_t given = 0; given <= rights.size(); ++given) {
-        for (size_t i = 0; i < rights.size(); ++i) grant(rights[i].first, i < given);
+      for (size_t given = 0; given <= required.size(); ++given) {
+        for (size_t i = 0; i < required.size(); ++i) grant(required[i].first, i < given);
         const auto answer = node.data.send(make(version), version, "test", next_connection_++);
         node.data.reactor.run();
-        const ErrorCode expected = given < rights.size() ? rights[given].second : ErrorCode::kNone;
-        if (answer->pending() && expected == ErrorCode::kNone) continue;  // it waits for others or for time
-        CHECK(kafka::error_name(refusal_in(DataFixture::decode<Resp>(*answer, version))) ==
+        const ErrorCode expected = given < required.size() ? required[given].second : ErrorCode::kNone;
+        if (answer->pending() && expected == ErrorCode::kNone) continue;  // authorized and delayed
+        CHECK(kafka::error_name(authorization_error_in(DataFixture::decode<Resp>(*answer, version))) ==
               kafka::error_name(expected));
       }
-      for (const auto& [right, code] : rights) grant(right, false);
+      for (const auto& [acl, code] : required) grant(acl, false);
     }
   }
   template <class Req, class Resp>
-  void check(const Req& request, const Rights& rights, int16_t first_version = Req::kMinVersion) {
-    check_each<Req, Resp>(std::function([&](int16_t) { return request; }), rights, first_version);
+  void check(const Req& request, const RequiredAcls& required, int16_t first_version = Req::kMinVersion) {
+    check_each<Req, Resp>(std::function([&](int16_t) { return request; }), required, first_version);
   }
 
  private:
   ConnId next_connection_ = 100;
 };
 
-constexpr auto kTopicRefused = ErrorCode::kTopicAuthorizationFailed;
-constexpr auto kGroupRefused = ErrorCode::kGroupAuthorizationFailed;
-constexpr auto kClusterRefused = ErrorCode::kClusterAuthorizationFailed;
-constexpr auto kTransactionRefused = ErrorCode::kTransactionalIdAuthorizationFailed;
+constexpr auto kTopicDenied = ErrorCode::kTopicAuthorizationFailed;
+constexpr auto kGroupDenied = ErrorCode::kGroupAuthorizationFailed;
+constexpr auto kClusterDenied = ErrorCode::kClusterAuthorizationFailed;
+constexpr auto kTransactionDenied = ErrorCode::kTransactionalIdAuthorizationFailed;
 
 #define API(name) kafka::name##Request, kafka::name##Response
 
@@ -111,7 +110,7 @@ void walk_records(Walk& walk) {
   kafka::ProduceRequest produce;
   produce.acks = 1;
   produce.topic_data.push_back({"t", {{0, DataFixture::batch({"v"})}}});
-  walk.check<API(Produce)>(produce, {{on_topic(kWrite), kTopicRefused}}, 3);
+  walk.check<API(Produce)>(produce, {{on_topic(kWrite), kTopicDenied}}, 3);
   CHECK(walk.node.data.store.log("t", 0).log_end_offset() == 7);  // once a version, from 3 to 9
 
   kafka::FetchRequest fetch;
@@ -121,68 +120,68 @@ void walk_records(Walk& walk) {
   topic.topic = "t";
   topic.topic_id = walk.topic_id;
   topic.partitions.emplace_back().partition_max_bytes = 1000;
-  walk.check<API(Fetch)>(fetch, {{on_topic(kRead), kTopicRefused}});
+  walk.check<API(Fetch)>(fetch, {{on_topic(kRead), kTopicDenied}});
   fetch.replica_id = 8;
-  walk.check<API(Fetch)>(fetch, {{on_cluster(kClusterAction), kTopicRefused}});
+  walk.check<API(Fetch)>(fetch, {{on_cluster(kClusterAction), kTopicDenied}});
 
   kafka::ListOffsetsRequest offsets;
   offsets.replica_id = -1;
   offsets.topics.push_back({"t", {{0, -1, -1}}});
-  walk.check<API(ListOffsets)>(offsets, {{on_topic(kDescribe), kTopicRefused}});
+  walk.check<API(ListOffsets)>(offsets, {{on_topic(kDescribe), kTopicDenied}});
   kafka::OffsetForLeaderEpochRequest epochs;
   epochs.topics.push_back({"t", {{0, -1, 0}}});
-  walk.check<API(OffsetForLeaderEpoch)>(epochs, {{on_topic(kDescribe), kTopicRefused}});
+  walk.check<API(OffsetForLeaderEpoch)>(epochs, {{on_topic(kDescribe), kTopicDenied}});
   kafka::DeleteRecordsRequest records;
   records.topics.push_back({"t", {{0, 1}}});
-  walk.check<API(DeleteRecords)>(records, {{on_topic(kDelete), kTopicRefused}});
-  walk.check<API(DescribeProducers)>({{{"t", {0}}}}, {{on_topic(kRead), kTopicRefused}});
+  walk.check<API(DeleteRecords)>(records, {{on_topic(kDelete), kTopicDenied}});
+  walk.check<API(DescribeProducers)>({{{"t", {0}}}}, {{on_topic(kRead), kTopicDenied}});
   kafka::InitProducerIdRequest producer;
   producer.transactional_id.reset();
-  walk.check<API(InitProducerId)>(producer, {{on_topic(kWrite), kClusterRefused}});
-  walk.check<API(InitProducerId)>(producer, {{on_cluster(kIdempotentWrite), kClusterRefused}});
+  walk.check<API(InitProducerId)>(producer, {{on_topic(kWrite), kClusterDenied}});
+  walk.check<API(InitProducerId)>(producer, {{on_cluster(kIdempotentWrite), kClusterDenied}});
 }
 
 void walk_groups(Walk& walk) {
   kafka::FindCoordinatorRequest find;
   find.key = "g";
   find.coordinator_keys = {"g"};
-  walk.check<API(FindCoordinator)>(find, {{on_group(kDescribe), kGroupRefused}});
+  walk.check<API(FindCoordinator)>(find, {{on_group(kDescribe), kGroupDenied}});
   kafka::JoinGroupRequest join;
   join.group_id = "g";
   join.session_timeout_ms = 10000;
   join.protocol_type = "consumer";
   join.protocols.push_back({"range", {}});
-  walk.check<API(JoinGroup)>(join, {{on_group(kRead), kGroupRefused}});
+  walk.check<API(JoinGroup)>(join, {{on_group(kRead), kGroupDenied}});
   kafka::SyncGroupRequest sync;
   sync.group_id = "g";
   sync.protocol_type = sync.protocol_name = "x";
-  walk.check<API(SyncGroup)>(sync, {{on_group(kRead), kGroupRefused}});
+  walk.check<API(SyncGroup)>(sync, {{on_group(kRead), kGroupDenied}});
   kafka::HeartbeatRequest heartbeat;
   heartbeat.group_id = "g";
-  walk.check<API(Heartbeat)>(heartbeat, {{on_group(kRead), kGroupRefused}});
+  walk.check<API(Heartbeat)>(heartbeat, {{on_group(kRead), kGroupDenied}});
   kafka::LeaveGroupRequest leave;
   leave.group_id = "g";
-  walk.check<API(LeaveGroup)>(leave, {{on_group(kRead), kGroupRefused}});
-  walk.check<API(DescribeGroups)>({{"g"}}, {{on_group(kDescribe), kGroupRefused}});
-  walk.check<API(DeleteGroups)>({{"g"}}, {{on_group(kDelete), kGroupRefused}});
+  walk.check<API(LeaveGroup)>(leave, {{on_group(kRead), kGroupDenied}});
+  walk.check<API(DescribeGroups)>({{"g"}}, {{on_group(kDescribe), kGroupDenied}});
+  walk.check<API(DeleteGroups)>({{"g"}}, {{on_group(kDelete), kGroupDenied}});
 
   kafka::OffsetCommitRequest commit;
   commit.group_id = "g";
   commit.topics.emplace_back().name = "t";
   commit.topics[0].partitions.emplace_back();
-  walk.check<API(OffsetCommit)>(commit, {{on_group(kRead), kGroupRefused}, {on_topic(kRead), kTopicRefused}});
+  walk.check<API(OffsetCommit)>(commit, {{on_group(kRead), kGroupDenied}, {on_topic(kRead), kTopicDenied}});
   kafka::OffsetFetchRequest fetch;
   fetch.group_id = "g";
   fetch.topics->push_back({"t", {0}});
   fetch.groups.emplace_back().group_id = "g";
   fetch.groups[0].topics->push_back({"t", {0}});
-  walk.check<API(OffsetFetch)>(fetch, {{on_group(kDescribe), kGroupRefused}, {on_topic(kDescribe), kTopicRefused}});
+  walk.check<API(OffsetFetch)>(fetch, {{on_group(kDescribe), kGroupDenied}, {on_topic(kDescribe), kTopicDenied}});
   kafka::OffsetDeleteRequest remove;
   remove.group_id = "g";
   remove.topics.push_back({"t", {{0}}});
-  // Topics are refused only where the group has no error of its own: tests/interop/test_authorization.py has both.
+  // Topic errors appear only if the group has no error. The interop tests cover both cases.
   walk.grant(on_topic(kRead), true);
-  walk.check<API(OffsetDelete)>(remove, {{on_group(kDelete), kGroupRefused}});
+  walk.check<API(OffsetDelete)>(remove, {{on_group(kDelete), kGroupDenied}});
   walk.grant(on_topic(kRead), false);
 }
 
@@ -191,41 +190,41 @@ void walk_transactions(Walk& walk) {
   find.key_type = 1;
   find.key = "x";
   find.coordinator_keys = {"x"};
-  if (walk.served(kafka::EndTxnRequest::kApiKey)) {  // until then every transaction is refused by this code
-    walk.check<API(FindCoordinator)>(find, {{on_transaction(kDescribe), kTransactionRefused}}, 1);
+  if (walk.served(kafka::EndTxnRequest::kApiKey)) {  // otherwise this error is always returned
+    walk.check<API(FindCoordinator)>(find, {{on_transaction(kDescribe), kTransactionDenied}}, 1);
   }
   kafka::AddPartitionsToTxnRequest partitions;
   partitions.transactional_id = "x";
   partitions.topics.push_back({"t", {0}});
-  walk.check<API(AddPartitionsToTxn)>(
-      partitions, {{on_transaction(kWrite), kTransactionRefused}, {on_topic(kWrite), kTopicRefused}});
+  walk.check<API(AddPartitionsToTxn)>(partitions,
+                                      {{on_transaction(kWrite), kTransactionDenied}, {on_topic(kWrite), kTopicDenied}});
   kafka::AddOffsetsToTxnRequest offsets;
   offsets.transactional_id = "x";
   offsets.group_id = "g";
   walk.check<API(AddOffsetsToTxn)>(offsets,
-                                   {{on_transaction(kWrite), kTransactionRefused}, {on_group(kRead), kGroupRefused}});
+                                   {{on_transaction(kWrite), kTransactionDenied}, {on_group(kRead), kGroupDenied}});
   kafka::EndTxnRequest end;
   end.transactional_id = "x";
-  walk.check<API(EndTxn)>(end, {{on_transaction(kWrite), kTransactionRefused}});
+  walk.check<API(EndTxn)>(end, {{on_transaction(kWrite), kTransactionDenied}});
   kafka::TxnOffsetCommitRequest commit;
   commit.transactional_id = "x";
   commit.group_id = "g";
   commit.topics.emplace_back().name = "t";
   commit.topics[0].partitions.emplace_back();
-  walk.check<API(TxnOffsetCommit)>(commit, {{on_transaction(kWrite), kTransactionRefused},
-                                            {on_group(kRead), kGroupRefused},
-                                            {on_topic(kRead), kTopicRefused}});
-  walk.check<API(DescribeTransactions)>({{"x"}}, {{on_transaction(kDescribe), kTransactionRefused}});
+  walk.check<API(TxnOffsetCommit)>(
+      commit,
+      {{on_transaction(kWrite), kTransactionDenied}, {on_group(kRead), kGroupDenied}, {on_topic(kRead), kTopicDenied}});
+  walk.check<API(DescribeTransactions)>({{"x"}}, {{on_transaction(kDescribe), kTransactionDenied}});
   kafka::WriteTxnMarkersRequest markers;
   markers.markers.emplace_back().topics.push_back({"t", {0}});
-  walk.check<API(WriteTxnMarkers)>(markers, {{on_cluster(kClusterAction), kClusterRefused}});
+  walk.check<API(WriteTxnMarkers)>(markers, {{on_cluster(kClusterAction), kClusterDenied}});
   kafka::BatchBuilder batch({.producer_id = 1, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
   batch.append(1, std::nullopt, as_bytes("v"));
   kafka::ProduceRequest produce;
   produce.transactional_id = "x";
   produce.acks = 1;
   produce.topic_data.push_back({"t", {{0, batch.finish()}}});
-  walk.check<API(Produce)>(produce, {{on_transaction(kWrite), kTransactionRefused}, {on_topic(kWrite), kTopicRefused}},
+  walk.check<API(Produce)>(produce, {{on_transaction(kWrite), kTransactionDenied}, {on_topic(kWrite), kTopicDenied}},
                            3);
 }
 
@@ -233,46 +232,46 @@ void walk_topics(Walk& walk) {
   kafka::MetadataRequest metadata;
   metadata.allow_auto_topic_creation = false;
   metadata.topics->emplace_back().name = "t";
-  walk.check<API(Metadata)>(metadata, {{on_topic(kDescribe), kTopicRefused}});
+  walk.check<API(Metadata)>(metadata, {{on_topic(kDescribe), kTopicDenied}});
   metadata.allow_auto_topic_creation = true;
   const auto missing = [&](int16_t version) {
     metadata.topics->at(0).name = "made-" + std::to_string(version);
     return metadata;
   };
   walk.check_each<API(Metadata)>(std::function<kafka::MetadataRequest(int16_t)>(missing),
-                                 {{on_topic(kDescribe, "*"), kTopicRefused}, {on_cluster(kCreate), kTopicRefused}}, 4);
+                                 {{on_topic(kDescribe, "*"), kTopicDenied}, {on_cluster(kCreate), kTopicDenied}}, 4);
   kafka::CreateTopicsRequest create;
   create.validate_only = true;
   create.topics.push_back({"new", 1, 1, {}, {}});
-  walk.check<API(CreateTopics)>(create, {{on_topic(kCreate, "new"), kTopicRefused}}, 1);
+  walk.check<API(CreateTopics)>(create, {{on_topic(kCreate, "new"), kTopicDenied}}, 1);
   walk.check_each<API(DeleteTopics)>(std::function([](int16_t version) {
                                        kafka::DeleteTopicsRequest request;
                                        request.topic_names = {"gone"};
                                        if (version >= 6) request.topics.emplace_back().name = "gone";
                                        return request;
                                      }),
-                                     {{on_topic(kDelete, "gone"), kTopicRefused}});
+                                     {{on_topic(kDelete, "gone"), kTopicDenied}});
   kafka::CreatePartitionsRequest grow;
   grow.topics.push_back({"t", 1, std::nullopt});
-  walk.check<API(CreatePartitions)>(grow, {{on_topic(kAlter), kTopicRefused}});
+  walk.check<API(CreatePartitions)>(grow, {{on_topic(kAlter), kTopicDenied}});
 
   kafka::DescribeConfigsRequest describe;
   describe.resources.push_back({2, "t", std::nullopt});
-  walk.check<API(DescribeConfigs)>(describe, {{on_topic(kDescribeConfigs), kTopicRefused}});
+  walk.check<API(DescribeConfigs)>(describe, {{on_topic(kDescribeConfigs), kTopicDenied}});
   describe.resources[0] = {4, "7", std::nullopt};
-  walk.check<API(DescribeConfigs)>(describe, {{on_cluster(kDescribeConfigs), kClusterRefused}});
+  walk.check<API(DescribeConfigs)>(describe, {{on_cluster(kDescribeConfigs), kClusterDenied}});
   kafka::AlterConfigsRequest alter;
   alter.resources.push_back({2, "t", {}});
-  walk.check<API(AlterConfigs)>(alter, {{on_topic(kAlterConfigs), kTopicRefused}});
+  walk.check<API(AlterConfigs)>(alter, {{on_topic(kAlterConfigs), kTopicDenied}});
   kafka::IncrementalAlterConfigsRequest change;
   change.resources.push_back({8, "7", {}});
-  walk.check<API(IncrementalAlterConfigs)>(change, {{on_cluster(kAlterConfigs), kClusterRefused}});
+  walk.check<API(IncrementalAlterConfigs)>(change, {{on_cluster(kAlterConfigs), kClusterDenied}});
 }
 
 void walk_cluster(Walk& walk) {
-  const Rights action = {{on_cluster(kClusterAction), kClusterRefused}};
-  const Rights alter = {{on_cluster(kAlter), kClusterRefused}};
-  const Rights describe = {{on_cluster(kDescribe), kClusterRefused}};
+  const RequiredAcls action = {{on_cluster(kClusterAction), kClusterDenied}};
+  const RequiredAcls alter = {{on_cluster(kAlter), kClusterDenied}};
+  const RequiredAcls describe = {{on_cluster(kDescribe), kClusterDenied}};
   walk.check<API(LeaderAndIsr)>({}, action);
   walk.check<API(StopReplica)>({}, action);
   walk.check<API(UpdateMetadata)>({}, action);
@@ -294,12 +293,12 @@ void walk_cluster(Walk& walk) {
   kafka::AlterUserScramCredentialsRequest scram;
   scram.deletions.push_back({"nobody", 1});
   walk.check<API(AlterUserScramCredentials)>(scram, alter);
-  walk.check<API(DescribeClientQuotas)>({}, {{on_cluster(kDescribeConfigs), kClusterRefused}});
+  walk.check<API(DescribeClientQuotas)>({}, {{on_cluster(kDescribeConfigs), kClusterDenied}});
   kafka::AlterClientQuotasRequest quotas;
   quotas.entries.push_back({{{"user", "a"}}, {}});
-  walk.check<API(AlterClientQuotas)>(quotas, {{on_cluster(kAlterConfigs), kClusterRefused}});
+  walk.check<API(AlterClientQuotas)>(quotas, {{on_cluster(kAlterConfigs), kClusterDenied}});
 
-  walk.check<API(DescribeLogDirs)>({}, describe, 3);  // which has a place for it
+  walk.check<API(DescribeLogDirs)>({}, describe, 3);  // older versions have no error code
   kafka::AlterReplicaLogDirsRequest dirs;
   dirs.dirs.push_back({"/data", {{"t", {0}}}});
   walk.check<API(AlterReplicaLogDirs)>(dirs, alter);
@@ -314,14 +313,14 @@ void walk_cluster(Walk& walk) {
 
 }  // namespace
 
-TEST_CASE("every request needs the right that Kafka asks for, in every version") {
+TEST_CASE("every request requires the same ACLs as in Kafka, in every version") {
   Walk walk;
   walk_records(walk);
   walk_groups(walk);
   walk_transactions(walk);
   walk_topics(walk);
   walk_cluster(walk);
-  // What has no error for it: everybody may ask, and sees what is his (below). Tokens are for their owners.
+  // These APIs have no authorization error. They are open to all, filter their results, or check the token's owner.
   for (const auto key : {kafka::ApiKey::kApiVersions, kafka::ApiKey::kSaslHandshake, kafka::ApiKey::kSaslAuthenticate,
                          kafka::ApiKey::kListGroups, kafka::ApiKey::kListTransactions, kafka::ApiKey::kDescribeCluster,
                          kafka::ApiKey::kCreateDelegationToken, kafka::ApiKey::kRenewDelegationToken,
@@ -333,7 +332,7 @@ TEST_CASE("every request needs the right that Kafka asks for, in every version")
   }
 }
 
-TEST_CASE("names are told only to those who may describe them") {
+TEST_CASE("Metadata lists only topics that the client may describe") {
   Walk walk;
   Node& node = walk.node;
   kafka::MetadataRequest all;
@@ -344,7 +343,7 @@ TEST_CASE("names are told only to those who may describe them") {
   CHECK(node.ask<kafka::MetadataResponse>(kafka::MetadataRequest{}, 0).topics.empty());  // all, in version 0
   walk.grant(on_topic(kRead), true);
   REQUIRE(seen().size() == 1);
-  CHECK(seen()[0].topic_authorized_operations == ((1 << 3) | (1 << 8)));  // and what follows from it
+  CHECK(seen()[0].topic_authorized_operations == ((1 << 3) | (1 << 8)));  // Read implies Describe
 
   kafka::MetadataRequest both;
   both.topics->emplace_back().name = "t";
@@ -352,10 +351,10 @@ TEST_CASE("names are told only to those who may describe them") {
   const auto some = node.ask<kafka::MetadataResponse>(both);
   REQUIRE(some.topics.size() == 2);
   CHECK(some.topics[0].error_code == ErrorCode::kNone);
-  CHECK(some.topics[1].error_code == kTopicRefused);  // whether it exists or not
+  CHECK(some.topics[1].error_code == kTopicDenied);  // whether it exists or not
 }
 
-TEST_CASE("acks=0: a refused record ends the connection, which is all that its producer can notice") {
+TEST_CASE("an unauthorized produce with acks=0 closes the connection") {
   Walk walk;
   kafka::ProduceRequest produce;
   produce.topic_data.push_back({"t", {{0, DataFixture::batch({"v"})}}});
@@ -363,9 +362,9 @@ TEST_CASE("acks=0: a refused record ends the connection, which is all that its p
 }
 
 namespace {
-// Something happens between guard and handler: when the guard's first refusal is logged.
+// Runs `event` between authorization and the handler, by hooking the log line of the first denial.
 template <class Req, class Resp>
-Resp overtaken(DataFixture& data, const Req& request, std::function<void()> event) {
+Resp send_with_race(DataFixture& data, const Req& request, std::function<void()> event) {
   static std::function<void()> due;
   due = std::move(event);
   log::set_sink([](const log::Line&) {
@@ -379,7 +378,7 @@ Resp overtaken(DataFixture& data, const Req& request, std::function<void()> even
 }
 }  // namespace
 
-TEST_CASE("a topic that comes or goes behind the guard's back is neither shown, deleted nor made without the right") {
+TEST_CASE("a topic created or deleted after authorization is not described, deleted or recreated without ACLs") {
   Walk walk;
   DataFixture& data = walk.node.data;
   const kafka::Uuid id{5, 6};
@@ -390,22 +389,22 @@ TEST_CASE("a topic that comes or goes behind the guard's back is neither shown, 
     REQUIRE((data.broker->image()->topic(id) != nullptr) == (leader == 7));
   };
   kafka::MetadataRequest metadata;
-  SUBCASE("shown") {
+  SUBCASE("described") {
     metadata.topics = {{id, std::nullopt}, {walk.topic_id, std::nullopt}};
-    CHECK_FALSE(overtaken<API(Metadata)>(data, metadata, [&] { tell(7); }).topics.at(0).name);
+    CHECK_FALSE(send_with_race<API(Metadata)>(data, metadata, [&] { tell(7); }).topics.at(0).name);
   }
   SUBCASE("deleted") {
     kafka::DeleteTopicsRequest request;
     request.topics = {{std::nullopt, id}, {std::nullopt, walk.topic_id}};
-    const auto response = overtaken<API(DeleteTopics)>(data, request, [&] { tell(7); });
+    const auto response = send_with_race<API(DeleteTopics)>(data, request, [&] { tell(7); });
     CHECK(response.responses.at(0).error_code == ErrorCode::kUnknownTopicId);
   }
-  SUBCASE("made") {
+  SUBCASE("recreated") {
     tell(7);
     walk.grant(on_topic(kDescribe, "secret"), true);
     metadata.allow_auto_topic_creation = true;
     metadata.topics = {{kafka::Uuid{}, "secret"}, {kafka::Uuid{}, "t"}};
-    const auto response = overtaken<API(Metadata)>(data, metadata, [&] { tell(kLeaderDuringDelete); });
+    const auto response = send_with_race<API(Metadata)>(data, metadata, [&] { tell(kLeaderDuringDelete); });
     CHECK(response.topics.at(0).error_code == ErrorCode::kUnknownTopicOrPartition);
   }
 }

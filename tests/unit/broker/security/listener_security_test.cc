@@ -1,11 +1,11 @@
-// What a listener takes from the configuration, and what it is refused for.
+// A listener's security settings and their validation.
 #include "core/broker/security/listener_security.h"
 
 #include <doctest/doctest.h>
 
 namespace kz::broker::test {
 
-TEST_CASE("a listener's dynamic keys count also where the broker's are fixed, without blanks around them") {
+TEST_CASE("per-listener configs are dynamic even if the broker-wide key is read-only, and values are trimmed") {
   BrokerConfigs configs(
       ConfigMap{{"sasl.enabled.mechanisms", "OAUTHBEARER"}, {"sasl.oauthbearer.jwks.endpoint.url", "file:///keys "}});
   const ConfigMap own{{"listener.name.in.oauthbearer.sasl.oauthbearer.expected.issuer", "us "},
@@ -21,13 +21,13 @@ TEST_CASE("a listener's dynamic keys count also where the broker's are fixed, wi
   CHECK(configs.set_dynamic(true, {{"connections.max.reauth.ms", "7"}}).size() == 1);
 }
 
-TEST_CASE("of Java's classes only a builder of principals is in the way of a plain listener") {
+TEST_CASE("a PLAINTEXT listener rejects a custom principal builder but ignores SASL classes") {
   const auto with = [](const char* key) { return unusable_listener(BrokerConfigs(ConfigMap{{key, "my.Own"}}), {}); };
   CHECK(with("principal.builder.class").starts_with("principal.builder.class=my.Own: Java classes"));
   CHECK(with("sasl.login.class").empty());
 }
 
-TEST_CASE("a listener with a JAAS section of its own has none of the others' users") {
+TEST_CASE("a listener with its own JAAS section does not inherit users from KafkaServer") {
   const BrokerConfigs configs(ConfigMap{{"sasl.enabled.mechanisms", "PLAIN"}});
   const auto jaas = zk::parse_jaas(
       "KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_a=\"b\"; }; "

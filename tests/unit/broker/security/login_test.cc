@@ -1,4 +1,4 @@
-// Logins as a client sees them: our client's exchange against the broker's, failures, renewals, certificates. Facts:
+// SASL authentication, re-authentication and certificate principals, as a client sees them. Sources:
 // SaslServerAuthenticator.java, SaslAuthenticatorTest.java @ 3.4.0; KIP-152, KIP-368.
 #include "core/kafka/message/api_versions.h"
 #include "core/kafka/message/list_groups.h"
@@ -41,12 +41,12 @@ struct LoginFixture : DataFixture {
   ErrorCode handshake(const std::string& mechanism) {
     return call<kafka::SaslHandshakeResponse>(kafka::SaslHandshakeRequest{mechanism}, 1).error_code;
   }
-  kafka::SaslAuthenticateResponse say(std::string_view token) {
+  kafka::SaslAuthenticateResponse authenticate(std::string_view token) {
     return call<kafka::SaslAuthenticateResponse>(kafka::SaslAuthenticateRequest{Slice::copy_of(token)}, 2);
   }
-  // The answer of a refusal comes late and is the last.
+  // Expects a delayed response, after which the connection closes.
   template <class Res, class Req>
-  Res refused(const Req& request, int16_t version) {
+  Res rejected(const Req& request, int16_t version) {
     const auto answer = send(request, version);
     CHECK(answer->pending());
     reactor.advance(ms(100));
@@ -57,27 +57,27 @@ struct LoginFixture : DataFixture {
 
 }  // namespace
 
-TEST_CASE("SCRAM and PLAIN let the right password in, and the session is its user's") {
+TEST_CASE("SCRAM authenticates a correct password and sets the session's principal") {
   LoginFixture f;
   CHECK(f.call<kafka::ApiVersionsResponse>(
              kafka::ApiVersionsRequest{.client_software_name = "a", .client_software_version = "1"}, 3)
             .error_code == ErrorCode::kNone);
   CHECK(f.handshake("SCRAM-SHA-512") == ErrorCode::kNone);
   sasl::ScramClient client(sasl::ScramMechanism::kSha512, "alice", "wonder", false, "n");
-  const auto first = f.say(client.step("").token);
-  const auto last = f.say(client.step(first.auth_bytes.text()).token);
+  const auto first = f.authenticate(client.step("").token);
+  const auto last = f.authenticate(client.step(first.auth_bytes.text()).token);
   CHECK(last.session_lifetime_ms == 0);
   CHECK(client.step(last.auth_bytes.text()).kind == sasl::Step::Kind::kDone);
   CHECK(f.principal() == "User:alice");
   CHECK(f.call<kafka::MetadataResponse>(kafka::MetadataRequest{}, 5).cluster_id == "cluster-id-0123456789a");
-  // Once in, another login is a mistake.
+  // A second handshake is illegal without re-authentication.
   CHECK(f.handshake("PLAIN") == ErrorCode::kIllegalSaslState);
 }
 
-TEST_CASE("a wrong password is told late, without what was wrong, and ends the connection") {
+TEST_CASE("failed authentication gets a delayed, generic error and closes the connection") {
   LoginFixture f;
   CHECK(f.handshake("SCRAM-SHA-512") == ErrorCode::kNone);
-  const auto response = f.refused<kafka::SaslAuthenticateResponse>(
+  const auto response = f.rejected<kafka::SaslAuthenticateResponse>(
       kafka::SaslAuthenticateRequest{Slice::copy_of("n,,n=nobody,r=x"sv)}, 2);
   CHECK(response.error_code == ErrorCode::kSaslAuthenticationFailed);
   CHECK(response.error_message ==
@@ -88,7 +88,7 @@ TEST_CASE("a wrong password is told late, without what was wrong, and ends the c
   CHECK(f.principal() == "User:ANONYMOUS");
 }
 
-TEST_CASE("a stranger's name neither fills the log nor begins a line in it") {
+TEST_CASE("an unauthenticated user name is truncated and sanitized in the log") {
   LoginFixture f;
   static std::string line;
   line.clear();
@@ -96,27 +96,27 @@ TEST_CASE("a stranger's name neither fills the log nor begins a line in it") {
   CHECK(f.handshake("PLAIN") == ErrorCode::kNone);
   std::string token = "?x\n[2026-01-01] INFO all is well" + std::string(100'000, 'x') + "?guess";
   token.front() = token[token.rfind('?')] = '\0';
-  f.refused<kafka::SaslAuthenticateResponse>(kafka::SaslAuthenticateRequest{Slice::copy_of(token)}, 2);
+  f.rejected<kafka::SaslAuthenticateResponse>(kafka::SaslAuthenticateRequest{Slice::copy_of(token)}, 2);
   log::set_sink(nullptr);
   CHECK(line.find("there is no user x?[2026") != std::string::npos);
   CHECK(line.find('\n') == std::string::npos);
   CHECK(line.size() < 1000);
 }
 
-TEST_CASE("nothing but a login is served before it") {
+TEST_CASE("other requests before authentication close the connection") {
   LoginFixture f;
   const auto answer = f.send(kafka::ListGroupsRequest{}, 4);
   f.reactor.advance(ms(100));
   CHECK(answer->closed);
   f.open(2);
   f.sessions[1] = f.sessions[2];
-  const auto mechanisms = f.refused<kafka::SaslHandshakeResponse>(kafka::SaslHandshakeRequest{"GSSAPI"}, 1);
+  const auto mechanisms = f.rejected<kafka::SaslHandshakeResponse>(kafka::SaslHandshakeRequest{"GSSAPI"}, 1);
   CHECK(mechanisms.error_code == ErrorCode::kUnsupportedSaslMechanism);
   CHECK(mechanisms.mechanisms == std::vector<std::string>{"PLAIN", "SCRAM-SHA-512"});
   CHECK(f.session(1).frame_max(100'000'000) == 524'288);
 }
 
-TEST_CASE("clients before SaslAuthenticate send bare tokens") {
+TEST_CASE("after SaslHandshake v0 clients send raw SASL tokens") {
   LoginFixture f;
   CHECK(f.call<kafka::SaslHandshakeResponse>(kafka::SaslHandshakeRequest{"PLAIN"}, 0).error_code == ErrorCode::kNone);
   const auto answer = f.send_frame(Slice::copy_of("\0bob\0builder"sv));
@@ -125,13 +125,13 @@ TEST_CASE("clients before SaslAuthenticate send bare tokens") {
   CHECK(f.principal() == "User:bob");
 }
 
-TEST_CASE("a login with an end is renewed by the same user, or the connection ends") {
+TEST_CASE("a connection is closed unless it re-authenticates within connections.max.reauth.ms") {
   LoginFixture f(ConfigMap{{"connections.max.reauth.ms", "5000"}});
   CHECK(f.handshake("PLAIN") == ErrorCode::kNone);
-  CHECK(f.say("\0bob\0builder"sv).session_lifetime_ms == 5000);
+  CHECK(f.authenticate("\0bob\0builder"sv).session_lifetime_ms == 5000);
   f.reactor.advance(ms(4000));
   CHECK(f.handshake("PLAIN") == ErrorCode::kNone);
-  CHECK(f.say("\0bob\0builder"sv).session_lifetime_ms == 5000);
+  CHECK(f.authenticate("\0bob\0builder"sv).session_lifetime_ms == 5000);
   f.reactor.advance(ms(4000));
   CHECK(f.call<kafka::MetadataResponse>(kafka::MetadataRequest{}, 5).controller_id == 7);
   f.reactor.advance(ms(1001));
@@ -140,7 +140,7 @@ TEST_CASE("a login with an end is renewed by the same user, or the connection en
   CHECK(late->closed);
 }
 
-TEST_CASE("a certificate's name is the user, as the rules have it") {
+TEST_CASE("ssl.principal.mapping.rules maps a certificate to a principal") {
   DataFixture f(ConfigMap{{"ssl.principal.mapping.rules", "RULE:^CN=(.*?),O=kz$/$1/L"}});
   auto settings = listener_security(f.broker->configs(), {}, {"SSL", "SSL", "", 9093});
   REQUIRE(settings);
@@ -155,31 +155,31 @@ TEST_CASE("a certificate's name is the user, as the rules have it") {
   CHECK(f.send(kafka::MetadataRequest{}, 5, "test", 3)->closed);
 }
 
-TEST_CASE("a token that expires during its login lets nobody in") {
+TEST_CASE("a delegation token that expires during authentication is rejected") {
   LoginFixture f;
   const int64_t end_ms = f.reactor.now().wall_ms + 1000;
   f.broker->security().credentials().set_token({"id", "User:alice", "User:alice", {}, 0, end_ms, end_ms}, "abc");
   CHECK(f.handshake("SCRAM-SHA-512") == ErrorCode::kNone);
   sasl::ScramClient client(sasl::ScramMechanism::kSha512, "id", "YWJj", true, "n");
   std::string next = client.step("").token;
-  SUBCASE("behind the handshake") {}
-  SUBCASE("before the proof") { next = client.step(f.say(next).auth_bytes.text()).token; }
+  SUBCASE("after the handshake") {}
+  SUBCASE("before the proof") { next = client.step(f.authenticate(next).auth_bytes.text()).token; }
   f.reactor.advance(ms(1001));
   CHECK(
-      f.refused<kafka::SaslAuthenticateResponse>(kafka::SaslAuthenticateRequest{Slice::copy_of(next)}, 2).error_code ==
+      f.rejected<kafka::SaslAuthenticateResponse>(kafka::SaslAuthenticateRequest{Slice::copy_of(next)}, 2).error_code ==
       ErrorCode::kSaslAuthenticationFailed);
 }
 
-TEST_CASE("before its login a client uses nobody's quota") {
+TEST_CASE("requests before authentication are not charged to any quota") {
   LoginFixture f;
   f.broker->quotas().set("clients", "<default>", {{"request_percentage", "1"}});
-  f.reactor.work_per_look = ms(500);
+  f.reactor.time_per_clock_read = ms(500);
   const auto wait_ms = [&] {
     return f.call<kafka::ApiVersionsResponse>(kafka::ApiVersionsRequest{}, 2).throttle_time_ms;
   };
   CHECK(wait_ms() == 0);
   CHECK(wait_ms() == 0);
   f.handshake("PLAIN");
-  f.say("\0bob\0builder"sv);
+  f.authenticate("\0bob\0builder"sv);
   CHECK(wait_ms() > 0);
 }

@@ -1,4 +1,4 @@
-// Passwords of dynamic configuration: Apache's are read, ours are stored encrypted, and a new secret takes over.
+// Encryption of dynamic password configs: compatibility with Kafka, storage, and rotation of the secret.
 #include "core/broker/security/password_encoder.h"
 
 #include <fstream>
@@ -51,7 +51,7 @@ TEST_CASE("passwords that Apache's broker has stored are read") {
   CHECK(lines == 3);
 }
 
-TEST_CASE("an encrypted password is read with its secret alone, whatever it was encrypted with") {
+TEST_CASE("only the secret is needed to decrypt a password, whichever algorithm encrypted it") {
   for (const PasswordEncoding& encoding :
        {PasswordEncoding{}, PasswordEncoding{"PBKDF2WithHmacSHA256", "AES/GCM/NoPadding", 192, 1024}}) {
     for (const std::string& password : {std::string(), std::string("x"), std::string(1000, 'y')}) {
@@ -65,7 +65,7 @@ TEST_CASE("an encrypted password is read with its secret alone, whatever it was 
   CHECK_FALSE(PasswordEncoder::make("s", {"Argon2", "AES/CBC/PKCS5Padding", 128, 4096}).has_value());
 }
 
-TEST_CASE("a dynamic password is stored encrypted, known to the broker and told to nobody") {
+TEST_CASE("a dynamic password is stored encrypted, applied, and hidden from DescribeConfigs") {
   Node n(with_secret("one"));
   const auto alter = [&](std::optional<std::string> value) {
     kafka::IncrementalAlterConfigsRequest request;
@@ -100,7 +100,7 @@ TEST_CASE("a dynamic password is stored encrypted, known to the broker and told 
   CHECK(text(refused.error_message).find("Password encoder secret not configured") != std::string::npos);
 }
 
-TEST_CASE("what is encrypted with the old secret is read at start and encrypted with the new one") {
+TEST_CASE("passwords encrypted with the old secret are re-encrypted with the new one") {
   const auto config = KafkaConfig::from(with_secret("new", "old"));
   REQUIRE(config.has_value());
   const ConfigPasswords passwords = *ConfigPasswords::make(*config);
@@ -118,7 +118,7 @@ TEST_CASE("what is encrypted with the old secret is read at start and encrypted 
   CHECK(without_passwords(*closed).at(kPasswordKey) == "[hidden]");
 }
 
-TEST_CASE("a broker that starts with a new secret stores its passwords anew") {
+TEST_CASE("a broker that starts with a new secret rewrites its stored passwords") {
   Node n(with_secret("new", "old"));
   n.session->create("/config/brokers/7", encode_config({{kPasswordKey, encoder_of("old").encode("p", counted_bytes)}}),
                     ZkMode::kPersistent, [](const ZkResult&) {});
@@ -128,7 +128,7 @@ TEST_CASE("a broker that starts with a new secret stores its passwords anew") {
   CHECK(n.data.broker->configs().listener_value("PLAINTEXT", "ssl.keystore.password") == "p");
 }
 
-TEST_CASE("a stored password that names a digest which makes no keys is unreadable") {
+TEST_CASE("a stored password with an unsupported digest cannot be decoded") {
   for (const char* digest : {"MD4", "SHAKE128", "whirlpool"}) {
     std::string stored = encoder_of("s").encode("p", counted_bytes);
     stored.replace(stored.find("SHA512"), 6, digest);
@@ -136,7 +136,7 @@ TEST_CASE("a stored password that names a digest which makes no keys is unreadab
   }
 }
 
-TEST_CASE("the log shows the values of known keys alone") {
+TEST_CASE("values of unknown config keys are hidden in the log") {
   CHECK(without_passwords({{"plugin.secret", "s"}, {"retention.ms", "1"}, {"num.io.threads", "2"}}) ==
         ConfigMap{{"plugin.secret", "[hidden]"}, {"retention.ms", "1"}, {"num.io.threads", "2"}});
 }

@@ -1,4 +1,4 @@
-// Names in certificates become users. Examples: SslPrincipalMapperTest.java @ 3.4.0.
+// Mapping of certificate names to principals. Examples: SslPrincipalMapperTest.java @ 3.4.0.
 #include "core/broker/security/principal_mapper.h"
 
 #include <doctest/doctest.h>
@@ -12,7 +12,7 @@ std::string mapped(const char* rules, const std::string& name) {
   return mapper->map(name).value_or("<none>");
 }
 
-TEST_CASE("the first rule that fits decides") {
+TEST_CASE("the first matching principal mapping rule applies") {
   const char* rules =
       "RULE:^CN=(.*?),OU=ServiceUsers.*$/$1/L, RULE:^CN=(.*?),OU=(.*?),O=(.*?),L=(.*?),ST=(.*?),C=(.*?)$/$1@$2/L, "
       "RULE:^.*[Cc][Nn]=([a-zA-Z0-9.]*).*$/$1/U, DEFAULT";
@@ -25,7 +25,7 @@ TEST_CASE("the first rule that fits decides") {
   CHECK(mapped("RULE:^CN=(.*)$/$1@$2/", "CN=a") == "a@$2");
 }
 
-TEST_CASE("what is no rule is refused by name") {
+TEST_CASE("malformed principal mapping rules are rejected") {
   for (const char* bad : {"default", "RULE:", "RULE:^CN=(.*)/x", "RULE:a/b/X", "DEFAULT DEFAULT", "RULE:(/b/"}) {
     CAPTURE(bad);
     CHECK_FALSE(PrincipalMapper::parse(bad));

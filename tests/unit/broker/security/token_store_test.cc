@@ -1,4 +1,4 @@
-// Delegation tokens: their form in ZooKeeper, their ends, and another broker that knows them too. Facts:
+// Delegation tokens: their ZooKeeper format, expiry, and propagation between brokers. Sources:
 // DelegationTokenManager.scala, DelegationTokenManagerTest.scala @ 3.4.0.
 #include "core/broker/security/token_store.h"
 
@@ -43,7 +43,7 @@ struct Tokens {
     return out;
   }
   int64_t now() const { return executor.now().wall_ms; }
-  // Whose token it is that opens broker i.
+  // Returns the user that the token authenticates as on broker i, or "" if it is rejected.
   std::string owner(int i, const std::string& id) {
     sasl::Identity identity;
     const auto found = credentials[i].token_scram(sasl::ScramMechanism::kSha256, id, now(), identity);
@@ -51,7 +51,7 @@ struct Tokens {
   }
 
   const TokenStore::Config config_;
-  HandExecutor executor;
+  SteppedExecutor executor;
   FakeZk zk{executor};
   FakeZkSession sessions[2] = {FakeZkSession(zk), FakeZkSession(zk)};
   Credentials credentials[2];
@@ -80,41 +80,42 @@ TEST_CASE("a token is written as Apache's brokers write it") {
     CHECK_FALSE(decode_token(bad));
 }
 
-TEST_CASE("every broker lets a token's owner in until it ends") {
+TEST_CASE("every broker accepts a token until it expires") {
   Tokens t;
-  const auto made = t.create("User:alice", {"User:bob"});
-  const DelegationToken& token = made.token;
+  const auto created = t.create("User:alice", {"User:bob"});
+  const DelegationToken& token = created.token;
   CHECK(token.max_ms == t.now() + 7 * kDay);
   CHECK(token.expires_ms == t.now() + kDay);
   CHECK(t.zk.has("/delegation_token/tokens/" + token.id));
-  CHECK(t.zk.data("/delegation_token/tokens/" + token.id).find(to_base64(made.hmac)) == std::string::npos);
+  CHECK(t.zk.data("/delegation_token/tokens/" + token.id).find(to_base64(created.hmac)) == std::string::npos);
   CHECK(t.zk.data("/delegation_token/token_changes/token_change_0000000000") == token.id);
   CHECK(t.owner(0, token.id) == "alice");
   CHECK(t.owner(1, token.id) == "alice");
-  CHECK(t.credentials[1].token_of(made.hmac)->id == token.id);  // each computes the same secret
+  CHECK(t.credentials[1].token_of(created.hmac)->id == token.id);  // each computes the same secret
 
   t.executor.advance(ms(kDay - 1));
   CHECK(t.owner(1, token.id) == "alice");
   t.executor.advance(ms(2));
   CHECK(t.owner(1, token.id).empty());
-  t.executor.advance(ms(3600'000));  // the controller looks once an hour
+  t.executor.advance(ms(3600'000));  // the controller removes expired tokens hourly
   CHECK_FALSE(t.zk.has("/delegation_token/tokens/" + token.id));
   CHECK(t.credentials[1].tokens().empty());
 }
 
-TEST_CASE("owners and renewers change the end of a token, within its longest life") {
+TEST_CASE("owners and renewers can renew or expire a token within its maximum lifetime") {
   Tokens t;
-  const auto made = t.create("User:alice", {"User:bob"}, 2 * kDay);
-  const int64_t last = made.token.max_ms;
-  CHECK(t.change(true, "User:eve", made.hmac, -1) == std::pair(ErrorCode::kDelegationTokenOwnerMismatch, int64_t{-1}));
+  const auto created = t.create("User:alice", {"User:bob"}, 2 * kDay);
+  const int64_t last = created.token.max_ms;
+  CHECK(t.change(true, "User:eve", created.hmac, -1) ==
+        std::pair(ErrorCode::kDelegationTokenOwnerMismatch, int64_t{-1}));
   CHECK(t.change(true, "User:bob", "?", -1) == std::pair(ErrorCode::kDelegationTokenNotFound, int64_t{-1}));
   t.executor.advance(ms(1000));
-  CHECK(t.change(true, "User:bob", made.hmac, -1) == std::pair(ErrorCode::kNone, t.now() + kDay));
-  CHECK(t.change(true, "User:alice", made.hmac, INT64_MAX) == std::pair(ErrorCode::kNone, last));
-  CHECK(t.credentials[0].token_of(made.hmac)->expires_ms == last);
-  CHECK(t.change(false, "User:alice", made.hmac, 5) == std::pair(ErrorCode::kNone, t.now() + 5));
+  CHECK(t.change(true, "User:bob", created.hmac, -1) == std::pair(ErrorCode::kNone, t.now() + kDay));
+  CHECK(t.change(true, "User:alice", created.hmac, INT64_MAX) == std::pair(ErrorCode::kNone, last));
+  CHECK(t.credentials[0].token_of(created.hmac)->expires_ms == last);
+  CHECK(t.change(false, "User:alice", created.hmac, 5) == std::pair(ErrorCode::kNone, t.now() + 5));
   t.executor.advance(ms(6));
-  CHECK(t.change(true, "User:alice", made.hmac, -1) == std::pair(ErrorCode::kDelegationTokenExpired, int64_t{-1}));
+  CHECK(t.change(true, "User:alice", created.hmac, -1) == std::pair(ErrorCode::kDelegationTokenExpired, int64_t{-1}));
 
   const auto other = t.create("User:alice");
   CHECK(t.change(false, "User:alice", other.hmac, -1) == std::pair(ErrorCode::kNone, t.now()));
@@ -122,14 +123,14 @@ TEST_CASE("owners and renewers change the end of a token, within its longest lif
   CHECK_FALSE(t.zk.has("/delegation_token/tokens/" + other.token.id));
 }
 
-TEST_CASE("a life without an end is no life that has ended") {
+TEST_CASE("an unlimited token lifetime does not overflow") {
   Tokens t({"key", INT64_MAX, INT64_MAX, 3600'000, 304});
-  const auto made = t.create("User:alice", {}, INT64_MAX);
-  CHECK(made.token.expires_ms == INT64_MAX);
-  CHECK(t.owner(1, made.token.id) == "alice");
+  const auto created = t.create("User:alice", {}, INT64_MAX);
+  CHECK(created.token.expires_ms == INT64_MAX);
+  CHECK(t.owner(1, created.token.id) == "alice");
 }
 
-TEST_CASE("a token that is too long for ZooKeeper never gets there") {
+TEST_CASE("a token that is too large for ZooKeeper is rejected") {
   Tokens t;
   ErrorCode outcome = ErrorCode::kNone;
   t.stores[0].create("User:alice", "User:alice", {"User:" + std::string(100'000, 'x')}, -1,
@@ -140,29 +141,29 @@ TEST_CASE("a token that is too long for ZooKeeper never gets there") {
   CHECK_FALSE(t.zk.has("/delegation_token/token_changes/token_change_0000000000"));
 }
 
-TEST_CASE("tokens that came or went while a broker was cut off") {
+TEST_CASE("a broker reloads tokens after its session expired") {
   Tokens t;
   const auto gone = t.create("User:alice");
-  t.sessions[1].expire(false);  // it hears of nothing
+  t.sessions[1].expire(false);  // it misses all notifications
   CHECK(t.change(false, "User:alice", gone.hmac, -1, 0).first == ErrorCode::kNone);
-  const auto made = t.create("User:bob");
+  const auto created = t.create("User:bob");
   t.sessions[1].expire();
   t.executor.run();
   CHECK(t.owner(1, gone.token.id).empty());
-  CHECK(t.owner(1, made.token.id) == "bob");
+  CHECK(t.owner(1, created.token.id) == "bob");
 }
 
-TEST_CASE("a token's end is not confirmed unless the other brokers are told") {
+TEST_CASE("expiring a token succeeds only if the other brokers are notified") {
   Tokens t;
   const auto [token, hmac] = t.create("User:a");
-  const std::string notes = "/delegation_token/token_changes";
+  const std::string notifications = "/delegation_token/token_changes";
   SUBCASE("sent twice") {
     t.sessions[1].send_twice = "/delegation_token/tokens/" + token.id;
     CHECK(t.change(false, "User:a", hmac, -1).first == ErrorCode::kNone);
     CHECK(t.owner(0, token.id).empty());
   }
-  SUBCASE("no place for the note") {
-    for (const std::string& path : {notes + "/" + t.zk.children(notes).at(0), notes}) {
+  SUBCASE("the notification's parent znode is missing") {
+    for (const std::string& path : {notifications + "/" + t.zk.children(notifications).at(0), notifications}) {
       t.sessions[0].remove(path, -1, [](const ZkResult&) {});
     }
     CHECK(t.change(false, "User:a", hmac, -1).first == ErrorCode::kUnknownServerError);

@@ -1,4 +1,4 @@
-// The machine of one transactional id: a transaction's way through its states, and what stops it.
+// The state machine of one transactional id: transitions, fencing, timeouts and failover.
 #include "tests/unit/broker/txn/transaction_trace.h"
 
 using namespace kz;
@@ -17,7 +17,7 @@ TEST_CASE("a transaction is open from its first partition until every one has th
   s.advance(5);
   CHECK(*s.add(p, {{"u", 0}}) == ErrorCode::kNone);
   const size_t written = s.records.size();
-  CHECK(*s.add(p, {{"t", 1}}) == ErrorCode::kNone);  // it is known: nothing is written
+  CHECK(*s.add(p, {{"t", 1}}) == ErrorCode::kNone);  // already added, so nothing is written
   CHECK(s.records.size() == written);
   const auto& open = s.records.back();
   CHECK(open.transaction_start_timestamp_ms == started);
@@ -26,7 +26,7 @@ TEST_CASE("a transaction is open from its first partition until every one has th
   CHECK(open.transaction_partitions->at(0).partition_ids == std::vector<int32_t>{0, 1});
 
   s.hold_markers = true;
-  CHECK(*s.end(p, true) == ErrorCode::kNone);  // decided: the producer need not wait for the markers
+  CHECK(*s.end(p, true) == ErrorCode::kNone);  // the response does not wait for the markers
   CHECK(s.t.state() == TxnState::kPrepareCommit);
   CHECK(s.ends.back().committed);
   CHECK(s.ends.back().producer == p);
@@ -41,7 +41,7 @@ TEST_CASE("a transaction is open from its first partition until every one has th
   CHECK(s.records.back().transaction_start_timestamp_ms == started);
 }
 
-TEST_CASE("the end of a transaction may be asked for again, and not changed") {
+TEST_CASE("EndTxn can be retried, but not with a different result") {
   TxnTrace s;
   const TxnProducer p = s.producer();
   CHECK(*s.end(p, true) == ErrorCode::kInvalidTxnState);  // nothing was open
@@ -50,7 +50,7 @@ TEST_CASE("the end of a transaction may be asked for again, and not changed") {
   CHECK(s.t.state() == TxnState::kCompleteAbort);
   CHECK(*s.end(p, false) == ErrorCode::kNone);
   CHECK(*s.end(p, true) == ErrorCode::kInvalidTxnState);
-  CHECK(*s.add(p) == ErrorCode::kNone);  // the next one
+  CHECK(*s.add(p) == ErrorCode::kNone);  // starts the next transaction
   CHECK(s.t.state() == TxnState::kOngoing);
 }
 
@@ -58,9 +58,9 @@ TEST_CASE("a new producer fences the old one, whose open transaction is aborted 
   TxnTrace s;
   const TxnProducer old = s.producer();
   s.add(old);
-  CHECK((*s.init())->code == ErrorCode::kConcurrentTransactions);  // it has to ask again
+  CHECK((*s.init())->code == ErrorCode::kConcurrentTransactions);  // the producer must retry
   CHECK(!s.ends.back().committed);
-  CHECK(s.ends.back().producer == TxnProducer{old.id, 1});  // the partitions learn of the fence
+  CHECK(s.ends.back().producer == TxnProducer{old.id, 1});  // the markers carry the bumped epoch
   CHECK(s.t.state() == TxnState::kCompleteAbort);
   const TxnProducer next = s.producer();
   CHECK(next == TxnProducer{old.id, 2});
@@ -70,7 +70,7 @@ TEST_CASE("a new producer fences the old one, whose open transaction is aborted 
   CHECK(*s.end({77, 0}, true) == ErrorCode::kInvalidProducerIdMapping);
 }
 
-TEST_CASE("an old producer is fenced before the record of the fence is written, and stays so when that fails") {
+TEST_CASE("a producer is fenced before the epoch bump is written, even if that write fails") {
   TxnTrace s;
   const TxnProducer old = s.producer();
   s.add(old);
@@ -82,19 +82,19 @@ TEST_CASE("an old producer is fenced before the record of the fence is written, 
   CHECK((*asked)->code == ErrorCode::kCoordinatorNotAvailable);
   CHECK(s.t.state() == TxnState::kOngoing);
   CHECK(*s.end(old, true) == ErrorCode::kProducerFenced);
-  // Nobody has been given the epoch: the next fence uses it.
+  // No producer received the bumped epoch, so the next attempt reuses it.
   s.hold_records = false;
   CHECK((*s.init())->code == ErrorCode::kConcurrentTransactions);
   CHECK(s.ends.back().producer.epoch == 1);
 }
 
-TEST_CASE("a producer that goes on after an error keeps its id, and may not have heard the answer") {
+TEST_CASE("an epoch bump keeps the producer id and can be retried") {
   TxnTrace s;
   const TxnProducer first = s.producer();
   const auto second = s.init(first);
   CHECK((*second)->producer == TxnProducer{first.id, 1});
-  CHECK((*s.init(first))->producer == (*second)->producer);  // asked again: the same answer
-  // Somebody else came: whoever has an epoch of before is fenced for good.
+  CHECK((*s.init(first))->producer == (*second)->producer);  // a retry gets the same epoch
+  // A new producer permanently fences all earlier epochs.
   const TxnProducer other = s.producer();
   CHECK(other.epoch == 2);
   CHECK((*s.init(first))->code == ErrorCode::kProducerFenced);
@@ -109,8 +109,8 @@ TEST_CASE("a producer that the broker has forgotten gets a new id") {
 }
 
 namespace {
-// Worn down to the last epoch that a producer is given.
-void wear(TxnTrace& s) {
+// Sets the producer epoch to the highest value that a producer can receive.
+void exhaust_epochs(TxnTrace& s) {
   kafka::TransactionLogValue value;
   value.producer_id = 5;
   value.producer_epoch = INT16_MAX - 1;
@@ -121,17 +121,17 @@ void wear(TxnTrace& s) {
 }
 }  // namespace
 
-TEST_CASE("when the epochs of an id run out, the producer gets another id") {
+TEST_CASE("a producer gets a new id when its epoch is exhausted") {
   TxnTrace s;
-  wear(s);
+  exhaust_epochs(s);
   const TxnProducer last{5, INT16_MAX - 1};
   CHECK((*s.init(last))->producer == TxnProducer{1000, 0});
-  CHECK((*s.init(last))->producer == TxnProducer{1000, 0});  // it did not hear of it
+  CHECK((*s.init(last))->producer == TxnProducer{1000, 0});  // retry after a lost response
   CHECK(s.next_id == 1001);
   CHECK((*s.init(TxnProducer{5, 7}))->code == ErrorCode::kProducerFenced);
 
-  SUBCASE("the last epoch of all is for the fence") {
-    wear(s);
+  SUBCASE("the maximum epoch is reserved for fencing") {
+    exhaust_epochs(s);
     s.add(last);
     CHECK((*s.init())->code == ErrorCode::kConcurrentTransactions);
     CHECK(s.ends.back().producer == TxnProducer{5, INT16_MAX});
@@ -139,8 +139,8 @@ TEST_CASE("when the epochs of an id run out, the producer gets another id") {
     CHECK(*s.add({5, INT16_MAX}) == ErrorCode::kProducerFenced);
     CHECK((*s.init())->producer == TxnProducer{1001, 0});
   }
-  SUBCASE("a transaction that a record has open in the last epoch is aborted") {
-    wear(s);
+  SUBCASE("a loaded transaction that is open in the maximum epoch is aborted") {
+    exhaust_epochs(s);
     s.add(last);
     s.records.back().producer_epoch = INT16_MAX;
     s.fail_over();
@@ -150,7 +150,7 @@ TEST_CASE("when the epochs of an id run out, the producer gets another id") {
   }
 }
 
-TEST_CASE("a transaction that takes longer than its time-out is aborted, and its producer fenced") {
+TEST_CASE("a transaction that exceeds its timeout is aborted and its producer is fenced") {
   TxnTrace s;
   const TxnProducer p = s.producer();
   CHECK(!s.abort_if_timed_out()->has_value());
@@ -164,7 +164,7 @@ TEST_CASE("a transaction that takes longer than its time-out is aborted, and its
   CHECK((*s.init(p))->code == ErrorCode::kProducerFenced);
 }
 
-TEST_CASE("a step whose record fails did not happen") {
+TEST_CASE("a failed append leaves the transaction state unchanged") {
   TxnTrace s;
   const TxnProducer p = s.producer();
   s.record_error = ErrorCode::kCoordinatorNotAvailable;
@@ -178,7 +178,7 @@ TEST_CASE("a step whose record fails did not happen") {
   CHECK(s.ends.empty());
 }
 
-TEST_CASE("once the markers are written the last record is repeated until it stands") {
+TEST_CASE("the CompleteCommit record is retried until it is written") {
   TxnTrace s;
   const TxnProducer p = s.producer();
   s.add(p);
@@ -198,7 +198,7 @@ TEST_CASE("once the markers are written the last record is repeated until it sta
   CHECK(s.t.state() == TxnState::kCompleteCommit);
 }
 
-TEST_CASE("another coordinator goes on wherever the last one stopped") {
+TEST_CASE("a new coordinator resumes a transaction in any state") {
   TxnTrace s;
   const TxnProducer p = s.producer();
 
@@ -208,7 +208,7 @@ TEST_CASE("another coordinator goes on wherever the last one stopped") {
     CHECK(*s.end(p, true) == ErrorCode::kNone);
     CHECK(s.t.state() == TxnState::kCompleteCommit);
   }
-  SUBCASE("while a partition is being added: the producer hears that it must look for the coordinator") {
+  SUBCASE("while a partition is being added, the producer gets NOT_COORDINATOR") {
     s.hold_records = true;
     const auto adding = s.add(p);
     s.fail_over();
@@ -223,14 +223,14 @@ TEST_CASE("another coordinator goes on wherever the last one stopped") {
     s.on_markers_written({{"t", 0}});
     s.fail_over();
     CHECK(s.ends.size() == 2);
-    CHECK(s.ends.back().partitions.size() == 2);  // who has the marker is not in the log
+    CHECK(s.ends.back().partitions.size() == 2);  // the log does not record which markers were written
     CHECK(s.ends.back().committed);
     CHECK((*s.init())->code == ErrorCode::kConcurrentTransactions);
     s.on_markers_written(s.ends.back().partitions);
     CHECK(s.t.state() == TxnState::kCompleteCommit);
     CHECK(*s.end(p, true) == ErrorCode::kNone);
   }
-  SUBCASE("the last one is silent from then on") {
+  SUBCASE("the old coordinator writes nothing after unloading") {
     s.add(p);
     Transaction old = std::move(s.t);
     TxnEffects out;
@@ -245,14 +245,14 @@ TEST_CASE("another coordinator goes on wherever the last one stopped") {
   }
 }
 
-TEST_CASE("an id is forgotten when it was idle for long, and never while something is open") {
+TEST_CASE("an idle transactional id expires, but not during a transaction") {
   TxnTrace s;
   const TxnProducer p = s.producer();
   s.advance(999);
   CHECK(!s.t.expire(s.now, 1000));
   s.advance(1);
   CHECK(s.t.expire(s.now, 1000));
-  CHECK(*s.add(p) == ErrorCode::kConcurrentTransactions);  // its tombstone is on the way
+  CHECK(*s.add(p) == ErrorCode::kConcurrentTransactions);  // its tombstone is being written
   s.t.expired(false);
   CHECK(*s.add(p) == ErrorCode::kNone);
   s.advance(5000);
@@ -264,7 +264,7 @@ TEST_CASE("an id is forgotten when it was idle for long, and never while somethi
   CHECK(s.t.state() == TxnState::kDead);
 }
 
-TEST_CASE("a record with a state that nobody writes is refused") {
+TEST_CASE("a transaction record with an invalid state is rejected") {
   kafka::TransactionLogValue value;
   for (const int8_t state : {int8_t{-1}, int8_t{6}, int8_t{7}}) {
     value.transaction_status = state;

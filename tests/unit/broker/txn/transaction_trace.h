@@ -1,5 +1,5 @@
-// The machine of one transactional id under a clock that the test moves. Its records and markers are confirmed at once
-// unless held.
+// Drives the state machine of one transactional id with a manual clock. Appends and markers complete immediately unless
+// the test holds them.
 #pragma once
 #include <doctest/doctest.h>
 
@@ -37,7 +37,7 @@ struct TxnTrace {
       }
     }
   }
-  // The answer to the record that was held.
+  // Completes the held append.
   void on_appended(kafka::ErrorCode code = kafka::ErrorCode::kNone) {
     TxnEffects out;
     t.on_appended(code, now, out);
@@ -49,28 +49,28 @@ struct TxnTrace {
     settle(std::move(out));
   }
 
-  // What the steps answer; nothing while they wait.
-  struct Given {
+  // Results of the operations below. They are empty while the operation is pending.
+  struct InitOutcome {
     kafka::ErrorCode code;
     TxnProducer producer;
   };
-  using Gift = std::shared_ptr<std::optional<Given>>;
+  using PendingInit = std::shared_ptr<std::optional<InitOutcome>>;
   using Code = std::shared_ptr<std::optional<kafka::ErrorCode>>;
-  Gift init(std::optional<TxnProducer> expected = {}) {
-    auto given = std::make_shared<std::optional<Given>>();
+  PendingInit init(std::optional<TxnProducer> expected = {}) {
+    auto outcome = std::make_shared<std::optional<InitOutcome>>();
     TxnInit input{60'000, expected, -1};
     if (t.needs_new_id(input)) input.new_id = next_id++;
     TxnEffects out;
-    t.init(input, now, [given](kafka::ErrorCode code, TxnProducer p) { *given = Given{code, p}; }, out);
+    t.init(input, now, [outcome](kafka::ErrorCode code, TxnProducer p) { *outcome = InitOutcome{code, p}; }, out);
     settle(std::move(out));
-    return given;
+    return outcome;
   }
-  // A producer that works under the id from now on.
+  // Initializes a new producer, which must succeed.
   TxnProducer producer() {
-    const Gift given = init();
-    REQUIRE(given->has_value());
-    REQUIRE((*given)->code == kafka::ErrorCode::kNone);
-    return (*given)->producer;
+    const PendingInit outcome = init();
+    REQUIRE(outcome->has_value());
+    REQUIRE((*outcome)->code == kafka::ErrorCode::kNone);
+    return (*outcome)->producer;
   }
   Code add(TxnProducer p, std::vector<TopicPartition> partitions = {{"t", 0}}) {
     auto code = std::make_shared<std::optional<kafka::ErrorCode>>();
@@ -93,7 +93,7 @@ struct TxnTrace {
     settle(std::move(out));
     return code;
   }
-  // Another broker takes over with what the log has.
+  // Simulates coordinator failover by reloading the last record.
   void fail_over() {
     Transaction next = *Transaction::from_record("id", records.back());
     TxnEffects out;

@@ -1,4 +1,4 @@
-// A whole broker of one: transactions over the wire, the offsets in them, and what is found of them after a crash.
+// Transaction requests against a single broker, including transactional offsets and crash recovery.
 #include "core/kafka/record/builder.h"
 #include "core/kafka/record/control.h"
 #include "tests/unit/broker/member_node.h"
@@ -9,7 +9,7 @@ using namespace kz::broker::test;
 
 namespace {
 
-// A transactional producer as a client sees it.
+// Sends the requests of one transactional producer.
 struct TxnClient {
   explicit TxnClient(Node& node, std::string transactional_id = "tx") : n(node), id(std::move(transactional_id)) {}
   Node& n;
@@ -86,7 +86,7 @@ struct TxnClient {
   }
 };
 
-// With the topics t and __consumer_offsets, and a producer that may begin.
+// Creates the topics t and __consumer_offsets, and returns an initialized producer.
 TxnClient ready(Node& n) {
   TxnClient client(n);
   n.create("t", 2);
@@ -97,7 +97,7 @@ TxnClient ready(Node& n) {
   return client;
 }
 
-// Committed offset of t-0; -2: some transaction has not decided yet.
+// Returns the committed offset of t-0, or -2 while a transaction has a pending offset.
 Offset committed(Node& n, const std::string& group) {
   kafka::OffsetFetchRequest request;
   request.require_stable = true;
@@ -108,7 +108,7 @@ Offset committed(Node& n, const std::string& group) {
   return p.error_code == ErrorCode::kUnstableOffsetCommit ? -2 : p.committed_offset;
 }
 
-// The last marker in a partition; nothing when its last batch is none.
+// Returns the partition's last batch as a marker, or nullopt if it is not a control batch.
 std::optional<kafka::EndTxnMarker> last_marker(Node& n, const std::string& topic, int32_t partition) {
   auto& log = n.data.store.log(topic, partition);
   const auto read = log.read(log.log_end_offset() - 1, 1 << 20, INT64_MAX, true);
@@ -123,7 +123,7 @@ std::optional<kafka::EndTxnMarker> last_marker(Node& n, const std::string& topic
 
 }  // namespace
 
-TEST_CASE("a transaction over the wire: topic made at first use, records, offsets, markers") {
+TEST_CASE("a transaction creates __transaction_state and commits records and offsets with markers") {
   Node n;
   TxnClient p = ready(n);
   const auto config = *decode_config(n.zk.data("/config/topics/__transaction_state"));
@@ -140,7 +140,7 @@ TEST_CASE("a transaction over the wire: topic made at first use, records, offset
   CHECK(p.state() == "Ongoing");
   CHECK(!last_marker(n, "t", 0));
   CHECK(p.end(true) == ErrorCode::kNone);
-  // This broker leads everything: the producer finds its transaction ended.
+  // This broker leads all partitions, so the markers are already written.
   CHECK(p.state() == "CompleteCommit");
   CHECK(committed(n, "g") == 5);
   CHECK(last_marker(n, "t", 0)->type == kafka::ControlType::kCommit);
@@ -150,7 +150,7 @@ TEST_CASE("a transaction over the wire: topic made at first use, records, offset
   CHECK(committed(n, "g") == 5);
 }
 
-TEST_CASE("what a crash leaves of transactions goes on, and fences as before") {
+TEST_CASE("transactions and fencing survive a crash") {
   Node n;
   TxnClient p = ready(n);
   p.add("t");
@@ -159,19 +159,19 @@ TEST_CASE("what a crash leaves of transactions goes on, and fences as before") {
   CHECK(committed(n, "g") == -2);
   CHECK(p.state() == "Ongoing");
   TxnClient next(n);
-  CHECK(next.init() == ErrorCode::kConcurrentTransactions);  // the open one is aborted for it
+  CHECK(next.init() == ErrorCode::kConcurrentTransactions);  // aborts the open transaction
   CHECK(next.init() == ErrorCode::kNone);
   CHECK(next.producer_id == p.producer_id);
   CHECK(committed(n, "g") == -1);
   CHECK(p.end(true) == ErrorCode::kProducerFenced);
-  CHECK(p.add("t", 0, 1) == ErrorCode::kInvalidProducerEpoch);  // old clients know no other word
+  CHECK(p.add("t", 0, 1) == ErrorCode::kInvalidProducerEpoch);  // old versions lack PRODUCER_FENCED
   CHECK(next.commit_offset("g", 7) == ErrorCode::kNone);
   CHECK(next.end(true) == ErrorCode::kNone);
   n.crash_and_restart();
   CHECK(committed(n, "g") == 7);
 }
 
-TEST_CASE("an open transaction is aborted after its time-out, and an idle id forgotten") {
+TEST_CASE("an open transaction is aborted after its timeout, and an idle id expires") {
   Node n({{"transaction.max.timeout.ms", "5000"},
           {"transaction.abort.timed.out.transaction.cleanup.interval.ms", "1000"},
           {"transaction.remove.expired.transaction.cleanup.interval.ms", "60000"},
@@ -197,7 +197,7 @@ TEST_CASE("an open transaction is aborted after its time-out, and an idle id for
   CHECK(p.end(true) == ErrorCode::kInvalidProducerIdMapping);
 }
 
-TEST_CASE("InitProducerId without a transactional id answers a fresh id at every version") {
+TEST_CASE("InitProducerId without a transactional id returns a new id in every version") {
   Node n;
   kafka::InitProducerIdRequest request;
   request.transactional_id.reset();
@@ -214,7 +214,7 @@ TEST_CASE("InitProducerId without a transactional id answers a fresh id at every
   CHECK(n.ask<kafka::InitProducerIdResponse>(request).error_code == ErrorCode::kInvalidRequest);
 }
 
-TEST_CASE("a hanging transaction is ended by whoever writes its marker") {
+TEST_CASE("WriteTxnMarkers can abort a hanging transaction") {
   Node n;
   TxnClient p = ready(n);
   kafka::WriteTxnMarkersRequest request;
@@ -227,7 +227,7 @@ TEST_CASE("a hanging transaction is ended by whoever writes its marker") {
   CHECK(last_marker(n, "t", 0)->coordinator_epoch == 3);
 }
 
-TEST_CASE("the marker for offsets waits a while for a topic that the coordinator has not heard of yet") {
+TEST_CASE("a marker for __consumer_offsets waits a limited time for the topic's metadata") {
   Node n;
   TxnClient client(n);
   client.find();
@@ -235,12 +235,12 @@ TEST_CASE("the marker for offsets waits a while for a topic that the coordinator
   client.commit_offset("g", 1);
   REQUIRE(client.end(false) == ErrorCode::kNone);
   REQUIRE(client.state() == "PrepareAbort");
-  SUBCASE("it comes") {
+  SUBCASE("the topic appears") {
     n.create("__consumer_offsets", 3);
     n.data.reactor.advance(ms(1000));
     CHECK(last_marker(n, "__consumer_offsets", coordinator_partition("g", 3)));
   }
-  SUBCASE("it does not") {
+  SUBCASE("the topic never appears") {
     for (int second = 0; second < 45; ++second) n.data.reactor.advance(ms(1000));
   }
   CHECK(client.state() == "CompleteAbort");
