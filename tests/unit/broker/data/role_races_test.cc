@@ -176,10 +176,10 @@ TEST_CASE("StopReplica validates each partition independently") {
   f.make_topic("t", 4, {1, 2}, {kHere}, 5);
   StopReplicaUpdate update;
   for (const int32_t number : {3, 1, 0, 3}) {
-    auto& set_leader = update.partitions.emplace_back();
-    set_leader.tp = {"t", number};
-    set_leader.leader_epoch = number == 1 ? 4 : 5;
-    set_leader.delete_partition = number != 0;
+    auto& stop = update.partitions.emplace_back();
+    stop.tp = {"t", number};
+    stop.leader_epoch = number == 1 ? 4 : 5;
+    stop.delete_partition = number != 0;
   }
   ReplicaManager::LeadershipChange change;
   CHECK(f.broker->stop_replicas(update, &change).partitions.at(1).code == ErrorCode::kFencedLeaderEpoch);
