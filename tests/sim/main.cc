@@ -1,10 +1,6 @@
-// kz_sim: runs seeded simulations of an ensemble. --seed N replays one exactly; --runs M runs N..N+M-1. --zab: the
-// broadcast machines alone. --cluster: a Kafka cluster; with --transactions also producers of transactions, with
-// --groups members of groups that commit offsets, with --isr-races its changes of who is in sync are disturbed, with
-// --overwrites keys are written again and their old values cleaned away, with --cut-links brokers are also cut off from
-// each other alone, with --lossy-restarts most faults are restarts that lose data. --logs: the trace has what the
-// servers log and each transaction. --plant NAME: with a known bug (ensemble/planted_bugs.cc, cluster/planted_bugs.cc).
-// The trace is one line per event: milliseconds, server (0 = the world), what happened. See README.md beside this file.
+// kz_sim runs seeded simulations of a ZooKeeper ensemble (the default), a Kafka cluster (--cluster) or the ZAB state
+// machines (--zab). `--seed N` replays one run exactly; `--runs M` runs seeds N to N+M-1. README.md in this directory
+// describes all options and the trace format.
 #include <fmt/format.h>
 
 #include <cstdio>
@@ -27,33 +23,33 @@ namespace {
 using Trace = std::function<void(const std::string&)>;
 
 struct Outcome {
-  std::optional<std::string> broken;
+  std::optional<std::string> violation;
   std::string summary;
-  bool beyond_guarantee = false;  // of a cluster: ended early, without a verdict
+  bool beyond_guarantee = false;  // the cluster run ended early and is skipped
   size_t lossy_restarts = 0;
 };
 
-// The broadcast machines alone, on logs that are lists.
+// Runs only the ZAB state machines, with in-memory logs.
 Outcome run_zab(uint64_t seed, const Trace& trace) {
-  kz::sim::ZabSim sim(seed, kz::sim::ZabScenario::drawn(seed));
+  kz::sim::ZabSim sim(seed, kz::sim::ZabScenario::from_seed(seed));
   sim.trace = trace;
-  auto broken = sim.run();
-  return {std::move(broken), fmt::format("{} committed, {} elections", sim.committed(), sim.elections())};
+  auto violation = sim.run();
+  return {std::move(violation), fmt::format("{} committed, {} elections", sim.committed(), sim.elections())};
 }
 
-// Whole servers and clients.
+// Runs complete ZooKeeper servers and clients.
 Outcome run_ensemble(uint64_t seed, const Trace& trace, bool logs, const kz::sim::PlantedBug* bug) {
-  kz::sim::EnsembleScenario scenario = kz::sim::EnsembleScenario::drawn(seed);
+  kz::sim::EnsembleScenario scenario = kz::sim::EnsembleScenario::from_seed(seed);
   if (bug != nullptr) bug->plant(scenario);
   kz::sim::EnsembleSim sim(seed, scenario);
   sim.on_trace(trace, logs);
-  auto broken = sim.run();
-  return {std::move(broken),
+  auto violation = sim.run();
+  return {std::move(violation),
           fmt::format("{} committed, {} elections, {} writes acknowledged, {} reads, {} sessions, {} events",
                       sim.committed(), sim.elections(), sim.acknowledged(), sim.reads(), sim.sessions(), sim.events())};
 }
 
-// Kafka brokers with a ZooKeeper server and producers.
+// The command-line options of a Kafka cluster run.
 struct ClusterKind {
   bool transactions = false;
   bool isr_races = false;
@@ -61,11 +57,11 @@ struct ClusterKind {
   bool groups = false;
   bool cut_links = false;
   bool lossy_restarts = false;
-  bool moves = false;  // between two log directories
+  bool moves = false;  // move replicas between two log directories
 };
 Outcome run_cluster(uint64_t seed, const Trace& trace, bool logs, ClusterKind kind, const kz::sim::ClusterBug* bug) {
   using Scenario = kz::sim::ClusterScenario;
-  Scenario scenario = kind.transactions ? Scenario::drawn_with_transactions(seed) : Scenario::drawn(seed);
+  Scenario scenario = kind.transactions ? Scenario::random_with_transactions(seed) : Scenario::from_seed(seed);
   if (kind.isr_races) scenario.disturb_isr();
   if (kind.overwrites) scenario.overwrite();
   if (kind.groups) scenario.groups = 2;
@@ -75,21 +71,21 @@ Outcome run_cluster(uint64_t seed, const Trace& trace, bool logs, ClusterKind ki
   if (kind.moves) scenario.log_dirs = 2;
   kz::sim::ClusterSim sim(seed, scenario);
   sim.on_trace(trace, logs);
-  auto broken = sim.run();
-  return {std::move(broken),
+  auto violation = sim.run();
+  return {std::move(violation),
           fmt::format("{} committed, {} acknowledged, {} elections, {} transactions, {} offsets", sim.committed(),
                       sim.acknowledged(), sim.elections(), sim.transactions(), sim.committed_offsets()),
           sim.beyond_guarantee(), sim.lossy_restarts()};
 }
 
-// Null: none is asked for.
+// Returns null if `name` is empty. Exits if no bug has that name.
 template <class Bug>
 const Bug* find_bug(std::span<const Bug> bugs, const std::string& name) {
   if (name.empty()) return nullptr;
   for (const Bug& bug : bugs) {
     if (bug.name == name) return &bug;
   }
-  std::fprintf(stderr, "kz_sim: no planted bug '%s'; there are", name.c_str());
+  std::fprintf(stderr, "kz_sim: unknown planted bug '%s'; choose one of:", name.c_str());
   for (const Bug& bug : bugs) std::fprintf(stderr, " %s", std::string(bug.name).c_str());
   std::fputs("\n", stderr);
   std::exit(2);
@@ -157,15 +153,15 @@ int main(int argc, char** argv) {
                             : cluster ? run_cluster(s, trace, logs, kind, cluster_bug)
                                       : run_ensemble(s, trace, logs, ensemble_bug);
     lossy_restarts += outcome.lossy_restarts;
-    if (outcome.broken) {
+    if (outcome.violation) {
       ++failed;
-      fmt::print("seed {}: {}\n", s, *outcome.broken);
+      fmt::print("seed {}: {}\n", s, *outcome.violation);
       std::fflush(stdout);
     } else if (outcome.beyond_guarantee) {
       ++skipped;
-      if (!quiet) fmt::print("seed {}: no verdict, the last in-sync replica lost data\n", s);
+      if (!quiet) fmt::print("seed {}: skipped, the last in-sync replica lost data\n", s);
     } else if (!quiet) {
-      fmt::print("seed {}: fine, {}\n", s, outcome.summary);
+      fmt::print("seed {}: passed, {}\n", s, outcome.summary);
     }
   }
   if (cluster) fmt::print("{} restarts with lost data\n", lossy_restarts);

@@ -4,8 +4,8 @@
 
 namespace kz::sim {
 
-SimAsker::SimAsker(World& world, Network& network, const ClusterScenario& scenario, Party party, const char* kind,
-                   const char* topic)
+SimProtocolClient::SimProtocolClient(World& world, Network& network, const ClusterScenario& scenario, Party party,
+                                     const char* kind, const char* topic)
     : scenario_(scenario),
       party_(party),
       rng_(world.rng()),
@@ -13,7 +13,7 @@ SimAsker::SimAsker(World& world, Network& network, const ClusterScenario& scenar
       topic_(topic),
       process_(std::make_shared<Process>(world, network, party)) {}
 
-SimAsker::~SimAsker() {
+SimProtocolClient::~SimProtocolClient() {
   process_->end([this] {
     work_.reset();
     client_.reset();
@@ -22,13 +22,13 @@ SimAsker::~SimAsker() {
   });
 }
 
-void SimAsker::start() {
+void SimProtocolClient::start() {
   process_->step([this] {
     reactor_ = std::make_unique<net::Reactor>(kind_);
     connector_ = std::make_unique<net::TcpConnector>(*reactor_);
     client::KafkaClientConfig config;
     config.client_id = std::string(kind_) + "-" + std::to_string(party_);
-    config.request_timeout_ms = kAnswerMs;
+    config.request_timeout_ms = kRequestTimeoutMs;
     for (BrokerId id = 0; id < scenario_.brokers; ++id)
       config.bootstrap.push_back({ip_of(kFirstBroker + id), kBrokerPort});
     client_ = std::make_unique<client::KafkaClient>(std::move(config), *connector_, *reactor_, rng_);
@@ -38,20 +38,20 @@ void SimAsker::start() {
   });
 }
 
-Task<> SimAsker::run() {
+Task<> SimProtocolClient::run() {
   auto working = work();
   co_await working;
   idle_ = true;
 }
 
-Task<> SimAsker::pause() {
+Task<> SimProtocolClient::pause() {
   Future<bool> over;
   reactor_->after(std::chrono::microseconds{rng_.between(1000, 100'000)},
                   [back = over.callback()]() mutable { back(true); });
   co_await over;
 }
 
-Task<BrokerId> SimAsker::find_coordinator(kafka::CoordinatorType kind, const std::string& key) {
+Task<BrokerId> SimProtocolClient::find_coordinator(kafka::CoordinatorType kind, const std::string& key) {
   const BrokerId node = client_->pick_node();
   if (node == client::kNoNode) co_return client::kNoNode;
   Future<std::optional<client::Coordinator>> answer;
@@ -59,7 +59,7 @@ Task<BrokerId> SimAsker::find_coordinator(kafka::CoordinatorType kind, const std
     back(found ? std::optional<client::Coordinator>(std::move(*found)) : std::nullopt);
   };
   client::SendOptions options;
-  options.timeout_ms = kAnswerMs;
+  options.timeout_ms = kRequestTimeoutMs;
   client::find_coordinator(*client_, node, kind, key, options, std::move(done));
   const std::optional<client::Coordinator> found = co_await answer;
   const bool known = found && found->error == kafka::ErrorCode::kNone && client_->connections().knows(found->node.id);

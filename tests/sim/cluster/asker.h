@@ -1,5 +1,5 @@
-// SimAsker: a client on a machine of its own that speaks the protocol request by request, one after the other: what
-// transactors and members of groups have in common. Whoever derives from it says in work() what it asks.
+// Base class of simulated clients that send one Kafka request at a time from their own host: transactional producers
+// and group members. Subclasses implement work().
 // Owned by ClusterSim; single-threaded.
 #pragma once
 #include <memory>
@@ -16,28 +16,28 @@
 
 namespace kz::sim {
 
-class SimAsker {
+class SimProtocolClient {
  public:
-  virtual ~SimAsker();
+  virtual ~SimProtocolClient();
   void start();
-  void stop() { stopping_ = true; }  // ends what it has begun
+  void stop() { stopping_ = true; }  // finishes the work in progress first
   bool idle() const { return idle_; }
   Party party() const { return party_; }
 
  protected:
-  static constexpr int32_t kAnswerMs = 3000;
-  // kind: "transactor"; topic: whose leaders it has to know.
-  SimAsker(World& world, Network& network, const ClusterScenario& scenario, Party party, const char* kind,
-           const char* topic);
-  // It is idle when this ends, and soon after stop().
+  static constexpr int32_t kRequestTimeoutMs = 3000;
+  // `kind` names the client, such as "transactor". The client tracks the metadata of `topic`.
+  SimProtocolClient(World& world, Network& network, const ClusterScenario& scenario, Party party, const char* kind,
+                    const char* topic);
+  // The client's main loop. It must return soon after stop(); the client is then idle.
   virtual Task<> work() = 0;
 
   Task<> pause();
-  // kNoNode: not now. The key outlives the task.
+  // Returns kNoNode if the lookup fails. `key` must outlive the task.
   Task<BrokerId> find_coordinator(kafka::CoordinatorType kind, const std::string& key);
-  // nullopt: no answer, though the request may have arrived or still do.
+  // Returns nullopt if there is no response. The request may still have reached the broker, or may reach it later.
   template <class Resp, class Req>
-  Task<std::optional<Resp>> ask(BrokerId node, Req request);
+  Task<std::optional<Resp>> send_request(BrokerId node, Req request);
 
   const ClusterScenario& scenario_;
   const Party party_;
@@ -58,13 +58,13 @@ class SimAsker {
 };
 
 template <class Resp, class Req>
-Task<std::optional<Resp>> SimAsker::ask(BrokerId node, Req request) {
+Task<std::optional<Resp>> SimProtocolClient::send_request(BrokerId node, Req request) {
   Future<std::optional<Resp>> answer;
   auto done = [back = answer.callback()](Result<Resp> response, int16_t) mutable {
     back(response ? std::optional<Resp>(std::move(*response)) : std::nullopt);
   };
   client::SendOptions options;
-  options.timeout_ms = kAnswerMs;
+  options.timeout_ms = kRequestTimeoutMs;
   client_->send<Req, Resp>(node, std::move(request), options, std::move(done));
   std::optional<Resp> response = co_await answer;
   co_return response;

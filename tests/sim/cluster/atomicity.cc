@@ -12,7 +12,8 @@ std::expected<TxnValues, std::string> committed_values(PartitionLog& log, const 
   const std::string name = log.topic_partition().text();
   const Offset end = log.log_end_offset();
   if (log.last_stable_offset() != end) {
-    return std::unexpected(fmt::format("{}: a transaction is open at {} of {}", name, log.last_stable_offset(), end));
+    return std::unexpected(fmt::format("{}: a transaction is still open at offset {} (log end offset {})", name,
+                                       log.last_stable_offset(), end));
   }
   TxnValues out;
   std::set<std::string> seen;
@@ -40,7 +41,7 @@ std::expected<TxnValues, std::string> committed_values(PartitionLog& log, const 
     if (!error.empty()) return std::unexpected(error);
     at = chunk.next;
   }
-  if (!twice.empty()) return std::unexpected(fmt::format("{}: {} is there twice", name, twice));
+  if (!twice.empty()) return std::unexpected(fmt::format("{}: duplicate value {}", name, twice));
   return out;
 }
 
@@ -52,13 +53,14 @@ std::optional<std::string> check_atomicity(const std::vector<TxnValues>& partiti
   for (size_t p = 1; p < partitions.size(); ++p) {
     std::set<std::string> differing;
     std::ranges::set_symmetric_difference(first, unordered(p), std::inserter(differing, differing.end()));
-    if (!differing.empty()) return fmt::format("{} is committed in one of partitions 0 and {}", *differing.begin(), p);
+    if (!differing.empty())
+      return fmt::format("{} is committed in only one of partitions 0 and {}", *differing.begin(), p);
   }
   for (const std::string& value : committed) {
-    if (!first.contains(value)) return fmt::format("{} was committed and is not there", value);
+    if (!first.contains(value)) return fmt::format("committed value {} is missing", value);
   }
   for (const std::string& value : aborted) {
-    if (first.contains(value)) return fmt::format("{} was aborted and is there", value);
+    if (first.contains(value)) return fmt::format("aborted value {} is visible", value);
   }
   return std::nullopt;
 }
@@ -70,12 +72,12 @@ std::optional<std::string> check_copies(const std::vector<TxnValues>& partitions
     for (const std::string& value : partitions[p]) {
       if (!value.starts_with(id + ":")) continue;
       if (value != fmt::format("{}:{}", id, next)) {
-        return fmt::format("partition {} has {} where number {} should be", p, value, next);
+        return fmt::format("partition {} has {}, expected input number {}", p, value, next);
       }
       ++next;
     }
     if (next != position) {
-      return fmt::format("partition {} has {} numbers of {}, whose offset is {}", p, next, id, position);
+      return fmt::format("partition {} has {} values from {}, but its committed offset is {}", p, next, id, position);
     }
   }
   return std::nullopt;

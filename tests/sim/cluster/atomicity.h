@@ -1,5 +1,6 @@
-// What readers of committed records find in the logs of a topic into whose partitions every transaction writes the same
-// value: all partitions have it, or none. Uses the product's own reader and the index of aborted transactions.
+// Checks transaction atomicity. Each transaction writes the same value to every partition of a topic, so a
+// read_committed consumer must find it in all partitions or in none. Uses kz's RecordReader and the aborted transaction
+// index.
 #pragma once
 #include <expected>
 #include <optional>
@@ -11,16 +12,16 @@
 
 namespace kz::sim {
 
-// The values in one partition, in order; an error when one is there twice, or a transaction is still open.
+// The committed values of one partition, in order. Fails on a duplicate or an open transaction.
 using TxnValues = std::vector<std::string>;
 std::expected<TxnValues, std::string> committed_values(PartitionLog& log, const LogStore& store);
 
-// What is wrong with the partitions' values, given what one producer was told; nothing: all is well.
+// Compares the partitions with each other and with the outcomes that one producer saw. Returns the violation, if any.
 std::optional<std::string> check_atomicity(const std::vector<TxnValues>& partitions,
                                            const std::set<std::string>& committed,
                                            const std::set<std::string>& aborted);
 
-// Of an input 0, 1, 2... every partition has the first `position` numbers, once and in order, marked "id:".
+// Checks that every partition has the values "id:0" to "id:<position - 1>" exactly once and in order.
 std::optional<std::string> check_copies(const std::vector<TxnValues>& partitions, const std::string& id,
                                         int64_t position);
 

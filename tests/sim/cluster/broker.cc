@@ -29,7 +29,7 @@ void SimBroker::start() {
   home_ = std::make_unique<net::Reactor>("home");
   server::BrokerOptions options;
   options.properties.add("server.properties", scenario_.properties(id_));
-  // A pool would draw its times from the seed, and known seeds would tell other stories.
+  // A recovery thread pool would consume random numbers and change the runs of known seeds.
   options.properties.add("simulator", broker::ConfigMap{{"num.recovery.threads.per.data.dir", "1"}});
   options.seed = world_.rng();
   options.cores = 2;
@@ -46,14 +46,14 @@ void SimBroker::start() {
 }
 
 void SimBroker::after_step() {
-  if (broker_ && broker_->broker() && !disk_.dark() && !committed_.broken()) {
+  if (broker_ && broker_->broker() && !disk_.powered_off() && !committed_.violation()) {
     for (const auto& partition : broker_->broker()->replicas().all()) {
       const std::string& topic = partition->topic_partition().topic;
       const bool offsets = scenario_.groups > 0 && topic == kafka::kOffsetsTopic;
       if (topic == kTopic || topic == kTxnTopic || offsets) check(*partition);
     }
   }
-  if (disk_.dark()) {
+  if (disk_.powered_off()) {
     note("POWER OFF in the middle of a write");
     end(true);
   } else if (ended_) {
@@ -75,12 +75,12 @@ void SimBroker::check(broker::Partition& partition) {
   const Offset end = log.log_end_offset();
   const Offset high_watermark = log.high_watermark();
   const broker::MetadataImagePtr image = broker_->broker()->image();
-  if (const broker::PartitionInfo* told = image->partition(tp.topic, tp.partition)) {
-    if (told->leader_epoch < seen.told) {
-      return committed_.fail(fmt::format("{}-{}: broker {} tells clients of leader epoch {} after {}", tp.topic,
-                                         tp.partition, id_, told->leader_epoch, seen.told));
+  if (const broker::PartitionInfo* advertised = image->partition(tp.topic, tp.partition)) {
+    if (advertised->leader_epoch < seen.advertised) {
+      return committed_.fail(fmt::format("{}-{}: broker {} reports leader epoch {} to clients after epoch {}", tp.topic,
+                                         tp.partition, id_, advertised->leader_epoch, seen.advertised));
     }
-    seen.told = told->leader_epoch;
+    seen.advertised = advertised->leader_epoch;
   }
   if (state.leader_epoch != seen.epoch) {
     LeaderEpoch& known = epochs_[tp];
@@ -89,32 +89,34 @@ void SimBroker::check(broker::Partition& partition) {
                                          tp.partition, id_, known, state.leader_epoch));
     }
     known = seen.epoch = state.leader_epoch;
-    seen.checked = log.log_start_offset();  // all of it again
+    seen.checked = log.log_start_offset();  // verify the whole log again
   }
   if (state.is_leader && seen.led != state.leader_epoch) {
     seen.led = state.leader_epoch;
     note(fmt::format("LEADS {}-{} epoch {} from {}", tp.topic, tp.partition, state.leader_epoch, end));
     committed_.leads(id_, tp, state.leader_epoch, end);
   }
-  const auto wish = partition.pending_isr_change({tp, {}, state.leader_epoch, state.partition_epoch, {}});
-  if (std::exchange(seen.wishes, wish.has_value()) != wish.has_value() && wish && on_isr_wish)
-    on_isr_wish(*this, *wish);
-  // Aborted records go, also where no key is old; of committed offsets the last one is left.
+  const auto isr_proposal = partition.pending_isr_change({tp, {}, state.leader_epoch, state.partition_epoch, {}});
+  if (std::exchange(seen.isr_change_pending, isr_proposal.has_value()) != isr_proposal.has_value() && isr_proposal &&
+      on_isr_proposal)
+    on_isr_proposal(*this, *isr_proposal);
+  // The cleaner removes aborted records even if all keys are unique. It also compacts __consumer_offsets.
   const bool cleaned =
       scenario_.overwrites || (scenario_.compact && tp.topic == kTxnTopic) || tp.topic == kafka::kOffsetsTopic;
-  // Who lags in an epoch that was cleaned away before the leader copied its log goes back to where that epoch began.
+  // If an epoch was compacted away before the leader copied its log, a follower that lags in that epoch truncates to
+  // the start of the epoch.
   if (cleaned && !state.is_leader && end < seen.high_watermark && seen.high_watermark < committed_.end(tp))
     seen.high_watermark = seen.checked = end;
   if (end < seen.high_watermark) {
-    return committed_.fail(fmt::format("{}-{}: broker {} has cut its log to {}, below its high watermark {}", tp.topic,
-                                       tp.partition, id_, end, seen.high_watermark));
+    return committed_.fail(fmt::format("{}-{}: broker {} truncated its log to {}, below its high watermark {}",
+                                       tp.topic, tp.partition, id_, end, seen.high_watermark));
   }
   seen.high_watermark = std::max(seen.high_watermark, high_watermark);
   const Offset upper = std::min(high_watermark, end);
-  while (seen.checked < upper) {  // a read ends with its segment
+  while (seen.checked < upper) {  // a read does not cross segments
     const Offset from = seen.checked;
     const auto read = log.read(from, INT32_MAX, upper, true);
-    if (!read) return;  // a fault of the disk; later
+    if (!read) return;  // an injected disk error; retry after the next step
     const auto bytes = broker_->broker()->replicas().store().load(read->records);
     if (!bytes) return;
     kafka::BatchIterator batches(bytes->bytes());

@@ -1,7 +1,7 @@
-// SimBroker: one machine of a simulated cluster, and the real broker on it (BrokerServer): its reactors, sockets,
-// disk threads and files are simulated, nothing else. It can be stopped, killed (what is written stays), lose its power
-// (what is not synced may go) and stand still. After each of its steps its replicas are compared with what is
-// committed. Owned by ClusterSim; single-threaded.
+// A simulated host that runs a real BrokerServer. Only its reactors, sockets, disk threads and files are simulated. The
+// broker can be stopped, killed (written data survives), powered off (unsynced data may be lost) or paused. After each
+// step, its replicas are compared with the committed records.
+// Owned by ClusterSim; single-threaded.
 #pragma once
 #include <functional>
 #include <map>
@@ -25,18 +25,18 @@ class SimBroker {
   ~SimBroker();
 
   void boot();
-  void stop();                // as its operator does: controlled shutdown
+  void stop();                // controlled shutdown
   void kill();                // SIGKILL
-  void kill_with_watchdog();  // the same, and its ZooKeeper session is closed; up() until then
-  void power_off();           // the rest of the world hears nothing
+  void kill_with_watchdog();  // SIGKILL, then its ZooKeeper session is closed; up() until then
+  void power_off();           // peers get no FIN or RST
   void pause();
   void resume();
-  void back_up_disk();                            // copies its log directories while it runs
-  enum class Disk : uint8_t { kEmpty, kBackup };  // without a backup, both are empty
+  void back_up_disk();                            // copies the log directories of the running broker
+  enum class Disk : uint8_t { kEmpty, kBackup };  // kBackup equals kEmpty if no backup exists
   void swap_disk_at_boot(Disk disk) { next_disk_ = disk; }
-  // A client that heard no answer sends this batch again. It must lead.
+  // Appends `batch` again, like a producer retry. This broker must be the leader.
   void repeat(int32_t partition, const std::string& batch);
-  // The replica is to live in the next log directory.
+  // Moves the replica to the next log directory.
   void move(int32_t partition);
 
   BrokerId id() const { return id_; }
@@ -45,25 +45,25 @@ class SimBroker {
   bool paused() const { return up() && process_->paused(); }
   bool serving() const { return serving_ && !stopping_; }
   SimDisk& disk() { return disk_; }
-  // The controller as its clients are told; -1.
+  // The controller id in this broker's metadata, or -1.
   BrokerId controller() const;
-  // After a step in which it began to want another set of replicas recorded as in sync.
-  std::function<void(SimBroker&, const broker::IsrChange&)> on_isr_wish;
-  // Null: not hosted, or not up.
+  // Called after a step in which this broker, as leader, proposed an ISR change.
+  std::function<void(SimBroker&, const broker::IsrChange&)> on_isr_proposal;
+  // Returns null if the broker is down or does not host the partition.
   std::shared_ptr<broker::Partition> partition(int32_t number, std::string_view topic = kTopic) const;
-  const LogStore& store() const { return broker_->broker()->replicas().store(); }  // while it is up
-  size_t moved() const { return moved_; }  // replicas that arrived in another log directory
-  // The log's whole batches from its start to its end; empty when it cannot be read.
+  const LogStore& store() const { return broker_->broker()->replicas().store(); }  // requires up()
+  size_t moved() const { return moved_; }  // completed moves between log directories
+  // Returns all batches of the log, or an empty string if it cannot be read.
   std::string contents(int32_t number) const;
 
  private:
-  struct Seen {  // of a partition, in this life of the broker
+  struct Seen {  // a partition's state as observed since the last boot
     LeaderEpoch epoch = -1;
     LeaderEpoch led = -1;
     Offset high_watermark = 0;
-    Offset checked = 0;     // compared with what is committed up to there
-    LeaderEpoch told = -1;  // in the metadata that clients get
-    bool wishes = false;    // for another ISR
+    Offset checked = 0;               // records below this offset have been verified
+    LeaderEpoch advertised = -1;      // the leader epoch in Metadata responses
+    bool isr_change_pending = false;  // an ISR change is in flight
     std::string directory;
   };
   void copy_tree(const std::string& path);
@@ -80,17 +80,17 @@ class SimBroker {
   const ClusterScenario& scenario_;
   const BrokerId id_;
   SimDisk disk_;
-  std::map<std::string, std::string> backup_;  // contents by path
+  std::map<std::string, std::string> backup_;  // file contents by path
   std::optional<Disk> next_disk_;
 
   std::shared_ptr<Process> process_;
   std::unique_ptr<net::Reactor> home_;
   std::unique_ptr<server::BrokerServer> broker_;
-  std::optional<std::string> ended_;  // why, once the program is to end
+  std::optional<std::string> ended_;  // the exit reason, set when the process must exit
   bool serving_ = false, stopping_ = false;
   size_t moved_ = 0;
   std::map<TopicPartition, Seen> seen_;
-  std::map<TopicPartition, LeaderEpoch> epochs_;  // in all its lives
+  std::map<TopicPartition, LeaderEpoch> epochs_;  // the highest leader epochs, across restarts
 };
 
 }  // namespace kz::sim

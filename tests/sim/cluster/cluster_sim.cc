@@ -26,7 +26,7 @@ std::string first_difference(std::string_view one, std::string_view other) {
   };
   for (kafka::BatchIterator ones(as_bytes(one)), others(as_bytes(other));;) {
     const auto a = ones.next(), b = others.next();
-    if (!a || !b || as_text(*a) != as_text(*b)) return shown(a) + " beside " + shown(b);
+    if (!a || !b || as_text(*a) != as_text(*b)) return shown(a) + " versus " + shown(b);
   }
 }
 
@@ -44,16 +44,16 @@ ClusterSim::ClusterSim(uint64_t seed, ClusterScenario scenario)
   for (BrokerId id = 0; id < scenario_.brokers; ++id) {
     brokers_[id] = std::make_unique<SimBroker>(world_, network_, committed_, scenario_, id);
     if (!scenario_.isr_races) continue;
-    brokers_[id]->on_isr_wish = [this](SimBroker& leader, const broker::IsrChange& wish) {
-      faults_.on_isr_wish(leader, wish);
+    brokers_[id]->on_isr_proposal = [this](SimBroker& leader, const broker::IsrChange& isr_proposal) {
+      faults_.on_isr_proposal(leader, isr_proposal);
     };
   }
   for (int i = 0; i < scenario_.producers; ++i)
     producers_.push_back(std::make_unique<SimProducer>(world_, network_, committed_, scenario_, kFirstClient + i));
   for (int i = 0; i < scenario_.transactors; ++i) {
-    transactors_.push_back(std::make_unique<SimTransactor>(world_, network_, scenario_,
-                                                           kFirstClient + scenario_.producers + i,
-                                                           fmt::format("tx-{}", scenario_.rivals ? 0 : i)));
+    transactors_.push_back(
+        std::make_unique<SimTransactor>(world_, network_, scenario_, kFirstClient + scenario_.producers + i,
+                                        fmt::format("tx-{}", scenario_.shared_transactional_id ? 0 : i)));
   }
   for (int i = 0; i < scenario_.groups * kGroupMembers; ++i) {
     members_.push_back(std::make_unique<SimGroupMember>(world_, network_, committed_, group_offsets_, scenario_,
@@ -97,8 +97,8 @@ size_t ClusterSim::transactions() const {
   return n;
 }
 
-bool ClusterSim::turn_until(TimePoint end, const std::function<bool()>& done) {
-  while (!committed_.broken() && !order_.broken() && !faults_.beyond_guarantee() && !done()) {
+bool ClusterSim::run_until(TimePoint end, const std::function<bool()>& done) {
+  while (!committed_.violation() && !order_.violation() && !faults_.beyond_guarantee() && !done()) {
     if (world_.next() >= end) return false;
     world_.turn();
     faults_.follow_isrs();
@@ -133,27 +133,27 @@ std::optional<std::string> ClusterSim::unsettled_log(const char* topic) const {
 }
 
 void ClusterSim::check_reader(const std::vector<TxnValues>& partitions) {
-  const auto whole = [&] {
+  const auto all_caught_up = [&] {
     if (reader_->failed()) return true;
     for (size_t p = 0; p < partitions.size(); ++p) {
       if (reader_->values(static_cast<int32_t>(p)).size() < partitions[p].size()) return false;
     }
     return true;
   };
-  turn_until(world_.now + kProgressBound, whole);
-  if (reader_->failed()) return committed_.fail("a reader of committed records cannot go on: " + *reader_->failed());
+  run_until(world_.now + kProgressBound, all_caught_up);
+  if (reader_->failed()) return committed_.fail("the read_committed consumer failed: " + *reader_->failed());
   for (size_t p = 0; p < partitions.size(); ++p) {
     const TxnValues& given = reader_->values(static_cast<int32_t>(p));
-    const auto [got, stands] = std::ranges::mismatch(given, partitions[p]);
-    if (got == given.end() && stands == partitions[p].end()) continue;
-    return committed_.fail(fmt::format("{}-{}: where {} stands, a reader of committed records got {}", kTxnTopic, p,
-                                       stands == partitions[p].end() ? "nothing" : *stands,
+    const auto [got, in_log] = std::ranges::mismatch(given, partitions[p]);
+    if (got == given.end() && in_log == partitions[p].end()) continue;
+    return committed_.fail(fmt::format("{}-{}: the log has {} but the read_committed consumer received {}", kTxnTopic,
+                                       p, in_log == partitions[p].end() ? "nothing" : *in_log,
                                        got == given.end() ? "nothing" : *got));
   }
 }
 
 void ClusterSim::check_transactions() {
-  std::map<std::string, int64_t> positions;  // by id; of rivals the last one knows best
+  std::map<std::string, int64_t> positions;  // by transactional id; producers may share one
   for (const auto& one : transactors_) {
     if (scenario_.copies) positions[one->id()] = std::max(positions[one->id()], one->position());
   }
@@ -165,12 +165,12 @@ void ClusterSim::check_transactions() {
       partitions.push_back(std::move(*values));
     }
     for (const auto& one : transactors_) {
-      if (const auto broken = check_atomicity(partitions, one->committed(), one->aborted()))
-        return committed_.fail(fmt::format("broker {}: {}", id, *broken));
+      if (const auto violation = check_atomicity(partitions, one->committed(), one->aborted()))
+        return committed_.fail(fmt::format("broker {}: {}", id, *violation));
     }
     for (const auto& [copier, position] : positions) {
-      if (const auto broken = check_copies(partitions, copier, position))
-        return committed_.fail(fmt::format("broker {}: {}", id, *broken));
+      if (const auto violation = check_copies(partitions, copier, position))
+        return committed_.fail(fmt::format("broker {}: {}", id, *violation));
     }
     if (id == 0) check_reader(partitions);
   }
@@ -192,11 +192,12 @@ void ClusterSim::check_overwritten() {
   compacted_ = overwritten_.records() - left;
 }
 
-// Whoever leads then knows of the producers what compaction left of them.
+// Replaces every disk, so that leaders must rebuild producer state from compacted logs. Then retries each producer's
+// last batch.
 void ClusterSim::check_repeats() {
   for (const auto& [id, broker] : brokers_) {
     faults_.replace_disk(id);
-    if (!turn_until(world_.now + kProgressBound, [&] { return faults_.whole() && equal_logs(kTopic); }))
+    if (!run_until(world_.now + kProgressBound, [&] { return faults_.all_caught_up() && equal_logs(kTopic); }))
       return committed_.fail(fmt::format("broker {} is not in sync 120 s after it got a new disk", id));
   }
   for (int32_t p = 0; p < scenario_.partitions; ++p) {
@@ -205,10 +206,10 @@ void ClusterSim::check_repeats() {
     const Offset end = leader->second->partition(p)->log().log_end_offset();
     for (const auto& [producer, batch] : overwritten_.last_batches({kTopic, p})) {
       leader->second->repeat(p, batch);
-      turn_until(world_.now + ms(100), [] { return false; });
+      run_until(world_.now + ms(100), [] { return false; });
       if (leader->second->partition(p)->log().log_end_offset() != end) {
-        return committed_.fail(fmt::format("{}-{}: what producer {} sent last is there twice when it sends it again",
-                                           kTopic, p, producer));
+        return committed_.fail(fmt::format(
+            "{}-{}: a retry of the last batch of producer {} was appended as a duplicate", kTopic, p, producer));
       }
     }
   }
@@ -217,7 +218,7 @@ void ClusterSim::check_repeats() {
 void ClusterSim::check_end() {
   if (scenario_.overwrites) {
     check_overwritten();
-    if (!committed_.broken()) check_repeats();
+    if (!committed_.violation()) check_repeats();
     return;
   }
   for (int32_t p = 0; p < scenario_.partitions; ++p) {
@@ -228,7 +229,7 @@ void ClusterSim::check_end() {
             fmt::format("{}-{}: the logs of brokers 0 and {} differ: {}", kTopic, p, id, first_difference(log, other)));
       }
     }
-    std::map<std::string, int64_t> next;  // of each producer
+    std::map<std::string, int64_t> next;  // the next expected number, by producer
     kafka::BatchIterator batches(as_bytes(log));
     while (const auto batch = batches.next()) {
       const kafka::BatchView view(*batch);
@@ -240,15 +241,15 @@ void ClusterSim::check_end() {
         int64_t& expected = next[value.substr(0, at)];
         if (value.substr(at) != std::to_string(expected)) {
           return committed_.fail(
-              fmt::format("{}-{}: offset {} has {} where {} should be", kTopic, p, record.offset, value, expected));
+              fmt::format("{}-{}: offset {} has {}, expected number {}", kTopic, p, record.offset, value, expected));
         }
         ++expected;
       }
     }
     for (const auto& producer : producers_) {
       if (next[producer->mark()] != producer->sent_to(p)) {
-        return committed_.fail(fmt::format("{}-{}: {} records of producer {} of {}", kTopic, p, next[producer->mark()],
-                                           producer->party(), producer->sent_to(p)));
+        return committed_.fail(fmt::format("{}-{}: found {} records of producer {}, expected {}", kTopic, p,
+                                           next[producer->mark()], producer->party(), producer->sent_to(p)));
       }
     }
   }
@@ -265,47 +266,49 @@ std::optional<std::string> ClusterSim::run() {
   if (scenario_.overwrites) world_.after(ms(5000) + scenario_.duration / 3, [this] { producers_[0]->stop(); });
   faults_.start(ms(5000));
   if (scenario_.log_dirs > 1) faults_.move_replicas();
-  turn_until(world_.now + ms(5000) + scenario_.duration, [] { return false; });
-  if (!committed_.broken() && !order_.broken() && !faults_.beyond_guarantee()) {
+  run_until(world_.now + ms(5000) + scenario_.duration, [] { return false; });
+  if (!committed_.violation() && !order_.violation() && !faults_.beyond_guarantee()) {
     faults_.heal();
     const size_t before = acknowledged();
-    if (!turn_until(world_.now + kProgressBound, [&] { return acknowledged() > before + 10; }))
+    if (!run_until(world_.now + kProgressBound, [&] { return acknowledged() > before + 10; }))
       committed_.fail("no acknowledged record within 120 s of healing");
     for (auto& producer : producers_) producer->stop();
     for (auto& transactor : transactors_) transactor->stop();
     for (auto& member : members_) member->stop();
-    const bool quiet = turn_until(world_.now + kProgressBound, [&] {
+    const bool quiet = run_until(world_.now + kProgressBound, [&] {
       return std::ranges::all_of(producers_, [](const auto& p) { return p->outstanding() == 0; }) &&
              std::ranges::all_of(transactors_, [](const auto& t) { return t->idle(); }) &&
-             std::ranges::all_of(members_, [](const auto& m) { return m->idle(); }) && faults_.whole() &&
+             std::ranges::all_of(members_, [](const auto& m) { return m->idle(); }) && faults_.all_caught_up() &&
              equal_logs(kTopic) && (transactors_.empty() || equal_logs(kTxnTopic));
     });
     if (!quiet) {
       for (const auto& transactor : transactors_) {
         if (!transactor->idle())
-          committed_.fail(fmt::format("a transaction of {} does not end within 120 s of healing", transactor->party()));
+          committed_.fail(
+              fmt::format("a transaction of client {} did not complete within 120 s of healing", transactor->party()));
       }
       for (const auto& member : members_) {
         if (!member->idle())
-          committed_.fail(fmt::format("{} does not see its group's offsets within 120 s of healing", member->party()));
+          committed_.fail(
+              fmt::format("client {} did not fetch its group's offsets within 120 s of healing", member->party()));
       }
       for (const auto& producer : producers_) {
         if (producer->outstanding() > 0)
-          committed_.fail(fmt::format("{} records of producer {} have no answer 120 s after healing",
+          committed_.fail(fmt::format("{} records of producer {} are unacknowledged 120 s after healing",
                                       producer->outstanding(), producer->party()));
       }
-      if (!faults_.whole()) committed_.fail("not every replica is in sync 120 s after healing");
+      if (!faults_.all_caught_up()) committed_.fail("not every replica is in sync 120 s after healing");
       const char* topic = equal_logs(kTopic) ? kTxnTopic : kTopic;
-      committed_.fail("120 s after healing: " + unsettled_log(topic).value_or("not settled"));
+      committed_.fail("120 s after healing: " + unsettled_log(topic).value_or("the replicas did not converge"));
     }
-    if (faults_.beyond_guarantee() && !order_.broken()) return std::nullopt;
-    if (!committed_.broken() && !order_.broken()) check_end();
-    if (!committed_.broken() && !order_.broken() && !transactors_.empty()) check_transactions();
+    if (faults_.beyond_guarantee() && !order_.violation()) return std::nullopt;
+    if (!committed_.violation() && !order_.violation()) check_end();
+    if (!committed_.violation() && !order_.violation() && !transactors_.empty()) check_transactions();
   }
-  if (faults_.beyond_guarantee() && !order_.broken()) return std::nullopt;
-  const auto& broken = committed_.broken() ? committed_.broken() : order_.broken();
-  if (broken) world_.note(0, "BROKEN " + *broken);
-  return broken;
+  if (faults_.beyond_guarantee() && !order_.violation()) return std::nullopt;
+  const auto& violation = committed_.violation() ? committed_.violation() : order_.violation();
+  if (violation) world_.note(0, "VIOLATION " + *violation);
+  return violation;
 }
 
 }  // namespace kz::sim

@@ -1,7 +1,9 @@
-// ClusterSim: three brokers, one or three ZooKeeper servers, producers and faults of one seed. At the end
-// everything is mended: all records must be acknowledged within a bound, every replica must have the same log, and in
-// it each producer's records once and in order; of transactions every partition has the same, and a reader got no
-// more and no less; groups find their committed offsets.
+// Simulates a Kafka cluster from one seed: three brokers, one or three ZooKeeper servers, clients and faults. After the
+// faults are healed, the run checks that:
+// - all records are acknowledged within a time limit, and all replicas have the same log;
+// - each producer's records appear exactly once and in order;
+// - transactions are atomic, and a read_committed consumer received exactly the committed records;
+// - groups can fetch their committed offsets.
 #pragma once
 #include <functional>
 #include <memory>
@@ -23,45 +25,45 @@ class ClusterSim {
  public:
   ClusterSim(uint64_t seed, ClusterScenario scenario);
   ~ClusterSim();
-  // The first broken promise, or nullopt.
+  // Runs the simulation. Returns the first invariant violation, or nullopt.
   std::optional<std::string> run();
-  // logs: the programs' own, too.
+  // Sets the trace callback. With `logs`, the trace includes the servers' log lines.
   void on_trace(std::function<void(const std::string&)> line, bool logs = false);
 
   size_t committed() const { return committed_.size(); }
   size_t elections() const { return committed_.elections(); }
   size_t acknowledged() const;
-  size_t transactions() const;                                                // whose end somebody was told
-  size_t committed_offsets() const { return group_offsets_.acknowledged(); }  // by members of groups
+  size_t transactions() const;                                                // with an outcome known to a client
+  size_t committed_offsets() const { return group_offsets_.acknowledged(); }  // by group members
   size_t lossy_restarts() const { return faults_.lossy_restarts(); }
-  // The run ended early, see ClusterFaults::beyond_guarantee().
+  // True if the run ended early; see ClusterFaults::beyond_guarantee().
   bool beyond_guarantee() const { return faults_.beyond_guarantee(); }
   size_t links_cut() const { return faults_.links_cut(); }
-  size_t moved() const;                            // replicas, between log directories
-  size_t compacted() const { return compacted_; }  // records that one broker no longer has at the end
+  size_t moved() const;                            // replica moves between log directories
+  size_t compacted() const { return compacted_; }  // records that compaction removed on broker 0
 
  private:
-  bool turn_until(TimePoint end, const std::function<bool()>& done);  // false: the time is over
-  // A broker that ended by itself is started again, as its supervisor would.
+  bool run_until(TimePoint end, const std::function<bool()>& done);  // returns false on timeout
+  // Restarts brokers that have exited, as a process supervisor would.
   void supervise();
-  // The first replica of the topic that lags, differs or has an open transaction.
+  // Describes the first replica of the topic that lags, differs or has an open transaction.
   std::optional<std::string> unsettled_log(const char* topic) const;
   bool equal_logs(const char* topic) const { return !unsettled_log(topic); }
   void check_end();
   void check_transactions();
-  // Where compaction took records away: what has to be left, and that no producer is forgotten with them.
+  // These check that compaction retained the last value of each key and the state of each producer.
   void check_overwritten();
   void check_repeats();
-  // What it was given is what stands in the logs.
+  // Checks that the consumer received exactly the committed values in the logs.
   void check_reader(const std::vector<TxnValues>& partitions);
 
   const ClusterScenario scenario_;
   const EnsembleScenario ensemble_;
   World world_;
   Network network_;
-  Order order_;  // of ZooKeeper's transactions
+  CommittedHistory order_;  // of the ZooKeeper ensemble
   Committed committed_;
-  Overwritten overwritten_;
+  CompactionModel overwritten_;
   size_t compacted_ = 0;
   SimZooKeepers zookeepers_;
   SimBrokers brokers_;
@@ -69,7 +71,7 @@ class ClusterSim {
   std::vector<std::unique_ptr<SimTransactor>> transactors_;
   GroupOffsets group_offsets_;
   std::vector<std::unique_ptr<SimGroupMember>> members_;
-  std::unique_ptr<SimReader> reader_;  // where there are transactors
+  std::unique_ptr<SimReader> reader_;  // null without transactional producers
   ClusterFaults faults_;
 };
 

@@ -15,12 +15,12 @@ void Committed::leads(BrokerId broker, const TopicPartition& tp, LeaderEpoch epo
     return fail(
         fmt::format("{}-{}: brokers {} and {} lead in epoch {}", tp.topic, tp.partition, it->second, broker, epoch));
   }
-  // An order that came late, to a broker that stood still, makes a leader whom nobody follows.
+  // A paused broker may process a stale LeaderAndIsr request. It then leads an old epoch without followers.
   const auto newer = leaders_.upper_bound({tp, epoch});
   if (newer != leaders_.end() && newer->first.first == tp) return;
   if (log_end < end(tp)) {
-    fail(fmt::format("{}-{}: broker {} leads in epoch {} with a log up to {}, committed is up to {}", tp.topic,
-                     tp.partition, broker, epoch, log_end, end(tp)));
+    fail(fmt::format("{}-{}: broker {} leads epoch {} with log end offset {}, but records are committed up to {}",
+                     tp.topic, tp.partition, broker, epoch, log_end, end(tp)));
   }
 }
 
@@ -32,7 +32,7 @@ void Committed::holds(BrokerId broker, bool leader, const TopicPartition& tp, By
   if (first < end(tp)) {
     const auto it = known.find(first);
     if (it == known.end() || it->second != batch) {
-      fail(fmt::format("{}-{}: broker {} has another record at offset {} than was committed (epoch {} for {})",
+      fail(fmt::format("{}-{}: on broker {}, offset {} differs from the committed record (epoch {}, expected {})",
                        tp.topic, tp.partition, broker, first, batch.epoch, it == known.end() ? -1 : it->second.epoch));
     }
     return;
@@ -42,8 +42,8 @@ void Committed::holds(BrokerId broker, bool leader, const TopicPartition& tp, By
                             tp.topic, tp.partition, broker, first));
   }
   if (first != end(tp) && !cleaned) {
-    return fail(
-        fmt::format("{}-{}: broker {} commits offset {} behind {}", tp.topic, tp.partition, broker, first, end(tp)));
+    return fail(fmt::format("{}-{}: broker {} commits offset {}, leaving a gap after {}", tp.topic, tp.partition,
+                            broker, first, end(tp)));
   }
   known[first] = batch;
   size_ += static_cast<size_t>(view.count());

@@ -27,12 +27,12 @@ void ClusterFaults::start(Duration begin) {
   if (scenario_.fault_per_second <= 0) return;
   world_.after(begin, [this] {
     if (over_) return;
-    if (loss_ && whole()) loss_.reset();
+    if (loss_ && all_caught_up()) loss_.reset();
     if (scenario_.lossy_restarts && !race_ && world_.rng.chance(0.7)) {
       if (world_.rng.chance(0.3)) back_up(any_broker());
-      if (!loss_ && whole()) lossy_restart(any_broker());
+      if (!loss_ && all_caught_up()) lossy_restart(any_broker());
     } else if (!race_) {
-      strike();
+      inject();
     }
     const double share = 0.2 + 1.6 * static_cast<double>(world_.rng.below(1000)) / 1000;
     start(std::chrono::microseconds{static_cast<int64_t>(1e6 / scenario_.fault_per_second * share)});
@@ -57,14 +57,14 @@ SimBroker* ClusterFaults::controller() {
   return nullptr;
 }
 
-void ClusterFaults::strike() {
+void ClusterFaults::inject() {
   SimBroker& broker = any_broker();
   if (scenario_.cut_links && world_.rng.chance(0.4)) return cut_link(broker);
   int all = 0;
   for (const Fault& fault : kFaults) all += fault.weight;
   auto drawn = static_cast<int>(world_.rng.below(static_cast<uint64_t>(all)));
   for (const Fault& fault : kFaults) {
-    if ((drawn -= fault.weight) < 0) return (this->*fault.strike)(broker);
+    if ((drawn -= fault.weight) < 0) return (this->*fault.inject)(broker);
   }
 }
 
@@ -79,7 +79,7 @@ std::vector<TopicPartition> ClusterFaults::possible_partitions() const {
   return out;
 }
 
-bool ClusterFaults::whole() const {
+bool ClusterFaults::all_caught_up() const {
   if (!std::ranges::all_of(zookeepers_, &SimServer::up)) return false;
   for (const auto& [id, broker] : brokers_) {
     for (const auto& [other, peer] : brokers_) {
@@ -94,7 +94,7 @@ bool ClusterFaults::whole() const {
   for (const TopicPartition& tp : possible_partitions()) {
     const auto hosts = [&](const auto& entry) { return entry.second->partition(tp.partition, tp.topic) != nullptr; };
     if (tp.topic != kTopic && std::ranges::none_of(brokers_, hosts)) continue;
-    // A former leader that was cut off still believes what it knew: the latest one counts.
+    // An isolated former leader has stale state, so use the leader with the highest epoch.
     LeaderEpoch latest = -1;
     size_t in_sync = 0;
     for (const auto& [id, broker] : brokers_) {
@@ -154,7 +154,7 @@ void ClusterFaults::restart(SimBroker& broker) {
 
 void ClusterFaults::pause(SimBroker& broker) { pause_for(broker, ms(world_.rng.between(10, 6000))); }
 
-// Mostly too short for their sessions to expire: they are late, but stay in sync.
+// These pauses are usually shorter than the session timeout, so the brokers lag but stay in the ISR.
 void ClusterFaults::pause_others(SimBroker& broker) {
   for (const auto& [id, other] : brokers_) {
     if (id != broker.id()) pause_for(*other, ms(world_.rng.between(50, 1500)));
@@ -189,11 +189,11 @@ void ClusterFaults::partition(SimBroker&) {
   }
   world_.after(ms(world_.rng.between(100, 6000)), [this] {
     world_.note(0, "PARTITION over");
-    network_.mend();
+    network_.restore_links();
   });
 }
 
-// The two may still reach ZooKeeper, the third broker and all clients: both live, and each misses the other alone.
+// Cuts only the link between two brokers. Both can still reach ZooKeeper, the third broker and all clients.
 void ClusterFaults::cut_link(SimBroker& broker) {
   const size_t others = brokers_.size() - 1;
   if (others == 0) return;
@@ -206,9 +206,9 @@ void ClusterFaults::cut_link(SimBroker& broker) {
   network_.cut(from, to);
   if (!one_way) network_.cut(to, from);
   world_.after(ms(world_.rng.between(100, 8000)), [this, from, to] {
-    world_.note(0, fmt::format("LINK {} to {} mended", from, to));
-    network_.mend(from, to);
-    network_.mend(to, from);
+    world_.note(0, fmt::format("LINK {} to {} restored", from, to));
+    network_.restore_links(from, to);
+    network_.restore_links(to, from);
   });
 }
 
@@ -231,7 +231,7 @@ void ClusterFaults::back_up(SimBroker& broker) {
 // The victim, often the controller, loses its unsynced writes, its disk, or everything since a backup. Up to three more
 // faults follow at once, so that they overlap with its restart.
 void ClusterFaults::lossy_restart(SimBroker& broker) {
-  if (loss_ || brokers_.size() == 1 || !whole()) return kill(broker);
+  if (loss_ || brokers_.size() == 1 || !all_caught_up()) return kill(broker);
   SimBroker& victim = world_.rng.chance(0.5) && controller() != nullptr ? *controller() : broker;
   begin_loss(victim.id());
   const uint64_t kind = world_.rng.below(3);
@@ -241,7 +241,7 @@ void ClusterFaults::lossy_restart(SimBroker& broker) {
   if (world_.rng.chance(0.3)) pause_others(victim);
   for (uint64_t more = world_.rng.below(3); more > 0; --more) {
     world_.after(ms(world_.rng.between(0, world_.rng.chance(0.5) ? 20 : 2500)), [this] {
-      if (!over_) strike();
+      if (!over_) inject();
     });
   }
 }
@@ -276,7 +276,7 @@ void ClusterFaults::replace_disk(BrokerId id) {
 void ClusterFaults::heal() {
   world_.note(0, "HEAL");
   over_ = true;
-  network_.mend();
+  network_.restore_links();
   boot_zookeepers();
   for (auto& [id, broker] : brokers_) {
     broker->resume();

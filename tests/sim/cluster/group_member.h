@@ -1,6 +1,6 @@
-// SimGroupMember: a member of a group on a machine of its own. In each generation one of the members has the turn, by
-// the leader's choice: it commits offsets that only grow. Whoever comes into a generation first looks what is
-// committed. Owned by ClusterSim; single-threaded.
+// A consumer group member on its own host. In each generation, the group leader picks one member to commit increasing
+// offsets. After joining a generation, every member first fetches and checks the committed offset.
+// Owned by ClusterSim; single-threaded.
 #pragma once
 #include <string>
 
@@ -10,21 +10,21 @@
 
 namespace kz::sim {
 
-class SimGroupMember final : public SimAsker {
+class SimGroupMember final : public SimProtocolClient {
  public:
   SimGroupMember(World& world, Network& network, Committed& committed, GroupOffsets& offsets,
                  const ClusterScenario& scenario, Party party, std::string group);
 
  private:
   Task<> work() override;
-  // Each asks the same coordinator. False: it is no member any more, or does not know.
+  // Each of these sends a request to the coordinator. They return false if the member must rejoin.
   Task<bool> join();
   Task<bool> sync(bool leads, std::string turn);
-  Task<bool> look();
+  Task<bool> fetch_committed_offset();
   Task<bool> commit();
   Task<bool> heartbeat();
-  bool is_fine(kafka::ErrorCode code);
-  // A second connection to the broker, as consumers have: a join is answered when all others have joined.
+  bool handle_error_code(kafka::ErrorCode code);
+  // A separate connection to the coordinator, as in Kafka's consumer: JoinGroup blocks until all members have joined.
   BrokerId coordinator() const { return client::coordinator_of(coordinator_); }
 
   World& world_;
@@ -35,8 +35,8 @@ class SimGroupMember final : public SimAsker {
   std::string member_id_;
   int32_t generation_ = -1;
   int64_t joins_ = 0;
-  bool has_turn_ = false;
-  Offset offset_ = -1;  // committed, as far as it knows
+  bool is_committer_ = false;
+  Offset offset_ = -1;  // the last committed offset that this member has seen
 };
 
 }  // namespace kz::sim

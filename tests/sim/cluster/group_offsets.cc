@@ -28,14 +28,15 @@ GroupOffsets::Known GroupOffsets::before(const std::string& group, int32_t gener
   return newest;
 }
 
-std::optional<std::string> GroupOffsets::check(const std::string& group, const Known& known, Offset answer) const {
-  if (answer < known.offset) {
-    return fmt::format("the committed offset goes back to {}: {} was acknowledged in generation {}, {}", answer,
+std::optional<std::string> GroupOffsets::check(const std::string& group, const Known& known, Offset fetched) const {
+  if (fetched < known.offset) {
+    return fmt::format("the committed offset goes back to {}: {} was acknowledged in generation {}, {}", fetched,
                        known.offset, known.generation, known.where);
   }
   const auto it = groups_.find(group);
   const Offset sent = it == groups_.end() ? -1 : it->second.sent;
-  if (answer > sent) return fmt::format("the committed offset is {}, and nobody has sent more than {}", answer, sent);
+  if (fetched > sent)
+    return fmt::format("the committed offset is {}, but the highest offset sent is {}", fetched, sent);
   return std::nullopt;
 }
 

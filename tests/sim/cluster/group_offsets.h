@@ -1,6 +1,6 @@
-// GroupOffsets: what the members of groups know of their committed offsets, and what follows: they never go back. Which
-// OffsetFetch is later than an OffsetCommit the group's generations say: a coordinator that others have replaced may
-// not know it yet, and answers what it has, but it can begin no generation. Single-threaded.
+// Tracks acknowledged offset commits and checks that committed offsets never move backward. Generations order an
+// OffsetFetch after an OffsetCommit: a deposed coordinator may still return stale offsets, but it cannot start a new
+// generation. Single-threaded.
 #pragma once
 #include <map>
 #include <optional>
@@ -12,27 +12,27 @@ namespace kz::sim {
 
 class GroupOffsets {
  public:
-  // An OffsetCommit is on its way.
+  // Records that an OffsetCommit was sent.
   void sent(const std::string& group, Offset offset);
-  // It was acknowledged to a member of this generation. where: by whom and when, for people.
+  // Records an acknowledged commit. `where` gives the broker, client and time for failure messages.
   void acknowledged(const std::string& group, int32_t generation, Offset offset, std::string where);
 
-  // The newest that was acknowledged before this generation.
+  // The highest offset acknowledged before a given generation.
   struct Known {
-    Offset offset = -1;  // none
+    Offset offset = -1;  // -1 if there is none
     int32_t generation = -1;
     std::string where;
   };
   Known before(const std::string& group, int32_t generation) const;
-  // What is wrong with the answer to an OffsetFetch that was sent when `known` was all; nothing: all is well.
+  // Checks the result of an OffsetFetch that was sent after `known` was acknowledged. Returns the violation, if any.
   std::optional<std::string> check(const std::string& group, const Known& known, Offset answer) const;
 
-  size_t acknowledged() const { return acknowledged_; }  // commits
+  size_t acknowledged() const { return acknowledged_; }  // the number of commits
 
  private:
   struct Group {
-    std::map<int32_t, Known> known;  // the newest of each generation
-    Offset sent = -1;                // the newest
+    std::map<int32_t, Known> known;  // the highest offset, by generation
+    Offset sent = -1;                // the highest offset sent
   };
   std::map<std::string, Group> groups_;
   size_t acknowledged_ = 0;

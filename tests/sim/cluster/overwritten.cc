@@ -5,7 +5,7 @@
 namespace kz::sim {
 namespace {
 
-// visit(key, offset, value) for each record.
+// Calls visit(key, offset, value) for each record.
 template <class F>
 void each_record(Bytes batch, F visit) {
   const kafka::BatchView view(batch);
@@ -17,7 +17,7 @@ void each_record(Bytes batch, F visit) {
 
 }  // namespace
 
-void Overwritten::committed(const TopicPartition& tp, Bytes batch) {
+void CompactionModel::committed(const TopicPartition& tp, Bytes batch) {
   Partition& partition = partitions_[tp];
   each_record(batch, [&](std::string key, Offset offset, std::string value) {
     partition.values[std::move(key)] = {offset, std::move(value)};
@@ -26,10 +26,11 @@ void Overwritten::committed(const TopicPartition& tp, Bytes batch) {
   partition.batches[kafka::BatchView(batch).producer_id()] = as_text(batch);
 }
 
-std::optional<std::string> Overwritten::check(const TopicPartition& tp, std::string_view log) const {
+std::optional<std::string> CompactionModel::check(const TopicPartition& tp, std::string_view log) const {
   std::map<std::string, Value> values;
-  // The last one of each producer and epoch. A batch that is cleaned away before its producer has an answer is unknown
-  // to a leader that was restarted or filled since, and comes again in a new epoch, as with Apache's brokers.
+  // The last number by producer and epoch. If a batch is compacted away before it is acknowledged, a leader that has
+  // since restarted or re-replicated does not recognize the retry. The producer then resends it in a new epoch, as with
+  // Apache Kafka.
   std::map<std::pair<std::string, int16_t>, int64_t> numbers;
   std::optional<std::string> wrong;
   kafka::BatchIterator batches(as_bytes(log));
@@ -40,8 +41,8 @@ std::optional<std::string> Overwritten::check(const TopicPartition& tp, std::str
       const auto [last, first] =
           numbers.try_emplace({value.substr(0, at), kafka::BatchView(*batch).producer_epoch()}, number);
       if (!first && last->second >= number) {
-        wrong = fmt::format("{}-{}: offset {} has {} behind number {}", tp.topic, tp.partition, offset, value,
-                            last->second);
+        wrong =
+            fmt::format("{}-{}: offset {} has {} after number {}", tp.topic, tp.partition, offset, value, last->second);
       }
       last->second = number;
       values[std::move(key)] = {offset, std::move(value)};
@@ -53,13 +54,14 @@ std::optional<std::string> Overwritten::check(const TopicPartition& tp, std::str
   for (const auto& [key, value] : expected->second.values) {
     const auto left = values.find(key);
     if (left != values.end() && left->second == value) continue;
-    return fmt::format("{}-{}: of key {} the last value is {} at offset {}, compaction left {}", tp.topic, tp.partition,
-                       key, value.text, value.offset, left == values.end() ? "nothing" : left->second.text);
+    return fmt::format("{}-{}: the last value of key {} is {} at offset {}, but compaction left {}", tp.topic,
+                       tp.partition, key, value.text, value.offset,
+                       left == values.end() ? "nothing" : left->second.text);
   }
   return std::nullopt;
 }
 
-std::map<int64_t, std::string> Overwritten::last_batches(const TopicPartition& tp) const {
+std::map<int64_t, std::string> CompactionModel::last_batches(const TopicPartition& tp) const {
   const auto partition = partitions_.find(tp);
   if (partition == partitions_.end()) return {};
   std::map<int64_t, std::string> out = partition->second.batches;

@@ -1,5 +1,6 @@
-// Overwritten: what compaction must leave of a topic whose few keys are written again and again: the last value of each
-// key, and of each producer enough that a batch which it sends again is known. Owned by ClusterSim; single-threaded.
+// Models what compaction must retain in a topic whose few keys are overwritten repeatedly: the last value of each key,
+// and enough of each producer's last batch to detect a retry.
+// Owned by ClusterSim; single-threaded.
 #pragma once
 #include <map>
 #include <optional>
@@ -11,13 +12,13 @@
 
 namespace kz::sim {
 
-class Overwritten {
+class CompactionModel {
  public:
-  // A leader has committed it, in the order of offsets.
+  // Records a committed batch. Call in offset order.
   void committed(const TopicPartition& tp, Bytes batch);
-  // What is wrong with a replica's log, of whole batches; nothing: all is well.
+  // Checks a replica's log, given as whole batches. Returns the violation, if any.
   std::optional<std::string> check(const TopicPartition& tp, std::string_view log) const;
-  // The last batch of each producer, as it would send it again if no answer had come.
+  // Returns the last batch of each producer, as the producer would retry it.
   std::map<int64_t, std::string> last_batches(const TopicPartition& tp) const;
   size_t records() const { return records_; }
 

@@ -7,11 +7,10 @@ void add_transactions(ClusterScenario& s) {
   s.producers = 1;
   s.partitions = 2;
   s.transactors = 2;
-  s.rivals = true;
+  s.shared_transactional_id = true;
 }
 
-// As many seeds as make a miss of all of them a matter of one in a thousand, at the rate at which single runs find the
-// bug.
+// Each seed count is chosen from the bug's detection rate, so that all seeds miss it with a probability of about 0.1%.
 constexpr ClusterBug kClusterBugs[] = {
     {"truncate-to-high-watermark", 80, [](ClusterScenario& s) { s.bugs.truncate_to_high_watermark = true; }},
     {"commit-before-isr", 40, [](ClusterScenario& s) { s.bugs.commit_before_isr = true; }},

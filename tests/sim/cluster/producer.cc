@@ -39,7 +39,7 @@ void SimProducer::start() {
     client_ = std::make_unique<client::KafkaClient>(std::move(config), *connector_, *reactor_, rng_);
     client::ProducerConfig producer;
     producer.request_timeout_ms = 3000;
-    producer.delivery_timeout_ms = producer.max_block_ms = 3'600'000;  // a failure is a fault, not impatience
+    producer.delivery_timeout_ms = producer.max_block_ms = 3'600'000;  // so that no delivery fails by timeout
     producer.batch_size = 300;
     producer_ = std::make_unique<client::Producer>(*client_, producer);
     producer_->set_listener([this](const client::Delivery& delivery) { delivered(delivery); });
@@ -68,15 +68,16 @@ void SimProducer::send() {
 void SimProducer::delivered(const client::Delivery& delivery) {
   const TopicPartition tp{delivery.topic, delivery.partition};
   if (!delivery.ok()) {
-    return committed_.fail(fmt::format("{}-{}: producer {} is told that {} records failed: {}: {}", tp.topic,
+    return committed_.fail(fmt::format("{}-{}: producer {} failed to deliver {} records: {}: {}", tp.topic,
                                        tp.partition, party_, delivery.records.size(), delivery.exception,
                                        delivery.message));
   }
   acknowledged_ += delivery.records.size();
   const Offset end = delivery.base_offset + std::ssize(delivery.records);
   if (delivery.base_offset >= 0 && end > committed_.end(tp)) {
-    committed_.fail(fmt::format("{}-{}: producer {} has an acknowledgement up to {}, committed is up to {}", tp.topic,
-                                tp.partition, party_, end, committed_.end(tp)));
+    committed_.fail(
+        fmt::format("{}-{}: producer {} got an acknowledgment up to offset {}, but records are committed only up to {}",
+                    tp.topic, tp.partition, party_, end, committed_.end(tp)));
   }
 }
 

@@ -1,5 +1,5 @@
-// SimProducer: the product's own producer on a machine of its own, idempotent and with acks=all. It numbers its records
-// for each partition, so that a duplicate, a gap or another order shows in the log.
+// Runs kz's producer on its own host, with idempotence and acks=all. Records are numbered per partition, so duplicates,
+// gaps and reordering show in the log.
 // Owned by ClusterSim; single-threaded.
 #pragma once
 #include <map>
@@ -20,14 +20,14 @@ class SimProducer {
   SimProducer(World& world, Network& network, Committed& committed, const ClusterScenario& scenario, Party party);
   ~SimProducer();
   void start();
-  void stop() { stopping_ = true; }  // sends nothing new; what is under way goes on
+  void stop() { stopping_ = true; }  // in-flight records still complete
 
   Party party() const { return party_; }
   size_t outstanding() const { return sent_ - acknowledged_; }
   size_t acknowledged() const { return acknowledged_; }
-  // Records sent to a partition; all acknowledged when nothing is outstanding.
+  // The number of records sent to a partition.
   int64_t sent_to(int32_t partition) const;
-  // The value of its n-th record to a partition begins so.
+  // The prefix of this producer's record values. The record number follows it.
   std::string mark() const { return "p" + std::to_string(party_) + "-"; }
 
  private:
@@ -45,7 +45,7 @@ class SimProducer {
   std::unique_ptr<client::KafkaClient> client_;
   std::unique_ptr<client::Producer> producer_;
   bool stopping_ = false;
-  std::map<int32_t, int64_t> next_;  // by partition
+  std::map<int32_t, int64_t> next_;  // the next record number, by partition
   size_t sent_ = 0;
   size_t acknowledged_ = 0;
 };

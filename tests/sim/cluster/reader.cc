@@ -28,7 +28,7 @@ void SimReader::start() {
     client_ = std::make_unique<client::KafkaClient>(std::move(config), *connector_, *reactor_, rng_);
     client::ConsumerConfig consumer;
     consumer.read_committed = true;
-    consumer.reset = client::OffsetReset::kNone;  // no position that it was given may ever be out of range
+    consumer.reset = client::OffsetReset::kNone;  // an out-of-range position is a violation
     consumer_ = std::make_unique<client::Consumer>(*client_, std::move(consumer));
     consumer_->set_chunk_listener([this](const client::FetchedChunk& chunk) { take(chunk); });
     consumer_->set_failure_listener(

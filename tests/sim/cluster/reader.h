@@ -1,5 +1,6 @@
-// SimReader: a consumer of committed records on a machine of its own. It reads the topic of the transactions from the
-// beginning, while they run and whatever fails, and keeps what it was given. Owned by ClusterSim; single-threaded.
+// A read_committed consumer on its own host. It reads the transactional topic from the beginning throughout the run and
+// keeps the values it receives.
+// Owned by ClusterSim; single-threaded.
 #pragma once
 #include <map>
 #include <memory>
@@ -20,9 +21,9 @@ class SimReader {
   ~SimReader();
   void start();
 
-  // The values of a partition, in the order in which they came.
+  // The values received from a partition, in order.
   const std::vector<std::string>& values(int32_t partition) { return values_[partition]; }
-  // Why it cannot go on.
+  // The consumer's fatal error, if any.
   const std::optional<std::string>& failed() const { return failed_; }
 
  private:

@@ -21,7 +21,7 @@ void ClusterScenario::overwrite() {
   think = std::min(think, ms(20));
 }
 
-ClusterScenario ClusterScenario::drawn(uint64_t seed) {
+ClusterScenario ClusterScenario::from_seed(uint64_t seed) {
   Rng rng(seed ^ 0xc1a57e12);
   ClusterScenario s;
   s.producers = static_cast<int>(rng.between(1, 3));
@@ -37,13 +37,13 @@ ClusterScenario ClusterScenario::drawn(uint64_t seed) {
   return s;
 }
 
-ClusterScenario ClusterScenario::drawn_with_transactions(uint64_t seed) {
+ClusterScenario ClusterScenario::random_with_transactions(uint64_t seed) {
   Rng rng(seed ^ 0x7a45ac7);
-  ClusterScenario s = drawn(seed);
+  ClusterScenario s = from_seed(seed);
   s.producers = 1;
   s.partitions = std::max(s.partitions, 2);
   s.transactors = static_cast<int>(rng.between(1, 3));
-  s.rivals = rng.chance(0.3);
+  s.shared_transactional_id = rng.chance(0.3);
   s.copies = rng.chance(0.4);
   return s;
 }
@@ -70,7 +70,7 @@ broker::ConfigMap ClusterScenario::properties(BrokerId id) const {
       {"controller.socket.timeout.ms", "3000"},
       {"replica.socket.timeout.ms", "3000"},
       {"leader.imbalance.check.interval.seconds", "5"},
-      {"auto.leader.rebalance.enable", isr_races ? "false" : "true"},  // whoever joins would lead at once
+      {"auto.leader.rebalance.enable", isr_races ? "false" : "true"},  // a joining replica would lead at once
   };
   if (transactors > 0) {
     out["transaction.state.log.num.partitions"] = std::to_string(kCoordinatorPartitions);
@@ -81,11 +81,11 @@ broker::ConfigMap ClusterScenario::properties(BrokerId id) const {
   }
   if (transactors + groups > 0) out["offsets.topic.num.partitions"] = std::to_string(kCoordinatorPartitions);
   if (groups > 0) {
-    out["offsets.topic.segment.bytes"] = "5000";  // for the log cleaner
+    out["offsets.topic.segment.bytes"] = "5000";  // small, so that the log cleaner runs
     out["group.min.session.timeout.ms"] = "1000";
     out["group.initial.rebalance.delay.ms"] = "0";
   }
-  if (log_dirs > 1) out["replica.fetch.max.bytes"] = "300";  // moves in many rounds
+  if (log_dirs > 1) out["replica.fetch.max.bytes"] = "300";  // a move takes many rounds
   if (compact) {
     out["log.cleanup.policy"] = "compact";
     out["log.cleaner.backoff.ms"] = "300";

@@ -1,4 +1,4 @@
-// What a simulated run of a Kafka cluster is made of. Drawn from its seed, or set by a test.
+// The parameters of a simulated Kafka cluster run, derived from the seed or set by a test.
 #pragma once
 #include <cstdint>
 
@@ -8,11 +8,11 @@
 
 namespace kz::sim {
 
-constexpr Party kFirstBroker = 100;  // the machine of broker 0; those below are ZooKeeper's
+constexpr Party kFirstBroker = 100;  // the host of broker 0; lower numbers are ZooKeeper servers
 constexpr uint16_t kBrokerPort = 9092;
 constexpr const char* kTopic = "events";
 constexpr const char* kTxnTopic = "payments";  // written in transactions
-constexpr int32_t kCoordinatorPartitions = 3;  // of the topics in which coordinators keep their states
+constexpr int32_t kCoordinatorPartitions = 3;  // of __consumer_offsets and __transaction_state
 constexpr int kGroupMembers = 2;
 
 struct ClusterScenario {
@@ -23,32 +23,32 @@ struct ClusterScenario {
   int min_insync = 1;
   Duration duration = ms(15000);
   double fault_per_second = 0.5;
-  Duration think = ms(15);  // of a producer between records, on average
+  Duration think = ms(15);  // a producer's average pause between records
   int64_t segment_bytes = 1 << 20;
-  int64_t checkpoint_ms = 1000;  // of high watermarks
-  bool isr_races = false;        // changes of the ISR are disturbed, see isr_faults.cc
+  int64_t checkpoint_ms = 1000;  // the high watermark checkpoint interval
+  bool isr_races = false;        // inject faults into ISR changes; see isr_faults.cc
   int transactors = 0;
-  bool rivals = false;          // the transactors have one transactional id
-  bool copies = false;          // they commit how far they have read with what they write
-  int log_dirs = 1;             // of a broker; with more, its replicas move between them all the time
-  bool compact = false;         // the log cleaner works all the time; every key is new, so it may take nothing away
-  bool overwrites = false;      // with `compact`: the producers share a few keys, and one of them falls silent early
-  int groups = 0;               // whose members commit offsets
-  bool cut_links = false;       // brokers are also cut off from each other alone
-  bool lossy_restarts = false;  // most faults are restarts with a lost tail, an empty disk or an old one
+  bool shared_transactional_id = false;  // the transactional producers share one transactional id
+  bool copies = false;                   // they commit input offsets in their transactions
+  int log_dirs = 1;                      // per broker; with several, replicas keep moving between them
+  bool compact = false;                  // the log cleaner runs constantly; keys are unique by default
+  bool overwrites = false;               // with `compact`: producers share a few keys, and one stops early
+  int groups = 0;                        // consumer groups that commit offsets
+  bool cut_links = false;                // also cut single links between brokers
+  bool lossy_restarts = false;           // most faults are restarts with a lost tail, an empty disk or an old one
   PlantedBugs bugs;
 
-  // Their machines from kFirstClient on: the producers, the transactors, the groups' members and, where there are
-  // transactors, a reader.
+  // The number of client hosts, numbered from kFirstClient: producers, transactional producers, group members and, with
+  // transactions, one consumer.
   int clients() const { return producers + transactors + groups * kGroupMembers + (transactors > 0 ? 1 : 0); }
-  // Sets isr_races, and the time that one takes.
+  // Sets isr_races and extends the run by the duration of a race.
   void disturb_isr();
-  // Sets overwrites, and what makes the cleaner take away most records in the time of a run.
+  // Sets overwrites and tunes the scenario so that the cleaner removes most records during the run.
   void overwrite();
-  static ClusterScenario drawn(uint64_t seed);
-  // The same with transactions.
-  static ClusterScenario drawn_with_transactions(uint64_t seed);
-  // server.properties of a broker.
+  static ClusterScenario from_seed(uint64_t seed);
+  // A random scenario with transactional producers.
+  static ClusterScenario random_with_transactions(uint64_t seed);
+  // Returns the broker's server.properties.
   broker::ConfigMap properties(BrokerId id) const;
 };
 

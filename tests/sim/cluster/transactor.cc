@@ -18,7 +18,7 @@ constexpr int32_t kTxnTimeoutMs = 6000;
 
 SimTransactor::SimTransactor(World& world, Network& network, const ClusterScenario& scenario, Party party,
                              std::string id)
-    : SimAsker(world, network, scenario, party, "transactor", kTxnTopic), id_(std::move(id)) {}
+    : SimProtocolClient(world, network, scenario, party, "transactor", kTxnTopic), id_(std::move(id)) {}
 
 SimTransactor::Step SimTransactor::step_of(ErrorCode code) {
   switch (code) {
@@ -42,11 +42,11 @@ SimTransactor::Step SimTransactor::step_of(ErrorCode code) {
 
 void SimTransactor::lose_coordinator() {
   coordinator_ = client::kNoNode;
-  doubtful_ = true;
+  needs_new_epoch_ = true;
 }
 
 template <class F>
-Task<SimTransactor::Step> SimTransactor::insist(F step) {
+Task<SimTransactor::Step> SimTransactor::retry_until_done(F step) {
   for (;;) {
     if (coordinator_ == client::kNoNode) {
       coordinator_ = co_await find_coordinator(kafka::CoordinatorType::kTransaction, id_);
@@ -65,8 +65,8 @@ Task<SimTransactor::Step> SimTransactor::init() {
   kafka::InitProducerIdRequest request;
   request.transactional_id = id_;
   request.transaction_timeout_ms = kTxnTimeoutMs;
-  auto asking = ask<kafka::InitProducerIdResponse>(coordinator_, std::move(request));
-  const auto response = co_await asking;
+  auto pending_response = send_request<kafka::InitProducerIdResponse>(coordinator_, std::move(request));
+  const auto response = co_await pending_response;
   if (!response) coordinator_ = client::kNoNode;
   if (!response || response->error_code != ErrorCode::kNone) {
     if (response) step_of(response->error_code);
@@ -75,7 +75,7 @@ Task<SimTransactor::Step> SimTransactor::init() {
   producer_id_ = response->producer_id;
   epoch_ = response->producer_epoch;
   sequences_.clear();
-  doubtful_ = false;
+  needs_new_epoch_ = false;
   co_return Step::kDone;
 }
 
@@ -87,8 +87,8 @@ Task<SimTransactor::Step> SimTransactor::add_partitions() {
   auto& topic = request.topics.emplace_back();
   topic.name = kTxnTopic;
   for (int32_t p = 0; p < scenario_.partitions; ++p) topic.partitions.push_back(p);
-  auto asking = ask<kafka::AddPartitionsToTxnResponse>(coordinator_, std::move(request));
-  const auto response = co_await asking;
+  auto pending_response = send_request<kafka::AddPartitionsToTxnResponse>(coordinator_, std::move(request));
+  const auto response = co_await pending_response;
   if (!response) lose_coordinator();
   co_return response ? step_of(response->results.at(0).results.at(0).error_code) : Step::kAgain;
 }
@@ -110,14 +110,14 @@ Task<SimTransactor::Step> SimTransactor::produce(int32_t partition, std::string 
   kafka::ProduceRequest request;
   request.transactional_id = id_;
   request.acks = -1;
-  request.timeout_ms = kAnswerMs;
+  request.timeout_ms = kRequestTimeoutMs;
   auto& topic = request.topic_data.emplace_back();
   topic.name = kTxnTopic;
   auto& data = topic.partition_data.emplace_back();
   data.index = partition;
   data.records = builder.finish();
-  auto asking = ask<kafka::ProduceResponse>(leader, std::move(request));
-  const auto response = co_await asking;
+  auto pending_response = send_request<kafka::ProduceResponse>(leader, std::move(request));
+  const auto response = co_await pending_response;
   if (!response) client_->request_metadata();
   co_return response ? step_of(response->responses.at(0).partition_responses.at(0).error_code) : Step::kAgain;
 }
@@ -128,8 +128,8 @@ Task<SimTransactor::Step> SimTransactor::end(bool commit) {
   request.producer_id = producer_id_;
   request.producer_epoch = epoch_;
   request.committed = commit;
-  auto asking = ask<kafka::EndTxnResponse>(coordinator_, std::move(request));
-  const auto response = co_await asking;
+  auto pending_response = send_request<kafka::EndTxnResponse>(coordinator_, std::move(request));
+  const auto response = co_await pending_response;
   if (!response) lose_coordinator();
   co_return response ? step_of(response->error_code) : Step::kAgain;
 }
@@ -139,41 +139,41 @@ Task<SimTransactor::Step> SimTransactor::transaction() {
       scenario_.copies ? fmt::format("{}:{}", id_, position_) : fmt::format("x{}-{}", party_, next_++);
   const bool commit = rng_.chance(0.7);
   auto adding = [this] { return add_partitions(); };
-  auto added = insist(adding);
+  auto added = retry_until_done(adding);
   Step step = co_await added;
   for (int32_t p = 0; p < scenario_.partitions && step == Step::kDone; ++p) {
     auto producing = [this, p, &value] { return produce(p, value); };
-    auto produced = insist(producing);
+    auto produced = retry_until_done(producing);
     step = co_await produced;
     ++sequences_[p];
   }
   if (scenario_.copies && step == Step::kDone) {
     auto adding_offsets = [this] { return add_offsets(); };
-    auto offsets_added = insist(adding_offsets);
+    auto offsets_added = retry_until_done(adding_offsets);
     step = co_await offsets_added;
   }
   if (scenario_.copies && step == Step::kDone) {
     auto committing = [this] { return commit_position(); };
-    auto position_committed = insist(committing);
+    auto position_committed = retry_until_done(committing);
     step = co_await position_committed;
   }
   if (step != Step::kDone) co_return step;
   auto ending = [this, commit] { return end(commit); };
-  auto ended = insist(ending);
+  auto ended = retry_until_done(ending);
   step = co_await ended;
   if (step == Step::kDone && scenario_.copies) position_ += commit ? 1 : 0;
   if (step == Step::kDone && !scenario_.copies) (commit ? committed_ : aborted_).insert(value);
-  co_return doubtful_ ? Step::kFenced : step;
+  co_return needs_new_epoch_ ? Step::kFenced : step;
 }
 
 Task<> SimTransactor::work() {
   while (!stopping_) {
     auto beginning = [this] { return init(); };
-    auto begun = insist(beginning);
+    auto begun = retry_until_done(beginning);
     co_await begun;
     if (scenario_.copies) {
       auto fetching = [this] { return fetch_position(); };
-      auto fetched = insist(fetching);
+      auto fetched = retry_until_done(fetching);
       co_await fetched;
     }
     Step step = Step::kDone;
@@ -184,7 +184,7 @@ Task<> SimTransactor::work() {
   }
   if (scenario_.copies) {
     auto fetching = [this] { return fetch_position(); };
-    auto fetched = insist(fetching);
+    auto fetched = retry_until_done(fetching);
     co_await fetched;
   }
 }

@@ -1,7 +1,8 @@
-// SimTransactor: a transactional producer on a machine of its own. In each transaction it writes one number into every
-// partition of a topic, then commits or aborts. With ClusterScenario::copies the numbers are those of an input that it
-// reads: how far it got is an offset that it commits with them (consume, transform, produce). It asks again whatever
-// has no answer, and begins anew when it is fenced. Owned by ClusterSim; single-threaded.
+// A transactional producer on its own host. Each transaction writes one number to every partition of a topic, then
+// commits or aborts. With ClusterScenario::copies, the numbers come from an input whose offset is committed in the same
+// transaction (consume-transform-produce). The producer retries requests that get no response and reinitializes when it
+// is fenced.
+// Owned by ClusterSim; single-threaded.
 #pragma once
 #include <map>
 #include <set>
@@ -11,16 +12,16 @@
 
 namespace kz::sim {
 
-class SimTransactor final : public SimAsker {
+class SimTransactor final : public SimProtocolClient {
  public:
-  // Two with one id fence each other.
+  // `id` is the transactional id. Two producers with the same id fence each other.
   SimTransactor(World& world, Network& network, const ClusterScenario& scenario, Party party, std::string id);
 
-  // What it was told of its numbers; of others it did not hear.
+  // The values whose transaction outcome this producer knows.
   const std::set<std::string>& committed() const { return committed_; }
   const std::set<std::string>& aborted() const { return aborted_; }
   const std::string& id() const { return id_; }
-  // How many numbers its group has taken, as it was told when it became idle; with copies.
+  // With `copies`: the group's committed offset, fetched just before the producer became idle.
   int64_t position() const { return position_; }
 
  private:
@@ -30,14 +31,14 @@ class SimTransactor final : public SimAsker {
   Task<Step> add_partitions();
   Task<Step> produce(int32_t partition, std::string value);
   Task<Step> end(bool commit);
-  // With copies (transactor_position.cc).
+  // Used with `copies`; see transactor_position.cc.
   Task<Step> fetch_position();
   Task<Step> add_offsets();
   Task<Step> commit_position();
   Task<Step> transaction();
-  // The same until it is done or the producer is fenced.
+  // Retries `step` until it succeeds or the producer is fenced.
   template <class F>
-  Task<Step> insist(F step);
+  Task<Step> retry_until_done(F step);
   Step step_of(kafka::ErrorCode code);
   void lose_coordinator();
 
@@ -46,12 +47,12 @@ class SimTransactor final : public SimAsker {
   BrokerId group_coordinator_ = client::kNoNode;
   int64_t producer_id_ = -1;
   int16_t epoch_ = -1;
-  std::map<int32_t, int32_t> sequences_;  // next, by partition
+  std::map<int32_t, int32_t> sequences_;  // the next sequence number, by partition
   int64_t next_ = 0;
   int64_t position_ = 0;
-  // A request to the coordinator has no answer and may still arrive: what comes next needs another epoch, or it would
-  // take part in that.
-  bool doubtful_ = false;
+  // A request to the coordinator got no response and may still arrive. The next transaction needs a new epoch, or the
+  // delayed request could affect it.
+  bool needs_new_epoch_ = false;
   std::set<std::string> committed_;
   std::set<std::string> aborted_;
 };

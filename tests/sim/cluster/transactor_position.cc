@@ -1,4 +1,4 @@
-// How far a SimTransactor has read its input: an offset of its group, committed with what it wrote.
+// The input position of a transactional producer: a group offset that is committed as part of each transaction.
 #include "core/kafka/message/add_offsets_to_txn.h"
 #include "core/kafka/message/offset_fetch.h"
 #include "core/kafka/message/txn_offset_commit.h"
@@ -14,12 +14,12 @@ Task<SimTransactor::Step> SimTransactor::fetch_position() {
     if (group_coordinator_ == client::kNoNode) co_return Step::kAgain;
   }
   kafka::OffsetFetchRequest request;
-  request.require_stable = true;  // what a transaction has not decided yet may be the answer
+  request.require_stable = true;  // wait for pending transactional offsets
   auto& group = request.groups.emplace_back();
   group.group_id = id_;
   group.topics->push_back({kTxnTopic, {0}});
-  auto asking = ask<kafka::OffsetFetchResponse>(group_coordinator_, std::move(request));
-  const auto response = co_await asking;
+  auto pending_response = send_request<kafka::OffsetFetchResponse>(group_coordinator_, std::move(request));
+  const auto response = co_await pending_response;
   const bool told = response && response->groups.at(0).error_code == ErrorCode::kNone;
   if (!told) {
     group_coordinator_ = client::kNoNode;
@@ -36,14 +36,14 @@ Task<SimTransactor::Step> SimTransactor::add_offsets() {
   request.transactional_id = request.group_id = id_;
   request.producer_id = producer_id_;
   request.producer_epoch = epoch_;
-  auto asking = ask<kafka::AddOffsetsToTxnResponse>(coordinator_, std::move(request));
-  const auto response = co_await asking;
+  auto pending_response = send_request<kafka::AddOffsetsToTxnResponse>(coordinator_, std::move(request));
+  const auto response = co_await pending_response;
   if (!response) lose_coordinator();
   co_return response ? step_of(response->error_code) : Step::kAgain;
 }
 
-// These have no sequence numbers: one without an answer could come late and take part in the next transaction. So the
-// producer begins anew, which aborts this one and fences what is on its way.
+// TxnOffsetCommit has no sequence number, so a delayed request could join the next transaction. If there is no
+// response, the producer reinitializes. That aborts this transaction and fences the delayed request.
 Task<SimTransactor::Step> SimTransactor::commit_position() {
   if (group_coordinator_ == client::kNoNode) {
     group_coordinator_ = co_await find_coordinator(kafka::CoordinatorType::kGroup, id_);
@@ -54,13 +54,13 @@ Task<SimTransactor::Step> SimTransactor::commit_position() {
   request.producer_id = producer_id_;
   request.producer_epoch = epoch_;
   request.topics.push_back({kTxnTopic, {{0, position_ + 1, -1, ""}}});
-  auto asking = ask<kafka::TxnOffsetCommitResponse>(group_coordinator_, std::move(request));
-  const auto response = co_await asking;
+  auto pending_response = send_request<kafka::TxnOffsetCommitResponse>(group_coordinator_, std::move(request));
+  const auto response = co_await pending_response;
   if (!response) co_return Step::kFenced;
   const ErrorCode code = response->topics.at(0).partitions.at(0).error_code;
   if (code == ErrorCode::kNone) co_return Step::kDone;
   group_coordinator_ = client::kNoNode;
-  const BrokerId coordinator = coordinator_;  // of the transaction: this says nothing of it
+  const BrokerId coordinator = coordinator_;  // this error does not concern the transaction coordinator
   const Step step = step_of(code);
   coordinator_ = coordinator;
   co_return step;

@@ -16,7 +16,8 @@ zk::NullableBytes bytes_of(std::string_view text) { return Slice::copy_of(text);
 
 }  // namespace
 
-SimClient::SimClient(World& world, Network& network, Order& order, const EnsembleScenario& scenario, Party party)
+SimClient::SimClient(World& world, Network& network, CommittedHistory& order, const EnsembleScenario& scenario,
+                     Party party)
     : world_(world), network_(network), order_(order), scenario_(scenario), party_(party), rng_(world.rng()) {}
 
 void SimClient::fail(const std::string& what) {
@@ -41,8 +42,8 @@ void SimClient::connect() {
         network_, party_, Endpoint{server, 2181}, [this](const Slice& frame) { on_frame(frame); },
         [this] { disconnected(); });
     open_ = false;
-    heard_ = asked_ = world_.now;
-    // A session that only a read-only server knows is no use anywhere else.
+    last_received_ = last_sent_ = world_.now;
+    // A session created by a read-only server is not valid on other servers.
     if (!seen_writable_) session_ = 0;
     zk::ConnectRequest q;
     q.last_zxid_seen = last_zxid_;
@@ -51,43 +52,43 @@ void SimClient::connect() {
     q.password = session_ == 0 ? bytes_of(std::string(16, '\0')) : zk::NullableBytes(password_);
     q.read_only = scenario_.read_only_mode && rng_.chance(0.5);
     link_->send(encode_connect_request(q).sub(4).bytes());
-    beat();
+    schedule_ping();
   });
 }
 
-// Pings while nothing else goes, and gives a server up that says nothing.
-void SimClient::beat() {
+// Sends pings while idle, and disconnects from an unresponsive server.
+void SimClient::schedule_ping() {
   world_.after(ms(timeout_ms_ / 6), [this, attempt = attempt_] {
     if (attempt != attempt_ || !link_) return;
-    if (world_.now - heard_ > ms(timeout_ms_ * 2 / 3)) return disconnected();
-    if (open_ && world_.now - asked_ > ms(timeout_ms_ / 3)) {
-      asked_ = world_.now;
+    if (world_.now - last_received_ > ms(timeout_ms_ * 2 / 3)) return disconnected();
+    if (open_ && world_.now - last_sent_ > ms(timeout_ms_ / 3)) {
+      last_sent_ = world_.now;
       send(zk::jute::encode(zk::RequestHeader{zk::kXidPing, static_cast<int32_t>(zk::OpCode::kPing)}));
     }
-    beat();
+    schedule_ping();
   });
 }
 
 void SimClient::disconnected() {
   link_.reset();
   open_ = false;
-  waiting_.clear();  // what became of them nobody knows
+  waiting_.clear();  // the outcome of these requests is unknown
   watches_all_ = false;
   quiet_.clear();
   connect();
 }
 
 void SimClient::on_frame(const Slice& frame) {
-  if (order_.broken()) return;
-  heard_ = world_.now;
+  if (order_.violation()) return;
+  last_received_ = world_.now;
   if (!open_) return on_connected(frame);
   Reader r(frame);
   zk::ReplyHeader header;
-  if (!zk::jute::read(r, header)) return fail("an answer without its header");
+  if (!zk::jute::read(r, header)) return fail("response without a header");
   if (header.xid == zk::kXidPing) return;
   if (header.xid == zk::kXidNotification) {
     zk::WatcherEvent event;
-    if (!zk::jute::read(r, event)) return fail("an event that cannot be read");
+    if (!zk::jute::read(r, event)) return fail("malformed watch event");
     return on_event(event.path);
   }
   on_reply(r, header);
@@ -95,10 +96,10 @@ void SimClient::on_frame(const Slice& frame) {
 
 void SimClient::on_connected(const Slice& frame) {
   const auto response = zk::decode_connect_response(frame);
-  if (!response) return fail("a connect response that cannot be read");
+  if (!response) return fail("malformed connect response");
   const bool fresh = response->session_id != session_;
   if (response->timeout_ms <= 0) {
-    // Expired: whatever it had is gone.
+    // The session expired, and its watches and ephemeral node with it.
     world_.note(party_, fmt::format("EXPIRED 0x{:x}", session_));
     order_.expired(session_);
     session_ = 0;
@@ -127,7 +128,7 @@ void SimClient::on_connected(const Slice& frame) {
   }
   if (!read_only_ && party_ % 2 == 0) {
     constexpr int32_t kPersistentRecursive = 1;
-    ask(Kind::kWatchAll, "/", zk::OpCode::kAddWatch, zk::AddWatchRequest{"/", kPersistentRecursive});
+    send_request(Kind::kWatchAll, "/", zk::OpCode::kAddWatch, zk::AddWatchRequest{"/", kPersistentRecursive});
   }
   request();
 }
@@ -135,13 +136,13 @@ void SimClient::on_connected(const Slice& frame) {
 void SimClient::on_event(const std::string& path) {
   ++events_;
   quiet_.erase(path);
-  // One event a watch: nothing is watched there until a read asks for it again.
+  // A one-shot watch fires once; a later read must set it again.
   if (watched_.erase(path) == 0 && !watches_all_) fail("an event without a watch for " + path);
 }
 
-void SimClient::ask(Kind kind, std::string path, zk::OpCode op, auto... body) {
+void SimClient::send_request(Kind kind, std::string path, zk::OpCode op, auto... body) {
   const int32_t xid = ++xid_;
-  asked_ = world_.now;
+  last_sent_ = world_.now;
   waiting_.push_back({xid, kind, std::move(path), false});
   send(zk::jute::encode(zk::RequestHeader{xid, static_cast<int32_t>(op)}, body...));
 }
@@ -150,7 +151,7 @@ void SimClient::request() {
   const auto pause = std::chrono::duration_cast<std::chrono::microseconds>(scenario_.think).count();
   world_.after(std::chrono::microseconds{rng_.between(1, 2 * pause)}, [this, attempt = attempt_] {
     if (attempt != attempt_ || !open_ || stopping_) return;
-    // It goes to another server, with its session and its watches.
+    // Occasionally move the session and its watches to another server.
     if (rng_.chance(0.003)) return disconnected();
     if (waiting_.size() < kPipelined) {
       const std::string shared = fmt::format("/k{}", rng_.below(kShared));
@@ -158,38 +159,39 @@ void SimClient::request() {
       switch (rng_.below(10)) {
         case 0:
           if (own_) {
-            ask(Kind::kExistsOwn, own_path(), zk::OpCode::kExists, zk::PathRequest{own_path(), false});
+            send_request(Kind::kExistsOwn, own_path(), zk::OpCode::kExists, zk::PathRequest{own_path(), false});
           } else {
-            ask(Kind::kCreateEphemeral, own_path(), zk::OpCode::kCreate,
-                zk::CreateRequest{own_path(), value, zk::open_acl(), 1});
+            send_request(Kind::kCreateEphemeral, own_path(), zk::OpCode::kCreate,
+                         zk::CreateRequest{own_path(), value, zk::open_acl(), 1});
           }
           break;
         case 1:
-          ask(Kind::kSequence, "/", zk::OpCode::kCreate,
-              zk::CreateRequest{fmt::format("/s{}-", party_), value, zk::open_acl(), 2});
+          send_request(Kind::kSequence, "/", zk::OpCode::kCreate,
+                       zk::CreateRequest{fmt::format("/s{}-", party_), value, zk::open_acl(), 2});
           break;
         case 2:
-          ask(Kind::kDelete, shared, zk::OpCode::kDelete, zk::PathVersion{shared, -1});
+          send_request(Kind::kDelete, shared, zk::OpCode::kDelete, zk::PathVersion{shared, -1});
           break;
         case 3:
-          ask(Kind::kSync, shared, zk::OpCode::kSync, zk::PathOnly{shared});
+          send_request(Kind::kSync, shared, zk::OpCode::kSync, zk::PathOnly{shared});
           waiting_.back().committed = order_.last();
           break;
         case 4:
-          ask(Kind::kCreateShared, shared, zk::OpCode::kCreate, zk::CreateRequest{shared, value, zk::open_acl(), 0});
+          send_request(Kind::kCreateShared, shared, zk::OpCode::kCreate,
+                       zk::CreateRequest{shared, value, zk::open_acl(), 0});
           break;
         case 5:
         case 6:
-          ask(Kind::kSet, shared, zk::OpCode::kSetData, zk::SetDataRequest{shared, value, -1});
+          send_request(Kind::kSet, shared, zk::OpCode::kSetData, zk::SetDataRequest{shared, value, -1});
           break;
         default:
-          // A watch on a path whose watch is out already would be the same one.
+          // Do not set a second watch on a path: the server would merge the two.
           if (!read_only_ && !watched_.contains(shared) && rng_.chance(0.5) &&
               std::ranges::none_of(waiting_, [&](const Request& q) { return q.watch && q.path == shared; })) {
-            ask(Kind::kGet, shared, zk::OpCode::kGetData, zk::PathRequest{shared, true});
+            send_request(Kind::kGet, shared, zk::OpCode::kGetData, zk::PathRequest{shared, true});
             waiting_.back().watch = true;
           } else {
-            ask(Kind::kGet, shared, zk::OpCode::kGetData, zk::PathRequest{shared, false});
+            send_request(Kind::kGet, shared, zk::OpCode::kGetData, zk::PathRequest{shared, false});
           }
       }
     }
@@ -199,19 +201,20 @@ void SimClient::request() {
 
 void SimClient::on_reply(Reader& r, const zk::ReplyHeader& header) {
   if (waiting_.empty() || waiting_.front().xid != header.xid)
-    return fail(fmt::format("answer {} while {} is due", header.xid, waiting_.empty() ? 0 : waiting_.front().xid));
+    return fail(
+        fmt::format("received xid {}, expected xid {}", header.xid, waiting_.empty() ? 0 : waiting_.front().xid));
   const Request q = std::move(waiting_.front());
   waiting_.pop_front();
   if (header.zxid > 0) {
     if (header.zxid < last_zxid_)
-      return fail(fmt::format("an answer of 0x{:x} after one of 0x{:x}", header.zxid, last_zxid_));
+      return fail(fmt::format("response with zxid 0x{:x} after one with zxid 0x{:x}", header.zxid, last_zxid_));
     last_zxid_ = header.zxid;
   }
   const auto code = static_cast<zk::KeeperCode>(header.err);
   const bool ok = code == zk::KeeperCode::kOk;
   const bool reads = q.kind == Kind::kExistsOwn || q.kind == Kind::kGet || q.kind == Kind::kSetWatches;
   if (read_only_ && !reads) {
-    if (code != zk::KeeperCode::kNotReadOnly) fail("a server in read-only mode takes a write");
+    if (code != zk::KeeperCode::kNotReadOnly) fail("a read-only server accepted a write");
     return;
   }
   switch (q.kind) {
@@ -223,7 +226,7 @@ void SimClient::on_reply(Reader& r, const zk::ReplyHeader& header) {
     case Kind::kSequence:
     case Kind::kDelete:
     case Kind::kMulti:
-      // Refusals are transactions of the order too.
+      // Rejected writes are logged as transactions too.
       order_.acknowledged(session_, q.xid, header.zxid);
       if (ok) ++acknowledged_;
       if (ok && (q.kind == Kind::kSet || q.kind == Kind::kCreateShared)) seen_[q.path] = header.zxid;
@@ -231,24 +234,27 @@ void SimClient::on_reply(Reader& r, const zk::ReplyHeader& header) {
       return;
     case Kind::kExistsOwn:
       ++reads_;
-      if (own_ && !ok) fail("its ephemeral node is gone while the session lives");
+      if (own_ && !ok) fail("the ephemeral node of a live session is missing");
       return;
     case Kind::kGet: {
       ++reads_;
-      // What a server has logged and its last leader did not commit shows in read-only mode.
+      // A read-only server may expose transactions that it logged but that were never committed.
       if (!ok || read_only_) return;
       zk::GetDataResponse data;
-      if (!zk::jute::read(r, data)) return fail("data that cannot be read");
+      if (!zk::jute::read(r, data)) return fail("malformed getData response");
       const Zxid mzxid = data.stat.mzxid;
-      if (mzxid > header.zxid) return fail(fmt::format("{} shows 0x{:x} at 0x{:x}", q.path, mzxid, header.zxid));
-      if (mzxid < seen_[q.path]) return fail(fmt::format("{} shows 0x{:x} after 0x{:x}", q.path, mzxid, seen_[q.path]));
+      if (mzxid > header.zxid)
+        return fail(fmt::format("{} has mzxid 0x{:x} in a response with zxid 0x{:x}", q.path, mzxid, header.zxid));
+      if (mzxid < seen_[q.path])
+        return fail(fmt::format("{} has mzxid 0x{:x} after 0x{:x}", q.path, mzxid, seen_[q.path]));
       seen_[q.path] = mzxid;
       if (const auto it = watched_.find(q.path); it != watched_.end() && it->second < mzxid)
-        return fail(fmt::format("{} shows 0x{:x}, and its watch of 0x{:x} has not fired", q.path, mzxid, it->second));
+        return fail(
+            fmt::format("{} has mzxid 0x{:x}, but the watch set at 0x{:x} has not fired", q.path, mzxid, it->second));
       if (q.watch) watched_[q.path] = mzxid;
       if (!watches_all_) return;
       if (const auto it = quiet_.find(q.path); it != quiet_.end() && it->second != mzxid)
-        return fail(fmt::format("{} shows 0x{:x} after 0x{:x}, and no event came", q.path, mzxid, it->second));
+        return fail(fmt::format("{} has mzxid 0x{:x} after 0x{:x} without a watch event", q.path, mzxid, it->second));
       quiet_[q.path] = mzxid;
       return;
     }
@@ -257,7 +263,7 @@ void SimClient::on_reply(Reader& r, const zk::ReplyHeader& header) {
       return;
     case Kind::kSync:
       if (ok && header.zxid < q.committed)
-        fail(fmt::format("a sync ends at 0x{:x}, and 0x{:x} was committed before it", header.zxid, q.committed));
+        fail(fmt::format("sync returned zxid 0x{:x}, but 0x{:x} was committed before it", header.zxid, q.committed));
       return;
     default:
       return;

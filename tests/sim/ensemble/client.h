@@ -1,12 +1,11 @@
-// SimClient: a ZooKeeper client in bytes: a session that moves between servers, pipelined requests, watches that are
-// set again after a reconnection, an ephemeral node of its own. It knows what a client may rely on:
-//   - answers come in the order of the requests, with zxids that never fall;
-//   - an acknowledged write is in the one history, and is that client's;
-//   - a read never shows less than an earlier answer to the same client, nor, behind a sync, than was committed before
-//   it;
-//   - whoever sees a change under a watch has had the watch's event before; an event comes once for a watch, and for a
-//     persistent one with each change;
-//   - the own ephemeral node is there as long as the session is.
+// A wire-level ZooKeeper client. It moves its session between servers, pipelines requests, restores watches after
+// reconnecting and owns an ephemeral node. It checks ZooKeeper's client guarantees:
+// - responses arrive in request order, and their zxids never decrease;
+// - an acknowledged write is in the committed history and belongs to this client;
+// - reads are monotonic, and a read after a sync sees everything committed before the sync;
+// - a watch event arrives before the client can read the change;
+// - a one-shot watch fires once, and a persistent watch fires for every change;
+// - the ephemeral node exists as long as the session does.
 // Owned by EnsembleSim; single-threaded.
 #pragma once
 #include <deque>
@@ -22,10 +21,10 @@ namespace kz::sim {
 
 class SimClient {
  public:
-  static constexpr int32_t kTimeoutMs = 2000;  // that it asks for
-  SimClient(World& world, Network& network, Order& order, const EnsembleScenario& scenario, Party party);
+  static constexpr int32_t kTimeoutMs = 2000;  // the requested session timeout
+  SimClient(World& world, Network& network, CommittedHistory& order, const EnsembleScenario& scenario, Party party);
   void start();
-  void stop();  // gone without a word: its session has to expire
+  void stop();  // disconnects without closeSession, so the session must expire
 
   size_t acknowledged() const { return acknowledged_; }
   size_t reads() const { return reads_; }
@@ -52,7 +51,7 @@ class SimClient {
     Kind kind = Kind::kPing;
     std::string path;
     bool watch = false;
-    Zxid committed = 0;  // when a sync was asked for
+    Zxid committed = 0;  // for a sync: the last committed zxid when it was sent
   };
 
   void connect();
@@ -62,15 +61,15 @@ class SimClient {
   void on_reply(Reader& r, const zk::ReplyHeader& header);
   void on_event(const std::string& path);
   void request();
-  void ask(Kind kind, std::string path, zk::OpCode op, auto... body);
-  void beat();
+  void send_request(Kind kind, std::string path, zk::OpCode op, auto... body);
+  void schedule_ping();
   void send(const Slice& frame) { link_->send(frame.bytes()); }
   void fail(const std::string& what);
   std::string own_path() const { return "/own-" + std::to_string(party_); }
 
   World& world_;
   Network& network_;
-  Order& order_;
+  CommittedHistory& order_;
   const EnsembleScenario& scenario_;
   const Party party_;
   Rng rng_;
@@ -78,20 +77,20 @@ class SimClient {
   std::unique_ptr<ClientLink> link_;
   bool open_ = false;  // the session is confirmed on this connection
   bool read_only_ = false;
-  bool seen_writable_ = false;  // this session, a server that takes writes
-  uint64_t attempt_ = 0;        // of connecting
-  TimePoint heard_;
-  TimePoint asked_;
+  bool seen_writable_ = false;  // this session has connected to a read-write server
+  uint64_t attempt_ = 0;        // counts connection attempts
+  TimePoint last_received_;
+  TimePoint last_sent_;
   SessionId session_ = 0;
-  int32_t timeout_ms_ = kTimeoutMs;  // as the server gave it
+  int32_t timeout_ms_ = kTimeoutMs;  // the negotiated session timeout
   Slice password_;
-  Zxid last_zxid_ = 0;  // of the last answer, over all sessions
+  Zxid last_zxid_ = 0;  // of the last response, across sessions
   int32_t xid_ = 0;
   std::deque<Request> waiting_;
-  std::map<std::string, Zxid> seen_;     // path -> the newest mzxid that an answer showed
+  std::map<std::string, Zxid> seen_;     // path -> the highest mzxid seen
   std::map<std::string, Zxid> watched_;  // path -> mzxid when the data watch was set
   bool watches_all_ = false;             // a persistent recursive watch on the root, on this connection
-  std::map<std::string, Zxid> quiet_;    // path -> mzxid that was read under it, and no event came since
+  std::map<std::string, Zxid> quiet_;    // path -> mzxid read under that watch, with no event since
   bool own_ = false;                     // the ephemeral node was acknowledged in this session
   bool stopping_ = false;
   uint64_t value_ = 0;

@@ -34,7 +34,7 @@ void ClientLink::flush() {
   if (n > 0) out_.erase(0, static_cast<size_t>(n));
 }
 
-// Any of the callbacks may destroy the link, and them with it.
+// A callback may destroy this object, so the callbacks are copied first.
 void ClientLink::ready() {
   const auto alive = alive_;
   const auto on_frame = frame_;

@@ -1,4 +1,4 @@
-// ClientLink: a client's connection in frames. Owned by its client; single-threaded.
+// A simulated client connection that carries length-prefixed frames. Owned by its client; single-threaded.
 #pragma once
 #include <functional>
 #include <memory>
@@ -10,13 +10,14 @@ namespace kz::sim {
 
 class ClientLink {
  public:
-  // closed: refused, ended or broken; nothing comes after it. Neither is called from here.
+  // `closed` is the last callback; it runs when the connection is refused, closed or reset. The constructor invokes
+  // neither callback.
   ClientLink(Network& network, Party self, Endpoint server, std::function<void(Slice)> frame,
              std::function<void()> closed);
   ~ClientLink();
   ClientLink(const ClientLink&) = delete;
   ClientLink& operator=(const ClientLink&) = delete;
-  void send(Bytes frame);  // the length is put before it
+  void send(Bytes frame);  // adds the length prefix
 
  private:
   void ready();

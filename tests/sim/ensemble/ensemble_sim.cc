@@ -43,16 +43,16 @@ size_t EnsembleSim::total(size_t (SimClient::*count)() const) const {
   return n;
 }
 
-bool EnsembleSim::turn_until(TimePoint end, const std::function<bool()>& done) {
-  while (!order_.broken() && !done()) {
+bool EnsembleSim::run_until(TimePoint end, const std::function<bool()>& done) {
+  while (!order_.violation() && !done()) {
     if (world_.next() >= end) return false;
     world_.turn();
   }
   return true;
 }
 
-// Who promised to follow no epoch below one that never came to be has to wait for the next leader, as with ZooKeeper.
-bool EnsembleSim::in_place(const SimServer& server) const {
+// A server that accepted a higher epoch than the current leader's must wait for the next leader, as in ZooKeeper.
+bool EnsembleSim::has_converged(const SimServer& server) const {
   if (!server.up()) return false;
   if (server.serving()) return server.last() >= order_.last();
   return std::ranges::any_of(servers_, [&](const auto& s) {
@@ -61,8 +61,8 @@ bool EnsembleSim::in_place(const SimServer& server) const {
   });
 }
 
-// A leader says that a session is gone when it proposes the end of it. Nobody can tell any more once that leader is
-// gone.
+// A leader reports a session as expired as soon as it proposes closeSession. After a leader change, we cannot tell
+// whether that happened.
 bool EnsembleSim::may_be_closing(SessionId session) const {
   return std::ranges::none_of(servers_, [&](const auto& s) {
     return s.second->leads() && !s.second->view().sessions().closing(session) && s.second->led_for() > ms(10000);
@@ -87,10 +87,10 @@ void EnsembleSim::check_end() {
     if (database.tree.digest() != model.tree.digest() || database.tree.node_count() != model.tree.node_count())
       return order_.fail(fmt::format("the tree of server {} differs", id));
     if (database.tree.digest() != database.tree.recompute_digest())
-      return order_.fail(fmt::format("the digest of server {} is not that of its tree", id));
+      return order_.fail(fmt::format("the incremental digest of server {} does not match its tree", id));
     if (database.sessions != model.sessions)
       return order_.fail(
-          fmt::format("server {} has {} sessions, the order {}", id, database.sessions.size(), model.sessions.size()));
+          fmt::format("server {} has {} sessions, expected {}", id, database.sessions.size(), model.sessions.size()));
   }
 }
 
@@ -100,31 +100,32 @@ std::optional<std::string> EnsembleSim::run() {
   if (scenario_.reconfig) operator_.start();
   faults_->start(ms(1500));
   supervise();
-  turn_until(world_.now + scenario_.duration, [] { return false; });
-  if (!order_.broken()) {
+  run_until(world_.now + scenario_.duration, [] { return false; });
+  if (!order_.violation()) {
     faults_->heal();
     operator_.stop();
     const size_t before = acknowledged();
-    if (!turn_until(world_.now + kBound, [&] { return acknowledged() > before + clients_.size(); }))
+    if (!run_until(world_.now + kBound, [&] { return acknowledged() > before + clients_.size(); }))
       order_.fail("no acknowledged write within 60 s of healing");
   }
-  // Then the clients go away; their sessions expire, and every server ends with the same tree.
+  // Stop the clients. Their sessions must expire, and every server must end with the same tree.
   for (auto& client : clients_) client->stop();
-  const bool quiet = turn_until(world_.now + kBound, [&] {
+  const bool quiet = run_until(world_.now + kBound, [&] {
     return order_.model().sessions.empty() &&
-           std::ranges::all_of(servers_, [&](const auto& s) { return in_place(*s.second); });
+           std::ranges::all_of(servers_, [&](const auto& s) { return has_converged(*s.second); });
   });
   if (!quiet) {
     for (const auto& [id, server] : servers_) {
-      if (!in_place(*server))
-        order_.fail(fmt::format("server {} stands at 0x{:x} of 0x{:x} 60 s after healing{}", id, server->last(),
-                                order_.last(), server->serving() ? "" : " and does not serve"));
+      if (!has_converged(*server))
+        order_.fail(fmt::format("server {} is at zxid 0x{:x} instead of 0x{:x} 60 s after healing{}", id,
+                                server->last(), order_.last(), server->serving() ? "" : " and does not serve"));
     }
-    order_.fail(fmt::format("{} sessions live on 60 s after their clients", order_.model().sessions.size()));
+    order_.fail(
+        fmt::format("{} sessions have not expired 60 s after their clients stopped", order_.model().sessions.size()));
   }
-  if (!order_.broken()) check_end();
-  if (order_.broken()) world_.note(0, "BROKEN " + *order_.broken());
-  return order_.broken();
+  if (!order_.violation()) check_end();
+  if (order_.violation()) world_.note(0, "VIOLATION " + *order_.violation());
+  return order_.violation();
 }
 
 }  // namespace kz::sim

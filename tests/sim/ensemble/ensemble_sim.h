@@ -1,5 +1,6 @@
-// EnsembleSim: servers, clients and faults of one seed. At the end everything is mended: a new write must reach every
-// server within a bound, every tree must be equal, and sessions that nobody keeps must go, with their nodes.
+// Simulates a ZooKeeper ensemble from one seed: servers, clients and faults. After the faults are healed, a new write
+// must reach every server within a time limit, all trees must be equal, and abandoned sessions must expire along with
+// their ephemeral nodes.
 #pragma once
 #include <memory>
 #include <optional>
@@ -15,9 +16,9 @@ class EnsembleSim {
  public:
   EnsembleSim(uint64_t seed, EnsembleScenario scenario);
   ~EnsembleSim();
-  // The first broken promise, or nullopt.
+  // Runs the simulation. Returns the first invariant violation, or nullopt.
   std::optional<std::string> run();
-  // logs: the servers' own, too.
+  // Sets the trace callback. With `logs`, the trace includes the servers' log lines.
   void on_trace(std::function<void(const std::string&)> line, bool logs = false);
 
   size_t committed() const { return order_.size(); }
@@ -30,17 +31,17 @@ class EnsembleSim {
 
  private:
   size_t total(size_t (SimClient::*count)() const) const;
-  bool turn_until(TimePoint end, const std::function<bool()>& done);  // false: the time is over
-  // A server that ended by itself (its disk) is started again, as its supervisor would.
+  bool run_until(TimePoint end, const std::function<bool()>& done);  // returns false on timeout
+  // Restarts servers that have exited on a disk error, as a process supervisor would.
   void supervise();
-  bool in_place(const SimServer& server) const;  // serves everything, or rightly does not
+  bool has_converged(const SimServer& server) const;  // up to date, or legitimately unable to serve
   bool may_be_closing(SessionId session) const;
   void check_end();
 
   EnsembleScenario scenario_;
   World world_;
   Network network_;
-  Order order_;
+  CommittedHistory order_;
   SimServers servers_;
   std::vector<std::unique_ptr<SimClient>> clients_;
   Operator operator_;

@@ -22,26 +22,26 @@ const std::vector<Faults::Fault> Faults::kFaults = {
 Faults::Faults(World& world, Network& network, SimServers& servers, const EnsembleScenario& scenario)
     : world_(world), network_(network), servers_(servers), scenario_(scenario) {
   if (!scenario.churn) return;
-  for (auto& [id, server] : servers_) server->on_epoch_chosen = [this](ServerId leader) { doom(leader); };
+  for (auto& [id, server] : servers_) server->on_epoch_chosen = [this](ServerId leader) { crash_new_leader(leader); };
 }
 
 void Faults::start(Duration begin) {
   world_.after(begin, [this] {
     if (over_) return;
-    strike();
+    inject();
     const double share = 0.2 + 1.6 * static_cast<double>(world_.rng.below(1000)) / 1000;
     start(std::chrono::microseconds{static_cast<int64_t>(1e6 / scenario_.fault_per_second * share)});
   });
 }
 
-void Faults::strike() {
+void Faults::inject() {
   SimServer& server = *servers_[world_.rng.between(1, std::ssize(servers_))];
   if (scenario_.churn && world_.rng.chance(0.6)) return leader_without_power(server);
   int all = 0;
   for (const Fault& fault : kFaults) all += fault.weight;
   auto drawn = static_cast<int>(world_.rng.below(static_cast<uint64_t>(all)));
   for (const Fault& fault : kFaults) {
-    if ((drawn -= fault.weight) < 0) return (this->*fault.strike)(server);
+    if ((drawn -= fault.weight) < 0) return (this->*fault.inject)(server);
   }
 }
 
@@ -51,13 +51,13 @@ void Faults::boot_later(ServerId id, Duration delay) {
   });
 }
 
-// Several servers lose what they had not synced at one moment.
+// Several servers lose their unsynced writes at the same time.
 void Faults::rack_without_power(SimServer&) {
-  world_.note(0, "RACK WITHOUT POWER");
+  world_.note(0, "RACK POWER FAILURE");
   for (auto& [id, server] : servers_) {
     if (!server->up() || !world_.rng.chance(0.8)) continue;
-    // The leader's disk is the one that surely has what it committed: the others elect without it, often.
-    const bool late = server->knows_leader() && world_.rng.chance(0.6);
+    // Often keep the leader down for longer, so that the others must recover the committed data without it.
+    const bool late = server->has_leader_role() && world_.rng.chance(0.6);
     server->power_off();
     boot_later(id, ms(late ? 8000 : world_.rng.between(1, 500)));
   }
@@ -65,7 +65,7 @@ void Faults::rack_without_power(SimServer&) {
 
 void Faults::leader_without_power(SimServer&) {
   for (auto& [id, server] : servers_) {
-    if (!server->up() || !server->knows_leader()) continue;
+    if (!server->up() || !server->has_leader_role()) continue;
     server->power_off();
     return boot_later(id, ms(world_.rng.between(50, 500)));
   }
@@ -112,7 +112,7 @@ void Faults::partition(SimServer&) {
   }
   world_.after(ms(world_.rng.between(100, 5000)), [this] {
     world_.note(0, "PARTITION over");
-    network_.mend();
+    network_.restore_links();
   });
 }
 
@@ -121,25 +121,25 @@ void Faults::break_connection(SimServer&) {
 }
 
 void Faults::disk_error(SimServer& server) {
-  world_.note(server.id(), "DISK an error");
+  world_.note(server.id(), "DISK error");
   server.disk().fail_nth_operation(world_.rng.between(1, 40));
 }
 
 void Faults::disk_full(SimServer& server) {
   world_.note(server.id(), "DISK full");
   server.disk().set_capacity(server.disk().used_bytes() + world_.rng.between(0, 4000));
-  disk_well_later(server);
+  repair_disk_later(server);
 }
 
 void Faults::disk_dead(SimServer& server) {
-  world_.note(server.id(), "DISK dead for a while");
+  world_.note(server.id(), "DISK failing");
   server.disk().fail_paths("version-2");
-  disk_well_later(server);
+  repair_disk_later(server);
 }
 
-void Faults::disk_well_later(SimServer& server) {
+void Faults::repair_disk_later(SimServer& server) {
   world_.after(ms(world_.rng.between(200, 4000)), [this, id = server.id()] {
-    world_.note(id, "DISK well again");
+    world_.note(id, "DISK recovered");
     servers_[id]->disk().set_capacity(INT64_MAX);
     servers_[id]->disk().fail_paths("");
   });
@@ -150,9 +150,9 @@ void Faults::power_cut_in_write(SimServer& server) {
   server.disk().cut_power_at(world_.rng.between(1, 60));
 }
 
-void Faults::doom(ServerId leader) {
+void Faults::crash_new_leader(ServerId leader) {
   if (over_ || !world_.rng.chance(0.6)) return;
-  world_.note(leader, "DOOMED");
+  world_.note(leader, "LEADER WILL CRASH");
   const double share = world_.rng.chance(0.6) ? 1 : 0.6;
   for (const auto& [id, server] : servers_) {
     if (id != leader && world_.rng.chance(share)) network_.cut(leader, id);
@@ -162,22 +162,22 @@ void Faults::doom(ServerId leader) {
     servers_[leader]->power_off();
     boot_later(leader, ms(world_.rng.between(50, world_.rng.chance(0.5) ? 300 : 5000)));
   });
-  world_.after(ms(50), [this] { network_.mend(); });
+  world_.after(ms(50), [this] { network_.restore_links(); });
 }
 
 void Faults::heal() {
   world_.note(0, "HEAL");
   over_ = true;
-  network_.mend();
-  // Often with a power failure, so that servers which are behind take part in the election that must succeed.
-  const bool dark = world_.rng.chance(0.6);
+  network_.restore_links();
+  // Often add a power failure, so that lagging servers take part in the final election.
+  const bool powered_off = world_.rng.chance(0.6);
   for (auto& [id, server] : servers_) {
     server->disk().set_capacity(INT64_MAX);
     server->disk().fail_paths("");
     server->disk().fail_nth_operation(0);
     server->disk().cut_power_at(0);
     server->resume();
-    if (dark && server->up()) server->power_off();
+    if (powered_off && server->up()) server->power_off();
   }
   for (auto& [id, server] : servers_) {
     if (!server->up()) server->boot();

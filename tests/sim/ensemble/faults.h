@@ -1,4 +1,4 @@
-// Faults: what goes wrong in a simulated run, one named concept each. All of them end by themselves, or with heal().
+// Injects faults into a simulated ensemble. Each fault ends after a random time or at heal().
 // Owned by EnsembleSim; single-threaded.
 #pragma once
 #include <map>
@@ -14,20 +14,20 @@ using SimServers = std::map<ServerId, std::unique_ptr<SimServer>>;
 class Faults {
  public:
   Faults(World& world, Network& network, SimServers& servers, const EnsembleScenario& scenario);
-  // From `begin` on, as often as the scenario says, until heal().
+  // Injects faults at the scenario's rate, from `begin` until heal().
   void start(Duration begin);
-  // Everything works from now on, often after a last power failure.
+  // Ends all faults, often after one last power failure.
   void heal();
   void boot_later(ServerId id, Duration delay);
 
  private:
   struct Fault {
     int weight;
-    void (Faults::*strike)(SimServer&);
+    void (Faults::*inject)(SimServer&);
   };
   static const std::vector<Fault> kFaults;
 
-  void strike();
+  void inject();
   void rack_without_power(SimServer&);
   void crash(SimServer& server);
   void restart(SimServer& server);
@@ -39,9 +39,9 @@ class Faults {
   void disk_dead(SimServer& server);
   void power_cut_in_write(SimServer& server);
   void leader_without_power(SimServer&);
-  // A leader that dies before it serves; most of the others never hear what it says.
-  void doom(ServerId leader);
-  void disk_well_later(SimServer& server);
+  // May isolate a new leader from most of its peers and power it off before it serves.
+  void crash_new_leader(ServerId leader);
+  void repair_disk_later(SimServer& server);
 
   World& world_;
   Network& network_;

@@ -8,11 +8,11 @@
 namespace kz::sim {
 namespace {
 
-constexpr Duration kPatience = ms(5000);
+constexpr Duration kReconfigTimeout = ms(5000);
 
 }  // namespace
 
-Operator::Operator(World& world, Network& network, Order& order, const EnsembleScenario& scenario)
+Operator::Operator(World& world, Network& network, CommittedHistory& order, const EnsembleScenario& scenario)
     : world_(world), network_(network), order_(order), scenario_(scenario) {}
 
 void Operator::start() { again(ms(world_.rng.between(500, 4000))); }
@@ -28,7 +28,7 @@ void Operator::again(Duration delay) {
   });
 }
 
-// A session for each change: it expires by itself.
+// Each reconfiguration uses a new session, which is left to expire.
 void Operator::connect() {
   open_ = false;
   const Party server = world_.rng.between(1, scenario_.voters + scenario_.observers);
@@ -43,7 +43,7 @@ void Operator::connect() {
   q.password = Slice::copy_of(std::string(16, '\0'));
   q.read_only = false;
   link_->send(encode_connect_request(q).sub(4).bytes());
-  again(kPatience);
+  again(kReconfigTimeout);
 }
 
 void Operator::on_frame(const Slice& frame) {

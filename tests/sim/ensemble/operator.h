@@ -1,4 +1,4 @@
-// Operator: reconfigures the ensemble while it runs: servers leave, come back, and become voters or observers.
+// Reconfigures the running ensemble: removes servers and adds them back as voters or observers.
 // Owned by EnsembleSim; single-threaded.
 #pragma once
 #include <memory>
@@ -12,10 +12,10 @@ namespace kz::sim {
 
 class Operator {
  public:
-  Operator(World& world, Network& network, Order& order, const EnsembleScenario& scenario);
+  Operator(World& world, Network& network, CommittedHistory& order, const EnsembleScenario& scenario);
   void start();
   void stop();
-  size_t changes() const { return changes_; }  // that were acknowledged
+  size_t changes() const { return changes_; }  // acknowledged reconfigurations
 
  private:
   static constexpr Party kParty = kFirstClient - 1;
@@ -26,7 +26,7 @@ class Operator {
 
   World& world_;
   Network& network_;
-  Order& order_;
+  CommittedHistory& order_;
   const EnsembleScenario& scenario_;
   std::unique_ptr<ClientLink> link_;
   bool open_ = false;

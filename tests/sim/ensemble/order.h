@@ -1,10 +1,11 @@
-// Order: the one history that all servers of a simulated ensemble must share, and the tree that follows from it.
-//   - a transaction delivered anywhere is never lost or changed; all servers deliver in one order;
-//   - a leader begins with everything delivered before it; one leader an epoch;
-//   - at one zxid every server's tree has one digest;
-//   - a session is closed once, and nothing of it is left in the tree; only a session that all servers know has nodes;
-//     nobody is told that a session is gone while it lives.
-// The first breach is kept. Single-threaded.
+// The committed transaction history that all servers of a simulated ensemble must share, and the tree it produces.
+// Checks these invariants:
+// - a delivered transaction is never lost or changed, and all servers deliver in the same order;
+// - a new leader has every delivered transaction, and each epoch has one leader;
+// - all servers have the same digest at the same zxid;
+// - a session is closed once and leaves no ephemeral nodes; only global sessions own nodes;
+// - a live session is never reported as expired.
+// Keeps the first violation. Single-threaded.
 #pragma once
 #include <functional>
 #include <map>
@@ -18,24 +19,26 @@
 
 namespace kz::sim {
 
-class Order {
+class CommittedHistory {
  public:
-  // A leader gives out a zxid.
+  // Reports that a leader assigned a zxid.
   void proposed(ServerId leader, const zab::LoggedTxn& txn);
-  // It begins to serve as leader. last: what it logged last; history: what it holds in memory, which may be nothing.
+  // Reports that a leader started serving. `last` is its last logged zxid; `history` is its in-memory log, which may be
+  // empty.
   void leads(ServerId server, int64_t epoch, Zxid last, const zab::CommittedLog& history);
-  // Its clients may see the transactions after `from` and up to `to` from now on. Only a leader can bring new ones.
+  // Reports that the transactions in (from, to] are now visible to the server's clients. Only a leader may extend the
+  // history.
   void delivered(ServerId server, bool leads, const zab::CommittedLog& history, Zxid from, Zxid to);
-  // The server's tree stands at zxid, with nothing of later transactions in it.
-  void stands(ServerId server, Zxid zxid, uint64_t digest);
-  // A client was told that its session is gone.
+  // Checks the digest of a tree that is exactly at `zxid` (not fuzzy).
+  void check_digest(ServerId server, Zxid zxid, uint64_t digest);
+  // Reports that a client was notified of its session's expiration.
   void expired(SessionId session);
-  // Is somebody about to close it?
+  // Returns whether a closeSession for the session may be in flight.
   std::function<bool(SessionId)> closing;
-  // A client was told that its request did this.
+  // Reports that a client's request was acknowledged with `zxid`.
   void acknowledged(SessionId session, int32_t cxid, Zxid zxid);
 
-  // Hears of each transaction as it joins the order.
+  // Optional trace callback, called for each committed transaction.
   std::function<void(const std::string&)> note;
 
   size_t size() const { return zxids_.size(); }
@@ -43,11 +46,11 @@ class Order {
   const zk::Database& model() const { return model_; }
   size_t elections() const { return leaders_.size(); }
   void fail(std::string what);
-  const std::optional<std::string>& broken() const { return broken_; }
+  const std::optional<std::string>& violation() const { return violation_; }
 
  private:
   void append(const zab::LoggedTxn& txn);
-  // Every transaction of `history` up to `to` is in the order, and none of the order between them is missing.
+  // Checks that `history` matches the committed history in (from, to], without gaps.
   void compare(ServerId server, const zab::CommittedLog& history, Zxid from, Zxid to);
 
   std::map<Zxid, Slice> payloads_;
@@ -56,7 +59,7 @@ class Order {
   zk::Database model_;
   std::map<Zxid, uint64_t> digests_;
   std::set<SessionId> created_, closed_;
-  std::optional<std::string> broken_;
+  std::optional<std::string> violation_;
 };
 
 }  // namespace kz::sim

@@ -3,10 +3,10 @@
 namespace kz::sim {
 namespace {
 
-// Any change of behaviour draws other runs: the seeds are as many as make a miss of all of them a matter of one in a
-// thousand commits, at the rate at which single runs find the bug.
+// Any change in behavior changes the runs. Each seed count is chosen from the bug's detection rate, so that all seeds
+// miss it in about one commit in a thousand.
 constexpr PlantedBug kBugs[] = {
-    // It takes a majority without power in the moment between the acknowledgement and the sync.
+    // Requires a majority to lose power between the ACK and the fsync.
     {"ack-before-sync", 600,
      [](EnsembleScenario& s) {
        s.bugs.ack_before_sync = true;
@@ -18,7 +18,7 @@ constexpr PlantedBug kBugs[] = {
     {"vote-by-id-first", 150, [](EnsembleScenario& s) { s.bugs.order_votes_by_id = true; }},
     {"skip-trunc", 200, [](EnsembleScenario& s) { s.bugs.skip_trunc = true; }},
     {"commit-without-quorum", 100, [](EnsembleScenario& s) { s.bugs.commit_without_quorum = true; }},
-    // It takes leaders that die right after they chose an epoch, twice the same one.
+    // Requires two leaders that choose the same epoch and die immediately afterward.
     {"accept-stale-epoch", 300,
      [](EnsembleScenario& s) {
        s.bugs.accept_stale_epoch = true;

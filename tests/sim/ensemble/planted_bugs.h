@@ -1,5 +1,5 @@
-// Known bugs that the simulator must find: each switch, and within how many seeds from 1 on a run breaks. The unit test
-// plants them all; `kz_sim --plant NAME` shows one. README.md has the same table.
+// Planted bugs that the ensemble simulator must detect within the first `seeds` seeds. The unit test plants each one;
+// `kz_sim --plant NAME` runs one. README.md lists them too.
 #pragma once
 #include <span>
 #include <string_view>

@@ -8,7 +8,7 @@
 namespace kz::sim {
 namespace {
 
-// What a run may have in its zoo.cfg beside the scenario's own keys: a number between two, or one word.
+// An optional zoo.cfg setting: a random number in [least, most], or the fixed value `word`.
 struct Limit {
   const char* key;
   int64_t least, most;
@@ -38,7 +38,7 @@ std::string draw_limits(Rng& rng, bool reconfig) {
   std::string text;
   for (const Limit& limit : kLimits) {
     if (!rng.chance(0.2)) continue;
-    // The operator may leave nobody but the leader.
+    // A reconfiguration may remove every server except the leader.
     if (reconfig && std::string_view(limit.key) == "leaderServes") continue;
     text += limit.word ? fmt::format("{}={}\n", limit.key, limit.word)
                        : fmt::format("{}={}\n", limit.key, rng.between(limit.least, limit.most));
@@ -48,7 +48,7 @@ std::string draw_limits(Rng& rng, bool reconfig) {
 
 }  // namespace
 
-EnsembleScenario EnsembleScenario::drawn(uint64_t seed) {
+EnsembleScenario EnsembleScenario::from_seed(uint64_t seed) {
   Rng rng(seed ^ 0x5ca1ab1e);
   EnsembleScenario s;
   s.voters = static_cast<int>(rng.between(3, 7));
@@ -99,7 +99,7 @@ std::string EnsembleScenario::zoo_cfg(const zk::QuorumConfig* members, ServerId 
       in_group[id % 3] += fmt::format("{}{}", in_group[id % 3].empty() ? "" : ":", id);
     for (int g = 0; g < 3; ++g) text += fmt::format("group.{}={}\n", g + 1, in_group[g]);
   }
-  // A server of weight 0 follows and never decides; the last voters get it, so that every group keeps one that does.
+  // A server of weight 0 does not affect quorums. Only the last voter gets it, so every group keeps some weight.
   for (int id = 1; weights && id <= voters; ++id)
     text += fmt::format("weight.{}={}\n", id, id > 3 && id == voters ? 0 : 1 + id % 3);
   return text;

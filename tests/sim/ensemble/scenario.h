@@ -1,4 +1,4 @@
-// What a simulated run is made of. Drawn from its seed, or set by a test.
+// The parameters of a simulated ensemble run, derived from the seed or set by a test.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -14,8 +14,8 @@ struct EnsembleScenario {
   int clients = 4;
   Duration duration = ms(15000);
   double fault_per_second = 0.7;
-  Duration think = ms(20);  // of a client between requests, on average
-  // Leaders that die between the phases, after a part of the others heard of their epoch.
+  Duration think = ms(20);  // a client's average pause between requests
+  // Leaders crash between ZAB phases, after only some peers have learned their epoch.
   bool churn = false;
 
   // ---- zoo.cfg ----
@@ -25,19 +25,19 @@ struct EnsembleScenario {
   int snap_count = 60;
   int commit_log_count = 100;
   double snapshot_size_factor = 3;  // trees are small here
-  size_t value_bytes = 0;           // of a client's data, at most
+  size_t value_bytes = 0;           // the maximum size of a node's data
   bool observer_masters = false;
   bool local_sessions = false;
   bool read_only_mode = false;
-  bool groups = false;    // three groups; weights with or without them
-  bool weights = false;   // drawn; some are 0
+  bool groups = false;    // hierarchical quorums with three groups
+  bool weights = false;   // server weights, some of them 0
   bool reconfig = false;  // members are added, removed, promoted and demoted
-  std::string limits;     // further lines: tiny limits and rare switches
+  std::string limits;     // extra zoo.cfg lines: very low limits and rare settings
 
   PlantedBugs bugs;
 
-  static EnsembleScenario drawn(uint64_t seed);
-  // members: not those of the beginning; joiner: comes to them.
+  static EnsembleScenario from_seed(uint64_t seed);
+  // Returns the text of zoo.cfg. `members` replaces the initial membership, and `joiner` is added to it.
   std::string zoo_cfg(const zk::QuorumConfig* members = nullptr, ServerId joiner = 0) const;
 };
 

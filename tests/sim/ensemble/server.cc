@@ -13,7 +13,8 @@ const char* const kStates[] = {"LOOKING", "FOLLOWING", "LEADING", "OBSERVING"};
 
 }  // namespace
 
-SimServer::SimServer(World& world, Network& network, Order& order, const EnsembleScenario& scenario, ServerId id)
+SimServer::SimServer(World& world, Network& network, CommittedHistory& order, const EnsembleScenario& scenario,
+                     ServerId id)
     : world_(world), network_(network), order_(order), scenario_(scenario), id_(id), disk_(world.rng()) {
   disk_.put(kConfigFile, scenario.zoo_cfg());
 }
@@ -25,9 +26,9 @@ SimServer::~SimServer() {
 ServerView SimServer::view() const { return ServerView(*server_); }
 bool SimServer::serving() const { return server_ && view().serving(); }
 bool SimServer::leads() const { return server_ && view().leads(); }
-bool SimServer::knows_leader() const { return server_ && view().leader() != nullptr; }
+bool SimServer::has_leader_role() const { return server_ && view().leader() != nullptr; }
 
-// As cmd/zk_run.cc reads it.
+// Loads the configuration the way the server command does.
 std::optional<zk::ZooConfig> SimServer::configuration() {
   zk::ConfigSource source;
   source.file = kConfigFile;
@@ -47,7 +48,7 @@ std::optional<zk::ZooConfig> SimServer::configuration() {
     return std::nullopt;
   }
   if (config->quorum.servers.contains(id_)) return *config;
-  // A server that was removed does not start; its operator gives it the members and a line of its own.
+  // A removed server cannot start. Like an operator, configure it with the current members plus itself.
   source.text = scenario_.zoo_cfg(&config->quorum, id_);
   source.dynamic_file = source.dynamic_text = "";
   disk_.put(kConfigFile, source.text);
@@ -86,8 +87,8 @@ void SimServer::start() {
 }
 
 void SimServer::after_step() {
-  if (server_ && !order_.broken()) check();
-  if (disk_.dark()) {
+  if (server_ && !order_.violation()) check();
+  if (disk_.powered_off()) {
     note("POWER OFF in the middle of a write");
     end(true);
   } else if (failed_) {
@@ -106,12 +107,12 @@ void SimServer::check() {
     epoch_ = leader->epoch();
     if (epoch_ >= 0 && on_epoch_chosen) on_epoch_chosen(id_);
   }
-  // The promise of discovery: no epoch below the accepted one is followed.
+  // Discovery phase invariant: a learner never follows an epoch below its accepted epoch.
   const int64_t accepted = v.peer().durable().accepted_epoch;
   if (const zab::Learner* learner = v.learner(); learner && learner->epoch() >= 0 && learner->epoch() < accepted)
     order_.fail(fmt::format("server {} follows epoch {} after it accepted {}", id_, learner->epoch(), accepted));
   const zk::Database& database = v.database();
-  if (database.digest_mismatches > 0) order_.fail(fmt::format("server {} counts a digest mismatch", id_));
+  if (database.digest_mismatches > 0) order_.fail(fmt::format("server {} reports a digest mismatch", id_));
   if (v.service() == nullptr) {
     service_ = nullptr;
     return;
@@ -132,7 +133,7 @@ void SimServer::check() {
     return order_.fail(fmt::format("server {} goes back from 0x{:x} to 0x{:x}", id_, last_, database.last_zxid()));
   order_.delivered(id_, v.leads(), v.committed(), last_, database.last_zxid());
   last_ = database.last_zxid();
-  if (database.tree.exact()) order_.stands(id_, last_, database.tree.digest());
+  if (database.tree.exact()) order_.check_digest(id_, last_, database.tree.digest());
 }
 
 void SimServer::stop() {

@@ -1,7 +1,7 @@
-// SimServer: one machine of a simulated ensemble, and the real QuorumZooKeeperServer on it: its reactor, sockets, disk
-// threads and files are simulated, nothing else. It can be stopped, killed (what is written stays), lose its power
-// (what is not synced may go; also in the middle of a job on the disk), stand still, and meet errors and a full disk.
-// After each of its steps what it holds is compared with the order.
+// A simulated host that runs a real QuorumZooKeeperServer. Only its reactor, sockets, disk threads and files are
+// simulated. The server can be stopped, killed (written data survives), powered off (unsynced data may be lost, even
+// during a disk job) or paused. Its disk can fail or fill up. After each step, its state is compared with the committed
+// history.
 // Owned by EnsembleSim; single-threaded.
 #pragma once
 #include <memory>
@@ -20,13 +20,13 @@ class ServerView;
 
 class SimServer {
  public:
-  SimServer(World& world, Network& network, Order& order, const EnsembleScenario& scenario, ServerId id);
+  SimServer(World& world, Network& network, CommittedHistory& order, const EnsembleScenario& scenario, ServerId id);
   ~SimServer();
 
   void boot();
-  void stop();       // as its operator does
+  void stop();       // graceful shutdown
   void kill();       // SIGKILL: the kernel closes its connections and keeps what was written
-  void power_off();  // the rest of the world hears nothing
+  void power_off();  // peers get no FIN or RST
   void pause();
   void resume();
 
@@ -34,15 +34,15 @@ class SimServer {
   bool up() const { return process_ != nullptr; }
   bool paused() const { return up() && process_->paused(); }
   SimDisk& disk() { return disk_; }
-  // Of a server that is up.
+  // Requires up().
   ServerView view() const;
   bool serving() const;
   bool leads() const;
-  bool knows_leader() const;  // it leads, whether it serves or not
+  bool has_leader_role() const;  // it has the leader role, even if it is not serving yet
   Zxid last() const { return last_; }
-  Duration led_for() const { return world_.now - service_since_; }  // or followed
+  Duration led_for() const { return world_.now - service_since_; }  // time since it started serving
 
-  // It leads and has chosen its epoch; nobody was told yet.
+  // Called when this server, as leader, has chosen its epoch but not yet sent it.
   std::function<void(ServerId)> on_epoch_chosen;
 
  private:
@@ -55,7 +55,7 @@ class SimServer {
 
   World& world_;
   Network& network_;
-  Order& order_;
+  CommittedHistory& order_;
   const EnsembleScenario& scenario_;
   const ServerId id_;
   SimDisk disk_;
@@ -64,11 +64,11 @@ class SimServer {
   std::unique_ptr<net::Reactor> reactor_;
   std::unique_ptr<server::QuorumZooKeeperServer> server_;
   std::optional<std::string> failed_;
-  const void* service_ = nullptr;  // that was seen last
+  const void* service_ = nullptr;  // the last observed ServerView::service()
   TimePoint service_since_;
   election::ServerState state_ = election::ServerState::kLooking;
-  int64_t epoch_ = -1;  // that it leads
-  Zxid last_ = 0;       // applied while serving
+  int64_t epoch_ = -1;  // the epoch that it leads
+  Zxid last_ = 0;       // the last zxid applied while serving
 };
 
 }  // namespace kz::sim

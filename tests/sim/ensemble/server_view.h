@@ -1,4 +1,4 @@
-// ServerView: what the simulator sees inside a member of an ensemble. Reads only. Single-threaded.
+// Gives the simulator read-only access to the internals of an ensemble member. Single-threaded.
 #pragma once
 #include "cmd/server/zookeeper/quorum_zookeeper_impl.h"
 
@@ -8,14 +8,14 @@ class ServerView {
  public:
   explicit ServerView(const server::QuorumZooKeeperServer& server) : impl_(*server.impl_) {}
 
-  // Clients are served, and may write. In read-only mode there is no leader.
+  // True if the server accepts reads and writes. False in read-only mode.
   bool serving() const { return impl_.pipeline_ && impl_.peer_->state() != election::ServerState::kLooking; }
   bool leads() const { return serving() && impl_.leading_; }
   bool read_only() const { return impl_.pipeline_ && !serving(); }
-  // Changes with each time that it begins to serve.
+  // An opaque token that changes each time the server starts serving.
   const void* service() const { return serving() ? impl_.pipeline_.get() : nullptr; }
   const zk::Database& database() const { return impl_.pipeline_ ? impl_.pipeline_->database() : *impl_.database_; }
-  const zk::SessionTracker& sessions() const { return impl_.pipeline_->sessions(); }  // while serving
+  const zk::SessionTracker& sessions() const { return impl_.pipeline_->sessions(); }  // requires serving()
   const zab::CommittedLog& committed() const { return impl_.committed_; }
   const zab::QuorumPeer& peer() const { return *impl_.peer_; }
   zab::Leader* leader() const { return impl_.peer_->leader(); }

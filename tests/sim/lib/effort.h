@@ -1,5 +1,5 @@
-// How much a test simulates: a sanitizer build is some ten times slower, and looks for other faults than the
-// protocol's.
+// Scales down the number of seeds in sanitizer builds. They are about ten times slower and look for memory and
+// threading errors rather than protocol bugs.
 #pragma once
 #include <cstdint>
 

@@ -58,16 +58,16 @@ SimDisk::~SimDisk() = default;
 
 Status SimDisk::charge(const std::string& path, bool opens) {
   interrupted_ = false;
-  if (dark_) return fail(Errc::kIo, "power is off", EIO);
+  if (powered_off_) return fail(Errc::kIo, "power is off", EIO);
   ++operations_;
   if (slow_chance_ > 0 && rng_.chance(slow_chance_)) {
     ++slow_operations_;
     delay_ += slow_each_;
   }
   if ((fail_at_ == operations_ && (opens || fail_at_code_ != Errc::kTooManyOpenFiles)) || cut_at_ == operations_) {
-    dark_ = cut_at_ == operations_;
+    powered_off_ = cut_at_ == operations_;
     interrupted_ = true;
-    return fail(dark_ ? Errc::kIo : fail_at_code_, "injected", EIO);
+    return fail(powered_off_ ? Errc::kIo : fail_at_code_, "injected", EIO);
   }
   if (!fail_part_.empty() && path.find(fail_part_) != std::string::npos) {
     interrupted_ = true;
@@ -227,7 +227,7 @@ Status SimDisk::sync_file_system(const std::string& path) {
 
 Result<FileInfo> SimDisk::stat(const std::string& path) {
   const std::lock_guard lock(mutex_);
-  if (dark_) return fail(Errc::kIo, "power is off", EIO);
+  if (powered_off_) return fail(Errc::kIo, "power is off", EIO);
   if (stats_count_) KZ_CHECK(charge(path));
   const Inode inode = find(path);
   if (!inode) return fail(Errc::kNotFound, "stat", ENOENT);
@@ -250,7 +250,7 @@ Result<std::vector<std::string>> SimDisk::list(const std::string& directory) {
   if (!inode || !inode->directory) return fail(Errc::kNotFound, "list", ENOENT);
   std::vector<std::string> names;
   for (const auto& [name, child] : inode->entries) names.push_back(name);
-  // readdir promises no order.
+  // readdir does not guarantee an order.
   for (size_t i = names.size(); i > 1; --i) std::swap(names[i - 1], names[rng_.below(i)]);
   return names;
 }
@@ -280,7 +280,7 @@ void SimDisk::apply_torn(std::string& data, int64_t position, std::string_view b
     case 2:
       overlay(data, position, bytes.substr(0, rng_.below(bytes.size() + 1)));
       return;
-    default:  // some sectors of it, in any pattern
+    default:  // a random subset of the sectors
       for (size_t at = 0; at < bytes.size();) {
         const size_t absolute = static_cast<size_t>(position) + at;
         const size_t count = std::min(kSector - absolute % kSector, bytes.size() - at);
@@ -325,7 +325,7 @@ void SimDisk::power_loss() {
   const std::lock_guard lock(mutex_);
   ++boot_;
   ++power_losses_;
-  dark_ = false;
+  powered_off_ = false;
   cut_at_ = fail_at_ = 0;
   locks_.clear();
   used_ = 0;
@@ -334,13 +334,13 @@ void SimDisk::power_loss() {
 
 void SimDisk::end() {
   const std::lock_guard lock(mutex_);
-  dark_ = true;
+  powered_off_ = true;
 }
 
 void SimDisk::begin() {
   const std::lock_guard lock(mutex_);
   ++boot_;
-  dark_ = false;
+  powered_off_ = false;
   locks_.clear();
 }
 

@@ -1,6 +1,6 @@
-// SimDisk: an in-memory FileSystem that forgets. Bytes are durable only after File::sync, names (create, rename,
-// remove, mkdir) only after sync_directory of the directory that holds them; power_loss() drops or tears the rest.
-// Stricter than any real file system on purpose: unsynced writes may survive in any order.
+// An in-memory FileSystem that simulates data loss. File contents are durable only after File::sync(). Directory
+// changes (create, rename, remove, mkdir) are durable only after sync_directory() on the parent. power_loss() drops or
+// tears everything else. It is deliberately stricter than real file systems: unsynced writes may survive in any order.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -18,7 +18,7 @@ namespace kz::sim {
 
 struct SimInode;
 
-// Thread-safe. The root "/" exists; relative paths are below it. fd() of its files is -1.
+// Thread-safe. Relative paths are resolved against "/". File::fd() returns -1.
 class SimDisk final : public storage::FileSystem {
  public:
   explicit SimDisk(uint64_t seed, int64_t capacity_bytes = INT64_MAX);
@@ -39,42 +39,44 @@ class SimDisk final : public storage::FileSystem {
 
   // ---- faults ----
 
-  // The program that uses the disk ends (SIGKILL): what it wrote stays, its files and locks are dead. Until begin()
-  // every operation fails.
+  // Simulates SIGKILL: written data survives, but open files and locks become invalid. Every operation fails until
+  // begin().
   void end();
   void begin();
-  // The machine loses power and comes back: each unsynced write is kept, lost or torn (at a sector or at any byte),
-  // each directory keeps a prefix of its unsynced changes. Open files and locks of before are dead (kIo).
+  // Simulates a power failure and reboot. Each unsynced write is kept, lost or torn (at a sector or at any byte). Each
+  // directory keeps a prefix of its unsynced changes. Open files and locks become invalid (kIo).
   void power_loss();
-  // Everything so far becomes durable (a clean unmount).
+  // Makes everything durable, like a clean unmount.
   void sync_all();
-  // The n-th operation from now (1 = the next) fails once; 0 = never. With kTooManyOpenFiles only if it opens something.
+  // Fails the n-th operation from now (1 = the next, 0 = never). kTooManyOpenFiles affects only operations that open a
+  // file.
   void fail_nth_operation(int64_t n, Errc code = Errc::kIo);
-  void count_stats() { stats_count_ = true; }  // stat() is an operation from now on, and can fail
-  // Power goes during the n-th operation from now: it and all later ones fail with kIo until power_loss().
+  void count_stats() { stats_count_ = true; }  // makes stat() a counted operation that can fail
+  // Cuts power during the n-th operation from now. It and all later operations fail with kIo until power_loss().
   void cut_power_at(int64_t n);
-  // Operations on paths containing `part` fail with `code` until cleared with an empty part. error: errno, if it
-  // matters.
+  // Fails operations on paths that contain `part` with `code` and, optionally, the errno `error`. An empty `part`
+  // clears the fault.
   void fail_paths(std::string part, Errc code = Errc::kIo, int error = 0);
-  void fail_syncs_of_all(bool fail) { file_system_sync_fails_ = fail; }  // sync_file_system()
+  void fail_file_system_sync(bool fail) { file_system_sync_fails_ = fail; }  // sync_file_system()
   void set_capacity(int64_t bytes);
-  // Each operation is slow with this chance; take_delay() gives the time they took since it was last asked.
+  // Adds the delay `each` to operations with probability `chance`. take_delay() returns and resets the accumulated
+  // delay.
   void set_slow(double chance, Duration each);
   Duration take_delay();
-  // Flips one bit, durably too. The byte must exist.
+  // Flips one bit in both the cached and the durable contents. The byte must exist.
   void flip_bit(const std::string& path, int64_t position, int bit);
 
   // ---- inspection ----
 
-  bool dark() const { return dark_; }  // cut_power_at() has come true, or end()
-  // Calls of open, pread, pwritev, sync, truncate, rename, remove, mkdir, list, sync_directory, lock so far.
+  bool powered_off() const { return powered_off_; }  // power was cut, or end() was called
+  // Counts calls of open, pread, pwritev, sync, truncate, rename, remove, mkdir, list, sync_directory and lock.
   int64_t operations() const;
   int64_t slow_operations() const;
   int64_t syncs() const;  // File::sync calls that succeeded
   int64_t used_bytes() const;
-  // Contents as the program sees them; KZ_ASSERTs that the file is there.
+  // Returns the file's contents, including unsynced writes. The file must exist.
   std::string contents(const std::string& path) const;
-  // Replaces a file, durably, creating directories (durably) as needed. Not counted as operations.
+  // Durably creates or replaces a file and its parent directories. Not counted as an operation.
   void put(const std::string& path, std::string_view bytes);
   bool present(const std::string& path) const;
 
@@ -111,9 +113,9 @@ class SimDisk final : public storage::FileSystem {
   bool stats_count_ = false;
   int64_t cut_at_ = 0;
   bool file_system_sync_fails_ = false;
-  bool dark_ = false;         // power is off
-  bool interrupted_ = false;  // the operation being charged is the one that failed: it may leave half of its effect
-  uint64_t boot_ = 0;         // handles of an earlier boot are dead
+  bool powered_off_ = false;  // power is off
+  bool interrupted_ = false;  // the current operation failed by injection and may take partial effect
+  uint64_t boot_ = 0;         // handles from an earlier boot are invalid
   uint64_t power_losses_ = 0;
   uint64_t inode_numbers_ = 0;
   std::string fail_part_;

@@ -29,33 +29,33 @@ class SimFile final : public File {
     KZ_CHECK(alive());
     std::string bytes;
     for (const auto& piece : pieces) bytes += as_text(piece);
-    Status verdict = disk_.charge(path_);
-    if (verdict && !writable_) return fail(Errc::kInvalidArgument, "pwritev", EBADF);
-    if (verdict) verdict = disk_.grow(*inode_, position, position + std::ssize(bytes));
-    // A failed write may have left a part of itself.
-    if (!verdict && !disk_.interrupted_ && verdict.error().code != Errc::kDiskFull) return verdict;
-    if (!verdict) bytes.resize(disk_.rng_.below(bytes.size() + 1));
+    Status status = disk_.charge(path_);
+    if (status && !writable_) return fail(Errc::kInvalidArgument, "pwritev", EBADF);
+    if (status) status = disk_.grow(*inode_, position, position + std::ssize(bytes));
+    // A failed write may still write a prefix of its data.
+    if (!status && !disk_.interrupted_ && status.error().code != Errc::kDiskFull) return status;
+    if (!status) bytes.resize(disk_.rng_.below(bytes.size() + 1));
     overlay(inode_->data, position, bytes);
     inode_->edits.push_back({position, std::move(bytes), std::nullopt});
     ++inode_->mtime_ms;
-    return verdict;
+    return status;
   }
 
   Status sync() override {
     const std::lock_guard lock(disk_.mutex_);
     KZ_CHECK(alive());
-    const Status verdict = disk_.charge(path_);
+    const Status status = disk_.charge(path_);
     for (auto& edit : inode_->edits) {
-      // After a failed fdatasync Linux counts the pages as clean: what is not on the disk now never will be.
-      if (!verdict && disk_.rng_.chance(0.5)) continue;
+      // After a failed fdatasync, Linux marks the pages clean, so a later sync does not write them.
+      if (!status && disk_.rng_.chance(0.5)) continue;
       if (edit.size)
         inode_->durable_data.resize(static_cast<size_t>(*edit.size), '\0');
       else
         overlay(inode_->durable_data, edit.position, edit.bytes);
     }
     inode_->edits.clear();
-    if (verdict) ++disk_.syncs_;
-    return verdict;
+    if (status) ++disk_.syncs_;
+    return status;
   }
 
   Status truncate(int64_t size) override {
@@ -79,7 +79,7 @@ class SimFile final : public File {
 
  private:
   Status alive() const {
-    if (disk_.dark_ || boot_ != disk_.boot_) return fail(Errc::kIo, "power is off", EIO);
+    if (disk_.powered_off_ || boot_ != disk_.boot_) return fail(Errc::kIo, "power is off", EIO);
     return {};
   }
 

@@ -1,4 +1,4 @@
-// What SimDisk's directories and files are made of; private to sim_disk.cc and sim_file.cc.
+// The representation of SimDisk's files and directories. Private to sim_disk.cc and sim_file.cc.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -12,13 +12,13 @@
 
 namespace kz::sim {
 
-// A file or a directory, each with what the program sees and what a power loss leaves.
+// A file or directory. Holds both the visible state and the state that survives a power loss.
 struct SimInode {
   using Entries = std::map<std::string, std::shared_ptr<SimInode>>;
   struct Change {  // of a directory; a null target is a removal
     std::string name;
     std::shared_ptr<SimInode> target;
-    bool with_next = false;  // a rename's two halves go together
+    bool with_next = false;  // atomic with the next change (a rename)
   };
   struct Edit {  // of a file: a write, or a truncation when `size` is set
     int64_t position = 0;
@@ -31,12 +31,12 @@ struct SimInode {
   std::vector<Change> changes;
   std::string data, durable_data;
   std::vector<Edit> edits;
-  std::vector<bool> blocks;  // allocated, so that holes cost nothing
+  std::vector<bool> blocks;  // allocated blocks; holes use no space
   int64_t mtime_ms = 0;
   uint64_t number = 0;  // assigned when the file is first locked
 };
 
-// Writes into a byte string, with zeros in the gap that a write beyond the end leaves.
+// Writes `bytes` at `position`. A write past the end fills the gap with zeros.
 inline void overlay(std::string& data, int64_t position, std::string_view bytes) {
   if (bytes.empty()) return;
   const size_t end = static_cast<size_t>(position) + bytes.size();
@@ -44,7 +44,7 @@ inline void overlay(std::string& data, int64_t position, std::string_view bytes)
   data.replace(static_cast<size_t>(position), bytes.size(), bytes);
 }
 
-// An open file; `writable` as it was opened.
+// Returns an open handle to `inode`.
 std::unique_ptr<storage::File> make_sim_file(SimDisk& disk, std::shared_ptr<SimInode> inode, std::string path,
                                              bool writable);
 

@@ -1,4 +1,4 @@
-// ZabSim: what a server's peer wants done, on simulated disks and links.
+// Executes the effects of a QuorumPeer on ZabSim's simulated disks and links.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,9 +7,9 @@
 
 namespace kz::sim {
 
-void ZabSim::carry_out(Node& node, zab::SendPacket& e) {
+void ZabSim::execute(Node& node, zab::SendPacket& e) {
   const LinkId link = e.link;
-  // The promise of phase 1: no epoch below the accepted one is ever acknowledged.
+  // Discovery phase invariant: a learner never acknowledges an epoch below its accepted epoch.
   if (e.packet.type == zab::PacketType::kAckEpoch && node.peer->learner() != nullptr &&
       node.peer->learner()->epoch() < node.accepted_epoch) {
     return fail(fmt::format("server {} accepts epoch {} after {}", node.id, node.peer->learner()->epoch(),
@@ -22,7 +22,7 @@ void ZabSim::carry_out(Node& node, zab::SendPacket& e) {
   });
 }
 
-void ZabSim::carry_out(Node& node, zab::SendSnapshot& e) {
+void ZabSim::execute(Node& node, zab::SendSnapshot& e) {
   const LinkId link = e.link;
   transmit(link, node.id, [this, link, history = node.history](Node& n) {
     n.incoming = history;
@@ -33,7 +33,7 @@ void ZabSim::carry_out(Node& node, zab::SendSnapshot& e) {
   });
 }
 
-void ZabSim::carry_out(Node& node, zab::FindInLog& e) {
+void ZabSim::execute(Node& node, zab::FindInLog& e) {
   on_node(node.id, std::chrono::microseconds{rng_.between(100, 20000)}, [this, e](Node& n) {
     std::optional<Zxid> common;
     for (const LoggedTxn& t : n.log) {
@@ -44,7 +44,7 @@ void ZabSim::carry_out(Node& node, zab::FindInLog& e) {
   });
 }
 
-void ZabSim::carry_out(Node& node, zab::SendLog& e) {
+void ZabSim::execute(Node& node, zab::SendLog& e) {
   const LinkId link = e.link;
   if (rng_.chance(0.02)) {
     on_node(node.id, ms(1),
@@ -63,7 +63,7 @@ void ZabSim::carry_out(Node& node, zab::SendLog& e) {
   }
 }
 
-void ZabSim::carry_out(Node& node, zab::ReceiveSnapshot&) {
+void ZabSim::execute(Node& node, zab::ReceiveSnapshot&) {
   node.history = node.incoming;
   node.unsaved_snapshot = true;
   const Zxid zxid = node.last_applied();
@@ -71,10 +71,10 @@ void ZabSim::carry_out(Node& node, zab::ReceiveSnapshot&) {
   step(node, [&](zab::Effects& out) { node.peer->on_snapshot_loaded(zxid, now_, out); });
 }
 
-void ZabSim::carry_out(Node& node, zab::TruncateLog& e) {
+void ZabSim::execute(Node& node, zab::TruncateLog& e) {
   const Zxid zxid = e.zxid;
   note(node.id, fmt::format("TRUNC 0x{:x}", zxid));
-  // A server that began with a snapshot, or took one since, cannot go back behind it.
+  // A server cannot truncate to a zxid below its snapshot.
   if (!node.snapshot.empty() && node.snapshot.back().zxid > zxid) {
     note(node.id, "TRUNC below the snapshot");
     return step(node, [&](zab::Effects& out) { node.peer->on_truncated(false, node.last_applied(), now_, out); });
@@ -86,13 +86,13 @@ void ZabSim::carry_out(Node& node, zab::TruncateLog& e) {
   cut(node.unsynced);
   cut(node.snapshot);
   cut(node.history);
-  node.unsaved_snapshot = true;  // what follows until NEWLEADER is applied and not logged
+  node.unsaved_snapshot = true;  // transactions up to NEWLEADER are applied but not logged
   step(node, [&](zab::Effects& out) { node.peer->on_truncated(true, zxid, now_, out); });
 }
 
-void ZabSim::carry_out(Node& node, zab::SaveSnapshot&) {
+void ZabSim::execute(Node& node, zab::SaveSnapshot&) {
   on_node(node.id, ms(rng_.between(1, 20)), [this](Node& n) {
-    if (!n.unsaved_snapshot) return;  // the role has ended, which waited for it
+    if (!n.unsaved_snapshot) return;  // already saved when the role ended
     n.snapshot = n.history;
     n.log.clear();
     n.unsaved_snapshot = false;
@@ -100,35 +100,35 @@ void ZabSim::carry_out(Node& node, zab::SaveSnapshot&) {
   });
 }
 
-void ZabSim::carry_out(Node& node, zab::AppendTxn& e) {
+void ZabSim::execute(Node& node, zab::AppendTxn& e) {
   node.unsynced.push_back({e.zxid, e.payload});
   sync_log(node);
 }
 
-void ZabSim::carry_out(Node& node, zab::SeenConfig& e) { node.next = e.config; }
+void ZabSim::execute(Node& node, zab::SeenConfig& e) { node.next = e.config; }
 
-void ZabSim::carry_out(Node& node, zab::CommitConfig& e) {
+void ZabSim::execute(Node& node, zab::CommitConfig& e) {
   node.config = e.config;
   if (node.next && node.next->version <= node.config.version) node.next.reset();
   if (e.designated && node.peer->leader() != nullptr) ++reconfigs_;
   note(node.id, fmt::format("CONFIG 0x{:x}", node.config.version));
 }
 
-void ZabSim::carry_out(Node& node, zab::WriteAcceptedEpoch& e) {
+void ZabSim::execute(Node& node, zab::WriteAcceptedEpoch& e) {
   on_node(node.id, std::chrono::microseconds{rng_.between(200, 5000)}, [this, epoch = e.epoch](Node& n) {
     n.accepted_epoch = epoch;
     step(n, [&](zab::Effects& out) { n.peer->on_epoch_written(epoch, -1, now_, out); });
   });
 }
 
-void ZabSim::carry_out(Node& node, zab::WriteCurrentEpoch& e) {
+void ZabSim::execute(Node& node, zab::WriteCurrentEpoch& e) {
   on_node(node.id, std::chrono::microseconds{rng_.between(200, 5000)}, [this, epoch = e.epoch](Node& n) {
     n.current_epoch = epoch;
     step(n, [&](zab::Effects& out) { n.peer->on_epoch_written(-1, epoch, now_, out); });
   });
 }
 
-void ZabSim::carry_out(Node& node, zab::Committed& e) {
+void ZabSim::execute(Node& node, zab::Committed& e) {
   while (!node.pending.empty() && node.pending.front().zxid <= e.zxid) {
     const LoggedTxn txn = node.pending.front();
     node.pending.erase(node.pending.begin());
@@ -136,13 +136,13 @@ void ZabSim::carry_out(Node& node, zab::Committed& e) {
   }
 }
 
-void ZabSim::carry_out(Node& node, zab::DeliverTxn& e) { deliver(node, e.txn); }
+void ZabSim::execute(Node& node, zab::DeliverTxn& e) { deliver(node, e.txn); }
 
-void ZabSim::carry_out(Node& node, zab::ApplyTxn& e) {
+void ZabSim::execute(Node& node, zab::ApplyTxn& e) {
   if (e.txn.zxid > node.last_applied()) node.history.push_back(e.txn);
 }
 
-void ZabSim::carry_out(Node& node, zab::SendVote& e) {
+void ZabSim::execute(Node& node, zab::SendVote& e) {
   const ServerId to = e.to;
   const ServerId from = node.id;
   if (!nodes_[to]->up) {
@@ -155,9 +155,9 @@ void ZabSim::carry_out(Node& node, zab::SendVote& e) {
   }
 }
 
-void ZabSim::carry_out(Node& node, zab::ConnectToLeader& e) { connect(node, e.leader, 5); }
+void ZabSim::execute(Node& node, zab::ConnectToLeader& e) { connect(node, e.leader, 5); }
 
-void ZabSim::carry_out(Node& node, zab::CollectTouches& e) {
+void ZabSim::execute(Node& node, zab::CollectTouches& e) {
   on_node(node.id, Duration{}, [this, round = e.round](Node& n) {
     step(n, [&](zab::Effects& out) {
       if (n.peer->learner() != nullptr) n.peer->learner()->on_touched(round, {}, out);
@@ -165,11 +165,11 @@ void ZabSim::carry_out(Node& node, zab::CollectTouches& e) {
   });
 }
 
-void ZabSim::carry_out(Node& node, zab::OpenQuorumPort&) { node.port_open = true; }
+void ZabSim::execute(Node& node, zab::OpenQuorumPort&) { node.port_open = true; }
 
-void ZabSim::carry_out(Node& node, zab::CloseLink& e) { close_link(e.link, node.id); }
+void ZabSim::execute(Node& node, zab::CloseLink& e) { close_link(e.link, node.id); }
 
-void ZabSim::carry_out(Node& node, zab::StartServing& e) {
+void ZabSim::execute(Node& node, zab::StartServing& e) {
   node.serving = true;
   node.epoch = e.epoch;
   note(node.id, fmt::format("SERVING epoch {}{}", e.epoch, node.peer->leader() ? " as leader" : ""));
@@ -177,7 +177,7 @@ void ZabSim::carry_out(Node& node, zab::StartServing& e) {
     node.next_zxid = zab::make_zxid(e.epoch, 1);
     const auto [it, fresh] = leaders_by_epoch_.emplace(e.epoch, node.id);
     if (!fresh) return fail(fmt::format("servers {} and {} both lead epoch {}", it->second, node.id, e.epoch));
-    // Everything committed before must be there, in order.
+    // The leader must have every committed transaction, in order.
     size_t at = 0;
     for (const LoggedTxn& t : node.history) {
       if (at < order_.size() && same(t, order_[at])) ++at;
@@ -186,7 +186,7 @@ void ZabSim::carry_out(Node& node, zab::StartServing& e) {
       return fail(fmt::format("server {} leads epoch {} without 0x{:x}, which was committed", node.id, e.epoch,
                               order_[at].zxid));
     }
-    // What the new leader has on top becomes part of the order with it.
+    // The new leader's uncommitted tail becomes committed.
     for (const LoggedTxn& t : node.history) {
       if (order_.empty() || t.zxid > order_.back().zxid) order_.push_back(t);
     }
@@ -201,7 +201,7 @@ void ZabSim::carry_out(Node& node, zab::StartServing& e) {
   }
 }
 
-void ZabSim::carry_out(Node& node, zab::LeaveRole& e) {
+void ZabSim::execute(Node& node, zab::LeaveRole& e) {
   note(node.id, "LEAVE " + e.reason);
   node.serving = node.port_open = false;
   node.pending.clear();
@@ -220,7 +220,7 @@ void ZabSim::carry_out(Node& node, zab::LeaveRole& e) {
   });
 }
 
-void ZabSim::carry_out(Node& node, zab::StateChanged& e) {
+void ZabSim::execute(Node& node, zab::StateChanged& e) {
   static const char* const kNames[] = {"LOOKING", "FOLLOWING", "LEADING", "OBSERVING"};
   note(node.id, fmt::format("{} {}", kNames[static_cast<int>(e.state)], e.leader));
 }

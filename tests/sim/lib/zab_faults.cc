@@ -1,4 +1,4 @@
-// ZabSim: load, reconfigurations, faults, healing, and the run of a scenario.
+// ZabSim's workload, reconfigurations, fault injection and main loop.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -9,8 +9,9 @@
 
 namespace kz::sim {
 
-// Everybody is drawn anew as voter, observer or stranger; nullopt when the leader would refuse it.
-std::optional<zk::QuorumConfig> ZabSim::drawn_config(Node& leader, Zxid zxid) {
+// Randomly makes each server a voter, an observer or a non-member. Returns nullopt if the leader would reject the
+// result.
+std::optional<zk::QuorumConfig> ZabSim::random_config(Node& leader, Zxid zxid) {
   if (leader.peer->last_seen().version != leader.peer->config().version) return std::nullopt;
   zk::QuorumConfig config;
   config.version = zxid;
@@ -33,7 +34,7 @@ void ZabSim::client_write() {
   const Zxid zxid = leader.next_zxid;
   Slice payload;
   if (scenario_.reconfig_share > 0 && rng_.chance(scenario_.reconfig_share)) {
-    const auto config = drawn_config(leader, zxid);
+    const auto config = random_config(leader, zxid);
     if (!config) return;
     note(leader.id, fmt::format("RECONFIG 0x{:x} voters {}", zxid, fmt::join(config->voters(), ",")));
     zk::Txn change;
@@ -55,11 +56,11 @@ void ZabSim::fault() {
   Node& node = *nodes_[rng_.between(1, static_cast<int64_t>(nodes_.size()))];
   const auto kind = rng_.below(7);
   if (kind == 6 && scenario_.crashes) {
-    // The power of a rack: several servers lose what they had not synced at one moment.
+    // A rack power failure: several servers lose their unsynced writes at the same time.
     note(0, "POWER FAILURE");
     for (auto& [id, n] : nodes_) {
       if (!n->up || !rng_.chance(0.8)) continue;
-      // The leader's disk is the one that surely has what it committed: the others elect without it, often.
+      // Often keep the leader down for longer, so that the others must recover the committed data without it.
       const bool late = n->peer->leader() != nullptr && rng_.chance(0.6);
       crash(*n);
       after(ms(late ? 8000 : rng_.between(1, 500)), [this, id = id] {
@@ -119,7 +120,7 @@ void ZabSim::fault() {
 
 void ZabSim::heal() {
   reconnect_network();
-  // Often with a power failure, so that servers which are behind take part in the election that must succeed.
+  // Often add a power failure, so that lagging servers take part in the final election.
   if (scenario_.crashes && rng_.chance(0.6)) {
     note(0, "POWER FAILURE");
     for (auto& [id, n] : nodes_) {
@@ -170,8 +171,8 @@ std::optional<std::string> ZabSim::run() {
     now_ = e.at;
     e.run();
   };
-  while (!events_.empty() && !broken_ && events_.top().at < end) turn();
-  if (broken_) return broken_;
+  while (!events_.empty() && !violation_ && events_.top().at < end) turn();
+  if (violation_) return violation_;
 
   note(0, "HEAL");
   heal();
@@ -185,15 +186,15 @@ std::optional<std::string> ZabSim::run() {
     return true;
   };
   TimePoint next_write = now_;
-  while (!broken_ && now_ < limit && !events_.empty() && !all_have()) {
+  while (!violation_ && now_ < limit && !events_.empty() && !all_have()) {
     if (now_ >= next_write && order_.size() <= before) {
       client_write();
       next_write = now_ + ms(200);
     }
     turn();
   }
-  if (!broken_ && !all_have()) fail("no progress within 60 s of healing");
-  return broken_;
+  if (!violation_ && !all_have()) fail("no progress within 60 s of healing");
+  return violation_;
 }
 
 }  // namespace kz::sim

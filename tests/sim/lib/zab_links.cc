@@ -1,4 +1,4 @@
-// ZabSim: connections on the quorum port: ordered frames, partitions that hold them back, half-open ends.
+// ZabSim's quorum port connections: ordered delivery, partitions that delay frames, and half-open connections.
 #include <algorithm>
 
 #include "tests/sim/lib/zab_sim_parts.h"
@@ -17,12 +17,12 @@ void ZabSim::close_link(uint64_t link, ServerId closer) {
     } else if (closer != 0 && !reachable(closer, id)) {
       half_open_.emplace_back(id, link);
     } else {
-      tell_closed(id, link);
+      notify_closed(id, link);
     }
   }
 }
 
-void ZabSim::tell_closed(ServerId id, uint64_t link) {
+void ZabSim::notify_closed(ServerId id, uint64_t link) {
   nodes_[id]->links.erase(link);
   on_node(id, latency(),
           [this, link](Node& n) { step(n, [&](zab::Effects& out) { n.peer->on_link_closed(link, now_, out); }); });
@@ -55,7 +55,7 @@ void ZabSim::reconnect_network() {
     }
   }
   for (const auto& [id, link] : std::exchange(half_open_, {})) {
-    if (nodes_[id]->up && nodes_[id]->links.contains(link)) tell_closed(id, link);
+    if (nodes_[id]->up && nodes_[id]->links.contains(link)) notify_closed(id, link);
   }
 }
 

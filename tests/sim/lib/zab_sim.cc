@@ -8,7 +8,7 @@
 
 namespace kz::sim {
 
-ZabScenario ZabScenario::drawn(uint64_t seed) {
+ZabScenario ZabScenario::from_seed(uint64_t seed) {
   Rng rng(seed ^ 0x5ca1ab1e);
   ZabScenario s;
   s.voters = static_cast<int>(rng.between(3, 7));
@@ -38,9 +38,9 @@ void ZabSim::note(ServerId id, const std::string& what) {
 }
 
 void ZabSim::fail(const std::string& what) {
-  if (!broken_) {
-    broken_ = fmt::format("{} (at {:.3f} ms)", what, static_cast<double>(now_.ns) / 1e6);
-    note(0, "BROKEN " + what);
+  if (!violation_) {
+    violation_ = fmt::format("{} (at {:.3f} ms)", what, static_cast<double>(now_.ns) / 1e6);
+    note(0, "VIOLATION " + what);
   }
 }
 
@@ -104,7 +104,7 @@ void ZabSim::crash(Node& node) {
   const std::set<LinkId> links = node.links;
   for (LinkId link : links) close_link(link, node.id);
   node.links.clear();
-  // A prefix of what was written and not synced may have reached the disk.
+  // A prefix of the unsynced writes may have reached the disk.
   const auto keep = static_cast<std::ptrdiff_t>(rng_.below(node.unsynced.size() + 1));
   node.log.insert(node.log.end(), node.unsynced.begin(), node.unsynced.begin() + keep);
   node.unsynced.clear();
@@ -137,8 +137,8 @@ void ZabSim::arm_tick(Node& node) {
 
 void ZabSim::apply(Node& node, zab::Effects& effects) {
   for (auto& effect : effects) {
-    if (!node.up || broken_) return;
-    std::visit([&](auto& e) { carry_out(node, e); }, effect);
+    if (!node.up || violation_) return;
+    std::visit([&](auto& e) { execute(node, e); }, effect);
   }
 }
 
@@ -148,7 +148,7 @@ void ZabSim::deliver(Node& node, const LoggedTxn& txn) {
   }
   node.history.push_back(txn);
   node.delivered = txn.zxid;
-  // One order everywhere: what is delivered extends the known order or repeats it.
+  // Total order: a delivered transaction either extends the committed history or is already in it.
   if (order_.empty() || txn.zxid > order_.back().zxid) {
     order_.push_back(txn);
     return;

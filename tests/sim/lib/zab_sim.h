@@ -1,9 +1,9 @@
-// ZabSim: an ensemble of QuorumPeers in one thread on a virtual clock: links that delay, drop and partition (one way
-// and both), disks that lose what was not synced, servers that crash, pause and restart, clients that write. One seed
-// draws everything. After each event the invariants of atomic broadcast are checked:
-//   - a transaction committed anywhere is never lost or changed, and all servers deliver in one order;
-//   - a new leader starts with everything committed before it; at most one leader serves an epoch;
-//   - after healing, all servers deliver a new write within a bound.
+// Simulates an ensemble of QuorumPeer state machines on one thread with a virtual clock. Links delay, drop and
+// partition; disks lose unsynced writes; servers crash, pause and restart. One seed determines the whole run. The
+// simulator checks the invariants of atomic broadcast:
+// - a committed transaction is never lost or changed, and all servers deliver in the same order;
+// - a new leader has every committed transaction, and each epoch has at most one leader;
+// - after healing, all servers deliver a new write within a time limit.
 #pragma once
 #include <cstdint>
 #include <deque>
@@ -25,29 +25,29 @@ struct ZabScenario {
   int voters = 3;
   int observers = 0;
   Duration duration = ms(60000);
-  double fault_per_second = 0.5;  // how often something breaks
+  double fault_per_second = 0.5;
   double write_per_second = 200;
   bool crashes = true;
   bool partitions = true;
   bool pauses = true;
-  double reconfig_share = 0;  // of the writes: members added, removed, promoted and demoted
+  double reconfig_share = 0;  // the fraction of writes that are reconfigurations
 
-  // Size, fault rate and load drawn from the seed.
-  static ZabScenario drawn(uint64_t seed);
+  // Derives the ensemble size, fault rate and load from the seed.
+  static ZabScenario from_seed(uint64_t seed);
 };
 
 class ZabSim {
  public:
   ZabSim(uint64_t seed, ZabScenario scenario);
   ~ZabSim();
-  // Runs faults and writes for the scenario's duration, heals, and waits for progress. The first broken invariant, or
-  // nullopt.
+  // Runs writes and faults for the scenario's duration, heals the faults and waits for progress. Returns the first
+  // invariant violation, or nullopt.
   std::optional<std::string> run();
   size_t committed() const { return order_.size(); }
   size_t elections() const { return leaders_by_epoch_.size(); }
   size_t reconfigs() const { return reconfigs_; }
   TimePoint now() const { return now_; }
-  // One line per event: time, server, what. Called while running.
+  // Optional. Receives one line per event: time, server id and description.
   std::function<void(const std::string&)> trace;
 
  private:
@@ -69,45 +69,45 @@ class ZabSim {
   void sync_log(Node& node);
   void arm_tick(Node& node);
   void connect(Node& node, ServerId leader, int attempts);
-  // closer: the end that closes (it is not told), 0 for a reset that both ends see.
+  // `closer` is the server that closes the link and is not notified, or 0 for a reset that both ends see.
   void close_link(uint64_t link, ServerId closer);
-  void tell_closed(ServerId id, uint64_t link);
+  void notify_closed(ServerId id, uint64_t link);
   void transmit(uint64_t link, ServerId from, std::function<void(Node&)> arrive);
   void reconnect_network();
   void deliver(Node& node, const zab::LoggedTxn& txn);
   void client_write();
-  std::optional<zk::QuorumConfig> drawn_config(Node& leader, Zxid zxid);
+  std::optional<zk::QuorumConfig> random_config(Node& leader, Zxid zxid);
   void fault();
   void heal();
   bool reachable(ServerId from, ServerId to) const;
   Duration latency();
 
   // ---- effects of a server's peer (zab_effects.cc) ----
-  void carry_out(Node& node, zab::SendPacket& e);
-  void carry_out(Node& node, zab::SendSnapshot& e);
-  void carry_out(Node& node, zab::FindInLog& e);
-  void carry_out(Node& node, zab::SendLog& e);
-  void carry_out(Node& node, zab::ReceiveSnapshot& e);
-  void carry_out(Node& node, zab::TruncateLog& e);
-  void carry_out(Node& node, zab::SaveSnapshot& e);
-  void carry_out(Node& node, zab::AppendTxn& e);
-  void carry_out(Node& node, zab::SeenConfig& e);
-  void carry_out(Node& node, zab::CommitConfig& e);
-  void carry_out(Node& node, zab::WriteAcceptedEpoch& e);
-  void carry_out(Node& node, zab::WriteCurrentEpoch& e);
-  void carry_out(Node& node, zab::Committed& e);
-  void carry_out(Node& node, zab::DeliverTxn& e);
-  void carry_out(Node& node, zab::ApplyTxn& e);
-  void carry_out(Node& node, zab::SendVote& e);
-  void carry_out(Node& node, zab::ConnectToLeader& e);
-  void carry_out(Node& node, zab::CollectTouches& e);
-  void carry_out(Node& node, zab::OpenQuorumPort& e);
-  void carry_out(Node& node, zab::CloseLink& e);
-  void carry_out(Node& node, zab::StartServing& e);
-  void carry_out(Node& node, zab::LeaveRole& e);
-  void carry_out(Node& node, zab::StateChanged& e);
+  void execute(Node& node, zab::SendPacket& e);
+  void execute(Node& node, zab::SendSnapshot& e);
+  void execute(Node& node, zab::FindInLog& e);
+  void execute(Node& node, zab::SendLog& e);
+  void execute(Node& node, zab::ReceiveSnapshot& e);
+  void execute(Node& node, zab::TruncateLog& e);
+  void execute(Node& node, zab::SaveSnapshot& e);
+  void execute(Node& node, zab::AppendTxn& e);
+  void execute(Node& node, zab::SeenConfig& e);
+  void execute(Node& node, zab::CommitConfig& e);
+  void execute(Node& node, zab::WriteAcceptedEpoch& e);
+  void execute(Node& node, zab::WriteCurrentEpoch& e);
+  void execute(Node& node, zab::Committed& e);
+  void execute(Node& node, zab::DeliverTxn& e);
+  void execute(Node& node, zab::ApplyTxn& e);
+  void execute(Node& node, zab::SendVote& e);
+  void execute(Node& node, zab::ConnectToLeader& e);
+  void execute(Node& node, zab::CollectTouches& e);
+  void execute(Node& node, zab::OpenQuorumPort& e);
+  void execute(Node& node, zab::CloseLink& e);
+  void execute(Node& node, zab::StartServing& e);
+  void execute(Node& node, zab::LeaveRole& e);
+  void execute(Node& node, zab::StateChanged& e);
   template <class Other>
-  void carry_out(Node&, Other&) {}  // has no counterpart here
+  void execute(Node&, Other&) {}  // other effects are not simulated
 
   void fail(const std::string& what);
   void note(ServerId id, const std::string& what);
@@ -121,12 +121,12 @@ class ZabSim {
   std::map<uint64_t, Link> links_;
   uint64_t next_link_ = 1;
   std::set<std::pair<ServerId, ServerId>> cut_;           // from -> to
-  std::vector<std::pair<ServerId, uint64_t>> half_open_;  // closed at the other end, and the news is not here yet
+  std::vector<std::pair<ServerId, uint64_t>> half_open_;  // closed by the peer, but not yet noticed
   std::vector<zab::LoggedTxn> order_;                     // everything delivered anywhere, in zxid order
   std::map<int64_t, ServerId> leaders_by_epoch_;
   uint64_t next_write_ = 1;
-  size_t reconfigs_ = 0;  // in force at the leader
-  std::optional<std::string> broken_;
+  size_t reconfigs_ = 0;  // committed by a leader
+  std::optional<std::string> violation_;
 };
 
 }  // namespace kz::sim

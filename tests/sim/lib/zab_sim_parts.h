@@ -1,4 +1,4 @@
-// Private to ZabSim's .cc files: a server's state, durable and not, and a connection between two of them.
+// ZabSim's server state and connections. Private to its .cc files.
 #pragma once
 #include "tests/sim/lib/zab_sim.h"
 
@@ -12,8 +12,8 @@ struct ZabSim::Node {
   bool observer = false;
   bool up = false;
   bool paused = false;
-  uint64_t life = 0;                             // grows with each restart
-  std::vector<std::function<void(Node&)>> held;  // events while paused
+  uint64_t life = 0;                             // incremented on each restart
+  std::vector<std::function<void(Node&)>> held;  // events deferred while paused
 
   // Durable.
   int64_t accepted_epoch = 0;
@@ -25,9 +25,9 @@ struct ZabSim::Node {
   // Lost in a crash.
   std::vector<LoggedTxn> unsynced;
   bool syncing = false;
-  std::vector<LoggedTxn> history;   // the tree: everything applied
+  std::vector<LoggedTxn> history;   // all applied transactions; models the tree
   std::vector<LoggedTxn> pending;   // leader: proposed, not committed
-  std::vector<LoggedTxn> incoming;  // a snapshot on its way in
+  std::vector<LoggedTxn> incoming;  // a snapshot being received
   bool unsaved_snapshot = false;
   bool serving = false;
   bool port_open = false;
@@ -46,8 +46,8 @@ struct ZabSim::Node {
 struct ZabSim::Link {
   ServerId learner = 0;
   ServerId leader = 0;
-  TimePoint last_delivery[2];                           // to the learner, to the leader
-  std::deque<std::function<void(Node&)>> confirm[2];  // sent into a cut network: TCP sends it again until it arrives
+  TimePoint last_delivery[2];                         // to the learner, to the leader
+  std::deque<std::function<void(Node&)>> confirm[2];  // frames held by a partition; TCP retransmits them
 };
 
 inline zk::QuorumServer member(ServerId id, bool observer) {

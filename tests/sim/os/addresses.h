@@ -1,4 +1,4 @@
-// Names of simulated machines.
+// IP addresses of simulated hosts.
 #pragma once
 #include <string>
 

@@ -1,4 +1,4 @@
-// The clocks, and numbers that the process gives out, as the world has them (--wrap, see tests/CMakeLists.txt).
+// Replaces the clocks and the connection id counter with deterministic ones (--wrap; see tests/CMakeLists.txt).
 #include <cstdint>
 
 #include "core/base/ids.h"
@@ -8,7 +8,7 @@ using namespace kz::sim;
 
 namespace {
 
-kz::TimePoint look() {
+kz::TimePoint simulated_now() {
   if (Process* process = Process::current()) return process->clock();
   return World::current()->now;
 }
@@ -17,15 +17,15 @@ kz::TimePoint look() {
 
 extern "C" {
 
-// std::chrono::steady_clock::now() and system_clock::now(): their time points are one number of nanoseconds.
+// std::chrono::steady_clock::now() and system_clock::now(). Both return a single nanosecond count.
 int64_t __real__ZNSt6chrono3_V212steady_clock3nowEv();
 int64_t __wrap__ZNSt6chrono3_V212steady_clock3nowEv() {
-  return World::current() ? look().ns : __real__ZNSt6chrono3_V212steady_clock3nowEv();
+  return World::current() ? simulated_now().ns : __real__ZNSt6chrono3_V212steady_clock3nowEv();
 }
 int64_t __real__ZNSt6chrono3_V212system_clock3nowEv();
 int64_t __wrap__ZNSt6chrono3_V212system_clock3nowEv() {
   if (!World::current()) return __real__ZNSt6chrono3_V212system_clock3nowEv();
-  return World::current()->wall_ms(look()) * 1'000'000;
+  return World::current()->wall_ms(simulated_now()) * 1'000'000;
 }
 
 // kz::net::next_conn_id()

@@ -1,5 +1,5 @@
-// storage::DiskPool on the virtual clock: a job is one step of its process, after the time that it takes. What comes
-// between two jobs of one pool, or between a job and the reactor's work, is drawn.
+// Implements storage::DiskPool on the virtual clock. Each job runs as one step of its process after a random delay, so
+// the seed determines how jobs interleave with each other and with the reactor.
 #include "storage/disk_pool.h"
 
 #include <map>
@@ -15,7 +15,7 @@ struct Pool {
   TimePoint free_at;
 };
 
-// Beside the pools, whose members are the real ones'.
+// Simulator state is kept outside DiskPool, whose class definition is shared with the real implementation.
 std::map<const DiskPool*, Pool>& pools() {
   static std::map<const DiskPool*, Pool> all;
   return all;
@@ -46,7 +46,7 @@ bool DiskPool::submit(Job job) {
   const TimePoint now = pool.process->world().now;
   pool.free_at = std::max(pool.free_at, now) + work_time(pool);
   pool.process->later(pool.free_at - now, [this] {
-    // Gone, or drained meanwhile.
+    // The pool may have been destroyed or drained in the meantime.
     if (pools().contains(this)) work();
   });
   return true;

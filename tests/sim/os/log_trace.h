@@ -1,4 +1,4 @@
-// A sink for log::set_sink: what simulated programs log, as lines of the trace.
+// A sink for log::set_sink() that writes the log lines of simulated processes to the trace.
 #pragma once
 #include "core/base/log.h"
 

@@ -7,7 +7,7 @@
 namespace kz::sim {
 namespace {
 
-// Sent and not read. Small, so that senders meet a full socket.
+// The limit on unread bytes per direction. It is small so that senders often find the socket full.
 constexpr size_t kWindow = 48 * 1024;
 
 }  // namespace
@@ -25,7 +25,7 @@ bool Socket::writable() const {
 
 Network::Network(World& world) : world_(world) {}
 
-// What a partition holds back keeps its sockets alive, and they it.
+// Held data and its sockets refer to each other, so break the cycle.
 Network::~Network() {
   for (const auto& holding : holding_) {
     if (const auto socket = holding.lock()) socket->held.clear();
@@ -36,8 +36,8 @@ Duration Network::latency() {
   return std::chrono::microseconds{world_.rng.between(20, world_.rng.chance(0.01) ? 200000 : 1500)};
 }
 
-void Network::tell(const SocketPtr& socket) {
-  // A copy: the callee may put another in its place.
+void Network::notify_ready(const SocketPtr& socket) {
+  // Copy the callback, because it may replace itself.
   if (const auto ready = socket->ready) ready();
 }
 
@@ -58,14 +58,14 @@ int Network::connect(const SocketPtr& socket, Party from, Endpoint to) {
   return EINPROGRESS;
 }
 
-// The kernel asks again after 1, 3, 7 ... seconds; a host without power is not there for its neighbours after three.
+// The kernel retransmits SYN after 1, 3, 7, ... seconds. A host without power is reported unreachable after 3 seconds.
 void Network::syn(const SocketPtr& socket, size_t attempt) {
   world_.after(latency(), [this, socket, attempt] {
     if (socket->state != Socket::State::kConnecting) return;
     const Endpoint from = socket->local;
     const Endpoint to = socket->remote;
-    if (dark_.contains(to.host) || !reachable(from.host, to.host) || !reachable(to.host, from.host)) {
-      if (attempt >= kConnectAttempts || (dark_.contains(to.host) && attempt >= 2))
+    if (powered_off_.contains(to.host) || !reachable(from.host, to.host) || !reachable(to.host, from.host)) {
+      if (attempt >= kConnectAttempts || (powered_off_.contains(to.host) && attempt >= 2))
         return fail(socket, attempt >= kConnectAttempts ? ETIMEDOUT : EHOSTUNREACH);
       world_.after(ms(1000 << attempt), [this, socket, attempt] { syn(socket, attempt + 1); });
       return;
@@ -85,12 +85,12 @@ void Network::syn(const SocketPtr& socket, size_t attempt) {
     ends_.push_back(theirs);
     const SocketPtr at = listener->second;
     at->accepted.push_back(theirs);
-    tell(at);
-    // The other end answers before it is accepted.
+    notify_ready(at);
+    // The handshake completes before accept() is called.
     transmit(theirs, [socket] {
       if (socket->state != Socket::State::kConnecting) return;
       socket->state = Socket::State::kOpen;
-      tell(socket);
+      notify_ready(socket);
     });
   });
 }
@@ -116,14 +116,14 @@ void Network::fail(const SocketPtr& socket, int error) {
   if (socket->state == Socket::State::kClosed) return;
   if (socket->error == 0) socket->error = error;
   if (socket->state == Socket::State::kConnecting) socket->state = Socket::State::kOpen;
-  tell(socket);
+  notify_ready(socket);
 }
 
-void Network::refuse(const SocketPtr& sender) {
-  if (dark_.contains(sender->remote.host)) {
-    // Sent again until the machine is back and says that it knows nothing of it.
+void Network::reply_with_reset(const SocketPtr& sender) {
+  if (powered_off_.contains(sender->remote.host)) {
+    // TCP retransmits until the host is back and replies with RST.
     world_.after(ms(world_.rng.between(200, 3000)), [this, sender] {
-      if (sender->state != Socket::State::kClosed) refuse(sender);
+      if (sender->state != Socket::State::kClosed) reply_with_reset(sender);
     });
     return;
   }
@@ -148,9 +148,9 @@ int64_t Network::receive(const SocketPtr& socket, MutableBytes into) {
     socket->inbox.clear();
     socket->read = 0;
   }
-  // The sender has room again.
+  // Wake the sender, since the window has opened.
   if (const auto to = socket->other.lock()) {
-    world_.after(latency(), [to] { tell(to); });
+    world_.after(latency(), [to] { notify_ready(to); });
   }
   return n;
 }
@@ -161,7 +161,7 @@ int64_t Network::send(const SocketPtr& socket, Bytes bytes) {
   if (socket->orphan) {
     if (socket->in_flight + bytes.size() > kWindow) return -EAGAIN;
     socket->in_flight += bytes.size();
-    refuse(socket);
+    reply_with_reset(socket);
     return static_cast<int64_t>(bytes.size());
   }
   const size_t n = std::min(bytes.size(), socket->room());
@@ -179,10 +179,10 @@ int64_t Network::send(const SocketPtr& socket, Bytes bytes) {
     transmit(socket, [this, socket, data = std::move(data)] {
       socket->in_flight -= data.size();
       const auto to = socket->other.lock();
-      if (!to || to->state == Socket::State::kClosed) return refuse(socket);
+      if (!to || to->state == Socket::State::kClosed) return reply_with_reset(socket);
       if (socket->orphan || to->orphan) return;
       to->inbox += data;
-      tell(to);
+      notify_ready(to);
     });
   }
   return static_cast<int64_t>(n);
@@ -197,14 +197,14 @@ void Network::close(const SocketPtr& socket) {
     return;
   }
   if (before == Socket::State::kNew || before == Socket::State::kClosed || socket->orphan) return;
-  // Who closes with something unread says that it is lost.
+  // Closing a socket with unread data sends RST.
   const bool lossy = socket->unread() > 0;
   transmit(socket, [this, socket, lossy] {
     const auto to = socket->other.lock();
     if (!to || to->state == Socket::State::kClosed) return;
     if (lossy) return fail(to, ECONNRESET);
     to->end = true;
-    tell(to);
+    notify_ready(to);
   });
 }
 
@@ -215,14 +215,14 @@ std::vector<SocketPtr> Network::ends() {
   return out;
 }
 
-void Network::mend() {
+void Network::restore_links() {
   cut_.clear();
   for (const SocketPtr& end : ends()) {
     for (auto& arrive : std::exchange(end->held, {})) transmit(end, std::move(arrive));
   }
 }
 
-void Network::mend(Party from, Party to) {
+void Network::restore_links(Party from, Party to) {
   cut_.erase({from, to});
   for (const SocketPtr& end : ends()) {
     if (end->local.host != from || end->remote.host != to) continue;
@@ -242,7 +242,7 @@ bool Network::reset_one() {
 }
 
 void Network::power_off(Party host) {
-  dark_.insert(host);
+  powered_off_.insert(host);
   for (const SocketPtr& end : ends()) {
     if (end->local.host != host && end->remote.host != host) continue;
     end->orphan = true;

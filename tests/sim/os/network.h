@@ -1,7 +1,6 @@
-// Network: TCP between simulated machines. Bytes are delayed, cut into pieces anywhere and kept in order; a receiver
-// that does not read stops its sender; a partition (one way or both) holds everything back, as TCP does until it can
-// send again; a connection may break, or be half open after a machine lost its power. Errors are errno's.
-// Single-threaded.
+// Simulates TCP between hosts. Bytes are delayed and split at random but stay in order. A receiver that does not read
+// blocks its sender. A one-way or two-way partition holds data back until it heals. A connection can be reset, or left
+// half open by a power failure. Errors are errno values. Single-threaded.
 #pragma once
 #include <deque>
 #include <functional>
@@ -26,21 +25,21 @@ struct Endpoint {
 struct Socket {
   enum class State : uint8_t { kNew, kListening, kConnecting, kOpen, kClosed } state = State::kNew;
   Endpoint local, remote;
-  std::function<void()> ready;  // something to read, to accept, room to write, or an error
-  int error = 0;                // of connect, or what the next operation fails with
+  std::function<void()> ready;  // called when readable, writable, acceptable or failed
+  int error = 0;                // the result of connect, or the next operation's error
 
-  // What has arrived.
+  // Received data.
   std::string inbox;
-  size_t read = 0;  // of it
+  size_t read = 0;  // bytes of `inbox` already consumed
   bool end = false;
-  std::deque<std::shared_ptr<Socket>> accepted;  // listening: not yet taken
+  std::deque<std::shared_ptr<Socket>> accepted;  // the backlog of a listening socket
 
-  // What is on its way from here.
+  // Outgoing data.
   std::weak_ptr<Socket> other;
   size_t in_flight = 0;
   TimePoint last_arrival;
-  std::deque<World::Work> held;  // by a partition
-  bool orphan = false;           // the other machine has forgotten the connection
+  std::deque<World::Work> held;  // delayed by a partition
+  bool orphan = false;           // one of the two hosts lost power
 
   size_t unread() const { return inbox.size() - read; }
   bool readable() const { return unread() > 0 || end || error != 0 || !accepted.empty(); }
@@ -54,46 +53,47 @@ class Network {
   explicit Network(World& world);
   ~Network();
 
-  // ---- sockets: 0 or an errno ----
+  // ---- sockets (these return 0 or an errno) ----
   int listen(const SocketPtr& socket, Endpoint at);
-  int connect(const SocketPtr& socket, Party from, Endpoint to);  // EINPROGRESS: ready() tells
-  SocketPtr accept(const SocketPtr& socket);                      // null: nobody waits
-  // Bytes moved, or -errno; 0: the end of the stream.
+  int connect(const SocketPtr& socket, Party from, Endpoint to);  // returns EINPROGRESS; ready() follows
+  SocketPtr accept(const SocketPtr& socket);                      // null if the backlog is empty
+  // These return the byte count or -errno. receive() returns 0 at the end of the stream.
   int64_t receive(const SocketPtr& socket, MutableBytes into);
-  int64_t peek(const SocketPtr& socket, MutableBytes into) const;  // the same, and they stay
+  int64_t peek(const SocketPtr& socket, MutableBytes into) const;  // does not consume
   int64_t send(const SocketPtr& socket, Bytes bytes);
   void close(const SocketPtr& socket);
 
   // ---- faults ----
   bool reachable(Party from, Party to) const { return !cut_.contains({from, to}); }
   void cut(Party from, Party to) { cut_.insert({from, to}); }
-  void mend();  // every partition ends
-  void mend(Party from, Party to);
-  // The next connection that sends such bytes gets stuck with them, one way, until that is mended.
+  void restore_links();  // ends all partitions
+  void restore_links(Party from, Party to);
+  // Stalls the next connection whose outgoing bytes match the predicate, in that direction only, until the link is
+  // restored.
   using Which = std::function<bool(const Socket& from, Bytes bytes)>;
   void jam(Which which) { jam_ = std::move(which); }
-  bool reset_one();            // a connection breaks; both ends learn of it. False: there is none
-  void power_off(Party host);  // its connections are gone without a word
-  void power_on(Party host) { dark_.erase(host); }
+  bool reset_one();            // resets a random connection; false if there is none
+  void power_off(Party host);  // drops its connections without FIN or RST
+  void power_on(Party host) { powered_off_.erase(host); }
 
  private:
   static constexpr int kConnectAttempts = 6;
   void syn(const SocketPtr& socket, size_t attempt);
-  // Runs `arrive` at the other end behind everything sent before.
+  // Runs `arrive` at the other end, after everything sent earlier.
   void transmit(const SocketPtr& from, World::Work arrive);
   void fail(const SocketPtr& socket, int error);
-  void refuse(const SocketPtr& sender);  // the other machine does not know the connection
-  static void tell(const SocketPtr& socket);
+  void reply_with_reset(const SocketPtr& sender);  // the remote host replies with RST
+  static void notify_ready(const SocketPtr& socket);
   std::vector<SocketPtr> ends();
   Duration latency();
 
   World& world_;
   std::map<Endpoint, SocketPtr> listening_;
-  std::vector<std::weak_ptr<Socket>> ends_;     // of all connections, in the order of their making
-  std::vector<std::weak_ptr<Socket>> holding_;  // whose packets a partition has held
+  std::vector<std::weak_ptr<Socket>> ends_;     // all connection ends, in creation order
+  std::vector<std::weak_ptr<Socket>> holding_;  // sockets with data held by a partition
   uint16_t next_port_ = 30000;
   std::set<std::pair<Party, Party>> cut_;
-  std::set<Party> dark_;  // without power
+  std::set<Party> powered_off_;  // hosts without power
   Which jam_;
 };
 

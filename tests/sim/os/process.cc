@@ -25,7 +25,7 @@ void Process::run(World::Work work) {
   free_at_ = world_.now + std::chrono::microseconds{1};
   running = this;
   work();
-  work = nullptr;  // what it owns ends inside the step
+  work = nullptr;  // destroy the captures inside the step
   running = nullptr;
   if (alive_ && after_step) after_step();
 }
@@ -72,7 +72,7 @@ void Process::end(World::Work last) {
   alive_ = false;
   for (const auto& [fd, socket] : std::exchange(sockets_, {})) network_.close(socket);
   running = this;
-  // What was planned may own what `last` frees.
+  // Scheduled steps may hold objects that `last` frees.
   planned_.clear();
   waiting_.clear();
   last();

@@ -1,6 +1,5 @@
-// Process: a program that runs on a simulated machine. Its steps run one after the other, take time, wait while it
-// stands still (SIGSTOP), and never run once it has ended. Its sockets end with it, as the kernel closes them.
-// Single-threaded.
+// A process on a simulated host. Its steps run one at a time and consume virtual time. They are deferred while the
+// process is paused (SIGSTOP) and dropped after it exits. Its sockets are closed on exit. Single-threaded.
 #pragma once
 #include <deque>
 #include <map>
@@ -14,18 +13,18 @@ namespace kz::sim {
 class Process : public std::enable_shared_from_this<Process> {
  public:
   Process(World& world, Network& network, Party host) : world_(world), network_(network), host_(host) {}
-  // Whose step is running; null between steps.
+  // The process whose step is running, or null between steps.
   static Process* current();
 
-  // Runs at once unless the process is busy, stands still or has ended.
+  // Runs `work` now, or queues it if the process is busy or paused. Does nothing after end().
   void step(World::Work work);
-  void later(Duration delay, World::Work work);  // a step then
-  // The clock as the running step reads it: each look costs some time.
+  void later(Duration delay, World::Work work);  // schedules a step
+  // Returns the time as the running step sees it. Each call advances that time slightly.
   TimePoint clock();
 
   void pause() { paused_ = true; }
   void resume();
-  // Nothing of it runs any more, and its connections are closed; then `last` frees what it had.
+  // Drops all pending steps and closes the sockets. Then runs `last`, which frees the process's objects.
   void end(World::Work last);
   bool alive() const { return alive_; }
   bool paused() const { return paused_; }
@@ -33,10 +32,10 @@ class Process : public std::enable_shared_from_this<Process> {
   World& world() { return world_; }
   Network& network() { return network_; }
 
-  // After each step, outside of it.
+  // Called after each step, outside the step.
   std::function<void()> after_step;
 
-  // ---- descriptors ----
+  // ---- file descriptors ----
   int open(std::shared_ptr<Socket> socket);
   std::shared_ptr<Socket> socket(int fd) const;
   void close(int fd);
@@ -51,9 +50,9 @@ class Process : public std::enable_shared_from_this<Process> {
   bool alive_ = true;
   bool paused_ = false;
   bool drain_scheduled_ = false;
-  TimePoint free_at_;  // the steps before take until then
+  TimePoint free_at_;  // the process is busy until then
   std::deque<World::Work> waiting_;
-  std::map<uint64_t, World::Work> planned_;  // later
+  std::map<uint64_t, World::Work> planned_;  // steps scheduled by later()
   uint64_t last_planned_ = 0;
   std::map<int, std::shared_ptr<Socket>> sockets_;
 };

@@ -1,4 +1,4 @@
-// net::Reactor and net::Watch on the virtual clock: a reactor's work is the steps of its process.
+// Implements net::Reactor and net::Watch on the virtual clock. A reactor's work runs as steps of its process.
 #include "net/reactor.h"
 
 #include <map>
@@ -45,7 +45,7 @@ void Reactor::start_thread() {}
 void Reactor::join() {}
 void Reactor::stop() {}
 
-// What was posted when the reactor ends is not run.
+// Work that is still queued when the reactor is destroyed is dropped.
 void Reactor::post(Work work) {
   impl_->process->later({}, [this, alive = std::weak_ptr<int>(impl_->alive), work = std::move(work)]() mutable {
     if (alive.expired()) return;
@@ -136,7 +136,7 @@ int Watch::release() {
 int Watch::fd() const { return state_->fd; }
 
 void Watch::arm_read(When when) {
-  KZ_ASSERT(when == When::kReadable);  // the rest is for TLS, which no simulated server speaks
+  KZ_ASSERT(when == When::kReadable);  // other modes are for TLS, which is not simulated
   state_->read_armed = true;
   state_->check();
 }

@@ -1,5 +1,5 @@
-// The system calls of net/ on simulated sockets. The linker sends them here (--wrap, see tests/CMakeLists.txt); other
-// descriptors go on to the kernel. A machine's address is 10.0.a.b, its number in two bytes.
+// Implements the socket system calls on the simulated network (--wrap; see tests/CMakeLists.txt). Calls on other file
+// descriptors go to the kernel. A host's address is 10.0.a.b, where a and b are the two bytes of its number.
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <sys/socket.h>

@@ -17,7 +17,7 @@ World::World(uint64_t seed) : rng(seed) {
 }
 
 World::~World() {
-  // What events own may look at the world while it goes.
+  // The destructors of queued events may still use the world.
   while (!events_.empty()) events_.pop();
   the_world = nullptr;
 }

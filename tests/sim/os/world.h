@@ -1,4 +1,4 @@
-// World: the virtual clock and the events of one simulated run. One seed draws everything; one world at a time.
+// The virtual clock, event queue and random number generator of one simulated run. Only one World exists at a time.
 // Single-threaded.
 #pragma once
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace kz::sim {
 
-using Party = int64_t;  // a machine: servers by their ids, clients from kFirstClient on
+using Party = int64_t;  // a host: a server id, or a client from kFirstClient on
 constexpr Party kFirstClient = 1000;
 
 class World {
@@ -23,7 +23,7 @@ class World {
   ~World();
   World(const World&) = delete;
   World& operator=(const World&) = delete;
-  // The one that exists; null outside of simulations.
+  // Returns null outside a simulation.
   static World* current();
 
   Rng rng;
@@ -35,7 +35,7 @@ class World {
   TimePoint next() const { return events_.empty() ? TimePoint::max() : events_.top().at; }
   void turn();  // runs the next event
 
-  // One line per event: milliseconds, party (0 = the world), what.
+  // Optional. Receives one line per event: milliseconds, host (0 = the simulator) and description.
   std::function<void(const std::string&)> trace;
   void note(Party who, const std::string& what) const;
 

@@ -1,4 +1,4 @@
-// Whole simulated Kafka clusters: a bounded number of seeds, and exact replay. `kz_sim --cluster --runs M` runs more.
+// Runs the Kafka cluster simulator on a fixed set of seeds. `kz_sim --cluster --runs M` runs more.
 #include <doctest/doctest.h>
 
 #include "tests/sim/cluster/cluster_sim.h"
@@ -8,79 +8,80 @@
 using namespace kz;
 using namespace kz::sim;
 
-TEST_CASE("a broker that nobody disturbs takes a producer's records") {
+TEST_CASE("a single broker acknowledges records without faults") {
   ClusterScenario s;
   s.brokers = 1;
   s.producers = 1;
   s.fault_per_second = 0;
   ClusterSim sim(1, s);
-  const auto broken = sim.run();
-  CHECK_MESSAGE(!broken, broken.value_or(""));
+  const auto violation = sim.run();
+  CHECK_MESSAGE(!violation, violation.value_or(""));
   CHECK(sim.acknowledged() > 100);
 }
 
-TEST_CASE("brokers and producers keep every promise under faults") {
+TEST_CASE("replication invariants hold under faults") {
   size_t acknowledged = 0;
   size_t elections = 0;
   for (uint64_t seed = 1; seed <= seeds(60); ++seed) {
-    ClusterSim sim(seed, ClusterScenario::drawn(seed));
-    const auto broken = sim.run();
-    CHECK_MESSAGE(!broken, "seed " << seed << ": " << broken.value_or(""));
+    ClusterSim sim(seed, ClusterScenario::from_seed(seed));
+    const auto violation = sim.run();
+    CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
     acknowledged += sim.acknowledged();
     elections += sim.elections();
   }
-  // The runs did something: what nobody did proves nothing.
+  // Guard against runs that pass because nothing happened.
   CHECK(acknowledged > seeds(60) * 100);
   CHECK(elections > seeds(60) * 3);
 }
 
-TEST_CASE("of a transaction all partitions have everything or nothing, whatever fails") {
+TEST_CASE("transactions are atomic under faults") {
   size_t transactions = 0;
   for (uint64_t seed = 1; seed <= seeds(40); ++seed) {
-    ClusterSim sim(seed, ClusterScenario::drawn_with_transactions(seed));
-    const auto broken = sim.run();
-    CHECK_MESSAGE(!broken, "seed " << seed << ": " << broken.value_or(""));
+    ClusterSim sim(seed, ClusterScenario::random_with_transactions(seed));
+    const auto violation = sim.run();
+    CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
     transactions += sim.transactions();
   }
   CHECK(transactions > seeds(40) * 20);
 }
 
-TEST_CASE("committed offsets never go back, whatever fails") {
+TEST_CASE("committed offsets never move backward under faults") {
   size_t offsets = 0;
   for (uint64_t seed = 1; seed <= seeds(30); ++seed) {
-    ClusterScenario scenario = ClusterScenario::drawn(seed);
+    ClusterScenario scenario = ClusterScenario::from_seed(seed);
     scenario.groups = 2;
     scenario.cut_links = seed % 2 == 0;
     ClusterSim sim(seed, scenario);
-    const auto broken = sim.run();
-    CHECK_MESSAGE(!broken, "seed " << seed << ": " << broken.value_or(""));
+    const auto violation = sim.run();
+    CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
     offsets += sim.committed_offsets();
   }
   CHECK(offsets > seeds(30) * 50);
 }
 
-TEST_CASE("brokers that are cut off from each other alone keep every promise") {
+TEST_CASE("replication invariants hold when links between brokers are cut") {
   size_t cut = 0;
   for (uint64_t seed = 1; seed <= seeds(20); ++seed) {
-    ClusterScenario scenario = ClusterScenario::drawn(seed);
+    ClusterScenario scenario = ClusterScenario::from_seed(seed);
     scenario.cut_links = true;
     ClusterSim sim(seed, scenario);
-    const auto broken = sim.run();
-    CHECK_MESSAGE(!broken, "seed " << seed << ": " << broken.value_or(""));
+    const auto violation = sim.run();
+    CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
     cut += sim.links_cut();
   }
-  CHECK((cut > 20 || kSanitized));  // its few seeds have few faults
+  CHECK((cut > 20 || kSanitized));  // sanitizer builds run few seeds
 }
 
-TEST_CASE("brokers that restart with a lost tail, an empty disk or an old one lose nothing that is committed") {
+TEST_CASE("no committed record is lost when a broker restarts with missing data") {
   size_t restarts = 0;
   size_t without_verdict = 0;
   for (uint64_t seed = 1; seed <= seeds(40); ++seed) {
-    ClusterScenario scenario = seed % 4 ? ClusterScenario::drawn(seed) : ClusterScenario::drawn_with_transactions(seed);
+    ClusterScenario scenario =
+        seed % 4 ? ClusterScenario::from_seed(seed) : ClusterScenario::random_with_transactions(seed);
     scenario.lossy_restarts = true;
     ClusterSim sim(seed, scenario);
-    const auto broken = sim.run();
-    CHECK_MESSAGE(!broken, "seed " << seed << ": " << broken.value_or(""));
+    const auto violation = sim.run();
+    CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
     restarts += sim.lossy_restarts();
     without_verdict += sim.beyond_guarantee() ? 1 : 0;
   }
@@ -88,45 +89,45 @@ TEST_CASE("brokers that restart with a lost tail, an empty disk or an old one lo
   CHECK(without_verdict < 10);
 }
 
-TEST_CASE("replicas that move between log directories keep every promise under faults") {
+TEST_CASE("replication invariants hold while replicas move between log directories") {
   size_t moved = 0;
   for (uint64_t seed = 1; seed <= seeds(25); ++seed) {
-    ClusterScenario scenario = ClusterScenario::drawn(seed);
+    ClusterScenario scenario = ClusterScenario::from_seed(seed);
     scenario.log_dirs = 2;
     ClusterSim sim(seed, scenario);
-    const auto broken = sim.run();
-    CHECK_MESSAGE(!broken, "seed " << seed << ": " << broken.value_or(""));
+    const auto violation = sim.run();
+    CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
     moved += sim.moved();
   }
   CHECK(moved > seeds(25) * 5);
 }
 
-TEST_CASE("compaction leaves the last value of each key, and no producer's last batch can come twice") {
+TEST_CASE("compaction keeps the last value of each key and preserves duplicate detection") {
   size_t compacted = 0;
   for (uint64_t seed = 1; seed <= seeds(20); ++seed) {
-    ClusterScenario scenario = ClusterScenario::drawn(seed);
+    ClusterScenario scenario = ClusterScenario::from_seed(seed);
     scenario.overwrite();
     ClusterSim sim(seed, scenario);
-    const auto broken = sim.run();
-    CHECK_MESSAGE(!broken, "seed " << seed << ": " << broken.value_or(""));
+    const auto violation = sim.run();
+    CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
     compacted += sim.compacted();
   }
   CHECK(compacted > seeds(20) * 100);
 }
 
-TEST_CASE("a controller tells of its own change although ZooKeeper's answer to it was lost") {
+TEST_CASE("the controller propagates its change even if ZooKeeper's response is lost") {
   for (const uint64_t seed : {2211, 3797}) {
-    ClusterSim sim(seed, ClusterScenario::drawn(seed));
-    const auto broken = sim.run();
-    CHECK_MESSAGE(!broken, "seed " << seed << ": " << broken.value_or(""));
+    ClusterSim sim(seed, ClusterScenario::from_seed(seed));
+    const auto violation = sim.run();
+    CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
   }
 }
 
-TEST_CASE("a seed of a whole cluster replays exactly") {
+TEST_CASE("a cluster simulation is deterministic") {
   std::string first;
   std::string second;
   for (std::string* out : {&first, &second}) {
-    ClusterSim sim(3, ClusterScenario::drawn(3));
+    ClusterSim sim(3, ClusterScenario::from_seed(3));
     sim.on_trace([out](const std::string& line) { *out += line + "\n"; }, true);
     sim.run();
   }
@@ -138,7 +139,7 @@ TEST_CASE("every bug planted in a cluster is found within its number of seeds" *
   for (const ClusterBug& bug : cluster_bugs()) {
     uint64_t found = 0;
     for (uint64_t seed = 1; seed <= bug.seeds && found == 0; ++seed) {
-      ClusterScenario s = ClusterScenario::drawn(seed);
+      ClusterScenario s = ClusterScenario::from_seed(seed);
       bug.plant(s);
       if (ClusterSim(seed, s).run()) found = seed;
     }

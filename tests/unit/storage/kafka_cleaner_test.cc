@@ -1,4 +1,4 @@
-// The log cleaner on whole logs: what is left, how far it says it got, and a crash at every step of the way.
+// Tests the log cleaner on whole logs: retained records, checkpoints, and crashes at every step.
 #include <thread>
 
 #include "storage/kafka/names.h"
@@ -8,7 +8,7 @@ using namespace kz;
 using namespace kz::test;
 using namespace kz::storage;
 
-TEST_CASE("a cleaning leaves the last record of each key below the active segment, and fewer segments") {
+TEST_CASE("compaction keeps the last record of each key below the active segment and merges segments") {
   CleanerFixture f;
   f.start();
   f.write(40);
@@ -17,7 +17,7 @@ TEST_CASE("a cleaning leaves the last record of each key below the active segmen
   f.cleaner->wake_workers();
   CHECK(f.contents() == f.compacted(f.active_base()));
   CHECK(f.checkpoint() == f.entry(f.active_base()));
-  // Nothing is dirty now; what comes is cleaned with what was left, and the small segments become one.
+  // A clean log is not rewritten. After more writes, the cleaner merges the small segments.
   const int64_t size = f.log->size_bytes();
   f.cleaner->wake_workers();
   CHECK(f.log->size_bytes() == size);
@@ -25,13 +25,13 @@ TEST_CASE("a cleaning leaves the last record of each key below the active segmen
   f.cleaner->wake_workers();
   CHECK(f.contents() == f.compacted(f.active_base()));
   CHECK(f.log->segment_count() < segments);
-  // The old files go after their delay, and nothing else is left over.
+  // The old files are removed after the delete delay, and no temporary files remain.
   f.logs->remove_due(kTime + 60'000);
   const auto names = f.disk.list("/a/t-0");
   for (const std::string& name : *names)
     CHECK_MESSAGE((!name.ends_with(kDeletedSuffix) && !name.ends_with(kSwapSuffix) && !name.ends_with(kCleanedSuffix)),
                   name);
-  // A clean stop and a start on what is left.
+  // Restart after a clean shutdown.
   f.cleaner->stop();
   f.logs->shutdown();
   const Contents before = f.contents();
@@ -53,17 +53,17 @@ TEST_CASE("nothing above the high watermark is cleaned") {
   CHECK(f.checkpoint() == f.entry(undecided));
 }
 
-TEST_CASE("more keys than memory take several passes") {
+TEST_CASE("the cleaner makes several passes if the keys exceed the dedupe buffer") {
   CleanerFixture f;
   f.options.dedupe_buffer_bytes = 24 * 4;  // three keys of seven
   f.start();
   f.write(40);
-  f.cleaner->wake_workers();  // goes on by itself until the log is clean
+  f.cleaner->wake_workers();  // repeats until the log is clean
   CHECK(f.contents() == f.compacted(f.active_base()));
   CHECK(f.checkpoint() == f.entry(f.active_base()));
 }
 
-TEST_CASE("a power loss or a kill at any step of a cleaning loses nothing") {
+TEST_CASE("a power loss or kill at any step of compaction loses no records") {
   for (const bool power : {true, false}) {
     bool finished = false;
     for (int64_t n = 1; !finished; ++n) {
@@ -71,7 +71,7 @@ TEST_CASE("a power loss or a kill at any step of a cleaning loses nothing") {
       CleanerFixture f(static_cast<uint64_t>(n));
       f.start();
       f.write(24);
-      f.cleaner->wake_workers();  // leaves small segments, which become one
+      f.cleaner->wake_workers();  // leaves small segments for the next pass to merge
       f.write(18);
       REQUIRE(f.log->flush());
       f.logs->write_checkpoints();
@@ -80,7 +80,7 @@ TEST_CASE("a power loss or a kill at any step of a cleaning loses nothing") {
       const Offset cleaned = f.active_base();
       f.disk.cut_power_at(n);
       f.cleaner->wake_workers();
-      finished = !f.disk.dark();
+      finished = !f.disk.powered_off();
       f.log.reset();
       f.cleaner.reset();
       f.logs.reset();
@@ -91,11 +91,11 @@ TEST_CASE("a power loss or a kill at any step of a cleaning loses nothing") {
       INFO("operation ", n, power ? " power" : " kill");
       f.start();
       REQUIRE(f.log->log_end_offset() == end);
-      // Whatever stage it was in: no record is new or changed, and none that counts is missing.
+      // At every stage, no record is added or changed, and the latest record of each key is present.
       const Contents left = f.contents();
       for (const auto& [offset, record] : left) REQUIRE(record == f.all.at(offset));
       for (const auto& [offset, record] : f.compacted(cleaned)) REQUIRE(left.contains(offset));
-      f.write(1);  // the producer's sequence goes on
+      f.write(1);  // the producer's sequence continues
       f.cleaner->wake_workers();
       REQUIRE(f.contents() == f.compacted(f.active_base()));
       REQUIRE(f.failures.empty());
@@ -103,7 +103,7 @@ TEST_CASE("a power loss or a kill at any step of a cleaning loses nothing") {
   }
 }
 
-TEST_CASE("an error of the disk takes the directory offline, a full one does not") {
+TEST_CASE("an I/O error in the cleaner takes the directory offline but a full disk does not") {
   CleanerFixture f;
   f.start();
   f.write(40);
@@ -127,7 +127,7 @@ TEST_CASE("an error of the disk takes the directory offline, a full one does not
   CHECK(f.contents() == f.compacted(f.active_base()));
 }
 
-TEST_CASE("a damaged log is left as it is, and said so once") {
+TEST_CASE("a corrupt log is marked uncleanable with a single warning") {
   static std::vector<std::string> warnings;
   warnings.clear();
   CleanerFixture f;
@@ -147,7 +147,7 @@ TEST_CASE("a damaged log is left as it is, and said so once") {
   CHECK(warnings[0].starts_with("Marking log t-0 in /a as uncleanable until the broker restarts: "));
 }
 
-TEST_CASE("what is cut off is not clean any more, before it is gone") {
+TEST_CASE("truncation and deletion update the cleaner checkpoint") {
   CleanerFixture f;
   f.start();
   f.write(40);
@@ -173,7 +173,7 @@ TEST_CASE("segments that changed since they were read are not replaced") {
   auto next = pass.next();
   REQUIRE(next);
   REQUIRE(*next);
-  SUBCASE("cut") { REQUIRE(truncate(*f.log, f.active_base())); }
+  SUBCASE("truncated") { REQUIRE(truncate(*f.log, f.active_base())); }
   SUBCASE("deleted") {
     REQUIRE(f.log->set_log_start_offset(f.log->view().segments[1]->base()));
     REQUIRE(delete_old_segments(*f.log, kTime) == 1);
@@ -190,7 +190,7 @@ TEST_CASE("segments that changed since they were read are not replaced") {
     CHECK_MESSAGE((!name.ends_with(kSwapSuffix) && !name.ends_with(kCleanedSuffix)), name);
 }
 
-TEST_CASE("tombstones go after delete.retention.ms, and what they delete stays gone") {
+TEST_CASE("tombstones are removed after delete.retention.ms and their keys stay deleted") {
   CleanerFixture f;
   f.start();
   const auto put = [&](std::optional<Bytes> value) {
@@ -215,10 +215,10 @@ TEST_CASE("tombstones go after delete.retention.ms, and what they delete stays g
   CHECK(f.contents() == expected);
 }
 
-TEST_CASE("a replica that copies a cleaned log knows the same producers") {
+TEST_CASE("a follower of a compacted log rebuilds the same producer state") {
   CleanerFixture f;
   f.start();
-  // Its only batch is superseded at once, and its next one still has to fit.
+  // This producer's only batch is superseded immediately, but its sequence number must survive.
   const BatchOptions rare{.producer_id = 9, .producer_epoch = 2, .base_sequence = 40};
   REQUIRE(append(*f.log, batch_of(2, kTime, rare)));
   REQUIRE(append(*f.log, batch_of(2, kTime)));
@@ -236,13 +236,13 @@ TEST_CASE("a replica that copies a cleaned log knows the same producers") {
   }
 }
 
-TEST_CASE("a cleaning is no faster than log.cleaner.io.max.bytes.per.second") {
+TEST_CASE("the cleaner is throttled by log.cleaner.io.max.bytes.per.second") {
   CleanerFixture f;
   f.config.segment_bytes = 4000;
   f.options.io_bytes_per_second_max = 100'000;
   f.start();
   f.write(300);
-  // All is read twice, which leaves room for the active segment and the last payment, for which nobody waits.
+  // The cleaner reads everything twice. That margin covers the active segment and the last, unthrottled read.
   const double seconds_min = static_cast<double>(f.log->size_bytes()) / f.options.io_bytes_per_second_max;
   const auto begun = std::chrono::steady_clock::now();
   f.cleaner->wake_workers();
@@ -250,7 +250,7 @@ TEST_CASE("a cleaning is no faster than log.cleaner.io.max.bytes.per.second") {
   CHECK(f.contents() == f.compacted(f.active_base()));
 }
 
-TEST_CASE("a cleaning that waits for its rate goes on when that is raised") {
+TEST_CASE("a throttled cleaner resumes when its rate limit is raised") {
   CleanerFixture f;
   f.config.segment_bytes = 4000;
   f.options.io_bytes_per_second_max = 1;  // an hour for each buffer
@@ -268,7 +268,7 @@ TEST_CASE("a cleaning that waits for its rate goes on when that is raised") {
   CHECK(f.contents() == f.compacted(f.active_base()));
 }
 
-TEST_CASE("compact,delete: what a cleaning has left expires by the age of its records") {
+TEST_CASE("with compact and delete policies compacted segments expire by record timestamp") {
   for (const bool del : {true, false}) {
     CAPTURE(del);
     CleanerFixture f;
@@ -276,7 +276,7 @@ TEST_CASE("compact,delete: what a cleaning has left expires by the age of its re
     f.config.retention_ms = 10'000;
     f.start();
     f.write(40);
-    f.wall = kTime + 5000;  // new files do not make records younger
+    f.wall = kTime + 5000;  // rewriting a segment must not reset its age
     f.cleaner->wake_workers();
     const Offset active = f.active_base();
     delete_old_segments(*f.log, f.wall);
@@ -293,7 +293,7 @@ TEST_CASE("compact,delete: what a cleaning has left expires by the age of its re
   }
 }
 
-TEST_CASE("delete.retention.ms and file.delete.delay.ms of Long.MaxValue are for ever") {
+TEST_CASE("delete.retention.ms and file.delete.delay.ms of Long.MaxValue never expire") {
   CleanerFixture f;
   f.config.delete_retention_ms = f.config.file_delete_delay_ms = INT64_MAX;
   f.start();

@@ -1,5 +1,4 @@
-// Logs that move between log directories (KIP-113): what is on the disks at each point, and who holds the log
-// meanwhile.
+// Tests moves between log directories (KIP-113): the on-disk state at each step, and the effect on users of the log.
 #include "storage/kafka/names.h"
 #include "tests/unit/storage/kafka_manager_fixture.h"
 
@@ -69,14 +68,14 @@ struct Moving : ManagerFixture {
 
 }  // namespace
 
-TEST_CASE("a log that moves goes on in its new directory, and nobody who holds it notices") {
+TEST_CASE("a moved log continues in its new directory and existing references stay valid") {
   Moving f;
   const std::string before = f.contents();
-  REQUIRE(f.m->directory_of(kTp) == "/a");  // as it was wished before the log was made
+  REQUIRE(f.m->directory_of(kTp) == "/a");  // the directory requested before the log was created
   REQUIRE(f.m->move_to(kTp, "/b"));
   CHECK(f.m->future_of(kTp).directory == "/b");
   CHECK(f.m->all().size() == 1);
-  CHECK(complete_move(*f.m, 100) == false);  // more is missing than writers should wait for
+  CHECK(complete_move(*f.m, 100) == false);  // the future log lags too far to block appends
   const auto reader = f.log->read(0, 100, INT64_MAX, true);
   REQUIRE(complete_move(*f.m) == true);
 
@@ -103,7 +102,7 @@ TEST_CASE("a log that moves goes on in its new directory, and nobody who holds i
   CHECK(f.write()->duplicate);
 }
 
-TEST_CASE("a move begins with the directory, is replaced by another one, and ends with the wish to stay") {
+TEST_CASE("a move can be redirected or canceled by requesting another directory") {
   ManagerFixture f;
   auto m = f.started({"/a", "/b", "/c"});
   const auto log = make(*m, kTp);
@@ -120,14 +119,14 @@ TEST_CASE("a move begins with the directory, is replaced by another one, and end
   CHECK(complete_move(*m).error().code == Errc::kNotFound);
   CHECK(m->move_to(kTp, "/nowhere").error().code == Errc::kIo);
   CHECK(m->move_to({std::string(249, 'x'), 0}, "/b").error().code == Errc::kOutOfRange);
-  // What is deleted in the middle of a move leaves nothing.
+  // Deleting the partition during a move removes both directories.
   REQUIRE(m->move_to(kTp, "/b"));
   REQUIRE(m->remove(kTp));
   m->remove_due(kTime + 60'000);
   for (const char* dir : {"/a", "/b", "/c"}) CHECK(directories(f.disk, dir).empty());
 }
 
-TEST_CASE("a copy with other records than the log does not take its place") {
+TEST_CASE("a diverged future log does not replace the current log") {
   Moving f;
   REQUIRE(f.m->move_to(kTp, "/b"));
   const auto copy = f.m->future_of(kTp).log;
@@ -140,7 +139,7 @@ TEST_CASE("a copy with other records than the log does not take its place") {
   CHECK(complete_move(*f.m) == true);
 }
 
-TEST_CASE("a directory that fails ends the moves to it, and nothing else") {
+TEST_CASE("a failed target directory cancels the move and leaves the current log usable") {
   Moving f;
   REQUIRE(f.m->move_to(kTp, "/b"));
   f.disk.fail_paths("/b/t-0");
@@ -152,7 +151,7 @@ TEST_CASE("a directory that fails ends the moves to it, and nothing else") {
   CHECK(f.m->move_to(kTp, "/b").error().code == Errc::kIo);
 }
 
-TEST_CASE("a power loss at any point of the last steps of a move loses nothing, and the move can go on") {
+TEST_CASE("a move survives a power loss at any of its final steps") {
   for (const bool kill : {false, true}) {
     bool done = false;
     for (int64_t n = 1; !done; ++n) {
@@ -165,8 +164,8 @@ TEST_CASE("a power loss at any point of the last steps of a move loses nothing, 
       f.m->write_checkpoints();
       f.disk.cut_power_at(n);
       f.m->complete_move(kTp, INT64_MAX, [](const Result<bool>&) {});
-      done = !f.disk.dark();
-      if (kill) f.disk.sync_all();  // what a killed program wrote is there
+      done = !f.disk.powered_off();
+      if (kill) f.disk.sync_all();  // a kill loses no written data
       f.disk.power_loss();
       f.restart();
       REQUIRE(f.log != nullptr);
@@ -183,7 +182,7 @@ TEST_CASE("a power loss at any point of the last steps of a move loses nothing, 
   }
 }
 
-TEST_CASE("two directories of one partition: the one that lacks nothing is kept, else people are asked") {
+TEST_CASE("duplicate partition directories resolve to the complete one and fail startup if they diverge") {
   Moving f;
   const std::string before = f.contents();
   REQUIRE(f.log->write_epochs(true));
@@ -193,7 +192,7 @@ TEST_CASE("two directories of one partition: the one that lacks nothing is kept,
       if (name.ends_with("checkpoint") || (name.ends_with(".log") && *offset_of_file(name) < below))
         f.disk.put("/b/t-0/" + name, f.disk.contents("/a/t-0/" + name));
   };
-  copy_to_b(10);  // as Apache's broker leaves it when the new disk fails and it goes on with the old one
+  copy_to_b(10);  // Apache Kafka leaves this state if the target disk fails
   f.restart();
   CHECK(f.m->directory_of(kTp) == "/a");
   CHECK(f.contents() == before);
@@ -206,7 +205,7 @@ TEST_CASE("two directories of one partition: the one that lacks nothing is kept,
   CHECK(f.m->directory_of(kTp) == "/b");
   CHECK(f.contents() == before);
 
-  // Both went on: records of two epochs at the same offsets.
+  // The logs have diverged: they have different epochs at the same offsets.
   std::string other = bytes_of(f.log->read(0, 1, INT64_MAX, true)->records);
   kafka::MutableBatch(std::as_writable_bytes(std::span(other))).set_leader_epoch(5);
   f.disk.put("/a/t-0/00000000000000000000.log", other);
@@ -220,7 +219,7 @@ TEST_CASE("two directories of one partition: the one that lacks nothing is kept,
   CHECK(loaded.error().starts_with("Duplicate log directories for t-0 are found in both /a/t-0 and /b/t-0"));
 }
 
-TEST_CASE("a copy whose log is gone with its disk takes its place") {
+TEST_CASE("a future log replaces a current log that was lost with its disk") {
   Moving f;
   const std::string before = f.contents();
   REQUIRE(f.m->move_to(kTp, "/b"));

@@ -1,4 +1,4 @@
-// Brokers with thousands of partitions, most of them idle: what their stop asks of the disk, and their recovery.
+// Tests the disk cost of shutdown and recovery for brokers with many idle partitions.
 #include <set>
 #include <thread>
 
@@ -24,7 +24,7 @@ void check_logs(LogManager& m) {
   }
 }
 
-// Records of epoch 3 in each.
+// Writes records of epoch 3 to each log and shuts down cleanly.
 void fill_and_stop(ManagerFixture& f) {
   auto m = f.started({"/a"});
   for (int i = 0; i < kLogs; ++i) {
@@ -39,19 +39,19 @@ void fill_and_stop(ManagerFixture& f) {
 
 }  // namespace
 
-TEST_CASE("many logs are closed with one sync, and are whole after a power loss") {
+TEST_CASE("shutdown closes many logs with one file system sync and survives a power loss") {
   ManagerFixture f;
   fill_and_stop(f);
   f.disk.power_loss();
   check_logs(*f.started({"/a"}));
 }
 
-TEST_CASE("when that sync fails, the stop was none") {
+TEST_CASE("a shutdown is unclean if the file system sync fails") {
   ManagerFixture f;
   {
     auto m = f.started({"/a"});
     for (int i = 0; i < kLogs; ++i) REQUIRE(append(*make(*m, {"t", i}), batch_of(1)));
-    f.disk.fail_syncs_of_all(true);
+    f.disk.fail_file_system_sync(true);
     m->shutdown();
   }
   CHECK(!f.disk.present("/a/.kafka_cleanshutdown"));
@@ -61,13 +61,13 @@ TEST_CASE("when that sync fails, the stop was none") {
   CHECK(m->find({"t", 99})->log_end_offset() == 1);
 }
 
-TEST_CASE("logs that nobody has used since the start are left alone") {
+TEST_CASE("shutdown does not touch logs that were idle since startup") {
   ManagerFixture f;
   fill_and_stop(f);
   {
     auto m = f.started({"/a"});
     check_logs(*m);
-    // The controller elects anew after each start.
+    // The controller starts a new leader epoch after each restart.
     for (int i = 0; i < kLogs; ++i) m->find_log({"t", i})->begin_leader_epoch(5, {});
     const int64_t before = f.disk.operations();
     m->write_checkpoints();
@@ -77,7 +77,7 @@ TEST_CASE("logs that nobody has used since the start are left alone") {
   f.disk.power_loss();
   auto m = f.started({"/a"});
   check_logs(*m);
-  // An epoch counts from its first record on.
+  // An epoch is persisted once it has a record.
   const auto log = m->find_log({"t", 0});
   log->begin_leader_epoch(7, {});
   REQUIRE(append(*log, batch_of(1), 7));
@@ -90,7 +90,7 @@ TEST_CASE("logs that nobody has used since the start are left alone") {
   CHECK(m->find_log({"t", 0})->end_offset_for_epoch(3).end_offset == 1);
 }
 
-TEST_CASE("a long recovery says how far it is, but not for each log") {
+TEST_CASE("a long recovery logs its progress periodically") {
   ManagerFixture f;
   fill_and_stop(f);
   f.started({"/a"});  // and killed
@@ -110,7 +110,7 @@ TEST_CASE("a long recovery says how far it is, but not for each log") {
                                           "Loaded 100 of 100 logs in /a"});
 }
 
-TEST_CASE("recovery takes the cores, unless a number is named or there are no threads") {
+TEST_CASE("recovery uses one thread per core unless configured otherwise") {
   ManagerFixture f;
   fill_and_stop(f);
   f.started({"/a"});  // and killed
@@ -122,7 +122,7 @@ TEST_CASE("recovery takes the cores, unless a number is named or there are no th
     std::mutex mutex;
     std::condition_variable came;
     std::set<std::thread::id> seen;
-    // Each waits for the others, or one might do it all.
+    // Each thread waits for the others; otherwise one thread might load every log.
     m.config_of = [&](const std::string&) {
       std::unique_lock lock(mutex);
       if (seen.insert(std::this_thread::get_id()).second) {

@@ -1,4 +1,4 @@
-// A bounded number of simulated runs, and proof that the simulator finds what it should. `make soak` runs more.
+// Runs the ZAB simulator on a fixed set of seeds and checks that it finds the planted bugs. `make soak` runs more.
 #include <doctest/doctest.h>
 
 #include "core/base/planted_bugs.h"
@@ -8,33 +8,33 @@
 using namespace kz;
 using namespace kz::sim;
 
-TEST_CASE("atomic broadcast keeps its promises under crashes, pauses and partitions") {
+TEST_CASE("atomic broadcast invariants hold under crashes, pauses and partitions") {
   for (uint64_t seed = 1; seed <= seeds(25); ++seed) {
-    ZabSim sim(seed, ZabScenario::drawn(seed));
-    const auto broken = sim.run();
-    CHECK_MESSAGE(!broken, "seed " << seed << ": " << broken.value_or(""));
+    ZabSim sim(seed, ZabScenario::from_seed(seed));
+    const auto violation = sim.run();
+    CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
     CHECK(sim.committed() > 0);
   }
 }
 
-TEST_CASE("and while members come, go and change their roles") {
+TEST_CASE("atomic broadcast invariants hold during reconfigurations") {
   size_t reconfigs = 0;
   for (uint64_t seed = 1001; seed <= 1000 + seeds(60); ++seed) {
-    ZabScenario s = ZabScenario::drawn(seed);
+    ZabScenario s = ZabScenario::from_seed(seed);
     s.reconfig_share = 0.1;
     ZabSim sim(seed, s);
-    const auto broken = sim.run();
-    CHECK_MESSAGE(!broken, "seed " << seed << ": " << broken.value_or(""));
+    const auto violation = sim.run();
+    CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
     reconfigs += sim.reconfigs();
   }
   CHECK(reconfigs > seeds(100));
 }
 
-TEST_CASE("a seed replays exactly") {
+TEST_CASE("a ZAB simulation is deterministic") {
   std::string first;
   std::string second;
   for (std::string* out : {&first, &second}) {
-    ZabSim sim(7, ZabScenario::drawn(7));
+    ZabSim sim(7, ZabScenario::from_seed(7));
     sim.trace = [out](const std::string& line) { *out += line + "\n"; };
     sim.run();
   }
@@ -45,11 +45,11 @@ TEST_CASE("a seed replays exactly") {
 #if KZ_PLANTED_BUGS
 namespace {
 
-// The number of the first seed that finds the planted bug, or 0.
+// Returns the first seed that finds the planted bug, or 0.
 uint64_t found_after(const PlantedBugs& bugs, uint64_t seeds) {
   const ScopedPlantedBugs planted(bugs);
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
-    ZabSim sim(seed, ZabScenario::drawn(seed));
+    ZabSim sim(seed, ZabScenario::from_seed(seed));
     if (sim.run()) return seed;
   }
   return 0;
@@ -57,8 +57,8 @@ uint64_t found_after(const PlantedBugs& bugs, uint64_t seeds) {
 
 }  // namespace
 
-// Accepting a stale epoch needs a leader that dies between two phases and another with fewer acceptors: the drawn
-// schedules rarely make one: learner_test.cc steps through it by hand, and ensemble_test.cc kills leaders to that end.
+// accept_stale_epoch is not planted here. It needs a leader that dies between two phases and a successor with fewer
+// acceptors, which random runs rarely produce. learner_test.cc and ensemble_test.cc cover it.
 TEST_CASE("planted bugs are found within 100 seeds" * doctest::skip(kSanitized)) {
   CHECK(found_after({.ack_before_sync = true}, 100) > 0);
   CHECK(found_after({.order_votes_by_id = true}, 100) > 0);
