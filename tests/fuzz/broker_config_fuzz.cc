@@ -1,5 +1,5 @@
-// Fuzzes a server.properties through the checks of a broker's start that need no disk or network. A configuration that
-// is accepted must satisfy what the later steps assert.
+// Fuzzes server.properties through the startup checks that need no disk or network. An accepted configuration must
+// satisfy the assertions of later startup steps.
 #include "cmd/server/kafka/broker_config.h"
 #include "core/base/check.h"
 #include "core/broker/cluster_member.h"

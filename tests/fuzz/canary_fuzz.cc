@@ -1,4 +1,4 @@
-// Must crash within seconds: shows that the fuzzing machinery reports what it finds.
+// Crashes on purpose within seconds, to show that the fuzzing setup reports findings.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>

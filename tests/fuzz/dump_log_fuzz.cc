@@ -1,6 +1,5 @@
-// Fuzzes what kafka-dump-log makes of the files of a partition's directory. The first byte chooses the decoder, the
-// second how much of the rest is the log; what is behind it is the index, the time index, the transaction index and the
-// producer snapshot.
+// Fuzzes kafka-dump-log. The first byte selects the decoder and options, and the second splits the remaining input. The
+// first part is the log. The second serves as the offset index, time index, transaction index and producer snapshot.
 #include <cstdint>
 
 #include "cmd/kafka/dump/dump_file.h"
@@ -13,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size < 2) return 0;
   const size_t log_size = (size - 2) * data[1] / 255;
   const std::string rest(reinterpret_cast<const char*>(data) + 2, size - 2);
-  const std::string stem = "/l/00000000000000000000", behind = rest.substr(log_size);
+  const std::string stem = "/l/00000000000000000000", other_files = rest.substr(log_size);
   cmd::DumpOptions options;
   options.batches = {.records = true, .contents = true, .record_lines = (data[0] & 4) != 0};
   options.decoder.kind = static_cast<cmd::DecoderKind>(data[0] & 3);
@@ -21,10 +20,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   options.batches.json = (data[0] & 32) != 0;
   options.index_sanity_only = (data[0] & 16) != 0;
   fuzz::MemoryFs fs({{stem + ".log", rest.substr(0, log_size)},
-                     {stem + ".index", behind},
-                     {stem + ".timeindex", behind},
-                     {stem + ".txnindex", behind},
-                     {stem + ".snapshot", behind}});
+                     {stem + ".index", other_files},
+                     {stem + ".timeindex", other_files},
+                     {stem + ".txnindex", other_files},
+                     {stem + ".snapshot", other_files}});
   const auto ignore = [](std::string_view) {};
   cmd::DumpFindings findings;
   for (const char* suffix : {".log", ".index", ".timeindex", ".txnindex", ".snapshot"}) {

@@ -1,5 +1,5 @@
-// The election port: greetings and notifications of every generation as bytes, and notifications as inputs of an
-// election. An input is a greeting, then frames (int length, bytes), as on the wire.
+// Fuzzes the election port: parses initial messages and notifications of every format version, and feeds the
+// notifications to an election. The input is an initial message followed by length-prefixed frames, as on the wire.
 #include <algorithm>
 #include <cstdlib>
 #include <optional>
@@ -15,15 +15,16 @@ namespace {
 using namespace kz;
 using namespace kz::election;
 
-// A whole greeting is not whole when cut, and comes back as it was. Returns what is behind it.
-Bytes after_greeting(Bytes input) {
+// Checks that an initial message round-trips and is incomplete when truncated. Returns the remaining input.
+Bytes after_initial_message(Bytes input) {
   const auto parsed = parse_initial_message(input);
   if (!parsed || parsed->consumed == 0) return input;
   KZ_ASSERT(parsed->consumed <= input.size());
   const auto cut = parse_initial_message(input.first(parsed->consumed - 1));
   KZ_ASSERT(cut && cut->consumed == 0);
-  // Empty addresses between the bars are read, and not written again.
-  if (!parsed->initial_message.addresses.empty() && std::ranges::none_of(parsed->initial_message.addresses, &std::string::empty)) {
+  // Empty addresses between '|' separators are parsed but not written back.
+  if (!parsed->initial_message.addresses.empty() &&
+      std::ranges::none_of(parsed->initial_message.addresses, &std::string::empty)) {
     const auto again = parse_initial_message(encode(parsed->initial_message, true).bytes());
     KZ_ASSERT(again && again->initial_message.addresses == parsed->initial_message.addresses &&
               again->initial_message.sid == parsed->initial_message.sid);
@@ -59,7 +60,7 @@ FastLeaderElection make_election(bool observer, bool reconfig) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  const Bytes rest = after_greeting(Bytes(reinterpret_cast<const std::byte*>(data), size));
+  const Bytes rest = after_initial_message(Bytes(reinterpret_cast<const std::byte*>(data), size));
   FastLeaderElection voter = make_election(false, false);
   FastLeaderElection watcher = make_election(true, true);
   TimePoint now{1'000'000'000};
@@ -83,7 +84,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       for (const ElectionEffect& e : out) {
         if (const auto* elected = std::get_if<Elected>(&e)) {
           KZ_ASSERT(!one->looking() && one->state() == elected->state);
-          // Only a voter may lead: nobody else can gather a quorum.
+          // Only a voter may lead.
           KZ_ASSERT(elected->state != ServerState::kLeading || one == &voter);
         }
       }

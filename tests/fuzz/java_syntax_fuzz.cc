@@ -1,11 +1,11 @@
-// Fuzzes what kz reads in place of the JDK and Kafka's libraries: patterns, JVM options, container variables, unsecured
-// tokens, HTTP responses, and the hiding of secrets. The first byte chooses.
+// Fuzzes the parsers that replace JDK and Kafka library code: regular expressions, JVM options, container variables,
+// unsecured tokens, HTTP responses and secret masking. The first byte selects the parser.
 #include "core/base/check.h"
+#include "core/config/environment.h"
+#include "core/sasl/unsecured_token.h"
 #include "core/text/java_regex_syntax.h"
 #include "core/text/properties.h"
 #include "core/text/unicode.h"
-#include "core/config/environment.h"
-#include "core/sasl/unsecured_token.h"
 #include "core/zk/config/jvm_flags.h"
 #include "core/zk/config/secrets.h"
 #include "net/http/http_response.h"
@@ -20,7 +20,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     case 'r':
       KZ_ASSERT(encode_utf8(decode_utf8(text)) == text);
       (void)to_upper_case(to_lower_case(text));
-      (void)translate_java_regex(text.substr(0, 64));  // each \p{..} goes through all of Unicode
+      (void)translate_java_regex(text.substr(0, 64));  // each \p{..} iterates over all of Unicode
       break;
     case 'o':
       for (const auto syntax :

@@ -1,5 +1,4 @@
-// Fuzzes the readers of key stores, Java's and PEM, and that of the names in certificates. No store opens with another
-// password.
+// Fuzzes the JKS and PEM key store readers and the X.500 name parser. A store must not open with the wrong password.
 #include "core/base/check.h"
 #include "core/tls/jks.h"
 #include "core/tls/key_store.h"
@@ -15,7 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     (void)tls::read_key_store(as_bytes(text), "JKS", "changeit");
     KZ_ASSERT(!tls::read_jks(as_bytes(text), "another"));
   }
-  // What a store has inside, without the digest around it.
+  // Fuzz the key decoder directly, bypassing the store's digest.
   (void)tls::open_jks_key(text, "changeit");
   (void)tls::valid_x500_name(text);
   if (const auto keys = tls::read_key_store(as_bytes(text), "PEM", {})) {

@@ -63,7 +63,7 @@ size_t heap_bytes() {
 // Keeps the response, as the send queue of a client that does not read would.
 struct KeptReply final : Reply {
   void send(Chain body) override {
-    KZ_ASSERT_MSG(!std::exchange(done, true), "a request was answered twice");
+    KZ_ASSERT_MSG(!std::exchange(done, true), "a request got two responses");
     frame = *storage::read_chain(body);
   }
   void send_no_response() override { KZ_ASSERT(!std::exchange(done, true)); }
@@ -115,7 +115,7 @@ class FuzzedBroker {
     session_.abandon();
   }
 
-  // Each request has a connection of its own, so that it meets the ones that still wait.
+  // Each request uses a new connection, so it can run concurrently with requests that are still pending.
   std::shared_ptr<KeptReply> send(Slice frame) {
     auto reply = std::make_shared<KeptReply>();
     clients_.push_back(apis_->on_open({++last_connection_, "127.0.0.1", 50000, "PLAINTEXT"}));
@@ -226,7 +226,7 @@ class Program {
   using AnyMessage = broker::test::AnyMessage;
   using ApiAtVersion = broker::test::ApiAtVersion;
 
-  // The response, if it comes without time passing.
+  // Returns the response if it arrives without advancing the clock.
   template <class Response, class Request>
   std::optional<Response> call(const Request& request, int16_t version = Request::kMaxVersion) {
     const auto reply = node_.send(kafka::encode_request(version, 1, "fuzz", request));
@@ -243,7 +243,7 @@ class Program {
     return builder.finish();
   }
 
-  // Of up to 6 MiB of zeros: around the limits of the reactor and of rewriting.
+  // Up to 6 MiB of zeros, with sizes around the limits for inline validation and for rewriting.
   static Slice compressed_batch(uint8_t choice) {
     static std::array<Slice, 16> made;
     Slice& batch = made[choice % made.size()];

@@ -1,4 +1,4 @@
-// What the Kafka fuzz entries do with a message that decoded: print it, encode it, and read that back.
+// Shared by the Kafka fuzz targets: prints a decoded message, encodes it and checks the round trip.
 #pragma once
 #include <cstdint>
 
@@ -7,7 +7,7 @@
 
 namespace kz::fuzz {
 
-// The input as a slab, so that the sanitizer sees reads past its end.
+// Copies the input to the heap, so that the sanitizer detects reads past its end.
 inline Slice input_slice(const uint8_t* data, size_t size) {
   return Slice::copy_of(Bytes(reinterpret_cast<const std::byte*>(data), size));
 }

@@ -1,8 +1,7 @@
-// Fuzzes the start of a broker on a damaged partition directory: segment, indexes, transaction index and producer
-// snapshot are the input's, after a clean stop (they are trusted) or without one (all is scanned). Damage never keeps a
-// log from opening, and it can be read, searched and, after a scan, written. The first byte has switches, then come
-// four lengths of two bytes: of the offset index, the time index, the transaction index and the snapshot. The rest is
-// the segment.
+// Fuzzes loading a corrupt partition directory, after a clean shutdown (files are trusted) or a crash (files are
+// recovered). The log must always open and support reads and lookups. After recovery it must accept appends.
+// Input: one byte of flags; four two-byte lengths for the offset index, time index, transaction index and producer
+// snapshot; the contents of those files; then the segment.
 #include "core/base/check.h"
 #include "core/kafka/record/builder.h"
 #include "storage/kafka/log.h"
@@ -59,7 +58,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto log = open_log(disk, clean);
   search(*log);
   if (clean) return 0;
-  // What a scan has mended takes records, and the next start finds it as it was left.
+  // Append to the recovered log. The next startup must find the same log end offset.
   kafka::BatchBuilder batch;
   batch.append(kNow, as_bytes("k"), as_bytes("v"));
   bool appended = false;

@@ -1,5 +1,5 @@
-// Fuzzes what strangers send to a Kafka listener to log in, and what a server may answer to our clients: PLAIN, SCRAM,
-// OAUTHBEARER, signed tokens and key sets. Nobody is let in by chance. The first byte chooses.
+// Fuzzes Kafka's SASL messages on the server and client sides: PLAIN, SCRAM, OAUTHBEARER, signed tokens and key sets.
+// No input may authenticate. The first byte selects the mechanism.
 #include "core/base/check.h"
 #include "core/sasl/jwt.h"
 #include "core/sasl/oauth.h"
@@ -14,21 +14,21 @@ using namespace kz::sasl;
 
 constexpr auto kMechanism = ScramMechanism::kSha256;
 
-void log_in_by_scram(const std::string& text) {
+void check_scram_server(const std::string& text) {
   static const ScramCredential credential =
       make_scram_credential(kMechanism, salted_password(kMechanism, "secret", "salt", 4096), "salt", 4096);
   ScramServer server(
       kMechanism, [](const std::string&, bool, Identity&) { return std::optional(credential); }, "nonce");
-  // The second message is what stands behind a line feed.
+  // A line feed separates the two client messages.
   const size_t end = std::min(text.find('\n'), text.size());
   if (server.step(text.substr(0, end)).kind != Step::Kind::kContinue) return;
   KZ_ASSERT(server.step(text.substr(std::min(end + 1, text.size()))).kind == Step::Kind::kFailed);
 }
 
-void answer_to_scram(const std::string& text) {
+void check_scram_client(const std::string& text) {
   ScramClient client(kMechanism, "alice", "secret", false, "nonce");
   (void)client.step({});
-  // A server that asks for a million rounds is not what is looked for here.
+  // Skip other iteration counts, since a large one only makes the fuzzer time out.
   if (text.find(",i=4096") == std::string::npos) return;
   if (client.step(text).kind == Step::Kind::kContinue) KZ_ASSERT(client.step(text).kind == Step::Kind::kFailed);
 }
@@ -53,10 +53,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       break;
     }
     case 's':
-      log_in_by_scram(text);
+      check_scram_server(text);
       break;
     case 'c':
-      answer_to_scram(text);
+      check_scram_client(text);
       break;
     case 'o':
       check_oauth(text);

@@ -1,4 +1,4 @@
-// Fuzzes request frames: header and body of every api.
+// Fuzzes the request header and body decoders of every API.
 #include "core/kafka/api.h"
 #include "core/kafka/header.h"
 #include "core/kafka/message/all.h"

@@ -1,4 +1,4 @@
-// Fuzzes response frames. The first two bytes are the api key and version that the client asked with.
+// Fuzzes response frames. The first two bytes are the API key and version of the request.
 #include "core/kafka/api.h"
 #include "core/kafka/header.h"
 #include "core/kafka/message/all.h"

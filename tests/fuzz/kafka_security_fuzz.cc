@@ -1,6 +1,5 @@
-// Fuzzes what brokers read about security out of ZooKeeper and out of certificates: access control lists and the notes
-// of their changes, delegation tokens, SCRAM credentials, rules for names. What is read can be written and read again.
-// The first byte chooses.
+// Fuzzes the broker's security parsers: ACLs, ACL change notifications, delegation tokens, SCRAM credentials and
+// principal mapping rules. Decoded values must round-trip. The first byte selects the parser.
 #include "core/base/check.h"
 #include "core/broker/security/acl.h"
 #include "core/broker/security/principal_mapper.h"

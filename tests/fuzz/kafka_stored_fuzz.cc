@@ -1,5 +1,5 @@
-// Fuzzes what is stored or carried behind a version: records of the internal topics, the consumer protocol. The first
-// byte chooses.
+// Fuzzes version-prefixed messages: records of the internal topics and the consumer protocol. The first byte selects
+// the message type.
 #include "core/kafka/consumer_protocol.h"
 #include "core/kafka/storage_format/group_records.h"
 #include "core/kafka/storage_format/transaction_records.h"

@@ -1,6 +1,5 @@
-// Fuzzes what brokers read out of ZooKeeper beside their rights (kafka_security_fuzz.cc): nodes of brokers, topics,
-// partitions, configurations, orders of the admin tools, encrypted passwords. What is read can be written and read
-// again. The first byte chooses.
+// Fuzzes the znodes that brokers read: brokers, topics, partition states, configurations, admin commands and encrypted
+// passwords. Decoded values must round-trip. The first byte selects the znode type. kafka_security_fuzz.cc covers ACLs.
 #include "core/base/check.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/broker/security/password_encoder.h"
@@ -15,7 +14,7 @@ using namespace kz::broker;
 
 void open_password(const std::string& text) {
   static const auto encoder = PasswordEncoder::make("secret", {});
-  // As many rounds as a hostile node may ask for are not what is looked for here.
+  // Skip large iteration counts, which only make the fuzzer time out.
   const size_t rounds = text.find("iterations:");
   if (rounds == std::string::npos || text.substr(rounds + 11, 5).find_first_not_of("0123456789") == std::string::npos)
     return;
@@ -23,7 +22,7 @@ void open_password(const std::string& text) {
 }
 
 template <class Read, class Write>
-void there_and_back(const std::string& text, Read read, Write write) {
+void check_round_trip(const std::string& text, Read read, Write write) {
   if (const auto node = read(text)) {
     const auto again = read(write(*node));
     KZ_ASSERT(again && *again == *node);
@@ -40,13 +39,13 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       if (const auto broker = decode_broker(1, text)) (void)decode_broker(1, encode_broker(*broker));
       break;
     case 't':
-      there_and_back(text, decode_topic, encode_topic);
+      check_round_trip(text, decode_topic, encode_topic);
       break;
     case 's':
-      there_and_back(text, [](std::string_view t) { return decode_partition_state(t, 3); }, encode_partition_state);
+      check_round_trip(text, [](std::string_view t) { return decode_partition_state(t, 3); }, encode_partition_state);
       break;
     case 'c':
-      there_and_back(text, decode_config, encode_config);
+      check_round_trip(text, decode_config, encode_config);
       break;
     case 'n':
       (void)decode_config_change(text);
@@ -58,10 +57,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       (void)decode_feature_enabled(text);
       break;
     case 'i':
-      there_and_back(text, decode_producer_id_block, encode_producer_id_block);
+      check_round_trip(text, decode_producer_id_block, encode_producer_id_block);
       break;
     case 'r':
-      there_and_back(text, decode_reassignment, encode_reassignment);
+      check_round_trip(text, decode_reassignment, encode_reassignment);
       break;
     case 'u':
       KZ_ASSERT(name_of_znode(znode_name(text)) == text);

@@ -1,4 +1,4 @@
-// The least FileSystem that a reader needs: one directory of files in memory, read-only. For fuzz entries.
+// A minimal read-only FileSystem for fuzz targets: one directory of in-memory files.
 #pragma once
 #include <algorithm>
 #include <map>
@@ -27,18 +27,18 @@ class MemoryFs final : public storage::FileSystem {
     for (const auto& [path, bytes] : files_) names.push_back(path.substr(directory.size() + 1));
     return names;
   }
-  Status set_modified(const std::string&, int64_t) override { return refused(); }
-  Status rename(const std::string&, const std::string&) override { return refused(); }
-  Status remove(const std::string&) override { return refused(); }
-  Status remove_tree(const std::string&) override { return refused(); }
-  Status create_directories(const std::string&) override { return refused(); }
-  Status sync_directory(const std::string&) override { return refused(); }
-  Status sync_file_system(const std::string&) override { return refused(); }
+  Status set_modified(const std::string&, int64_t) override { return read_only_error(); }
+  Status rename(const std::string&, const std::string&) override { return read_only_error(); }
+  Status remove(const std::string&) override { return read_only_error(); }
+  Status remove_tree(const std::string&) override { return read_only_error(); }
+  Status create_directories(const std::string&) override { return read_only_error(); }
+  Status sync_directory(const std::string&) override { return read_only_error(); }
+  Status sync_file_system(const std::string&) override { return read_only_error(); }
   Result<std::unique_ptr<storage::FileLock>> lock(const std::string&) override { return fail(Errc::kPermission); }
   Result<std::pair<int64_t, int64_t>> space(const std::string&) override { return std::pair<int64_t, int64_t>{0, 0}; }
 
  private:
-  static Status refused() { return fail(Errc::kPermission); }
+  static Status read_only_error() { return fail(Errc::kPermission); }
   class MemoryFile final : public storage::File {
    public:
     MemoryFile(const std::string& path, const std::string& bytes) : path_(path), bytes_(bytes) {}
@@ -48,9 +48,9 @@ class MemoryFs final : public storage::FileSystem {
       std::copy_n(as_bytes(bytes_).begin() + position, n, into.begin());
       return n;
     }
-    Status pwritev(std::span<const Bytes>, int64_t) override { return refused(); }
+    Status pwritev(std::span<const Bytes>, int64_t) override { return read_only_error(); }
     Status sync() override { return {}; }
-    Status truncate(int64_t) override { return refused(); }
+    Status truncate(int64_t) override { return read_only_error(); }
     Result<int64_t> size() override { return std::ssize(bytes_); }
     int fd() const override { return -1; }
     const std::string& path() const override { return path_; }

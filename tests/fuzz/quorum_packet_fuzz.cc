@@ -1,5 +1,5 @@
-// The quorum port: any bytes as a packet stream, and the packets as inputs of a leader and of a learner in the middle
-// of their work. First byte: whose inputs (bits 0-1), how often completions come (bits 2-3).
+// Fuzzes the quorum port: parses the input as a packet stream and feeds the packets to a leader or a learner. In the
+// first byte, bits 0-1 select the role and bits 2-3 set how often log writes complete.
 #include <algorithm>
 #include <cstdlib>
 #include <memory>
@@ -16,7 +16,7 @@ using namespace kz::zab;
 
 constexpr size_t kLimit = 1 << 16;
 
-// Whatever arrives in pieces is the same packet, or the same refusal.
+// Parses the packets. Any prefix of a packet must parse as incomplete.
 std::vector<QuorumPacket> packets_of(const Slice& input) {
   std::vector<QuorumPacket> out;
   Slice rest = input;
@@ -50,7 +50,7 @@ zk::QuorumConfig three() {
   return *config;
 }
 
-// A driver whose disk answers at once.
+// Drives a QuorumPeer whose disk operations complete immediately.
 struct Driver {
   explicit Driver(bool observer)
       : peer({.self = 1, .observer = observer, .election = {}, .leader = {}, .learner = {}}, three(), {1, 1, start},
@@ -125,7 +125,7 @@ void drive(uint8_t mode, const std::vector<QuorumPacket>& packets) {
   const bool leads = (mode & 3) == 0;
   Driver d((mode & 3) == 2);
   elect(d, leads ? 1 : 3);
-  // A leader's learners talk in turn: the place in the stream says whose packet it is.
+  // For a leader, packets alternate between two learners.
   const LinkId links = leads ? 2 : 1;
   for (LinkId link = 1; link <= links; ++link) d.step([&](Effects& out) { d.peer.on_link_open(link, d.now, out); });
   size_t n = 0;

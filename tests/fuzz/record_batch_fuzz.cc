@@ -1,7 +1,6 @@
-// Fuzzes record batches as a broker and a consumer meet them: validation (with the CRC mended, so that what lies behind
-// it is reached), decompression, record and header walks, legacy sets, down-conversion,
-// compaction. The first byte chooses the
-// rules.
+// Fuzzes record batch handling: validation, decompression, record and header iteration, legacy message sets,
+// down-conversion and compaction. The CRC is corrected first so that the later checks are reached. The first byte
+// selects the validation rules.
 #include <cstdint>
 #include <cstdlib>
 
@@ -35,7 +34,7 @@ void read_records(const Slice& batch, Decompressor& decompressor) {
   }
 }
 
-// The log cleaner reads what the log holds and writes what replaces it: nothing but whole batches.
+// The log cleaner must write only complete batches with valid CRCs.
 void clean(const Slice& bytes, bool expired) {
   log_state::OffsetMap map(1 << 16, 0.9, {1, 2});
   const int64_t now_ms = expired ? INT64_MAX : 0;
@@ -85,7 +84,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   BatchValidator validator;
   const auto valid = validator.validate(bytes, rules);
   if (!valid) return 0;
-  // What was accepted must be whole, right and readable: it goes to disk and to every consumer.
+  // An accepted batch must be complete and readable, because it goes to disk and to consumers.
   const BatchView view(valid->batch.bytes());
   if (!view.whole() || !view.crc_ok() || valid->batch.size() != static_cast<size_t>(view.size())) std::abort();
   if (rules.client && valid->count != view.count()) std::abort();

@@ -1,5 +1,5 @@
-// Fuzzes the small files of a log directory: producer snapshots, leader epochs, offset checkpoints, meta.properties,
-// partition.metadata. What parses must write back and parse to the same. The first byte chooses.
+// Fuzzes the metadata files of a log directory: producer snapshots, leader epochs, offset checkpoints, meta.properties
+// and partition.metadata. Parsed values must round-trip. The first byte selects the file type.
 #include <cstdint>
 #include <cstdlib>
 

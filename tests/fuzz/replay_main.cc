@@ -1,5 +1,5 @@
-// Runs a fuzz entry without libFuzzer: over its corpus, then over seeded mutations of it. What a fuzzer once found
-// stays found, under every compiler and sanitizer.
+// Runs a fuzz target without libFuzzer, on its corpus and then on seeded mutations of it. This turns past findings into
+// regression tests for every compiler and sanitizer.
 // usage: replay_X [--mutations COUNT] [--seed NUMBER] [FILE-OR-DIRECTORY]...
 #include <algorithm>
 #include <cstdint>
@@ -54,7 +54,7 @@ Input from_hex(const std::string& text) {
   return out;
 }
 
-// The frames of one golden file; header and body of a version come as separate lines.
+// Returns the frames of one golden file, which stores each version's header and body on separate lines.
 std::vector<std::pair<int, Input>> golden_frames(const std::filesystem::path& file) {
   std::map<int, Input> headers;
   std::vector<std::pair<int, Input>> bodies;

@@ -1,5 +1,5 @@
-// Fuzzes what SASL reads: JAAS files, DIGEST-MD5 challenges and responses, packets between servers. Nobody is
-// authenticated by chance.
+// Fuzzes ZooKeeper's SASL parsers: JAAS files, DIGEST-MD5 challenges and responses, and quorum authentication packets.
+// No input may authenticate.
 #include "core/base/check.h"
 #include "core/zab/quorum_auth.h"
 #include "core/zk/config/jaas.h"

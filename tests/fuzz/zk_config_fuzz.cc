@@ -1,5 +1,5 @@
-// Fuzzes zoo.cfg, JVM flags and quorum configuration texts. An accepted quorum text prints and parses to itself.
-// A zoo.cfg that is rewritten for a dynamic file keeps every key but the members'.
+// Fuzzes zoo.cfg, JVM flags and quorum configurations. An accepted quorum configuration must round-trip. Rewriting
+// zoo.cfg for a dynamic configuration file must keep all keys except the membership keys.
 #include "core/base/check.h"
 #include "core/text/properties.h"
 #include "core/zk/config/config.h"

@@ -1,5 +1,5 @@
-// A reconfig request with any texts: what is accepted is a configuration that prints and parses to itself and has no
-// conflict; and the files that a configuration is kept in. Input: joining, leaving and new members, zero bytes between.
+// Fuzzes reconfig requests and the configuration files. An accepted configuration must round-trip and have no
+// conflicts. The input is the joining, leaving and new member lists, separated by zero bytes.
 #include <string>
 #include <vector>
 
@@ -43,7 +43,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   }
   parts.resize(3);
   ReconfigRequest request;
-  // An empty text is an absent one half of the time: both are sent by clients.
+  // Clients send both empty and null strings, so use each half of the time.
   const auto text_or_null = [&](std::string& part) -> NullableString {
     if (part.empty() && size % 2 == 0) return std::nullopt;
     return std::move(part);

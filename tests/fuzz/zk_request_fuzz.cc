@@ -1,5 +1,5 @@
-// Fuzzes a ZooKeeper connection: the input is a sequence of frames (two bytes of length each) for a standalone server.
-// The first is taken as the connect request; later ones reach every decoder of the client protocol.
+// Fuzzes a client connection to a standalone ZooKeeper server. The input is a sequence of frames with two-byte lengths.
+// The first frame is the connect request; later frames can reach every request decoder.
 #include "core/zk/pipeline/pipeline.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
@@ -37,7 +37,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     if (length % 3 != 0) settle();  // sometimes writes pile up
   }
   settle();
-  // Whatever was logged replays to the same tree.
+  // Replaying the log must produce the same tree.
   Database again(TreeOptions{true, true, false});
   for (const Slice& payload : log) KZ_ASSERT(again.replay(payload).has_value());
   KZ_ASSERT(again.digest_mismatches == 0);

@@ -1,4 +1,4 @@
-// Fuzzes snapshot streams. What is accepted is a tree: it is written again and read back equal.
+// Fuzzes the snapshot reader. An accepted snapshot must round-trip to an equal tree.
 #include "core/zk/tree/snapshot_codec.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
@@ -13,7 +13,7 @@ void read(const uint8_t* data, size_t size, kz::zk::SnapshotWriter::Form form) {
   SessionTimeouts sessions;
   SnapshotReader reader(tree, sessions, form);
   const Bytes all{reinterpret_cast<const std::byte*>(data), size};
-  // In two pieces, so that the join is fuzzed too.
+  // Feed two chunks, to cover records that span a chunk boundary.
   if (!reader.feed(all.subspan(0, size / 2)) || !reader.feed(all.subspan(size / 2)) || !reader.complete()) return;
   KZ_ASSERT(tree.digest() == tree.recompute_digest());
   Buffer out;
@@ -30,7 +30,7 @@ void read(const uint8_t* data, size_t size, kz::zk::SnapshotWriter::Form form) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  // The learner form has no checksum, so that a fuzzer gets past it.
+  // The learner format has no checksum, so the fuzzer reaches more code with it.
   read(data, size, kz::zk::SnapshotWriter::Form::kLearner);
   read(data, size, kz::zk::SnapshotWriter::Form::kFile);
   return 0;

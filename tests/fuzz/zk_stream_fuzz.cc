@@ -1,5 +1,5 @@
-// Compressed snapshot streams: decompressing anything ends cleanly, whole or in pieces alike; compressing anything
-// comes back as it was.
+// Fuzzes snapshot compression. Decompression must give the same result for any chunk size, and compressed data must
+// round-trip.
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
@@ -15,7 +15,7 @@ using namespace kz::storage::zk;
 bool run(StreamCodec& codec, std::string_view in, size_t piece, std::string& out) {
   for (size_t at = 0; at < in.size(); at += piece) {
     if (!codec.feed(as_bytes(in.substr(at, piece)), out)) return false;
-    if (out.size() > (size_t{1} << 26)) return false;  // a bomb: refused by the snapshot reader's content, not here
+    if (out.size() > (size_t{1} << 26)) return false;  // a decompression bomb; the snapshot reader rejects its content
   }
   return codec.finish(out).has_value();
 }

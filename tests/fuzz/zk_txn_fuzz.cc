@@ -1,4 +1,4 @@
-// Fuzzes transaction payloads, as a log or a leader brings them: decoded, printed, encoded again, applied.
+// Fuzzes transaction payloads from a log or a leader: decodes, prints, re-encodes and applies them.
 #include "core/zk/tree/database.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
@@ -15,7 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   KZ_ASSERT(print_txn(*again) == print_txn(*txn));
   Database database(TreeOptions{true, true, false});
   database.apply(*txn);
-  database.apply(*txn);  // as a replay may
+  database.apply(*txn);  // a replay may apply it twice
   KZ_ASSERT(database.tree.digest() == database.tree.recompute_digest());
   return 0;
 }

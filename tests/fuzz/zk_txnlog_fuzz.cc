@@ -1,4 +1,4 @@
-// Transaction log files: an input is two files (split at its first byte's share), read as recovery reads them.
+// Fuzzes transaction log recovery. The first byte splits the remaining input into two log files.
 #include <cstdint>
 #include <cstdlib>
 
@@ -20,7 +20,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const auto next = reader->next();
     if (!next || !*next) break;
     bytes += std::ssize((*next)->payload.bytes()) + storage::zk::kEntryOverhead;
-    // Entries are parts of the input: more of them than bytes is a reader that goes round in circles.
+    // Reading more bytes than the input has means that the reader is looping.
     if (bytes > static_cast<int64_t>(size)) std::abort();
     if (!database.replay((*next)->payload)) break;
   }
