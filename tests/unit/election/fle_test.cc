@@ -1,4 +1,4 @@
-// FastLeaderElection, hand-stepped and in a small seeded network.
+// Tests FastLeaderElection, both step by step and in a small seeded network.
 #include "core/election/fle.h"
 
 #include <doctest/doctest.h>
@@ -28,8 +28,8 @@ zk::QuorumConfig ensemble(int voters, int observers = 0) {
   return c;
 }
 
-// Servers and the messages between them. Delivery order is random; only the newest message per pair is kept in flight,
-// as QuorumCnxManager does.
+// A network of servers with random delivery order. As in QuorumCnxManager, only the newest message between two servers
+// stays in flight.
 class Net {
  public:
   Net(int voters, int observers, uint64_t seed) : rng_(seed) {
@@ -42,13 +42,13 @@ class Net {
     }
   }
 
-  // The server's election port answers; it has not begun to look. Until then others find the connection refused.
+  // Opens the server's election port without starting an election. Connections are refused until then.
   void listen(ServerId id) { nodes_.at(id).up = true; }
   void start(ServerId id, Zxid zxid, int64_t epoch) {
     Node& n = nodes_.at(id);
     n.up = true;
     n.elected.reset();
-    // A connection that comes up carries the last message again.
+    // A new connection resends the last message.
     for (const auto& [pair, notification] : last_sent_) {
       if (pair.second == id && nodes_.at(pair.first).up) in_flight_[pair] = notification;
     }
@@ -66,7 +66,7 @@ class Net {
       apply(other, out);
     }
   }
-  // Delivers and lets time pass until all that run have an outcome; false when that takes too long.
+  // Runs until every live server has elected a leader. Returns false on timeout.
   bool settle(Duration limit = ms(20000)) {
     const TimePoint end = now_ + limit;
     while (now_ < end) {
@@ -147,7 +147,7 @@ TEST_CASE("votes are ordered by epoch, then zxid, then server id") {
   CHECK_FALSE(supersedes({1, 5, 0, 2}, {1, 5, 0, 2}));
 }
 
-TEST_CASE("first start: 1 and 2 of three elect 2, and 3 comes later and follows") {
+TEST_CASE("servers 1 and 2 elect 2 and a late server 3 follows it") {
   Net net(3, 0, 1);
   net.start(1, 0, 0);
   net.start(2, 0, 0);
@@ -160,7 +160,7 @@ TEST_CASE("first start: 1 and 2 of three elect 2, and 3 comes later and follows"
   CHECK(net.state_of(3) == ServerState::kFollowing);
 }
 
-TEST_CASE("a lone server of three elects nobody") {
+TEST_CASE("one server of three cannot elect a leader") {
   Net net(3, 0, 1);
   net.start(3, 0, 0);
   CHECK_FALSE(net.settle(ms(5000)));
@@ -181,7 +181,7 @@ TEST_CASE("the highest zxid wins over the highest id, the highest epoch over bot
   CHECK(other.leader_of(2) == 1);
 }
 
-TEST_CASE("when the leader dies, two survivors that know it need no fixed wait") {
+TEST_CASE("survivors that see the leader fail elect a new one without the finalize wait") {
   Net net(3, 0, 4);
   for (ServerId id = 1; id <= 3; ++id) net.start(id, 0x100000001, 1);
   REQUIRE(net.settle());
@@ -195,7 +195,7 @@ TEST_CASE("when the leader dies, two survivors that know it need no fixed wait")
   CHECK(net.now() - at < ms(150));
 }
 
-TEST_CASE("a peer that began to look after our notification came is answered at once") {
+TEST_CASE("a looking server replies immediately to a worse vote") {
   ElectionOptions o;
   o.self = 3;
   FastLeaderElection fle(o, ensemble(3));
@@ -208,15 +208,15 @@ TEST_CASE("a peer that began to look after our notification came is answered at 
   REQUIRE(out.size() == 1);
   CHECK(std::get<SendNotification>(out[0]).to == 1);
   CHECK(std::get<SendNotification>(out[0]).notification.vote.leader == 3);
-  // The same vote as ours needs no answer: no ping-pong.
+  // An equal vote gets no reply, which prevents an endless exchange.
   out.clear();
   late.vote.leader = 3;
   fle.on_notification(1, late, TimePoint{}, out);
   for (const auto& e : out) CHECK(std::get_if<SendNotification>(&e) == nullptr);
 }
 
-TEST_CASE("the vote for a voter of a proposed configuration brings that configuration along") {
-  // Server 4 of {1, 2, 4} has the longest log; 2 has never heard of that configuration.
+TEST_CASE("a vote for a member of a proposed configuration carries that configuration") {
+  // Server 4 of {1, 2, 4} has the longest log. Server 2 does not know that configuration.
   zk::QuorumConfig in_force = ensemble(3);
   in_force.version = 0x100000001;
   zk::QuorumConfig proposed = ensemble(4);
@@ -239,7 +239,7 @@ TEST_CASE("the vote for a voter of a proposed configuration brings that configur
     fle.start_election(last, 1, TimePoint{}, out);
     out.clear();
     fle.on_notification(4, *decode_notification(encode(vote).bytes()), TimePoint{}, out);
-    // It votes for 4 and can find it, unless its own log is longer: then that proposal was overtaken.
+    // Server 2 adopts the vote and the configuration, unless its own longer log supersedes the proposal.
     const bool follows = last < 0x100000009;
     CHECK(fle.candidate_config().has_value() == follows);
     REQUIRE_FALSE(out.empty());
@@ -247,13 +247,13 @@ TEST_CASE("the vote for a voter of a proposed configuration brings that configur
   }
 }
 
-TEST_CASE("no configuration is taken that is older than what the own data has seen") {
+TEST_CASE("a configuration older than the one in the local data is ignored") {
   for (const int64_t known : {0x0L, 0x100000001L, 0x300000001L}) {
     ElectionOptions o;
     o.self = 2;
     o.reconfig_enabled = true;
     o.known_config_version = known;
-    FastLeaderElection fle(o, ensemble(2));  // made anew for a server that comes back: without a version
+    FastLeaderElection fle(o, ensemble(2));  // a rejoining server's configuration has no version
     ElectionEffects out;
     fle.start_election(0x300000009, 3, TimePoint{}, out);
     out.clear();
@@ -268,8 +268,8 @@ TEST_CASE("no configuration is taken that is older than what the own data has se
   }
 }
 
-TEST_CASE("two servers that each hold the other's vote for worse do not answer each other for ever") {
-  // Each has the other as a voter, but not the one that the other votes for.
+TEST_CASE("two servers that reject each other's votes do not reply endlessly") {
+  // Both are voters in both configurations, but server 2 votes for a server that server 1 does not know.
   ElectionOptions o;
   o.self = 1;
   FastLeaderElection one(o, ensemble(2));
@@ -281,17 +281,17 @@ TEST_CASE("two servers that each hold the other's vote for worse do not answer e
   Notification from_one, from_two;
   from_one.vote = {1, 0x100000001, 1, 1};
   from_two.vote = {3, 0x100000001, 1, 1};
-  size_t answers = 0;
+  size_t replies = 0;
   for (int i = 0; i < 100; ++i) {
     out.clear();
     two.on_notification(1, from_one, TimePoint{} + ms(i), out);
-    answers += out.size();
+    replies += out.size();
   }
-  CHECK(answers > 0);
-  CHECK(answers < 10);
+  CHECK(replies > 0);
+  CHECK(replies < 10);
 }
 
-TEST_CASE("observers follow and are not counted") {
+TEST_CASE("observers follow the leader and do not count toward the quorum") {
   Net net(3, 2, 5);
   for (ServerId id : {4, 5}) net.start(id, INT64_MIN, INT64_MIN);
   net.start(1, 0, 0);
@@ -302,14 +302,14 @@ TEST_CASE("observers follow and are not counted") {
   CHECK(net.state_of(5) == ServerState::kObserving);
 }
 
-TEST_CASE("a server with an empty, untrusted database (zxid -1) elects nobody with its vote") {
+TEST_CASE("servers with an empty untrusted database (zxid -1) cannot elect a leader") {
   Net net(3, 0, 6);
   net.start(1, -1, 0);
   net.start(2, -1, 0);
   CHECK_FALSE(net.settle(ms(5000)));
 }
 
-TEST_CASE("one of two leads alone when its oracle says that the other is gone") {
+TEST_CASE("one of two servers leads if the oracle reports the other as down") {
   bool gone = false;
   ElectionOptions o;
   o.self = 1;
@@ -327,7 +327,7 @@ TEST_CASE("one of two leads alone when its oracle says that the other is gone") 
   gone = true;
   fle.on_tick(fle.deadline(), out);
   CHECK(elected(out) == 1);
-  // Neither an empty, untrusted database leads by it, nor one of three.
+  // The oracle does not apply to an empty untrusted database or to an ensemble of three.
   FastLeaderElection empty(o, ensemble(2)), three(o, ensemble(3));
   for (auto* other : {&empty, &three}) {
     out.clear();
@@ -336,7 +336,7 @@ TEST_CASE("one of two leads alone when its oracle says that the other is gone") 
     other->on_tick(other->deadline(), out);
     CHECK(elected(out) == 0);
   }
-  // Who comes back follows it, whatever its own oracle says.
+  // A returning server follows that leader regardless of its own oracle.
   for (const bool word : {false, true}) {
     gone = word;
     o.self = 2;
@@ -352,7 +352,7 @@ TEST_CASE("one of two leads alone when its oracle says that the other is gone") 
   }
 }
 
-TEST_CASE("many seeds: one leader, and it is the best of those that ran") {
+TEST_CASE("random elections agree on the server with the best vote") {
   for (uint64_t seed = 1; seed <= 400; ++seed) {
     Rng rng(seed);
     const int voters = static_cast<int>(rng.between(3, 7));
@@ -372,7 +372,7 @@ TEST_CASE("many seeds: one leader, and it is the best of those that ran") {
 }
 
 #if KZ_PLANTED_BUGS
-TEST_CASE("planted bug: votes by id before zxid are found within 20 seeds") {
+TEST_CASE("planted bug: ordering votes by id before zxid is detected within 20 seeds") {
   const ScopedPlantedBugs planted({.order_votes_by_id = true});
   bool found = false;
   for (uint64_t seed = 1; seed <= 20 && !found; ++seed) {

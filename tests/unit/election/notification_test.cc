@@ -9,7 +9,7 @@
 using namespace kz;
 using namespace kz::election;
 
-TEST_CASE("a notification has ZooKeeper's layout: offsets of wire format version 2") {
+TEST_CASE("a notification matches ZooKeeper's wire format version 2") {
   Notification n;
   n.state = ServerState::kFollowing;
   n.vote = {3, 0x100000002, 7, 1};
@@ -29,7 +29,7 @@ TEST_CASE("a notification has ZooKeeper's layout: offsets of wire format version
   CHECK(back->vote.peer_epoch == 1);
 }
 
-TEST_CASE("the 28 and 40 byte forms of older servers count as version 0") {
+TEST_CASE("the 28-byte and 40-byte notifications of older servers decode as version 0") {
   Buffer b;
   b.i32(0);
   b.i64(2);
@@ -47,7 +47,7 @@ TEST_CASE("the 28 and 40 byte forms of older servers count as version 0") {
   CHECK(older->format_version == 0);
 }
 
-TEST_CASE("cut or absurd notifications are refused") {
+TEST_CASE("truncated or invalid notifications are rejected") {
   Notification n;
   n.config = "version=0";
   Slice s = encode(n);
@@ -61,7 +61,7 @@ TEST_CASE("cut or absurd notifications are refused") {
   CHECK_FALSE(decode_notification(b.bytes()));
 }
 
-TEST_CASE("greetings of all three generations, and garbage") {
+TEST_CASE("initial messages parse in all three formats and invalid ones are rejected") {
   Slice v1 = encode(InitialMessage{2, {"127.0.0.1:3888", "10.0.0.1:3888"}}, false);
   auto p = parse_initial_message(v1.bytes());
   REQUIRE(p);

@@ -1,4 +1,4 @@
-// Every message, known by its description alone, so that no test keeps a list of its own.
+// Lists all Kafka message types by schema, for tests that iterate over them.
 #pragma once
 #include <memory>
 #include <vector>
@@ -9,7 +9,7 @@ namespace kz::kafka::test {
 
 struct MessageType {
   const schema::Message* schema;
-  std::shared_ptr<std::byte> (*make)();  // a value as declared
+  std::shared_ptr<std::byte> (*make)();  // creates a default-initialized message
 };
 struct ApiMessages {
   MessageType request, response;

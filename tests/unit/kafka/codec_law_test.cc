@@ -1,4 +1,4 @@
-// Laws that hold for every message at every version: round trip, truncation, one changed byte, bounded memory.
+// Property tests for every message at every version: round trips, truncation, corrupt bytes and bounded memory.
 #include <doctest/doctest.h>
 
 #include "tests/unit/kafka/all_messages.h"
@@ -10,7 +10,7 @@ using kafka::test::MessageType;
 
 namespace {
 
-// The value that bytes tell, null where they are refused.
+// Returns the decoded message, or null if decoding fails.
 std::shared_ptr<std::byte> decoded(const MessageType& type, Reader& reader, int16_t version) {
   auto value = type.make();
   return schema::decode_body(*type.schema, value.get(), reader, version) ? value : nullptr;
@@ -43,7 +43,7 @@ void check_laws(const MessageType& type, int16_t version, Rng& rng) {
     Reader r(changed);
     const auto other = decoded(type, r, version);
     if (other == nullptr) continue;
-    // What was accepted is a message: it survives another trip. (Bytes may differ: longer varints, unknown tags.)
+    // An accepted message must round-trip. Its bytes may differ from the input (longer varints, unknown tags).
     const Slice again = encode_body(schema, other.get(), version);
     Reader r2(again);
     const auto third = decoded(type, r2, version);
@@ -53,7 +53,7 @@ void check_laws(const MessageType& type, int16_t version, Rng& rng) {
   }
 }
 
-// The largest ratio of an array element's memory to the least bytes it takes on the wire.
+// The largest ratio of an array element's size in memory to its minimum size on the wire.
 double amplification(const schema::Struct& fields, int16_t version, bool flexible) {
   double worst = 0;
   const auto look = [&](const schema::Field& f) {
@@ -74,7 +74,7 @@ double amplification(const schema::Struct& fields, int16_t version, bool flexibl
 
 }  // namespace
 
-TEST_CASE("codec laws for every message at every version") {
+TEST_CASE("every message round-trips at every version and tolerates corrupt input") {
   Rng rng(20230207);
   for (const MessageType& type : kafka::test::all_messages()) {
     CAPTURE(type.schema->name);
@@ -85,7 +85,7 @@ TEST_CASE("codec laws for every message at every version") {
   }
 }
 
-TEST_CASE("versions that a message does not have are refused") {
+TEST_CASE("unsupported message versions are rejected") {
   for (const MessageType& type : kafka::test::all_messages()) {
     CAPTURE(type.schema->name);
     const auto value = type.make();
@@ -104,7 +104,7 @@ TEST_CASE("random bytes never crash a decoder") {
     for (int16_t v = type.schema->first; v <= type.schema->last; ++v) {
       for (int round = 0; round < 20; ++round) {
         Slice noise = Slice::allocate(rng.below(100));
-        // Small numbers are counts that fit, which reach further in.
+        // Small values are plausible counts, so the decoder gets further.
         for (std::byte& b : noise.mutable_bytes()) b = static_cast<std::byte>(rng.chance(0.6) ? rng.below(4) : rng());
         Reader r(noise);
         if (const auto m = decoded(type, r, v)) CHECK_FALSE(to_json(*type.schema, m.get(), v).empty());
@@ -113,7 +113,7 @@ TEST_CASE("random bytes never crash a decoder") {
   }
 }
 
-TEST_CASE("the memory of decoded arrays is bounded by the bytes that are there") {
+TEST_CASE("the memory of decoded arrays is bounded by the input size") {
   for (const MessageType& type : kafka::test::all_messages()) {
     CAPTURE(type.schema->name);
     for (int16_t v = type.schema->first; v <= type.schema->last; ++v) {

@@ -1,5 +1,5 @@
-// The codec's rules that no round trip shows: tags, nulls that start late, what is dropped, shared slices, linked
-// files. Rules: KIP-482 and the generated readers and writers of Kafka 3.4.0 (MessageDataGenerator.java).
+// Tests codec rules that round trips do not cover: tagged fields, nullable versions, dropped fields and zero-copy
+// records. Sources: KIP-482 and MessageDataGenerator.java @ 3.4.0.
 #include <doctest/doctest.h>
 
 #include "core/bytes/writer.h"
@@ -38,7 +38,7 @@ Slice sample_heartbeat_v4(auto&& tags) {
 
 }  // namespace
 
-TEST_CASE("unknown tagged fields are skipped, broken ones are errors") {
+TEST_CASE("unknown tagged fields are skipped and malformed ones are rejected") {
   const auto good = decode<HeartbeatRequest>(sample_heartbeat_v4([](Buffer& b) {
                                                b.uvarint(2);
                                                b.uvarint(5), b.uvarint(3), b.raw("abc");
@@ -73,7 +73,7 @@ TEST_CASE("tagged fields are written by tag and only when not default") {
   CHECK(encode_body(response, 2).size() == 2 + 4 + 4);  // no tags before v3
 }
 
-TEST_CASE("a tagged field whose size lies is an error") {
+TEST_CASE("a tagged field with a wrong size is rejected") {
   Buffer b;
   b.i16(0), b.uvarint(1), b.i32(0);
   b.uvarint(1);
@@ -142,7 +142,7 @@ TEST_CASE("check names the field that a version would lose, unless it is ignorab
   CHECK(cut->group_id.size() == kStringBytesMax);
 }
 
-TEST_CASE("array counts that cannot be true are refused before memory is taken") {
+TEST_CASE("impossible array counts are rejected before allocating") {
   for (const int32_t count : {-2, 5, 1 << 20, INT32_MAX}) {
     Buffer b;
     b.i32(count);
@@ -153,7 +153,7 @@ TEST_CASE("array counts that cannot be true are refused before memory is taken")
   Buffer compact;
   compact.uvarint(UINT32_MAX);
   CHECK_FALSE(decode<MetadataRequest>(compact.to_slice(), 9));
-  Buffer records;  // longer than an int32 can say
+  Buffer records;  // a length that exceeds int32
   records.uvarint(0), records.i16(-1), records.i32(30);
   records.uvarint(2), records.uvarint(2), records.raw("t"), records.uvarint(2), records.i32(0);
   records.uvarint(UINT32_MAX), records.u8(0);
@@ -175,7 +175,7 @@ TEST_CASE("record data decodes to a slice of the frame") {
   }
 }
 
-TEST_CASE("a fetch response links record data in and copies none") {
+TEST_CASE("a fetch response references record data without copying it") {
   FetchResponse response;
   auto& partitions = response.responses.emplace_back(FetchResponse::FetchableTopicResponse{.topic = "t"}).partitions;
   const Slice first = Slice::copy_of("first batch");
@@ -194,7 +194,7 @@ TEST_CASE("a fetch response links record data in and copies none") {
     CHECK(std::get<Slice>(chain.pieces()[1]).data() == first.data());
     CHECK(std::get<FileSlice>(chain.pieces()[2]).size == 70000);
     CHECK(std::get<Slice>(chain.pieces()[4]).data() == first.data());
-    // Stand in for the file, and read it all back.
+    // Substitute filler for the file slice, then decode the whole response.
     std::string wire;
     for (const auto& piece : chain.pieces()) {
       if (const auto* slice = std::get_if<Slice>(&piece))
@@ -220,7 +220,7 @@ TEST_CASE("a fetch response links record data in and copies none") {
   }
 }
 
-TEST_CASE("json is one line with Kafka's names, and keeps secrets") {
+TEST_CASE("JSON output is one line with Kafka's field names and masked secrets") {
   HeartbeatRequest request{.group_id = "g\"\x01\xff", .generation_id = 3, .member_id = "m", .group_instance_id = {}};
   CHECK(to_json(request, 0) == R"({"groupId":"g\"\u0001�","generationId":3,"memberId":"m"})");
   CHECK(to_json(request, 3) == R"({"groupId":"g\"\u0001�","generationId":3,"memberId":"m","groupInstanceId":null})");
@@ -229,7 +229,7 @@ TEST_CASE("json is one line with Kafka's names, and keeps secrets") {
   CHECK(to_json(sasl, 2) == R"({"authBytes":"***"})");
 }
 
-TEST_CASE("stored keys tell offsets from groups, and unknown versions apart from broken ones") {
+TEST_CASE("group key decoding distinguishes offsets, groups, unknown versions and malformed keys") {
   const auto offset = decode_group_key(encode_versioned(OffsetCommitKey{"g", "t", 4}, 1));
   REQUIRE(offset);
   CHECK(std::get<OffsetCommitKey>(*offset).partition == 4);
@@ -245,7 +245,7 @@ TEST_CASE("stored keys tell offsets from groups, and unknown versions apart from
   CHECK_FALSE(decode_group_key(negative.to_slice()));
 }
 
-TEST_CASE("consumer protocol: versions to come are read as the newest known one") {
+TEST_CASE("consumer protocol: future versions are read as the newest known version") {
   ConsumerProtocolSubscription mine{
       .topics = {"a"}, .user_data = {}, .owned_partitions = {{"a", {1}}}, .generation_id = 9, .rack_id = "r"};
   Slice bytes = encode_subscription(mine);
@@ -256,7 +256,7 @@ TEST_CASE("consumer protocol: versions to come are read as the newest known one"
   CHECK(read->topics == mine.topics);
   CHECK(read->generation_id == 9);
   CHECK(read->rack_id == "r");
-  // As sarama writes them: version 1, and the fields of version 0.
+  // Sarama writes version 1 with only the fields of version 0.
   Buffer old;
   old.i16(1), old.i32(1), old.i16(1), old.raw("a"), old.i32(3), old.raw("xyz");
   const auto short_one = decode_subscription(old.to_slice());

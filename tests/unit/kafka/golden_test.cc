@@ -1,5 +1,5 @@
-// Bytes and JSON that Apache Kafka 3.4.0's own classes wrote, for every message at every version: they decode, print as
-// Kafka prints them, and encode to the same bytes; so do the headers.
+// Tests every message and header at every version against bytes and JSON written by Apache Kafka 3.4.0. They must
+// decode, print the same JSON and encode to the same bytes.
 #include <doctest/doctest.h>
 
 #include <boost/json.hpp>
@@ -26,7 +26,7 @@ Golden load(const char* name) {
   Golden golden;
   int version = 0;
   std::string line, kind;
-  std::getline(in, line);  // provenance
+  std::getline(in, line);  // skip the line that names the source
   while (in >> version >> kind) {
     in.get();
     std::getline(in, golden[version][kind]);
@@ -58,7 +58,7 @@ std::string hex(const Chain& chain) {
   return out;
 }
 
-// Members in any order; a secret of ours matches any string of Kafka's.
+// Ignores member order. A masked secret matches any string.
 bool same_json(const boost::json::value& ours, const boost::json::value& kafkas) {
   if (ours.is_string() && ours.as_string() == "***") return kafkas.is_string();
   if (ours.is_object() && kafkas.is_object()) {
@@ -105,7 +105,7 @@ void check_golden(const MessageType& type, int16_t version, const std::map<std::
 
 }  // namespace
 
-TEST_CASE("every message at every version as Apache Kafka wrote it") {
+TEST_CASE("every message at every version matches Apache Kafka's encoding") {
   for (const MessageType& type : kafka::test::all_messages()) {
     CAPTURE(type.schema->name);
     const Golden golden = load(type.schema->name);
@@ -117,7 +117,7 @@ TEST_CASE("every message at every version as Apache Kafka wrote it") {
   }
 }
 
-TEST_CASE("whole requests and responses, headers as Apache Kafka wrote them") {
+TEST_CASE("complete requests and responses match Apache Kafka's encoding") {
   for (const auto& [request, response] : kafka::test::api_messages()) {
     const int16_t key = request.schema->api_key;
     CAPTURE(request.schema->name);
@@ -152,7 +152,7 @@ TEST_CASE("whole requests and responses, headers as Apache Kafka wrote them") {
   }
 }
 
-TEST_CASE("stored records carry their version in front") {
+TEST_CASE("stored records are prefixed with their version") {
   for (const MessageType& type : kafka::test::stored_messages()) {
     CAPTURE(type.schema->name);
     for (const auto& [v, golden] : load(type.schema->name)) {

@@ -1,5 +1,5 @@
-// Request headers of clients of any age, and what is not a request. Rules: ApiMessageType.java @ 3.4.0 (generated),
-// RequestHeader.java; KIP-511 for ApiVersions of the future.
+// Tests request headers of all versions, and invalid headers. Sources: ApiMessageType.java @ 3.4.0 (generated),
+// RequestHeader.java, and KIP-511 for future ApiVersions versions.
 #include <doctest/doctest.h>
 
 #include "core/bytes/writer.h"
@@ -25,7 +25,7 @@ Buffer start(int16_t key, int16_t version) {
 
 }  // namespace
 
-TEST_CASE("header versions follow message and version") {
+TEST_CASE("the header version depends on the API key and version") {
   CHECK(request_header_version(7, 0) == 0);
   CHECK(request_header_version(7, 1) == 1);
   CHECK(request_header_version(7, 3) == 2);
@@ -33,7 +33,7 @@ TEST_CASE("header versions follow message and version") {
   CHECK(request_header_version(0, 9) == 2);
   CHECK(request_header_version(17, 1) == 1);  // SaslHandshake never becomes flexible
   CHECK(request_header_version(18, 99) == 2);
-  CHECK(request_header_version(55, 0) == 2);  // DescribeQuorum, of KRaft alone
+  CHECK(request_header_version(55, 0) == 2);  // DescribeQuorum, KRaft only
   CHECK(response_header_version(55, 0) == 1);
   CHECK(response_header_version(0, 9) == 1);
   CHECK(response_header_version(0, 8) == 0);
@@ -59,7 +59,7 @@ TEST_CASE("client ids: null, empty, absent; tagged fields skipped") {
   CHECK(reader.at_end());
 }
 
-TEST_CASE("the header of an ApiVersions request of the future can be read") {
+TEST_CASE("the header of a future ApiVersions request can be read") {
   Buffer b = start(18, 50);
   b.i16(1), b.raw("c"), b.uvarint(0), b.raw("fields that nobody here knows");
   const auto header = parse(b);
@@ -67,7 +67,7 @@ TEST_CASE("the header of an ApiVersions request of the future can be read") {
   CHECK(header->api_version == 50);
 }
 
-TEST_CASE("what is not a request header is refused") {
+TEST_CASE("invalid request headers are rejected") {
   CHECK(parse(start(99, 0)).error().code == Errc::kUnsupportedVersion);
   CHECK(parse(start(-1, 0)).error().code == Errc::kUnsupportedVersion);
   CHECK(parse(start(52, 0)).error().detail == 52);

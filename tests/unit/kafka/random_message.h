@@ -1,4 +1,4 @@
-// Fills a message with random values, non-default as a rule, in those fields that a version has.
+// Fills the fields that exist in a given message version with random, mostly non-default values.
 #pragma once
 #include <functional>
 #include <string_view>
@@ -10,11 +10,11 @@
 
 namespace kz::kafka::test {
 
-// The name of a field, and of the one that holds its struct.
+// The name of a field and of its parent field.
 struct FieldPlace {
   std::string_view name, within;
 };
-// May put a value of its own choice there, and says whether it has.
+// May store its own value at `at`. Returns true if it did.
 using Bias = std::function<bool(FieldPlace place, schema::Kind kind, std::byte* at)>;
 
 class Filler {
@@ -90,7 +90,7 @@ class Filler {
         return;
       case Kind::kBrokerIds: {
         auto& ids = schema::value_at<BrokerIds>(at);
-        ids.reset(rng_.below(6));  // more than have their place in the object
+        ids.reset(rng_.below(6));  // may exceed the inline capacity
         for (BrokerId& id : ids) id = static_cast<BrokerId>(rng_());
         return;
       }

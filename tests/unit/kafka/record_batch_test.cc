@@ -1,4 +1,4 @@
-// Batches: what Java and kafka-python built is read field by field, and our builder gives Java's bytes back.
+// Tests record batches against ones built by the Java client and kafka-python.
 #include "core/kafka/record/batch.h"
 
 #include <algorithm>
@@ -83,29 +83,28 @@ void check_batches(const Slice& batch, Codec codec) {
 
 }  // namespace
 
-TEST_CASE("Java's batches of every codec are read whole") {
+TEST_CASE("Java's batches decode with every codec") {
   for (const Codec c : {Codec::kNone, Codec::kGzip, Codec::kSnappy, Codec::kLz4, Codec::kZstd}) {
     CAPTURE(codec_name(c));
     check_batches(golden_record("java.txt", "v2_" + std::string(codec_name(c))), c);
   }
 }
 
-TEST_CASE("our builder gives Java's bytes without compression, and reads back with it") {
+TEST_CASE("BatchBuilder matches Java's uncompressed bytes and round-trips with every codec") {
   for (const Codec c : {Codec::kNone, Codec::kGzip, Codec::kSnappy, Codec::kLz4, Codec::kZstd}) {
     BatchBuilder b({.codec = c, .base_offset = 100});
     append_golden(b);
     const Slice batch = b.finish();
     check_batches(batch, c);
     if (c == Codec::kNone) CHECK(batch.text() == golden_record("java.txt", "v2_none").text());
-    // Frames that a Java reader insists on.
+    // The framing that Java's decompressors require.
     const Bytes body = BatchView(batch.bytes()).body();
     if (c == Codec::kSnappy) CHECK(as_text(body).starts_with(std::string_view("\x82SNAPPY\0\0\0\0\1\0\0\0\1", 16)));
     if (c == Codec::kLz4) CHECK(as_text(body).starts_with("\x04\x22\x4d\x18\x60\x40\x82"));
   }
 }
 
-TEST_CASE(
-    "a batch is the same whether its builder's block becomes it or is copied, and stays so while the next is built") {
+TEST_CASE("a finished batch is independent of the builder's buffer size and reuse") {
   const std::string value(1000, 'v');
   const auto build = [&](BatchBuilder& b, size_t room, const char* key) {
     b.reserve(room);
@@ -210,7 +209,7 @@ TEST_CASE("in-place edits keep the CRC right, and recompute it only when they mu
   CHECK(m.crc() == crc);
 }
 
-TEST_CASE("every truncation and every changed length of a body fails cleanly") {
+TEST_CASE("truncated or corrupt record data fails cleanly") {
   const Slice golden = golden_record("java.txt", "v2_none");
   const BatchView view(golden.bytes());
   const Bytes body = view.body();
@@ -239,7 +238,7 @@ TEST_CASE("every truncation and every changed length of a body fails cleanly") {
     }
 }
 
-TEST_CASE("batches back to back are walked, and the rest is left") {
+TEST_CASE("BatchIterator returns whole batches and leaves a partial one") {
   Buffer set;
   set.raw(golden_record("java.txt", "v2_none").bytes());
   set.raw(golden_record("java.txt", "v0_none").bytes());
@@ -254,7 +253,7 @@ TEST_CASE("batches back to back are walked, and the rest is left") {
   CHECK(!batch_size_at(as_bytes(negative)));
 }
 
-TEST_CASE("decompression is bounded, streams in pieces of any size, and names damage") {
+TEST_CASE("decompression is bounded, streams in any chunk size and reports corruption") {
   const std::string text(300'000, 'x');
   Decompressor d;
   for (const Codec c : {Codec::kNone, Codec::kGzip, Codec::kSnappy, Codec::kLz4, Codec::kZstd}) {
@@ -291,12 +290,12 @@ TEST_CASE("decompression is bounded, streams in pieces of any size, and names da
   Buffer framed;
   REQUIRE(compress(Codec::kSnappy, as_bytes("raw snappy body"), framed));
   CHECK(d.all(Codec::kSnappy, framed.bytes().subspan(20), 100)->text() == "raw snappy body");
-  // A block that claims more than snappy can unfold to takes no memory.
+  // A block that declares an impossible uncompressed size is rejected before allocating.
   const std::string lie("\xff\xff\xff\xff\x0f", 5);
   CHECK(!d.all(Codec::kSnappy, as_bytes(lie), 100));
 }
 
-TEST_CASE("murmur2 and the partition of a key are Java's") {
+TEST_CASE("murmur2 and key partitioning match Java") {
   int n = 0;
   for (const auto& [name, bytes] : golden_records("java.txt")) {
     if (name != "murmur2") continue;
@@ -308,7 +307,7 @@ TEST_CASE("murmur2 and the partition of a key are Java's") {
   CHECK(partition_for_key(as_bytes("foobar"), 1000) == (-790332482 & 0x7fffffff) % 1000);
 }
 
-TEST_CASE("the sticky partition stays until a batch is done, and moves to another that is available") {
+TEST_CASE("the sticky partitioner keeps its partition until told to switch to another available one") {
   StickyPartitioner sticky;
   Rng rng(1);
   const std::vector<int32_t> available = {1, 4, 6};

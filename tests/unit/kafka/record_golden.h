@@ -1,4 +1,4 @@
-// Reads tests/golden/records: "<name> <hex>" lines made by real peers (tests/tools/renew_record_golden.sh).
+// Reads tests/golden/records: "<name> <hex>" lines written by real clients (tests/tools/renew_record_golden.sh).
 #pragma once
 #include <doctest/doctest.h>
 

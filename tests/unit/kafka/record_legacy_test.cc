@@ -1,4 +1,4 @@
-// Message sets of magic 0 and 1: reading Java's and kafka-python's, and down-conversion for old fetchers.
+// Tests reading message sets of magic 0 and 1, and down-conversion for old consumers.
 #include "core/kafka/record/legacy.h"
 
 #include "core/kafka/record/builder.h"
@@ -38,7 +38,7 @@ std::vector<Read> read_all(Bytes set) {
 
 }  // namespace
 
-TEST_CASE("Java's sets of every codec give absolute offsets and timestamps") {
+TEST_CASE("Java's message sets decode to absolute offsets and timestamps with every codec") {
   for (const auto& [name, bytes] : golden_records("java.txt")) {
     if (!name.starts_with("v0_") && !name.starts_with("v1_")) continue;
     CAPTURE(name);
@@ -55,7 +55,7 @@ TEST_CASE("Java's sets of every codec give absolute offsets and timestamps") {
   }
 }
 
-TEST_CASE("kafka-python's sets are read") {
+TEST_CASE("kafka-python's message sets are read") {
   int n = 0;
   for (const auto& [name, bytes] : golden_records("kafka_python.txt")) {
     if (!name.starts_with("v0_") && !name.starts_with("v1_")) continue;
@@ -70,7 +70,7 @@ TEST_CASE("kafka-python's sets are read") {
   CHECK(n >= 4);
 }
 
-TEST_CASE("every truncation and bit flip of a message fails cleanly or is seen by the CRC") {
+TEST_CASE("a truncated or corrupt legacy message fails to parse or fails its CRC") {
   const Slice set = golden_record("java.txt", "v1_none");
   const Bytes first = set.bytes().first(static_cast<size_t>(*batch_size_at(set.bytes())));
   Decompressor d;
@@ -83,7 +83,7 @@ TEST_CASE("every truncation and bit flip of a message fails cleanly or is seen b
   }
 }
 
-TEST_CASE("down-conversion keeps offsets, keys and values, drops headers and markers, and refuses zstd") {
+TEST_CASE("down-conversion keeps records but drops headers and markers and rejects zstd") {
   Decompressor d;
   Buffer batches;
   batches.raw(golden_record("java.txt", "v2_none").bytes());
@@ -99,7 +99,7 @@ TEST_CASE("down-conversion keeps offsets, keys and values, drops headers and mar
     CHECK(records[1].timestamp == (magic == 1 ? 1500 : -1));
     CHECK(magic_at(down->bytes()) == magic);
   }
-  // Magic 1 for a magic 0 fetcher.
+  // Convert magic 1 to magic 0.
   const auto older = down_convert(golden_record("java.txt", "v1_snappy").bytes(), 0, 0, d, 1 << 20);
   REQUIRE(older);
   CHECK(read_all(older->bytes()).size() == 5);
@@ -108,7 +108,7 @@ TEST_CASE("down-conversion keeps offsets, keys and values, drops headers and mar
         Errc::kUnsupportedVersion);
 }
 
-TEST_CASE("uncompressed down-conversion gives Java's own bytes") {
+TEST_CASE("uncompressed down-conversion matches Java's bytes") {
   Decompressor d;
   const auto down = down_convert(golden_record("java.txt", "v2_none").bytes(), 1, 0, d, 1 << 20);
   REQUIRE(down);

@@ -1,4 +1,4 @@
-// Append validation: every rule of server.md section 9, in memory and through each codec, and what is rewritten.
+// Tests the validation and rewriting of produced batches, uncompressed and with each codec.
 #include "core/kafka/record/validate.h"
 
 #include "core/kafka/record/builder.h"
@@ -29,21 +29,21 @@ Slice simple(Codec codec, int count = 3, size_t value_size = 10) {
   return b.finish();
 }
 
-struct Verdict {
+struct ValidationOutcome {
   ErrorCode code = ErrorCode::kNone;
   std::string message;
   std::vector<InvalidRecord> records;
   std::optional<ValidBatch> batch;
 };
 
-Verdict run(Slice records, const ValidationRules& r = rules()) {
+ValidationOutcome run(Slice records, const ValidationRules& r = rules()) {
   BatchValidator validator;
   auto result = validator.validate(std::move(records), r);
   if (result) return {ErrorCode::kNone, "", {}, std::move(*result)};
   return {result.error().code, result.error().message, result.error().records, {}};
 }
 
-// Changes a header and mends the CRC.
+// Applies `edit` to a batch and updates its CRC.
 template <class F>
 Slice with(Slice batch, F&& edit) {
   edit(batch.mutable_bytes());
@@ -54,7 +54,7 @@ void put32(MutableBytes b, size_t at, int32_t v) { detail::store_be<int32_t>(b.d
 
 }  // namespace
 
-TEST_CASE("good batches of every codec pass unchanged but for nothing") {
+TEST_CASE("valid batches pass unchanged with every codec") {
   for (const Codec c : kCodecs) {
     CAPTURE(codec_name(c));
     for (const int count : {1, 3, 1000}) {
@@ -68,7 +68,7 @@ TEST_CASE("good batches of every codec pass unchanged but for nothing") {
       CHECK(v.batch->max_timestamp == kNow + count - 1);
       CHECK(!v.batch->rewritten);
     }
-    // A record larger than the window of the streaming walk.
+    // A record larger than the streaming decompression window.
     CHECK(run(simple(c, 2, 300'000)).code == ErrorCode::kNone);
   }
   for (const auto& [name, bytes] : golden_records("java.txt")) {
@@ -91,7 +91,7 @@ TEST_CASE("the offset of the largest timestamp is exact without compression and 
   }
 }
 
-TEST_CASE("framing, base offset, size, CRC") {
+TEST_CASE("a batch with invalid framing, base offset, size or CRC is rejected") {
   CHECK(run({}).code == ErrorCode::kInvalidRecord);
   CHECK(run(simple(Codec::kNone).sub(0, 70)).code == ErrorCode::kInvalidRecord);  // not one whole batch
   Slice magic = simple(Codec::kNone);
@@ -119,7 +119,7 @@ TEST_CASE("framing, base offset, size, CRC") {
   limited.max_message_bytes -= 1;
   CHECK(run(batch, limited).code == ErrorCode::kMessageTooLarge);
 
-  // Every flip from the attributes on is seen by the CRC.
+  // The CRC detects a bit flip in any byte from position 17 on.
   for (size_t at = 17; at < batch.size(); ++at) {
     Slice flipped = batch.detach();
     flipped.mutable_bytes()[at] ^= std::byte{0x10};
@@ -129,7 +129,7 @@ TEST_CASE("framing, base offset, size, CRC") {
   }
 }
 
-TEST_CASE("counts, offset range, control, sequence") {
+TEST_CASE("invalid counts, offset ranges, sequences and client control batches are rejected") {
   const auto count = [](int32_t n) { return with(simple(Codec::kNone), [n](MutableBytes b) { put32(b, 57, n); }); };
   CHECK(run(count(0)).message == "Invalid reported count for record batch: 0 in topic partition t-0.");
   CHECK(run(count(2)).message ==
@@ -157,8 +157,8 @@ TEST_CASE("counts, offset range, control, sequence") {
         "Invalid sequence number -1 in record batch with producerId 5 in topic partition t-0.");
 }
 
-TEST_CASE("records of broken structure are refused in every codec") {
-  // A record whose key claims more than the record has; lengths are mended so that only the structure is wrong.
+TEST_CASE("malformed records are rejected with every codec") {
+  // Corrupt a length inside a record. The batch length and CRC are fixed up, so only the record structure is wrong.
   for (const Codec c : kCodecs) {
     CAPTURE(codec_name(c));
     for (const size_t at : {size_t{0}, size_t{4}, size_t{6}}) {
@@ -177,14 +177,15 @@ TEST_CASE("records of broken structure are refused in every codec") {
     }
     if (c == Codec::kNone) continue;
     Slice batch = with(simple(c, 50), [](MutableBytes b) { b[kBatchHeaderSize + 22] ^= std::byte{0xff}; });
-    // As Java, whose codec throws; LZ4 notices nothing here, and the records make no sense.
+    // As in Java, a codec error is UNKNOWN_SERVER_ERROR. LZ4 does not detect this corruption, so the records fail to
+    // parse.
     CHECK(run(batch).code == (c == Codec::kLz4 ? ErrorCode::kInvalidRecord : ErrorCode::kUnknownServerError));
   }
   const Slice unknown = with(simple(Codec::kGzip), [](MutableBytes b) { b[22] = std::byte{6}; });
   CHECK(run(unknown).code == ErrorCode::kUnknownServerError);
 }
 
-TEST_CASE("keys on compacted topics, timestamps, record errors with their index") {
+TEST_CASE("missing keys and invalid timestamps are reported with their record index") {
   for (const Codec c : kCodecs) {
     CAPTURE(codec_name(c));
     BatchBuilder b({.codec = c});
@@ -210,7 +211,7 @@ TEST_CASE("keys on compacted topics, timestamps, record errors with their index"
     CHECK(v.records[0].message ==
           "Timestamp 1700000000101 of message with offset 1 is out of range. The timestamp "
           "should be within [1699999999900, 1700000000100]");
-    // One bad timestamp makes the whole answer INVALID_TIMESTAMP.
+    // A single invalid timestamp makes the error code INVALID_TIMESTAMP.
     b.append(kNow + 5000, as_bytes("k"), {});
     b.append(kNow, std::nullopt, {});
     v = run(b.finish(), bounded);
@@ -225,7 +226,7 @@ TEST_CASE("keys on compacted topics, timestamps, record errors with their index"
   }
 }
 
-TEST_CASE("produce versions: one v2 batch from 3 on, zstd from 7 on") {
+TEST_CASE("Produce v3 requires a single v2 batch and zstd requires Produce v7") {
   auto r = rules();
   Buffer two;
   two.raw(simple(Codec::kNone).bytes());
@@ -237,7 +238,7 @@ TEST_CASE("produce versions: one v2 batch from 3 on, zstd from 7 on") {
   CHECK(run(simple(Codec::kZstd), r).code == ErrorCode::kUnsupportedCompressionType);
   r.produce_version = 7;
   CHECK(run(simple(Codec::kZstd), r).code == ErrorCode::kNone);
-  // A partial batch behind the whole one is dropped, as older clients send it.
+  // A trailing partial batch, which older clients send, is dropped.
   Buffer tail;
   tail.raw(simple(Codec::kNone).bytes());
   tail.raw(simple(Codec::kNone).bytes().first(30));
@@ -269,7 +270,7 @@ TEST_CASE("legacy sets become one v2 batch with the same records") {
   CHECK(run(corrupt, r).code == ErrorCode::kCorruptMessage);
 }
 
-TEST_CASE("rewriting: LogAppendTime in place, another codec, relative offsets that are not 0, 1, 2") {
+TEST_CASE("batches are rewritten for LogAppendTime, another codec or nonconsecutive offsets") {
   auto r = rules();
   r.append_time = true;
   r.now_ms = kNow + 500;
@@ -296,7 +297,7 @@ TEST_CASE("rewriting: LogAppendTime in place, another codec, relative offsets th
       CHECK(v.batch->rewritten == (from != to));
       CHECK(run(v.batch->batch.detach()).code == ErrorCode::kNone);
     }
-  // Old clients numbered inner records wrongly; the broker numbers them again. Uncompressed ones stay, as in Kafka.
+  // Old clients wrote wrong inner offsets. As in Kafka, the broker reassigns them only in compressed batches.
   for (const Codec c : {Codec::kGzip, Codec::kNone}) {
     BatchBuilder b({.codec = c});
     b.append_at(0, kNow, as_bytes("a"), as_bytes("1"));
@@ -309,7 +310,7 @@ TEST_CASE("rewriting: LogAppendTime in place, another codec, relative offsets th
   }
 }
 
-TEST_CASE("a header that lies about the largest timestamp is corrected") {
+TEST_CASE("a wrong max timestamp in the batch header is corrected") {
   const Slice batch = with(simple(Codec::kNone), [](MutableBytes b) { detail::store_be<int64_t>(b.data() + 35, 1); });
   const auto v = run(batch);
   REQUIRE(v.batch);
@@ -317,7 +318,7 @@ TEST_CASE("a header that lies about the largest timestamp is corrected") {
   CHECK(BatchView(v.batch->batch.bytes()).crc_ok());
 }
 
-TEST_CASE("a bomb is walked through a window, not unfolded into memory") {
+TEST_CASE("a highly compressed batch is validated by streaming") {
   BatchBuilder b({.codec = Codec::kZstd});
   const std::string zeros(64 << 20, '\0');
   b.append(kNow, as_bytes("k"), as_bytes(zeros));
@@ -326,18 +327,18 @@ TEST_CASE("a bomb is walked through a window, not unfolded into memory") {
   CHECK(run(batch).code == ErrorCode::kNone);
 }
 
-TEST_CASE("a batch whose offsets do not fit into an int is refused, whoever sent it") {
+TEST_CASE("a batch whose offset delta overflows is rejected from any origin") {
   for (const bool client : {true, false}) {
     ValidationRules r = rules();
     r.client = client;
-    const Verdict v = run(with(simple(Codec::kNone), [&](MutableBytes b) { put32(b, 23, INT32_MAX); }), r);
+    const ValidationOutcome v = run(with(simple(Codec::kNone), [&](MutableBytes b) { put32(b, 23, INT32_MAX); }), r);
     CAPTURE(client);
     CHECK(v.code == ErrorCode::kInvalidRecord);
     CHECK_FALSE(v.batch.has_value());
   }
 }
 
-TEST_CASE("invalid records are all counted, but not all listed") {
+TEST_CASE("all invalid records are counted but the list is capped") {
   auto r = rules();
   r.now_ms = r.timestamp_before_max_ms = r.timestamp_after_max_ms = 0;
   CHECK(run(simple(Codec::kZstd, 20'000), r).records.size() == 10'000);
@@ -349,7 +350,7 @@ TEST_CASE("invalid records are all counted, but not all listed") {
   CHECK(v.message.contains("20000 record errors in total"));
 }
 
-TEST_CASE("what a batch may unpack to goes with max.message.bytes") {
+TEST_CASE("the limit on uncompressed size scales with max.message.bytes") {
   const Slice bomb = simple(Codec::kZstd, 257, 1 << 20);
   auto r = rules();
   CHECK(run(bomb, r).code == ErrorCode::kMessageTooLarge);

@@ -1,5 +1,5 @@
-// Every field list against Apache Kafka's schemas at 3.4.0 (tests/tools/renew_kafka_schema.py), and the api table
-// against the messages.
+// Compares every message schema with Apache Kafka 3.4.0 (tests/tools/renew_kafka_schema.py), and the API table with the
+// messages.
 #include <doctest/doctest.h>
 
 #include <fstream>
@@ -40,7 +40,7 @@ TEST_CASE("every message has exactly the fields of Kafka 3.4.0's schema") {
   for (const auto& [name, text] : golden) FAIL_CHECK("not built: " << name);
 }
 
-TEST_CASE("the api table agrees with the messages") {
+TEST_CASE("the API table agrees with the messages") {
   size_t count = 0;
   for (const auto& [request, response] : kafka::test::api_messages()) {
     const schema::Message &q = *request.schema, &r = *response.schema;

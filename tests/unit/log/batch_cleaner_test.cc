@@ -1,5 +1,5 @@
-// What stays of each batch: superseded records, tombstones and their horizon, transactions, producers, old formats.
-// LogCleanerTest.scala @ 3.4.0 has the same rules.
+// Tests which records compaction retains: superseded records, tombstones, transactions, producer state and legacy
+// formats. The rules match LogCleanerTest.scala @ 3.4.0.
 #include "core/log/batch_cleaner.h"
 
 #include <doctest/doctest.h>
@@ -20,7 +20,7 @@ namespace {
 constexpr int64_t kNow = 1'700'000'000'000;
 constexpr int64_t kRetention = 1000;
 
-// "a=1 b=2 c" : two values and a tombstone, a record an offset from the base on. "-" is a record without a key.
+// Builds a batch from text. "a=1 b=2 c" is two values and a tombstone at consecutive offsets. "-" is a null key.
 Slice records(BatchOptions options, std::string_view text) {
   kafka::BatchBuilder builder(options);
   for (int64_t time = kNow - 500; !text.empty(); ++time) {
@@ -44,11 +44,11 @@ struct Cleaning {
   int64_t now_ms = kNow;
   int64_t map_bytes = 1 << 20;
   Offset from = 0;
-  // Of the last run.
+  // Results of the last run.
   Offset end = 0;
   std::vector<AbortedEntry> kept_aborted{};
 
-  // All batches, one after another, as one log; what stays of them.
+  // Cleans the batches as one log and returns the retained batches.
   std::vector<Slice> operator()(const std::vector<Slice>& batches) {
     OffsetMap map(map_bytes, 0.9, {1, 2});
     KeyScan keys(map, from, aborted);
@@ -75,7 +75,7 @@ struct Cleaning {
   }
 };
 
-// "0-2: a=1@-500 c@-498": offsets of the batch, then what is in it with the time relative to kNow.
+// Formats a batch as "0-2: a=1@-500 c@-498": its offset range, then its records with timestamps relative to kNow.
 std::string show(const Slice& bytes) {
   const BatchView batch(bytes.bytes());
   kafka::Decompressor decompressor;
@@ -104,7 +104,7 @@ using Lines = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("the last record of each key stays, with its offset and time") {
+TEST_CASE("the last record of each key is retained with its offset and timestamp") {
   for (const auto codec :
        {kafka::Codec::kNone, kafka::Codec::kGzip, kafka::Codec::kSnappy, kafka::Codec::kLz4, kafka::Codec::kZstd}) {
     Cleaning clean;
@@ -118,13 +118,13 @@ TEST_CASE("the last record of each key stays, with its offset and time") {
   }
 }
 
-TEST_CASE("a record is not taken for another that has its offset") {
+TEST_CASE("records with the same offset are not confused") {
   Cleaning clean;
   const auto left = clean({records({}, "a=1 b=1"), records({.base_offset = 1}, "c=1 b=2")});
   CHECK(show(left) == Lines{"0-1: a=1@-500", "1-2: c=1@-500 b=2@-499"});
 }
 
-TEST_CASE("what nobody supersedes is copied byte by byte") {
+TEST_CASE("a batch without superseded records is copied unchanged") {
   const Slice batch =
       records({.leader_epoch = 7, .producer_id = 3, .producer_epoch = 1, .base_sequence = 5}, "a=1 b=2");
   Cleaning clean;
@@ -133,7 +133,7 @@ TEST_CASE("what nobody supersedes is copied byte by byte") {
   CHECK(left[0].text() == batch.text());
 }
 
-TEST_CASE("records that the map has no room for stay until the next pass") {
+TEST_CASE("records beyond the offset map's capacity are retained until the next pass") {
   Cleaning clean;
   clean.map_bytes = 24 * 3;  // two keys
   const std::vector<Slice> log = {records({}, "a=1 b=1 a=2"), records({.base_offset = 3}, "c=1 c=2 a=3")};
@@ -145,7 +145,7 @@ TEST_CASE("records that the map has no room for stay until the next pass") {
   CHECK(clean.end == 6);
 }
 
-TEST_CASE("tombstones get a delete horizon in their first cleaning and go in one after it") {
+TEST_CASE("tombstones get a delete horizon in the first pass and are removed after it") {
   for (const auto codec : {kafka::Codec::kNone, kafka::Codec::kZstd}) {
     Cleaning clean;
     auto left = clean({records({.codec = codec}, "a=1 b=1"), records({.codec = codec, .base_offset = 2}, "a c=1")});
@@ -155,7 +155,7 @@ TEST_CASE("tombstones get a delete horizon in their first cleaning and go in one
     REQUIRE(deleting.has_delete_horizon());
     CHECK(deleting.base_timestamp() == kNow + kRetention);
     CHECK(deleting.max_timestamp() == kNow - 499);
-    // Until then they stay as they are.
+    // They are unchanged until the horizon.
     clean.now_ms = kNow + kRetention - 1;
     CHECK(clean(left)[1].text() == left[1].text());
     clean.now_ms = kNow + kRetention;
@@ -165,7 +165,7 @@ TEST_CASE("tombstones get a delete horizon in their first cleaning and go in one
   }
 }
 
-TEST_CASE("the last batch of a live producer stays without its records") {
+TEST_CASE("the last batch of an active producer is retained as an empty batch") {
   const auto of = [](int64_t id, int32_t sequence, Offset base) {
     return BatchOptions{
         .base_offset = base, .leader_epoch = 2, .producer_id = id, .producer_epoch = 1, .base_sequence = sequence};
@@ -184,12 +184,12 @@ TEST_CASE("the last batch of a live producer stays without its records") {
   CHECK(empty.last_sequence() == 1);
   CHECK(empty.leader_epoch() == 2);
   CHECK(empty.max_timestamp() == kNow - 499);
-  // It goes when the producer has written something else.
+  // The empty batch is removed once the producer has written a later one.
   clean.producers = {{1, {9, 1}}};
   CHECK(show(clean(left)) == Lines{"4-5: a=3@-500 b=3@-499"});
 }
 
-TEST_CASE("aborted data goes at once, a marker after its data and its horizon") {
+TEST_CASE("aborted records are removed immediately and markers after their data and delete horizon") {
   const auto txn = [](int64_t id, Offset base) {
     return BatchOptions{
         .base_offset = base, .producer_id = id, .producer_epoch = 0, .base_sequence = 0, .transactional = true};
@@ -200,24 +200,24 @@ TEST_CASE("aborted data goes at once, a marker after its data and its horizon") 
   auto left = clean({records({}, "a=1"), records(txn(1, 1), "a=2"), records(txn(2, 2), "b=1"),
                      marker(3, 1, ControlType::kAbort), marker(4, 2, ControlType::kCommit),
                      records({.base_offset = 5}, "b=2")});
-  // What was aborted supersedes nothing.
+  // Aborted records do not supersede earlier ones.
   CHECK(show(left) == Lines{"0-0: a=1@-500", "3-3: marker@0", "4-4: marker@0", "5-5: b=2@-500"});
-  CHECK(clean.kept_aborted == std::vector{aborted});  // its data was still there when this began
+  CHECK(clean.kept_aborted == std::vector{aborted});  // its data existed when this pass began
   CHECK(!BatchView(left[1].bytes()).has_delete_horizon());
 
-  left = clean(left);  // both transactions are empty now: the markers get their time
+  left = clean(left);  // both transactions are now empty, so the markers get a delete horizon
   CHECK(left.size() == 4);
   CHECK(clean.kept_aborted.empty());
   CHECK(BatchView(left[1].bytes()).base_timestamp() == kNow + kRetention);
   CHECK(BatchView(left[2].bytes()).has_delete_horizon());
   clean.now_ms = kNow + kRetention;
   CHECK(show(clean(left)) == Lines{"0-0: a=1@-500", "5-5: b=2@-500"});
-  // The only thing that tells of a producer's epoch stays, emptied.
+  // A marker that is the only record of a producer's epoch is retained as an empty batch.
   clean.producers = {{1, {-1, 0}}};
   CHECK(show(clean(left)) == Lines{"0-0: a=1@-500", "3-3:", "5-5: b=2@-500"});
 }
 
-TEST_CASE("an aborted transaction's last batch keeps its place and its marker") {
+TEST_CASE("an active producer's last aborted batch is retained empty with its marker") {
   const BatchOptions options{
       .base_offset = 0, .producer_id = 1, .producer_epoch = 0, .base_sequence = 0, .transactional = true};
   Cleaning clean{.aborted = {{1, 0, 1, 1}}, .producers = {{1, {0, 0}}}};
@@ -227,7 +227,7 @@ TEST_CASE("an aborted transaction's last batch keeps its place and its marker") 
   CHECK(clean.kept_aborted.size() == 1);
 }
 
-TEST_CASE("messages of old formats become batches of today's") {
+TEST_CASE("legacy messages are converted to v2 batches") {
   const auto message = [](Offset offset, std::string_view key, std::optional<std::string_view> value, int8_t magic) {
     Buffer out;
     kafka::write_legacy(out, magic, offset, kNow, false, as_bytes(key),
@@ -242,7 +242,7 @@ TEST_CASE("messages of old formats become batches of today's") {
   CHECK(show(clean(left)) == Lines{"0-6: a=2@0", "7-7: b=2@-500"});
 }
 
-TEST_CASE("a batch that does not hold together is an error, whatever it claims") {
+TEST_CASE("a batch with a wrong record count is an error") {
   Slice batch = records({}, "a=1 b=2");
   kafka::MutableBatch(batch.mutable_bytes()).set_count(3);
   OffsetMap map(1 << 20, 0.9, {1, 2});

@@ -1,4 +1,4 @@
-// Which log the cleaner takes, which part of it, and what it makes of the segments: LogCleanerManager.scala @ 3.4.0.
+// Tests how the cleaner selects logs, offset ranges and segment groups (LogCleanerManager.scala @ 3.4.0).
 #include "core/log/cleaning_plan.h"
 
 #include <doctest/doctest.h>
@@ -8,7 +8,8 @@ using namespace kz::log_state;
 
 namespace {
 
-// Segments of 100 bytes at 0, 10, 20, ...; their first records are from 1000, 2000, ..., the last ones 500 later.
+// Segments of 100 bytes at offsets 0, 10, 20, ... Their first timestamps are 1000, 2000, ... and their last are 500 ms
+// later.
 CleanableLog log_of(int segments) {
   CleanableLog log;
   for (int i = 0; i < segments; ++i)
@@ -20,7 +21,7 @@ CleanableLog log_of(int segments) {
 
 }  // namespace
 
-TEST_CASE("what may be cleaned ends with whole segments that are decided and old enough") {
+TEST_CASE("the cleanable range ends before unstable or too recent segments") {
   struct Case {
     const char* what;
     std::optional<Offset> cleaned_to;
@@ -38,7 +39,7 @@ TEST_CASE("what may be cleaned ends with whole segments that are decided and old
       {"nothing is replicated", {}, 0, 0, 0, 0, 0, 0},
       {"an unstable offset in what is clean already", 30, 5, 0, 30, 30, 300, 0},
       {"records of the third segment are too young", {}, 50, 1600, 0, 20, 0, 200},
-      {"the checkpoint lies behind the log's end", 99, 50, 0, 0, 40, 0, 400},
+      {"the checkpoint is past the log end offset", 99, 50, 0, 0, 40, 0, 400},
   };
   for (const Case& c : cases) {
     INFO(c.what);
@@ -54,7 +55,7 @@ TEST_CASE("what may be cleaned ends with whole segments that are decided and old
   }
 }
 
-TEST_CASE("a checkpoint below the log's start begins there") {
+TEST_CASE("a checkpoint below the log start offset is reset to it") {
   CleanableLog log = log_of(5);
   log.log_start = 12;
   const CleaningRange range = cleaning_range(log, 3, 5000);
@@ -62,23 +63,23 @@ TEST_CASE("a checkpoint below the log's start begins there") {
   CHECK(range.first_dirty == 12);
 }
 
-TEST_CASE("a log is worth cleaning when it is dirtier than asked, or something waits too long") {
+TEST_CASE("a log needs cleaning above min.cleanable.dirty.ratio or after max.compaction.lag.ms") {
   CleanableLog log = log_of(5);
   log.min_dirty_ratio = 0.5;
   CHECK(!needs_cleaning(log, cleaning_range(log, 20, 5000)));  // exactly half
   CHECK(needs_cleaning(log, cleaning_range(log, 10, 5000)));
   log.max_lag_ms = 2001;
   CHECK(!needs_cleaning(log, cleaning_range(log, 20, 5000)));
-  log.max_lag_ms = 1999;  // its first record is from 3000
+  log.max_lag_ms = 1999;  // the first dirty record has timestamp 3000
   CHECK(needs_cleaning(log, cleaning_range(log, 20, 5000)));
-  // What waits is in the active segment or above the last stable offset.
+  // The overdue records are in the active segment or above the last stable offset.
   log.last_stable = 15;
   CHECK(!needs_cleaning(log, cleaning_range(log, 20, 5000)));
   log.min_dirty_ratio = 0;
   CHECK(!needs_cleaning(log, cleaning_range(log, 40, 5000)));
 }
 
-TEST_CASE("small segments become one as far as bytes, indexes and offsets fit") {
+TEST_CASE("segments are grouped within the limits on size, index size and relative offset") {
   const auto groups = [](std::vector<SegmentSummary> s, Offset end = 1000) { return group_segments(s, 100, 80, end); };
   using Sizes = std::vector<size_t>;
   CHECK(groups({}) == Sizes{});
@@ -89,5 +90,5 @@ TEST_CASE("small segments become one as far as bytes, indexes and offsets fit") 
   CHECK(groups({{0, 1}, {10, 1}}, kFar) == Sizes{2});
   CHECK(groups({{0, 1}, {10, 1}}, kFar + 1) == Sizes{1, 1});
   CHECK(groups({{0, 1}, {10, 1}, {kFar + 1, 1}}) == Sizes{1, 2});
-  CHECK(groups({{0, 1}, {10, 0}}, kFar + 1) == Sizes{2});  // nothing in it needs an offset
+  CHECK(groups({{0, 1}, {10, 0}}, kFar + 1) == Sizes{2});  // an empty segment needs no relative offset
 }

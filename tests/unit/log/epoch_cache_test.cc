@@ -1,4 +1,4 @@
-// Leader epochs and the text checkpoints (KIP-101, KIP-279).
+// Tests the leader epoch cache and the checkpoint file formats (KIP-101, KIP-279).
 #include "core/log/epoch_cache.h"
 
 #include <doctest/doctest.h>
@@ -18,12 +18,12 @@ EpochCache cache(std::initializer_list<EpochEntry> entries) {
 
 }  // namespace
 
-TEST_CASE("an epoch starts once; entries that a new one contradicts go") {
+TEST_CASE("assigning an epoch removes conflicting entries") {
   EpochCache c;
   CHECK(c.assign(1, 10));
-  CHECK(!c.assign(1, 12));  // already begun
+  CHECK(!c.assign(1, 12));  // already started
   CHECK(c.assign(3, 20));
-  CHECK(c.assign(3, 18));  // found to begin earlier
+  CHECK(c.assign(3, 18));  // an earlier start offset replaces the entry
   CHECK(c.entries() == std::vector<EpochEntry>{{1, 10}, {3, 18}});
   CHECK(c.assign(2, 15));  // a lower epoch at the end: the log was truncated and written again
   CHECK(c.entries() == std::vector<EpochEntry>{{1, 10}, {2, 15}});
@@ -33,7 +33,7 @@ TEST_CASE("an epoch starts once; entries that a new one contradicts go") {
   CHECK(c.entries() == std::vector<EpochEntry>{{5, 3}});
 }
 
-TEST_CASE("where an epoch ends") {
+TEST_CASE("end_offset_for and epoch_for look up epochs") {
   const auto c = cache({{2, 10}, {4, 20}, {7, 30}});
   const auto end = [&](LeaderEpoch e) {
     const EpochEnd r = c.end_offset_for(e, 99);
@@ -41,9 +41,9 @@ TEST_CASE("where an epoch ends") {
   };
   CHECK(end(7) == std::pair<LeaderEpoch, Offset>(7, 99));
   CHECK(end(4) == std::pair<LeaderEpoch, Offset>(4, 30));
-  CHECK(end(5) == std::pair<LeaderEpoch, Offset>(4, 30));   // the largest known one below
-  CHECK(end(1) == std::pair<LeaderEpoch, Offset>(1, 10));   // before the first: its start
-  CHECK(end(8) == std::pair<LeaderEpoch, Offset>(-1, -1));  // not heard of
+  CHECK(end(5) == std::pair<LeaderEpoch, Offset>(4, 30));   // the largest known epoch below 5
+  CHECK(end(1) == std::pair<LeaderEpoch, Offset>(1, 10));   // before the first epoch: its start offset
+  CHECK(end(8) == std::pair<LeaderEpoch, Offset>(-1, -1));  // unknown
   CHECK(end(-1) == std::pair<LeaderEpoch, Offset>(-1, -1));
   CHECK(EpochCache().end_offset_for(0, 5).end_offset == -1);
   CHECK(c.epoch_for(9) == -1);
@@ -52,12 +52,12 @@ TEST_CASE("where an epoch ends") {
   CHECK(c.epoch_for(1000) == 7);
 }
 
-TEST_CASE("truncation from both ends") {
+TEST_CASE("the epoch cache truncates from both ends") {
   auto c = cache({{2, 10}, {4, 20}, {7, 30}});
   CHECK(!c.truncate_from_end(31));
   CHECK(c.truncate_from_end(30));
   CHECK(c.latest() == EpochEntry{4, 20});
-  CHECK(c.truncate_from_start(25));  // epoch 4 is in force at 25
+  CHECK(c.truncate_from_start(25));  // offset 25 belongs to epoch 4
   CHECK(c.entries() == std::vector<EpochEntry>{{4, 25}});
   CHECK(!c.truncate_from_start(25));
   CHECK(!c.truncate_from_start(3));
@@ -66,12 +66,12 @@ TEST_CASE("truncation from both ends") {
   CHECK(!c.latest());
 }
 
-TEST_CASE("the checkpoint's text is Kafka's, and damage is refused with its line") {
+TEST_CASE("the epoch checkpoint matches Kafka's format and errors report the line") {
   const auto c = cache({{0, 0}, {3, 1234567890123}});
   CHECK(c.to_text() == "0\n2\n0 0\n3 1234567890123\n");
   CHECK(EpochCache::parse(c.to_text())->entries() == c.entries());
   CHECK(EpochCache::parse("0\n0\n")->empty());
-  CHECK(EpochCache::parse("")->empty());  // as Apache's broker leaves it until there is an entry
+  CHECK(EpochCache::parse("")->empty());  // Apache Kafka leaves the file empty until the first entry
   CHECK(EpochCache::parse("1\n0\n").error().code == Errc::kUnsupportedVersion);
   for (const char* bad : {"\n", "0", "0\n", "0\n1\n", "0\n2\n1 1\n", "0\n1\n1\n", "0\n1\n1 x\n", "0\n1\n-1 5\n",
                           "0\n1\n1 5 6\n", "x\n0\n", "0\n-1\n", "0\n1\n99999999999 5\n"}) {

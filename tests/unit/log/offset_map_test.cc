@@ -1,4 +1,4 @@
-// The cleaner's memory of keys: the last offset of each, within its bytes.
+// Tests the cleaner's offset map, which stores the last offset of each key within a memory limit.
 #include "core/log/offset_map.h"
 
 #include <doctest/doctest.h>
@@ -24,7 +24,7 @@ TEST_CASE("the last offset of each key is kept while the table grows") {
   CHECK(map.find(map.hash({})) == -1);
 }
 
-TEST_CASE("a full map takes no new key, and goes on with those that it has") {
+TEST_CASE("a full map rejects new keys but updates existing ones") {
   constexpr int64_t kBytes = 24 * 10'000;
   OffsetMap map(kBytes, 0.5, kSecret);
   int64_t taken = 0;
@@ -33,11 +33,11 @@ TEST_CASE("a full map takes no new key, and goes on with those that it has") {
   CHECK(map.put(key_of(map, 7), 9999));
   CHECK(map.find(key_of(map, 7)) == 9999);
   CHECK(map.find(key_of(map, taken)) == -1);
-  // Whatever is asked for, there is room for one key, so that a cleaning gets on.
+  // The map always holds at least one key, so the cleaner makes progress.
   CHECK(OffsetMap(0, 0, kSecret).put({}, 1));
 }
 
-TEST_CASE("long work has pauses, a growing table too") {
+TEST_CASE("the pause callback runs regularly even while the table grows") {
   int pauses = 0, most_in_one_put = 0;
   OffsetMap map(int64_t{4} << 20, 0.9, kSecret, [&] { ++pauses; });
   for (int64_t i = 0; i < 10'000; ++i) {
@@ -49,7 +49,7 @@ TEST_CASE("long work has pauses, a growing table too") {
   CHECK(most_in_one_put > 10);
 }
 
-TEST_CASE("which offsets are superseded is known without their keys") {
+TEST_CASE("superseded offsets can be looked up without their keys") {
   OffsetMap map(int64_t{4} << 20, 0.9, kSecret);
   CHECK(map.superseded_from() == INT64_MAX);
   constexpr Offset kFirst = 70;
@@ -61,17 +61,19 @@ TEST_CASE("which offsets are superseded is known without their keys") {
   }
 }
 
-TEST_CASE("it is not known where it would take the keys' memory, or an offset is not one record's") {
+TEST_CASE("superseded offsets are not tracked if memory is short or an offset repeats") {
   OffsetMap map(int64_t{1} << 20, 0.9, kSecret);
   REQUIRE((map.put(key_of(map, 0), 0) && map.put(key_of(map, 0), 1)));
   REQUIRE(map.superseded_from() == 0);
   Offset last = 1;
-  SUBCASE("keys") {
+  SUBCASE("the keys need the memory") {
     while (map.put(key_of(map, last), last + 1)) ++last;
     CHECK(map.size() == (1 << 20) / 24 * 9 / 10);
   }
-  SUBCASE("a gap") { REQUIRE((map.put(key_of(map, 1), Offset{1} << 40) && map.put(key_of(map, 1), Offset{1} << 41))); }
-  SUBCASE("an offset twice") { REQUIRE(map.put(key_of(map, 1), 1)); }
+  SUBCASE("a large offset gap") {
+    REQUIRE((map.put(key_of(map, 1), Offset{1} << 40) && map.put(key_of(map, 1), Offset{1} << 41)));
+  }
+  SUBCASE("a repeated offset") { REQUIRE(map.put(key_of(map, 1), 1)); }
   CHECK(map.superseded_from() == INT64_MAX);
   CHECK(map.find(key_of(map, 0)) == 1);
 }

@@ -1,4 +1,4 @@
-// Idempotent and transactional producers: server.md section 10, KIP-98, KIP-360; snapshot bytes.
+// Tests the state of idempotent and transactional producers (KIP-98, KIP-360) and the snapshot format.
 #include "core/log/producer_state.h"
 
 #include <doctest/doctest.h>
@@ -41,7 +41,7 @@ ErrorCode check(const ProducerStateTable& t, const ProducerBatchInfo& b, AppendO
 
 }  // namespace
 
-TEST_CASE("any first sequence without state; then exactly the next; wrap at 2147483647") {
+TEST_CASE("sequences may start anywhere, must then be consecutive, and wrap at 2147483647") {
   ProducerStateTable t;
   CHECK(check(t, batch(1, 0, 500, 3, 0)) == ErrorCode::kNone);  // KIP-360
   t.apply(batch(1, 0, 500, 3, 0));
@@ -51,14 +51,14 @@ TEST_CASE("any first sequence without state; then exactly the next; wrap at 2147
   t.apply(batch(2, 0, INT32_MAX - 1, 2, 3));
   CHECK(check(t, batch(2, 0, 0, 1, 5)) == ErrorCode::kNone);
   CHECK(check(t, batch(2, 0, 1, 1, 5)) == ErrorCode::kOutOfOrderSequenceNumber);
-  // A batch may wrap inside.
+  // The sequence may wrap within a batch.
   ProducerStateTable w;
   w.apply(batch(3, 0, INT32_MAX, 3, 0));
   CHECK(w.find(3)->last_sequence() == 1);
   CHECK(w.find_duplicate(batch(3, 0, INT32_MAX, 3, 99))->first_offset() == 0);
 }
 
-TEST_CASE("the last five batches are known again, by both sequences and the epoch") {
+TEST_CASE("duplicates of the last five batches are detected by sequence range and epoch") {
   ProducerStateTable t;
   for (int i = 0; i < 6; ++i) t.apply(batch(1, 0, 10 * i, 10, 100 + 10 * i, false, 1000 + i));
   CHECK(!t.find_duplicate(batch(1, 0, 0, 10, 0)));
@@ -73,7 +73,7 @@ TEST_CASE("the last five batches are known again, by both sequences and the epoc
   CHECK(!t.find_duplicate(batch(2, 0, 10, 10, 0)));
 }
 
-TEST_CASE("epochs: older is fenced, newer starts at 0 and forgets the batches") {
+TEST_CASE("an older producer epoch is fenced and a newer one restarts at sequence 0") {
   ProducerStateTable t;
   t.apply(batch(1, 5, 0, 1, 0));
   CHECK(check(t, batch(1, 4, 1, 1, 1)) == ErrorCode::kInvalidProducerEpoch);
@@ -96,7 +96,7 @@ TEST_CASE("after a marker raised the epoch the next sequence is 0") {
   CHECK(check(t, batch(1, 1, 0, 1, 4)) == ErrorCode::kNone);
 }
 
-TEST_CASE("transactions: first unstable offset, completion, replication, non-transactional writes inside") {
+TEST_CASE("the first unstable offset advances when a transaction's marker is replicated") {
   ProducerStateTable t;
   CHECK(t.first_unstable_offset() == -1);
   t.apply(batch(1, 0, 0, 2, 10, true));
@@ -140,7 +140,7 @@ TEST_CASE("idle producers expire, those in a transaction do not") {
   CHECK(t.find(2) != nullptr);
 }
 
-TEST_CASE("snapshots have Kafka's bytes and keep the last batch and the open transaction") {
+TEST_CASE("snapshots match Kafka's format and keep the last batch and the open transaction") {
   ProducerStateTable t;
   t.apply(batch(7, 2, 0, 4, 100, false, 1111));
   t.apply(batch(7, 2, 4, 4, 104, true, 2222));
@@ -179,7 +179,7 @@ TEST_CASE("snapshots have Kafka's bytes and keep the last batch and the open tra
   CHECK(ProducerStateTable().encode_snapshot().size() == 10);
 }
 
-TEST_CASE("sequence arithmetic and expiry hold for whatever numbers a client sends") {
+TEST_CASE("sequence arithmetic and expiration do not overflow") {
   static_assert(kafka::increment_sequence(INT32_MAX, 1) == 0);
   static_assert(kafka::increment_sequence(INT32_MAX - 1, 3) == 1);
   static_assert(kafka::increment_sequence(5, -3) == 2);
@@ -188,7 +188,7 @@ TEST_CASE("sequence arithmetic and expiry hold for whatever numbers a client sen
   static_assert(kafka::decrement_sequence(0, 1) == INT32_MAX);
   static_assert(kafka::decrement_sequence(3, -4) == 7);
   static_assert(kafka::decrement_sequence(0, INT32_MAX) == 1);
-  // Ages of more than an int64 holds are old, not negative; the future is young.
+  // An age that overflows int64 counts as expired. A future timestamp does not.
   constexpr int64_t kNow = 1'700'000'000'000;
   for (const auto& [timestamp, stays] : std::initializer_list<std::pair<int64_t, bool>>{
            {INT64_MIN, false}, {INT64_MIN + 1, false}, {-1, false}, {kNow, true}, {INT64_MAX, true}}) {

@@ -11,7 +11,7 @@ using storage::DiskPool;
 
 namespace {
 
-// Collects what is posted; the test runs it itself.
+// An executor that queues posted work until the test calls run().
 class Inbox : public Executor {
  public:
   void post(Work work) override {
@@ -38,7 +38,7 @@ class Inbox : public Executor {
 
 }  // namespace
 
-TEST_CASE("disk pool: one thread keeps the order and completions are posted, not run") {
+TEST_CASE("disk pool: one thread runs jobs in order and posts completions to the owner") {
   Inbox owner;
   std::vector<int> jobs;
   std::vector<int> results;
@@ -66,7 +66,7 @@ TEST_CASE("disk pool: one thread keeps the order and completions are posted, not
   }
 }
 
-TEST_CASE("disk pool: a full queue refuses at once, and destruction runs what was taken") {
+TEST_CASE("disk pool: a full queue rejects jobs and the destructor runs accepted ones") {
   std::atomic<int> ran = 0;
   {
     std::promise<void> gate;

@@ -1,5 +1,5 @@
-// Runs a test with its n-th file operation failing, for every n and every way of failing that says nothing about what
-// the files hold.
+// Runs a test repeatedly with its n-th file operation failing, for every n and for each error code that does not
+// indicate corruption.
 #pragma once
 #include <doctest/doctest.h>
 
@@ -17,7 +17,7 @@ struct DiskFault {
   auto during(sim::SimDisk& disk, Work work) {
     disk.count_stats();
     disk.open_files().close_idle(SIZE_MAX);
-    disk.open_files().set_limit(1);  // nearly every use needs a descriptor
+    disk.open_files().set_limit(1);  // forces nearly every access to open a file
     const int64_t before = disk.operations();
     disk.fail_nth_operation(n, code);
     auto result = work();
@@ -27,7 +27,7 @@ struct DiskFault {
   }
 };
 
-// test(DiskFault&) calls during() once.
+// test(DiskFault&) must call during() exactly once.
 template <class Test>
 void sweep_failures(Test test) {
   for (const Errc code : {Errc::kIo, Errc::kTooManyOpenFiles, Errc::kPermission}) {

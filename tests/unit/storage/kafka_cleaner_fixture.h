@@ -1,4 +1,4 @@
-// A broker's storage with its cleaner on a SimDisk, and what is written there.
+// A LogManager and LogCleaner on a SimDisk, with a model of the records written.
 #pragma once
 #include <atomic>
 #include <map>
@@ -22,7 +22,7 @@ struct Stored {
 };
 using Contents = std::map<Offset, Stored>;
 
-// A broker's storage that lives as long as its disk lets it.
+// The disk survives crash(), so start() can recover from it.
 struct CleanerFixture {
   explicit CleanerFixture(uint64_t seed = 1, bool with_threads = false) : disk(seed), threads(with_threads) {
     config.compact = true;
@@ -30,7 +30,7 @@ struct CleanerFixture {
     config.segment_bytes = 600;
     config.min_cleanable_dirty_ratio = 0;
     config.delete_retention_ms = 1000;
-    options.io_buffer_bytes = 1;  // the smallest there is
+    options.io_buffer_bytes = 1;  // the minimum buffer size
   }
 
   void start() {
@@ -57,7 +57,7 @@ struct CleanerFixture {
     disk.begin();
   }
 
-  // Batches of two records each with keys k0 to k6, in turn; the values tell the batch.
+  // Writes batches of two records. Keys cycle through k0 to k6; values identify the batch.
   void write(int batches) {
     for (int i = 0; i < batches; ++i, ++written) {
       kafka::BatchBuilder b({.producer_id = 5, .producer_epoch = 0, .base_sequence = 2 * written});
@@ -93,7 +93,7 @@ struct CleanerFixture {
     }
     return out;
   }
-  // Of `all`, what a cleaning up to `end` leaves.
+  // The records of `all` that remain after compaction up to `end`.
   Contents compacted(Offset end) const {
     std::map<std::string, Offset> last;
     for (const auto& [offset, record] : all)

@@ -1,4 +1,4 @@
-// The log cleaner beside readers and writers.
+// Tests the log cleaner with concurrent readers and writers.
 #include <atomic>
 #include <filesystem>
 #include <thread>
@@ -10,7 +10,7 @@ using namespace kz;
 using namespace kz::test;
 using namespace kz::storage;
 
-TEST_CASE("readers and writers go on while segments are replaced") {
+TEST_CASE("reads and appends continue while segments are replaced") {
   CleanerFixture f(1, true);
   f.config.segment_bytes = 4000;
   f.config.file_delete_delay_ms = 0;
@@ -32,7 +32,7 @@ TEST_CASE("readers and writers go on while segments are replaced") {
         const Offset before = next;
         while (const auto batch = batches.next()) {
           const BatchView view(*batch);
-          if (!view.crc_ok() || view.last_offset() < next) wrong = "a batch that was not asked for";
+          if (!view.crc_ok() || view.last_offset() < next) wrong = "a corrupt batch or one below the fetch offset";
           next = view.last_offset() + 1;
         }
         if (next == before || batches.remaining() > 0) {
@@ -55,7 +55,7 @@ TEST_CASE("readers and writers go on while segments are replaced") {
     f.logs->remove_due(kTime + 1);
     if (!wrong.empty()) break;
   }
-  while (wrong.empty() && f.log->size_bytes() > 50'000) f.cleaner->wake_workers();  // of 400,000 that were written
+  while (wrong.empty() && f.log->size_bytes() > 50'000) f.cleaner->wake_workers();  // 400,000 bytes were written
   over = true;
   reader.join();
   CHECK(wrong.empty());
@@ -63,12 +63,12 @@ TEST_CASE("readers and writers go on while segments are replaced") {
   CHECK(f.failures.empty());
 }
 
-TEST_CASE("who reads committed records sees no aborted one while the log is cleaned") {
+TEST_CASE("read_committed reads expose no aborted records during compaction") {
   CleanerFixture f(1, true);
   f.config.segment_bytes = 700;
   f.config.file_delete_delay_ms = 0;
   f.start();
-  // Records of one chunk that a client would show though their transaction was aborted.
+  // Counts the aborted records that a consumer would return from one fetch.
   const auto shown = [](const LogReadInfo& read, Offset& next) {
     std::string bytes;
     for (const auto& piece : read.records.pieces()) bytes += std::get<Slice>(piece).text();
@@ -128,7 +128,7 @@ TEST_CASE("who reads committed records sees no aborted one while the log is clea
   CHECK(f.failures.empty());
 }
 
-TEST_CASE("the cleaner starts no more threads than its bound") {
+TEST_CASE("the number of cleaner threads is capped") {
   const auto threads = [] { return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {}); };
   CleanerFixture f(1, true);
   f.start();

@@ -1,5 +1,5 @@
-// Deleting a log while it is being flushed: the rename waits for the flush, and whoever still holds the log afterwards
-// does no harm to the directory.
+// Tests deleting a log during a flush. The rename must wait for the flush, and later use of the deleted log must not
+// take the directory offline.
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -41,7 +41,7 @@ struct Deletion {
 
 }  // namespace
 
-TEST_CASE("the rename for deletion waits for a flush that is under way") {
+TEST_CASE("the rename for deletion waits for a flush in progress") {
   Deletion d;
   std::mutex mutex;
   std::condition_variable changed;
@@ -56,7 +56,7 @@ TEST_CASE("the rename for deletion waits for a flush that is under way") {
   d.fs.before_sync = [&] {
     if (remover.joinable()) return;
     remover = std::thread([&] { CHECK(d.m->remove(d.tp)); });
-    // As long as another thread needs to come to the rename, if nothing stops it.
+    // Wait long enough for the other thread to reach the rename if it is not blocked.
     std::unique_lock lock(mutex);
     renamed_during_sync = changed.wait_for(lock, std::chrono::milliseconds(100), [&] { return renamed; });
   };
@@ -68,16 +68,16 @@ TEST_CASE("the rename for deletion waits for a flush that is under way") {
   CHECK(d.failed.empty());
 }
 
-TEST_CASE("a flush of a log that is gone fails neither the caller nor the directory") {
+TEST_CASE("flushing a deleted log succeeds and leaves the directory online") {
   Deletion d;
   d.log->begin_leader_epoch(5, {});
-  REQUIRE(append(*d.log, batch_of(1), 5));  // the epochs' file waits for the next flush
+  REQUIRE(append(*d.log, batch_of(1), 5));  // the leader epoch checkpoint is now dirty
   REQUIRE(d.m->remove(d.tp));
   CHECK(d.log->flush());
   d.m->remove_due(kTime + 3'600'000);
   CHECK(d.log->flush());
   CHECK(d.failed.empty());
-  // The directory serves on.
+  // The directory is still usable.
   REQUIRE(d.m->get_or_create({"u", 0}, {}, {}, true));
   CHECK(append(*d.m->find_log({"u", 0}), batch_of(1)));
 }

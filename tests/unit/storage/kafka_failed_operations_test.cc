@@ -1,5 +1,6 @@
-// A file operation that failed is not taken for a file that is absent or damaged. Each operation of a start, a cut or
-// a move fails in turn; whatever is served then, and by the next start, is what would be without the failure.
+// Checks that a failed file operation is not mistaken for a missing or corrupt file. Each operation of a startup,
+// truncation or move fails in turn. The data served afterward, and after the next restart, must match a run without the
+// failure.
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
 #include "tests/unit/storage/failure_sweep.h"
@@ -14,8 +15,8 @@ namespace {
 
 const TopicPartition kSwept{"t", 0};
 
-// All that clients can learn of a log.
-std::string seen_of(Log& log) {
+// Describes all client-visible state of a log.
+std::string visible_state(Log& log) {
   std::string out = fmt::format("{} [{}, {}) newest {}", log.topic_id().to_string(), log.log_start_offset(),
                                 log.log_end_offset(), log.find_max_timestamp()->timestamp);
   for (Offset o = log.log_start_offset(); o < log.log_end_offset(); ++o) {
@@ -33,8 +34,8 @@ std::string seen_of(Log& log) {
 }
 
 // A log in /a with segments at 0, 3, 6 and 9: an idempotent batch and an aborted transaction in each.
-struct Swept : ManagerFixture {
-  Swept() : m(started()) {
+struct SweepFixture : ManagerFixture {
+  SweepFixture() : m(started()) {
     REQUIRE(m->get_or_create(kSwept, {.segment_bytes = 280}, kId, true));
     for (int i = 0; i < 4; ++i) {
       const int64_t time = kTime + i;
@@ -62,138 +63,140 @@ struct Swept : ManagerFixture {
   std::unique_ptr<LogManager> m;
 };
 
-// leave: how the program before has left the directories.
-void sweep_start(const std::function<void(Swept&)>& leave) {
-  const auto seen = [](const Swept& f) {
-    return fmt::format("{} in {} segments, {} to {}", seen_of(f.log()), f.log().segment_count(), f.log().dir(),
+// `leave` prepares the directories as the previous process left them.
+void sweep_start(const std::function<void(SweepFixture&)>& leave) {
+  const auto seen = [](const SweepFixture& f) {
+    return fmt::format("{} in {} segments, {} to {}", visible_state(f.log()), f.log().segment_count(), f.log().dir(),
                        f.m->future_of(kSwept).directory);
   };
-  Swept healthy;
-  const std::string written = seen_of(healthy.log());
+  SweepFixture healthy;
+  const std::string written = visible_state(healthy.log());
   leave(healthy);
   healthy.start_again();
   const std::string expected = seen(healthy);
   REQUIRE(expected.starts_with(written));
   sweep_failures([&](DiskFault& fault) {
-    Swept f;
+    SweepFixture f;
     leave(f);
     f.m = f.manager();
     REQUIRE(fault.during(f.disk, [&] { return f.m->open() && f.m->load(); }));
     const auto ordered = f.m->get_or_create(kSwept, {}, *kafka::Uuid::parse("AAAAAAAAAAEAAAAAAAAAAw"), false);
-    if (ordered && !f.log().offline()) REQUIRE(seen_of(f.log()) == written);
+    if (ordered && !f.log().offline()) REQUIRE(visible_state(f.log()) == written);
     if (f.all_online()) REQUIRE(!f.disk.present("/a/.kafka_cleanshutdown"));
     f.start_again();
     REQUIRE(seen(f) == expected);
   });
 }
 
-void sweep_cut(const std::function<Status(Log&)>& cut) {
-  const Swept healthy;
-  const std::string before = seen_of(healthy.log());
+void sweep_truncation(const std::function<Status(Log&)>& cut) {
+  const SweepFixture healthy;
+  const std::string before = visible_state(healthy.log());
   REQUIRE(cut(healthy.log()));
-  const std::string after = seen_of(healthy.log());
+  const std::string after = visible_state(healthy.log());
   sweep_failures([&](DiskFault& fault) {
-    Swept f;
+    SweepFixture f;
     const Status done = fault.during(f.disk, [&] { return cut(f.log()); });
     if (fault.code == Errc::kTooManyOpenFiles) REQUIRE(f.all_online());
     REQUIRE(f.log().segment_count() > 0);
     if (f.all_online())
-      REQUIRE(seen_of(f.log()) == (done ? after : before));
+      REQUIRE(visible_state(f.log()) == (done ? after : before));
     else
       f.start_again();
     REQUIRE(cut(f.log()));
-    REQUIRE(seen_of(f.log()) == after);
+    REQUIRE(visible_state(f.log()) == after);
     f.start_again();
-    REQUIRE(seen_of(f.log()) == after);
+    REQUIRE(visible_state(f.log()) == after);
   });
 }
 
 }  // namespace
 
-TEST_CASE("failed operations: a start after a clean stop") {
-  sweep_start([](Swept& f) { f.m->shutdown(); });
+TEST_CASE("failed operations: startup after a clean shutdown") {
+  sweep_start([](SweepFixture& f) { f.m->shutdown(); });
 }
 
-TEST_CASE("failed operations: a start after a crash") {
-  sweep_start([](Swept& f) { f.disk.put(Swept::file(9, ".log"), f.disk.contents(Swept::file(9, ".log")) + "torn"); });
+TEST_CASE("failed operations: startup after a crash") {
+  sweep_start([](SweepFixture& f) {
+    f.disk.put(SweepFixture::file(9, ".log"), f.disk.contents(SweepFixture::file(9, ".log")) + "torn");
+  });
 }
 
-TEST_CASE("failed operations: a start that rebuilds an index") {
-  sweep_start([](Swept& f) {
+TEST_CASE("failed operations: startup that rebuilds an index") {
+  sweep_start([](SweepFixture& f) {
     f.m->shutdown();
-    f.disk.put(Swept::file(3, ".index"), "odd");
+    f.disk.put(SweepFixture::file(3, ".index"), "odd");
   });
 }
 
-TEST_CASE("failed operations: a start that completes a cleaning") {
-  sweep_start([](Swept& f) {
+TEST_CASE("failed operations: startup that completes an interrupted compaction") {
+  sweep_start([](SweepFixture& f) {
     f.m->write_checkpoints();
-    f.disk.put(Swept::file(0, ".log.swap"),
-               f.disk.contents(Swept::file(0, ".log")) + f.disk.contents(Swept::file(3, ".log")));
+    f.disk.put(SweepFixture::file(0, ".log.swap"),
+               f.disk.contents(SweepFixture::file(0, ".log")) + f.disk.contents(SweepFixture::file(3, ".log")));
   });
 }
 
-TEST_CASE("failed operations: a start that undoes a cleaning") {
-  sweep_start([](Swept& f) {
+TEST_CASE("failed operations: startup that rolls back an interrupted compaction") {
+  sweep_start([](SweepFixture& f) {
     f.m->write_checkpoints();
-    f.disk.put(Swept::file(0, ".log.cleaned"), "");
-    f.disk.put(Swept::file(3, ".log.swap"), "");
-    f.disk.put(Swept::file(6, ".log.swap"), "");
+    f.disk.put(SweepFixture::file(0, ".log.cleaned"), "");
+    f.disk.put(SweepFixture::file(3, ".log.swap"), "");
+    f.disk.put(SweepFixture::file(6, ".log.swap"), "");
   });
 }
 
-TEST_CASE("failed operations: a start in the middle of a move") {
-  sweep_start([](Swept& f) { REQUIRE(f.m->move_to(kSwept, "/b")); });
+TEST_CASE("failed operations: startup during a log directory move") {
+  sweep_start([](SweepFixture& f) { REQUIRE(f.m->move_to(kSwept, "/b")); });
 }
 
-TEST_CASE("failed operations: a start with nothing but the copy of a move") {
-  sweep_start([](Swept& f) { REQUIRE(f.disk.rename("/a/t-0", "/b/t-0.1-future")); });
+TEST_CASE("failed operations: startup with only a future log") {
+  sweep_start([](SweepFixture& f) { REQUIRE(f.disk.rename("/a/t-0", "/b/t-0.1-future")); });
 }
 
 TEST_CASE("failed operations: a truncation") {
   for (const Offset offset : {3, 5, 10}) {
     CAPTURE(offset);
-    sweep_cut([offset](Log& log) { return truncate(log, offset); });
+    sweep_truncation([offset](Log& log) { return truncate(log, offset); });
   }
 }
 
-TEST_CASE("failed operations: a log that starts anew") {
+TEST_CASE("failed operations: a full truncation to a new start offset") {
   for (const Offset offset : {3, 20}) {
     CAPTURE(offset);
-    sweep_cut([offset](Log& log) { return restart(log, offset); });
+    sweep_truncation([offset](Log& log) { return restart(log, offset); });
   }
 }
 
-TEST_CASE("failed operations: a roll, and a smaller batch that needs none") {
+TEST_CASE("failed operations: a segment roll followed by a batch that fits the old segment") {
   sweep_failures([](DiskFault& fault) {
-    Swept f;
+    SweepFixture f;
     f.log().set_config({.segment_bytes = 400});
     (void)fault.during(f.disk, [&] { return append(f.log(), batch_of(10), 3); });
     if (!append(f.log(), batch_of(1), 3)) return;
-    const std::string written = seen_of(f.log());
+    const std::string written = visible_state(f.log());
     f.start_again();
-    REQUIRE(seen_of(f.log()) == written);
+    REQUIRE(visible_state(f.log()) == written);
   });
 }
 
-TEST_CASE("failed operations: the end of a move") {
+TEST_CASE("failed operations: completing a log directory move") {
   sweep_failures([](DiskFault& fault) {
-    Swept f;
-    const std::string written = seen_of(f.log());
+    SweepFixture f;
+    const std::string written = visible_state(f.log());
     REQUIRE(f.m->move_to(kSwept, "/b"));
     const auto end = [&] {
-      const Answer<Result<bool>> on_renamed;
+      const AsyncResult<Result<bool>> on_renamed;
       f.m->complete_move(kSwept, INT64_MAX, on_renamed.take());
       return on_renamed.get().value_or(false);
     };
     const bool on_renamed = fault.during(f.disk, end);
     if (!on_renamed && fault.code == Errc::kTooManyOpenFiles) REQUIRE(end());
     f.start_again();
-    REQUIRE(seen_of(f.log()) == written);
+    REQUIRE(visible_state(f.log()) == written);
   });
 }
 
-TEST_CASE("failed operations: the cleaner's checkpoint does not stay above a cut") {
+TEST_CASE("failed operations: truncation lowers the cleaner checkpoint") {
   sweep_failures([](DiskFault& fault) {
     CleanerFixture f;
     f.start();
@@ -209,7 +212,7 @@ TEST_CASE("failed operations: the cleaner's checkpoint does not stay above a cut
   });
 }
 
-TEST_CASE("failed operations: records without timestamps are not old because their file's time cannot be had") {
+TEST_CASE("failed operations: retention keeps a segment without timestamps if stat fails") {
   sweep_failures([](DiskFault& fault) {
     LogFixture f;
     const auto log = f.create();
@@ -221,7 +224,7 @@ TEST_CASE("failed operations: records without timestamps are not old because the
   });
 }
 
-TEST_CASE("failed operations: a search by time goes on behind a segment whose time cannot be had") {
+TEST_CASE("failed operations: a timestamp lookup continues past a segment whose stat fails") {
   sweep_failures([](DiskFault& fault) {
     LogFixture f;
     f.config.segment_bytes = 100;
@@ -246,7 +249,7 @@ TEST_CASE("failed operations: the recovery of a compacted log leaves no gap") {
   });
 }
 
-TEST_CASE("failed operations: a topic's id is written with the next order") {
+TEST_CASE("failed operations: the next LeaderAndIsr request writes the topic id") {
   sweep_failures([](DiskFault& fault) {
     ManagerFixture f;
     const auto m = f.started();
@@ -258,7 +261,7 @@ TEST_CASE("failed operations: a topic's id is written with the next order") {
   });
 }
 
-TEST_CASE("failed operations: an index that is rebuilt on a full disk serves under its temporary name") {
+TEST_CASE("failed operations: an index rebuilt on a full disk is used under its temporary name") {
   LogFixture f;
   f.config.index_interval_bytes = 1;
   const auto log = f.create();
@@ -277,7 +280,7 @@ TEST_CASE("failed operations: an index that is rebuilt on a full disk serves und
   CHECK(!f.disk.present("/data/moved/" + segment_file_name(0, kIndexSuffix)));
 }
 
-TEST_CASE("failed operations: a meta.properties that cannot be read is neither passed over nor replaced") {
+TEST_CASE("failed operations: an unreadable meta.properties is neither ignored nor overwritten") {
   ManagerFixture f;
   f.disk.put("/a/meta.properties", "broker.id=4\n");
   f.disk.fail_nth_operation(1, Errc::kPermission);
@@ -291,7 +294,7 @@ TEST_CASE("failed operations: a meta.properties that cannot be read is neither p
   CHECK(alone.error().contains("/a/meta.properties: permission denied"));
 }
 
-TEST_CASE("while a log starts anew, others see it as it was") {
+TEST_CASE("readers see the old segments until a full truncation completes") {
   LogFixture f;
   const auto log = f.create();
   REQUIRE(append(*log, batch_of(1)));

@@ -1,5 +1,5 @@
-// Files as real brokers left them (tests/golden/kafka_files, renewed by tests/tools/record_kafka_files.py): they are
-// read back, and the same batches through our writer give the same bytes.
+// Tests against files written by Apache Kafka (tests/golden/kafka_files; regenerate with
+// tests/tools/record_kafka_files.py). kz must read them, and must write identical bytes for the same batches.
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -44,7 +44,7 @@ std::string hex(const std::string& bytes) {
 struct Recorded {
   const char* directory;
   LogConfig config;
-  Offset stopped_at;  // the log's end when the broker was stopped for the first time; -1: it was stopped once
+  Offset stopped_at;  // the log end offset at a restart during recording, or -1
 };
 
 std::vector<Recorded> recorded() {
@@ -58,7 +58,7 @@ std::vector<Recorded> recorded() {
 
 }  // namespace
 
-TEST_CASE("directories of Apache Kafka 3.4.0 and 2.7.1 after a clean stop are read") {
+TEST_CASE("log directories of Apache Kafka 3.4.0 and 2.7.1 load after a clean shutdown") {
   for (const std::string release : {"3.4.0", "2.7.1"}) {
     for (const Recorded& topic : recorded()) {
       CAPTURE(release);
@@ -81,7 +81,7 @@ TEST_CASE("directories of Apache Kafka 3.4.0 and 2.7.1 after a clean stop are re
         CHECK(aborted[0].first_offset == 3);
       }
       CHECK(log->topic_id().is_zero() == (release == "2.7.1"));
-      // Read again as after a crash, all indexes rebuilt: the same.
+      // Recovery with all indexes rebuilt gives the same result.
       for (const char* suffix : {".index", ".timeindex", ".txnindex"}) {
         const auto names = f.disk.list(f.dir);
         REQUIRE(names);
@@ -96,7 +96,7 @@ TEST_CASE("directories of Apache Kafka 3.4.0 and 2.7.1 after a clean stop are re
   }
 }
 
-TEST_CASE("the same batches give the same segments, indexes, time indexes, transaction indexes, snapshots and epochs") {
+TEST_CASE("the same batches produce the same files as Apache Kafka") {
   for (const std::string release : {"3.4.0", "2.7.1"}) {
     for (const Recorded& topic : recorded()) {
       CAPTURE(release);
@@ -144,7 +144,7 @@ TEST_CASE("the same batches give the same segments, indexes, time indexes, trans
   }
 }
 
-TEST_CASE("checkpoints and meta.properties of real brokers") {
+TEST_CASE("checkpoints and meta.properties match those of Apache Kafka") {
   for (const std::string release : {"3.4.0", "2.7.1"}) {
     CAPTURE(release);
     LogFixture f;
@@ -156,7 +156,7 @@ TEST_CASE("checkpoints and meta.properties of real brokers") {
       CHECK(entries->at({"t", 0}) == 15);
       CHECK(entries->at({"x", 0}) == 9);
       CHECK(entries->at({"e", 0}) == 2);
-      // Ours are sorted, Java's in the order of a hash table.
+      // kz sorts the lines; Kafka writes them in hash order.
       const auto lines = [](const std::string& text) {
         std::istringstream in(text);
         std::multiset<std::string> out;

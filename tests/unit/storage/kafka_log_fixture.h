@@ -1,4 +1,4 @@
-// A log on a SimDisk or a real directory, and the batches that the tests feed it.
+// A Log on a SimDisk, with helpers that build batches and wrap the asynchronous operations.
 #pragma once
 #include <doctest/doctest.h>
 
@@ -71,17 +71,17 @@ struct LogFixture {
   std::vector<std::move_only_function<void()>> later;
 };
 
-// What a log answers: at once, or from a disk thread where it has one and the disk was slow a moment ago.
+// Waits for the result of a log operation. The callback runs inline, or on a disk thread if the disk was recently slow.
 template <class T>
-class Answer {
+class AsyncResult {
  public:
   auto take() const {
-    return [promise = promise_](T answer) { promise->set_value(std::move(answer)); };
+    return [promise = promise_](T pending_result) { promise->set_value(std::move(pending_result)); };
   }
   T get() const {
-    auto answer = promise_->get_future();
-    REQUIRE(answer.wait_for(std::chrono::minutes(2)) == std::future_status::ready);
-    return answer.get();
+    auto pending_result = promise_->get_future();
+    REQUIRE(pending_result.wait_for(std::chrono::minutes(2)) == std::future_status::ready);
+    return pending_result.get();
   }
 
  private:
@@ -90,32 +90,32 @@ class Answer {
 
 inline AppendResult append(Log& log, Slice records, LeaderEpoch epoch = 0, AppendOrigin origin = AppendOrigin::kClient,
                            int64_t now_ms = kTime) {
-  const Answer<AppendResult> answer;
-  log.append_as_leader(std::move(records), epoch, origin, 9, at(now_ms), answer.take());
-  return answer.get();
+  const AsyncResult<AppendResult> pending_result;
+  log.append_as_leader(std::move(records), epoch, origin, 9, at(now_ms), pending_result.take());
+  return pending_result.get();
 }
 
-// A follower's changes, by order of the leader of `epoch`.
+// Follower operations. `epoch` is the leader epoch that they run under.
 inline AppendResult follow(Log& log, Slice records, LeaderEpoch epoch = 100) {
-  const Answer<AppendResult> answer;
-  log.append_as_follower(std::move(records), epoch, at(kTime), answer.take());
-  return answer.get();
+  const AsyncResult<AppendResult> pending_result;
+  log.append_as_follower(std::move(records), epoch, at(kTime), pending_result.take());
+  return pending_result.get();
 }
 inline Status truncate(Log& log, Offset offset, LeaderEpoch epoch = 100) {
-  const Answer<Status> answer;
-  log.truncate_to(offset, epoch, answer.take());
-  return answer.get();
+  const AsyncResult<Status> pending_result;
+  log.truncate_to(offset, epoch, pending_result.take());
+  return pending_result.get();
 }
 inline Status restart(Log& log, Offset offset, LeaderEpoch epoch = 100) {
-  const Answer<Status> answer;
-  log.truncate_fully_and_start_at(offset, epoch, answer.take());
-  return answer.get();
+  const AsyncResult<Status> pending_result;
+  log.truncate_fully_and_start_at(offset, epoch, pending_result.take());
+  return pending_result.get();
 }
 
 inline int delete_old_segments(Log& log, int64_t now_ms) {
-  const Answer<Result<int>> answer;
-  log.delete_old_segments(at(now_ms), answer.take());
-  const Result<int> count = answer.get();
+  const AsyncResult<Result<int>> pending_result;
+  log.delete_old_segments(at(now_ms), pending_result.take());
+  const Result<int> count = pending_result.get();
   REQUIRE(count);
   return *count;
 }
@@ -130,7 +130,7 @@ inline std::string bytes_of(const Chain& chain) {
   return out;
 }
 
-// Base offsets of the batches in a read answer.
+// Returns the base offsets of the batches in a read result.
 inline std::vector<Offset> base_offsets(const Chain& chain) {
   const std::string bytes = bytes_of(chain);
   kafka::BatchIterator it(as_bytes(bytes));

@@ -1,4 +1,4 @@
-// The one door for a log's changes: order, roles, refusals that leave nothing behind, and no thread that waits.
+// Tests the queue that serializes changes to a log: ordering, epoch fencing, atomic rejection and non-blocking callers.
 #include <atomic>
 #include <chrono>
 #include <thread>
@@ -11,19 +11,19 @@ using kafka::ErrorCode;
 
 namespace {
 
-// The disk is slow: whoever finds the log idle leaves the writer's role in a queue, which run() works off.
+// Simulates a slow disk: the log hands its writes to a thread pool, whose jobs run() executes.
 struct SlowDisk : LogFixture {
   SlowDisk() {
     environment->slow_writes_left = 1000;
     environment->slow_append_pool = [this](std::move_only_function<void()> job) {
-      lane.push_back(std::move(job));
+      pool_jobs.push_back(std::move(job));
       return true;
     };
   }
   void run() {
-    for (auto& job : std::exchange(lane, {})) job();
+    for (auto& job : std::exchange(pool_jobs, {})) job();
   }
-  std::vector<std::move_only_function<void()>> lane;
+  std::vector<std::move_only_function<void()>> pool_jobs;
 };
 
 Slice fetched(Offset base, int count = 1, LeaderEpoch epoch = 1, size_t value_size = 10) {
@@ -36,7 +36,7 @@ Slice joined(std::initializer_list<Slice> batches) {
   return out.to_slice();
 }
 
-// A marker whose key is none: its header and checksum are right.
+// A control batch with a valid header and CRC but an invalid marker key.
 Slice unreadable_marker(Offset base) {
   BatchBuilder b({.base_offset = base, .leader_epoch = 1, .producer_id = 9, .producer_epoch = 0, .control = true});
   b.append(kTime, as_bytes("?"), as_bytes("?"));
@@ -45,32 +45,32 @@ Slice unreadable_marker(Offset base) {
 
 }  // namespace
 
-TEST_CASE("changes wait in one queue, in order, and no caller waits for them") {
+TEST_CASE("log changes are queued in order without blocking the caller") {
   SlowDisk f;
   auto log = f.create();
-  std::vector<std::string> told;
-  const auto appended = [&](AppendResult r) { told.push_back(r ? std::to_string(r->first_offset) : "refused"); };
-  log->begin_leader_epoch(1, [&](Offset start) { told.push_back("leads from " + std::to_string(start)); });
+  std::vector<std::string> results;
+  const auto appended = [&](AppendResult r) { results.push_back(r ? std::to_string(r->first_offset) : "rejected"); };
+  log->begin_leader_epoch(1, [&](Offset start) { results.push_back("leads from " + std::to_string(start)); });
   for (int i = 0; i < 2; ++i) log->append_as_leader(batch_of(2), 1, AppendOrigin::kClient, 9, at(kTime), appended);
-  log->fence(2, [&](Offset end) { told.push_back("ends at " + std::to_string(end)); });
-  log->truncate_to(2, 2, [&](Status s) { told.push_back(s ? "truncated" : "not truncated"); });
+  log->fence(2, [&](Offset end) { results.push_back("ends at " + std::to_string(end)); });
+  log->truncate_to(2, 2, [&](Status s) { results.push_back(s ? "truncated" : "not truncated"); });
   log->append_as_follower(fetched(2, 3, 2), 2, at(kTime), appended);
-  log->delete_old_segments(at(kTime), [&](Result<int> r) { told.push_back(r ? "retention" : "failed"); });
-  CHECK(told.empty());
+  log->delete_old_segments(at(kTime), [&](Result<int> r) { results.push_back(r ? "retention" : "failed"); });
+  CHECK(results.empty());
   f.run();
-  // The leader's appends were queued when the replica stopped leading: their clients ask the new leader.
-  CHECK(told ==
-        std::vector<std::string>{"leads from 0", "refused", "refused", "ends at 0", "truncated", "2", "retention"});
+  // The leader appends were still queued when the replica resigned, so they are rejected.
+  CHECK(results ==
+        std::vector<std::string>{"leads from 0", "rejected", "rejected", "ends at 0", "truncated", "2", "retention"});
   CHECK(log->log_end_offset() == 5);
 }
 
-TEST_CASE("changes of an older role are refused, whenever they come") {
+TEST_CASE("changes from an older leader epoch are always rejected") {
   LogFixture f;
   auto log = f.create();
   log->begin_leader_epoch(3, {});
   CHECK(append(*log, batch_of(2), 2).error().code == ErrorCode::kNotLeaderOrFollower);
   REQUIRE(append(*log, batch_of(2), 3));
-  // What its time as a follower asked for would take acknowledged records away.
+  // Stale follower operations would remove acknowledged records.
   CHECK(truncate(*log, 0, 2).error().code == Errc::kCancelled);
   CHECK(restart(*log, 0, 3).error().code == Errc::kCancelled);
   CHECK(follow(*log, fetched(2), 3).error().code == ErrorCode::kFencedLeaderEpoch);
@@ -79,19 +79,19 @@ TEST_CASE("changes of an older role are refused, whenever they come") {
   CHECK(append(*log, batch_of(2), 4).error().code == ErrorCode::kNotLeaderOrFollower);
   CHECK(follow(*log, fetched(2), 3).error().code == ErrorCode::kFencedLeaderEpoch);
   REQUIRE(follow(*log, fetched(2, 1, 4), 4));
-  // A replica that was stopped may be told to lead under the same epoch again.
+  // A stopped replica may become the leader again in the same epoch.
   log->begin_leader_epoch(4, {});
   CHECK(append(*log, batch_of(1), 4)->first_offset == 3);
-  log->fence(2, {});  // late
+  log->fence(2, {});  // stale
   CHECK(append(*log, batch_of(1), 4)->first_offset == 4);
   CHECK(log->log_end_offset() == 5);
 }
 
-TEST_CASE("an epoch begins behind the append that is being written when it is proclaimed") {
+TEST_CASE("a new leader epoch starts after the append in progress") {
   LogFixture f;
   std::shared_ptr<Log> log;
   Offset start = -1;
-  // Another thread's order comes while this one writes: the answer of an earlier append stands for it.
+  // The background hook stands in for another thread that starts the epoch during a write.
   f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size());
   f.environment->background = [&](std::move_only_function<void()> job) {
     if (start < 0 && log) {
@@ -110,7 +110,7 @@ TEST_CASE("an epoch begins behind the append that is being written when it is pr
   CHECK(append(*log, batch_of(1), 4).error().code == ErrorCode::kNotLeaderOrFollower);
 }
 
-TEST_CASE("a refused fetch leaves no byte behind, so that the next one does not double it") {
+TEST_CASE("a rejected follower append writes nothing") {
   LogFixture f;
   auto log = f.create();
   REQUIRE(follow(*log, fetched(0, 2)));
@@ -131,19 +131,19 @@ TEST_CASE("a refused fetch leaves no byte behind, so that the next one does not 
   CHECK(read_bases(*log, 0) == std::vector<Offset>{0, 2, 3});
 }
 
-TEST_CASE("a fetch that brings batches of a later epoch than its own is refused") {
+TEST_CASE("a follower append with batches from a later leader epoch is rejected") {
   LogFixture f;
   auto log = f.create();
   const Slice mixed = joined({fetched(0, 5, 6), fetched(5, 5, 7)});
-  const auto refused = follow(*log, mixed, 6);
-  REQUIRE(!refused);
-  CHECK(refused.error().code == ErrorCode::kFencedLeaderEpoch);
+  const auto rejected = follow(*log, mixed, 6);
+  REQUIRE(!rejected);
+  CHECK(rejected.error().code == ErrorCode::kFencedLeaderEpoch);
   CHECK(log->log_end_offset() == 0);
-  SUBCASE("not in that epoch") { CHECK(follow(*log, mixed, 7)); }
-  SUBCASE("nor by a copy for another directory") { CHECK(follow(*log, mixed, -1)); }
+  SUBCASE("it is accepted in that epoch") { CHECK(follow(*log, mixed, 7)); }
+  SUBCASE("it is accepted for a future log") { CHECK(follow(*log, mixed, -1)); }
 }
 
-TEST_CASE("a fetched set is one write, found batch by batch, and larger ones fill several segments") {
+TEST_CASE("a follower append is a single indexed write unless it spans segments") {
   LogFixture f;
   f.config.index_interval_bytes = 300;
   f.config.segment_bytes = 10'000;
@@ -152,7 +152,7 @@ TEST_CASE("a fetched set is one write, found batch by batch, and larger ones fil
   for (Offset o = 0; o < 200; ++o) set.raw(fetched(o, 1, static_cast<LeaderEpoch>(o / 50)).bytes());
   const Slice all = set.to_slice();
   REQUIRE(all.size() > 15'000);
-  // Neither the size that the leader's segments had nor one batch above the limit stops a follower.
+  // A follower accepts the leader's batches even if they exceed its own segment size.
   const auto r = follow(*log, joined({all, fetched(300, 1, 7, 12'000), fetched(301, 1, 7)}));
   REQUIRE(r);
   CHECK(r->log_end_offset == 302);
@@ -168,7 +168,7 @@ TEST_CASE("a fetched set is one write, found batch by batch, and larger ones fil
   CHECK(f.disk.operations() == writes + 1);
 }
 
-TEST_CASE("an empty follower begins with the batch that holds its leader's log start") {
+TEST_CASE("an empty follower accepts the batch that contains the leader's log start offset") {
   LogFixture f;
   auto log = f.create();
   REQUIRE(restart(*log, 103));
@@ -180,7 +180,7 @@ TEST_CASE("an empty follower begins with the batch that holds its leader's log s
   CHECK(follow(*log, fetched(103, 5)).error().code == ErrorCode::kOffsetOutOfRange);
 }
 
-TEST_CASE("a follower keeps producers, transactions and their index as its leader does") {
+TEST_CASE("a follower maintains producer state and the transaction index") {
   LogFixture f;
   auto log = f.create();
   const auto data = [](Offset base, int64_t producer) {
@@ -205,7 +205,7 @@ TEST_CASE("a follower keeps producers, transactions and their index as its leade
   CHECK(log->producers().size() == 2);
 }
 
-TEST_CASE("what was decided below the high watermark stays stable when records behind it are cut off") {
+TEST_CASE("truncation above the high watermark preserves the last stable offset") {
   LogFixture f;
   auto log = f.create();
   for (const auto type : {kafka::ControlType::kCommit, kafka::ControlType::kAbort}) {
@@ -220,10 +220,10 @@ TEST_CASE("what was decided below the high watermark stays stable when records b
   REQUIRE(append(*log, batch_of(1)));  // never replicated
   REQUIRE(truncate(*log, 6));
   CHECK(log->high_watermark() == 6);
-  CHECK(log->last_stable_offset() == 6);  // until somebody writes, nothing else moves it
+  CHECK(log->last_stable_offset() == 6);  // without waiting for another append
 }
 
-TEST_CASE("a producer snapshot that waits while its records are cut off does not speak of those in their place") {
+TEST_CASE("a pending producer snapshot is discarded when its records are truncated") {
   LogFixture f;
   f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size()) * 2;
   std::vector<std::move_only_function<void()>> jobs;
@@ -235,7 +235,7 @@ TEST_CASE("a producer snapshot that waits while its records are cut off does not
   REQUIRE(append(*log, batch_of(1)));
   const BatchOptions open{.producer_id = 9, .producer_epoch = 0, .base_sequence = 0, .transactional = true};
   REQUIRE(append(*log, batch_of(1, kTime, open)));
-  REQUIRE(append(*log, batch_of(1)));  // in a new segment: the snapshot waits for the disk
+  REQUIRE(append(*log, batch_of(1)));  // rolls the segment and queues a snapshot
   REQUIRE(!jobs.empty());
   f.environment->background = nullptr;
   REQUIRE(truncate(*log, 1));
@@ -249,11 +249,11 @@ TEST_CASE("a producer snapshot that waits while its records are cut off does not
   CHECK(log->last_stable_offset() == 4);
 }
 
-TEST_CASE("after a crash the epochs are those of the records, not of others that were cut off") {
+TEST_CASE("recovery drops the leader epochs of truncated records") {
   LogFixture f;
   auto log = f.create();
   REQUIRE(follow(*log, joined({fetched(0, 2, 5), fetched(2, 2, 9)})));
-  REQUIRE(log->flush());  // with the file of epochs
+  REQUIRE(log->flush());  // also writes the leader epoch checkpoint
   REQUIRE(truncate(*log, 2));
   REQUIRE(follow(*log, joined({fetched(2, 1, 7), fetched(3, 1, 8), fetched(4, 1, 10)})));
   log = f.load(false, 4);
@@ -262,11 +262,11 @@ TEST_CASE("after a crash the epochs are those of the records, not of others that
   CHECK(log->epoch_for_offset(2) == 7);
   CHECK(log->epoch_for_offset(3) == 8);
   CHECK(log->epoch_for_offset(4) == 10);
-  // A replica that still has the records of epoch 9 is told to cut them off.
+  // A replica that still has records of epoch 9 must truncate them.
   CHECK(log->end_offset_for_epoch(9).epoch == 8);
 }
 
-TEST_CASE("an answer may ask for any other change") {
+TEST_CASE("a completion callback can submit further changes") {
   LogFixture f;
   auto log = f.create();
   std::vector<int> order;
@@ -288,28 +288,28 @@ TEST_CASE("an answer may ask for any other change") {
   CHECK(log->log_end_offset() == 9);
 }
 
-TEST_CASE("after a fence the log stands still, whoever was writing") {
+TEST_CASE("the log end offset is stable after a fence despite concurrent appends") {
   LogFixture f;
   f.config.segment_bytes = 5000;
   auto log = f.create();
   constexpr int kRounds = 50;
   std::atomic<LeaderEpoch> epoch{0};
-  std::atomic<Offset> acknowledged{0};  // end of what was acknowledged
+  std::atomic<Offset> acknowledged{0};  // the end offset of the acknowledged records
   std::atomic<bool> stop{false};
   std::vector<std::thread> writers;
   for (int t = 0; t < 2; ++t)
     writers.emplace_back([&] {
-      // As a client: the next after the answer. Without the pause somebody always has a job for whoever writes.
-      std::atomic<bool> answered{true};
-      while (!stop || !answered) {
+      // Keep one append in flight, like a client. Without the sleep, the writing thread would never drain the queue.
+      std::atomic<bool> completed{true};
+      while (!stop || !completed) {
         std::this_thread::sleep_for(std::chrono::microseconds(50));
-        if (stop || !answered) continue;
-        answered = false;
+        if (stop || !completed) continue;
+        completed = false;
         log->append_as_leader(batch_of(1), epoch, AppendOrigin::kClient, 9, at(kTime), [&](AppendResult r) {
           Offset seen = acknowledged;
           while (r && seen < r->log_end_offset && !acknowledged.compare_exchange_weak(seen, r->log_end_offset)) {
           }
-          answered = true;
+          completed = true;
         });
       }
     });

@@ -13,7 +13,7 @@ using namespace kz;
 using namespace kz::test;
 using namespace kz::storage;
 
-TEST_CASE("logs are spread over the directories and are there again after a clean stop") {
+TEST_CASE("logs are spread across directories and reloaded after a clean shutdown") {
   ManagerFixture f;
   {
     auto m = f.started();
@@ -40,13 +40,13 @@ TEST_CASE("logs are spread over the directories and are there again after a clea
     CHECK(m->find({"t", 3})->high_watermark() == 3);
     CHECK(m->find({"t", 2})->topic_id() == kId);
   }
-  // That was a crash: no marker.
+  // The last manager did not shut down, so there is no clean shutdown marker.
   auto m = f.started();
   CHECK(!m->was_clean());
   CHECK(m->find({"t", 2})->log_end_offset() == 3);
 }
 
-TEST_CASE("a directory has one owner, and none is named twice") {
+TEST_CASE("locked, duplicate or unusable log directories are rejected") {
   ManagerFixture f;
   auto m = f.started();
   auto other = f.manager({"/b"});
@@ -62,7 +62,7 @@ TEST_CASE("a directory has one owner, and none is named twice") {
         "error). Set log.dirs to directories that the broker's user can write to");
 }
 
-TEST_CASE("deletion renames at once, removes after the delay, and goes on after a restart") {
+TEST_CASE("deletion renames the log immediately and removes it after the delay even across a restart") {
   ManagerFixture f;
   std::string renamed;
   const TopicPartition tp{std::string(249, 'x'), 7};
@@ -78,7 +78,7 @@ TEST_CASE("deletion renames at once, removes after the delay, and goes on after 
       if (name.ends_with("-delete")) renamed = name;
     CHECK(renamed.size() == 255);
     CHECK(renamed.starts_with(std::string(200, 'x')));
-    // Readers finish; writers are told.
+    // Reads still succeed; appends are rejected.
     CHECK(log->read(0, 1, INT64_MAX, true).has_value());
     CHECK(append(*log, batch_of(1)).error().code == kafka::ErrorCode::kNotLeaderOrFollower);
     m->remove_due(kTime + 59'999);
@@ -93,7 +93,7 @@ TEST_CASE("deletion renames at once, removes after the delay, and goes on after 
   CHECK(!f.disk.present("/a/" + renamed));
 }
 
-TEST_CASE("a directory that fails goes offline with its logs, is reported once, and is not silently replaced") {
+TEST_CASE("a failed directory takes its logs offline and is reported once") {
   ManagerFixture f;
   auto m = f.started();
   auto log = make(*m, {"t", 0});
@@ -116,7 +116,7 @@ TEST_CASE("a directory that fails goes offline with its logs, is reported once, 
   CHECK(f.disk.present("/b/.kafka_cleanshutdown"));
 }
 
-TEST_CASE("flush.ms flushes what has waited long enough, and only that") {
+TEST_CASE("flush.ms flushes a log only after the interval has passed") {
   ManagerFixture f;
   auto m = f.started({"/a"});
   LogConfig config;
@@ -130,7 +130,7 @@ TEST_CASE("flush.ms flushes what has waited long enough, and only that") {
   CHECK(log->recovery_point() == 2);
 }
 
-TEST_CASE("flush.messages answers only when the records are on the disk") {
+TEST_CASE("flush.messages acknowledges an append only after the fsync") {
   ManagerFixture f;
   auto m = f.started({"/a"});
   LogConfig config;
@@ -147,7 +147,7 @@ TEST_CASE("flush.messages answers only when the records are on the disk") {
   CHECK(again->find({"t", 0})->log_end_offset() == 2);
 }
 
-TEST_CASE("a topic that is made again does not begin where the deleted one did") {
+TEST_CASE("a recreated topic does not inherit the old log start offset") {
   ManagerFixture f;
   {
     auto m = f.started({"/a"});
@@ -164,7 +164,7 @@ TEST_CASE("a topic that is made again does not begin where the deleted one did")
   CHECK(m->find_log({"t", 0})->log_end_offset() == 2);
 }
 
-TEST_CASE("DeleteRecords' start is in its checkpoint and holds after a crash") {
+TEST_CASE("a checkpointed log start offset survives a crash") {
   ManagerFixture f;
   {
     auto m = f.started({"/a"});
@@ -179,7 +179,7 @@ TEST_CASE("DeleteRecords' start is in its checkpoint and holds after a crash") {
   CHECK(m->find({"t", 0})->log_start_offset() == 3);
 }
 
-TEST_CASE("directories that are no partitions are left alone") {
+TEST_CASE("directories that are not partitions are ignored") {
   ManagerFixture f;
   f.disk.put("/a/lost+found/x", "1");
   f.disk.put("/a/notapartition/x", "1");
@@ -230,7 +230,7 @@ TEST_CASE("real files: reads are file slices that outlive the segment's deletion
   CHECK(m.find({"t", 1})->log_end_offset() == 200);
 }
 
-TEST_CASE("meta.properties is read as Java wrote it and mismatches are named in Kafka's words") {
+TEST_CASE("meta.properties is compatible with Kafka and mismatches use its error messages") {
   sim::SimDisk disk(1);
   disk.put("/a/meta.properties", "#\n#Sun Nov 22 10:00:00 UTC 2026\ncluster.id=abc\nversion=0\nbroker.id=4\n");
   disk.put("/b/x", "");
@@ -263,7 +263,7 @@ TEST_CASE("meta.properties is read as Java wrote it and mismatches are named in 
   CHECK(read_meta_properties(disk, {"/b"}).error().find("KRaft") != std::string::npos);
 }
 
-TEST_CASE("names of partitions") {
+TEST_CASE("partition directory names, segment names and partition.metadata are parsed") {
   CHECK(parse_partition_directory("a-b-3") == TopicPartition{"a-b", 3});
   CHECK(!parse_partition_directory("a-"));
   CHECK(!parse_partition_directory("-3"));
@@ -277,7 +277,7 @@ TEST_CASE("names of partitions") {
   CHECK(!parse_partition_metadata(""));
 }
 
-TEST_CASE("a partition whose directory's name would be too long is refused, and no log directory fails") {
+TEST_CASE("a partition whose directory name is too long is rejected without failing the log directory") {
   ManagerFixture f;
   const auto m = f.started();
   const std::string topic(249, 't');

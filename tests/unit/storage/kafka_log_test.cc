@@ -5,7 +5,7 @@ using namespace kz;
 using namespace kz::test;
 using kafka::ErrorCode;
 
-TEST_CASE("offsets and leader epoch are given in place and read back whole") {
+TEST_CASE("an append assigns offsets and the leader epoch") {
   LogFixture f;
   auto log = f.create();
   log->begin_leader_epoch(3, {});
@@ -19,7 +19,7 @@ TEST_CASE("offsets and leader epoch are given in place and read back whole") {
   CHECK(second->first_offset == 3);
   CHECK(log->log_end_offset() == 5);
   CHECK(read_bases(*log, 0) == std::vector<Offset>{0, 3});
-  CHECK(read_bases(*log, 2) == std::vector<Offset>{0, 3});  // the batch that holds 2 comes whole
+  CHECK(read_bases(*log, 2) == std::vector<Offset>{0, 3});  // the batch that contains offset 2 is returned whole
   CHECK(read_bases(*log, 3) == std::vector<Offset>{3});
   CHECK(read_bases(*log, 5).empty());
   CHECK(log->read(6, 1000, INT64_MAX, true).error().code == Errc::kOutOfRange);
@@ -28,7 +28,7 @@ TEST_CASE("offsets and leader epoch are given in place and read back whole") {
   CHECK(BatchView(as_bytes(all)).crc_ok());
 }
 
-TEST_CASE("a read ends at a batch boundary, at the upper bound, and gives at least one batch when asked") {
+TEST_CASE("a read returns whole batches within its limits and at least one on request") {
   LogFixture f;
   auto log = f.create();
   for (int i = 0; i < 300; ++i) REQUIRE(append(*log, batch_of(2, kTime, {}, 100)));
@@ -42,7 +42,7 @@ TEST_CASE("a read ends at a batch boundary, at the upper bound, and gives at lea
   }
   CHECK(read_bases(*log, 10, INT64_MAX, 14) == std::vector<Offset>{10, 12});
   CHECK(read_bases(*log, 10, INT64_MAX, 10).empty());
-  CHECK(read_bases(*log, 10, INT64_MAX, 13) == std::vector<Offset>{10});  // 12 holds 13
+  CHECK(read_bases(*log, 10, INT64_MAX, 13) == std::vector<Offset>{10});  // the batch at 12 contains offset 13
   CHECK(read_bases(*log, 590, INT64_MAX, 100).empty());
   // Sequential readers with small pages see every batch once.
   Offset next = 0;
@@ -71,9 +71,9 @@ TEST_CASE("segments roll by size, by record time and by index size, and reads cr
       CHECK(bases.front() == next);
       next = bases.back() + 1;
     }
-    const auto refused = append(*log, batch_of(1, kTime, {}, 2000));
-    REQUIRE(!refused);
-    CHECK(refused.error().code == ErrorCode::kRecordListTooLarge);
+    const auto rejected = append(*log, batch_of(1, kTime, {}, 2000));
+    REQUIRE(!rejected);
+    CHECK(rejected.error().code == ErrorCode::kRecordListTooLarge);
     CHECK(log->log_end_offset() == 40);
   }
   SUBCASE("record time, not the clock") {
@@ -88,7 +88,7 @@ TEST_CASE("segments roll by size, by record time and by index size, and reads cr
   }
   SUBCASE("index size") {
     f.config.index_interval_bytes = 0;
-    f.config.segment_index_bytes = 40;  // 5 offset entries, 3 time entries less the one kept free
+    f.config.segment_index_bytes = 40;  // 5 offset entries; 3 time entries, one of them reserved
     auto log = f.create();
     for (int i = 0; i < 20; ++i) REQUIRE(append(*log, batch_of(1, kTime + i)));
     CHECK(log->segment_count() > 3);
@@ -96,7 +96,7 @@ TEST_CASE("segments roll by size, by record time and by index size, and reads cr
   }
 }
 
-TEST_CASE("the index holds the last offset and the start position of what was appended, every interval") {
+TEST_CASE("the offset index gets an entry after every index.interval.bytes") {
   LogFixture f;
   f.config.index_interval_bytes = 200;
   auto log = f.create();
@@ -120,7 +120,7 @@ TEST_CASE("the index holds the last offset and the start position of what was ap
     position += size;
   }
   CHECK(index == expected);
-  // The time index ends with the largest timestamp of all, forced by the close.
+  // Closing the log appends the largest timestamp to the time index.
   const std::string times = f.disk.contents("/data/t-0/00000000000000000000.timeindex");
   REQUIRE(times.size() % 12 == 0);
   Reader r(as_bytes(times).last(12));
@@ -154,7 +154,7 @@ TEST_CASE("timestamps are found by record, also in compressed batches and across
   CHECK(max->offset == 99);
 }
 
-TEST_CASE("idempotent producers: duplicates answer with the old offsets, gaps and old epochs are refused") {
+TEST_CASE("idempotent producers: duplicates return the original offsets; gaps and old epochs are rejected") {
   LogFixture f;
   auto log = f.create();
   const auto send = [&](int32_t sequence, int count = 2, int16_t epoch = 0) {
@@ -168,7 +168,7 @@ TEST_CASE("idempotent producers: duplicates answer with the old offsets, gaps an
   CHECK(again->last_offset == 3);
   CHECK(again->log_append_time_ms == kTime + 1);
   CHECK(log->log_end_offset() == 12);
-  CHECK(send(0)->first_offset == 0);  // the sixth last, which only the log knows
+  CHECK(send(0)->first_offset == 0);  // the sixth most recent batch is found by scanning the log
   CHECK(send(14).error().code == ErrorCode::kOutOfOrderSequenceNumber);
   CHECK(send(12, 2, 1).error().code == ErrorCode::kOutOfOrderSequenceNumber);  // a new epoch starts at 0
   REQUIRE(send(0, 2, 1));
@@ -197,7 +197,7 @@ TEST_CASE("aborted transactions are indexed and hold the last stable offset unti
   CHECK(aborted[0].producer_id == 9);
   CHECK(aborted[0].first_offset == 1);
   CHECK(log->aborted_transactions(5, 6).empty());
-  // By the end of what was read it is known which of them concern the reader.
+  // The read's end offset determines which aborted transactions apply to it.
   CHECK(log->read(0, 1 << 20, 4, true)->end_offset == 4);
   CHECK(f.disk.contents("/data/t-0/00000000000000000000.txnindex").size() == 34);
   // A client may not write markers.
@@ -206,7 +206,7 @@ TEST_CASE("aborted transactions are indexed and hold the last stable offset unti
   CHECK(forged.error().code == ErrorCode::kInvalidRecord);
 }
 
-TEST_CASE("a follower's batches keep offsets and epochs; overlaps and corruption are refused whole") {
+TEST_CASE("a follower append keeps offsets and epochs and rejects overlaps and corruption") {
   LogFixture f;
   auto log = f.create();
   const auto made = [](Offset base, LeaderEpoch epoch) {
@@ -232,7 +232,7 @@ TEST_CASE("a follower's batches keep offsets and epochs; overlaps and corruption
   CHECK(log->log_end_offset() == 16);
 }
 
-TEST_CASE("truncation cuts segments, indexes, epochs and producers; readers go on behind it") {
+TEST_CASE("truncation updates segments, indexes, epochs and producer state") {
   LogFixture f;
   f.config.segment_bytes = 600;
   f.config.index_interval_bytes = 100;
@@ -254,7 +254,7 @@ TEST_CASE("truncation cuts segments, indexes, epochs and producers; readers go o
   REQUIRE(next);
   CHECK(next->first_offset == 26);
   CHECK(read_bases(*log, 26) == std::vector<Offset>{26});
-  // Truncating to beyond the end changes nothing but a conflicting epoch.
+  // Truncating past the log end offset only removes a conflicting epoch.
   log->begin_leader_epoch(9, {});
   CHECK(log->latest_epoch() == 9);
   REQUIRE(truncate(*log, 100));
@@ -282,7 +282,7 @@ TEST_CASE("retention deletes from the oldest segment on, never above the high wa
     CHECK(delete_old_segments(*log, kTime + 9000) == 2);
     CHECK(log->log_start_offset() == 5);
     CHECK(log->read(4, 1, INT64_MAX, true).error().code == Errc::kOutOfRange);
-    // Everything may go: the active segment is rolled first.
+    // If all segments expire, a new active segment is rolled first.
     CHECK(delete_old_segments(*log, kTime + 100'000) == 5);
     CHECK(log->log_start_offset() == 10);
     CHECK(log->log_end_offset() == 10);
@@ -327,11 +327,11 @@ TEST_CASE("a write that fails takes the directory offline and nothing is acknowl
   CHECK(f.failures.size() == 1);
   CHECK(log->log_end_offset() == 1);
   f.disk.fail_paths("");
-  CHECK(!append(*log, batch_of(1)));  // and stays so
+  CHECK(!append(*log, batch_of(1)));  // the log stays offline
   CHECK(!log->read(0, 1, INT64_MAX, true));
 }
 
-TEST_CASE("on a full disk a log that nobody else has is read on, and takes records again when there is room") {
+TEST_CASE("the only in-sync replica stays readable on a full disk and resumes when space is freed") {
   LogFixture f;
   f.environment->is_only_in_sync_replica = [](const TopicPartition&) { return true; };
   f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size());
@@ -342,7 +342,7 @@ TEST_CASE("on a full disk a log that nobody else has is read on, and takes recor
   CHECK(read_bases(*log, 0) == std::vector<Offset>{0});
   CHECK(f.failures.empty());
   log.reset();
-  log = f.load(false);  // after SIGKILL, as full as it was
+  log = f.load(false);  // restart after SIGKILL with the disk still full
   CHECK(read_bases(*log, 0) == std::vector<Offset>{0});
   CHECK(!append(*log, batch_of(1)));
   f.disk.set_capacity(INT64_MAX);
@@ -378,7 +378,7 @@ TEST_CASE("preallocate: a segment's file has its full length until the segment i
   CHECK(read_bases(*log, 3, INT64_MAX, INT64_MAX) == std::vector<Offset>{3, 4, 5, 6});
 }
 
-TEST_CASE("an append that began before the leader's epoch was raised is refused, so that epochs never go back") {
+TEST_CASE("an append from an older leader epoch is rejected") {
   LogFixture f;
   auto log = f.create();
   log->begin_leader_epoch(4, {});
@@ -392,7 +392,7 @@ TEST_CASE("an append that began before the leader's epoch was raised is refused,
   CHECK(log->epoch_for_offset(1) == 5);
 }
 
-TEST_CASE("a producer snapshot that waits while its topic is deleted and made again is not written to the new one") {
+TEST_CASE("a pending producer snapshot is not written into a recreated topic") {
   LogFixture f;
   f.config.segment_bytes = 1500;
   std::vector<std::move_only_function<void()>> jobs;

@@ -1,4 +1,4 @@
-// Log under threads: appenders, readers, retention and flushes at once. Run under TSan too.
+// Tests a Log with concurrent appends, reads, checkpoints and flushes. Also runs under TSan.
 #include <unistd.h>
 
 #include <atomic>
@@ -29,7 +29,7 @@ std::string read_chain(const Chain& chain) {
 
 }  // namespace
 
-TEST_CASE("every append is answered once with its own offsets, and readers see whole batches in order") {
+TEST_CASE("concurrent appends each complete once and readers see whole batches in order") {
   const TempDir dir;
   const std::string& root = dir.path;
   constexpr int kThreads = 3;
@@ -45,7 +45,7 @@ TEST_CASE("every append is answered once with its own offsets, and readers see w
     config.index_interval_bytes = 500;
     REQUIRE(m.get_or_create({"t", 0}, config, {}, true));
     auto log = m.find_log({"t", 0});
-    std::atomic<int> answered{0};
+    std::atomic<int> completed{0};
     std::atomic<int64_t> offset_sum{0};
     std::atomic<bool> stop{false};
     std::atomic<int> bad{0};
@@ -57,7 +57,7 @@ TEST_CASE("every append is answered once with its own offsets, and readers see w
                                 [&, t](AppendResult r) {
                                   if (!r || r->last_offset - r->first_offset != t) ++bad;
                                   if (r) offset_sum += r->first_offset;
-                                  ++answered;
+                                  ++completed;
                                 });
       });
     threads.emplace_back([&] {  // a consumer at the tail
@@ -89,12 +89,12 @@ TEST_CASE("every append is answered once with its own offsets, and readers see w
       }
     });
     for (int t = 0; t < kThreads; ++t) threads[static_cast<size_t>(t)].join();
-    // Answers come from whoever wrote: another appender, or the slow lane of a busy disk.
+    // Callbacks run on the thread that did the write: another appender, or a disk thread if the disk is slow.
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(5);
-    while (answered < kThreads * kAppends && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
+    while (completed < kThreads * kAppends && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
     stop = true;
     for (size_t t = kThreads; t < threads.size(); ++t) threads[t].join();
-    CHECK(answered == kThreads * kAppends);
+    CHECK(completed == kThreads * kAppends);
     CHECK(bad == 0);
     CHECK(log->log_end_offset() == kAppends * (1 + 2 + 3));
     CHECK(offset_sum > 0);
@@ -103,16 +103,16 @@ TEST_CASE("every append is answered once with its own offsets, and readers see w
   }
 }
 
-TEST_CASE("nobody is shown as stable what an open transaction has written") {
+TEST_CASE("the last stable offset never passes an open transaction") {
   LogFixture f;
   const auto log = f.create();
   std::atomic<bool> stop{false};
   std::atomic<int> shown{0};
   std::vector<std::thread> readers;
-  for (int i = 0; i < 4; ++i) {  // more than there are processors: they are interrupted anywhere
+  for (int i = 0; i < 4; ++i) {  // more threads than cores, so they are preempted anywhere
     readers.emplace_back([&] {
       while (!stop) {
-        // A record has an even offset, the marker behind it an odd one.
+        // Records have even offsets, and their markers have odd offsets.
         const Offset stable = log->last_stable_offset();
         if (stable % 2 == 1 && log->log_end_offset() <= stable) ++shown;
       }

@@ -1,4 +1,4 @@
-// A broker's log directories on a SimDisk that outlives its programs.
+// Creates LogManagers on a SimDisk that survives their restarts.
 #pragma once
 #include "storage/kafka/log_manager.h"
 #include "tests/unit/storage/kafka_log_fixture.h"

@@ -1,11 +1,11 @@
-// What a log has after the power went, or the disk failed, at any moment.
+// Tests the state of a log after a power loss or disk failure at any operation.
 #include "tests/unit/storage/kafka_log_fixture.h"
 
 using namespace kz;
 using namespace kz::test;
 
 TEST_CASE("power loss at any operation loses only what was not flushed") {
-  // Writes with a flush in the middle; the power goes at the n-th operation; what was flushed must be there in order.
+  // Cut power at the n-th operation. All flushed records must survive in order.
   for (int64_t n = 1; n < 400; ++n) {
     LogFixture f(static_cast<uint64_t>(n));
     f.config.segment_bytes = static_cast<int64_t>(batch_of(2).size()) * 2;
@@ -41,7 +41,7 @@ TEST_CASE("power loss at any operation loses only what was not flushed") {
     if (finished) f.disk.power_loss();
     auto log = f.load(false, recovery_point);
     REQUIRE(log->log_end_offset() >= durable);
-    // Above what was flushed a segment may have lost its end while the next one is there: a gap, as in Kafka.
+    // Above the flushed offset, a segment may lose its tail while the next one survives. Kafka has the same gap.
     for (Offset o = log->log_start_offset(); o < log->log_end_offset(); o += 2) {
       auto r = log->read(o, 1, INT64_MAX, true);
       REQUIRE(r);
@@ -56,10 +56,10 @@ TEST_CASE("power loss at any operation loses only what was not flushed") {
     REQUIRE(append(*log, batch_of(1), 9));
     if (finished) return;
   }
-  FAIL("the run never finished untouched");
+  FAIL("no run finished before the injected fault");
 }
 
-TEST_CASE("a flush brings to the disk what a killed process wrote") {
+TEST_CASE("a flush after recovery makes the writes of a killed process durable") {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     LogFixture f(seed);
     {
@@ -73,7 +73,7 @@ TEST_CASE("a flush brings to the disk what a killed process wrote") {
   }
 }
 
-TEST_CASE("a compacted log does not end behind records that a power failure took") {
+TEST_CASE("the end offset of a compacted log excludes records lost in a power failure") {
   LogFixture f;
   f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size()) * 2;
   {
@@ -82,13 +82,13 @@ TEST_CASE("a compacted log does not end behind records that a power failure took
   }
   f.config.compact = true;
   f.disk.put(f.dir + "/00000000000000000002.log", "");
-  CHECK(f.load(false)->log_end_offset() == 5);  // as the cleaner leaves it
+  CHECK(f.load(false)->log_end_offset() == 5);  // compaction can leave an empty segment
   f.disk.put(f.dir + "/00000000000000000004.log", "");
   CHECK(f.load(false, 4)->log_end_offset() == 4);
   CHECK(f.load(false)->log_end_offset() == 2);
 }
 
-TEST_CASE("what was cut off does not come back with a power failure") {
+TEST_CASE("truncated records do not reappear after a power failure") {
   for (uint64_t seed = 1; seed <= 60; ++seed) {
     LogFixture f(seed);
     f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size()) * 3;
@@ -129,14 +129,14 @@ TEST_CASE("an I/O error at any operation is reported, and a restart serves what 
     }
     f.disk.fail_nth_operation(0);
     if (!f.disk.present(f.dir)) continue;
-    auto log = f.load(false);  // the process died: the page cache, here the disk, still has it all
+    auto log = f.load(false);  // only the process died, so unsynced writes survive
     REQUIRE(log->log_end_offset() >= acknowledged);
     REQUIRE(append(*log, batch_of(1)));
   }
-  FAIL("the run never finished untouched");
+  FAIL("no run finished before the injected fault");
 }
 
-TEST_CASE("after a power loss no record that was cut off is where others took its place") {
+TEST_CASE("truncated records do not replace newer ones after a power loss") {
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     for (const size_t batches_a_segment : {100, 2}) {
       CAPTURE(seed);
@@ -149,7 +149,7 @@ TEST_CASE("after a power loss no record that was cut off is where others took it
       const Offset checkpoint = log->recovery_point();
       REQUIRE(checkpoint == 40);
       REQUIRE(truncate(*log, 15));
-      f.environment->background = [](auto) { return true; };  // a busy disk: its flushes come too late
+      f.environment->background = [](auto) { return true; };  // a busy disk: background flushes never run
       for (int i = 0; i < 4; ++i) REQUIRE(append(*log, batch_of(5), 101));
       REQUIRE(log->write_epochs(true));
       f.disk.power_loss();

@@ -1,5 +1,5 @@
-// The state of producers has the last batches of each, a snapshot one; others are found in the log when they are sent
-// again.
+// Tests duplicate detection beyond the cached batches. Producer state holds the last few batches and a snapshot holds
+// one, so older retries are looked up in the log.
 #include "tests/unit/storage/kafka_log_fixture.h"
 
 using namespace kz;
@@ -13,7 +13,7 @@ constexpr int kSent = 7;
 Slice sent(int number, int16_t epoch = 0) {
   return batch_of(2, kTime + number, {.producer_id = 5, .producer_epoch = epoch, .base_sequence = 2 * number});
 }
-// Where a producer's batches went; between them are those of others, over several segments.
+// Interleaves one producer's batches with those of others across several segments. Returns their offsets.
 std::vector<Offset> write_between_others(Log& log) {
   std::vector<Offset> out;
   for (int i = 0; i < kSent; ++i) {
@@ -26,14 +26,14 @@ std::vector<Offset> write_between_others(Log& log) {
 
 }  // namespace
 
-TEST_CASE("a batch that is sent again is known, however many came behind it") {
+TEST_CASE("a retried batch is detected regardless of how many batches followed it") {
   LogFixture f;
   f.config.segment_bytes = 5000;
   auto log = f.create();
   const std::vector<Offset> offsets = write_between_others(*log);
   REQUIRE(log->segment_count() > 4);
   const Offset end = log->log_end_offset();
-  SUBCASE("in the same life") {}
+  SUBCASE("without a restart") {}
   SUBCASE("after a clean stop") {
     REQUIRE(log->close());
     log = f.load(true);
@@ -57,7 +57,7 @@ TEST_CASE("a batch that is sent again is known, however many came behind it") {
   CHECK(append(*log, sent(kSent), 100)->first_offset == end);
 }
 
-TEST_CASE("batches of a producer's former epoch are none of its own") {
+TEST_CASE("batches from an older producer epoch are not treated as duplicates") {
   LogFixture f;
   auto log = f.create();
   for (int i = 0; i < 3; ++i) REQUIRE(append(*log, sent(i)));
@@ -68,7 +68,7 @@ TEST_CASE("batches of a producer's former epoch are none of its own") {
   CHECK(append(*log, sent(1), 0).error().code == ErrorCode::kInvalidProducerEpoch);
 }
 
-TEST_CASE("no reactor reads a log for a batch that is sent again") {
+TEST_CASE("the log scan for a retried batch runs on a disk thread") {
   LogFixture f;
   auto log = f.create();
   for (int i = 0; i < 3; ++i) REQUIRE(append(*log, sent(i)));

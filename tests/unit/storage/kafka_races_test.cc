@@ -1,4 +1,4 @@
-// What one thread does to a log while another is between two of its file operations. The other thread is a hook.
+// Tests races between a log's file operations and another thread. A WatchedFs hook plays the other thread.
 #include <thread>
 
 #include "storage/kafka/names.h"
@@ -17,7 +17,7 @@ struct Raced : CleanerFixture {
     start();
     write(40);
   }
-  ~Raced() { crash(); }  // the files go before `watched`
+  ~Raced() { crash(); }  // close the files before `watched` is destroyed
   void remove_deleted() {
     logs->remove_due(INT64_MAX);
     watched.open_files().close_idle(SIZE_MAX);
@@ -32,7 +32,7 @@ struct Raced : CleanerFixture {
 
 }  // namespace
 
-TEST_CASE("races: retention takes segments that are being cleaned") {
+TEST_CASE("races: retention deletes segments during compaction") {
   Raced f;
   once(f.watched.after_read, [&] { f.delete_sealed(); });
   f.cleaner->wake_workers();
@@ -42,7 +42,7 @@ TEST_CASE("races: retention takes segments that are being cleaned") {
   CHECK(f.checkpoint() == f.entry(f.active_base()));
 }
 
-TEST_CASE("races: a file that the log has not given up is missed") {
+TEST_CASE("races: a missing file of a live segment fails the directory") {
   Raced f;
   REQUIRE(f.disk.remove("/a/t-0/" + segment_file_name(0, kLogSuffix)));
   f.remove_deleted();
@@ -51,7 +51,7 @@ TEST_CASE("races: a file that the log has not given up is missed") {
   CHECK(f.failures.size() == 1);
 }
 
-TEST_CASE("races: a cleaning and a reader begin in the middle of a cut") {
+TEST_CASE("races: compaction and a read start during a truncation") {
   Raced f;
   once(f.watched.before_sync, [&] {
     f.remove_deleted();
@@ -85,18 +85,18 @@ TEST_CASE("races: a reader whose segment is replaced reads the new one") {
   SUBCASE("by time") { CHECK(f.log->find_by_timestamp(kTime)); }
 }
 
-TEST_CASE("races: retention takes segments that are being flushed") {
+TEST_CASE("races: retention deletes segments during a flush") {
   Raced f;
   f.crash();
-  f.start();  // whose indexes are rebuilt and not synced
-  // The first sync is to be that of a log file: an index is locked during its own.
+  f.start();  // recovery leaves the rebuilt indexes unsynced
+  // Make a segment file sync first, because an index is locked during its own sync.
   REQUIRE(f.log->view().segments.front()->append(batch_of(1).bytes(), 0, 0, kTime, 0, INT64_MAX));
   once(f.watched.before_sync, [&] { f.delete_sealed(); });
   CHECK(f.log->flush());
   CHECK(f.failures.empty());
 }
 
-TEST_CASE("races: a reader leaves no position behind that is from before a cut") {
+TEST_CASE("races: a read does not cache a position from before a truncation") {
   WatchedManagerFixture f;
   const auto m = f.started();
   const auto log = make(*m, {"t", 0});
@@ -107,7 +107,7 @@ TEST_CASE("races: a reader leaves no position behind that is from before a cut")
   CHECK(read_bases(*log, 2) == std::vector<Offset>{2});
 }
 
-TEST_CASE("races: an index keeps no block that is from before a cut") {
+TEST_CASE("races: an index does not cache a block from before a truncation") {
   WatchedManagerFixture f;
   OffsetIndex index(f.watched, "/index", 0);
   REQUIRE(index.create(true));
@@ -122,22 +122,22 @@ TEST_CASE("races: an index keeps no block that is from before a cut") {
   CHECK(index.lookup(2).position == 140);
 }
 
-TEST_CASE("races: no disk thread works after a stop, not even that of a failed directory") {
+TEST_CASE("races: shutdown waits for all disk threads including those of a failed directory") {
   ManagerFixture f;
   f.threads = true;
-  std::atomic<int> answers{0};
+  std::atomic<int> completions{0};
   const auto slowly = [&](Result<int>) {
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    ++answers;
+    ++completions;
   };
   const auto m = f.started();
   const auto log = make(*m, {"t", 0});
   log->storage_failed(fail(Errc::kIo).error(), "testing");
   log->delete_old_segments(at(kTime), slowly);
   m->shutdown();
-  CHECK(answers == 1);
+  CHECK(completions == 1);
   log->delete_old_segments(at(kTime), slowly);
-  CHECK(answers == 2);
+  CHECK(completions == 2);
 }
 
 TEST_CASE("races: no log moves into a directory that is being closed") {

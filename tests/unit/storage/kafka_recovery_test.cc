@@ -1,4 +1,4 @@
-// Opening a log after a clean stop, a crash, a torn tail and damage.
+// Tests loading a log after a clean shutdown, a crash, a torn write or corruption.
 #include "storage/kafka/names.h"
 #include "storage/kafka/producer_snapshot.h"
 #include "tests/unit/storage/kafka_log_fixture.h"
@@ -36,12 +36,12 @@ std::vector<Offset> all_bases(Log& log) {
 
 }  // namespace
 
-TEST_CASE("a clean stop is trusted: nothing is scanned, producers and epochs come from their files") {
+TEST_CASE("after a clean shutdown producer state and epochs load without a log scan") {
   LogFixture f;
   REQUIRE(write_five(f)->close());
   CHECK(f.disk.present("/data/t-0/00000000000000000010.snapshot"));
   CHECK(f.disk.contents("/data/t-0/leader-epoch-checkpoint") == "0\n5\n0 0\n1 2\n2 4\n3 6\n4 8\n");
-  // Damage in the middle goes unseen: that is what trust means, and that nothing was scanned.
+  // Corruption in the middle goes undetected, which proves that the log is not scanned.
   f.disk.flip_bit(segment(0), 100, 0);
   auto log = f.load(true);
   CHECK(log->log_end_offset() == 10);
@@ -51,7 +51,7 @@ TEST_CASE("a clean stop is trusted: nothing is scanned, producers and epochs com
   CHECK(append(*log, batch_of(1), 4)->first_offset == 10);
 }
 
-TEST_CASE("damage behind a clean stop keeps no log from opening when its producers have to be read") {
+TEST_CASE("a corrupt log still loads after a clean shutdown when producer state must be rebuilt") {
   LogFixture f;
   const size_t batch = batch_of(2, kTime, {.producer_id = 3, .producer_epoch = 1, .base_sequence = 0}).size();
   f.config.segment_bytes = static_cast<int32_t>(3 * batch);
@@ -68,7 +68,7 @@ TEST_CASE("damage behind a clean stop keeps no log from opening when its produce
   CHECK(read_bases(*log, 6).front() == 6);
 }
 
-TEST_CASE("an index that leads out of its log hides no record after a clean stop") {
+TEST_CASE("an out-of-range index entry hides no records after a clean shutdown") {
   LogFixture f;
   f.config.index_interval_bytes = 1;
   REQUIRE(write_five(f)->close());
@@ -83,16 +83,16 @@ TEST_CASE("an index that leads out of its log hides no record after a clean stop
   }
 }
 
-TEST_CASE("epochs that a recovery found are there after the clean stop that follows") {
+TEST_CASE("recovered leader epochs are persisted by the next clean shutdown") {
   LogFixture f;
-  write_five(f).reset();  // a crash: no file of epochs was written
+  write_five(f).reset();  // crash before the leader epoch checkpoint is written
   REQUIRE(f.load(false)->close());
   const auto log = f.load(true);
   CHECK(log->latest_epoch() == 4);
   CHECK(log->end_offset_for_epoch(1).end_offset == 4);
 }
 
-TEST_CASE("a torn tail of any length is cut at the last whole batch") {
+TEST_CASE("a torn tail of any length is truncated to the last whole batch") {
   LogFixture f;
   write_five(f).reset();
   const std::string whole = f.disk.contents(segment(0));
@@ -106,7 +106,7 @@ TEST_CASE("a torn tail of any length is cut at the last whole batch") {
     REQUIRE(log->size_bytes() == kept * static_cast<int64_t>(batch));
     REQUIRE(log->producers().at(0).last_sequence == 2 * kept - 1);
     REQUIRE(log->latest_epoch() == kept - 1);
-    // The producer's next batch fits, so the state is right and not merely present.
+    // The producer's next sequence is accepted, so the recovered state is correct.
     REQUIRE(append(
         *log,
         batch_of(2, kTime, {.producer_id = 3, .producer_epoch = 1, .base_sequence = static_cast<int32_t>(2 * kept)}),
@@ -114,7 +114,7 @@ TEST_CASE("a torn tail of any length is cut at the last whole batch") {
   }
 }
 
-TEST_CASE("a changed byte anywhere in the last batches cuts there") {
+TEST_CASE("recovery truncates at a batch with any corrupt byte") {
   LogFixture f;
   write_five(f).reset();
   const std::string whole = f.disk.contents(segment(0));
@@ -133,7 +133,7 @@ TEST_CASE("a changed byte anywhere in the last batches cuts there") {
   }
 }
 
-TEST_CASE("whole batches behind a damaged one are cut, and the log says up to which offset") {
+TEST_CASE("recovery logs an error when it truncates valid batches after a corrupt one") {
   static std::string errors;
   errors.clear();
   log::set_sink([](const log::Line& line) {
@@ -154,7 +154,7 @@ TEST_CASE("whole batches behind a damaged one are cut, and the log says up to wh
                       ", including valid batches up to offset 9");
 }
 
-TEST_CASE("a segment that lost its last batches whole leaves no hole in the log") {
+TEST_CASE("recovery leaves no offset gap after a segment that lost whole batches") {
   LogFixture f;
   f.config.segment_bytes = static_cast<int64_t>(batch_of(2).size()) * 2;
   {
@@ -163,18 +163,18 @@ TEST_CASE("a segment that lost its last batches whole leaves no hole in the log"
   }
   const std::string whole = f.disk.contents(segment(4));
   f.disk.put(segment(4), std::string_view(whole).substr(0, whole.size() / 2));
-  SUBCASE("they come again from another replica") {
+  SUBCASE("later segments are deleted") {
     auto log = f.load(false);
     CHECK(log->log_end_offset() == 6);
     CHECK(!f.disk.present(segment(8)));
   }
-  SUBCASE("compaction leaves holes") {
+  SUBCASE("a compacted log may have gaps") {
     f.config.compact = true;
     CHECK(f.load(false)->log_end_offset() == 12);
   }
 }
 
-TEST_CASE("damaged epochs cost a topic that was compacted once no segment") {
+TEST_CASE("a corrupt epoch checkpoint does not truncate a formerly compacted log") {
   LogFixture f;
   f.config.segment_bytes = static_cast<int64_t>(batch_of(2).size());
   {
@@ -190,7 +190,7 @@ TEST_CASE("damaged epochs cost a topic that was compacted once no segment") {
   CHECK(log->latest_epoch() == 1);
 }
 
-TEST_CASE("segments behind a cut go; those below the recovery point are not read") {
+TEST_CASE("recovery deletes segments after the truncation point and skips those below the recovery point") {
   LogFixture f;
   f.config.segment_bytes = static_cast<int64_t>(batch_of(2).size()) * 2;
   {
@@ -198,7 +198,7 @@ TEST_CASE("segments behind a cut go; those below the recovery point are not read
     for (int i = 0; i < 10; ++i) REQUIRE(append(*log, batch_of(2, kTime + i)));
     REQUIRE(log->segment_count() == 5);
   }
-  f.disk.flip_bit(segment(0), 100, 1);  // below the recovery point: unseen
+  f.disk.flip_bit(segment(0), 100, 1);  // below the recovery point, so undetected
   f.disk.flip_bit(segment(8), 40, 1);   // its first batch
   auto log = f.load(false, 6);
   CHECK(log->log_end_offset() == 8);
@@ -209,7 +209,7 @@ TEST_CASE("segments behind a cut go; those below the recovery point are not read
   CHECK(append(*log, batch_of(1))->first_offset == 8);
 }
 
-TEST_CASE("missing and damaged indexes are rebuilt to what they were") {
+TEST_CASE("missing and corrupt indexes are rebuilt identically") {
   LogFixture f;
   f.config.index_interval_bytes = 100;
   f.config.segment_bytes = 1500;
@@ -237,7 +237,7 @@ TEST_CASE("missing and damaged indexes are rebuilt to what they were") {
   CHECK(log->find_by_timestamp(kTime + 105)->offset == 22);
 }
 
-TEST_CASE("orphans, leftovers of deletion and an interrupted compaction are cleared") {
+TEST_CASE("startup removes orphaned indexes and files left by deletion or compaction") {
   LogFixture f;
   REQUIRE(write_five(f)->close());
   f.disk.put("/data/t-0/00000000000000000077.index", "12345678");
@@ -248,7 +248,7 @@ TEST_CASE("orphans, leftovers of deletion and an interrupted compaction are clea
     auto log = f.load(true);
     CHECK(log->log_end_offset() == 10);
   }
-  SUBCASE("a .swap that was half done is dropped") {
+  SUBCASE("an incomplete .swap is dropped") {
     f.disk.put("/data/t-0/00000000000000000000.log.swap", "x");
     auto log = f.load(true);
     CHECK(log->log_end_offset() == 10);
@@ -268,7 +268,7 @@ TEST_CASE("orphans, leftovers of deletion and an interrupted compaction are clea
   CHECK(!f.disk.present("/data/t-0/leader-epoch-checkpoint.tmp"));
 }
 
-TEST_CASE("a log whose end lies below its checkpointed start begins anew there") {
+TEST_CASE("a log that ends below its checkpointed start offset restarts at that offset") {
   LogFixture f;
   write_five(f).reset();
   auto log = f.load(false, 0, 500);
@@ -278,7 +278,7 @@ TEST_CASE("a log whose end lies below its checkpointed start begins anew there")
   CHECK(append(*log, batch_of(1))->first_offset == 500);
 }
 
-TEST_CASE("the checkpointed start hides what lies below it, and the epochs follow") {
+TEST_CASE("the checkpointed log start offset applies to reads and leader epochs") {
   LogFixture f;
   REQUIRE(write_five(f)->close());
   auto log = f.load(true, 0, 5);
@@ -288,7 +288,7 @@ TEST_CASE("the checkpointed start hides what lies below it, and the epochs follo
   CHECK(log->epoch_for_offset(4) == -1);
 }
 
-TEST_CASE("a damaged snapshot or epoch file costs a scan, not the state") {
+TEST_CASE("a corrupt producer snapshot or epoch checkpoint is rebuilt from the log") {
   LogFixture f;
   REQUIRE(write_five(f)->close());
   SUBCASE("snapshot") { f.disk.flip_bit("/data/t-0/00000000000000000010.snapshot", 20, 0); }
@@ -300,7 +300,7 @@ TEST_CASE("a damaged snapshot or epoch file costs a scan, not the state") {
   CHECK(log->end_offset_for_epoch(1).end_offset == 4);
 }
 
-TEST_CASE("open transactions and aborted ones survive a crash in the middle") {
+TEST_CASE("open and aborted transactions survive a crash") {
   LogFixture f;
   const auto transactional = [](int64_t id, int32_t sequence) {
     return batch_of(1, kTime,
@@ -323,8 +323,8 @@ TEST_CASE("open transactions and aborted ones survive a crash in the middle") {
   CHECK(log->producers().at(0).current_txn_start_offset == 3);
 }
 
-TEST_CASE("a damaged index after a clean stop costs no producer its sequences") {
-  // Rebuilding a segment removes the producer snapshots beyond it; that is no directory without any.
+TEST_CASE("rebuilding indexes after a clean shutdown preserves producer sequences") {
+  // Rebuilding a segment removes later producer snapshots. That must not be mistaken for a log without snapshots.
   LogFixture f;
   f.config.segment_bytes = static_cast<int64_t>(batch_of(2).size()) * 2;
   REQUIRE(write_five(f)->close());
@@ -333,7 +333,7 @@ TEST_CASE("a damaged index after a clean stop costs no producer its sequences") 
   CHECK(log->log_end_offset() == 10);
   REQUIRE(log->producers().size() == 1);
   CHECK(log->producers().at(0).last_sequence == 9);
-  // A retry of the last batch is known, and not written twice.
+  // A retry of the last batch is detected as a duplicate.
   const auto again =
       append(*log, batch_of(2, kTime + 4, {.producer_id = 3, .producer_epoch = 1, .base_sequence = 8}), 4);
   REQUIRE(again);

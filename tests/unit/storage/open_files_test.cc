@@ -1,4 +1,4 @@
-// Files that are open while they are used, and what happens when no descriptor is left.
+// Tests the open file cache and the behavior when file descriptors run out.
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -36,7 +36,7 @@ struct Directory : TempDir {
   }
 };
 
-// Takes every descriptor that the process may still have.
+// Exhausts the process's file descriptors for its lifetime.
 struct NoDescriptors {
   NoDescriptors() {
     ::getrlimit(RLIMIT_NOFILE, &before);
@@ -56,14 +56,14 @@ struct NoDescriptors {
 
 }  // namespace
 
-TEST_CASE("beyond the limit the files that are not used are closed, and open again when they are") {
+TEST_CASE("idle files over the limit are closed and reopened on demand") {
   sim::SimDisk disk(1);
   disk.open_files().set_limit(4);
   std::vector<std::unique_ptr<CachedFile>> files;
   for (int i = 0; i < 20; ++i) {
     files.push_back(std::make_unique<CachedFile>(disk, "/" + std::to_string(i), OpenMode::kCreate));
     REQUIRE(files.back()->pwrite(as_bytes(std::to_string(i)), 0));
-    // One that is used all the time stays.
+    // A frequently used file stays open.
     REQUIRE(files.front()->size());
     CHECK(disk.open_files().count() <= 4);
   }
@@ -89,7 +89,7 @@ TEST_CASE("beyond the limit the files that are not used are closed, and open aga
   CHECK(disk.open_files().count() == 0);
 }
 
-TEST_CASE("partitions that nobody uses take no descriptors") {
+TEST_CASE("idle partitions hold no file descriptors") {
   const Directory dir;
   auto m = dir.manager(posix_fs());
   const size_t before = open_descriptors();
@@ -99,7 +99,7 @@ TEST_CASE("partitions that nobody uses take no descriptors") {
   m->shutdown();
 }
 
-TEST_CASE("with every descriptor taken files are still written, and no directory fails") {
+TEST_CASE("the file descriptor reserve keeps logs writable when descriptors run out") {
   const Directory dir;
   auto m = dir.manager(posix_fs());
   file_descriptor_reserve().fill(8);
@@ -126,7 +126,7 @@ TEST_CASE("with every descriptor taken files are still written, and no directory
   file_descriptor_reserve().fill(0);
 }
 
-TEST_CASE("a partition that was passed over for want of descriptors is read when there are some again") {
+TEST_CASE("a read skipped for lack of file descriptors succeeds once they are available") {
   const Directory dir;
   auto m = dir.manager(posix_fs());
   REQUIRE(m->get_or_create({"t", 0}, {}, kafka::Uuid{}, true));
@@ -146,7 +146,7 @@ TEST_CASE("a partition that was passed over for want of descriptors is read when
   m->shutdown();
 }
 
-TEST_CASE("a thread that has waited for a descriptor in vain does not wait again for each further file") {
+TEST_CASE("after one wait for a file descriptor times out further opens fail immediately") {
   const Directory dir;
   const auto waits = [] {
     rusage used{};
@@ -165,7 +165,7 @@ TEST_CASE("a thread that has waited for a descriptor in vain does not wait again
   CHECK(waits() - before < kFiles);
 }
 
-TEST_CASE("a write for which no descriptor is left is refused and may be repeated") {
+TEST_CASE("an append without a free file descriptor is rejected and can be retried") {
   LogFixture f;
   f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size());
   auto log = f.create();
@@ -182,7 +182,7 @@ TEST_CASE("a write for which no descriptor is left is refused and may be repeate
   CHECK(read_bases(*log, 0) == std::vector<Offset>{0});
 }
 
-TEST_CASE("a log that cannot start anew for want of a descriptor has all its records, and can be told again") {
+TEST_CASE("a full truncation without a free file descriptor keeps all records and can be retried") {
   for (const Offset start : {0, 1, 9}) {
     CAPTURE(start);
     LogFixture f;

@@ -25,7 +25,7 @@ std::string read_all(FileSystem& fs, const std::string& path) {
 }
 
 void contract(FileSystem& fs, const std::string& root) {
-  SUBCASE("pieces are written in order, beyond any vector limit, empty ones included") {
+  SUBCASE("pwritev writes any number of buffers in order including empty ones") {
     auto file = fs.open(root + "/a", OpenMode::kCreate);
     REQUIRE(file.has_value());
     std::vector<std::string> texts;
@@ -41,7 +41,7 @@ void contract(FileSystem& fs, const std::string& root) {
     CHECK(*(*file)->size() == std::ssize(all) + 3);
     CHECK(read_all(fs, root + "/a") == std::string(3, '\0') + all);
   }
-  SUBCASE("pread gives less only at the end") {
+  SUBCASE("pread is short only at the end of the file") {
     auto file = fs.open(root + "/a", OpenMode::kCreate);
     REQUIRE(file.has_value());
     REQUIRE((*file)->pwrite(as_bytes("hello"), 0).has_value());
@@ -51,7 +51,7 @@ void contract(FileSystem& fs, const std::string& root) {
     CHECK(*(*file)->pread(into, 5) == 0);
     CHECK(*(*file)->pread(into, 500) == 0);
   }
-  SUBCASE("truncate cuts and extends with zeros") {
+  SUBCASE("truncate shrinks a file or extends it with zeros") {
     auto file = fs.open(root + "/a", OpenMode::kCreate);
     REQUIRE((*file)->pwrite(as_bytes("hello"), 0).has_value());
     REQUIRE((*file)->truncate(2).has_value());
@@ -135,10 +135,10 @@ TEST_CASE("file system contract: simulated") {
   contract(disk, "/data");
 }
 
-TEST_CASE("posix: a lock whose owner is about to end is waited for") {
+TEST_CASE("posix: lock waits briefly for an owner that is about to exit") {
   using std::chrono::steady_clock;
   TempDir dir;
-  // Who waits does so for a second: again if the machine did not let the other one end by then.
+  // lock() waits for one second. Retry if a busy machine delayed the release for too long.
   steady_clock::duration held = std::chrono::seconds(1);
   for (bool waited = false; !waited && held > std::chrono::milliseconds(500);) {
     auto first = posix_fs().lock(dir.path + "/.lock");
@@ -155,7 +155,7 @@ TEST_CASE("posix: a lock whose owner is about to end is waited for") {
   }
 }
 
-TEST_CASE("what could not be written atomically leaves nothing") {
+TEST_CASE("a failed atomic write leaves no file") {
   sim::SimDisk disk(1, 100);
   REQUIRE(disk.create_directories("/data").has_value());
   CHECK(disk.write_atomically("/data/f", std::string(200, 'x')).error().code == Errc::kDiskFull);

@@ -1,4 +1,4 @@
-// SimDisk's faults: what a power loss may and may not take.
+// Tests SimDisk's fault injection, including which data a power loss may drop.
 #include "tests/sim/lib/sim_disk.h"
 
 #include <doctest/doctest.h>
@@ -9,7 +9,7 @@ using namespace kz;
 using namespace kz::storage;
 using sim::SimDisk;
 
-TEST_CASE("power loss: synced bytes and names stay, unsynced ones stay, go or tear") {
+TEST_CASE("power loss: synced data survives and unsynced data is kept, lost or torn") {
   std::set<std::string> seen;
   int names_lost = 0;
   for (uint64_t seed = 1; seed <= 200; ++seed) {
@@ -38,7 +38,7 @@ TEST_CASE("power loss: synced bytes and names stay, unsynced ones stay, go or te
   CHECK(names_lost < 200);
 }
 
-TEST_CASE("power loss: a later write may survive an earlier one") {
+TEST_CASE("power loss: a later write may survive while an earlier one is lost") {
   bool reordered = false;
   for (uint64_t seed = 1; seed <= 200 && !reordered; ++seed) {
     SimDisk disk(seed);
@@ -52,7 +52,7 @@ TEST_CASE("power loss: a later write may survive an earlier one") {
   CHECK(reordered);
 }
 
-TEST_CASE("power loss: a rename is whole or not at all, and removal of a directory can come undone") {
+TEST_CASE("power loss: a rename is atomic and a directory removal may be undone") {
   bool renamed = false, kept = false, undone = false;
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     SimDisk disk(seed);
@@ -77,7 +77,7 @@ TEST_CASE("power loss: a rename is whole or not at all, and removal of a directo
   CHECK(undone);
 }
 
-TEST_CASE("the n-th operation fails once; cut power fails everything until it is back") {
+TEST_CASE("the n-th operation fails once and a power cut fails all operations until reboot") {
   SimDisk disk(1);
   disk.fail_nth_operation(2);
   auto file = disk.open("/a", OpenMode::kCreate);
@@ -92,7 +92,7 @@ TEST_CASE("the n-th operation fails once; cut power fails everything until it is
   CHECK(disk.sync_directory("/").has_value());
 }
 
-TEST_CASE("a full disk refuses, keeps part of the write, and holes are free") {
+TEST_CASE("a full disk fails the write and holes use no space") {
   SimDisk disk(1, 3 * 4096);
   auto file = *disk.open("/a", OpenMode::kCreate);
   const std::string block(4096, 'x');
@@ -106,7 +106,7 @@ TEST_CASE("a full disk refuses, keeps part of the write, and holes are free") {
   CHECK(disk.used_bytes() == 0);
 }
 
-TEST_CASE("a failed sync leaves some writes that no later sync saves") {
+TEST_CASE("writes dropped by a failed sync are not saved by a later sync") {
   bool lost = false;
   for (uint64_t seed = 1; seed <= 50 && !lost; ++seed) {
     SimDisk disk(seed);

@@ -1,4 +1,4 @@
-// A file system that passes everything on, and lets a test do in between what another thread might.
+// A FileSystem wrapper with hooks that let a test act between file operations, as another thread might.
 #pragma once
 #include <functional>
 #include <utility>
@@ -66,7 +66,7 @@ class WatchedFs final : public storage::FileSystem {
   storage::FileSystem& to_;
 };
 
-// The next time only, so that `act` may use files itself.
+// Makes `hook` run `act` only once, so that `act` can use files without recursion.
 inline void once(std::function<void()>& hook, std::function<void()> act) {
   hook = [act = std::move(act)]() mutable {
     if (const auto now = std::exchange(act, nullptr)) now();

@@ -1,4 +1,4 @@
-// A server's data directory on a simulated disk, opened and recovered as at a start.
+// Opens and recovers a ZooKeeper data directory on a SimDisk, as the server does at startup.
 #pragma once
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-// A data directory after power losses, failed operations and killed processes: whatever was acknowledged is there.
+// Checks that acknowledged transactions survive power losses, failed operations and killed processes.
 #include "storage/zk/txn_log_reader.h"
 #include "tests/sim/lib/effort.h"
 #include "tests/unit/storage/failure_sweep.h"
@@ -7,7 +7,7 @@
 using namespace kz;
 using namespace kz::test::data_dir;
 
-// The next process finds what was acknowledged, and nothing that was never written.
+// Checks that recovery finds every acknowledged transaction and nothing that was never written.
 static void check_kept(SimDisk& disk, test::ZkWorkload& work, Zxid acknowledged) {
   auto opened = open(disk);
   if (!opened) FAIL(opened.error().message);
@@ -27,10 +27,10 @@ TEST_CASE("data dir: power loss at every operation loses nothing that was acknow
       Zxid acknowledged = 0;
       untouched = true;
       disk.cut_power_at(n);
-      // Three lives, so that the cut also falls into recovery and its mending.
+      // Start three times, so that the power cut also hits recovery and its repairs.
       for (int life = 0; life < 3; ++life) {
         auto opened = open(disk);
-        bool dark = !opened.has_value();
+        bool powered_off = !opened.has_value();
         if (opened) {
           const Zxid last = (*opened)->recovery.last_zxid;
           REQUIRE(last >= acknowledged);
@@ -39,19 +39,19 @@ TEST_CASE("data dir: power loss at every operation loses nothing that was acknow
           check_equal(**opened, work);
           acknowledged = last;
           DataDir& dir = *(*opened)->dir;
-          for (int i = 0; i < 8 && !dark; ++i) {
+          for (int i = 0; i < 8 && !powered_off; ++i) {
             std::vector<LogRecord> batch{work.next(), work.next()};
-            dark = !dir.log().append(batch) || !dir.log().sync();
-            if (!dark) acknowledged = batch.back().zxid;
-            if (i == 4 && !dark) {
+            powered_off = !dir.log().append(batch) || !dir.log().sync();
+            if (!powered_off) acknowledged = batch.back().zxid;
+            if (i == 4 && !powered_off) {
               (void)write_snapshot(disk, kV2, work.model().tree, work.model().sessions, Compression::kNone);
               dir.log().roll();
             }
           }
         }
-        untouched = untouched && !dark;
-        // A process that merely ends leaves everything to the next one.
-        if (dark) disk.power_loss();
+        untouched = untouched && !powered_off;
+        // Without a power cut, unsynced writes remain visible to the next process.
+        if (powered_off) disk.power_loss();
       }
       disk.cut_power_at(0);
       check_kept(disk, work, acknowledged);
@@ -83,7 +83,7 @@ TEST_CASE("data dir: the n-th operation fails, the process restarts, nothing ack
   }
 }
 
-TEST_CASE("data dir: a full disk refuses and what was acknowledged stays") {
+TEST_CASE("data dir: a full disk fails the write and keeps acknowledged transactions") {
   SimDisk disk(3, 64 * 1024);
   test::ZkWorkload work(11);
   Zxid acknowledged = 0;
@@ -105,10 +105,9 @@ TEST_CASE("data dir: a full disk refuses and what was acknowledged stays") {
   check_kept(disk, work, acknowledged);
 }
 
-TEST_CASE(
-    "data dir: a tail that a killed process left unsynced is history from recovery on, also when the power goes") {
-  // The process dies between write and sync (SIGKILL): the page cache keeps the tail, and recovery counts it. A server
-  // that votes with it must not lose it afterwards.
+TEST_CASE("data dir: recovery makes the unsynced tail of a killed process durable") {
+  // After SIGKILL between write and sync, the page cache keeps the tail and recovery includes it. The server then votes
+  // with that zxid, so it must not lose the tail later.
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     SimDisk disk(seed);
     test::ZkWorkload work(6);
@@ -134,8 +133,8 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("data dir: what a failed sync left in the page cache is written again before it counts") {
-  // Linux takes the pages of a failed fdatasync for written: a later sync alone would not bring them to the disk.
+TEST_CASE("data dir: recovery rewrites data that a failed sync left in the page cache") {
+  // Linux marks pages clean after a failed fdatasync, so another sync alone would not write them.
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     SimDisk disk(seed);
     test::ZkWorkload work(6);
@@ -162,7 +161,7 @@ TEST_CASE("data dir: what a failed sync left in the page cache is written again 
   }
 }
 
-// A start gives the whole tree or refuses, and the next one gives it.
+// Startup must either recover the whole tree or fail. The next startup must recover it.
 static void sweep_recovery(void (*leave)(SimDisk&, test::ZkWorkload&)) {
   test::sweep_failures([&](test::DiskFault& fault) {
     SimDisk disk(1);
@@ -190,7 +189,7 @@ TEST_CASE("failed operations: a data dir with snapshots and logs") {
   });
 }
 
-TEST_CASE("failed operations: a data dir with nothing but a snapshot") {
+TEST_CASE("failed operations: a data dir with only a snapshot") {
   sweep_recovery([](SimDisk& disk, test::ZkWorkload& work) {
     REQUIRE(disk.create_directories(kV2));
     for (int i = 0; i < 5; ++i) work.next();
@@ -207,7 +206,7 @@ TEST_CASE("failed operations: a data dir with a leader's snapshot from the begin
   });
 }
 
-TEST_CASE("data dir: what a start finds of a killed process's cut holds after a power loss") {
+TEST_CASE("data dir: recovery makes the truncation of a killed process durable") {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     SimDisk disk(seed);
     REQUIRE(commit(*open(disk).value()->dir, test::ZkWorkload(3).next()));

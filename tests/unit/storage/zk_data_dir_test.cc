@@ -1,4 +1,4 @@
-// Recovery of a server's data directory: whatever is wrong is named, and nothing is guessed.
+// Tests recovery of a ZooKeeper data directory and the errors that it reports.
 #include "storage/zk/file_names.h"
 #include "storage/zk/purge.h"
 #include "tests/unit/storage/zk_data_dir_fixture.h"
@@ -21,7 +21,7 @@ TEST_CASE("data dir: an empty server writes snapshot.0, and all of it is durable
   CHECK((*second)->recovery.snapshot_zxid == 0);
 }
 
-TEST_CASE("data dir: one server at a time") {
+TEST_CASE("data dir: a second server cannot lock the directory") {
   SimDisk disk(1);
   auto first = open(disk);
   REQUIRE(first.has_value());
@@ -34,7 +34,7 @@ TEST_CASE("data dir: one server at a time") {
   CHECK(open(disk).has_value());
 }
 
-TEST_CASE("data dir: everything logged comes back, with and without snapshots in between") {
+TEST_CASE("data dir: all logged transactions are recovered with or without snapshots") {
   for (const bool separate : {false, true}) {
     SimDisk disk(2);
     DataDirOptions o = options();
@@ -64,7 +64,7 @@ TEST_CASE("data dir: everything logged comes back, with and without snapshots in
   }
 }
 
-TEST_CASE("data dir: a damaged newest snapshot costs only time") {
+TEST_CASE("data dir: recovery falls back to an older snapshot if the newest is corrupt") {
   SimDisk disk(2);
   test::ZkWorkload work(6);
   {
@@ -90,7 +90,7 @@ TEST_CASE("data dir: a damaged newest snapshot costs only time") {
   CHECK_FALSE(failed.error().directory);
 }
 
-TEST_CASE("data dir: logs without a snapshot are refused unless trusted") {
+TEST_CASE("data dir: logs without a snapshot are rejected unless snapshot.trust.empty is set") {
   SimDisk disk(2);
   test::ZkWorkload work(6);
   {
@@ -98,9 +98,9 @@ TEST_CASE("data dir: logs without a snapshot are refused unless trusted") {
     for (int i = 0; i < 20; ++i) REQUIRE(commit(*(*opened)->dir, work.next()).has_value());
   }
   REQUIRE(disk.remove(kV2 + "/snapshot.0").has_value());
-  const auto refused = open(disk);
-  REQUIRE_FALSE(refused.has_value());
-  CHECK(refused.error().message.find("No snapshot found") != std::string::npos);
+  const auto rejected = open(disk);
+  REQUIRE_FALSE(rejected.has_value());
+  CHECK(rejected.error().message.find("No snapshot found") != std::string::npos);
   DataDirOptions o = options();
   o.trust_empty_snapshot = true;
   auto trusted = open(disk, o);
@@ -108,7 +108,7 @@ TEST_CASE("data dir: logs without a snapshot are refused unless trusted") {
   check_equal(**trusted, work);
 }
 
-TEST_CASE("data dir: a wrong checksum is refused with file, position and remedy") {
+TEST_CASE("data dir: a checksum error reports the file, position and remedy") {
   SimDisk disk(2);
   test::ZkWorkload work(6);
   {
@@ -130,7 +130,7 @@ TEST_CASE("data dir: a wrong checksum is refused with file, position and remedy"
   CHECK(failed.error().message.find("zkTxnLogToolkit.sh -c -z 0x1 /data/version-2/log.1") != std::string::npos);
 }
 
-TEST_CASE("data dir: a damaged end mark in the middle is refused with its remedy, and nothing is cut") {
+TEST_CASE("data dir: a corrupt end mark in the middle fails recovery without truncating") {
   SimDisk disk(2);
   test::ZkWorkload work(6);
   {
@@ -151,14 +151,14 @@ TEST_CASE("data dir: a damaged end mark in the middle is refused with its remedy
   CHECK(disk.contents(kV2 + "/log.1") == before);
 }
 
-TEST_CASE("data dir: what is cut from a log is kept beside it until the purge takes the logs of its age") {
+TEST_CASE("data dir: a truncated tail is saved to a file until the purge removes it") {
   SimDisk disk(2);
   test::ZkWorkload work(6);
   {
     auto opened = open(disk);
     for (int i = 0; i < 20; ++i) REQUIRE(commit(*(*opened)->dir, work.next()).has_value());
   }
-  // Sectors that a power failure lost, and transactions behind them: they were never acknowledged.
+  // A power failure lost a sector. The transactions after it were never acknowledged.
   std::string holed = disk.contents(kV2 + "/log.1");
   const std::string tail = holed.substr(1024, holed.find_last_not_of('\0') + 1 - 1024);
   std::fill_n(holed.begin() + 512, 512, '\0');
@@ -185,7 +185,7 @@ TEST_CASE("data dir: what is cut from a log is kept beside it until the purge ta
   check_equal(**opened, work);
 }
 
-TEST_CASE("data dir: empty and short-headed last logs do not stop the start") {
+TEST_CASE("data dir: a last log with an empty or incomplete header does not block startup") {
   for (const std::string_view left : {std::string_view(""), std::string_view("ZKLG\0", 5),
                                       std::string_view("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0", 23)}) {
     SimDisk disk(2);
@@ -206,7 +206,7 @@ TEST_CASE("data dir: empty and short-headed last logs do not stop the start") {
   }
 }
 
-TEST_CASE("data dir: mixed-up directories are refused by name") {
+TEST_CASE("data dir: swapped dataDir and dataLogDir are rejected") {
   SimDisk disk(2);
   test::ZkWorkload work(6);
   {
@@ -227,14 +227,14 @@ TEST_CASE("data dir: mixed-up directories are refused by name") {
         "Log directory /data/version-2 has snapshot files. Check if dataLogDir and dataDir configuration is correct.");
 }
 
-TEST_CASE("data dir: missing directories and databases when making them is off") {
+TEST_CASE("data dir: missing directories and databases are not created if autocreate is off") {
   SimDisk disk(2);
   DataDirOptions o = options();
   o.create_directories = false;
-  const auto refused = open(disk, o);
-  REQUIRE_FALSE(refused.has_value());
-  CHECK(refused.error().directory);
-  CHECK(refused.error().message.find("Missing data directory /data/version-2") != std::string::npos);
+  const auto rejected = open(disk, o);
+  REQUIRE_FALSE(rejected.has_value());
+  CHECK(rejected.error().directory);
+  CHECK(rejected.error().message.find("Missing data directory /data/version-2") != std::string::npos);
   o.create_directories = true;
   o.create_database = false;
   {
@@ -250,7 +250,7 @@ TEST_CASE("data dir: missing directories and databases when making them is off")
   CHECK_FALSE(disk.present("/data/initialize"));
 }
 
-TEST_CASE("data dir: an older snapshot does not stand in for one that a leader sent") {
+TEST_CASE("data dir: recovery does not fall back past a corrupt snapshot received from the leader") {
   SimDisk disk(2);
   test::ZkWorkload work(6);
   {
@@ -265,8 +265,8 @@ TEST_CASE("data dir: an older snapshot does not stand in for one that a leader s
     check_equal(**opened, work);
   }
   disk.flip_bit(kV2 + "/snapshot.a", 100, 1);
-  const auto refused = open(disk);
-  REQUIRE_FALSE(refused.has_value());
-  CHECK(refused.error().message.find("snapshot.a cannot be read, and the log does not contain its transactions") !=
+  const auto rejected = open(disk);
+  REQUIRE_FALSE(rejected.has_value());
+  CHECK(rejected.error().message.find("snapshot.a cannot be read, and the log does not contain its transactions") !=
         std::string::npos);
 }

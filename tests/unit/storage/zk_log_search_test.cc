@@ -1,4 +1,4 @@
-// Where a learner stands in the logs on disk: found, cut back, too far, too much, over a gap.
+// Tests the search for a learner's last zxid in the on-disk logs: exact matches, divergence, size limits and gaps.
 #include "storage/zk/log_search.h"
 
 #include <doctest/doctest.h>
@@ -33,14 +33,14 @@ void write(SimDisk& disk, Zxid first, Zxid last) {
 
 }  // namespace
 
-TEST_CASE("a learner's place in the logs on disk") {
+TEST_CASE("find_in_log finds the last zxid shared with a learner") {
   SimDisk disk(1);
   disk.put(kDir + "/x", "");
   REQUIRE(disk.remove(kDir + "/x").has_value());
   write(disk, 0x100000005, 0x100000014);
   write(disk, 0x100000015, 0x100000020);
   write(disk, 0x200000001, 0x200000010);
-  write(disk, 0x200000020, 0x200000030);  // a snapshot covered what lies between
+  write(disk, 0x200000020, 0x200000030);  // a snapshot covered the gap
   const auto found = [&](Zxid peer, Zxid until, Zxid base, int64_t bytes = 1 << 20) {
     const auto result = find_in_log(disk, kDir, {peer, until, base, bytes});
     REQUIRE(result.has_value());
@@ -50,7 +50,7 @@ TEST_CASE("a learner's place in the logs on disk") {
   CHECK(found(0x100000005, 0x100000020, 0) == 0x100000005);
   CHECK(found(0x100000004, 0x100000020, 0) == -1);  // before the logs begin
   CHECK(found(0x100000010, 0x200000010, 0) == 0x100000010);
-  CHECK(found(0x100000025, 0x200000010, 0x100000001) == 0x100000020);  // what the learner has beyond is its own
+  CHECK(found(0x100000025, 0x200000010, 0x100000001) == 0x100000020);  // the learner has diverged
   CHECK(found(0x200000002, 0x200000030, 0x200000020) == -1);           // the gap
   CHECK(found(0x200000025, 0x200000030, 0x200000020) == 0x200000025);
   CHECK(found(0x100000010, 0x200000010, 0x200000001) == -1);  // an epoch's end cannot be checked before the base

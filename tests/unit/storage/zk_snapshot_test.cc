@@ -1,4 +1,4 @@
-// Snapshot files: names, the cheap validity test, compression, damage at any byte.
+// Tests snapshot files: names, the quick validity check, compression and corruption at any byte.
 #include "storage/zk/snapshot.h"
 
 #include <doctest/doctest.h>
@@ -64,7 +64,7 @@ TEST_CASE("snapshot: written and read back under every compression") {
   }
 }
 
-TEST_CASE("snapshot: a cut at any byte and a flipped bit in any byte are noticed") {
+TEST_CASE("snapshot: truncation or a bit flip at any byte is detected") {
   test::ZkWorkload work(4);
   for (int i = 0; i < 30; ++i) work.next();
   for (const Compression c : {Compression::kNone, Compression::kGzip, Compression::kSnappy}) {
@@ -72,7 +72,7 @@ TEST_CASE("snapshot: a cut at any byte and a flipped bit in any byte are noticed
     prepare(disk);
     const std::string path = *write_snapshot(disk, kZkSnapshotDir, work.model().tree, work.model().sessions, c);
     const std::string bytes = disk.contents(path);
-    // The digest tail with its seal is optional: a cut exactly before it leaves a whole snapshot of 3.5.
+    // The digest trailer is optional. A file that ends just before it is a valid ZooKeeper 3.5 snapshot.
     constexpr size_t kTail = 8 + 4 + 8 + 8 + 5;
     for (size_t size = 0; size < bytes.size(); ++size) {
       disk.put(path, bytes.substr(0, size));
@@ -90,7 +90,7 @@ TEST_CASE("snapshot: a cut at any byte and a flipped bit in any byte are noticed
       kz::zk::Database back;
       std::optional<kz::zk::SnapshotDigest> tail;
       const Status read = read_snapshot(disk, path, back.tree, back.sessions, &tail);
-      // gzip's own header has bytes that mean nothing (time, operating system); the content is sealed in any case.
+      // Some gzip header bytes (time, operating system) are ignored. The content is still checksummed.
       if (read) {
         CHECK(c != Compression::kNone);
         CHECK(back.tree.digest() == work.model().tree.digest());
@@ -99,7 +99,7 @@ TEST_CASE("snapshot: a cut at any byte and a flipped bit in any byte are noticed
   }
 }
 
-TEST_CASE("snapshot: bytes as snappy-java frames them") {
+TEST_CASE("snapshot: snappy framing matches snappy-java") {
   const auto codec = compressor(Compression::kSnappy);
   std::string out;
   REQUIRE(codec->feed(as_bytes(std::string(40000, 'x')), out).has_value());
@@ -112,7 +112,7 @@ TEST_CASE("snapshot: bytes as snappy-java frames them") {
   CHECK(back == std::string(40000, 'x'));
 }
 
-TEST_CASE("snapshot: the cheap test") {
+TEST_CASE("snapshot: looks_complete detects incomplete files") {
   SimDisk disk(1);
   disk.put("/snapshot.1", std::string("0123456789\0\0\0\1/", 15));
   disk.put("/snapshot.2", std::string("0123456789\0\0\0\1x", 15));
@@ -126,7 +126,7 @@ TEST_CASE("snapshot: the cheap test") {
   CHECK_FALSE(*looks_complete(disk, "/snapshot.5.gz"));
 }
 
-TEST_CASE("snapshot: an abandoned file leaves nothing, a failed one neither") {
+TEST_CASE("snapshot: an abandoned or failed write leaves no partial file") {
   SimDisk disk(1);
   prepare(disk);
   {
@@ -143,7 +143,7 @@ TEST_CASE("snapshot: an abandoned file leaves nothing, a failed one neither") {
         write_snapshot(disk, kZkSnapshotDir, work.model().tree, work.model().sessions, Compression::kNone);
     disk.fail_nth_operation(0);
     if (path) break;
-    // Either nothing, or (when only the directory's sync failed) the whole file.
+    // The file is either absent or, if only the directory sync failed, complete.
     const auto names = *disk.list(kZkSnapshotDir);
     for (const auto& name : names) {
       kz::zk::Database back;
@@ -174,7 +174,7 @@ TEST_CASE("purge keeps the newest whole snapshots and the logs that they need") 
   CHECK(*purge(disk, kZkSnapshotDir, kZkSnapshotDir, 10, report) == 0);
 }
 
-TEST_CASE("epoch files") {
+TEST_CASE("epoch files are written atomically and durably") {
   SimDisk disk(1);
   prepare(disk);
   REQUIRE(disk.sync_directory("/").has_value());

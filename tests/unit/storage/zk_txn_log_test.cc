@@ -81,7 +81,7 @@ std::vector<Zxid> range(Zxid first, Zxid last) {
 
 }  // namespace
 
-TEST_CASE("txn log: the bytes of a file") {
+TEST_CASE("txn log: the file format matches ZooKeeper") {
   SimDisk disk(1);
   prepare_log(disk);
   const auto r = record(0x12345);
@@ -102,7 +102,7 @@ TEST_CASE("txn log: the bytes of a file") {
   CHECK(disk.contents(kZkTxnLogDir + "/log.12345").size() == expected.size());
 }
 
-TEST_CASE("txn log: preallocation stays ahead, also of entries larger than its step") {
+TEST_CASE("txn log: preallocation stays ahead even of entries larger than preAllocSize") {
   SimDisk disk(1);
   prepare_log(disk);
   TxnLog log(disk, kZkTxnLogDir, {.preallocate_bytes = 10000});
@@ -114,7 +114,7 @@ TEST_CASE("txn log: preallocation stays ahead, also of entries larger than its s
   CHECK(read(disk).zxids == range(1, 20));
 }
 
-TEST_CASE("txn log: rolls on demand and at the size limit; reading goes over files and starts anywhere") {
+TEST_CASE("txn log: files roll on demand and by size and can be read from any zxid") {
   SimDisk disk(1);
   prepare_log(disk);
   TxnLog log(disk, kZkTxnLogDir, {.preallocate_bytes = 0, .size_limit_bytes = 500});
@@ -132,7 +132,7 @@ TEST_CASE("txn log: rolls on demand and at the size limit; reading goes over fil
   for (Zxid from = 1; from <= 41; ++from) CHECK(read(disk, from).zxids == range(from, 40));
 }
 
-TEST_CASE("txn log: a batch is one write and one sync, and forceSync=no syncs never") {
+TEST_CASE("txn log: a batch takes one write and one sync and forceSync=no never syncs") {
   SimDisk disk(1);
   prepare_log(disk);
   std::vector<LogRecord> batch;
@@ -153,7 +153,7 @@ TEST_CASE("txn log: a batch is one write and one sync, and forceSync=no syncs ne
   CHECK(syncs == 2);
 }
 
-TEST_CASE("txn log: a tail torn at any byte loses only the entry that it tears") {
+TEST_CASE("txn log: a torn write loses only the torn entry") {
   SimDisk whole(1);
   prepare_log(whole);
   write_log(whole, 1, 3);
@@ -167,12 +167,12 @@ TEST_CASE("txn log: a tail torn at any byte loses only the entry that it tears")
       const auto got = read(disk);
       REQUIRE_FALSE(got.error.has_value());
       CHECK(got.zxids == range(1, size < 16 ? 0 : static_cast<Zxid>((size - 16) / entry)));
-      // The header's last eight bytes are zeros anyhow.
+      // The last eight bytes of the header are zeros anyway.
       if (size < (padded ? 8 : 16))
         CHECK(got.tail.unwritten == std::vector<std::string>{kZkTxnLogDir + "/log.1"});
       else
         CHECK(got.tail.unwritten.empty());
-      // A cut inside the high half of a checksum leaves zeros, which no one can tell from padding.
+      // Truncation within the high half of a checksum leaves zeros, which look like padding.
       const size_t into = size < 16 ? 0 : (size - 16) % entry;
       if (into > 4) CHECK(got.tail.torn == kZkTxnLogDir + "/log.1");
       if (into > 4) CHECK(got.tail.torn_at == static_cast<int64_t>(size - into));
@@ -181,7 +181,7 @@ TEST_CASE("txn log: a tail torn at any byte loses only the entry that it tears")
   }
 }
 
-TEST_CASE("txn log: a flipped bit is found and named by position, whichever it is, unless nothing follows it") {
+TEST_CASE("txn log: a bit flip is reported with its position unless it looks like a torn tail") {
   SimDisk whole(1);
   prepare_log(whole);
   write_log(whole, 1, 3, {.preallocate_bytes = 0}, 40);
@@ -202,7 +202,7 @@ TEST_CASE("txn log: a flipped bit is found and named by position, whichever it i
     const int64_t into = (at - 16) % entry;
     CHECK(got.zxids == range(1, before));
     const bool length = into >= 8 && into < 12;
-    if (length && before == 2 && !got.error) {  // the last entry: nobody can tell it from an interrupted write
+    if (length && before == 2 && !got.error) {  // in the last entry this looks like a torn write
       CHECK(got.tail.torn_at == 16 + before * entry);
       continue;
     }
@@ -213,7 +213,7 @@ TEST_CASE("txn log: a flipped bit is found and named by position, whichever it i
   }
 }
 
-TEST_CASE("txn log: an incomplete entry in an earlier file ends that file only; a lost sector there is corruption") {
+TEST_CASE("txn log: an earlier file may end with an incomplete entry but must not have a lost sector") {
   SimDisk disk(1);
   prepare_log(disk);
   write_log(disk, 1, 3);
@@ -228,7 +228,7 @@ TEST_CASE("txn log: an incomplete entry in an earlier file ends that file only; 
   std::string wide = disk.contents(kZkTxnLogDir + "/log.9");
   std::fill_n(wide.begin() + 512, 512, '\0');
   disk.put(kZkTxnLogDir + "/log.9", wide);
-  CHECK(read(disk).error.has_value());  // it was closed
+  CHECK(read(disk).error.has_value());  // without padding, the file was closed cleanly
   disk.put(kZkTxnLogDir + "/log.9", wide + std::string(4096, '\0'));
   got = read(disk);
   CHECK(got.zxids == range(1, 5));  // the last file: an interrupted write
@@ -240,7 +240,7 @@ TEST_CASE("txn log: an incomplete entry in an earlier file ends that file only; 
   CHECK(got.error->detail == 16);
 }
 
-TEST_CASE("txn log: files that are not logs are refused or overlooked") {
+TEST_CASE("txn log: foreign files are ignored or rejected") {
   SimDisk disk(1);
   prepare_log(disk);
   write_log(disk, 1, 2);
@@ -254,8 +254,7 @@ TEST_CASE("txn log: files that are not logs are refused or overlooked") {
   CHECK(read(disk).error->code == Errc::kUnsupportedVersion);
 }
 
-TEST_CASE(
-    "txn log: an end mark that is wrong is damage, whatever stands in its place, in the last file and before it") {
+TEST_CASE("txn log: a wrong end mark is corruption in any file") {
   SimDisk whole(1);
   prepare_log(whole);
   write_log(whole, 1, 20);
@@ -267,9 +266,9 @@ TEST_CASE(
         CAPTURE(mark);
         CAPTURE(nth);
         SimDisk disk(1);
-        std::string damaged = bytes;
-        damaged[16 + nth * entry - 1] = mark;
-        disk.put(kZkTxnLogDir + "/log.1", damaged + std::string(5000, '\0'));
+        std::string corrupted = bytes;
+        corrupted[16 + nth * entry - 1] = mark;
+        disk.put(kZkTxnLogDir + "/log.1", corrupted + std::string(5000, '\0'));
         if (!last) write_log(disk, 21, 25);
         const auto got = read(disk);
         REQUIRE(got.error.has_value());
@@ -281,7 +280,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("txn log: a first sector that was zeroed in part is damage, one that was lost whole if the log was closed") {
+TEST_CASE("txn log: a zeroed first sector is corruption unless it was lost whole from an open log") {
   SimDisk disk(1);
   prepare_log(disk);
   write_log(disk, 1, 30);
@@ -309,7 +308,7 @@ TEST_CASE("txn log: truncation to a zxid") {
     const std::string last = disk.contents(kZkTxnLogDir + "/log.9");
     REQUIRE(truncate_logs(disk, kZkTxnLogDir, cut).has_value());
     CHECK(read(disk).zxids == range(1, std::min<Zxid>(cut, 10)));
-    // What was cut is kept.
+    // The truncated data is saved.
     if (cut < 9) CHECK(disk.contents(kZkTxnLogDir + "/cut.log.9") == last);
     if (cut == 9)
       CHECK(last.ends_with(disk.contents(kZkTxnLogDir + "/cut.log.9." + std::to_string((last.size() + 16) / 2))));
@@ -321,7 +320,7 @@ TEST_CASE("txn log: truncation to a zxid") {
   CHECK(truncate_logs(empty, kZkTxnLogDir, 1).error().code == Errc::kNotFound);
 }
 
-TEST_CASE("txn log: after a failure nothing is taken any more") {
+TEST_CASE("txn log: all appends fail after an I/O error") {
   for (int64_t n = 1;; ++n) {
     SimDisk disk(7);
     prepare_log(disk);
@@ -349,7 +348,7 @@ TEST_CASE("txn log: after a failure nothing is taken any more") {
   }
 }
 
-TEST_CASE("txn log: power loss at every operation keeps what was acknowledged, with nothing foreign or out of order") {
+TEST_CASE("txn log: a power loss at any operation keeps acknowledged transactions in order") {
   for (uint64_t seed = 1; seed <= sim::seeds(40); ++seed) {
     for (int64_t n = 1;; ++n) {
       CAPTURE(seed);
@@ -376,7 +375,7 @@ TEST_CASE("txn log: power loss at every operation keeps what was acknowledged, w
   }
 }
 
-TEST_CASE("out of descriptors, the log has written nothing and takes the same batch again") {
+TEST_CASE("txn log: an append without a free file descriptor writes nothing and can be retried") {
   SimDisk disk(1);
   prepare_log(disk);
   TxnLog log(disk, kZkTxnLogDir, {.preallocate_bytes = 0});

@@ -1,5 +1,5 @@
-// A stream of transactions such as a server logs, from a seed: creates of every kind, changes, deletes, multis,
-// sessions. Each carries the digest of the tree after it.
+// Generates a seeded stream of ZooKeeper transactions: creates, updates, deletes, multis and sessions. Each carries the
+// digest of the resulting tree.
 #pragma once
 #include <algorithm>
 #include <string>
@@ -15,7 +15,7 @@ class ZkWorkload {
  public:
   explicit ZkWorkload(uint64_t seed) : rng_(seed) {}
 
-  // The next transaction, applied to the model.
+  // Generates the next transaction and applies it to the model.
   storage::zk::LogRecord next() {
     zk::Txn txn;
     txn.header = {0x100, ++cxid_, model_.last_zxid() + 1, 1'600'000'000'000 + cxid_, 0};
@@ -29,7 +29,7 @@ class ZkWorkload {
   const zk::Database& model() const { return model_; }
   zk::Database& model() { return model_; }
 
-  // The state after the first transactions up to zxid; then the stream continues from there.
+  // Rewinds the model to `zxid`. The stream continues from there.
   void forget_after(Zxid zxid) {
     history_.resize(static_cast<size_t>(zxid));
     sessions_.clear();

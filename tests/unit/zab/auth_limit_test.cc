@@ -1,4 +1,4 @@
-// How many auth ids a client may gather: each of a follower's writes carries them to the leader.
+// Tests the limit on a client's auth ids. A follower forwards them to the leader with every write.
 #include <doctest/doctest.h>
 
 #include "core/zab/packet.h"
@@ -8,7 +8,7 @@ using namespace kz;
 using namespace kz::zk;
 using namespace kz::zk::test;
 
-TEST_CASE("a client's auth ids are bounded, below what a packet to the leader may carry") {
+TEST_CASE("a client's auth ids are capped so that they fit in a quorum packet") {
   for (const size_t name_bytes : {size_t{10}, size_t{1000}, size_t{70000}}) {
     Server s;
     const ConnId conn = s.client();

@@ -1,4 +1,4 @@
-// The leader stepped by hand where links come and go in the middle of a proposal.
+// Tests the leader step by step, with learners connecting and disconnecting during proposals.
 #include "core/zab/leader.h"
 
 #include <doctest/doctest.h>
@@ -65,21 +65,21 @@ struct Five {
 
 }  // namespace
 
-TEST_CASE("what a learner acknowledged before it was told to cut does not count until it acknowledges it again") {
+TEST_CASE("an ACK sent before a TRUNC does not count until the learner sends it again") {
   Five f;
   const Zxid z = make_zxid(1, 1);
   f.leader.propose(z, Slice::copy_of("txn"), f.out);
   f.leader.on_durable(z, kNow, f.out);
   f.ack(2, z);
   REQUIRE(committed(f.out, z) == 0);  // two of five
-  // Server 2 comes back over another link; its log has what is not committed, so it is cut first.
+  // Server 2 reconnects. Its log has the uncommitted proposal, so it is truncated first.
   f.leader.on_link_closed(2, kNow, f.out);
   f.join(12, 2, 1);
   f.out.clear();
   f.ack_epoch(12, z);
   REQUIRE(sent(f.out, 12, PacketType::kTrunc, make_zxid(1, 0)));
   REQUIRE(sent(f.out, 12, PacketType::kProposal, z));
-  // At this moment the leader and server 3 have it, and server 2 may have cut it: no quorum.
+  // Only the leader and server 3 are known to have the proposal, which is not a quorum.
   f.ack(3, z);
   CHECK(committed(f.out, z) == 0);
   f.ack(12, make_zxid(1, 0));
@@ -88,7 +88,7 @@ TEST_CASE("what a learner acknowledged before it was told to cut does not count 
   CHECK(committed(f.out, z) == 1);
 }
 
-TEST_CASE("a follower is told of commits behind UPTODATE, not before") {
+TEST_CASE("a syncing follower gets COMMITs only after UPTODATE") {
   Five f;
   const Zxid first = make_zxid(1, 1);
   const Zxid second = make_zxid(1, 2);
@@ -108,23 +108,23 @@ TEST_CASE("a follower is told of commits behind UPTODATE, not before") {
   CHECK_FALSE(sent(f.out, 4, PacketType::kCommit, first));
   f.out.clear();
   f.ack(4, make_zxid(1, 0));
-  std::vector<std::pair<PacketType, Zxid>> told;
+  std::vector<std::pair<PacketType, Zxid>> packets;
   for (const Effect& e : f.out) {
     if (const auto* s = std::get_if<SendPacket>(&e); s && s->link == 4)
-      told.emplace_back(s->packet.type, s->packet.zxid);
+      packets.emplace_back(s->packet.type, s->packet.zxid);
   }
-  CHECK(told == std::vector<std::pair<PacketType, Zxid>>{
-                    {PacketType::kUpToDate, -1}, {PacketType::kCommit, first}, {PacketType::kCommit, second}});
+  CHECK(packets == std::vector<std::pair<PacketType, Zxid>>{
+                       {PacketType::kUpToDate, -1}, {PacketType::kCommit, first}, {PacketType::kCommit, second}});
 }
 
-TEST_CASE("a proposal's acknowledgement that overtakes NEWLEADER's counts together with it") {
+TEST_CASE("a proposal ACK that precedes the NEWLEADER ACK is counted when that arrives") {
   Five f;
   f.join(4, 4, 1);
   f.ack_epoch(4, 0);
   f.leader.propose(make_zxid(1, 1), Slice::copy_of("txn"), f.out);
   f.leader.on_durable(make_zxid(1, 1), kNow, f.out);
   f.ack(2, make_zxid(1, 1));
-  // Its log overtakes its NEWLEADER acknowledgement: only that makes the third voice.
+  // Server 4 acknowledges the proposal first. It completes the quorum only after acknowledging NEWLEADER.
   f.ack(4, make_zxid(1, 1));
   REQUIRE(committed(f.out, make_zxid(1, 1)) == 0);
   f.out.clear();
@@ -179,22 +179,22 @@ struct Pair {
 
 }  // namespace
 
-TEST_CASE("one of two servers leads and commits alone while its oracle says that the other is gone") {
+TEST_CASE("one of two servers commits without a quorum while the oracle reports the other as down") {
   Pair p;
   REQUIRE(p.leader.serving());
   p.propose(1);
   CHECK(committed(p.out, make_zxid(1, 1)) == 1);
-  // The other is back: its voice counts again, and the oracle's does not.
+  // The other server is back, so its ACK is required again.
   p.follow();
   p.gone = false;
   p.tick();
-  CHECK(count<BecomeLooking>(p.out) == 0);  // while it is being brought up to date
+  CHECK(count<BecomeLooking>(p.out) == 0);  // it is still syncing
   p.packet(PacketType::kAck, make_zxid(1, 0));
   p.propose(2);
   CHECK(committed(p.out, make_zxid(1, 2)) == 0);
   p.packet(PacketType::kAck, make_zxid(1, 2));
   CHECK(committed(p.out, make_zxid(1, 2)) == 1);
-  // It goes in the middle of a proposal.
+  // It disconnects during a proposal.
   p.propose(3);
   p.leader.on_link_closed(2, p.now, p.out);
   p.gone = true;
@@ -206,7 +206,7 @@ TEST_CASE("one of two servers leads and commits alone while its oracle says that
   CHECK(count<BecomeLooking>(p.out) == 1);
 }
 
-TEST_CASE("observers beyond the limit of concurrent syncs are turned away, voters never") {
+TEST_CASE("the limit on concurrent syncs rejects observers but never voters") {
   LeaderOptions options;
   options.self = 1;
   options.sync_limits = {1, 2};
@@ -227,7 +227,7 @@ TEST_CASE("observers beyond the limit of concurrent syncs are turned away, voter
     const auto info = sid > 3 ? PacketType::kObserverInfo : PacketType::kFollowerInfo;
     leader.on_packet(link, {info, make_zxid(1, 0), encode(LearnerInfo{sid, kProtocolVersion, 0}), std::nullopt}, kNow,
                      out);
-    leader.on_epoch_written(2, -1, kNow, out);  // counts once
+    leader.on_epoch_written(2, -1, kNow, out);  // only the first call has an effect
     leader.on_packet(link, {PacketType::kAckEpoch, last, encode_i32(1), std::nullopt}, kNow, out);
     return count<CloseLink>(out) == 0;
   };
@@ -248,12 +248,12 @@ TEST_CASE("observers beyond the limit of concurrent syncs are turned away, voter
   ack(6);
   CHECK(join(8, make_zxid(1, 5)));
   ack(4);
-  CHECK_FALSE(join(5, 0));  // the voter's is still under way
+  CHECK_FALSE(join(5, 0));  // the voter's snapshot is still in progress
   ack(3);
   CHECK(join(5, 0));
 }
 
-TEST_CASE("a leader gives up as soon as most voters look for one again") {
+TEST_CASE("a leader steps down once a majority of voters start a new election") {
   CommittedLog history{500};
   Leader leader({.self = 1}, voters(5), 0, 0, 0, history);
   Effects out;
@@ -265,18 +265,18 @@ TEST_CASE("a leader gives up as soon as most voters look for one again") {
   CHECK_FALSE(looks(2));
   CHECK_FALSE(looks(3));
   CHECK_FALSE(looks(3));
-  CHECK_FALSE(looks(4, false));  // of the round that elected this leader
-  // Server 2 comes after all, and an older notification of it is late.
+  CHECK_FALSE(looks(4, false));  // from the round that elected this leader
+  // Server 2 connects after all, and then an old notification from it arrives.
   leader.on_link_open(2, kNow);
   const auto info = encode(LearnerInfo{2, kProtocolVersion, 0});
   leader.on_packet(2, {PacketType::kFollowerInfo, 0, info, std::nullopt}, kNow, out);
   CHECK_FALSE(looks(2));
   CHECK_FALSE(looks(4));
-  CHECK_FALSE(looks(9));  // no voter
+  CHECK_FALSE(looks(9));  // not a voter
   CHECK(looks(5));
 }
 
-TEST_CASE("a leader that has waited long enough for a quorum's epochs gives up when a voter looks elsewhere") {
+TEST_CASE("a leader past its epoch wait limit steps down when a voter is looking") {
   for (const bool set : {false, true}) {
     LeaderOptions options;
     options.self = 1;
@@ -310,24 +310,24 @@ size_t synced(const Effects& effects) {
 
 }  // namespace
 
-TEST_CASE("a sync is answered once a quorum has answered a ping that was sent after it") {
+TEST_CASE("a sync completes after a quorum responds to a later ping") {
   Five f;
   f.out.clear();
   f.leader.sync(77, 1, f.out);
   const int64_t round = pinged(f.out, 2);
   REQUIRE(round > 0);
   CHECK(pinged(f.out, 3) == round);
-  f.packet(2, PacketType::kPing, round - 1);  // of an earlier one
+  f.packet(2, PacketType::kPing, round - 1);  // a response to an earlier ping
   f.packet(3, PacketType::kPing, round - 1);
   f.packet(2, PacketType::kPing, round);
   CHECK(synced(f.out) == 0);  // two of five
-  // One that comes meanwhile needs pings of its own; they go out with the answer to the first.
+  // A second sync needs a new ping round, which starts when the first sync completes.
   f.leader.sync(77, 2, f.out);
   f.out.clear();
   f.packet(3, PacketType::kPing, round);
   CHECK(synced(f.out) == 1);
   CHECK(pinged(f.out, 2) == round + 1);
-  // It also waits for what was proposed before it.
+  // A sync also waits for earlier proposals to commit.
   f.packet(2, PacketType::kPing, round + 1);
   f.leader.propose(make_zxid(1, 1), Slice::copy_of("txn"), f.out);
   f.leader.sync_learner_request(2, f.out);
@@ -343,7 +343,7 @@ TEST_CASE("a sync is answered once a quorum has answered a ping that was sent af
   CHECK(sent(f.out, 2, PacketType::kSync, 0));
 }
 
-TEST_CASE("the acknowledgements of a later proposal answer a sync too, before that proposal is committed") {
+TEST_CASE("ACKs of a later proposal also complete a sync before that proposal's COMMIT") {
   Five f;
   f.leader.sync_learner_request(2, f.out);
   const Zxid z = make_zxid(1, 1);
@@ -352,14 +352,14 @@ TEST_CASE("the acknowledgements of a later proposal answer a sync too, before th
   f.ack(2, z);
   f.out.clear();
   f.ack(3, z);
-  std::vector<PacketType> to_asker;
+  std::vector<PacketType> to_requester;
   for (const Effect& e : f.out) {
-    if (const auto* s = std::get_if<SendPacket>(&e); s && s->link == 2) to_asker.push_back(s->packet.type);
+    if (const auto* s = std::get_if<SendPacket>(&e); s && s->link == 2) to_requester.push_back(s->packet.type);
   }
-  CHECK(to_asker == std::vector<PacketType>{PacketType::kSync, PacketType::kCommit});
+  CHECK(to_requester == std::vector<PacketType>{PacketType::kSync, PacketType::kCommit});
 }
 
-TEST_CASE("a leader that was replaced while it stood still answers no sync") {
+TEST_CASE("a leader that lost its quorum does not complete a sync") {
   Five f;
   f.out.clear();
   f.leader.sync(77, 1, f.out);

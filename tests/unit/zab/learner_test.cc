@@ -1,4 +1,4 @@
-// Learner and leader stepped by hand: the rules that random schedules seldom reach.
+// Tests the learner and leader step by step, for cases that random simulation rarely reaches.
 #include "core/zab/learner.h"
 
 #include <doctest/doctest.h>
@@ -50,7 +50,7 @@ zk::QuorumConfig three() {
 
 }  // namespace
 
-TEST_CASE("a learner never acknowledges an epoch below the one it accepted; the planted bug does") {
+TEST_CASE("a learner acknowledges an epoch below its accepted epoch only with the planted bug") {
   for (const bool bug : {false, true}) {
 #if KZ_PLANTED_BUGS
     const ScopedPlantedBugs planted({.accept_stale_epoch = bug});
@@ -67,7 +67,7 @@ TEST_CASE("a learner never acknowledges an epoch below the one it accepted; the 
   }
 }
 
-TEST_CASE("an epoch accepted before is acknowledged with -1: it is not counted twice") {
+TEST_CASE("an already accepted epoch is acknowledged with -1 so that it is not counted twice") {
   Learner l = learner(5, 4, 0x400000001);
   Effects out;
   l.start(kNow, out);
@@ -104,7 +104,7 @@ TEST_CASE("NEWLEADER is acknowledged after the log and currentEpoch are durable,
   REQUIRE(out.size() == 3);  // NEWLEADER, then the two proposals
   CHECK(std::get<SendPacket>(out[0]).packet.zxid == make_zxid(5, 0));
   CHECK(std::get<SendPacket>(out[2]).packet.zxid == 0x500000001);
-  // What was committed before UPTODATE is applied once clients are served.
+  // Transactions committed before UPTODATE are applied when serving starts.
   out.clear();
   l.on_packet(packet(PacketType::kUpToDate, -1), kNow, out);
   CHECK(find<StartServing>(out) != nullptr);
@@ -112,7 +112,7 @@ TEST_CASE("NEWLEADER is acknowledged after the log and currentEpoch are durable,
   CHECK(find<DeliverTxn>(out)->txn.zxid == 0x400000002);
 }
 
-TEST_CASE("an acknowledgement that overtakes NEWLEADER's counts once that is here") {
+TEST_CASE("an early proposal ACK commits once the learner acknowledges NEWLEADER") {
   CommittedLog committed;
   LeaderOptions o;
   o.self = 3;
@@ -131,7 +131,7 @@ TEST_CASE("an acknowledgement that overtakes NEWLEADER's counts once that is her
   leader.on_epoch_written(-1, 5, kNow, out);
   leader.on_packet(1, packet(PacketType::kAck, make_zxid(5, 0)), kNow, out);
   REQUIRE(leader.serving());
-  // A second one joins while a transaction is on its way; the first one is silent from now on.
+  // A second learner joins during a proposal. The first learner stops responding.
   info(2, 2);
   leader.on_packet(2, packet(PacketType::kAckEpoch, 0x400000001, encode_i32(4)), kNow, out);
   leader.propose(0x500000001, Slice::copy_of("txn"), out);
@@ -146,7 +146,7 @@ TEST_CASE("an acknowledgement that overtakes NEWLEADER's counts once that is her
 
 namespace {
 
-// A leader of epoch 5 with learner 1 behind it: what it was sent when it came with `last`.
+// A leader of epoch 5. come() connects learner 1 with the given last zxid and returns the leader's effects.
 struct Leading {
   explicit Leading(size_t in_memory) : committed(in_memory) {
     for (Zxid z = 0x400000001; z <= 0x400000064; ++z) committed.add(z, Slice::copy_of("txn"));
@@ -181,7 +181,7 @@ struct Leading {
 
 }  // namespace
 
-TEST_CASE("further back than memory: the log on disk is asked, and sent where it has the learner's transaction") {
+TEST_CASE("a learner older than the in-memory log is synced from the on-disk log") {
   Leading l(10);
   Effects out = l.come(0x400000020);
   const FindInLog* find_in_log = find<FindInLog>(out);
@@ -190,7 +190,7 @@ TEST_CASE("further back than memory: the log on disk is asked, and sent where it
   CHECK(find_in_log->until == 0x40000005b);
   CHECK(sent(out, PacketType::kNewLeader, 1) == nullptr);
 
-  SUBCASE("found: DIFF, the log, then what memory has") {
+  SUBCASE("zxid found: DIFF from disk and then from memory") {
     out.clear();
     l.leader->on_log_found(1, 0x400000020, kNow, out);
     REQUIRE(sent(out, PacketType::kDiff, 1) != nullptr);
@@ -202,14 +202,14 @@ TEST_CASE("further back than memory: the log on disk is asked, and sent where it
     CHECK(sent(out, PacketType::kProposal, 1)->zxid == 0x40000005b);
     CHECK(sent(out, PacketType::kNewLeader, 1) != nullptr);
   }
-  SUBCASE("the learner has what nobody committed: it is cut first") {
+  SUBCASE("the learner has uncommitted transactions: TRUNC first") {
     out.clear();
     l.leader->on_log_found(1, 0x40000001f, kNow, out);
     REQUIRE(sent(out, PacketType::kTrunc, 1) != nullptr);
     CHECK(sent(out, PacketType::kTrunc, 1)->zxid == 0x40000001f);
     CHECK(find<SendLog>(out)->after == 0x40000001f);
   }
-  SUBCASE("not found, or not across an epoch: a snapshot") {
+  SUBCASE("zxid not found or in another epoch: SNAP") {
     for (const std::optional<Zxid> common : {std::optional<Zxid>(), std::optional<Zxid>(0x300000020)}) {
       Leading again(10);
       again.come(0x400000020);
@@ -219,13 +219,13 @@ TEST_CASE("further back than memory: the log on disk is asked, and sent where it
       CHECK(find<SendLog>(out) == nullptr);
     }
   }
-  SUBCASE("gone meanwhile: nothing") {
+  SUBCASE("the learner disconnected: nothing is sent") {
     l.leader->on_link_closed(1, kNow, out);
     out.clear();
     l.leader->on_log_found(1, 0x400000020, kNow, out);
     CHECK(out.empty());
   }
-  SUBCASE("unreadable after all: the link is dropped, and whoever comes next gets a snapshot") {
+  SUBCASE("the log is unreadable: the link closes and the next sync uses SNAP") {
     l.leader->on_log_found(1, 0x400000020, kNow, out);
     out.clear();
     l.leader->on_log_unreadable(1, out);
@@ -234,12 +234,12 @@ TEST_CASE("further back than memory: the log on disk is asked, and sent where it
   }
 }
 
-TEST_CASE("a learner that takes bytes of its snapshot is not late; one that has stopped is, after initLimit") {
+TEST_CASE("the leader drops a learner only if its snapshot transfer stalls for initLimit") {
   Leading l(10);
   REQUIRE(find<SendSnapshot>(l.come(0)) != nullptr);
   const auto dropped = [&](Duration later) {
     Effects out;
-    // The other follower is well.
+    // Keep the other follower alive.
     l.leader->on_packet(2, packet(PacketType::kPing, 0), kNow + later, out);
     l.leader->on_tick(kNow + later, out);
     return find<CloseLink>(out) != nullptr;
@@ -252,7 +252,7 @@ TEST_CASE("a learner that takes bytes of its snapshot is not late; one that has 
   CHECK(dropped(ms(150000) + ms(21500)));
 }
 
-TEST_CASE("a learner whose snapshot comes waits as long as bytes come, and answers no PING before it acknowledged") {
+TEST_CASE("a learner waits while snapshot data arrives and ignores PING until it acknowledges NEWLEADER") {
   Learner l = learner(4, 4, 0x400000001);
   Effects out;
   l.start(kNow, out);
@@ -278,7 +278,7 @@ TEST_CASE("a learner whose snapshot comes waits as long as bytes come, and answe
   CHECK(find<CollectTouches>(out) != nullptr);
 }
 
-TEST_CASE("a TRUNC that cannot be made: the next leader is told of an empty log, the own vote stays what it was") {
+TEST_CASE("after a failed TRUNC the learner reports an empty log to the leader but keeps its last zxid") {
   CommittedLog committed;
   committed.add(0x400000001, Slice::copy_of("txn"));
   PeerOptions o;
@@ -320,7 +320,7 @@ TEST_CASE("a TRUNC that cannot be made: the next leader is told of an empty log,
   CHECK(follow() == 0x400000001);
 }
 
-TEST_CASE("what the leader sends behind its TRUNC waits for the cut") {
+TEST_CASE("packets after TRUNC are deferred until the truncation completes") {
   Learner l = learner(5, 4, 0x400000005);
   Effects out;
   l.start(kNow, out);
@@ -353,7 +353,7 @@ Learner in_diff(Effects& out) {
 
 }  // namespace
 
-TEST_CASE("a gap of zxids is a lost transaction: the learner leaves, and asks the next leader for a snapshot") {
+TEST_CASE("a zxid gap makes the learner disconnect and request a snapshot") {
   const auto propose = [](Learner& l, Zxid zxid, Effects& out) {
     l.on_packet(packet(PacketType::kProposal, zxid, Slice::copy_of("txn")), kNow, out);
     return find<BecomeLooking>(out);
@@ -362,8 +362,8 @@ TEST_CASE("a gap of zxids is a lost transaction: the learner leaves, and asks th
   {
     Learner l = in_diff(out);
     CHECK(propose(l, 0x400000002, out) == nullptr);
-    CHECK(propose(l, 0x500000001, out) == nullptr);  // an epoch ends anywhere and begins with 1
-    CHECK(propose(l, 0x500000001, out) == nullptr);  // once more: an overlap
+    CHECK(propose(l, 0x500000001, out) == nullptr);  // a new epoch starts at counter 1
+    CHECK(propose(l, 0x500000001, out) == nullptr);  // a duplicate is allowed
     REQUIRE(propose(l, 0x500000003, out) != nullptr);
     CHECK(find<BecomeLooking>(out)->want_snapshot);
     CHECK(find<BecomeLooking>(out)->reason.find("0x500000003") != std::string::npos);
@@ -379,20 +379,20 @@ TEST_CASE("a gap of zxids is a lost transaction: the learner leaves, and asks th
   CHECK(find<BecomeLooking>(out) != nullptr);
 }
 
-TEST_CASE("UPTODATE tells from where on a tree that began with a fuzzy snapshot is exact") {
+TEST_CASE("UPTODATE sets the zxid from which a fuzzy snapshot is exact") {
   Effects out;
   Learner l = in_diff(out);
   l.on_packet(packet(PacketType::kNewLeader, make_zxid(5, 0)), kNow, out);
   l.on_epoch_written(-1, 5, kNow, out);
   l.on_packet(packet(PacketType::kProposal, 0x500000001, Slice::copy_of("a")), kNow, out);
   l.on_packet(packet(PacketType::kProposal, 0x500000002, Slice::copy_of("b")), kNow, out);
-  // The leader may have committed both while it sent its snapshot, and says so behind UPTODATE.
+  // The leader may have committed both during the snapshot. Their COMMITs follow UPTODATE.
   l.on_packet(packet(PacketType::kUpToDate, -1), kNow, out);
   REQUIRE(find<StartServing>(out) != nullptr);
   CHECK(find<StartServing>(out)->exact_from == 0x500000002);
 }
 
-TEST_CASE("the ids of a packet are limited in all") {
+TEST_CASE("the total size of a packet's auth ids is limited") {
   QuorumPacket p = packet(PacketType::kRequest, -1, Slice::copy_of("r"));
   p.auth.emplace();
   for (int i = 0; i < 4; ++i) p.auth->push_back({"digest", std::string(60 * 1024, 'x')});

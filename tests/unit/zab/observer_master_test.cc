@@ -1,4 +1,4 @@
-// The observer master stepped by hand, and the follower's part in it.
+// Tests the observer master and its follower step by step.
 #include "core/zab/observer_master.h"
 
 #include <doctest/doctest.h>
@@ -40,7 +40,7 @@ struct Fixture {
     master = std::make_unique<ObserverMaster>(ObserverMasterOptions{}, *follower, committed, config, kNow);
     master->on_link_open(kObserver, kNow);
   }
-  // The packets that one packet of the observer causes, as (link, type, zxid).
+  // A sent packet, reduced to its link, type and zxid.
   struct Sent {
     LinkId link;
     PacketType type;
@@ -89,7 +89,7 @@ Slice request(SessionId session, int32_t cxid, zk::OpCode op) {
 
 }  // namespace
 
-TEST_CASE("an observer is brought up to date from the committed log, then told of every commit") {
+TEST_CASE("an observer syncs from the committed log and then receives every commit") {
   Fixture f;
   using Sent = Fixture::Sent;
   CHECK(f.sent(f.step(packet(PacketType::kObserverInfo, 0, encode(LearnerInfo{4, kProtocolVersion, 0})))) ==
@@ -102,15 +102,15 @@ TEST_CASE("an observer is brought up to date from the committed log, then told o
                           {kObserver, PacketType::kCommit, make_zxid(2, 5)},
                           {kObserver, PacketType::kNewLeader, make_zxid(kEpoch, 0)}});
   CHECK(f.master->synced() == 0);
-  // Commits go along from here: none falls between the DIFF and UPTODATE.
+  // Commits are forwarded from now on, so none is lost between DIFF and UPTODATE.
   Effects out;
   f.master->on_committed({make_zxid(kEpoch, 1), Slice::copy_of("a")}, std::nullopt, out);
   CHECK(f.sent(out) == std::vector<Sent>{{kObserver, PacketType::kInform, make_zxid(kEpoch, 1)}});
   CHECK(f.sent(f.step(packet(PacketType::kAck, make_zxid(kEpoch, 0)))) ==
         std::vector<Sent>{{kObserver, PacketType::kUpToDate, -1}});
   CHECK(f.master->synced() == 1);
-  CHECK(f.step(packet(PacketType::kAck, make_zxid(kEpoch, 0))).empty());  // of UPTODATE
-  // A reconfiguration names who leads in front of the transaction.
+  CHECK(f.step(packet(PacketType::kAck, make_zxid(kEpoch, 0))).empty());  // the ACK of UPTODATE
+  // For a reconfiguration, the designated leader's id precedes the transaction.
   out.clear();
   f.master->on_committed({make_zxid(kEpoch, 2), Slice::copy_of("config")}, ServerId{7}, out);
   const auto* inform = find<SendPacket>(out);
@@ -120,7 +120,7 @@ TEST_CASE("an observer is brought up to date from the committed log, then told o
   CHECK(inform->packet.data->sub(8).text() == "config");
 }
 
-TEST_CASE("what the log does not reach: a snapshot; what is ahead of it: a cut") {
+TEST_CASE("an observer gets SNAP if it is too far behind and TRUNC if it is ahead") {
   for (const auto& [last, snapshot] : {std::pair{make_zxid(1, 1), true}, std::pair{make_zxid(2, 9), false}}) {
     Fixture f;
     f.step(packet(PacketType::kObserverInfo, 0, encode(LearnerInfo{4, kProtocolVersion, 0})));
@@ -132,7 +132,7 @@ TEST_CASE("what the log does not reach: a snapshot; what is ahead of it: a cut")
   }
 }
 
-TEST_CASE("further back than memory: the follower's log on disk, and nothing is told to the observer meanwhile") {
+TEST_CASE("an observer older than the in-memory log gets no commits until the disk search completes") {
   Fixture f;
   f.step(packet(PacketType::kObserverInfo, 0, encode(LearnerInfo{4, kProtocolVersion, 0})));
   Effects out = f.step(packet(PacketType::kAckEpoch, make_zxid(1, 7), encode_i32(1)));
@@ -143,7 +143,7 @@ TEST_CASE("further back than memory: the follower's log on disk, and nothing is 
   f.committed.add(make_zxid(kEpoch, 1), Slice::copy_of("a"));
   f.master->on_committed({make_zxid(kEpoch, 1), Slice::copy_of("a")}, std::nullopt, out);
   CHECK(out.empty());
-  SUBCASE("it has the observer's transaction") {
+  SUBCASE("zxid found: DIFF") {
     f.master->on_log_found(kObserver, make_zxid(1, 7), kNow, out);
     REQUIRE(find<SendLog>(out));
     CHECK(find<SendLog>(out)->after == make_zxid(1, 7));
@@ -156,17 +156,17 @@ TEST_CASE("further back than memory: the follower's log on disk, and nothing is 
     f.master->on_committed({make_zxid(kEpoch, 2), Slice::copy_of("b")}, std::nullopt, out);
     CHECK(f.sent(out) == std::vector<Sent>{{kObserver, PacketType::kInform, make_zxid(kEpoch, 2)}});
   }
-  SUBCASE("it has not: a snapshot") {
+  SUBCASE("zxid not found: SNAP") {
     f.master->on_log_found(kObserver, std::nullopt, kNow, out);
     CHECK(find<SendSnapshot>(out));
   }
-  SUBCASE("what memory begins with is not on the follower's disk yet: a snapshot") {
+  SUBCASE("the oldest in-memory transaction is not on disk yet: SNAP") {
     f.follower->on_packet(packet(PacketType::kProposal, make_zxid(kEpoch, 1), Slice::copy_of("a")), kNow, out);
     out.clear();
     f.master->on_log_found(kObserver, make_zxid(1, 7), kNow, out);
     CHECK(find<SendSnapshot>(out));
   }
-  SUBCASE("unreadable after all: the observer comes back, for a snapshot") {
+  SUBCASE("the log is unreadable: the observer reconnects and gets SNAP") {
     f.master->on_log_unreadable(kObserver, out);
     CHECK(find<CloseLink>(out));
     f.master->on_link_open(21, kNow);
@@ -175,13 +175,13 @@ TEST_CASE("further back than memory: the follower's log on disk, and nothing is 
   }
 }
 
-TEST_CASE("requests go to the leader, its answers to the observer that asked, the follower's own to itself") {
+TEST_CASE("requests are forwarded to the leader and responses are routed back to their origin") {
   Fixture f;
   f.serve();
   using Sent = Fixture::Sent;
   CHECK(f.sent(f.step(packet(PacketType::kRequest, -1, request(5, 1, zk::OpCode::kCreate)))) ==
         std::vector<Sent>{{kLeader, PacketType::kRequest, -1}});
-  // Syncs of both, answered in the order of the questions.
+  // Syncs from the follower and the observer complete in request order.
   Effects out;
   f.follower->sync(77, 1, {}, out);
   CHECK(f.sent(f.step(packet(PacketType::kRequest, -1, request(5, 2, zk::OpCode::kSync)))).size() == 1);
@@ -192,13 +192,13 @@ TEST_CASE("requests go to the leader, its answers to the observer that asked, th
   out.clear();
   f.follower->on_packet(packet(PacketType::kSync, 0), kNow, out);
   CHECK(f.sent(out) == std::vector<Sent>{{kObserver, PacketType::kSync, 0}});
-  // Revalidations of both.
-  Buffer ask;
-  ask.i64(5);
-  ask.i32(4000);
-  CHECK(f.sent(f.step(packet(PacketType::kRevalidate, -1, ask.to_slice()))) ==
+  // Session revalidations from both.
+  Buffer revalidation;
+  revalidation.i64(5);
+  revalidation.i32(4000);
+  CHECK(f.sent(f.step(packet(PacketType::kRevalidate, -1, revalidation.to_slice()))) ==
         std::vector<Sent>{{kLeader, PacketType::kRevalidate, -1}});
-  const auto answer = [&](SessionId session, bool valid) {
+  const auto respond = [&](SessionId session, bool valid) {
     Buffer b;
     b.i64(session);
     b.boolean(valid);
@@ -206,21 +206,21 @@ TEST_CASE("requests go to the leader, its answers to the observer that asked, th
     f.follower->on_packet(packet(PacketType::kRevalidate, -1, b.to_slice()), kNow, effects);
     return effects;
   };
-  const Effects own = answer(77, true);
+  const Effects own = respond(77, true);
   REQUIRE(find<Revalidated>(own));
   CHECK(find<Revalidated>(own)->session == 77);
-  const Effects theirs = answer(5, true);
+  const Effects theirs = respond(5, true);
   CHECK(f.sent(theirs) == std::vector<Sent>{{kObserver, PacketType::kRevalidate, -1}});
   REQUIRE(find<TouchSession>(theirs));
   CHECK(find<TouchSession>(theirs)->timeout_ms == 4000);
-  CHECK(find<Revalidated>(answer(5, true)));  // asked for once, answered once
-  // What its clients touched goes to the leader with the follower's own.
-  const Effects touched = f.step(packet(PacketType::kPing, 0, ask.to_slice()));
+  CHECK(find<Revalidated>(respond(5, true)));  // only one response goes to the observer
+  // The observer's session touches are merged with the follower's.
+  const Effects touched = f.step(packet(PacketType::kPing, 0, revalidation.to_slice()));
   REQUIRE(find<TouchSession>(touched));
   CHECK(find<TouchSession>(touched)->session == 5);
 }
 
-TEST_CASE("who is not an observer, or says things out of place, is closed; the silent too") {
+TEST_CASE("a connection is closed for a non-observer, an unexpected packet or a timeout") {
   const auto closed = [](const Effects& out) { return find<CloseLink>(out) != nullptr; };
   {
     Fixture f;
@@ -242,7 +242,7 @@ TEST_CASE("who is not an observer, or says things out of place, is closed; the s
   }
   Fixture f;
   f.serve();
-  // The same server again: the newer connection counts.
+  // A second connection from the same server replaces the first.
   f.master->on_link_open(21, kNow);
   const Effects again = f.step(packet(PacketType::kObserverInfo, 0, encode(LearnerInfo{4, kProtocolVersion, 0})), 21);
   REQUIRE(find<CloseLink>(again));
@@ -252,7 +252,7 @@ TEST_CASE("who is not an observer, or says things out of place, is closed; the s
   CHECK(closed(out));
 }
 
-TEST_CASE("observers beyond the limit of concurrent syncs are turned away until one is up to date") {
+TEST_CASE("observers over the limit on concurrent syncs are rejected until a sync completes") {
   Fixture f;
   f.master = std::make_unique<ObserverMaster>(ObserverMasterOptions{.sync_limits = {1, 1}, .log_sync = false},
                                               *f.follower, f.committed, f.config, kNow);
@@ -263,7 +263,7 @@ TEST_CASE("observers beyond the limit of concurrent syncs are turned away until 
   };
   CHECK(join(21, make_zxid(2, 3)));
   CHECK_FALSE(join(22, make_zxid(2, 3)));
-  CHECK(join(23, make_zxid(1, 1)));  // snapshots are counted apart
+  CHECK(join(23, make_zxid(1, 1)));  // snapshots have a separate limit
   CHECK_FALSE(join(24, make_zxid(1, 1)));
   f.step(packet(PacketType::kAck, make_zxid(kEpoch, 0)), 21);
   CHECK(join(22, make_zxid(2, 3)));

@@ -1,5 +1,5 @@
-// SASL between servers: both halves against each other, in pieces, with wrong passwords, with a learner that does not
-// try.
+// Tests quorum SASL authentication between a server and a learner: fragmented packets, wrong passwords and learners
+// without SASL.
 #include "core/zab/quorum_auth.h"
 
 #include <doctest/doctest.h>
@@ -14,8 +14,8 @@ namespace {
 
 const zk::SaslUsers kUsers{{"peer", "secret"}};
 
-// Runs the exchange with packets cut into pieces of `piece` bytes; the states of server and learner at the end.
-std::pair<State, State> exchange(const char* password, size_t piece, const std::string& behind = {}) {
+// Runs the exchange in chunks of `piece` bytes. Returns the final states of the server and the learner.
+std::pair<State, State> exchange(const char* password, size_t piece, const std::string& trailing = {}) {
   QuorumAuth server = QuorumAuth::server(kUsers, true, "nonce");
   QuorumAuth learner = QuorumAuth::learner("peer", password, "cnonce");
   State at_server = State::kInProgress, at_learner = State::kInProgress;
@@ -34,10 +34,10 @@ std::pair<State, State> exchange(const char* password, size_t piece, const std::
       const auto step = learner.on_bytes(learner_in);
       to_server += step.out.text();
       at_learner = step.state;
-      if (at_learner == State::kDone) to_server += behind;
+      if (at_learner == State::kDone) to_server += trailing;
     }
   }
-  if (!behind.empty()) CHECK(server_in + to_server == behind);
+  if (!trailing.empty()) CHECK(server_in + to_server == trailing);
   return {at_server, at_learner};
 }
 
@@ -52,7 +52,7 @@ TEST_CASE("the magic number is Java's -0xa0dbcafecafe1234L") {
   CHECK(r.remaining() == 0);
 }
 
-TEST_CASE("servers authenticate, in pieces of any size, and what follows stays") {
+TEST_CASE("quorum authentication works with any chunk size and preserves the bytes that follow") {
   for (const size_t piece : {1, 7, 16, 1000}) {
     CAPTURE(piece);
     CHECK(exchange("secret", piece) == std::pair(State::kDone, State::kDone));
@@ -61,14 +61,14 @@ TEST_CASE("servers authenticate, in pieces of any size, and what follows stays")
   CHECK(exchange("secret", 1000, "the first packet") == std::pair(State::kDone, State::kDone));
 }
 
-TEST_CASE("a learner that does not try passes only where it may") {
+TEST_CASE("a learner without SASL is accepted only if SASL is not required") {
   std::string in = "not the magic number";
   CHECK(QuorumAuth::server(kUsers, false, "n").on_bytes(in).state == State::kDone);
   CHECK(in == "not the magic number");
   CHECK(QuorumAuth::server(kUsers, true, "n").on_bytes(in).state == State::kFailed);
   std::string few = "1234567";
   CHECK(QuorumAuth::server(kUsers, true, "n").on_bytes(few).state == State::kInProgress);
-  // A server that does not know of SASL: what it sends is no packet.
+  // A server without SASL sends something that is not an authentication packet.
   CHECK(QuorumAuth::learner("peer", "secret", "n").on_bytes(in).state == State::kFailed);
   // A token of an impossible length.
   QuorumAuth server = QuorumAuth::server(kUsers, true, "n");

@@ -1,4 +1,4 @@
-// Reconfiguration in the broadcast machines: joint quorums, activation, the designated leader, roles without elections.
+// Tests reconfiguration in the ZAB state machines: joint quorums, activation, designated leaders and role changes.
 #include <doctest/doctest.h>
 
 #include "core/bytes/reader.h"
@@ -41,10 +41,10 @@ QuorumPacket packet(PacketType type, Zxid zxid, zk::NullableBytes data = std::nu
   return {type, zxid, std::move(data), std::nullopt};
 }
 
-Slice designates(ServerId id, const Slice& behind = {}) {
+Slice designates(ServerId id, const Slice& suffix = {}) {
   Buffer b;
   b.i64(id);
-  b.raw(behind.bytes());
+  b.raw(suffix.bytes());
   return b.to_slice();
 }
 
@@ -65,7 +65,7 @@ std::vector<QuorumPacket> sent(const Effects& effects, PacketType type, LinkId l
   return out;
 }
 
-// Server 3 leads epoch 5 of {1, 2, 3}; links have the numbers of their servers.
+// Server 3 leads epoch 5 of {1, 2, 3}. Link ids equal server ids.
 struct Leading {
   Leading() {
     LeaderOptions o;
@@ -108,7 +108,7 @@ struct Leading {
 
 }  // namespace
 
-TEST_CASE("a configuration without a version gets the epoch's, by the acknowledgements of NEWLEADER") {
+TEST_CASE("an unversioned configuration gets the NEWLEADER zxid as its version") {
   Leading l;
   const auto seen = all<SeenConfig>(l.out);
   REQUIRE(seen.size() == 1);
@@ -122,7 +122,7 @@ TEST_CASE("a configuration without a version gets the epoch's, by the acknowledg
   CHECK(in_force[0].designated == 3);
 }
 
-TEST_CASE("a reconfiguration and what is behind it need a quorum of the old and of the new members") {
+TEST_CASE("a reconfiguration and later proposals need quorums of both the old and new members") {
   Leading l;
   for (const ServerId id : {2, 4, 5}) l.join(id);
   l.join(6, true);
@@ -136,13 +136,13 @@ TEST_CASE("a reconfiguration and what is behind it need a quorum of the old and 
   REQUIRE(all<SeenConfig>(l.out).size() == 1);
   l.ack(3, kFirst + 2);
   CHECK(l.committed_to() == 0);
-  // 3 and 4 are a quorum of the new members alone.
+  // 3 and 4 are a quorum of only the new members.
   l.ack(4, kFirst + 2);
   CHECK(l.committed_to() == 0);
   l.ack(1, kFirst);
   CHECK(l.committed_to() == kFirst);
   l.ack(1, kFirst + 1);
-  // In force: what is behind is committed by the new members.
+  // The new configuration is active, so its quorum commits the later proposal.
   CHECK(l.committed_to() == kFirst + 2);
   const auto activate = sent(l.out, PacketType::kCommitAndActivate, 1);
   REQUIRE(activate.size() == 1);
@@ -163,7 +163,7 @@ TEST_CASE("a reconfiguration and what is behind it need a quorum of the old and 
   CHECK(l.committed_to() == kFirst + 3);
 }
 
-TEST_CASE("the old members alone do not commit a reconfiguration") {
+TEST_CASE("a quorum of only the old members cannot commit a reconfiguration") {
   Leading l;
   for (const ServerId id : {2, 4, 5}) l.join(id);
   l.propose(kFirst, change_to(members({3, 4, 5}, {}, kFirst)));
@@ -173,8 +173,7 @@ TEST_CASE("the old members alone do not commit a reconfiguration") {
   CHECK(l.committed_to() == kFirst);
 }
 
-TEST_CASE(
-    "a leader that goes designates who has acknowledged most, commits no more and steps down behind its followers") {
+TEST_CASE("a removed leader designates the most up-to-date follower and steps down after its followers disconnect") {
   Leading l;
   for (const ServerId id : {2, 4}) l.join(id);
   l.out.clear();
@@ -198,7 +197,7 @@ TEST_CASE(
   CHECK(all<BecomeLooking>(l.out).size() == 1);
 }
 
-TEST_CASE("a leader whose quorum address changes hands over, one whose client port changes does not") {
+TEST_CASE("a leader hands over if its quorum address changes but not if its client port changes") {
   for (const bool moves : {false, true}) {
     Leading l;
     auto next = members({1, 2, 3}, {}, kFirst);
@@ -217,7 +216,7 @@ namespace {
 
 // A peer (server 1) that follows server 3.
 struct Following {
-  // proposed: it comes while the leader, a Java one, waits for the acknowledgements of this configuration.
+  // With `proposed`, the peer joins while an Apache ZooKeeper leader is waiting for ACKs of that configuration.
   explicit Following(const zk::QuorumConfig& config, bool observer = false,
                      const std::optional<zk::QuorumConfig>& proposed = std::nullopt) {
     PeerOptions o;
@@ -233,22 +232,22 @@ struct Following {
     n.state = election::ServerState::kFollowing;
     peer->on_notification(2, n, kNow, out);
     peer->on_link_open(9, kNow, out);
-    tell(packet(PacketType::kLeaderInfo, make_zxid(5, 0), encode_i32(kProtocolVersion)));
+    from_leader(packet(PacketType::kLeaderInfo, make_zxid(5, 0), encode_i32(kProtocolVersion)));
     peer->on_epoch_written(5, -1, kNow, out);
-    tell(packet(PacketType::kDiff, 0x400000001));
-    if (proposed) tell(packet(PacketType::kProposal, proposed->version, change_to(*proposed)));
-    tell(packet(PacketType::kNewLeader, make_zxid(5, 0),
-                Slice::copy_of((proposed ? *proposed : members({1, 2, 3}, {}, make_zxid(5, 0))).text())));
+    from_leader(packet(PacketType::kDiff, 0x400000001));
+    if (proposed) from_leader(packet(PacketType::kProposal, proposed->version, change_to(*proposed)));
+    from_leader(packet(PacketType::kNewLeader, make_zxid(5, 0),
+                       Slice::copy_of((proposed ? *proposed : members({1, 2, 3}, {}, make_zxid(5, 0))).text())));
     if (proposed) peer->on_durable(proposed->version, kNow, out);
     peer->on_epoch_written(-1, 5, kNow, out);
-    tell(packet(PacketType::kUpToDate, -1));
+    from_leader(packet(PacketType::kUpToDate, -1));
     REQUIRE(all<StartServing>(out).size() == 1);
   }
-  void tell(const QuorumPacket& p) { peer->on_packet(9, p, kNow, out); }
+  void from_leader(const QuorumPacket& p) { peer->on_packet(9, p, kNow, out); }
   void change(const zk::QuorumConfig& next, ServerId designated) {
-    tell(packet(PacketType::kProposal, next.version, change_to(next)));
+    from_leader(packet(PacketType::kProposal, next.version, change_to(next)));
     peer->on_durable(next.version, kNow, out);
-    tell(packet(PacketType::kCommitAndActivate, next.version, designates(designated)));
+    from_leader(packet(PacketType::kCommitAndActivate, next.version, designates(designated)));
   }
 
   CommittedLog committed;
@@ -265,7 +264,7 @@ size_t place(const Effects& effects, auto predicate) {
 
 }  // namespace
 
-TEST_CASE("NEWLEADER's configuration is remembered before the acknowledgement and in force with UPTODATE") {
+TEST_CASE("NEWLEADER's configuration is saved before the ACK and activated by UPTODATE") {
   Following f(members({1, 2, 3}));
   const size_t seen = place(f.out, [](const Effect& e) { return std::holds_alternative<SeenConfig>(e); });
   const size_t acked = place(f.out, [](const Effect& e) {
@@ -280,7 +279,7 @@ TEST_CASE("NEWLEADER's configuration is remembered before the acknowledgement an
   CHECK(f.peer->config().version == make_zxid(5, 0));
 }
 
-TEST_CASE("a learner that comes while a reconfiguration is under way does not take it for decided") {
+TEST_CASE("a learner that joins during a reconfiguration does not treat it as committed") {
   const auto next = members({1, 2, 3, 4}, {}, kFirst);
   Leading l;
   l.propose(kFirst, change_to(next));
@@ -293,11 +292,11 @@ TEST_CASE("a learner that comes while a reconfiguration is under way does not ta
   Following f(members({1, 2, 3}), false, next);
   CHECK(f.peer->config().version == 0);
   CHECK(f.peer->last_seen().version == kFirst);
-  f.tell(packet(PacketType::kCommitAndActivate, kFirst, designates(3)));
+  f.from_leader(packet(PacketType::kCommitAndActivate, kFirst, designates(3)));
   CHECK(f.peer->config().version == kFirst);
 }
 
-TEST_CASE("an observer that a proposed configuration makes a voter comes as a follower: only those acknowledge") {
+TEST_CASE("an observer that is a voter in the proposed configuration connects as a follower") {
   CommittedLog committed;
   PeerOptions o;
   o.self = 1;
@@ -318,7 +317,7 @@ TEST_CASE("an observer that a proposed configuration makes a voter comes as a fo
   CHECK(sent(out, PacketType::kFollowerInfo, 9).size() == 1);
 }
 
-TEST_CASE("a follower remembers a proposed configuration before it logs it, and stays when nothing concerns it") {
+TEST_CASE("a follower saves a proposed configuration before logging it and keeps its role if unaffected") {
   Following f(members({1, 2, 3}));
   f.out.clear();
   f.change(members({1, 2, 3, 4}, {}, kFirst), 3);
@@ -330,12 +329,12 @@ TEST_CASE("a follower remembers a proposed configuration before it logs it, and 
   CHECK(f.peer->election().config().version == kFirst);
 }
 
-TEST_CASE("a follower goes to the designated leader without an election, or becomes it") {
+TEST_CASE("a follower follows or becomes the designated leader without an election") {
   for (const ServerId designated : {2, 1}) {
     Following f(members({1, 2, 3}));
     f.out.clear();
     f.change(members({1, 2}, {3}, kFirst), designated);
-    REQUIRE(all<DeliverTxn>(f.out).size() == 1);  // answered first
+    REQUIRE(all<DeliverTxn>(f.out).size() == 1);  // delivered before the role ends
     REQUIRE(all<LeaveRole>(f.out).size() == 1);
     f.out.clear();
     f.peer->on_role_left(kNow, f.out);
@@ -351,7 +350,7 @@ TEST_CASE("a follower goes to the designated leader without an election, or beco
   }
 }
 
-TEST_CASE("a follower that is made an observer observes the same leader") {
+TEST_CASE("a follower demoted to observer keeps the same leader") {
   Following f(members({1, 2, 3}));
   f.out.clear();
   f.change(members({2, 3}, {1}, kFirst), 3);
@@ -365,7 +364,7 @@ TEST_CASE("a follower that is made an observer observes the same leader") {
   CHECK(sent(f.out, PacketType::kObserverInfo, 10).size() == 1);
 }
 
-TEST_CASE("a looking server takes a newer configuration from a notification and looks again") {
+TEST_CASE("a looking server adopts a newer configuration from a notification and restarts the election") {
   CommittedLog committed;
   PeerOptions o;
   o.self = 4;
@@ -384,13 +383,13 @@ TEST_CASE("a looking server takes a newer configuration from a notification and 
   std::set<ServerId> asked;
   for (const SendVote& v : all<SendVote>(out)) asked.insert(v.to);
   CHECK(asked == std::set<ServerId>{1, 2, 3});
-  // The same again changes nothing.
+  // The same notification has no further effect.
   out.clear();
   peer.on_notification(3, n, kNow, out);
   CHECK(all<CommitConfig>(out).empty());
 }
 
-TEST_CASE("without reconfigEnabled no configuration is taken from anybody") {
+TEST_CASE("without reconfigEnabled configurations in notifications are ignored") {
   CommittedLog committed;
   PeerOptions o;
   o.self = 4;
@@ -406,7 +405,7 @@ TEST_CASE("without reconfigEnabled no configuration is taken from anybody") {
   CHECK(peer.config().version == 0);
 }
 
-TEST_CASE("a server that stopped behind a proposed configuration elects only with both quorums") {
+TEST_CASE("a server that restarts with a proposed configuration needs both quorums to be elected") {
   for (const bool knows : {false, true}) {
     CommittedLog committed;
     PeerOptions o;
@@ -432,7 +431,7 @@ TEST_CASE("a server that stopped behind a proposed configuration elects only wit
   }
 }
 
-TEST_CASE("the file of a proposal that is in force already, back after a power failure, is no proposal") {
+TEST_CASE("a stale proposed configuration that reappears after a power failure is ignored") {
   CommittedLog committed;
   PeerOptions o;
   o.self = 3;

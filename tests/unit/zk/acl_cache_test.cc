@@ -1,4 +1,4 @@
-// The index of access lists where a damaged snapshot left it anywhere.
+// Tests ACL cache ids after loading extreme values from a corrupt snapshot.
 #include "core/zk/tree/acl_cache.h"
 
 #include <doctest/doctest.h>
@@ -6,7 +6,7 @@
 using namespace kz;
 using namespace kz::zk;
 
-TEST_CASE("the last index of a snapshot may be the last of all: new lists take free ones") {
+TEST_CASE("new ACLs get free ids after a snapshot used the maximum id") {
   const auto list = [](const std::string& user) { return AclList{{31, {"digest", user}}}; };
   AclCache cache;
   REQUIRE(cache.load(INT32_MAX, list("last")).has_value());

@@ -9,7 +9,7 @@ using namespace kz;
 using namespace kz::zk;
 using namespace kz::zk::test;
 
-TEST_CASE("digest ids are DigestAuthenticationProvider's") {
+TEST_CASE("digest ids match DigestAuthenticationProvider") {
   // Printed by org.apache.zookeeper.server.auth.DigestAuthenticationProvider of 3.8.0.
   CHECK(Authenticator::digest_id("user:password") == "user:tpUq/4Pn5A64fVZyQ0gOJ8ZWqkY=");
   CHECK(Authenticator::digest_id("a:b:c") == "a:cLzgnoJ6mP5qz3w+mwvPE2vDgu0=");
@@ -17,7 +17,7 @@ TEST_CASE("digest ids are DigestAuthenticationProvider's") {
   CHECK(Authenticator::digest_id("u:p", "no such algorithm").empty());
 }
 
-TEST_CASE("ip expressions: addresses, masks, both families") {
+TEST_CASE("ip ACLs match IPv4 and IPv6 addresses and masks") {
   for (const char* good :
        {"1.2.3.4", "10.0.0.0/8", "0.0.0.0/0", "::1", "fe80::/10", "1:2:3:4:5:6:7:8", "::ffff:1.2.3.4"}) {
     CAPTURE(good);
@@ -37,7 +37,7 @@ TEST_CASE("ip expressions: addresses, masks, both families") {
   CHECK_FALSE(Authenticator::ip_matches("1.2.3.4", "::1"));
 }
 
-TEST_CASE("a certificate's subject is an id of the x509 scheme; one of them may be the super user") {
+TEST_CASE("a certificate subject becomes an x509 id and may be the super user") {
   const Authenticator auth(config_of("secureClientPort=2281\nX509AuthenticationProvider.superUser=CN=boss\n"));
   Ids alice, boss;
   auth.add_certificate("CN=alice,O=x", alice);
@@ -53,7 +53,7 @@ TEST_CASE("a certificate's subject is an id of the x509 scheme; one of them may 
   CHECK_FALSE(auth.fix_up({{kPermRead, {"x509", "no name"}}}, alice, room));
 }
 
-TEST_CASE("who may: bits, ids, super, the open entry, the empty list, skipACL") {
+TEST_CASE("ACL checks honor permissions, ids, super users and skipACL") {
   const ZooConfig config =
       config_of("DigestAuthenticationProvider.superDigest=" + Authenticator::digest_id("super:x") + "\n");
   const Authenticator auth(config);
@@ -89,7 +89,7 @@ TEST_CASE("who may: bits, ids, super, the open entry, the empty list, skipACL") 
             .authenticate("digest", bytes("a:b"), bob) == KeeperCode::kAuthFailed);
 }
 
-TEST_CASE("lists are checked and expanded as they are stored") {
+TEST_CASE("ACLs are validated and expanded before they are stored") {
   const ZooConfig config = config_of();
   const Authenticator auth(config);
   Ids bob{{"ip", "1.2.3.4"}};
@@ -107,7 +107,7 @@ TEST_CASE("lists are checked and expanded as they are stored") {
   }
 }
 
-TEST_CASE("paths: what PathUtils lets through and what not") {
+TEST_CASE("path validation matches PathUtils") {
   for (const char* good :
        {"/", "/a", "/a/b", "/.a", "/a.", "/...", "/a..b", "/a/..b", "/\u00e4", "/a b", "/\u4e2d", "/\ufffc" + 0}) {
     if (std::string_view(good) == "/\ufffc") continue;  // 0xfff0 to 0xffff are forbidden

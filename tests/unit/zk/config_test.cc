@@ -1,4 +1,4 @@
-// zoo.cfg: every key of the documents known, typed and checked; errors that say where and what is allowed; quorum text.
+// Tests zoo.cfg parsing: keys, types, error messages and quorum configurations.
 #include "core/zk/config/config.h"
 
 #include <doctest/doctest.h>
@@ -22,7 +22,7 @@ const std::string kBase = "dataDir=/data\nclientPort=2181\n";
 
 }  // namespace
 
-TEST_CASE("the smallest file, and what is derived from it") {
+TEST_CASE("a minimal zoo.cfg gets the default and derived values") {
   const auto c = parse("tickTime=2000\ndataDir=/data\nclientPort=2181\n");
   REQUIRE(c.has_value());
   CHECK(c->tick_time_ms == 2000);
@@ -68,7 +68,7 @@ TEST_CASE("a spelling that Apache ignores grants no access, and an unknown ssl k
   CHECK(c->notices[2].ends_with("ssl.clientauth: unknown key, ignored"));
 }
 
-TEST_CASE("values are trimmed, later lines win, the file wins over the flags") {
+TEST_CASE("values are trimmed and later lines override earlier lines and JVM flags") {
   const auto c =
       parse(kBase + "tickTime = 100 \ntickTime=200\nmaxClientCnxns=5\n4lw.commands.whitelist= stat, ruok ,\n",
             "-Xmx1g -Dzookeeper.maxClientCnxns=9 -Dzookeeper.snapCount=\"77\" -Dother=1 -Djute.maxbuffer=4096");
@@ -82,7 +82,7 @@ TEST_CASE("values are trimmed, later lines win, the file wins over the flags") {
   CHECK(c->values.at("tickTime") == "200");
 }
 
-TEST_CASE("what is not acted on is said once, with its place") {
+TEST_CASE("each ignored key is reported once with its line") {
   const auto c = parse(kBase +
                        "pathStats.x=1\nobserverMasterPort=5\nbitHashCacheSize=-1\nmadeUp=1\n"
                        "autopurge.snapRetainCount=1\n");
@@ -99,7 +99,7 @@ TEST_CASE("what is not acted on is said once, with its place") {
         });
 }
 
-TEST_CASE("what is yes or no is not switched by true and false, as in Apache's server") {
+TEST_CASE("yes/no settings do not accept true or false as in Apache ZooKeeper") {
   const auto c = parse(kBase + "forceSync=false\nskipACL=true\nleaderServes=No\n", "-Dzookeeper.forceSync=no");
   REQUIRE(c.has_value());
   CHECK(c->force_sync);
@@ -110,14 +110,14 @@ TEST_CASE("what is yes or no is not switched by true and false, as in Apache's s
   CHECK_FALSE(parse(kBase + "forceSync=no\n")->force_sync);
 }
 
-TEST_CASE("numbers as Java takes them: hexadecimal flags, and no limit of connections below 0") {
+TEST_CASE("numbers may be hexadecimal in JVM flags and maxClientCnxns may be negative") {
   const auto c = parse(kBase + "maxClientCnxns=-1\n", "-Djute.maxbuffer=0x400000");
   REQUIRE(c.has_value());
   CHECK(c->max_client_cnxns == -1);
   CHECK(c->jute.max_buffer == 4194304);
 }
 
-TEST_CASE("a data directory that depends on where the server is started is named") {
+TEST_CASE("a relative data directory causes a warning") {
   const auto notices = [](const char* text) { return parse(text)->notices; };
   CHECK(notices("clientPort=1\ndataDir=/d\ndataLogDir=./l\n").empty());
   CHECK(notices("clientPort=1\ndataDir=~/d\ndataLogDir=l\n") ==
@@ -125,7 +125,7 @@ TEST_CASE("a data directory that depends on where the server is started is named
                                  "l is relative. Prepend ./ to indicate that you're sure!"});
 }
 
-TEST_CASE("a TLS port brings the x509 scheme along, and its provider must be known") {
+TEST_CASE("a TLS port enables the x509 scheme and requires a known provider") {
   const std::string secure = kBase + "secureClientPort=2281\n";
   CHECK_FALSE(parse(kBase)->auth_schemes.contains("x509"));
   CHECK(parse(secure)->auth_schemes.contains("x509"));
@@ -136,13 +136,13 @@ TEST_CASE("a TLS port brings the x509 scheme along, and its provider must be kno
         "zoo.cfg: No auth provider configured for the SSL authentication scheme 'own' (authProvider.own)");
 }
 
-TEST_CASE("a lone server's admin page has the keys of the quorum ports, so they are not called ignored") {
+TEST_CASE("quorum TLS keys are not reported as ignored when the AdminServer uses them") {
   const auto c = parse(kBase + "admin.forceHttps=true\nssl.quorum.keyStore.location=/k.p12\n");
   REQUIRE(c.has_value());
   CHECK(c->notices.empty());
 }
 
-TEST_CASE("in an ensemble its keys count, and those that mean nothing here are said with the reason") {
+TEST_CASE("ensemble keys apply in an ensemble and unsupported ones are reported with a reason") {
   const auto c = parse(kBase +
                        "initLimit=5\nsyncLimit=2\nserver.1=a:1:2\nserver.2=b:1:2\noraclePath=/tmp/x\n"
                        "leader.maxConcurrentSnapshots=3\nleader.maxConcurrentSnapshotTimeout=5\n"
@@ -164,7 +164,7 @@ TEST_CASE("in an ensemble its keys count, and those that mean nothing here are s
         });
 }
 
-TEST_CASE("the key table has no name twice and covers the families") {
+TEST_CASE("the key table has no duplicates and includes the wildcard keys") {
   std::set<std::string_view> names;
   for (const ConfigKey& key : config_keys()) {
     CAPTURE(std::string(key.name));
@@ -178,7 +178,7 @@ TEST_CASE("the key table has no name twice and covers the families") {
   }
 }
 
-TEST_CASE("server lines: all forms, and what each mistake says") {
+TEST_CASE("server lines parse in all forms and invalid ones are rejected") {
   const auto line = [](std::string_view text) -> std::string {
     const auto server = parse_server_line(1, text);
     return server ? server->text() : "error: " + server.error();
@@ -186,7 +186,7 @@ TEST_CASE("server lines: all forms, and what each mistake says") {
   CHECK(line("host:2888:3888") == "host:2888:3888:participant");
   CHECK(line("host:2888:3888:Observer;2181") == "host:2888:3888:observer;0.0.0.0:2181");
   CHECK(line("[::1]:2888:3888:participant;[fe80::2]:2181") == "[::1]:2888:3888:participant;[fe80::2]:2181");
-  // As Apache's servers write it: no change of the members, and nobody leaves a role for it.
+  // Apache ZooKeeper writes the long IPv6 form. It must normalize, or it would look like a membership change.
   CHECK(line("[0:0:0:0:0:0:0:1]:2888:3888:participant;[FE80:0::2]:2181") ==
         "[::1]:2888:3888:participant;[fe80::2]:2181");
   CHECK(line("b:1:2|a:3:4:observer") == "a:3:4|b:1:2:observer");
@@ -202,7 +202,7 @@ TEST_CASE("server lines: all forms, and what each mistake says") {
         "zoo.cfg: server.1 and server.2 share the address h:1");
 }
 
-TEST_CASE("lines that a start script appends each time: the last of each key counts, whatever the others say") {
+TEST_CASE("the last line of a repeated key applies even if earlier ones are invalid") {
   const std::string members = "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\ngroup.1=1:2:3\nweight.1=2\n";
   const auto twice =
       parse(kBase + "initLimit=5\nsyncLimit=2\ntickTime=soon\nserver.3=old\n" + members + members + "tickTime=3000\n");
@@ -216,7 +216,7 @@ TEST_CASE("lines that a start script appends each time: the last of each key cou
   CHECK(sent->servers.at(1).text() == "b:1:2:participant");
 }
 
-TEST_CASE("when an ensemble is asked for") {
+TEST_CASE("server lines and standaloneEnabled select standalone or quorum mode") {
   const std::string limits = "initLimit=5\nsyncLimit=2\n";
   const auto one = parse(kBase + "server.1=a:1:2\n");
   REQUIRE(one.has_value());
@@ -234,7 +234,7 @@ TEST_CASE("when an ensemble is asked for") {
   const auto dynamic = parse_zoo_config({"zoo.cfg", kBase + limits + "dynamicConfigFile=/d\n", "", "/d.1f",
                                          "server.1=a:1:2:participant;2181\nserver.2=b:1:2\n"});
   REQUIRE(dynamic.has_value());
-  // The first look at it, which tells the caller what to read.
+  // The first parse only tells the caller which dynamic file to read.
   const auto unread =
       parse_zoo_config({"zoo.cfg", kBase + "standaloneEnabled=false\ndynamicConfigFile=/d\n", "", "", ""});
   REQUIRE(unread.has_value());

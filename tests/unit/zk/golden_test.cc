@@ -1,6 +1,5 @@
-// Goal: be indistinguishable from Apache ZooKeeper 3.8.0. Method: tests/golden/zk/record.py recorded what a client
-// sent, what the Java server answered and what it logged; the same requests, at the same times, must give the same
-// bytes here: every reply, every watch event, every close, every logged transaction with its tree digest.
+// Replays a session recorded against Apache ZooKeeper 3.8.0 by tests/golden/zk/record.py. The same requests at the same
+// times must produce identical replies, watch events, disconnects and logged transactions, including digests.
 #include <doctest/doctest.h>
 
 #include <fstream>
@@ -117,7 +116,7 @@ TEST_CASE("the recorded log replays with Java's digest after every transaction")
   CHECK(database.tree.digest() == digest);
 }
 
-TEST_CASE("the snapshot that Apache wrote of that log is the same tree, and ours of it is as long") {
+TEST_CASE("Apache's snapshot of the recorded log loads as the same tree and kz writes one of similar size") {
   const Trace trace = load("apache-3.8.0.trace");
   Database replayed({true, true, false});
   for (const Slice& payload : trace.log) REQUIRE(replayed.replay(payload).has_value());
@@ -133,7 +132,7 @@ TEST_CASE("the snapshot that Apache wrote of that log is the same tree, and ours
   CHECK_MESSAGE(replayed.tree.equals(read.tree, &why), why);
   CHECK(replayed.sessions == read.sessions);
   CHECK(read.last_zxid() == replayed.last_zxid());
-  // Java stores the open list in its cache too when a client sent it, we store it as -1: the rest has the same size.
+  // Apache ZooKeeper caches the open ACL if a client sent it, while kz stores it as -1. The rest has the same size.
   Buffer mine;
   SnapshotWriter writer(read.tree, read.sessions);
   while (writer.step(mine, 1 << 16)) {

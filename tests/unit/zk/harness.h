@@ -1,4 +1,5 @@
-// A standalone server in memory for pipeline tests: effects are taken apart, appends become durable when told.
+// An in-memory standalone server for pipeline tests. It collects effects and lets the test control when appends become
+// durable.
 #pragma once
 #include <deque>
 #include <map>
@@ -35,7 +36,7 @@ inline ZooConfig config_of(const std::string& extra = "") {
 
 // What one connection received, in order.
 struct Inbox {
-  std::deque<std::string> frames;  // without length
+  std::deque<std::string> frames;  // with their length prefix
   bool closed = false;
   bool paused = false;
 };
@@ -57,7 +58,7 @@ class Server {
     return {config.digest_enabled, config.extended_types_enabled, config.emulate_353_ttl_nodes};
   }
 
-  // Runs a step and sorts its effects; with auto_durable everything appended is durable at once.
+  // Runs a step and dispatches its effects. With auto_durable, appends become durable immediately.
   template <class F>
   void run(F&& step) {
     Effects out;
@@ -120,7 +121,7 @@ class Server {
     out.body = r.text(r.remaining());
     return out;
   }
-  // Sends, expects exactly one frame back, returns it.
+  // Sends a request and returns the next reply. Throws if there is none.
   template <class... T>
   Reply call(ConnId conn, OpCode op, const T&... body) {
     request(conn, ++xid, op, body...);
@@ -143,7 +144,7 @@ class Server {
     if (!value) throw std::runtime_error("reply body");
     return *value;
   }
-  // An established session.
+  // Opens a connection and establishes a session.
   ConnId client(int32_t timeout_ms = 10000, const std::string& ip = "127.0.0.1") {
     const ConnId conn = open(ip);
     ConnectRequest q;
@@ -157,7 +158,7 @@ class Server {
     negotiated[conn] = response->timeout_ms;
     return conn;
   }
-  // In steps: a server that is asked late has stood still.
+  // Advances in small steps, because the server treats a late tick as a process pause.
   void advance(int64_t by_ms) {
     while (by_ms > 0) {
       const int64_t step_ms = std::min<int64_t>(by_ms, 1000);

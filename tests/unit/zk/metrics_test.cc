@@ -1,4 +1,4 @@
-// The metrics registry: summaries, percentiles, sets by key, their order and their texts.
+// Tests the metrics registry: summaries, percentiles, keyed sets, ordering and formatting.
 #include "core/zk/monitoring/metrics.h"
 
 #include <doctest/doctest.h>
@@ -39,7 +39,7 @@ TEST_CASE("summaries: empty ones are zeros, averages have four decimals") {
   CHECK(!t.contains("p50_fsynctime"));
 }
 
-TEST_CASE("percentiles interpolate between neighbours and survive more values than are kept") {
+TEST_CASE("percentiles interpolate and stay accurate beyond the sample size") {
   Metrics m;
   for (int v = 1; v <= 100; ++v) m.add(Percentile::kReadLatency, v);
   auto t = texts(m);
@@ -58,7 +58,7 @@ TEST_CASE("percentiles interpolate between neighbours and survive more values th
   CHECK(p50 < 550);
 }
 
-TEST_CASE("sets have a line a key, in Java's hash order, and do not grow without end") {
+TEST_CASE("keyed metrics use Java's hash order and a bounded number of keys") {
   CHECK(java_concurrent_hash_order({"x0", "x1", "x2", "e0", "x3", "e1"}) == std::vector<size_t>{0, 1, 2, 3, 4, 5});
   CHECK(java_concurrent_hash_order({"4", "1", "2"}) == std::vector<size_t>{1, 2, 0});
   Metrics m;
@@ -77,7 +77,7 @@ TEST_CASE("sets have a line a key, in Java's hash order, and do not grow without
   CHECK(t["avg_app_write_per_namespace"] == "0.0");
 }
 
-TEST_CASE("namespaces are first components") {
+TEST_CASE("the namespace is the first path component") {
   CHECK(top_namespace("/") == "");
   CHECK(top_namespace("") == "");
   CHECK(top_namespace("/a") == "a");
@@ -94,7 +94,7 @@ TEST_CASE("numbers as Java prints doubles") {
   CHECK(java_double_text(67109337) == "6.7109337E7");
 }
 
-TEST_CASE("the Prometheus page") {
+TEST_CASE("the Prometheus output has counters, summaries and escaped labels") {
   Metrics m;
   m.sample_basic();
   m.add(Counter::kProposalCount, 3);
@@ -150,7 +150,7 @@ TEST_CASE("mntr follows the metrics provider") {
   CHECK(has("readlatency_count"));
 }
 
-TEST_CASE("who serves observers counts them; Prometheus has a number of every follower") {
+TEST_CASE("synced_observers is reported by observer masters and with Prometheus by every follower") {
   const auto observers = [](const char* provider, const EnsembleInfo& ensemble) -> std::string {
     Server s("4lw.commands.whitelist=*\nmetricsProvider.className=org.apache.zookeeper.metrics." +
              std::string(provider) + "\n");

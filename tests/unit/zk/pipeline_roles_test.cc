@@ -1,4 +1,4 @@
-// The pipeline in roles other than the leader's: as a learner, and read-only.
+// Tests the request pipeline as a learner and in read-only mode.
 #include "core/zk/pipeline/pipeline.h"
 
 #include <doctest/doctest.h>
@@ -11,7 +11,7 @@ using namespace kz::zk::test;
 
 namespace {
 
-// A learner's port: requests are kept, the test plays the leader.
+// A learner's Broadcast that records forwarded requests. The test acts as the leader.
 struct Forwarded : Broadcast {
   std::vector<ForwardedRequest> requests;
   bool assigns_zxids() const override { return false; }
@@ -23,8 +23,8 @@ struct Forwarded : Broadcast {
 
 }  // namespace
 
-TEST_CASE("a learner forwards writes, answers them when they come back in the order, and applies what others did") {
-  Server s;  // for its sorting of effects
+TEST_CASE("a learner forwards writes, responds when they commit and applies other sessions' writes") {
+  Server s;  // used only to collect effects
   Forwarded leader;
   s.pipeline = std::make_unique<Pipeline>(s.config, 3, std::make_unique<Database>(), leader, s.now);
   const auto commit = [&](TxnHeader header, TxnBody body) {
@@ -53,18 +53,18 @@ TEST_CASE("a learner forwards writes, answers them when they come back in the or
   commit({session, 1, 3, 1, 1}, CreateTxn{"/mine", bytes("d"), open_acl(), false, 2});
   CHECK(s.reply(c)->header.xid == 1);
   CHECK(s.reply(c)->header.xid == 2);
-  CHECK(s.inbox[c].frames.empty());  // the sync waits for the leader, the read behind it for the sync
+  CHECK(s.inbox[c].frames.empty());  // the sync waits for the leader, and the read waits for the sync
   s.run([&](Effects& out) { s.pipeline->on_synced(session, 3, s.now, out); });
   CHECK(s.reply(c)->header.xid == 3);
   CHECK(s.reply(c)->header.xid == 4);
-  // The leader expires the session while a write with the expiry's cxid is on its way: no false answer.
+  // The session expires while a write with the same cxid is in flight. The closeSession must not complete that write.
   s.request(c, 0, OpCode::kCreate, create("/late"));
   commit({session, 0, 4, 1, -11}, CloseSessionTxn{});
   CHECK(s.inbox[c].frames.empty());
   CHECK(s.inbox[c].closed);
 }
 
-TEST_CASE("a session that expires while a learner asks for it is refused, not fatal") {
+TEST_CASE("a session that expires during revalidation closes its connection") {
   Server s;
   Forwarded leader;
   auto database = std::make_unique<Database>();
@@ -81,10 +81,10 @@ TEST_CASE("a session that expires while a learner asks for it is refused, not fa
   CHECK_FALSE(s.inbox[c].closed);
   s.run([&](Effects& out) { s.pipeline->on_committed_txn({{7, 0, 2, 1, -11}, CloseSessionTxn{}, {}}, s.now, out); });
   CHECK(s.inbox[c].closed);
-  s.run([&](Effects& out) { s.pipeline->on_revalidated(7, false, s.now, out); });  // too late: nobody is there
+  s.run([&](Effects& out) { s.pipeline->on_revalidated(7, false, s.now, out); });  // a late result is ignored
 }
 
-TEST_CASE("read-only mode: its clients only, reads and watches, no writes, nothing logged") {
+TEST_CASE("read-only mode serves reads to read-only clients and rejects writes") {
   Server s("readonlymode.enabled=true\n");
   s.call(s.client(), OpCode::kCreate, create("/x", "data"));
   s.pipeline->set_read_only();
@@ -98,8 +98,8 @@ TEST_CASE("read-only mode: its clients only, reads and watches, no writes, nothi
     s.frame(conn, encode_connect_request(q).text().substr(4));
     return conn;
   };
-  for (const std::optional<bool> refused : {std::optional<bool>(), std::optional<bool>(false)}) {
-    const ConnId conn = connect(refused);
+  for (const std::optional<bool> flag : {std::optional<bool>(), std::optional<bool>(false)}) {
+    const ConnId conn = connect(flag);
     CHECK(s.inbox[conn].closed);
     CHECK(s.inbox[conn].frames.empty());
   }

@@ -1,4 +1,4 @@
-// The pipeline's sessions: expiry, moves to other connections, recovery, limits.
+// Tests sessions in the request pipeline: expiration, reconnection, recovery and limits.
 #include "core/zk/pipeline/pipeline.h"
 
 #include <doctest/doctest.h>
@@ -9,7 +9,7 @@ using namespace kz;
 using namespace kz::zk;
 using namespace kz::zk::test;
 
-TEST_CASE("an idle session expires at its bucket, its ephemerals go in one transaction, its connection is closed") {
+TEST_CASE("an idle session expires and one transaction deletes its ephemeral nodes") {
   Server s;
   const ConnId a = s.client(4000);
   const ConnId b = s.client(40000);
@@ -35,7 +35,7 @@ TEST_CASE("an idle session expires at its bucket, its ephemerals go in one trans
   CHECK(s.pipeline->database().digest_mismatches == 0);
 }
 
-TEST_CASE("closing a session takes uncommitted ephemerals along and leaves uncommitted deletions alone") {
+TEST_CASE("closeSession accounts for uncommitted creates and deletes of ephemeral nodes") {
   Server s;
   const ConnId c = s.client();
   s.call(c, OpCode::kCreate, create("/old", "", 1));
@@ -43,7 +43,7 @@ TEST_CASE("closing a session takes uncommitted ephemerals along and leaves uncom
   s.request(c, 1, OpCode::kCreate, create("/young", "", 1));
   s.request(c, 2, OpCode::kDelete, PathVersion{"/old", -1});
   s.request(c, 3, OpCode::kCloseSession);
-  s.request(c, 4, OpCode::kExists, PathRequest{"/", false});  // behind the close: not answered
+  s.request(c, 4, OpCode::kExists, PathRequest{"/", false});  // sent after the close, so it gets no response
   const auto txn = decode_txn(s.log.back());
   CHECK(std::get<CloseSessionTxn>(txn->body).paths == std::vector<std::string>{"/young"});
   s.sync();
@@ -56,7 +56,7 @@ TEST_CASE("closing a session takes uncommitted ephemerals along and leaves uncom
   CHECK(s.pipeline->database().digest_mismatches == 0);
 }
 
-TEST_CASE("a read of a session that moved to another server gets no answer: its connection is closed") {
+TEST_CASE("a read from a session that moved to another server closes the connection") {
   Server s;
   const ConnId c = s.client();
   s.pipeline->sessions().set_owner(s.session[c], SessionTracker::kHere + 1);
@@ -81,18 +81,18 @@ TEST_CASE("a session moves to a new connection with its password, and the old on
   CHECK(response->session_id == q.session_id);
   CHECK(response->timeout_ms == 8000);
   CHECK(s.code(b, OpCode::kExists, PathRequest{"/", false}) == KeeperCode::kOk);
-  // A wrong password closes the newcomer and nobody else.
+  // A wrong password closes only the new connection.
   q.password = Slice::copy_of(std::string(16, 'x'));
   const ConnId c = s.open();
   s.frame(c, encode_connect_request(q).text().substr(4));
-  const auto refused = decode_connect_response(Slice::copy_of(s.next(c)));
-  CHECK(refused->session_id == 0);
-  CHECK(refused->timeout_ms == 0);
+  const auto rejected = decode_connect_response(Slice::copy_of(s.next(c)));
+  CHECK(rejected->session_id == 0);
+  CHECK(rejected->timeout_ms == 0);
   CHECK(s.inbox[c].closed);
   CHECK_FALSE(s.inbox[b].closed);
 }
 
-TEST_CASE("recovered sessions live on with their full timeout; ephemerals without a session go at the start") {
+TEST_CASE("recovered sessions get their full timeout and orphaned ephemeral nodes are deleted") {
   auto database = std::make_unique<Database>();
   database->apply({{7, 0, 1, 1, -10}, CreateSessionTxn{6000}, {}});
   database->apply({{7, 0, 2, 1, 1}, CreateTxn{"/kept", bytes(""), open_acl(), true, 1}, {}});
@@ -108,7 +108,7 @@ TEST_CASE("recovered sessions live on with their full timeout; ephemerals withou
   CHECK(s.pipeline->database().tree.find("/kept") == nullptr);
 }
 
-TEST_CASE("timeouts are clamped; a client that has seen the future is turned away without an answer") {
+TEST_CASE("session timeouts are clamped and a client with a newer zxid is disconnected") {
   Server s("minSessionTimeout=5000\nmaxSessionTimeout=9000\n");
   CHECK(s.negotiated[s.client(1)] == 5000);
   CHECK(s.negotiated[s.client(100000)] == 9000);
@@ -138,7 +138,7 @@ TEST_CASE("frames sent before the session is ready wait for it") {
   CHECK(s.reply(c)->header.xid == 2);
 }
 
-TEST_CASE("connection limits: per address, in all, and time to send a connect request") {
+TEST_CASE("connections are limited per address and in total and must send a connect request in time") {
   Server s("maxClientCnxns=2\nmaxCnxns=3\n");
   const ConnId a = s.open("10.0.0.1");
   const ConnId b = s.open("10.0.0.1");
@@ -155,7 +155,7 @@ TEST_CASE("connection limits: per address, in all, and time to send a connect re
   CHECK(s.pipeline->connection_count() == 0);
 }
 
-TEST_CASE("above globalOutstandingLimit reading stops until answers go out") {
+TEST_CASE("above globalOutstandingLimit reading pauses until responses are sent") {
   Server s("globalOutstandingLimit=3\n");
   const ConnId c = s.client();
   s.auto_durable = false;

@@ -1,5 +1,5 @@
-// A learner's sync among pipelined writes: the leader answers what it is sent in that order, so a sync must be asked
-// for in its place, or the writes behind it overtake its answer and are never answered.
+// Tests a learner's sync among pipelined writes. The leader responds in request order, so the sync must be forwarded in
+// sequence. Otherwise later writes overtake it and never get a response.
 #include <doctest/doctest.h>
 
 #include <fmt/format.h>
@@ -12,10 +12,10 @@ using namespace kz::zk::test;
 
 namespace {
 
-// The leader of a learner: takes requests and syncs off one queue, in order.
+// A fake leader that processes writes and syncs from one queue, in order.
 struct LeaderInOrder final : Broadcast {
   struct Item {
-    std::optional<ForwardedRequest> write;  // else a sync
+    std::optional<ForwardedRequest> write;  // nullopt for a sync
     SessionId session = 0;
     int32_t cxid = 0;
   };
@@ -40,7 +40,7 @@ struct LearnerFixture {
   void commit(TxnHeader header, TxnBody body) {
     s.run([&](Effects& out) { s.pipeline->on_committed_txn({header, std::move(body), {}}, s.now, out); });
   }
-  // Everything that the leader was sent happens, in that order.
+  // Processes everything that was sent to the leader, in order.
   void settle() {
     while (!leader.queue.empty()) {
       const LeaderInOrder::Item item = std::move(leader.queue.front());
@@ -68,7 +68,7 @@ struct LearnerFixture {
     return c;
   }
 
-  Server s;  // for its sorting of effects
+  Server s;  // used only to collect effects
   LeaderInOrder leader;
   Zxid zxid = 0;
   int32_t children = 0;
@@ -76,7 +76,7 @@ struct LearnerFixture {
 
 }  // namespace
 
-TEST_CASE("a sync among pipelined writes is asked for in its place, and all of them are answered in order") {
+TEST_CASE("a sync among pipelined writes is forwarded and completed in order") {
   LearnerFixture f;
   const ConnId c = f.connect();
   f.settle();
@@ -101,7 +101,7 @@ TEST_CASE("a sync among pipelined writes is asked for in its place, and all of t
   CHECK(f.s.pipeline->outstanding() == 0);
 }
 
-TEST_CASE("a read behind a sync sees what the sync's answer promises, one before it does not wait for it") {
+TEST_CASE("a read after a sync sees earlier commits and a read before it does not wait") {
   LearnerFixture f;
   const ConnId c = f.connect();
   f.settle();
@@ -117,7 +117,7 @@ TEST_CASE("a read behind a sync sees what the sync's answer promises, one before
   CHECK(f.s.reply(c)->header.err == 0);
 }
 
-TEST_CASE("a client that floods a session which the leader has not confirmed is cut off") {
+TEST_CASE("a client that floods an unconfirmed session is disconnected") {
   LearnerFixture f;
   const ConnId patient = f.connect();
   const ConnId greedy = f.connect();

@@ -1,4 +1,5 @@
-// The pipeline where a recorded run cannot look: pipelined writes, durability before answers, order per connection.
+// Tests pipeline behavior that the recorded session does not cover: pipelined writes, durability and per-connection
+// order.
 #include "core/zk/pipeline/pipeline.h"
 
 #include <doctest/doctest.h>
@@ -10,7 +11,7 @@ using namespace kz;
 using namespace kz::zk;
 using namespace kz::zk::test;
 
-TEST_CASE("nothing is answered, shown or told before it is durable") {
+TEST_CASE("a write causes no response or event and is not visible until it is durable") {
   Server s;
   const ConnId a = s.client();
   const ConnId b = s.client();
@@ -59,7 +60,7 @@ TEST_CASE("pipelined writes see the ones before them") {
   CHECK(s.pipeline->database().digest_mismatches == 0);
 }
 
-TEST_CASE("a failed multi leaves nothing behind for the writes after it, even uncommitted ones before it stay") {
+TEST_CASE("a failed multi rolls back its own changes but not earlier uncommitted writes") {
   Server s;
   const ConnId c = s.client();
   s.auto_durable = false;
@@ -97,7 +98,7 @@ TEST_CASE("a failed multi leaves nothing behind for the writes after it, even un
   CHECK(s.pipeline->database().digest_mismatches == 0);
 }
 
-TEST_CASE("a read waits for the writes of its own connection and for no other's") {
+TEST_CASE("a read waits only for writes from its own connection") {
   Server s;
   const ConnId a = s.client();
   const ConnId b = s.client();
@@ -118,7 +119,7 @@ TEST_CASE("a read waits for the writes of its own connection and for no other's"
   CHECK(as_text(Server::decode<GetDataResponse>(*s.reply(a)).data->bytes()) == "2");
 }
 
-TEST_CASE("a connection that goes away takes its waiting reads along, its writes happen") {
+TEST_CASE("closing a connection drops its pending reads but not its writes") {
   Server s;
   const ConnId a = s.client();
   const ConnId b = s.client();
@@ -134,7 +135,7 @@ TEST_CASE("a connection that goes away takes its waiting reads along, its writes
   CHECK(s.pipeline->watches().empty());
 }
 
-TEST_CASE("garbage closes its connection and disturbs nobody") {
+TEST_CASE("a malformed frame affects only its own connection") {
   Server s;
   const ConnId healthy = s.client();
   const ConnId early = s.open();
@@ -143,7 +144,7 @@ TEST_CASE("garbage closes its connection and disturbs nobody") {
   const ConnId late = s.client();
   s.frame(late, "abc");
   CHECK(s.inbox[late].closed);
-  // A body that is no record: answered MarshallingError, the connection stays.
+  // A malformed body gets MarshallingError, and the connection stays open.
   const ConnId odd = s.client();
   for (const OpCode op : {OpCode::kCreate, OpCode::kDelete, OpCode::kSetData, OpCode::kSetAcl, OpCode::kMulti,
                           OpCode::kGetData, OpCode::kGetAcl, OpCode::kGetChildren, OpCode::kSetWatches,
@@ -152,7 +153,7 @@ TEST_CASE("garbage closes its connection and disturbs nobody") {
     CHECK(s.code(odd, op, int32_t{0x7fffffff}) == KeeperCode::kMarshallingError);
   }
   CHECK(s.code(odd, OpCode::kExists, PathRequest{"/", false}) == KeeperCode::kOk);
-  // The server's own ops are not for clients.
+  // Clients cannot use internal operations.
   s.request(odd, 99, OpCode::kDeleteContainer, std::string("/zookeeper"));
   CHECK(err(s.reply(odd)) == KeeperCode::kUnimplemented);
   CHECK(s.inbox[odd].closed);
@@ -176,7 +177,7 @@ TEST_CASE("containers and expired TTL nodes are deleted by transactions") {
   CHECK(s.pipeline->database().digest_mismatches == 0);
 }
 
-TEST_CASE("hard quotas refuse, soft ones do not") {
+TEST_CASE("hard quotas reject writes and soft quotas do not") {
   Server s("enforceQuota=true\n");
   const ConnId c = s.client();
   s.call(c, OpCode::kCreate, create("/q"));
@@ -190,7 +191,7 @@ TEST_CASE("hard quotas refuse, soft ones do not") {
   CHECK(s.code(c, OpCode::kSetData, SetDataRequest{"/q/1", bytes("1234567890"), -1}) == KeeperCode::kOk);
 }
 
-TEST_CASE("a watch above a node does not tell of it to who may not read it") {
+TEST_CASE("a recursive watch does not fire for nodes that the client cannot read") {
   Server s;
   const ConnId owner = s.client();
   const ConnId other = s.client();
@@ -207,7 +208,7 @@ TEST_CASE("a watch above a node does not tell of it to who may not read it") {
   CHECK(s.next(other).empty());
 }
 
-TEST_CASE("exists asks for READ, and leaves no watch to who has it not") {
+TEST_CASE("exists requires READ permission and sets no watch without it") {
   Server s;
   const ConnId owner = s.client();
   const ConnId other = s.client();
@@ -219,8 +220,7 @@ TEST_CASE("exists asks for READ, and leaves no watch to who has it not") {
   CHECK(s.pipeline->watches().data.watch_count() == 2);
 }
 
-TEST_CASE(
-    "jute.maxbuffer reaches every reader: a node of 3 MB is made, alone and in a multi, read, logged and replayed") {
+TEST_CASE("a raised jute.maxbuffer applies to create, multi, getData and log replay") {
   Server s("jute.maxbuffer=8388608\n");
   const ConnId c = s.client();
   const std::string large(3'000'000, 'x');
@@ -239,7 +239,7 @@ TEST_CASE(
   CHECK(again.tree.find("/three")->data().size() == large.size());
 }
 
-TEST_CASE("without digests nothing carries one") {
+TEST_CASE("with digests disabled transactions carry no digest") {
   Server s("digest.enabled=false\n");
   const ConnId c = s.client();
   s.call(c, OpCode::kCreate, create("/x"));
@@ -247,7 +247,7 @@ TEST_CASE("without digests nothing carries one") {
   CHECK(s.pipeline->database().tree.digest() == 0);
 }
 
-TEST_CASE("with closeSessionTxn off the transaction has no list, and a digest after it is told apart") {
+TEST_CASE("with closeSessionTxn disabled the transaction has a digest but no path list") {
   Server s("closeSessionTxn.enabled=false\n");
   const ConnId c = s.client();
   s.call(c, OpCode::kCreate, create("/e", "", 1));
@@ -306,7 +306,7 @@ TEST_CASE("the log of a busy server replays to the same tree") {
   CHECK(again.tree.node_count() > 10);
 }
 
-TEST_CASE("a small request makes no huge answer and no huge transaction") {
+TEST_CASE("a small request cannot cause a huge response or transaction") {
   Server s;
   const ConnId c = s.client();
   const auto repeat = [&](OpCode type, size_t times, const MultiOp& op) {
@@ -330,7 +330,7 @@ TEST_CASE("a small request makes no huge answer and no huge transaction") {
   CHECK(s.code(c, OpCode::kCreate, create("/own", "", 0, own)) == KeeperCode::kInvalidAcl);
 }
 
-TEST_CASE("the end of a session fits a packet to the followers, whatever its nodes are called") {
+TEST_CASE("closeSession fits in a quorum packet even with very long ephemeral paths") {
   Server s;
   const ConnId c = s.client();
   const std::string path = "/" + std::string(900'000, 'x');
@@ -341,7 +341,7 @@ TEST_CASE("the end of a session fits a packet to the followers, whatever its nod
   CHECK(s.code(s.client(), OpCode::kExists, PathRequest{path + 'c', false}) == KeeperCode::kNoNode);
 }
 
-TEST_CASE("a connection whose waiting reads ask for megabytes is not read until they are answered") {
+TEST_CASE("a connection is paused while its pending reads would return megabytes") {
   for (const char* settings : {"", "request_throttle_max_requests=1\n"}) {
     Server s(settings);
     const ConnId c = s.client();
@@ -349,7 +349,7 @@ TEST_CASE("a connection whose waiting reads ask for megabytes is not read until 
     s.call(c, OpCode::kCreate, create("/large", large));
     s.call(c, OpCode::kCreate, create("/large/" + large, "", 1));
     s.auto_durable = false;
-    const auto taken_behind = [&](const CreateRequest& write, OpCode op, const Slice& body) {
+    const auto reads_accepted_after = [&](const CreateRequest& write, OpCode op, const Slice& body) {
       s.request(c, 0, OpCode::kCreate, write);
       int32_t reads = 0;
       while (reads < 200 && !s.inbox[c].paused) {
@@ -362,17 +362,17 @@ TEST_CASE("a connection whose waiting reads ask for megabytes is not read until 
       return reads;
     };
     const PathRequest get{"/large", false};
-    CHECK(taken_behind(create("/a"), OpCode::kGetData, jute::encode(get)) == 5);
-    CHECK(taken_behind(create("/b"), OpCode::kGetChildren, jute::encode(get)) == 5);
-    CHECK(taken_behind(create("/c"), OpCode::kGetEphemerals, jute::encode(PathOnly{"/"})) == 5);
-    CHECK(taken_behind(create("/d"), OpCode::kMultiRead,
-                       encode_multi(std::vector(3, MultiOp{OpCode::kGetData, get}))) == 2);
-    CHECK(taken_behind(create("/e", large), OpCode::kGetData, jute::encode(PathRequest{"/e", false})) == 5);
-    CHECK(taken_behind(create("/f"), OpCode::kGetData, jute::encode(PathRequest{"/f", false})) == 200);
+    CHECK(reads_accepted_after(create("/a"), OpCode::kGetData, jute::encode(get)) == 5);
+    CHECK(reads_accepted_after(create("/b"), OpCode::kGetChildren, jute::encode(get)) == 5);
+    CHECK(reads_accepted_after(create("/c"), OpCode::kGetEphemerals, jute::encode(PathOnly{"/"})) == 5);
+    CHECK(reads_accepted_after(create("/d"), OpCode::kMultiRead,
+                               encode_multi(std::vector(3, MultiOp{OpCode::kGetData, get}))) == 2);
+    CHECK(reads_accepted_after(create("/e", large), OpCode::kGetData, jute::encode(PathRequest{"/e", false})) == 5);
+    CHECK(reads_accepted_after(create("/f"), OpCode::kGetData, jute::encode(PathRequest{"/f", false})) == 200);
   }
 }
 
-TEST_CASE("waiting reads that another session makes huge end their connection") {
+TEST_CASE("a connection is closed if another session makes its pending reads huge") {
   Server s;
   const ConnId c = s.client(), other = s.client();
   s.auto_durable = false;

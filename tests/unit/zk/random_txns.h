@@ -12,7 +12,7 @@ class RandomTxns {
  public:
   explicit RandomTxns(uint64_t seed) : rng_(seed) {}
 
-  // A transaction that succeeds on `tree` now. Not yet applied.
+  // Returns a transaction that would succeed on `tree`, without applying it.
   Txn next(const DataTree& tree) {
     for (;;) {
       Txn txn;

@@ -1,4 +1,4 @@
-// Reconfiguration requests against PrepRequestProcessor's rules, and the texts of the files.
+// Tests reconfig requests against PrepRequestProcessor's rules, and the configuration file formats.
 #include "core/zk/pipeline/reconfig.h"
 
 #include <doctest/doctest.h>
@@ -28,8 +28,8 @@ ReconfigRequest adding(std::string joining) { return {joining, std::nullopt, std
 ReconfigRequest removing(std::string leaving) { return {std::nullopt, leaving, std::nullopt, -1}; }
 ReconfigRequest replacing(std::string members) { return {std::nullopt, std::nullopt, members, -1}; }
 
-// The configuration's text, or the error's name.
-std::string answer(const Members& members, const ReconfigRequest& request, ReconfigRules rules = {}) {
+// Returns the new configuration's text, or the error name.
+std::string reconfig_outcome(const Members& members, const ReconfigRequest& request, ReconfigRules rules = {}) {
   const auto next = reconfigured(request, kZxid, members, rules);
   return next ? next->text() : keeper_code_name(next.error());
 }
@@ -38,58 +38,59 @@ std::string answer(const Members& members, const ReconfigRequest& request, Recon
 
 TEST_CASE("incremental: servers leave, join and change in one request") {
   const Members members(kThree);
-  CHECK(answer(members, {"server.4=d:1:2:observer;3, server.2=b:1:2;9", "3", std::nullopt, 0x100000000}) ==
+  CHECK(reconfig_outcome(members, {"server.4=d:1:2:observer;3, server.2=b:1:2;9", "3", std::nullopt, 0x100000000}) ==
         "server.1=a:1:2:participant;0.0.0.0:3\nserver.2=b:1:2:participant;0.0.0.0:9\n"
         "server.4=d:1:2:observer;0.0.0.0:3\nversion=100000007");
-  CHECK(answer(members, removing("7")) ==
+  CHECK(reconfig_outcome(members, removing("7")) ==
         "server.1=a:1:2:participant;0.0.0.0:3\nserver.2=b:1:2:participant;0.0.0.0:3\n"
         "server.3=c:1:2:participant;0.0.0.0:3\nversion=100000007");
 }
 
-TEST_CASE("what is refused, and with which code") {
+TEST_CASE("invalid reconfig requests are rejected with ZooKeeper's error codes") {
   Members members(kThree);
-  CHECK(answer(members, {"", "3", std::nullopt, 5}) == "BadVersion");
-  CHECK(answer(members, adding("some thing")) == "BadArguments");
-  CHECK(answer(members, adding("server.x=d:1:2;3")) == "MarshallingError");
-  CHECK(answer(members, removing("x")) == "MarshallingError");
-  CHECK(answer(members, adding("server.4=d:1:2")) == "BadArguments");  // no client port
-  CHECK(answer(members, adding("server.4=d\xff:1:2;3")) == "BadArguments");
-  CHECK(answer(members, adding("server.4=a:7:1;3")) == "BadArguments");        // a's quorum port
-  CHECK(answer(members, adding("server.4=d:1:2|e:1:2;3")) == "BadArguments");  // several addresses
-  CHECK(answer(members, adding("server.4=127.0.0.1:1:2;3")).find("server.4") != std::string::npos);
-  CHECK(answer(members, adding("server.4=d:1:2|e:1:2;3"), {true, true}).find("server.4=d:1:2|e:1:2:") !=
+  CHECK(reconfig_outcome(members, {"", "3", std::nullopt, 5}) == "BadVersion");
+  CHECK(reconfig_outcome(members, adding("some thing")) == "BadArguments");
+  CHECK(reconfig_outcome(members, adding("server.x=d:1:2;3")) == "MarshallingError");
+  CHECK(reconfig_outcome(members, removing("x")) == "MarshallingError");
+  CHECK(reconfig_outcome(members, adding("server.4=d:1:2")) == "BadArguments");  // no client port
+  CHECK(reconfig_outcome(members, adding("server.4=d\xff:1:2;3")) == "BadArguments");
+  CHECK(reconfig_outcome(members, adding("server.4=a:7:1;3")) == "BadArguments");        // a's quorum port
+  CHECK(reconfig_outcome(members, adding("server.4=d:1:2|e:1:2;3")) == "BadArguments");  // several addresses
+  CHECK(reconfig_outcome(members, adding("server.4=127.0.0.1:1:2;3")).find("server.4") != std::string::npos);
+  CHECK(reconfig_outcome(members, adding("server.4=d:1:2|e:1:2;3"), {true, true}).find("server.4=d:1:2|e:1:2:") !=
         std::string::npos);
-  // Voters: two, or one where an ensemble may be that small.
-  CHECK(answer(members, removing("2,3")) == "BadArguments");
-  CHECK(answer(members, removing("2,3"), {false, false}).starts_with("server.1=a"));
-  CHECK(answer(members, removing("1,2,3"), {false, false}) == "BadArguments");
-  // A quorum of the new voters has to be there.
+  // At least two voters are required, or one with standaloneEnabled=false.
+  CHECK(reconfig_outcome(members, removing("2,3")) == "BadArguments");
+  CHECK(reconfig_outcome(members, removing("2,3"), {false, false}).starts_with("server.1=a"));
+  CHECK(reconfig_outcome(members, removing("1,2,3"), {false, false}) == "BadArguments");
+  // A quorum of the new voters must be in sync.
   members.synced = {1, 2};
-  CHECK(answer(members, removing("2")) == "NewConfigNoQuorum");
+  CHECK(reconfig_outcome(members, removing("2")) == "NewConfigNoQuorum");
   members.synced = {1, 3};
-  CHECK(answer(members, removing("2")).starts_with("server.1=a"));
+  CHECK(reconfig_outcome(members, removing("2")).starts_with("server.1=a"));
   members.proposed.version = 0x100000003;
-  CHECK(answer(members, removing("2")) == "ReconfigInProgress");
+  CHECK(reconfig_outcome(members, removing("2")) == "ReconfigInProgress");
 }
 
-TEST_CASE("whole configurations: groups, separators, wrong keys") {
+TEST_CASE("non-incremental reconfig accepts groups and both separators and rejects unknown keys") {
   Members members(kThree);
   const std::string groups =
       "server.1=a:1:2;3,server.2=b:1:2;3,server.3=c:1:2;3,group.1=1:2:3,weight.1=2,weight.2=1,weight.3=1";
-  const std::string text = answer(members, replacing(groups));
+  const std::string text = reconfig_outcome(members, replacing(groups));
   CHECK(text ==
         "server.1=a:1:2:participant;0.0.0.0:3\nserver.2=b:1:2:participant;0.0.0.0:3\n"
         "server.3=c:1:2:participant;0.0.0.0:3\ngroup.1=1:2:3\nweight.1=2\nweight.2=1\nweight.3=1\nversion=100000007");
-  CHECK(answer(members, replacing("server.1=a:1:2;3\nserver.2=b:1:2;3\n")).starts_with("server.1=a"));
-  CHECK(answer(members, replacing("server.1=a:1:2;3\nport=7")) == "BadArguments");
-  CHECK(answer(members, replacing("server.1=a:1:2;3")) == "BadArguments");
-  CHECK(answer(members, replacing("server.1=a:1:2:observer;3,server.2=b:1:2:observer;3")) == "MarshallingError");
-  // Then only whole configurations are accepted.
+  CHECK(reconfig_outcome(members, replacing("server.1=a:1:2;3\nserver.2=b:1:2;3\n")).starts_with("server.1=a"));
+  CHECK(reconfig_outcome(members, replacing("server.1=a:1:2;3\nport=7")) == "BadArguments");
+  CHECK(reconfig_outcome(members, replacing("server.1=a:1:2;3")) == "BadArguments");
+  CHECK(reconfig_outcome(members, replacing("server.1=a:1:2:observer;3,server.2=b:1:2:observer;3")) ==
+        "MarshallingError");
+  // With groups, only non-incremental reconfiguration is allowed.
   members.now = members.proposed = *parse_quorum_config(text);
-  CHECK(answer(members, removing("3")) == "BadArguments");
+  CHECK(reconfig_outcome(members, removing("3")) == "BadArguments");
 }
 
-TEST_CASE("a reconfig transaction is told by its header") {
+TEST_CASE("a reconfig transaction is recognized by its header") {
   Txn txn;
   txn.header = {1, 2, kZxid, 4, static_cast<int32_t>(OpCode::kReconfig)};
   txn.body = SetDataTxn{"/zookeeper/config", NullableBytes(Slice::copy_of(kThree)), -1};
@@ -101,7 +102,7 @@ TEST_CASE("a reconfig transaction is told by its header") {
   CHECK_FALSE(config_of_reconfig(Slice::copy_of("short")).has_value());
 }
 
-TEST_CASE("file names and texts") {
+TEST_CASE("dynamic configuration files have ZooKeeper's names and contents") {
   CHECK(dynamic_config_name("/z/zoo.cfg", 0x10000000a) == "/z/zoo.cfg.dynamic.10000000a");
   CHECK(next_config_name("/z/zoo.cfg") == "/z/zoo.cfg.dynamic.next");
   CHECK(version_in_name("/z/zoo.cfg.dynamic.10000000a") == 0x10000000a);
@@ -115,7 +116,7 @@ TEST_CASE("file names and texts") {
         "server.10=a:1:2:observer;0.0.0.0:3\nserver.2=b:1:2:participant;0.0.0.0:3\nversion=a");
 }
 
-TEST_CASE("zoo.cfg keeps what is not the members', comments too") {
+TEST_CASE("rewriting zoo.cfg removes the membership keys and keeps comments") {
   const std::string text =
       "# mine \\\ntickTime=2000\nserver.1=a:1:2\\\n:participant\n  weight.1 : 2\ngroup.1=1\npeerType=observer\n"
       "clientPort=2181\nclientPortAddress=h\nclientPortListenBacklog=7\ndataDir=/d\ndynamicConfigFile=/"

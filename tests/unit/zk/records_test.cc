@@ -1,5 +1,5 @@
-// Records against bytes of real peers (kazoo's serializers: tests/golden/zk/kazoo-requests.hex), null against empty,
-// limits, and the law that no truncation or flipped byte of any record does harm.
+// Tests jute records: kazoo's encoding (tests/golden/zk/kazoo-requests.hex), null versus empty, size limits, and
+// robustness against truncated or corrupt input.
 #include <doctest/doctest.h>
 
 #include <fstream>
@@ -27,7 +27,7 @@ std::map<std::string, std::string> kazoo() {
 
 const AclList kAcl{{31, {"world", "anyone"}}, {5, {"digest", "u:h"}}};
 
-// Encodes to the golden bytes, decodes from them, and survives their damage.
+// Checks that `value` matches the golden bytes in both directions, and that corrupt copies decode safely.
 template <class T>
 void golden(const std::string& bytes_of_peer, const T& value) {
   CHECK(hex(jute::encode(value).text()) == hex(bytes_of_peer));
@@ -40,10 +40,10 @@ void golden(const std::string& bytes_of_peer, const T& value) {
   for (size_t n = 0; n < bytes_of_peer.size(); ++n) {
     CHECK_FALSE(jute::decode<T>(slice.sub(0, n)).has_value());
     for (const int flip : {0x01, 0x80, 0xff}) {
-      std::string damaged = bytes_of_peer;
-      damaged[n] = static_cast<char>(damaged[n] ^ flip);
-      const auto other = jute::decode<T>(Slice::copy_of(damaged));
-      // What is accepted is a value: it encodes again, and reads as the same value.
+      std::string corrupted = bytes_of_peer;
+      corrupted[n] = static_cast<char>(corrupted[n] ^ flip);
+      const auto other = jute::decode<T>(Slice::copy_of(corrupted));
+      // An accepted value must round-trip.
       if (!other) continue;
       const auto again = jute::decode<T>(jute::encode(*other));
       REQUIRE(again.has_value());
@@ -54,7 +54,7 @@ void golden(const std::string& bytes_of_peer, const T& value) {
 
 }  // namespace
 
-TEST_CASE("requests are what kazoo sends") {
+TEST_CASE("requests match kazoo's encoding") {
   auto peer = kazoo();
   REQUIRE(peer.size() == 16);
   golden(peer["create"], create("/a/\u00fc", "data", 3, kAcl));
@@ -90,7 +90,7 @@ TEST_CASE("connect requests, with and without the read-only tail") {
     CHECK_FALSE(decode_connect_request(Slice::copy_of(old.substr(0, n))).has_value());
 }
 
-TEST_CASE("multi requests as kazoo sends them, and their damage") {
+TEST_CASE("multi requests match kazoo's encoding and malformed ones are rejected") {
   const std::string peer = kazoo()["multi"];
   const Slice slice = Slice::copy_of(peer);
   Reader r(slice);
@@ -116,7 +116,7 @@ TEST_CASE("multi requests as kazoo sends them, and their damage") {
   CHECK_FALSE(decode_multi(u).has_value());
 }
 
-TEST_CASE("null and empty survive a round trip apart") {
+TEST_CASE("null and empty stay distinct in a round trip") {
   CHECK(hex(jute::encode(SaslToken{}).text()) == "ffffffff");
   CHECK(hex(jute::encode(SaslToken{Slice()}).text()) == "00000000");
   CHECK_FALSE(jute::decode<SaslToken>(Slice::copy_of(unhex("ffffffff")))->token.has_value());
@@ -129,7 +129,7 @@ TEST_CASE("null and empty survive a round trip apart") {
   CHECK(jute::decode<SetAclRequest>(Slice::copy_of(unhex("00000000ffffffff00000000")))->acl.empty());
 }
 
-TEST_CASE("lengths and counts beyond the bytes or the limit are refused before anything is reserved") {
+TEST_CASE("lengths and counts beyond the input or the limit are rejected before allocating") {
   CHECK_FALSE(jute::decode<PathOnly>(Slice::copy_of(unhex("7fffffff"))).has_value());
   CHECK_FALSE(jute::decode<PathOnly>(Slice::copy_of(unhex("80000000"))).has_value());
   CHECK_FALSE(jute::decode<SetAclRequest>(Slice::copy_of(unhex("000000007fffffff"))).has_value());
@@ -138,7 +138,7 @@ TEST_CASE("lengths and counts beyond the bytes or the limit are refused before a
   CHECK(jute::decode<PathOnly>(long_path, JuteLimits{51, 50}).has_value());
 }
 
-TEST_CASE("transactions: every kind round trips, every damage is survived") {
+TEST_CASE("every transaction type round-trips and tolerates corruption") {
   std::vector<Txn> txns;
   const auto add = [&](OpCode type, TxnBody body, bool digest = true) {
     Txn txn{{1, 2, 3, 4, static_cast<int32_t>(type)}, std::move(body), {}};
@@ -172,9 +172,9 @@ TEST_CASE("transactions: every kind round trips, every damage is survived") {
     CHECK(hex(encode_txn(*read).text()) == hex(payload.text()));
     for (size_t n = 0; n < payload.size(); ++n) {
       if (const auto cut = decode_txn(payload.sub(0, n))) CHECK(encode_txn(*cut).size() <= payload.size());
-      std::string damaged(payload.text());
-      damaged[n] = static_cast<char>(damaged[n] ^ 0x81);
-      const auto other = decode_txn(Slice::copy_of(damaged));
+      std::string corrupted(payload.text());
+      corrupted[n] = static_cast<char>(corrupted[n] ^ 0x81);
+      const auto other = decode_txn(Slice::copy_of(corrupted));
       if (!other) continue;
       DataTree tree;
       tree.apply(other->header, other->body);
@@ -183,7 +183,7 @@ TEST_CASE("transactions: every kind round trips, every damage is survived") {
   }
 }
 
-TEST_CASE("a create of before 3.4 has no parent version and counts one up") {
+TEST_CASE("a pre-3.4 create has no parent cversion and increments it") {
   const Slice old = jute::encode(TxnHeader{1, 1, 1, 1, 1}, CreateTxnV0{"/a", bytes("x"), open_acl(), false});
   const auto txn = decode_txn(old);
   REQUIRE(txn.has_value());
@@ -193,7 +193,7 @@ TEST_CASE("a create of before 3.4 has no parent version and counts one up") {
   CHECK(tree.persisted_of(*tree.find("/")).cversion == 1);
 }
 
-TEST_CASE("an unknown transaction type is named, not guessed") {
+TEST_CASE("an unknown transaction type is reported as an error") {
   const Slice odd = jute::encode(TxnHeader{1, 1, 1, 1, 77});
   const auto txn = decode_txn(odd);
   REQUIRE_FALSE(txn.has_value());

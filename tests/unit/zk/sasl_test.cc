@@ -14,7 +14,7 @@ namespace {
 
 constexpr SaslService kRfc{"imap", "elwood.innosoft.com"};
 constexpr auto kDone = SaslStep::Kind::kDone;
-constexpr auto kGoOn = SaslStep::Kind::kContinue;
+constexpr auto kSaslContinue = SaslStep::Kind::kContinue;
 constexpr auto kFail = SaslStep::Kind::kFailed;
 
 const std::string kJaas = R"(
@@ -36,7 +36,7 @@ Client {
 TEST_CASE("the exchange of RFC 2831, section 4") {
   const SaslUsers users{{"chris", "secret"}};
   DigestMd5Server server(kRfc, users, "OA6MG9tEQGm2hh");
-  CHECK(server.step("").kind == kGoOn);
+  CHECK(server.step("").kind == kSaslContinue);
   const SaslStep end = server.step(
       "charset=utf-8,username=\"chris\",realm=\"elwood.innosoft.com\",nonce=\"OA6MG9tEQGm2hh\",nc=00000001,"
       "cnonce=\"OA6MHXh6VqTrRk\",digest-uri=\"imap/elwood.innosoft.com\","
@@ -47,13 +47,13 @@ TEST_CASE("the exchange of RFC 2831, section 4") {
   CHECK(server.step("again").kind == kFail);
 }
 
-TEST_CASE("our client and our server: right and wrong passwords, names in all kinds of letters") {
+TEST_CASE("DIGEST-MD5 accepts only the right password and supports non-ASCII names") {
   const SaslUsers users{{"bob", "pw"}, {"j\u00f6rg \"q\" \\", "gr\u00fc\u00df"}, {"\u4e2d", "\u6587"}};
   for (const auto& [user, password] : users) {
     DigestMd5Server server(kClientSaslService, users, "nonce");
     DigestMd5Client client(kClientSaslService, user, password, "cnonce");
     const SaslStep response = client.step(server.step("").token);
-    CHECK(response.kind == kGoOn);
+    CHECK(response.kind == kSaslContinue);
     const SaslStep end = server.step(response.token);
     REQUIRE(end.kind == kDone);
     CHECK(server.user() == user);
@@ -71,7 +71,7 @@ TEST_CASE("our client and our server: right and wrong passwords, names in all ki
   CHECK(attempt("", "") == kFail);
 }
 
-TEST_CASE("responses that are to something else") {
+TEST_CASE("DIGEST-MD5 rejects tampered responses and invalid challenges") {
   const SaslUsers users{{"bob", "pw"}};
   const auto attempt = [&](std::string_view from, std::string_view to) {
     DigestMd5Server server(kClientSaslService, users, "nonce");
@@ -94,34 +94,35 @@ TEST_CASE("responses that are to something else") {
   CHECK(attempt(",qop=auth", ",qop=\"auth") == kFail);
   CHECK(attempt("charset=utf-8,", "=,") == kFail);
   DigestMd5Server impatient(kClientSaslService, users, "nonce");
-  CHECK(impatient.step("username=\"bob\"").kind == kGoOn);
+  CHECK(impatient.step("username=\"bob\"").kind == kSaslContinue);
   DigestMd5Client client(kClientSaslService, "bob", "pw", "cnonce");
   CHECK(client.step("realm=\"x\",algorithm=md5-sess").kind == kFail);
   CHECK(client.step("nonce=\"n\"").kind == kFail);
   CHECK(client.step("nonce=\"n\",algorithm=md5-sess,qop=\"auth-conf\"").kind == kFail);
-  CHECK(client.step("nonce=\"n\",algorithm=md5-sess,qop=\"auth-int,auth\"").kind == kGoOn);
+  CHECK(client.step("nonce=\"n\",algorithm=md5-sess,qop=\"auth-int,auth\"").kind == kSaslContinue);
   CHECK(client.step("rspauth=0123").kind == kFail);
 }
 
-TEST_CASE("JAAS files: sections, comments, quotes, complaints") {
+TEST_CASE("JAAS files parse sections, comments and quotes, and report syntax errors") {
   const auto file = parse_jaas(kJaas);
   REQUIRE(file.has_value());
   CHECK(jaas_users(*file, "Server").value() == SaslUsers{{"bob", "bob\"secret"}, {"super", "adminsecret"}});
   CHECK(jaas_login(*file, "Client").value()->password == "bobsecret");
   CHECK_FALSE(jaas_users(*file, "Other").value().has_value());
   CHECK_FALSE(jaas_login(*file, "Server").has_value());
-  const auto complaint = [](const char* text) { return parse_jaas(text).error(); };
-  CHECK(complaint("Server") == "expected '{' after the section name but reached the end of the file");
-  CHECK(complaint("Server {\n x needed;\n};") ==
+  const auto parse_error = [](const char* text) { return parse_jaas(text).error(); };
+  CHECK(parse_error("Server") == "expected '{' after the section name but reached the end of the file");
+  CHECK(parse_error("Server {\n x needed;\n};") ==
         "line 2: expected required, requisite, sufficient or optional but found 'needed'");
-  CHECK(complaint("Server { x required a=\"b\" }") == "line 1: expected ';' after the options");
-  CHECK(complaint("Server { x required password=my secret; };") ==
+  CHECK(parse_error("Server { x required a=\"b\" }") == "line 1: expected ';' after the options");
+  CHECK(parse_error("Server { x required password=my secret; };") ==
         "line 1: expected '=' after an option name, or ';' after the options");
-  CHECK(complaint("Server { x required a=\"b; };\n") == "line 1: unterminated quote");
-  CHECK(complaint("/* x") == "line 1: unterminated comment");
-  CHECK(complaint("Server { x required a=b; }") == "expected ';' after '}' but reached the end of the file");
-  CHECK(complaint("A { };\nA { };") == "line 2: a second section named 'A'; merge the two");
-  CHECK(complaint("A { x required a=\"${pw}\"; };").starts_with("line 1: the value of a refers to a system property"));
+  CHECK(parse_error("Server { x required a=\"b; };\n") == "line 1: unterminated quote");
+  CHECK(parse_error("/* x") == "line 1: unterminated comment");
+  CHECK(parse_error("Server { x required a=b; }") == "expected ';' after '}' but reached the end of the file");
+  CHECK(parse_error("A { };\nA { };") == "line 2: a second section named 'A'; merge the two");
+  CHECK(
+      parse_error("A { x required a=\"${pw}\"; };").starts_with("line 1: the value of a refers to a system property"));
   CHECK_FALSE(parse_jaas("A { x required a=\"${pw}\"; };", {{"pw", ""}}));
   for (const std::string value : {"1a", "-a", "a/b\n", "a#b\n", "a@b", "'a'", ";"}) {
     CHECK_MESSAGE(!parse_jaas("A { x required a=" + value + "; };"), value);
@@ -149,13 +150,13 @@ TEST_CASE("a JAAS file in the configuration") {
   CHECK_THROWS(config_of("enforce.auth.enabled=true\nenforce.auth.schemes=digest,sasl\n"));
 }
 
-TEST_CASE("SASL at the server: done, refused, without a login, required") {
+TEST_CASE("the server handles successful, failed, unconfigured and required SASL") {
   const auto provider = std::string("authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n");
   const auto setup = [&](Server& server) {
     server.config.sasl_users = SaslUsers{{"bob", "pw"}};
     server.pipeline->set_entropy([](size_t n) { return std::string(n, 'x'); });
   };
-  // Returns the code of the last answer.
+  // Returns the error code of the last response.
   const auto log_in = [](Server& server, ConnId conn, const char* password) {
     DigestMd5Client client(kClientSaslService, "bob", password, "cnonce");
     const auto challenge = Server::decode<SaslToken>(server.call(conn, OpCode::kSasl, SaslToken{bytes("")}));
@@ -208,7 +209,7 @@ TEST_CASE("SASL at the server: done, refused, without a login, required") {
   }
 }
 
-TEST_CASE("eager ACL checks refuse before a zxid is taken, in the order of requests") {
+TEST_CASE("eager ACL checks reject writes without using a zxid and preserve response order") {
   Server server("enableEagerACLCheck=true\nstandaloneEnabled=false\ninitLimit=5\nsyncLimit=2\nserver.1=h:1:2\n");
   const ConnId a = server.client();
   CHECK(server.code(a, OpCode::kCreate, create("/x", "", 0, {{kPermRead, {"world", "anyone"}}})) == KeeperCode::kOk);

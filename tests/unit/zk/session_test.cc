@@ -1,4 +1,4 @@
-// Sessions: ids and passwords that every server of an ensemble computes alike, and expiry in buckets of a tick.
+// Tests session ids and passwords, which all servers must compute identically, and expiration in tick-sized buckets.
 #include "core/zk/pipeline/session.h"
 
 #include <doctest/doctest.h>
@@ -13,7 +13,7 @@ namespace {
 Now at_session(int64_t now_ms) { return {{now_ms * 1'000'000}, now_ms}; }
 }  // namespace
 
-TEST_CASE("passwords are java.util.Random's") {
+TEST_CASE("session passwords match java.util.Random") {
   // Printed by new Random(id ^ 0xB3415C00L).nextBytes(new byte[16]) under OpenJDK 17.
   const std::pair<SessionId, const char*> known[] = {
       {0x1000036519f0000, "9397753e24cd5840297c4e2b0dfc658d"},
@@ -58,7 +58,7 @@ TEST_CASE("deadlines round up to the next tick, and touching moves them") {
   CHECK(tracker.size() == 0);
 }
 
-TEST_CASE("a server that stood still reads first what its clients said, and expires those that said nothing") {
+TEST_CASE("after a process pause the server waits one tick before expiring sessions") {
   SessionTracker tracker(1, 2000, at_session(0));
   tracker.track(1, 4000, at_session(0));
   tracker.track(2, 4000, at_session(0));
@@ -66,22 +66,22 @@ TEST_CASE("a server that stood still reads first what its clients said, and expi
   CHECK(tracker.deadline().ns == 62000 * 1'000'000LL);
   CHECK(tracker.touch(1, 4000, at_session(60001)));
   CHECK(tracker.expire(at_session(62000)) == std::vector<SessionId>{2});
-  // Once: a machine that is always late expires them too.
+  // The grace period applies once, so a server that is always late still expires sessions.
   CHECK(tracker.expire(at_session(90000)).empty());
   CHECK(tracker.expire(at_session(120000)) == std::vector<SessionId>{1});
 }
 
-TEST_CASE("an id that a living session has is not given out again") {
+TEST_CASE("the id of a live session is not reused") {
   SessionTracker tracker(1, 2000, at_session(5));
   const SessionId first = initial_session_id(1, 5);
   tracker.track(first, 4000, at_session(5));
   CHECK(tracker.create(4000, at_session(5)) == first + 1);
 }
 
-TEST_CASE("a leader takes a closed session for no other server's local one") {
+TEST_CASE("a leader does not mistake a closed session for another server's local session") {
   constexpr SessionId kOther = SessionId{2} << 56 | 7;
   SessionTracker tracker(1, 2000, at_session(0), SessionTracker::Role::kLeader, true);
-  CHECK(tracker.check(kOther, 5) == KeeperCode::kOk);  // local there, perhaps
+  CHECK(tracker.check(kOther, 5) == KeeperCode::kOk);  // it may be a local session there
   tracker.track(kOther, 4000, at_session(0));
   tracker.remove(kOther);
   CHECK(tracker.check(kOther, 5) == KeeperCode::kSessionExpired);
@@ -95,7 +95,7 @@ TEST_CASE("a session that is closing already does not expire a second time") {
   CHECK(tracker.check(1, SessionTracker::kHere) == KeeperCode::kSessionExpired);
 }
 
-TEST_CASE("the first owner keeps a session until it is set anew") {
+TEST_CASE("a session keeps its first owner until set_owner is called") {
   SessionTracker tracker(1, 2000, at_session(0));
   CHECK(tracker.check(1, 5) == KeeperCode::kUnknownSession);
   tracker.track(1, 1000, at_session(0));

@@ -1,5 +1,5 @@
-// Snapshots: round trips, streams fed in any pieces, damage, and the law of fuzzy snapshots: whatever is written while
-// transactions go on, replaying the log from the snapshot's zxid gives exactly the tree.
+// Tests snapshot streams: round trips, chunked input, corruption and fuzzy snapshots. Replaying the log from a fuzzy
+// snapshot's zxid must reproduce the tree exactly.
 #include "core/zk/tree/snapshot_codec.h"
 
 #include <doctest/doctest.h>
@@ -33,7 +33,7 @@ void grow(DataTree& tree, uint64_t seed, int n) {
 
 }  // namespace
 
-TEST_CASE("a snapshot of an empty tree is what Java writes, bytes and seals") {
+TEST_CASE("the snapshot of an empty tree matches Apache ZooKeeper's bytes") {
   DataTree tree;
   const std::string stream = write(tree, {});
   // "ZKSN" 2 -1, no sessions, one ACL (of /zookeeper/config) with index 1.
@@ -43,7 +43,7 @@ TEST_CASE("a snapshot of an empty tree is what Java writes, bytes and seals") {
   CHECK(tree.digest() == 0x51c6d660);
 }
 
-TEST_CASE("what is written is read, in pieces of any size") {
+TEST_CASE("a snapshot round-trips with any chunk size") {
   DataTree tree(kOptions);
   grow(tree, 7, 300);
   const SessionTimeouts sessions{{1, 4000}, {-5, 40000}};
@@ -70,7 +70,7 @@ TEST_CASE("what is written is read, in pieces of any size") {
   }
 }
 
-TEST_CASE("the learner form has no header and no seals, and leaves what follows") {
+TEST_CASE("the learner format has no header or checksums and preserves trailing bytes") {
   DataTree tree(kOptions);
   grow(tree, 3, 100);
   const std::string stream = write(tree, {{9, 1000}}, SnapshotWriter::Form::kLearner) + "BenWasHere";
@@ -83,8 +83,8 @@ TEST_CASE("the learner form has no header and no seals, and leaves what follows"
   CHECK(tree.equals(read));
 }
 
-TEST_CASE("a file of 3.5 ends after the first seal") {
-  DataTree tree({false, true, false});  // digests off writes the same form
+TEST_CASE("a ZooKeeper 3.5 snapshot ends after the first checksum") {
+  DataTree tree({false, true, false});  // with digests disabled, kz writes the same format
   grow(tree, 4, 50);
   const std::string stream = write(tree, {});
   DataTree read(kOptions);
@@ -95,7 +95,7 @@ TEST_CASE("a file of 3.5 ends after the first seal") {
   CHECK_FALSE(reader.digest().has_value());
 }
 
-TEST_CASE("every truncation and every flipped byte is noticed") {
+TEST_CASE("every truncation and every corrupt byte is detected") {
   DataTree tree(kOptions);
   grow(tree, 11, 12);
   const std::string stream = write(tree, {{1, 2}});
@@ -110,20 +110,20 @@ TEST_CASE("every truncation and every flipped byte is noticed") {
     CHECK_FALSE((fed.has_value() && reader.finish().has_value()));
   }
   for (size_t at = 0; at < stream.size(); ++at) {
-    std::string damaged = stream;
-    damaged[at] = static_cast<char>(damaged[at] ^ 0x11);
+    std::string corrupted = stream;
+    corrupted[at] = static_cast<char>(corrupted[at] ^ 0x11);
     DataTree read(kOptions);
     SessionTimeouts sessions;
     SnapshotReader reader(read, sessions);
-    const Status fed = reader.feed(as_bytes(damaged));
+    const Status fed = reader.feed(as_bytes(corrupted));
     const bool accepted = fed.has_value() && reader.finish().has_value();
     CAPTURE(at);
-    // The header's version and dbid are not looked at, but the seals cover them.
+    // The header's version and dbid are not validated, but the checksums cover them.
     CHECK_FALSE(accepted);
   }
 }
 
-TEST_CASE("a fuzzy snapshot plus the log is the tree, wherever it was cut") {
+TEST_CASE("a fuzzy snapshot plus the log reproduces the tree for any interleaving") {
   for (uint64_t seed = 1; seed <= 60; ++seed) {
     CAPTURE(seed);
     Rng rng(seed * 977);
@@ -137,7 +137,7 @@ TEST_CASE("a fuzzy snapshot plus the log is the tree, wherever it was cut") {
       log.push_back(std::move(txn));
     };
     for (uint64_t i = rng.below(120); i > 0; --i) step();
-    // The snapshot takes a few bytes at a time; random transactions come in between.
+    // Write the snapshot a few bytes at a time, with random transactions in between.
     SnapshotWriter writer(live.tree, live.sessions);
     Buffer out;
     while (writer.step(out, 1 + rng.below(300))) {
@@ -175,16 +175,16 @@ TEST_CASE("a fuzzy snapshot that a learner saved raises no digest mismatch, and 
       log.push_back(std::move(txn));
     };
     for (int i = 0; i < 60; ++i) step();
-    // What goes to the learner, and what is applied meanwhile.
+    // Stream the snapshot to the learner while the leader applies transactions.
     SnapshotWriter sent(leader.tree, leader.sessions, SnapshotWriter::Form::kLearner);
     Buffer stream;
     while (sent.step(stream, 1 + rng.below(300))) {
       for (uint64_t i = rng.below(4); i > 0; --i) step();
     }
-    const Zxid behind = leader.last_zxid();
+    const Zxid snapshot_end = leader.last_zxid();
     for (int i = 0; i < 20; ++i) step();
 
-    // The learner saves it before it knows where it ends, and is started again.
+    // The learner saves the snapshot before it knows the zxid at which it becomes exact, and then restarts.
     Database learner(kOptions);
     SnapshotReader received(learner.tree, learner.sessions, SnapshotWriter::Form::kLearner);
     REQUIRE(received.feed(stream.bytes()).has_value());
@@ -200,23 +200,23 @@ TEST_CASE("a fuzzy snapshot that a learner saved raises no digest mismatch, and 
     started.on_snapshot_loaded(saved.zxid(), reader.digest());
     for (const Txn& txn : log) {
       REQUIRE(started.replay(encode_txn(txn)).has_value());
-      if (txn.header.zxid >= behind) CHECK(started.tree.exact());
+      if (txn.header.zxid >= snapshot_end) CHECK(started.tree.exact());
     }
     CHECK(started.digest_mismatches == 0);
     CHECK(started.tree.digest() == leader.tree.digest());
-    healed += static_cast<int>(behind > sent.zxid());
+    healed += static_cast<int>(snapshot_end > sent.zxid());
 
-    // Another tree than the leader's: told where everything of the snapshot has been caught up with.
+    // A diverged tree is reported only after the zxid at which the snapshot becomes exact.
     Txn stray = log.back();
-    stray.header.zxid = behind;
+    stray.header.zxid = snapshot_end;
     stray.body = SetDataTxn{"/", NullableBytes(Slice::copy_of("stray")), 99};
     stray.header.type = static_cast<int32_t>(OpCode::kSetData);
     stray.digest.reset();
     learner.apply(stray);
     CHECK(learner.digest_mismatches == 0);
-    learner.exact_from(behind);
+    learner.exact_from(snapshot_end);
     Txn next = stray;
-    next.header.zxid = behind + 1;
+    next.header.zxid = snapshot_end + 1;
     next.digest = TxnDigest{2, 12345};
     learner.apply(next);
     CHECK(learner.digest_mismatches == 1);
@@ -224,7 +224,7 @@ TEST_CASE("a fuzzy snapshot that a learner saved raises no digest mismatch, and 
   CHECK(healed > 30);
 }
 
-TEST_CASE("nodes without parents, twice, or with absurd lengths are corrupt, not fatal") {
+TEST_CASE("orphaned or duplicate nodes and invalid lengths are reported as errors") {
   const auto read = [](auto fill) {
     Buffer out;
     jute::write(out, FileHeader{kSnapshotMagic, 2, -1});

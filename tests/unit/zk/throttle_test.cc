@@ -1,5 +1,5 @@
-// What holds clients back: the request throttle, large requests, the connection throttle. Against RequestThrottler,
-// ZooKeeperServer and BlueThrottle of 3.8.
+// Tests the request throttle, the large request limit and the connection throttle. Sources: RequestThrottler,
+// ZooKeeperServer and BlueThrottle @ 3.8.
 #include <doctest/doctest.h>
 
 #include "core/zk/pipeline/connection_throttle.h"
@@ -9,7 +9,7 @@ using namespace kz;
 using namespace kz::zk;
 using namespace kz::zk::test;
 
-TEST_CASE("no more requests than request_throttle_max_requests are on their way; the rest wait in their order") {
+TEST_CASE("requests beyond request_throttle_max_requests wait in order") {
   Server s("request_throttle_max_requests=2\n");
   const ConnId a = s.client();
   const ConnId b = s.client();
@@ -19,12 +19,12 @@ TEST_CASE("no more requests than request_throttle_max_requests are on their way;
   s.request(a, 1, OpCode::kCreate, create("/a"));
   s.request(b, 1, OpCode::kCreate, create("/b"));
   s.request(a, 2, OpCode::kCreate, create("/c"));
-  s.request(b, 2, OpCode::kExists, PathRequest{"/c", false});  // behind a's create, though it is only a read
+  s.request(b, 2, OpCode::kExists, PathRequest{"/c", false});  // even a read waits for a's create
   s.request(b, kXidPing, OpCode::kPing);                       // pings wait as well
   CHECK(s.log.size() == logged + 2);
   CHECK(s.pipeline->outstanding() == 2);
   CHECK(s.inbox[b].frames.empty());
-  // A connection that goes takes what is held of it along.
+  // Closing a connection drops its throttled requests.
   s.request(gone, 1, OpCode::kCreate, create("/gone"));
   s.run([&](Effects& out) { s.pipeline->on_closed(gone, s.now, out); });
   s.sync();
@@ -36,7 +36,7 @@ TEST_CASE("no more requests than request_throttle_max_requests are on their way;
   CHECK(s.reply(b)->header.xid == kXidPing);
 }
 
-TEST_CASE("a request that waited for too long: ThrottledOp, or with the latency check its connection is closed") {
+TEST_CASE("a request throttled for too long gets ThrottledOp or closes its connection") {
   SUBCASE("throttled_op_wait_time") {
     Server s("request_throttle_max_requests=1\nthrottled_op_wait_time=50\n");
     const ConnId a = s.client();
@@ -49,11 +49,11 @@ TEST_CASE("a request that waited for too long: ThrottledOp, or with the latency 
     s.sync();
     CHECK(err(s.reply(a)) == KeeperCode::kOk);
     CHECK(err(s.reply(b)) == KeeperCode::kThrottledOp);
-    CHECK(s.reply(b)->header.xid == 2);  // a close is never refused
+    CHECK(s.reply(b)->header.xid == 2);  // closeSession is never rejected
     CHECK(s.inbox[b].closed);
     CHECK(s.code(a, OpCode::kExists, PathRequest{"/b", false}) == KeeperCode::kNoNode);
   }
-  SUBCASE("in its place among the writes before it") {
+  SUBCASE("ThrottledOp is sent after the responses to earlier writes") {
     Server s("request_throttle_max_requests=1\nthrottled_op_wait_time=50\n");
     const ConnId a = s.client();
     s.auto_durable = false;
@@ -74,7 +74,7 @@ TEST_CASE("a request that waited for too long: ThrottledOp, or with the latency 
     s.auto_durable = false;
     s.request(a, 1, OpCode::kCreate, create("/a"));
     s.request(b, 1, OpCode::kCreate, create("/b"));
-    CHECK(s.pipeline->deadline() <= s.now.mono + ms(100));  // it is looked at again
+    CHECK(s.pipeline->deadline() <= s.now.mono + ms(100));  // a recheck is scheduled
     s.advance(4001);
     CHECK(s.inbox[b].closed == drop);
     s.sync();
@@ -83,7 +83,7 @@ TEST_CASE("a request that waited for too long: ThrottledOp, or with the latency 
   }
 }
 
-TEST_CASE("a request of a client that has gone while it waited counts only where that is set, a closeSession always") {
+TEST_CASE("throttled requests of a closed connection are dropped by default except for closeSession") {
   for (const char* setting : {"", "request_stale_connection_check=false\n", "request_throttle_drop_stale=false\n"}) {
     CAPTURE(setting);
     Server s(std::string("request_throttle_max_requests=1\n") + setting);
@@ -105,7 +105,7 @@ TEST_CASE("a request of a client that has gone while it waited counts only where
   }
 }
 
-TEST_CASE("large requests: no more than largeRequestMaxBytes of them are on their way") {
+TEST_CASE("in-flight large requests are limited by largeRequestMaxBytes") {
   Server s("largeRequestThreshold=1000\nlargeRequestMaxBytes=3000\n");
   const ConnId a = s.client();
   const ConnId b = s.client();
@@ -121,7 +121,7 @@ TEST_CASE("large requests: no more than largeRequestMaxBytes of them are on thei
   s.sync();
   CHECK(err(s.reply(a)) == KeeperCode::kOk);
   CHECK(err(s.reply(a)) == KeeperCode::kOk);
-  // Answered: there is room again. A connection that goes gives its room back too.
+  // A response frees the request's bytes, and so does closing its connection.
   for (int i = 0; i < 5; ++i) {
     s.auto_durable = true;
     const ConnId d = s.client();
@@ -160,7 +160,7 @@ TEST_CASE("the connection throttle: tokens, refill, weights, drop probability") 
     for (int i = 0; i < 10; ++i) admitted += t.admit(Kind::kGlobal, start + ms(int64_t{1} << 40));
     CHECK(admitted == 3);  // never more than the bucket holds
   }
-  SUBCASE("weights: global 3, renewed 2, local 1; the bucket is meant for global ones") {
+  SUBCASE("weights: global 3, renewed 2 and local 1, with the bucket sized in global sessions") {
     const ZooConfig config = config_of("connection_throttle_tokens=2\nconnection_throttle_weight_enabled=true\n");
     ConnectionThrottle t(config, 1, start);
     CHECK(t.admit(Kind::kGlobal, start));
@@ -176,27 +176,27 @@ TEST_CASE("the connection throttle: tokens, refill, weights, drop probability") 
     ConnectionThrottle t(config, 1, start);
     CHECK(t.admit(Kind::kGlobal, start));
     CHECK_FALSE(t.admit(Kind::kGlobal, start + ms(2)));
-    CHECK_FALSE(t.admit(Kind::kGlobal, start + ms(4)));  // certain by now
-    // Full again, but the drop comes first; it is taken back at the next look.
+    CHECK_FALSE(t.admit(Kind::kGlobal, start + ms(4)));  // the drop probability is now 1
+    // The bucket has refilled, which resets the drop probability.
     CHECK(t.admit(Kind::kGlobal, start + ms(2'000'000)));
   }
 }
 
-TEST_CASE("sessions of connect requests that the throttle refuses do not come to be") {
+TEST_CASE("a throttled connect request creates no session") {
   Server s("connection_throttle_tokens=1\nconnection_throttle_fill_time=1000\n");
   s.client();
   const size_t logged = s.log.size();
-  const ConnId refused = s.open();
+  const ConnId rejected = s.open();
   ConnectRequest q;
   q.timeout_ms = 10000;
   q.password = bytes("");
   q.read_only = false;
-  s.frame(refused, encode_connect_request(q).text().substr(4));
-  CHECK(s.inbox[refused].closed);
+  s.frame(rejected, encode_connect_request(q).text().substr(4));
+  CHECK(s.inbox[rejected].closed);
   CHECK(s.log.size() == logged);
 }
 
-TEST_CASE("frames on their way are bounded in bytes, whatever their number") {
+TEST_CASE("the total size of in-flight requests is limited") {
   Server s;
   s.config.outstanding_bytes_max = 1000;
   const ConnId a = s.client();
@@ -209,6 +209,6 @@ TEST_CASE("frames on their way are bounded in bytes, whatever their number") {
   s.sync();
   CHECK(err(s.reply(b)) == KeeperCode::kOk);
   CHECK_FALSE(s.inbox[b].paused);
-  s.request(b, 2, OpCode::kCreate, create("/c", std::string(600, 'x')));  // nothing is left of those that were answered
+  s.request(b, 2, OpCode::kCreate, create("/c", std::string(600, 'x')));  // completed requests no longer count
   CHECK_FALSE(s.inbox[b].paused);
 }

@@ -1,4 +1,4 @@
-// The tree: digests by the published rule, stats as clients see them, replays that meet what is already there.
+// Tests DataTree: digests, client-visible stats, and replay of transactions that are already applied.
 #include "core/zk/tree/tree.h"
 
 #include <doctest/doctest.h>
@@ -41,7 +41,7 @@ TEST_CASE("a fresh tree has the digest that Apache 3.8 computes for it") {
   CHECK(tree.acl_of(*tree.find("/zookeeper/config")) == AclList{{kPermRead, {"world", "anyone"}}});
 }
 
-TEST_CASE("paths that name nothing find nothing") {
+TEST_CASE("malformed or nonexistent paths are not found") {
   DataTree tree;
   for (const char* path : {"//", "/zookeeper/", "/zookeeper//quota", "zookeeper", "/zookeeper/quota/x", "/ "}) {
     CHECK(tree.find(path) == nullptr);
@@ -49,7 +49,7 @@ TEST_CASE("paths that name nothing find nothing") {
   CHECK(tree.find("") == tree.find("/"));
 }
 
-TEST_CASE("stored and shown counters: creates count, clients also see deletes") {
+TEST_CASE("the stored cversion counts creates and the visible cversion also counts deletes") {
   DataTree tree;
   tree.apply(header(1, OpCode::kCreate), plain("/a", 1));
   tree.apply(header(2, OpCode::kCreate), plain("/a/b", 1));
@@ -84,7 +84,7 @@ TEST_CASE("a replayed create keeps the larger counters of its parent") {
   tree.apply(header(2, OpCode::kCreate), plain("/a/x", 5));
   CHECK(tree.apply(header(2, OpCode::kCreate), plain("/a/x", 5)).err == KeeperCode::kNodeExists);
   CHECK(tree.persisted_of(*tree.find("/a")).cversion == 5);
-  // An older create must not set the counters back, a newer one that meets its node must set them.
+  // An older create must not lower the counters. A newer create raises them even if the node exists.
   tree.apply(header(2, OpCode::kCreate), plain("/a/y", 3));
   CHECK(tree.persisted_of(*tree.find("/a")).cversion == 5);
   CHECK(tree.persisted_of(*tree.find("/a")).pzxid == 2);
@@ -94,7 +94,7 @@ TEST_CASE("a replayed create keeps the larger counters of its parent") {
   CHECK(tree.digest() == tree.recompute_digest());
 }
 
-TEST_CASE("a replayed delete of what is gone still moves the parent's pzxid, and only forward") {
+TEST_CASE("a replayed delete of a missing node advances the parent's pzxid but never lowers it") {
   DataTree tree;
   tree.apply(header(1, OpCode::kCreate), plain("/a", 1));
   CHECK(tree.apply(header(7, OpCode::kDelete), DeleteTxn{"/a/gone"}).err == KeeperCode::kNoNode);
@@ -104,7 +104,7 @@ TEST_CASE("a replayed delete of what is gone still moves the parent's pzxid, and
   CHECK(tree.digest() == tree.recompute_digest());
 }
 
-TEST_CASE("closeSession deletes its list and what else the session owns") {
+TEST_CASE("closeSession deletes the listed nodes and any other ephemeral nodes of the session") {
   DataTree tree;
   Events events;
   tree.apply(header(1, OpCode::kCreate, 42), plain("/e1", 1, true));
@@ -120,7 +120,7 @@ TEST_CASE("closeSession deletes its list and what else the session owns") {
   CHECK(tree.find("/other") == nullptr);
 }
 
-TEST_CASE("a multi with an error applies nothing and tells each op its part") {
+TEST_CASE("a failed multi applies nothing and returns a result for each operation") {
   DataTree tree;
   const uint64_t before = tree.digest();
   MultiTxn multi;
@@ -138,7 +138,7 @@ TEST_CASE("a multi with an error applies nothing and tells each op its part") {
   CHECK(tree.last_zxid() == 1);
 }
 
-TEST_CASE("containers and TTL nodes: owners, candidates, what clients see") {
+TEST_CASE("containers and TTL nodes hide their owner and become candidates for deletion") {
   const TreeOptions options{true, true, false};
   DataTree tree(options);
   tree.apply(header(1, OpCode::kCreateContainer), CreateContainerTxn{"/c", bytes(""), open_acl(), 1});
@@ -208,7 +208,7 @@ TEST_CASE("quotas: statistics follow the subtree") {
   CHECK(parsed.count_hard_limit == 9);
 }
 
-TEST_CASE("children sets grow and shrink through all their forms") {
+TEST_CASE("the set of children grows and shrinks through all its representations") {
   DataTree tree;
   Zxid zxid = 0;
   tree.apply(header(++zxid, OpCode::kCreate), plain("/p", 1));
@@ -225,7 +225,7 @@ TEST_CASE("children sets grow and shrink through all their forms") {
   CHECK(tree.node_count() == 5);
 }
 
-TEST_CASE("slots of deleted nodes serve new ones, children and changes included") {
+TEST_CASE("the slots of deleted nodes are reused") {
   DataTree tree;
   Zxid zxid = 0;
   const auto path = [](int i) { return "/n" + std::to_string(i % 20) + (i < 20 ? "" : "/" + std::to_string(i)); };
@@ -244,7 +244,7 @@ TEST_CASE("slots of deleted nodes serve new ones, children and changes included"
   }
 }
 
-TEST_CASE("the digest kept along equals the one computed from scratch, under random transactions") {
+TEST_CASE("the incremental digest matches the recomputed digest under random transactions") {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);
     RandomTxns random(seed);
@@ -257,7 +257,7 @@ TEST_CASE("the digest kept along equals the one computed from scratch, under ran
   }
 }
 
-TEST_CASE("equality tells what differs") {
+TEST_CASE("equals describes the first difference") {
   DataTree a, b;
   CHECK(a.equals(b));
   a.apply(header(1, OpCode::kCreate), plain("/a", 1));

@@ -1,4 +1,4 @@
-// Watches: one-shot against persistent, recursive ones, who is told once, what removal leaves.
+// Tests one-shot, persistent and recursive watches, event deduplication and watch removal.
 #include "core/zk/pipeline/watch.h"
 
 #include <doctest/doctest.h>
@@ -26,7 +26,7 @@ using Seen = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("one-shot watches fire once, each of its kind") {
+TEST_CASE("one-shot data and child watches fire once") {
   Watches w;
   Sink sink;
   w.data.add("/a", 1, WatchMode::kStandard);
@@ -43,7 +43,7 @@ TEST_CASE("one-shot watches fire once, each of its kind") {
   CHECK(sink.take() == Seen{"1:3:/a"});
 }
 
-TEST_CASE("a deletion tells a watcher of data and children once, then the parent's watchers") {
+TEST_CASE("a deletion notifies each watcher once and then the parent's watchers") {
   Watches w;
   Sink sink;
   w.data.add("/a/b", 1, WatchMode::kStandard);
@@ -55,7 +55,7 @@ TEST_CASE("a deletion tells a watcher of data and children once, then the parent
   CHECK(w.empty());
 }
 
-TEST_CASE("persistent watches stay; recursive ones see descendants and never children events") {
+TEST_CASE("persistent watches fire repeatedly and recursive ones cover descendants without child events") {
   Watches w;
   Sink sink;
   w.add_persistent("/p", 1, false);
@@ -78,7 +78,7 @@ TEST_CASE("persistent watches stay; recursive ones see descendants and never chi
   CHECK(sink.take() == Seen{"1:3:/p", "2:3:/p"});
 }
 
-TEST_CASE("removal by type, by connection, and a mode that is replaced") {
+TEST_CASE("watches can be removed by type or connection or replaced by another mode") {
   Watches w;
   Sink sink;
   w.data.add("/a", 1, WatchMode::kStandard);
@@ -110,7 +110,7 @@ TEST_CASE("removal by type, by connection, and a mode that is replaced") {
   CHECK(w.empty());
 }
 
-TEST_CASE("an event is one, however many are told of it") {
+TEST_CASE("one event is shared by all its watchers") {
   Watches w;
   Sink sink;
   for (ConnId conn = 1; conn <= 100; ++conn) w.data.add("/a", conn, WatchMode::kStandard);
@@ -118,5 +118,5 @@ TEST_CASE("an event is one, however many are told of it") {
   w.child.add("/", 5, WatchMode::kStandard);
   w.deleted("/a", sink.fn());
   CHECK(sink.take().size() == 102);
-  CHECK(sink.events == 3);  // of the data watches, the child watches, the parent
+  CHECK(sink.events == 3);  // one each for data watches, child watches and the parent
 }
