@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "tests/sim/cluster/atomicity.h"
+#include "tests/sim/cluster/compaction_model.h"
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/group_member.h"
-#include "tests/sim/cluster/overwritten.h"
 #include "tests/sim/cluster/producer.h"
 #include "tests/sim/cluster/reader.h"
 #include "tests/sim/cluster/transactor.h"

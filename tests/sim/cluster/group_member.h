@@ -4,9 +4,9 @@
 #pragma once
 #include <string>
 
-#include "tests/sim/cluster/asker.h"
 #include "tests/sim/cluster/committed.h"
 #include "tests/sim/cluster/group_offsets.h"
+#include "tests/sim/cluster/protocol_client.h"
 
 namespace kz::sim {
 

@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "tests/sim/cluster/asker.h"
+#include "tests/sim/cluster/protocol_client.h"
 
 namespace kz::sim {
 

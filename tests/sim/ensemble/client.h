@@ -14,7 +14,7 @@
 
 #include "core/zk/protocol/proto.h"
 #include "tests/sim/ensemble/client_link.h"
-#include "tests/sim/ensemble/order.h"
+#include "tests/sim/ensemble/committed_history.h"
 #include "tests/sim/ensemble/scenario.h"
 
 namespace kz::sim {

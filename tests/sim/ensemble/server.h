@@ -9,7 +9,7 @@
 #include <string>
 
 #include "cmd/server/zookeeper/quorum_zookeeper.h"
-#include "tests/sim/ensemble/order.h"
+#include "tests/sim/ensemble/committed_history.h"
 #include "tests/sim/ensemble/scenario.h"
 #include "tests/sim/lib/sim_disk.h"
 #include "tests/sim/os/process.h"

@@ -1,4 +1,4 @@
-#include "tests/sim/cluster/asker.h"
+#include "tests/sim/cluster/protocol_client.h"
 
 #include "tests/sim/os/addresses.h"
 

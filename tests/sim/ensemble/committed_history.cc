@@ -1,4 +1,4 @@
-#include "tests/sim/ensemble/order.h"
+#include "tests/sim/ensemble/committed_history.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "tests/sim/cluster/overwritten.h"
+#include "tests/sim/cluster/compaction_model.h"
 
 #include <fmt/format.h>
 
