@@ -119,7 +119,7 @@ def test_zookeeper(kz, tmp_path, seed):
         fixed |= {"standaloneEnabled": "false", "initLimit": 5, "syncLimit": 5, "server.1": f"127.0.0.1:{kzlib.free_port()}:{kzlib.free_port()}"}
         (tmp_path / "data").mkdir()
         (tmp_path / "data/myid").write_text("1")
-    rows = re.findall(r'\{"([\w.]+)", k(\w+), k(?:Honoured|Ensemble)', (kzlib.REPO / "core/zk/config/config_keys.cc").read_text())
+    rows = re.findall(r'\{"([\w.]+)", k(\w+), k(?:Honored|Ensemble)', (kzlib.REPO / "core/zk/config/config_keys.cc").read_text())
     for key, kind in rng.sample(rows, 30):
         if not re.search("Port$|Address$|Host$|Dir$|^standaloneEnabled|^admin.enableServer|^metricsProvider.className", key):
             values[key] = rng.choice({"Number": INTEGERS, "Real": DECIMALS, "Bool": ["true", "false"], "YesNo": ["yes", "no"]}.get(kind, TEXTS))

@@ -9,7 +9,7 @@ import pytest
 
 import kzlib
 
-NEVER_RETRIED = re.compile("^E .*(records lost|duplicate records|out of order|Sanitizer|runtime error)", re.M)
+NEVER_RETRIED = re.compile(r"^E .*(\blost\b|duplicate|out of order|Sanitizer|runtime error)", re.M)
 RETRIES_MAX = 3
 _had_apache_server = pytest.StashKey[bool]()
 _servers_before = pytest.StashKey[int]()

@@ -31,7 +31,7 @@ std::set<std::string> identifiers() {
       std::string all = text.str();
       if (path.filename() == "kafka_config.cc") {
         const size_t relations = all.find("std::string check_relations");
-        const size_t after = all.find("// Listeners, advertised");
+        const size_t after = all.find("std::string derive_listeners");
         REQUIRE(relations != std::string::npos);
         REQUIRE(after != std::string::npos);
         all.erase(relations, after - relations);
