@@ -1,4 +1,4 @@
-// The configuration part of AdminManager: AlterConfigs and IncrementalAlterConfigs (KIP-226, KIP-339).
+// AdminManager: reading configurations, AlterConfigs and IncrementalAlterConfigs (KIP-226, KIP-339).
 // Source: ZkAdminManager.alterConfigs, incrementalAlterConfigs, ConfigAdminManager.scala @ 3.4.0.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -9,7 +9,6 @@
 #include <map>
 #include <string_view>
 
-#include "core/text/text.h"
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/admin/logger_levels.h"
 #include "core/broker/zk/paths.h"
@@ -18,6 +17,7 @@
 #include "core/config/config_table.h"
 #include "core/config/variables.h"
 #include "core/kafka/config_resource.h"
+#include "core/text/text.h"
 
 namespace kz::broker {
 
@@ -26,7 +26,7 @@ namespace config_resource = kafka::config_resource;
 
 namespace {
 
-std::string show(const ConfigAlteration& a) {
+std::string describe_resource(const ConfigAlteration& a) {
   return fmt::format("ConfigResource(type={}, name='{}')",
                      a.resource_type == config_resource::kTopic ? "TOPIC" : "BROKER", a.resource_name);
 }
@@ -41,7 +41,7 @@ std::vector<std::string> split_list(const std::string& text) {
   return out;
 }
 
-// Who replaces all keys needs none of the old ones, and so mends a znode that holds something else.
+// Replacing all keys does not need the old values, so it can repair a znode with invalid content.
 std::expected<ConfigMap, ApiError> config_before(const ConfigAlteration& alteration, const ZkResult& node) {
   auto stored = stored_config(node);
   if (stored) return std::move(*stored);
@@ -49,16 +49,23 @@ std::expected<ConfigMap, ApiError> config_before(const ConfigAlteration& alterat
   return std::unexpected(ApiError{ErrorCode::kUnknownServerError, std::move(stored.error())});
 }
 
+// Returns a write that succeeds only if the znode is unchanged since `read`.
+ZkRequest config_write(const std::string& path, const ZkResult& read, const ConfigMap& config) {
+  if (!read.ok()) return ZkRequest::create(path, encode_config(config));
+  return ZkRequest::set(path, encode_config(config), read.stat.version);
+}
+
 bool touches_security(const ConfigAlteration& alteration, const ConfigMap& stored, const Endpoint& endpoint) {
-  const auto theirs = [own = "listener.name." + lower(endpoint.listener) + "."](const std::string& key) {
+  const auto affects_listener = [own = "listener.name." + lower(endpoint.listener) + "."](const std::string& key) {
     if (key.starts_with("listener.name.")) return key.starts_with(own) && !key.starts_with(own + "max.connection");
     return key.starts_with("listener") || listener_security_key(key);
   };
-  return std::ranges::any_of(alteration.entries, theirs, &ConfigAlteration::Entry::name) ||
-         (alteration.replace_all && std::ranges::any_of(stored, theirs, &ConfigMap::value_type::first));
+  return std::ranges::any_of(alteration.entries, affects_listener, &ConfigAlteration::Entry::name) ||
+         (alteration.replace_all && std::ranges::any_of(stored, affects_listener, &ConfigMap::value_type::first));
 }
 
-// Those that Apache's broker has stored count for nothing here, and are no reason to refuse another key.
+// Removes values with config provider variables that the request does not change. Apache Kafka may have stored them.
+// kz ignores them, and they must not cause a change of another key to be rejected.
 ConfigMap without_stored_variables(ConfigMap config, const ConfigAlteration& alteration) {
   std::erase_if(config, [&](const auto& entry) {
     return first_variable(entry.second) &&
@@ -78,21 +85,30 @@ AdminManager::StoredClients clients_in(const std::vector<std::string>& entities,
 
 }  // namespace
 
-struct AdminManager::Alteration {
-  std::vector<ConfigAlteration> all;
-  std::map<std::pair<int8_t, std::string_view>, int> named;  // how often `all` has each resource
-  std::vector<ApiError> results;
-  bool validate_only = false;
-  AlterDone done;
-};
-
 void AdminManager::alter_configs(std::vector<ConfigAlteration> alterations, bool validate_only, AlterDone done) {
-  auto a = std::make_shared<Alteration>();
-  a->all = std::move(alterations);
-  for (const ConfigAlteration& one : a->all) ++a->named[{one.resource_type, one.resource_name}];
-  a->validate_only = validate_only;
-  a->done = std::move(done);
-  post([this, a] { alter_next(a); });
+  spawn(run_alteration(std::move(alterations), validate_only), std::move(done));
+}
+
+Task<std::vector<ApiError>> AdminManager::run_alteration(std::vector<ConfigAlteration> alterations,
+                                                         bool validate_only) {
+  std::map<std::pair<int8_t, std::string_view>, int> occurrences;
+  for (const ConfigAlteration& one : alterations) ++occurrences[{one.resource_type, one.resource_name}];
+  std::vector<ApiError> results;
+  for (const ConfigAlteration& alteration : alterations) {
+    ApiError& result = results.emplace_back();
+    if (occurrences.at({alteration.resource_type, alteration.resource_name}) > 1) {
+      result = {ErrorCode::kInvalidRequest, "Each resource must appear at most once."};
+      continue;
+    }
+    result = check_alteration(alteration);
+    if (!result.ok()) continue;
+    if (alteration.resource_type == config_resource::kBrokerLogger) {
+      result = alter_logger_levels(alteration.entries, validate_only);
+    } else {
+      result = co_await alter_stored(alteration, validate_only);
+    }
+  }
+  co_return results;
 }
 
 ApiError AdminManager::check_alteration(const ConfigAlteration& alteration) const {
@@ -138,8 +154,8 @@ ApiError AdminManager::check_alteration(const ConfigAlteration& alteration) cons
   return {};
 }
 
-std::expected<ConfigMap, ApiError> AdminManager::altered(const ConfigAlteration& alteration,
-                                                         const ConfigMap& stored) const {
+std::expected<ConfigMap, ApiError> AdminManager::apply_alteration(const ConfigAlteration& alteration,
+                                                                  const ConfigMap& stored) const {
   const bool topic = alteration.resource_type == config_resource::kTopic;
   const ConfigPasswords& passwords = broker_.passwords();
   ConfigPasswords::Opened before;
@@ -174,7 +190,7 @@ std::expected<ConfigMap, ApiError> AdminManager::altered(const ConfigAlteration&
       std::ranges::copy_if(items, std::back_inserter(values),
                            [&](const std::string& item) { return present.insert(item).second; });
     } else {
-      // Each mention removes the first occurrence that is left.
+      // Each item removes the first remaining occurrence.
       std::multiset<std::string> unwanted(items.begin(), items.end());
       std::erase_if(values, [&](const std::string& value) { return !unwanted.extract(value).empty(); });
     }
@@ -190,140 +206,108 @@ std::expected<ConfigMap, ApiError> AdminManager::altered(const ConfigAlteration&
       const Security& security = broker_.security();
       const auto wanted = broker_.configs().with(out);
       std::string why = unusable_listener(*wanted, security.jaas);
-      // A store that is just being replaced must not be in the way of a throttle, or of another listener's store.
+      // Checks only the listeners that the request affects. A store file that is being replaced must not block
+      // unrelated changes.
       for (const auto config = wanted->current(); const Endpoint& endpoint : config->bind_endpoints) {
         if (!why.empty() || !security.unusable_store || !touches_security(alteration, stored, endpoint)) continue;
         why = security.unusable_store(broker_.configs(), *wanted, security.jaas, endpoint);
       }
       if (!why.empty()) valid = std::unexpected(std::move(why));
     }
-    // Java's says InvalidRequest here, and leaves the resource's name out (KAFKA-13609).
+    // Apache Kafka returns INVALID_REQUEST here, without the resource name (KAFKA-13609).
     if (!valid) return std::unexpected(ApiError{ErrorCode::kInvalidRequest, std::move(valid.error())});
     auto closed = passwords.close(std::move(out), stored, broker_.security().random);
     if (!closed) {
       return std::unexpected(
           ApiError{ErrorCode::kInvalidConfig,
                    fmt::format("Invalid config value for resource {}: Password encoder secret not configured",
-                               show(alteration))});
+                               describe_resource(alteration))});
     }
     for (const std::string& name : before.unreadable) {
       const bool named =
           std::ranges::find(alteration.entries, name, &ConfigAlteration::Entry::name) != alteration.entries.end();
-      if (!named) closed->emplace(name, stored.at(name));  // another secret may be the right one
+      if (!named) closed->emplace(name, stored.at(name));  // it may be readable with another secret
     }
     return std::move(*closed);
   } else if (auto valid = validate_topic_config(out, stored); !valid) {
-    // Java's ConfigException is wrapped with the resource's name, its InvalidConfigurationException is not.
-    const bool plain = valid.error().starts_with("Unknown topic config name") || valid.error().starts_with("conflict");
-    std::string text = plain ? std::move(valid.error())
-                             : fmt::format("Invalid config value for resource {}: {}", show(alteration), valid.error());
+    // Apache Kafka adds the resource name to a ConfigException, but not to an InvalidConfigurationException.
+    std::string text = std::move(valid.error().message);
+    if (valid.error().kind != ConfigProblem::Kind::kUnknownKey &&
+        valid.error().kind != ConfigProblem::Kind::kConflict) {
+      text = fmt::format("Invalid config value for resource {}: {}", describe_resource(alteration), text);
+    }
     return std::unexpected(ApiError{ErrorCode::kInvalidConfig, std::move(text)});
   }
   return out;
 }
 
-// A loop: a client may name any number of resources that need no look at ZooKeeper.
-void AdminManager::alter_next(std::shared_ptr<Alteration> a) {
-  while (a->results.size() < a->all.size()) {
-    const ConfigAlteration& alteration = a->all[a->results.size()];
-    const bool repeated = a->named.at({alteration.resource_type, alteration.resource_name}) > 1;
-    ApiError problem = repeated ? ApiError{ErrorCode::kInvalidRequest, "Each resource must appear at most once."}
-                                : check_alteration(alteration);
-    if (!problem.ok()) {
-      a->results.push_back(std::move(problem));
-    } else if (alteration.resource_type == config_resource::kBrokerLogger) {
-      a->results.push_back(alter_logger_levels(alteration.entries, a->validate_only));
-    } else {
-      alter_stored(std::move(a));
-      return;
-    }
+Task<ApiError> AdminManager::alter_stored(const ConfigAlteration& alteration, bool validate_only) {
+  const bool is_topic = alteration.resource_type == config_resource::kTopic;
+  const std::string type = is_topic ? "topics" : "brokers";
+  std::string entity = alteration.resource_name;
+  if (entity.empty()) entity = zkpath::kDefaultEntity;
+  const std::string path = zkpath::config(type, entity);
+  for (;;) {
+    auto reading = zk_send(zk_, ZkRequest::get(path));
+    const ZkResult znode = co_await reading;
+    auto config = config_before(alteration, znode);
+    if (config) config = apply_alteration(alteration, *config);
+    if (!config) co_return std::move(config.error());
+    if (validate_only) co_return ApiError{};
+
+    log_.info("Updating {} {} with new configuration : {}", is_topic ? "topic" : "broker", entity,
+              without_passwords(*config));
+    auto writing = zk_send(zk_, config_write(path, znode, *config));
+    const ZkResult written = co_await writing;
+    if (written.ok()) break;
+    // A conflict means that another writer changed, created or deleted the znode. Retrying preserves its change.
+    const ZkCode existence_conflict = znode.ok() ? ZkCode::kNoNode : ZkCode::kNodeExists;
+    if (written.code != ZkCode::kBadVersion && written.code != existence_conflict) co_return write_error(written.code);
   }
-  a->done(std::move(a->results));
+  auto notifying = notify_change(type + "/" + entity);
+  co_return co_await notifying;
 }
 
-void AdminManager::alter_stored(std::shared_ptr<Alteration> a) {
-  const ConfigAlteration& alteration = a->all[a->results.size()];
-  const std::string type = alteration.resource_type == config_resource::kTopic ? "topics" : "brokers";
-  const std::string entity = alteration.resource_name.empty() ? zkpath::kDefaultEntity : alteration.resource_name;
-  zk_.get(zkpath::config(type, entity), false, alive([this, a, type, entity](const ZkResult& r) mutable {
-            const ConfigAlteration& wanted = a->all[a->results.size()];
-            auto config = config_before(wanted, r);
-            if (config) config = altered(wanted, *config);
-            if (!config || a->validate_only) {
-              a->results.push_back(config ? ApiError{} : std::move(config.error()));
-              alter_next(std::move(a));
-              return;
-            }
-            log_.info("Updating {} {} with new configuration : {}", type == "topics" ? "topic" : "broker", entity,
-                      without_passwords(*config));
-            write_config(r, *config, alive([this, a, type, entity](ZkCode code) {
-                           // Each repetition means that another writer succeeded; its change must not be lost.
-                           if (code == ZkCode::kBadVersion) return alter_stored(a);
-                           if (code != ZkCode::kOk) {
-                             a->results.push_back(write_error(code));
-                             alter_next(a);
-                             return;
-                           }
-                           note_change(
-                               type + "/" + entity, alive([this, a](ZkCode noted) {
-                                 const bool ok = noted == ZkCode::kOk;
-                                 a->results.push_back({ok ? ErrorCode::kNone : ErrorCode::kUnknownServerError, {}});
-                                 alter_next(a);
-                               }));
-                         }));
-          }));
-}
-
-void AdminManager::write_config(const ZkResult& read, const ConfigMap& config,
-                                std::move_only_function<void(ZkCode)> done) {
-  const ZkCode conflict = read.ok() ? ZkCode::kNoNode : ZkCode::kNodeExists;
-  auto written = alive([conflict, d = std::move(done)](const ZkResult& r) mutable {
-    d(r.code == conflict ? ZkCode::kBadVersion : r.code);
-  });
-  if (read.ok()) {
-    zk_.set(read.path, encode_config(config), read.stat.version, std::move(written));
-  } else {
-    zk_.create(read.path, encode_config(config), ZkMode::kPersistent, std::move(written));
+Task<ApiError> AdminManager::notify_change(std::string entity_path) {
+  auto creating = zk_send(zk_, ZkRequest::create(zkpath::kConfigChangePrefix, encode_config_change(entity_path),
+                                                ZkMode::kPersistentSequential));
+  const ZkResult created = co_await creating;
+  if (!created.ok()) co_return ApiError{ErrorCode::kUnknownServerError, {}};
+  if (const auto sequence = zkpath::sequence_of(created.path)) {
+    Future<bool> applied;
+    changes_.when_applied(*sequence, [resume = applied.callback()] { resume(true); });
+    co_await applied;
   }
-}
-
-void AdminManager::note_change(std::string entity_path, std::move_only_function<void(ZkCode)> done) {
-  zk_.create(zkpath::kConfigChangePrefix, encode_config_change(entity_path), ZkMode::kPersistentSequential,
-             alive([this, d = std::move(done)](const ZkResult& r) mutable {
-               const auto sequence = zkpath::sequence_of(r.path);
-               if (!r.ok() || !sequence) {
-                 d(r.code);
-                 return;
-               }
-               changes_.when_applied(*sequence, [e = std::move(d)]() mutable { e(ZkCode::kOk); });
-             }));
+  co_return ApiError{};
 }
 
 void AdminManager::read_topic_configs(std::vector<std::string> topics,
                                       std::move_only_function<void(const TopicConfigs&)> done) {
-  post([this, names = std::move(topics), d = std::move(done)]() mutable {
-    std::vector<ZkRequest> reads;
-    for (const std::string& name : names) reads.push_back(ZkRequest::get(zkpath::config("topics", name)));
-    zk_all(zk_, std::move(reads),
-           alive([topics = std::move(names), told = std::move(d)](const std::vector<ZkResult>& results) mutable {
-             TopicConfigs found;
-             for (size_t i = 0; i < topics.size(); ++i) found[topics[i]] = stored_config(results[i]);
-             told(found);
-           }));
-  });
+  spawn(load_topic_configs(std::move(topics)), std::move(done));
+}
+
+Task<AdminManager::TopicConfigs> AdminManager::load_topic_configs(std::vector<std::string> topics) {
+  std::vector<ZkRequest> reads;
+  for (const std::string& topic : topics) reads.push_back(ZkRequest::get(zkpath::config("topics", topic)));
+  const std::vector<ZkResult> znodes = co_await zk_send(zk_, std::move(reads));
+  TopicConfigs found;
+  for (size_t i = 0; i < topics.size(); ++i) found[topics[i]] = stored_config(znodes[i]);
+  co_return found;
 }
 
 void AdminManager::read_client_configs(std::move_only_function<void(const StoredClients&)> done) {
-  auto read = alive([this, d = std::move(done)](ConfigEntities listed) mutable {
-    if (!listed) return d(std::unexpected(read_failure(listed.error())));
-    std::vector<ZkRequest> reads;
-    for (const std::string& entity : *listed) reads.push_back(ZkRequest::get("/config/" + entity));
-    zk_all(zk_, std::move(reads),
-           alive([entities = std::move(*listed), told = std::move(d)](const std::vector<ZkResult>& nodes) mutable {
-             told(clients_in(entities, nodes));
-           }));
-  });
-  post([this, r = std::move(read)]() mutable { list_config_entities(zk_, {"users", "clients", "ips"}, std::move(r)); });
+  spawn(load_client_configs(), std::move(done));
+}
+
+Task<AdminManager::StoredClients> AdminManager::load_client_configs() {
+  Future<ConfigEntities> listing;
+  list_config_entities(zk_, {"users", "clients", "ips"}, listing.callback());
+  const ConfigEntities entities = co_await listing;
+  if (!entities) co_return std::unexpected(read_failure(entities.error()));
+  std::vector<ZkRequest> reads;
+  for (const std::string& entity : *entities) reads.push_back(ZkRequest::get("/config/" + entity));
+  const std::vector<ZkResult> znodes = co_await zk_send(zk_, std::move(reads));
+  co_return clients_in(*entities, znodes);
 }
 
 }  // namespace kz::broker

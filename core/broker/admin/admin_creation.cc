@@ -1,5 +1,5 @@
-// The part of AdminManager that creates topics, by request and on first use. Source: ZkAdminManager.createTopics,
-// AutoTopicCreationManager.scala @ 3.4.0.
+// AdminManager: topic creation, by CreateTopics and by auto-creation.
+// Source: ZkAdminManager.createTopics, AutoTopicCreationManager.scala @ 3.4.0.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -18,21 +18,24 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr int32_t kEndOfDeletionMs = 10'000;  // from the end of its znodes until every broker has heard
+// The time allowed for a topic to leave this broker's metadata after its znodes were deleted.
+constexpr int32_t kDeletionPropagationMs = 10'000;
 constexpr int kTopicWriteTriesMax = 4;
 
-// A topic was made and got no leader in time. Kafka takes assignments to brokers that do not run, and says no more.
-ApiError leaderless(const NewTopic& topic, const ControllerContext& known) {
+// Returns the error for a new topic that got no leader in time. Kafka accepts an assignment to offline brokers and only
+// reports a timeout; kz adds the cause.
+ApiError leader_timeout_error(const NewTopic& topic, const ControllerContext& context) {
   for (const auto& [index, replicas] : topic.assignments) {
-    if (std::ranges::any_of(replicas, [&](BrokerId id) { return known.live.contains(id); })) continue;
-    return {ErrorCode::kRequestTimedOut,
-            fmt::format("{} The topic is made, but nobody leads partition {} until one of its brokers runs: {}",
-                        kafka::error_message(ErrorCode::kRequestTimedOut), index, fmt::join(replicas, ","))};
+    if (std::ranges::any_of(replicas, [&](BrokerId id) { return context.live.contains(id); })) continue;
+    return {
+        ErrorCode::kRequestTimedOut,
+        fmt::format("{} The topic was created, but partition {} has no leader until one of its brokers is online: {}",
+                    kafka::error_message(ErrorCode::kRequestTimedOut), index, fmt::join(replicas, ","))};
   }
   return {ErrorCode::kRequestTimedOut, {}};
 }
 
-// others: the topics with whose names its own may collide.
+// `others` are the existing topics whose names may collide with the new one.
 ApiError check_new_topic(const NewTopic& topic, const Assignments& assignments,
                          const std::vector<std::string>& others) {
   std::vector<std::string> colliding;
@@ -45,41 +48,74 @@ ApiError check_new_topic(const NewTopic& topic, const Assignments& assignments,
   }
   if (ApiError bad = check_assignment(assignments); !bad.ok()) return bad;
   if (auto valid = validate_topic_config(topic.configs); !valid) {
-    return {ErrorCode::kInvalidConfig, std::move(valid.error())};
+    return {ErrorCode::kInvalidConfig, std::move(valid.error().message)};
   }
   return {};
 }
 
 }  // namespace
 
-struct AdminManager::Creation {
-  std::vector<NewTopic> topics;
-  std::vector<CreatedTopic> results;
-  size_t next = 0;
-  int32_t partitions = 0;         // of the topics before `next`
-  std::optional<size_t> awaited;  // the topic whose deletion was waited for
-  bool validate_only = false;
-  bool waits = false;
-  TimePoint deadline;
-  MayChange may;  // null: always
-  CreateDone done;
-};
-
-void AdminManager::create_topics(std::vector<NewTopic> topics, bool validate_only, int32_t timeout_ms, MayChange may,
+void AdminManager::create_topics(std::vector<NewTopic> topics, bool validate_only, int32_t timeout_ms, QuotaCheck quota,
                                  CreateDone done) {
-  auto creation = std::make_shared<Creation>();
-  creation->topics = std::move(topics);
-  creation->validate_only = validate_only;
-  creation->waits = timeout_ms > 0;
-  creation->deadline = executor_.now().mono + ms(timeout_ms);
-  creation->may = std::move(may);
-  creation->done = std::move(done);
-  post([this, creation] { create_next(creation); });
+  spawn(run_creation(std::move(topics), validate_only, timeout_ms, std::move(quota)), std::move(done));
 }
 
-std::expected<Assignments, ApiError> AdminManager::plan(const NewTopic& topic, int32_t made) {
-  // Whether it is there still, is being deleted or gone already, the znodes say.
-  if (broker_.image()->topic(topic.name)) return {};
+Task<std::vector<CreatedTopic>> AdminManager::run_creation(std::vector<NewTopic> topics, bool validate_only,
+                                                           int32_t timeout_ms, QuotaCheck quota) {
+  const TimePoint deadline = executor_.now().mono + ms(timeout_ms);
+  std::vector<CreatedTopic> results;
+  MetadataCondition condition;
+  int32_t created = 0;
+  for (const NewTopic& topic : topics) {
+    CreatedTopic& result = results.emplace_back();
+    result.name = topic.name;
+    Plan plan = plan_topic(topic, created);
+    if (plan) {
+      auto checking = check_znodes(topic, std::move(*plan), created, deadline);
+      plan = co_await checking;
+    }
+    if (!plan) {
+      result.error = std::move(plan.error());
+      continue;
+    }
+    result.partitions = static_cast<int32_t>(plan->size());
+    result.replication_factor = static_cast<int16_t>(plan->begin()->second.size());
+    created += result.partitions;
+    if (validate_only) continue;
+    if (quota && !quota(result.partitions)) {
+      result.error = quota_error();
+      continue;
+    }
+    if (broker_.config().uses_topic_ids()) result.id = kafka::Uuid::random(rng_);
+    auto writing = write_topic(topic, result.id, std::move(*plan));
+    result.error = co_await writing;
+    if (!result.error.ok()) continue;
+    for (int32_t i = 0; i < result.partitions; ++i) condition.with_leader.push_back({topic.name, i});
+  }
+
+  if (validate_only) co_return results;
+  auto waiting = wait_for(std::move(condition), remaining_ms(deadline));
+  const TopicNames timed_out = co_await waiting;
+  for (size_t i = 0; i < results.size(); ++i) {
+    if (results[i].error.ok() && (timeout_ms <= 0 || timed_out.contains(results[i].name))) {
+      results[i].error = leader_timeout_error(topics[i], controller_.context());
+    }
+  }
+  co_return results;
+}
+
+// Runs the checks that need no ZooKeeper read, and chooses the replicas. The assignment is empty if the topic is in the
+// metadata: only the znodes show whether it still exists, is being deleted or has been deleted.
+AdminManager::Plan AdminManager::plan_topic(const NewTopic& topic, int32_t created) {
+  Plan plan;
+  if (!broker_.image()->topic(topic.name)) plan = assign_topic(topic, created);
+  if (auto problem = topic_name_problem(topic.name); plan && problem) {
+    return std::unexpected(ApiError{ErrorCode::kInvalidTopicException, std::move(*problem)});
+  }
+  return plan;
+}
+
+AdminManager::Plan AdminManager::assign_topic(const NewTopic& topic, int32_t created) {
   if (!topic.null_configs.empty()) {
     return std::unexpected(
         ApiError{ErrorCode::kInvalidConfig,
@@ -94,9 +130,9 @@ std::expected<Assignments, ApiError> AdminManager::plan(const NewTopic& topic, i
   const auto config = broker_.configs().current();
   const int32_t partitions = topic.partitions == -1 ? config->num_partitions : topic.partitions;
   const int32_t factor = topic.replication_factor == -1 ? config->default_replication_factor : topic.replication_factor;
-  if (ApiError many = check_new_partitions(partitions, made); !many.ok()) return std::unexpected(std::move(many));
+  if (ApiError error = check_new_partitions(partitions, created); !error.ok()) return std::unexpected(std::move(error));
   std::vector<AssignmentBroker> brokers;
-  if (controller_.ready()) {  // who knows of a broker before its own metadata do
+  if (controller_.ready()) {  // the controller sees a new broker before the metadata image does
     for (const auto& [id, node] : controller_.context().live) brokers.push_back({id, node.rack});
   } else {
     const MetadataImagePtr image = broker_.image();
@@ -105,197 +141,129 @@ std::expected<Assignments, ApiError> AdminManager::plan(const NewTopic& topic, i
   return assign_replicas(brokers, partitions, factor, rng_);
 }
 
-// A loop: a client may name any number of topics that are refused at once.
-void AdminManager::create_next(std::shared_ptr<Creation> creation) {
-  for (; creation->next < creation->topics.size(); ++creation->next) {
-    const NewTopic& topic = creation->topics[creation->next];
-    creation->results.resize(creation->next + 1);
-    creation->results.back() = {topic.name, {}, {}, -1, -1};
-    auto assignments = plan(topic, creation->partitions);
-    if (!assignments) {
-      creation->results.back().error = std::move(assignments.error());
-    } else if (const auto problem = topic_name_problem(topic.name)) {
-      creation->results.back().error = {ErrorCode::kInvalidTopicException, *problem};
-    } else {
-      check_znodes(std::move(creation), std::move(*assignments));
-      return;
+// Checks the topic against ZooKeeper and returns its final assignment. Apache Kafka rejects a topic that is still being
+// deleted. kz waits for the deletion within the request's timeout, and then plans the topic again.
+Task<AdminManager::Plan> AdminManager::check_znodes(const NewTopic& topic, Assignments assignments, int32_t created,
+                                                    TimePoint deadline) {
+  const std::string& name = topic.name;
+  const auto reject = [](ErrorCode code, std::string text) { return std::unexpected(ApiError{code, std::move(text)}); };
+  const bool may_collide = name.find_first_of("._") != std::string::npos;
+  for (bool waited = false;; waited = true) {
+    std::vector<ZkRequest> reads;
+    reads.push_back(ZkRequest::exists(zkpath::delete_topic(name)));
+    reads.push_back(ZkRequest::exists(zkpath::topic(name)));
+    if (may_collide) reads.push_back(ZkRequest::children(zkpath::kTopics));
+    std::vector<ZkResult> znodes = co_await zk_ask(zk_, std::move(reads));
+    if (const auto failed = std::ranges::find_if(znodes, read_failed); failed != znodes.end()) {
+      co_return reject(ErrorCode::kUnknownServerError, read_failure(*failed));
     }
+
+    const bool marked = znodes[0].ok(), exists = znodes[1].ok();
+    const bool only_in_metadata = !exists && assignments.empty();
+    if (!marked && !only_in_metadata) {
+      if (exists) co_return reject(ErrorCode::kTopicAlreadyExists, fmt::format("Topic '{}' already exists.", name));
+      std::vector<std::string> others;
+      if (may_collide) others = std::move(znodes[2].children);
+      ApiError error = check_new_topic(topic, assignments, others);
+      if (!error.ok()) co_return std::unexpected(std::move(error));
+      co_return assignments;
+    }
+    if (waited && marked) {
+      co_return reject(ErrorCode::kTopicAlreadyExists, fmt::format("Topic '{}' is marked for deletion.", name));
+    }
+    if (waited) {
+      co_return reject(
+          ErrorCode::kTopicAlreadyExists,
+          fmt::format("Topic '{}' was removed from ZooKeeper without being deleted. {}", name, kHalfDeletedRemedy));
+    }
+
+    // Without a deletion in progress, the topic may never leave the metadata, so that wait is bounded.
+    const int32_t wait_ms = std::min(remaining_ms(deadline), marked ? INT32_MAX : kDeletionPropagationMs);
+    MetadataCondition condition;
+    condition.deleted.push_back(name);
+    auto waiting = wait_for(std::move(condition), wait_ms);
+    co_await waiting;
+    Plan plan = plan_topic(topic, created);
+    if (!plan) co_return plan;
+    assignments = std::move(*plan);
   }
-  finish_creation(std::move(creation));
 }
 
-void AdminManager::check_znodes(std::shared_ptr<Creation> creation, Assignments assignments) {
-  const std::string name = creation->topics[creation->next].name;
-  const auto refuse = [this](std::shared_ptr<Creation> c, ErrorCode code, std::string text) {
-    c->results.back().error = {code, std::move(text)};
-    ++c->next;
-    create_next(std::move(c));
-  };
-  std::vector<ZkRequest> reads;
-  reads.push_back(ZkRequest::exists(zkpath::delete_topic(name)));
-  reads.push_back(ZkRequest::exists(zkpath::topic(name)));
-  const bool risky = name.find_first_of("._") != std::string::npos;
-  if (risky) reads.push_back(ZkRequest::children(zkpath::kTopics));
-  zk_all(
-      zk_, std::move(reads),
-      alive([this, creation, name, risky, refuse,
-             assignments = std::move(assignments)](std::vector<ZkResult> r) mutable {
-        if (const auto failed = std::ranges::find_if(r, read_failed); failed != r.end()) {
-          refuse(creation, ErrorCode::kUnknownServerError, read_failure(*failed));
-          return;
-        }
-        // Apache's broker refuses a topic that it has just deleted; within its timeout a request can as well wait.
-        const bool ending = r[0].ok() || (r[1].code == ZkCode::kNoNode && assignments.empty());
-        if (ending && creation->awaited != creation->next) {
-          creation->awaited = creation->next;
-          // Without a deletion under way nobody may ever tell of its end.
-          const int32_t patience_ms = r[0].ok() ? INT32_MAX : kEndOfDeletionMs;
-          wait_for({}, {name}, std::min(remaining_ms(creation->deadline), patience_ms),
-                   [this, creation](const std::set<std::string>&) { create_next(creation); });
-          return;
-        }
-        if (ending) {
-          refuse(creation, ErrorCode::kTopicAlreadyExists,
-                 r[0].ok() ? fmt::format("Topic '{}' is marked for deletion.", name)
-                           : fmt::format("Topic '{}' was taken out of ZooKeeper without being deleted. {}", name,
-                                         kHalfDeletedRemedy));
-          return;
-        }
-        if (r[1].ok()) {
-          refuse(creation, ErrorCode::kTopicAlreadyExists, fmt::format("Topic '{}' already exists.", name));
-          return;
-        }
-        const std::vector<std::string> none;
-        if (ApiError bad = check_new_topic(creation->topics[creation->next], assignments, risky ? r[2].children : none);
-            !bad.ok()) {
-          refuse(creation, bad.code, std::move(bad.message));
-          return;
-        }
-        CreatedTopic& result = creation->results.back();
-        result.partitions = static_cast<int32_t>(assignments.size());
-        creation->partitions += result.partitions;
-        result.replication_factor = static_cast<int16_t>(assignments.begin()->second.size());
-        if (creation->validate_only) {
-          ++creation->next;
-          create_next(creation);
-        } else if (creation->may && !creation->may(result.partitions)) {
-          ApiError quota = over_quota();
-          refuse(creation, quota.code, std::move(quota.message));
-        } else {
-          write_topic(creation, std::move(assignments));
-        }
-      }));
-}
-
-void AdminManager::write_topic(std::shared_ptr<Creation> creation, Assignments assignments) {
-  const NewTopic& topic = creation->topics[creation->next];
-  const std::string name = topic.name;
-  log_.info("Creating topic {} with configuration {} and initial partition assignment {}", name, topic.configs,
+// Writes the topic and its configuration in one multi. Of two concurrent creations, only the winner's configuration is
+// stored, and no reader sees the topic without it.
+Task<ApiError> AdminManager::write_topic(const NewTopic& topic, kafka::Uuid id, Assignments assignments) {
+  log_.info("Creating topic {} with configuration {} and initial partition assignment {}", topic.name, topic.configs,
             assignments);
   TopicNode node;
-  if (broker_.config().uses_topic_ids()) node.topic_id = kafka::Uuid::random(rng_);
+  node.topic_id = id;
   for (auto& [index, replicas] : assignments) node.partitions[index].replicas = std::move(replicas);
-  creation->results.back().id = node.topic_id;
   std::vector<ZkOp> ops;
-  ops.push_back(ZkOp::create(zkpath::topic(name), encode_topic(node)));
-  ops.push_back(ZkOp::create(zkpath::config("topics", name), encode_config(topic.configs)));
-  submit_topic(std::move(creation), std::move(ops), 1);
-}
+  ops.push_back(ZkOp::create(zkpath::topic(topic.name), encode_topic(node)));
+  ops.push_back(ZkOp::create(zkpath::config("topics", topic.name), encode_config(topic.configs)));
 
-// Of two concurrent creations only the winner's configuration is stored, and no reader sees the topic without it.
-void AdminManager::submit_topic(std::shared_ptr<Creation> creation, std::vector<ZkOp> ops, int tries) {
-  zk_.multi(ops, alive([this, creation, ops, tries](const ZkResult& r) mutable {
-              const bool config_failed = !r.ok() && !r.results.empty() && r.results[0].code == ZkCode::kOk;
-              const bool conflict = config_failed && (r.code == ZkCode::kNodeExists || r.code == ZkCode::kNoNode);
-              if (!conflict) return end_creation(creation, r.code);
-              if (tries == kTopicWriteTriesMax) return end_creation(creation, ZkCode::kBadVersion);
-              // A configuration without a topic is left over from a failed creation, and is overwritten.
-              ops[1].kind = r.code == ZkCode::kNodeExists ? ZkOp::Kind::kSetData : ZkOp::Kind::kCreate;
-              submit_topic(creation, std::move(ops), tries + 1);
-            }));
-}
-
-void AdminManager::end_creation(std::shared_ptr<Creation> creation, ZkCode code) {
-  CreatedTopic& result = creation->results.back();
+  ZkCode code = ZkCode::kBadVersion;
+  for (int tries = 0; tries < kTopicWriteTriesMax; ++tries) {
+    auto writing = zk_ask(zk_, ZkRequest::multi(ops));
+    const ZkResult written = co_await writing;
+    const bool config_failed = !written.ok() && !written.results.empty() && written.results[0].code == ZkCode::kOk;
+    if (!config_failed || (written.code != ZkCode::kNodeExists && written.code != ZkCode::kNoNode)) {
+      code = written.code;
+      break;
+    }
+    // A configuration without a topic is left over from a failed creation, and is overwritten.
+    ops[1].kind = written.code == ZkCode::kNodeExists ? ZkOp::Kind::kSetData : ZkOp::Kind::kCreate;
+  }
+  if (code == ZkCode::kOk) co_return ApiError{};
   if (code == ZkCode::kNodeExists) {
-    result.error = {ErrorCode::kTopicAlreadyExists, fmt::format("Topic '{}' already exists.", result.name)};
-  } else if (code != ZkCode::kOk) {
-    log_.warn("Creating topic {} failed: ZooKeeper answered {}", result.name, zk_code_name(code));
-    result.error = write_error(code);
+    co_return ApiError{ErrorCode::kTopicAlreadyExists, fmt::format("Topic '{}' already exists.", topic.name)};
   }
-  ++creation->next;
-  create_next(std::move(creation));
-}
-
-void AdminManager::finish_creation(std::shared_ptr<Creation> creation) {
-  std::vector<std::pair<std::string, int32_t>> wanted;
-  for (const CreatedTopic& r : creation->results) {
-    if (!r.error.ok()) continue;
-    for (int32_t i = 0; i < r.partitions; ++i) wanted.emplace_back(r.name, i);
-  }
-  if (creation->validate_only || wanted.empty()) {
-    creation->done(std::move(creation->results));
-    return;
-  }
-  wait_for(std::move(wanted), {}, remaining_ms(creation->deadline),
-           [this, creation](const std::set<std::string>& missing) {
-             for (size_t i = 0; i < creation->results.size(); ++i) {
-               CreatedTopic& r = creation->results[i];
-               if (r.error.ok() && (!creation->waits || missing.contains(r.name))) {
-                 r.error = leaderless(creation->topics[i], controller_.context());
-               }
-             }
-             creation->done(std::move(creation->results));
-           });
+  log_.warn("Creating topic {} failed: ZooKeeper returned {}", topic.name, zk_code_name(code));
+  co_return write_error(code);
 }
 
 void AdminManager::auto_create(std::vector<std::string> topics, Done done) {
-  post([this, topics = std::move(topics), d = std::move(done)]() mutable {
-    std::vector<NewTopic> creatable;
-    std::vector<ErrorCode> codes(topics.size(), ErrorCode::kUnknownTopicOrPartition);
-    const size_t brokers = broker_.image()->brokers().size();
-    const bool trouble = trouble_.with([](const std::string& text) { return !text.empty(); });
-    for (size_t i = 0; i < topics.size(); ++i) {
-      // No controller would find leaders for it, or has told yet who there is.
-      if (trouble || brokers == 0) continue;
-      if (topic_name_problem(topics[i])) {
-        codes[i] = ErrorCode::kInvalidTopicException;
-        continue;
-      }
-      NewTopic topic = auto_topic(topics[i], broker_.config());
-      if (topic.replication_factor > static_cast<int32_t>(brokers)) {
-        codes[i] = ErrorCode::kInvalidReplicationFactor;
-        log_.error(
-            "Number of alive brokers '{}' does not meet the required replication factor '{}' for the topic {} "
-            "(configured via '{}'). This error can be ignored if the cluster is starting up and not all brokers "
-            "are up yet.",
-            brokers, topic.replication_factor, topics[i], auto_replication_key(topics[i]));
-        continue;
-      }
-      if (!auto_creating_.insert(topics[i]).second) continue;
-      creatable.push_back(std::move(topic));
+  spawn(run_auto_creation(std::move(topics)), std::move(done));
+}
+
+Task<std::vector<ErrorCode>> AdminManager::run_auto_creation(std::vector<std::string> topics) {
+  std::vector<ErrorCode> codes(topics.size(), ErrorCode::kUnknownTopicOrPartition);
+  const size_t brokers = broker_.image()->brokers().size();
+  const bool unregistered = registration_error_.with([](const std::string& text) { return !text.empty(); });
+  // In both cases, this broker has no controller that would elect leaders for a new topic.
+  if (unregistered || brokers == 0) co_return codes;
+
+  std::vector<NewTopic> creatable;
+  std::vector<size_t> code_indexes;  // of the creatable topics
+  for (size_t i = 0; i < topics.size(); ++i) {
+    if (topic_name_problem(topics[i])) {
+      codes[i] = ErrorCode::kInvalidTopicException;
+      continue;
     }
-    if (creatable.empty()) {
-      d(std::move(codes));
-      return;
+    NewTopic topic = auto_topic(topics[i], broker_.config());
+    if (topic.replication_factor > static_cast<int32_t>(brokers)) {
+      codes[i] = ErrorCode::kInvalidReplicationFactor;
+      log_.error(
+          "Number of alive brokers '{}' does not meet the required replication factor '{}' for the topic {} "
+          "(configured via '{}'). This error can be ignored if the cluster is starting up and not all brokers "
+          "are up yet.",
+          brokers, topic.replication_factor, topics[i], auto_replication_key(topics[i]));
+      continue;
     }
-    auto creation = std::make_shared<Creation>();
-    creation->topics = std::move(creatable);
-    creation->done = [this, topics, codes = std::move(codes),
-                      e = std::move(d)](std::vector<CreatedTopic> made) mutable {
-      std::map<std::string_view, size_t> places;
-      for (size_t i = 0; i < topics.size(); ++i) places.emplace(topics[i], i);
-      for (const CreatedTopic& one : made) {
-        auto_creating_.erase(one.name);
-        // The time-out only says that nobody waited.
-        const bool there = one.error.ok() || one.error.code == ErrorCode::kRequestTimedOut ||
-                           one.error.code == ErrorCode::kTopicAlreadyExists;
-        codes[places.at(one.name)] = there ? ErrorCode::kNone : one.error.code;
-      }
-      e(std::move(codes));
-    };
-    create_next(std::move(creation));
-  });
+    if (!auto_creating_.insert(topics[i]).second) continue;
+    creatable.push_back(std::move(topic));
+    code_indexes.push_back(i);
+  }
+
+  auto creating = run_creation(std::move(creatable), false, 0, nullptr);
+  const std::vector<CreatedTopic> created = co_await creating;
+  for (size_t i = 0; i < created.size(); ++i) {
+    auto_creating_.erase(created[i].name);
+    // With a timeout of 0, REQUEST_TIMED_OUT is the result of a successful creation.
+    const ErrorCode code = created[i].error.code;
+    const bool exists = code == ErrorCode::kRequestTimedOut || code == ErrorCode::kTopicAlreadyExists;
+    codes[code_indexes[i]] = exists ? ErrorCode::kNone : code;
+  }
+  co_return codes;
 }
 
 }  // namespace kz::broker

@@ -1,8 +1,12 @@
-// Creating, growing, deleting and configuring topics by request: checks, znodes, and the wait until the controller has
-// acted. Source: ZkAdminManager.scala, AdminZkClient.scala, AutoTopicCreationManager.scala, ConfigAdminManager.scala
-// @ 3.4.0.
-// Thread rule: calls from any thread; the work is done on the executor of the ZooKeeper session, callbacks come there.
+// AdminManager: creates and deletes topics, adds partitions, changes configurations and elects leaders. Each operation
+// validates its request, writes the znodes, and waits until the change is visible on this broker.
+// Source: ZkAdminManager.scala, AdminZkClient.scala, AutoTopicCreationManager.scala, ConfigAdminManager.scala @ 3.4.0.
+//
+// Thread rule: the public methods may be called from any thread unless noted. Each operation runs as a coroutine on the
+// executor of the ZooKeeper session and calls its callback there. Operations run concurrently; destroying the manager
+// cancels them without calling their callbacks.
 #pragma once
+#include <expected>
 #include <functional>
 #include <list>
 #include <map>
@@ -15,6 +19,7 @@
 #include "core/base/guarded.h"
 #include "core/base/log.h"
 #include "core/base/rng.h"
+#include "core/base/task.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/broker/admin/topic_admin.h"
 #include "core/broker/admin/topic_rules.h"
@@ -39,7 +44,7 @@ struct NewPartitions {
   std::optional<std::vector<std::vector<BrokerId>>> assignments;
 };
 
-// One resource of either AlterConfigs request.
+// One resource of an AlterConfigs or IncrementalAlterConfigs request.
 struct ConfigAlteration {
   enum class Op : int8_t { kSet = 0, kDelete = 1, kAppend = 2, kSubtract = 3 };
   struct Entry {
@@ -47,116 +52,155 @@ struct ConfigAlteration {
     Op op = Op::kSet;
     std::optional<std::string> value;
   };
-  int8_t resource_type = 0;  // 2 topic, 4 broker, 8 its loggers
+  int8_t resource_type = 0;  // see kafka::config_resource
   std::string resource_name;
-  bool replace_all = false;  // AlterConfigs: the entries are the whole configuration
+  bool replace_all = false;  // AlterConfigs: the entries replace the whole configuration
   std::vector<Entry> entries;
 };
 
 class AdminManager final : public TopicAdmin {
  public:
-  // All outlive the manager.
+  // All references outlive the manager.
   AdminManager(Broker& broker, Controller& controller, ConfigChanges& changes, ZkPort& zk, Executor& executor,
                Rng& rng);
   ~AdminManager() override;
 
+  // Called before a topic's partitions are created or deleted. Returning false rejects the topic with
+  // THROTTLING_QUOTA_EXCEEDED. May be empty.
+  using QuotaCheck = std::function<bool(int32_t partitions)>;
   using CreateDone = std::move_only_function<void(std::vector<CreatedTopic>)>;
-  // Asked before so many partitions are created or deleted; false: the topic is refused (THROTTLING_QUOTA_EXCEEDED).
-  using MayChange = std::function<bool(int32_t partitions)>;
-  // Answers in the order asked, when all partitions have a leader in this broker's metadata or after timeout_ms.
-  void create_topics(std::vector<NewTopic> topics, bool validate_only, int32_t timeout_ms, MayChange may,
-                     CreateDone done);
   using TopicErrors = std::map<std::string, ApiError>;
   using TopicErrorsDone = std::move_only_function<void(TopicErrors)>;
-  void delete_topics(std::vector<std::string> topics, int32_t timeout_ms, MayChange may, TopicErrorsDone done);
-  void create_partitions(std::vector<NewPartitions> topics, bool validate_only, int32_t timeout_ms, MayChange may,
-                         TopicErrorsDone done);
   using AlterDone = std::move_only_function<void(std::vector<ApiError>)>;
-  // Answers when this broker goes by the new configurations: who reads after writing finds them.
-  void alter_configs(std::vector<ConfigAlteration> alterations, bool validate_only, AlterDone done);
-  // ElectLeaders (KIP-460), answered when the new leaders are in this broker's metadata or after timeout_ms. all:
-  // instead of `partitions`.
+
+  // Completes when every new partition has a leader in this broker's metadata, or after timeout_ms. The results are in
+  // request order.
+  void create_topics(std::vector<NewTopic> topics, bool validate_only, int32_t timeout_ms, QuotaCheck quota,
+                     CreateDone done);
+  void auto_create(std::vector<std::string> topics, Done done) override;
+  // Completes when the topics are deleted, or after timeout_ms.
+  void delete_topics(std::vector<std::string> topics, int32_t timeout_ms, QuotaCheck quota, TopicErrorsDone done);
+  // Completes when every partition of the topics has a leader in this broker's metadata, or after timeout_ms.
+  void create_partitions(std::vector<NewPartitions> topics, bool validate_only, int32_t timeout_ms, QuotaCheck quota,
+                         TopicErrorsDone done);
+  // Completes when the new leaders are in this broker's metadata, or after timeout_ms (KIP-460). If `all` is set,
+  // `partitions` is ignored.
   void elect_leaders(bool unclean, std::vector<TopicPartition> partitions, bool all, int32_t timeout_ms,
                      Controller::ElectDone done);
-  void auto_create(std::vector<std::string> topics, Done done) override;
-  // Shows what the controller knows, and what is stored for clients below /config.
-  void inspect(std::move_only_function<void(const ControllerContext&)> look);
-  using StoredClients = std::expected<ClientConfigs, std::string>;
-  void read_client_configs(std::move_only_function<void(const StoredClients&)> done);
-  // The overrides of topics as stored, or why they could not be read.
-  using TopicConfigs = std::map<std::string, std::expected<ConfigMap, std::string>>;
-  void read_topic_configs(std::vector<std::string> topics, std::move_only_function<void(const TopicConfigs&)> done);
-  // Changes what is stored there, one entity after the other, and tells all brokers. Answered when this one has heard.
+  // Completes when this broker has applied the changes, so that a following DescribeConfigs returns them.
+  void alter_configs(std::vector<ConfigAlteration> alterations, bool validate_only, AlterDone done);
+
+  // A change to the quotas or credentials of one client entity.
   struct ClientAlteration {
     std::string path;  // as in ClientConfigs
+    // Returns the new configuration. Called again if another writer changed the znode concurrently.
     std::function<std::expected<ConfigMap, ApiError>(const ConfigMap& stored)> change;
   };
+  // Changes the entities one at a time and notifies all brokers. Completes when this broker has applied the changes.
   void alter_client_configs(std::vector<ClientAlteration> alterations, bool validate_only, AlterDone done);
 
-  // Executor thread: metadata of this broker changed; waiting answers look again.
+  // Reads all user, client and IP entities from ZooKeeper.
+  using StoredClients = std::expected<ClientConfigs, std::string>;
+  void read_client_configs(std::move_only_function<void(const StoredClients&)> done);
+  // Reads topic overrides from ZooKeeper. Each topic has its overrides or an error message.
+  using TopicConfigs = std::map<std::string, std::expected<ConfigMap, std::string>>;
+  void read_topic_configs(std::vector<std::string> topics, std::move_only_function<void(const TopicConfigs&)> done);
+  // Calls `read` on the executor. The reference is valid only during the call.
+  void read_controller_context(std::move_only_function<void(const ControllerContext&)> read);
+
+  // Completes the operations whose metadata has arrived. Call it on the executor after each metadata change.
   void on_metadata();
-  // Whether this broker is the controller: else requests are answered NOT_CONTROLLER.
+  // Whether this broker is the controller.
   bool active() const { return controller_.ready(); }
-  // What a request gets that only the controller can serve: nothing here if this broker is it. Any thread.
-  ApiError unavailable() const;
-  // Why there can be no controller at present; empty: there can. Told to those who ask for one.
-  void set_trouble(std::string why);
+  // Returns the error for a request that only the controller can serve, or no error if this broker is the controller.
+  ApiError check_controller() const;
+  // Sets why this broker failed to register, which clients then get instead of NOT_CONTROLLER. Empty clears it.
+  void set_registration_error(std::string reason);
 
  private:
-  // Answers that wait for metadata: of leaders for partitions, of newer ones, or of a topic's absence.
-  struct Waiter {
-    std::vector<std::pair<std::string, int32_t>> with_leader;  // topic, partition
-    std::vector<std::string> gone;
-    std::map<TopicPartition, LeaderEpoch> elected{};
-    TimerId timer = 0;
-    std::move_only_function<void(const std::set<std::string>& late)> done;
+  // The state of this broker's metadata that an operation waits for.
+  struct MetadataCondition {
+    std::vector<TopicPartition> with_leader;
+    std::vector<std::string> deleted;
+    std::map<TopicPartition, LeaderEpoch> min_leader_epochs;
   };
-  using Late = std::move_only_function<void(const std::set<std::string>& late)>;
-  struct Creation;
-  struct Growth;
-  struct Alteration;
-  struct ClientAlterations;
+  using TopicNames = std::set<std::string>;
+  struct Waiter {
+    MetadataCondition condition;
+    std::move_only_function<void(TopicNames)> done;
+    TimerId timer = 0;
+  };
+  using TaskList = std::list<Task<>>;
+  using Plan = std::expected<Assignments, ApiError>;
 
-  void post(std::move_only_function<void()> work);
-  void wait_for(std::vector<std::pair<std::string, int32_t>> with_leader, std::vector<std::string> gone,
-                int32_t timeout_ms, Late done);
-  void wait_for(Waiter waiter, int32_t timeout_ms);
-  int32_t remaining_ms(TimePoint deadline) const;
-  std::set<std::string> late(const Waiter& waiter) const;
-  void on_timeout(std::list<Waiter>::iterator waiter);
-
-  void create_next(std::shared_ptr<Creation> creation);
-  // made: partitions of the request's topics before this one.
-  std::expected<Assignments, ApiError> plan(const NewTopic& topic, int32_t made);
-  void check_znodes(std::shared_ptr<Creation> creation, Assignments assignments);
-  void write_topic(std::shared_ptr<Creation> creation, Assignments assignments);
-  // One multi: the creation of the topic's znode, then the write of its configuration.
-  void submit_topic(std::shared_ptr<Creation> creation, std::vector<ZkOp> ops, int tries);
-  void end_creation(std::shared_ptr<Creation> creation, ZkCode code);
-  static ApiError write_error(ZkCode code);
-  static ApiError over_quota();
-  void finish_creation(std::shared_ptr<Creation> creation);
-
-  void grow_next(std::shared_ptr<Growth> growth);
-  void grow(std::shared_ptr<Growth> growth, const ZkResult& node);
-  void finish_growth(std::shared_ptr<Growth> growth);
-
-  void alter_next(std::shared_ptr<Alteration> alteration);
-  void alter_stored(std::shared_ptr<Alteration> alteration);
-  ApiError check_alteration(const ConfigAlteration& alteration) const;
-  std::expected<ConfigMap, ApiError> altered(const ConfigAlteration& alteration, const ConfigMap& stored) const;
-  void alter_next_client(std::shared_ptr<ClientAlterations> all);
-  // Replaces what `read` found. kBadVersion: another writer changed, created or deleted the znode since.
-  void write_config(const ZkResult& read, const ConfigMap& config, std::move_only_function<void(ZkCode)> done);
-  // Tells all brokers, then waits until this one has heard it.
-  void note_change(std::string entity_path, std::move_only_function<void(ZkCode)> done);
-
+  // Wraps a callback so that it does nothing after the manager is destroyed.
   template <class F>
   auto alive(F f) {
     return [w = std::weak_ptr<int>(alive_), f = std::move(f)](auto... args) mutable {
       if (!w.expired()) f(std::move(args)...);
     };
   }
+  void post(std::move_only_function<void()> work);
+  // Starts `task` on the executor and passes its result to `done`. Any thread.
+  template <class T, class Callback>
+  void spawn(Task<T> task, Callback done) {
+    post([this, t = std::move(task), d = std::move(done)]() mutable {
+      const auto slot = tasks_.emplace(tasks_.end());
+      *slot = run_task(std::move(t), std::move(d), slot);
+      slot->start();
+    });
+  }
+  template <class T, class Callback>
+  Task<> run_task(Task<T> task, Callback done, TaskList::iterator slot) {
+    T result = co_await task;
+    done(std::move(result));
+    // A task cannot destroy itself.
+    post([this, slot] { tasks_.erase(slot); });
+  }
+
+  // Waits until the condition holds or the timeout passes. Returns the topics for which it does not hold.
+  Answer<TopicNames> wait_for(MetadataCondition condition, int32_t timeout_ms);
+  TopicNames unsatisfied(const MetadataCondition& condition) const;
+  int32_t remaining_ms(TimePoint deadline) const;
+  static ApiError write_error(ZkCode code);
+  static ApiError quota_error();
+
+  // The loops over a request's entries await a subtask only if it goes to ZooKeeper. Without optimization, a subtask
+  // that completes synchronously keeps its stack frames, and a request may have any number of invalid entries.
+
+  // admin_creation.cc. `created` is the number of partitions in the request's earlier topics.
+  Task<std::vector<CreatedTopic>> run_creation(std::vector<NewTopic> topics, bool validate_only, int32_t timeout_ms,
+                                               QuotaCheck quota);
+  Task<std::vector<kafka::ErrorCode>> run_auto_creation(std::vector<std::string> topics);
+  Plan plan_topic(const NewTopic& topic, int32_t created);
+  Plan assign_topic(const NewTopic& topic, int32_t created);
+  Task<Plan> check_znodes(const NewTopic& topic, Assignments assignments, int32_t created, TimePoint deadline);
+  Task<ApiError> write_topic(const NewTopic& topic, kafka::Uuid id, Assignments assignments);
+
+  // admin_manager.cc
+  Task<TopicErrors> run_deletion(std::vector<std::string> topics, int32_t timeout_ms, QuotaCheck quota);
+
+  // admin_partitions.cc
+  Task<TopicErrors> run_partition_creation(std::vector<NewPartitions> topics, bool validate_only, int32_t timeout_ms,
+                                           QuotaCheck quota);
+
+  // admin_elections.cc
+  Task<PartitionErrors> wait_for_leaders(PartitionErrors results, MetadataCondition condition, int32_t timeout_ms);
+
+  // admin_configs.cc
+  Task<std::vector<ApiError>> run_alteration(std::vector<ConfigAlteration> alterations, bool validate_only);
+  ApiError check_alteration(const ConfigAlteration& alteration) const;
+  std::expected<ConfigMap, ApiError> apply_alteration(const ConfigAlteration& alteration,
+                                                      const ConfigMap& stored) const;
+  Task<ApiError> alter_stored(const ConfigAlteration& alteration, bool validate_only);
+  // Writes a notification to /config/changes and waits until this broker has applied it.
+  Task<ApiError> notify_change(std::string entity_path);
+  Task<TopicConfigs> load_topic_configs(std::vector<std::string> topics);
+  Task<StoredClients> load_client_configs();
+
+  // client_alterations.cc
+  Task<std::vector<ApiError>> run_client_alteration(std::vector<ClientAlteration> alterations, bool validate_only);
+  Task<ApiError> alter_client(const ClientAlteration& alteration, bool validate_only);
 
   Broker& broker_;
   Controller& controller_;
@@ -166,8 +210,9 @@ class AdminManager final : public TopicAdmin {
   Rng& rng_;
   log::Logger log_;
   std::list<Waiter> waiters_;
-  std::set<std::string> auto_creating_;
-  Guarded<std::string> trouble_;
+  TopicNames auto_creating_;
+  Guarded<std::string> registration_error_;
+  TaskList tasks_;
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };
 

@@ -1,4 +1,4 @@
-// The part of AdminManager that changes what is stored for clients: SCRAM credentials and quotas.
+// AdminManager: changes to SCRAM credentials and client quotas.
 // Source: AdminZkClient.changeConfigs, KafkaZkClient.setOrCreateEntityConfigs @ 3.4.0.
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/zk/zk_batch.h"
@@ -8,53 +8,46 @@ namespace kz::broker {
 
 using kafka::ErrorCode;
 
-struct AdminManager::ClientAlterations {
-  std::vector<ClientAlteration> all;
-  std::vector<ApiError> results;
-  bool validate_only = false;
-  AlterDone done;
-};
-
 void AdminManager::alter_client_configs(std::vector<ClientAlteration> alterations, bool validate_only, AlterDone done) {
-  auto all = std::make_shared<ClientAlterations>();
-  all->all = std::move(alterations);
-  all->validate_only = validate_only;
-  all->done = std::move(done);
-  post([this, all] { alter_next_client(all); });
+  spawn(run_client_alteration(std::move(alterations), validate_only), std::move(done));
 }
 
-void AdminManager::alter_next_client(std::shared_ptr<ClientAlterations> all) {
-  if (all->results.size() == all->all.size()) {
-    all->done(std::move(all->results));
-    return;
+Task<std::vector<ApiError>> AdminManager::run_client_alteration(std::vector<ClientAlteration> alterations,
+                                                                bool validate_only) {
+  std::vector<ApiError> results;
+  for (const ClientAlteration& alteration : alterations) {
+    ApiError result = co_await alter_client(alteration, validate_only);
+    results.push_back(std::move(result));
   }
-  const std::string path = all->all[all->results.size()].path;
-  const auto end = [this, all](ApiError outcome) {
-    all->results.push_back(std::move(outcome));
-    alter_next_client(all);
-  };
-  zk_.get("/config/" + path, false, alive([this, all, path, end](const ZkResult& r) {
-            const auto stored = stored_config(r);
-            if (!stored) return end({ErrorCode::kUnknownServerError, stored.error()});
-            auto config = all->all[all->results.size()].change(*stored);
-            if (!config || all->validate_only) return end(config ? ApiError{} : std::move(config.error()));
-            // The nodes above: of the user, and of its clients.
-            std::vector<ZkRequest> writes;
-            for (size_t slash = path.find('/'); slash != std::string::npos; slash = path.find('/', slash + 1)) {
-              writes.push_back(ZkRequest::create("/config/" + path.substr(0, slash)));
-            }
-            writes.push_back(ZkRequest::create("/config/" + path, encode_config({})));
-            writes.push_back(ZkRequest::set("/config/" + path, encode_config(*config), r.ok() ? r.stat.version : 0));
-            zk_all(zk_, std::move(writes), alive([this, all, path, end](const std::vector<ZkResult>& written) {
-                     // Another writer succeeded since the read; its change must not be lost.
-                     if (written.back().code == ZkCode::kBadVersion) return alter_next_client(all);
-                     if (!written.back().ok()) return end(write_error(written.back().code));
-                     note_change(path, alive([end](ZkCode noted) {
-                                   const bool ok = noted == ZkCode::kOk;
-                                   end({ok ? ErrorCode::kNone : ErrorCode::kUnknownServerError, {}});
-                                 }));
-                   }));
-          }));
+  co_return results;
+}
+
+Task<ApiError> AdminManager::alter_client(const ClientAlteration& alteration, bool validate_only) {
+  const std::string& entity = alteration.path;
+  const std::string path = "/config/" + entity;
+  for (;;) {
+    auto reading = zk_ask(zk_, ZkRequest::get(path));
+    const ZkResult znode = co_await reading;
+    const auto stored = stored_config(znode);
+    if (!stored) co_return ApiError{ErrorCode::kUnknownServerError, stored.error()};
+    auto config = alteration.change(*stored);
+    if (!config) co_return std::move(config.error());
+    if (validate_only) co_return ApiError{};
+
+    // The entity's parents may not exist yet, as for "users/alice/clients/app".
+    std::vector<ZkRequest> writes;
+    for (size_t slash = entity.find('/'); slash != std::string::npos; slash = entity.find('/', slash + 1)) {
+      writes.push_back(ZkRequest::create("/config/" + entity.substr(0, slash)));
+    }
+    writes.push_back(ZkRequest::create(path, encode_config({})));
+    writes.push_back(ZkRequest::set(path, encode_config(*config), znode.ok() ? znode.stat.version : 0));
+    const std::vector<ZkResult> written = co_await zk_ask(zk_, std::move(writes));
+    if (written.back().ok()) break;
+    // BadVersion means that another writer succeeded since the read. Retrying preserves its change.
+    if (written.back().code != ZkCode::kBadVersion) co_return write_error(written.back().code);
+  }
+  auto notifying = notify_change(entity);
+  co_return co_await notifying;
 }
 
 }  // namespace kz::broker

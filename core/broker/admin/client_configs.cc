@@ -18,7 +18,8 @@ std::vector<std::string_view> path_parts(std::string_view path) {
   }
 }
 
-// "users/alice/clients/app" -> user alice, client-id app. Nothing for what is no entity, as "users/alice/clients".
+// "users/alice/clients/app" -> user alice, client-id app. Empty if the path is not an entity, such as
+// "users/alice/clients".
 std::map<std::string, std::optional<std::string>> entity_of(std::string_view path) {
   std::map<std::string, std::optional<std::string>> out;
   const std::vector<std::string_view> parts = path_parts(path);
@@ -30,14 +31,14 @@ std::map<std::string, std::optional<std::string>> entity_of(std::string_view pat
   return out;
 }
 
-// QuotaConfigs.java.
+// Source: QuotaConfigs.java.
 constexpr QuotaKey kQuotaKeys[] = {
     {"producer_byte_rate", false, ConfigType::kLong},     {"consumer_byte_rate", false, ConfigType::kLong},
     {"request_percentage", false, ConfigType::kDouble},   {"controller_mutation_rate", false, ConfigType::kDouble},
     {"connection_creation_rate", true, ConfigType::kInt},
 };
 
-bool fits(const QuotaMatch& match, const QuotaEntity& entity) {
+bool matches_entity(const QuotaMatch& match, const QuotaEntity& entity) {
   const auto part = entity.parts.find(match.type);
   if (part == entity.parts.end()) return false;
   if (match.kind == QuotaMatch::Kind::kAny) return true;
@@ -61,7 +62,7 @@ std::vector<QuotaEntity> find_quotas(const ClientConfigs& configs, const std::ve
       const char* end = text.data() + text.size();
       if (find_quota_key(key) && std::from_chars(text.data(), end, value).ptr == end) entity.quotas[key] = value;
     }
-    const bool wanted = std::ranges::all_of(matches, [&](const QuotaMatch& m) { return fits(m, entity); }) &&
+    const bool wanted = std::ranges::all_of(matches, [&](const QuotaMatch& m) { return matches_entity(m, entity); }) &&
                         (!strict || entity.parts.size() == matches.size());
     if (wanted && !entity.quotas.empty()) out.push_back(std::move(entity));
   }

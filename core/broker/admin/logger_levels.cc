@@ -10,7 +10,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-// With those of Kafka's log4j.properties that only pass their level down.
+// Includes the parent loggers from Kafka's log4j.properties, which only pass their level on to their children.
 constexpr std::string_view kLoggers[] = {
     "kafka",
     "kafka.authorizer.logger",
@@ -58,13 +58,13 @@ std::optional<log::Level> level_of(const std::string& text) {
 
 ApiError check_logger(const ConfigAlteration::Entry& change) {
   using Op = ConfigAlteration::Op;
-  const auto never = [](std::string what) {
+  const auto not_allowed = [](std::string what) {
     return ApiError{ErrorCode::kInvalidRequest, std::move(what) + " is not allowed for the BROKER_LOGGER resource"};
   };
-  if (change.op == Op::kAppend) return never("APPEND operation");
-  if (change.op == Op::kSubtract) return never("SUBTRACT operation");
+  if (change.op == Op::kAppend) return not_allowed("APPEND operation");
+  if (change.op == Op::kSubtract) return not_allowed("SUBTRACT operation");
   if (change.op != Op::kSet && change.op != Op::kDelete) {
-    return never("Unknown operation type " + std::to_string(static_cast<int>(change.op)));
+    return not_allowed("Unknown operation type " + std::to_string(static_cast<int>(change.op)));
   }
   if (change.name != log::kRootLogger && std::ranges::find(kLoggers, change.name) == std::end(kLoggers)) {
     return {ErrorCode::kInvalidConfig, "Logger " + change.name + " does not exist!"};

@@ -1,5 +1,5 @@
-// IncrementalAlterConfigs of a broker's loggers. Source: ConfigAdminManager.validateLogLevelConfigs,
-// alterLogLevelConfigs @ 3.4.0; KIP-412.
+// Changes a broker's log levels for IncrementalAlterConfigs.
+// Source: ConfigAdminManager.validateLogLevelConfigs, alterLogLevelConfigs @ 3.4.0; KIP-412.
 #pragma once
 #include <span>
 #include <string_view>
@@ -8,10 +8,10 @@
 
 namespace kz::broker {
 
-// The loggers of a broker, sorted; "root" is not among them.
+// The names of the broker's loggers, sorted, without "root".
 std::span<const std::string_view> broker_loggers();
 
-// All changes or, with an error, none. Levels last until the broker stops.
+// Applies all changes, or none if one is invalid. The levels are not persisted.
 ApiError alter_logger_levels(const std::vector<ConfigAlteration::Entry>& changes, bool validate_only);
 
 }  // namespace kz::broker

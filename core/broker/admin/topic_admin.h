@@ -1,4 +1,4 @@
-// What the data path asks of the controller's side: topics made on first use. The controller implements it.
+// TopicAdmin: the interface through which Metadata and FindCoordinator auto-create topics. AdminManager implements it.
 // Source: AutoTopicCreationManager.scala @ 3.4.0.
 #pragma once
 #include <functional>
@@ -11,11 +11,11 @@ namespace kz::broker {
 
 class TopicAdmin {
  public:
-  // One code per topic, in the order asked. kNone: created, or being created.
+  // Receives one code per topic, in request order. kNone means that the topic was created or is being created.
   using Done = std::move_only_function<void(std::vector<kafka::ErrorCode>)>;
   virtual ~TopicAdmin() = default;
-  // Creates topics with the defaults of the broker (internal topics with their own counts and configuration), without
-  // waiting for their leaders. Any thread; done may come from any thread, also before the return.
+  // Creates topics with the broker's defaults and does not wait for their leaders. Internal topics use their own
+  // settings. Callable from any thread. `done` may be called on any thread, possibly before this function returns.
   virtual void auto_create(std::vector<std::string> topics, Done done) = 0;
 };
 

@@ -5,7 +5,7 @@
 namespace kz::broker {
 
 namespace {
-constexpr size_t kNameLengthMax = 249;  // leaves room for "-99999" within a file name's 255
+constexpr size_t kNameLengthMax = 249;  // leaves room for "-99999" in a file name of 255 bytes
 }
 
 std::optional<std::string> topic_name_problem(std::string_view name) {

@@ -65,11 +65,11 @@ const char* auto_replication_key(std::string_view topic) {
   return "default.replication.factor";
 }
 
-ApiError check_new_partitions(int32_t wanted, int32_t made) {
-  if (wanted <= kNewPartitionsMax - made) return {};
+ApiError check_new_partitions(int32_t wanted, int32_t created) {
+  if (wanted <= kNewPartitionsMax - created) return {};
   std::string text =
-      fmt::format("Number of partitions must not be larger than {} in one request, but {} are asked for{}.",
-                  kNewPartitionsMax, wanted, made > 0 ? fmt::format(" after {}", made) : "");
+      fmt::format("Number of partitions must not be larger than {} in one request, but {} were requested{}.",
+                  kNewPartitionsMax, wanted, created > 0 ? fmt::format(" after {}", created) : "");
   return {ErrorCode::kInvalidPartitions, std::move(text)};
 }
 
@@ -87,8 +87,8 @@ std::expected<Assignments, ApiError> assign_replicas(const std::vector<Assignmen
         ErrorCode::kInvalidReplicationFactor,
         fmt::format("Replication factor: {} larger than available brokers: {}.", replication_factor, brokers.size())});
   }
-  // Racks count only if every broker has one. Kafka's brokers answer UNKNOWN_SERVER_ERROR while some lack theirs, which
-  // is so whenever racks are introduced broker by broker.
+  // Racks are used only if every broker has one. Kafka returns UNKNOWN_SERVER_ERROR instead, which blocks topic
+  // creation while broker.rack is being rolled out.
   const bool racks = std::ranges::all_of(brokers, [](const AssignmentBroker& b) { return b.rack.has_value(); });
   const std::vector<AssignmentBroker> order = racks ? rack_alternated(brokers) : brokers;
   const size_t n = order.size();
@@ -144,8 +144,8 @@ ApiError check_assignment(const Assignments& assignments) {
 
 ApiError check_added_assignment(const Assignments& assignments, size_t replication_factor,
                                 const std::vector<BrokerId>& available) {
-  std::vector<int32_t> odd_partitions;
-  std::vector<size_t> odd_factors;
+  std::vector<int32_t> mismatched_partitions;
+  std::vector<size_t> mismatched_factors;
   for (const auto& [index, brokers] : assignments) {
     if (brokers.empty()) {
       return {ErrorCode::kInvalidReplicaAssignment,
@@ -164,15 +164,15 @@ ApiError check_added_assignment(const Assignments& assignments, size_t replicati
                           index, broker_list(brokers), broker_list(available))};
     }
     if (brokers.size() != replication_factor) {
-      odd_partitions.push_back(index);
-      odd_factors.push_back(brokers.size());
+      mismatched_partitions.push_back(index);
+      mismatched_factors.push_back(brokers.size());
     }
   }
-  if (odd_partitions.empty()) return {};
+  if (mismatched_partitions.empty()) return {};
   return {ErrorCode::kInvalidReplicaAssignment,
           fmt::format("Inconsistent replication factor between partitions, partition 0 has {} while partitions [{}] "
                       "have replication factors [{}], respectively.",
-                      replication_factor, fmt::join(odd_partitions, ", "), fmt::join(odd_factors, ", "))};
+                      replication_factor, fmt::join(mismatched_partitions, ", "), fmt::join(mismatched_factors, ", "))};
 }
 
 }  // namespace kz::broker
