@@ -41,10 +41,10 @@ int serve(net::Reactor& reactor, server::ZooKeeperOptions options, const log::Lo
   auto server = Server::start(storage::posix_fs(), reactor, std::move(options));
   audit("serverStart", server ? "success" : "failure");
   if (!server) {
-    logger.error("{}", server.error().message);
+    logger.error("{}", server.error().text());
     if (server.error().exit_status == 3) logger.error("Unable to access datadir, exiting abnormally");
     stop_logging();
-    std::fprintf(stderr, "%s\n", server.error().message.c_str());
+    std::fprintf(stderr, "%s\n", server.error().text().c_str());
     return server.error().exit_status;
   }
   if (!kEnsemble) {

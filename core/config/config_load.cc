@@ -112,10 +112,10 @@ void ServerProperties::add(const std::string& origin_name, const ConfigMap& prop
 }
 
 std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& properties) {
-  const auto reject = [&](const std::string& key, std::string message) {
+  const auto reject = [&](const std::string& key, std::string message, ConfigProblem::Kind kind = ConfigProblem::Kind::kOther) {
     const auto given = properties.values.find(key);
     return std::unexpected(
-        located({"", 0, key, given == properties.values.end() ? "" : given->second, std::move(message)}, properties));
+        located({"", 0, key, given == properties.values.end() ? "" : given->second, std::move(message), kind}, properties));
   };
   if (const auto roles = properties.values.find("process.roles");
       roles != properties.values.end() && !roles->second.empty()) {
@@ -132,7 +132,9 @@ std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& p
     const std::string_view base = listener_config_base(name);
     const ConfigKey* key = find_broker_key(base);
     if (!key || (!listener_limit_key(base) && !listener_security_key(base))) continue;
-    if (auto parsed = parse_config(*key, value); !parsed) return reject(name, parsed.error());
+    if (auto parsed = parse_config(*key, value); !parsed) {
+      return reject(name, parsed.error(), ConfigProblem::Kind::kInvalidValue);
+    }
   }
   if (properties.values.contains("authorizer.zookeeper.url")) {
     return reject("authorizer.zookeeper.url",

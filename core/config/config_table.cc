@@ -141,7 +141,11 @@ std::string ignored_topic_override(const std::string& name, const std::string& v
   return newer && config_to_string(*parsed) != newer->default_value ? std::string(no_effect_reason(*newer)) : "";
 }
 
-std::expected<void, std::string> validate_topic_config(const ConfigMap& overrides, const ConfigMap& stored) {
+std::expected<void, ConfigProblem> validate_topic_config(const ConfigMap& overrides, const ConfigMap& stored) {
+  using Kind = ConfigProblem::Kind;
+  const auto reject = [&](Kind kind, const std::string& name, std::string message) {
+    return std::unexpected(ConfigProblem{"", 0, name, overrides.at(name), std::move(message), kind});
+  };
   const auto unchanged = [&](const std::string& name, const std::string& text) {
     const auto before = stored.find(name);
     return before != stored.end() && before->second == text;
@@ -149,19 +153,19 @@ std::expected<void, std::string> validate_topic_config(const ConfigMap& override
   // As in Kafka, unknown names are reported before invalid values.
   for (const auto& [name, text] : overrides) {
     if (!find_topic_key(name) && !unchanged(name, text))
-      return std::unexpected(parse_topic_override(name, text).error());
+      return reject(Kind::kUnknownKey, name, parse_topic_override(name, text).error());
   }
   int64_t min_lag = 0;
   int64_t max_lag = INT64_MAX;
   for (const auto& [name, text] : overrides) {
     auto value = parse_topic_override(name, text);
     if (!value && unchanged(name, text)) continue;
-    if (!value) return std::unexpected(std::move(value.error()));
+    if (!value) return reject(Kind::kInvalidValue, name, std::move(value.error()));
     if (name == "min.compaction.lag.ms") min_lag = std::get<int64_t>(*value);
     if (name == "max.compaction.lag.ms") max_lag = std::get<int64_t>(*value);
   }
   if (min_lag > max_lag) {
-    return std::unexpected("conflict topic config setting min.compaction.lag.ms (" + std::to_string(min_lag) +
+    return reject(Kind::kConflict, "min.compaction.lag.ms", "conflict topic config setting min.compaction.lag.ms (" + std::to_string(min_lag) +
                            ") > max.compaction.lag.ms (" + std::to_string(max_lag) + ")");
   }
   return {};

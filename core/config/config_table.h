@@ -98,11 +98,15 @@ inline bool is_null(const ConfigValue& value) { return std::holds_alternative<st
 
 // A configuration error with its location.
 struct ConfigProblem {
+  enum class Kind : uint8_t { kInvalidValue, kUnknownKey, kConflict, kOther };
+
   std::string file;
   int line = 0;  // 0 = not from a file
   std::string key;
   std::string value;  // "***" for sensitive keys
   std::string message;
+  Kind kind = Kind::kOther;
+  std::vector<std::string> related_keys{};  // for kConflict: the keys whose values the failed check compares
   std::string to_string() const;  // FILE:LINE: KEY=VALUE: MESSAGE
 };
 
@@ -111,7 +115,7 @@ using ConfigMap = std::map<std::string, std::string>;
 // Validates a topic's overrides like LogConfig.validate: unknown keys, types, ranges and compaction lags. The error is
 // the message of Java's InvalidConfigurationException. Entries that are unchanged from `stored` are always accepted. A
 // newer broker may have written them, and they must not block changes to other keys.
-std::expected<void, std::string> validate_topic_config(const ConfigMap& overrides, const ConfigMap& stored = {});
+std::expected<void, ConfigProblem> validate_topic_config(const ConfigMap& overrides, const ConfigMap& stored = {});
 // Explains why this broker ignores a stored topic override. Empty if the override takes effect.
 std::string ignored_topic_override(const std::string& name, const std::string& value);
 

@@ -104,6 +104,7 @@ std::string BrokerConfigs::find_offending_key(const State& state, const ConfigPr
 // keeps its previous value until the broker restarts.
 void BrokerConfigs::recompute(State& state) {
   state.ignored_keys.clear();
+  state.conflicts.clear();
   ConfigMap own_before =
       std::exchange(state.per_broker, individually_valid(state.stored_per_broker, true, state.ignored_keys));
   ConfigMap default_before =
@@ -120,6 +121,7 @@ void BrokerConfigs::recompute(State& state) {
     if (layer.erase(key) == 0) return;  // the problem is in the static configuration
     layer.insert((own ? own_before : default_before).extract(key));
     state.ignored_keys[key] = config.error().message;
+    state.conflicts[key] = config.error();
   }
 }
 
@@ -134,11 +136,14 @@ BrokerConfigs::IgnoredKeys BrokerConfigs::set_dynamic(bool per_broker, const Con
 std::expected<void, std::string> BrokerConfigs::check_consistency(bool per_broker, const ConfigMap& properties) const {
   const auto [before, stored] = state_.with(
       [&](const State& s) { return std::pair(s.ignored_keys, per_broker ? s.stored_per_broker : s.stored_default); });
-  for (const auto& [key, why] : copy_of_layers()->set_dynamic(per_broker, properties)) {
-    if (why == kNotDynamic) continue;  // may belong to a plugin; Apache Kafka stores such keys too
+  const auto changed = copy_of_layers();
+  changed->set_dynamic(per_broker, properties);
+  // Other ignored keys may belong to plugins, and Apache Kafka stores them too.
+  for (const auto& [key, problem] : changed->state_.with([](const State& s) { return s.conflicts; })) {
     const bool set_now = properties.contains(key) && (!stored.contains(key) || stored.at(key) != properties.at(key));
     if (!set_now && before.contains(key)) continue;
-    return std::unexpected(why.find(key) == std::string::npos ? key + ": " + why : why);
+    // Names the key, unless the message already does.
+    return std::unexpected(problem.message.contains(key) ? problem.message : key + ": " + problem.message);
   }
   return {};
 }

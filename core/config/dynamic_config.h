@@ -112,6 +112,7 @@ class BrokerConfigs {
     ConfigMap stored_per_broker, stored_default;
     ConfigMap per_broker, cluster_default;  // the valid subset of the stored values
     IgnoredKeys ignored_keys;
+    std::map<std::string, ConfigProblem> conflicts;  // the keys in ignored_keys whose values are valid by themselves
     std::map<std::string, ConfigMap, std::less<>> topics;
     std::shared_ptr<const KafkaConfig> current;
   };

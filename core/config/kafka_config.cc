@@ -56,45 +56,51 @@ void assign(std::optional<T>& to, const ConfigValue& value) {
   }
 }
 
-std::string check_relations(const KafkaConfig& c) {
+struct Conflict {
+  std::string key;  // the key to report; empty if there is no single one
+  std::vector<std::string> other_keys;
+  std::string message;
+};
+
+std::optional<Conflict> check_relations(const KafkaConfig& c) {
   if (c.zookeeper_connect_timeout_ms <= 0) {  // startup would time out immediately
-    return c.zookeeper_connection_timeout_ms ? "zookeeper.connection.timeout.ms must be greater than 0"
-                                             : "zookeeper.session.timeout.ms must be greater than 0";
+    const std::string key = c.zookeeper_connection_timeout_ms ? "zookeeper.connection.timeout.ms" : "zookeeper.session.timeout.ms";
+ return Conflict{key, {}, key + " must be greater than 0"};
   }
   if (c.broker_id_generation_enable) {
     if (c.broker_id < -1 || c.broker_id > c.reserved_broker_max_id) {
-      return "broker.id must be greater than or equal to -1 and not greater than reserved.broker.max.id";
+      return Conflict{"broker.id", {"reserved.broker.max.id"}, "broker.id must be greater than or equal to -1 and not greater than reserved.broker.max.id"};
     }
   } else if (c.broker_id < 0) {
-    return "broker.id must be greater than or equal to 0";
+    return Conflict{"broker.id", {}, "broker.id must be greater than or equal to 0"};
   }
   if (c.broker_id < 0 && c.reserved_broker_max_id == INT32_MAX) {
-    return "reserved.broker.max.id leaves no id to generate: lower it, or set broker.id";
+    return Conflict{"reserved.broker.max.id", {"broker.id"}, "reserved.broker.max.id leaves no id to generate: lower it, or set broker.id"};
   }
-  if (c.node_id != c.broker_id) return "You must set `node.id` to the same value as `broker.id`.";
-  if (c.roll_ms < 1) return "log.roll.ms must be greater than or equal to 1";
-  if (c.roll_jitter_ms < 0) return "log.roll.jitter.ms must be greater than or equal to 0";
+  if (c.node_id != c.broker_id) return Conflict{"", {"node.id", "broker.id"}, "You must set `node.id` to the same value as `broker.id`."};
+  if (c.roll_ms < 1) return Conflict{"log.roll.ms", {}, "log.roll.ms must be greater than or equal to 1"};
+  if (c.roll_jitter_ms < 0) return Conflict{"log.roll.jitter.ms", {}, "log.roll.jitter.ms must be greater than or equal to 0"};
   if (c.retention_ms < 1 && c.retention_ms != -1) {
-    return "log.retention.ms must be unlimited (-1) or, greater than or equal to 1";
+    return Conflict{"log.retention.ms", {}, "log.retention.ms must be unlimited (-1) or, greater than or equal to 1"};
   }
-  if (c.data_dirs.empty()) return "At least one log directory must be defined via log.dirs or log.dir.";
+  if (c.data_dirs.empty()) return Conflict{"", {"log.dirs", "log.dir"}, "At least one log directory must be defined via log.dirs or log.dir."};
   if (c.log_cleaner_threads > 0 && c.log_cleaner_dedupe_buffer_size / c.log_cleaner_threads <= 1024 * 1024) {
-    return "log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.";
+    return Conflict{"log.cleaner.dedupe.buffer.size", {}, "log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread."};
   }
   if (c.replica_fetch_wait_max_ms > c.replica_socket_timeout_ms) {
-    return "replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary "
-           "socket timeouts";
+    return Conflict{"replica.socket.timeout.ms", {"replica.fetch.wait.max.ms"}, "replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary "
+           "socket timeouts"};
   }
   if (c.replica_fetch_wait_max_ms > c.replica_lag_time_max_ms) {
-    return "replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms to prevent "
-           "frequent changes in ISR";
+    return Conflict{"replica.fetch.wait.max.ms", {"replica.lag.time.max.ms"}, "replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms to prevent "
+           "frequent changes in ISR"};
   }
   if (c.offsets_commit_required_acks < -1 || c.offsets_commit_required_acks > c.offsets_topic_replication_factor) {
-    return "offsets.commit.required.acks must be greater or equal -1 and less or equal to "
-           "offsets.topic.replication.factor";
+    return Conflict{"offsets.commit.required.acks", {"offsets.topic.replication.factor"}, "offsets.commit.required.acks must be greater or equal -1 and less or equal to "
+           "offsets.topic.replication.factor"};
   }
   if (c.offsets_topic_compression_codec < 0 || c.offsets_topic_compression_codec > 4) {
-    return "offsets.topic.compression.codec must be 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)";
+    return Conflict{"offsets.topic.compression.codec", {}, "offsets.topic.compression.codec must be 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)"};
   }
   // These values are written to ZooKeeper as JSON and sent in every UpdateMetadata request. An invalid one would make
   // those unreadable for other brokers.
@@ -103,20 +109,20 @@ std::string check_relations(const KafkaConfig& c) {
                                   {"advertised.listeners", c.advertised_listeners.value_or("")}}) {
     std::string repaired;
     if (text.size() > INT16_MAX || repair_utf8(text, repaired))
-      return key + " must be UTF-8 text of at most 32767 bytes";
+      return Conflict{key, {}, key + " must be UTF-8 text of at most 32767 bytes"};
   }
   if (c.queued_max_request_bytes > 0 && c.queued_max_request_bytes < c.socket_request_max_bytes) {
-    return "queued.max.request.bytes must be larger or equal to socket.request.max.bytes";
+    return Conflict{"queued.max.request.bytes", {"socket.request.max.bytes"}, "queued.max.request.bytes must be larger or equal to socket.request.max.bytes"};
   }
   if (c.max_connections_per_ip == 0 && c.max_connections_per_ip_overrides.empty()) {
-    return "max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.";
+    return Conflict{"max.connections.per.ip", {"max.connections.per.ip.overrides"}, "max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set."};
   }
   if (c.connections_max_idle_ms >= 0 && c.connection_failed_authentication_delay_ms >= c.connections_max_idle_ms) {
-    return "connection.failed.authentication.delay.ms=" + std::to_string(c.connection_failed_authentication_delay_ms) +
+    return Conflict{"connection.failed.authentication.delay.ms", {"connections.max.idle.ms"}, "connection.failed.authentication.delay.ms=" + std::to_string(c.connection_failed_authentication_delay_ms) +
            " should always be less than connections.max.idle.ms=" + std::to_string(c.connections_max_idle_ms) +
-           " to prevent failed authentication responses from timing out";
+           " to prevent failed authentication responses from timing out"};
   }
-  return {};
+  return std::nullopt;
 }
 
 // Derives the endpoints and the inter-broker and control listeners. On failure, returns a message and sets `key` to the
@@ -241,7 +247,7 @@ std::expected<KafkaConfig, ConfigProblem> KafkaConfig::from(const ConfigMap& pro
     if (value) return std::move(*value);
     if (!problem) {
       problem = ConfigProblem{"", 0, std::string(name), key.sensitive() ? "***" : given->second,
-                              value.error() + " (allowed: " + config_allowed(key) + ")"};
+                              value.error() + " (allowed: " + config_allowed(key) + ")", ConfigProblem::Kind::kInvalidValue};
     }
     return key.default_value ? *parse_config(key, key.default_value) : ConfigValue{};
   };
@@ -267,10 +273,11 @@ std::expected<KafkaConfig, ConfigProblem> KafkaConfig::from(const ConfigMap& pro
   c.zookeeper_connect_timeout_ms =
       c.zookeeper_connection_timeout_ms ? *c.zookeeper_connection_timeout_ms : c.zookeeper_session_timeout_ms;
 
-  const auto reject = [&](const std::string& key, std::string message) {
+  const auto reject = [&](const std::string& key, std::string message, std::vector<std::string> related = {}) {
     const auto given = filled.find(key);
+    if (!key.empty()) related.push_back(key);
     return std::unexpected(ConfigProblem{"", 0, given == filled.end() ? "" : key,
-                                         given == filled.end() ? "" : given->second, std::move(message)});
+                                         given == filled.end() ? "" : given->second, std::move(message), ConfigProblem::Kind::kConflict, std::move(related)});
   };
   for (const std::string_view item : comma_list(c.max_connections_per_ip_overrides)) {
     const size_t colon = item.rfind(':');
@@ -286,13 +293,12 @@ std::expected<KafkaConfig, ConfigProblem> KafkaConfig::from(const ConfigMap& pro
     }
     c.connection_overrides[std::string(item.substr(0, colon))] = count;
   }
-  if (std::string why = check_relations(c); !why.empty()) {
-    const std::string named = why.substr(0, why.find_first_of(" ="));
-    return reject(named, std::move(why));
+  if (auto conflict = check_relations(c)) {
+    return reject(conflict->key, std::move(conflict->message), std::move(conflict->other_keys));
   }
   std::string key;
   if (std::string why = derive_listeners(c, filled.contains("security.inter.broker.protocol"), key); !why.empty()) {
-    return reject(key, std::move(why));
+    return reject(key, std::move(why), {"listeners", "advertised.listeners"});
   }
   return c;
 }

@@ -4,7 +4,7 @@
 
 #include "cmd/kafka/topics/topics.h"
 #include "cmd/kafka/common/znodes.h"
-#include "core/broker/admin/topic_name.h"
+#include "core/broker/topic_name.h"
 #include "core/broker/admin/topic_rules.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/payloads.h"

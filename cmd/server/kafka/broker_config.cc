@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <tuple>
 
+#include "core/client/zk/zk_client.h"
 #include "core/text/text.h"
 #include "core/text/trailing_comment.h"
-#include "core/client/zk/zk_client.h"
 #include "core/zk/protocol/path.h"
 
 namespace kz::server {
@@ -29,7 +29,7 @@ bool is_free_text(const ConfigKey& key) {
 
 bool is_path(const ConfigKey& key) { return key.name.starts_with("log.dir") || key.name.ends_with(".location"); }
 
-// Empty if the value is a valid connect string.
+// Returns why a ZooKeeper connect string is invalid, or an empty string if it is valid.
 std::string zk_connect_problem(std::string_view value) {
   constexpr const char* kForm = " (allowed: host:port[,host:port...][/chroot], ports from 1 to 65535)";
   if (value.contains("://")) return std::string("a ZooKeeper address has no scheme such as http://") + kForm;
@@ -98,7 +98,7 @@ class ConfigValidator {
     if (!why.empty()) problems_.push_back(problem_at(kZkConnectKey, why));
   }
 
-  // Null only if problems_ is not empty.
+  // Returns nullopt only if problems_ is not empty.
   std::optional<broker::LoadedConfig> load_dropping_bad_keys() {
     std::vector<std::string> dropped;
     for (;;) {
@@ -106,9 +106,7 @@ class ConfigValidator {
       if (loaded) return std::move(*loaded);
       const ConfigProblem& problem = loaded.error();
       // A conflict with the default of a dropped key is not the user's mistake.
-      const bool consequence =
-          !problem.message.starts_with("Invalid value") &&
-          std::ranges::any_of(dropped, [&](const auto& key) { return problem.message.contains(key); });
+      const bool consequence = std::ranges::find_first_of(problem.related_keys, dropped) != problem.related_keys.end();
       if (!consequence) problems_.push_back(problem);
       if (repaired_.values.erase(problem.key) == 0) return std::nullopt;
       dropped.push_back(problem.key);

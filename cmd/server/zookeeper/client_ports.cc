@@ -60,9 +60,8 @@ std::expected<uint16_t, StartFailure> open_client_ports(net::ZkServerConnections
     if (!bound) {
       const Error& e = bound.error();
       return std::unexpected(StartFailure{
-          fmt::format("Cannot listen on {}:{}: {} (check {}{} in zoo.cfg)", shown, port, net::listen_error_text(e), key,
-                      e.code == Errc::kResolve || e.code == Errc::kNotFound ? "Address" : ""),
-          1});
+          fmt::format("Cannot listen on {}:{}: {}", shown, port, net::listen_error_text(e)), 1,
+          fmt::format("{}{} in zoo.cfg", key, e.code == Errc::kResolve || e.code == Errc::kNotFound ? "Address" : "")});
     }
     logger().info("binding to port {}:{}{}", shown, *bound, options.tls ? " with TLS" : "");
     return *bound;

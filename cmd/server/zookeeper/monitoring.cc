@@ -20,8 +20,8 @@ std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source
   source_ = std::move(source);
   started_wall_ms_ = reactor.now().wall_ms;
   const std::string& provider = config_.metrics_provider;
-  const auto no_provider = [&](const std::string& why) {
-    return std::unexpected(StartFailure{fmt::format("Cannot boot MetricsProvider {}: {}", provider, why), 1});
+  const auto no_provider = [&](const std::string& why, const char* hint = "") {
+    return std::unexpected(StartFailure{fmt::format("Cannot boot MetricsProvider {}: {}", provider, why), 1, hint});
   };
   if (!provider.ends_with(".DefaultMetricsProvider") && zk::provider_of(config_) == zk::Provider::kDefault) {
     return no_provider(
@@ -34,9 +34,9 @@ std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source
         reactor, kMetricsIdle, [this](const net::HttpRequest& request) { return metrics_page(request); });
     const auto port = metrics_server_->listen(config_.metrics_http_host, config_.metrics_http_port);
     if (!port) {
-      return no_provider(fmt::format("cannot listen on {}:{}: {} (check metricsProvider.httpPort)",
+      return no_provider(fmt::format("cannot listen on {}:{}: {}",
                                      config_.metrics_http_host, config_.metrics_http_port,
-                                     net::listen_error_text(port.error())));
+                                     net::listen_error_text(port.error())), "metricsProvider.httpPort");
     }
     metrics_port_ = *port;
     metrics_logger_.info("Starting /metrics HTTP endpoint at host: {}, port: {}, exportJvmInfo: {}",

@@ -19,6 +19,9 @@ namespace kz::server {
 struct StartFailure {
   std::string message;
   int exit_status = 1;
+  std::string config_hint{};  // the part of zoo.cfg to check; may be empty
+
+  std::string text() const { return config_hint.empty() ? message : message + " (check " + config_hint + ")"; }
 };
 inline constexpr int kExitDataDir = 3;  // as ZooKeeper's ExitCode.UNABLE_TO_ACCESS_DATADIR
 

@@ -379,13 +379,17 @@ TEST_CASE("environment variables set plugin and listener keys; unknown ones are 
 
 TEST_CASE("topic overrides: names, types, ranges, relations") {
   CHECK(validate_topic_config({{"retention.ms", "-1"}, {"cleanup.policy", "compact,delete"}}).has_value());
-  CHECK(validate_topic_config({{"foo", "1"}}).error() == "Unknown topic config name: foo");
-  CHECK(validate_topic_config({{"retention.ms", "x"}}).error() ==
+  CHECK(validate_topic_config({{"foo", "1"}}).error().message == "Unknown topic config name: foo");
+  CHECK(validate_topic_config({{"retention.ms", "x"}}).error().message ==
         "Invalid value x for configuration retention.ms: Not a number of type LONG");
-  CHECK(validate_topic_config({{"segment.bytes", "13"}}).error() ==
+  CHECK(validate_topic_config({{"segment.bytes", "13"}}).error().message ==
         "Invalid value 13 for configuration segment.bytes: Value must be at least 14");
-  CHECK(validate_topic_config({{"min.compaction.lag.ms", "10"}, {"max.compaction.lag.ms", "5"}}).error() ==
+  CHECK(validate_topic_config({{"min.compaction.lag.ms", "10"}, {"max.compaction.lag.ms", "5"}}).error().message ==
         "conflict topic config setting min.compaction.lag.ms (10) > max.compaction.lag.ms (5)");
+  using Kind = ConfigProblem::Kind;
+  CHECK(validate_topic_config({{"foo", "1"}}).error().kind == Kind::kUnknownKey);
+  CHECK(validate_topic_config({{"retention.ms", "x"}}).error().kind == Kind::kInvalidValue);
+  CHECK(validate_topic_config({{"min.compaction.lag.ms", "10"}, {"max.compaction.lag.ms", "5"}}).error().kind == Kind::kConflict);
   CHECK(validate_topic_config({{"leader.replication.throttled.replicas", "0:1,1:2"}}).has_value());
   CHECK_FALSE(validate_topic_config({{"leader.replication.throttled.replicas", "0-1"}}).has_value());
 }
