@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/broker/api/table.h"
 #include "core/config/kafka_config.h"
 #include "core/kafka/config_resource.h"
 #include "core/kafka/message/api_versions.h"
@@ -17,7 +18,7 @@ constexpr int kVersionCheckAttemptsMax = 7;
 
 bool has_newer_fetch(const kafka::ApiVersionsResponse& response) {
   return std::ranges::any_of(response.api_keys, [](const auto& api) {
-    return api.api_key == kafka::FetchRequest::kApiKey && api.max_version > kafka::FetchRequest::kMaxVersion;
+    return api.api_key == kafka::FetchRequest::kApiKey && api.max_version > find_served_api(api.api_key)->max_version;
   });
 }
 
@@ -46,7 +47,7 @@ PeerVersionCheck::~PeerVersionCheck() {
 }
 
 void PeerVersionCheck::on_metadata(const MetadataImage& image) {
-  // A broker that returns may have another release or setting.
+  // A restarted broker may have a different release or setting, so it is checked again.
   std::erase_if(peers_, [&](const auto& entry) {
     if (image.alive(entry.first)) return false;
     executor_.cancel(entry.second.retry);
@@ -62,7 +63,7 @@ void PeerVersionCheck::on_metadata(const MetadataImage& image) {
   }
 }
 
-// ApiVersions comes first because it needs no permission, and settles the matter for kz and for Kafka up to 3.4.
+// ApiVersions comes first because it needs no ACL and is sufficient to recognize kz and Kafka up to 3.4.
 void PeerVersionCheck::query_api_versions(BrokerId id) {
   connections_.set_address(id, peers_.at(id).address);
   client::SendOptions options;

@@ -1,5 +1,6 @@
-// Detects Apache Kafka 3.5 to 3.9 brokers that cannot replicate from this one. A follower does not negotiate: it sends
-// the Fetch version of its inter.broker.protocol.version, and from 3.5 on that is newer than any that kz serves.
+// PeerVersionCheck: detects Apache Kafka 3.5 to 3.9 brokers that cannot replicate from this one. A follower does not
+// negotiate the Fetch version. It derives it from inter.broker.protocol.version, and from 3.5 on that version is newer
+// than any that kz serves.
 // Source: MetadataVersion.fetchRequestVersion @ 3.9.1.
 #pragma once
 #include <map>
@@ -19,7 +20,7 @@ inline constexpr std::string_view kNewerFollowerAdvice =
     "take "
     "the kz brokers out of the cluster.";
 
-// Queries each broker that joins the cluster, or is there when this one joins, and logs an error for each such broker.
+// Queries every other live broker once per registration and logs an error for each incompatible one.
 // Thread rule: one executor.
 class PeerVersionCheck {
  public:
@@ -28,7 +29,7 @@ class PeerVersionCheck {
                    Executor& executor, Rng& rng);
   ~PeerVersionCheck();
 
-  // To be called with each new image.
+  // Call it with each new image.
   void on_metadata(const MetadataImage& image);
 
  private:

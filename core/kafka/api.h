@@ -1,7 +1,7 @@
 // The table of Kafka APIs, with the versions that 3.4.0 and 2.7.1 brokers advertise in ZooKeeper mode. KRaft-only APIs
 // (52-55, 59, 62-64) are omitted. Source: ApiKeys.java @ 3.4.0 and 2.7.1.
 // Each message declares the versions that kz can encode (message/<name>.h), and a test compares them with this table.
-// The versions that kz's broker advertises are derived from the messages (core/broker/api/table.h).
+// The versions that kz's broker advertises are stated in its handler table (core/broker/api/table.cc).
 #pragma once
 #include <array>
 #include <cstdint>

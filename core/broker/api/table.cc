@@ -4,8 +4,8 @@
 #include <array>
 
 #include "core/broker/api/handlers.h"
-#include "core/broker/security/access.h"
-#include "core/broker/security/guard.h"
+#include "core/broker/api/authorize/access.h"
+#include "core/broker/api/authorize/authorize.h"
 #include "core/kafka/decode_request.h"
 #include "core/kafka/message/all.h"
 
@@ -15,7 +15,7 @@ namespace {
 template <class Request>
 Status decode_and_handle(const Services& services, RequestContext& context, Reader& body) {
   const MemoryBudget& budget = services.broker.resources().requests(context.session().traffic_class());
-  // Only record batches are worth sharing: a few bytes of another request would keep its whole frame in memory.
+  // Only Produce shares the frame's memory. Otherwise a few retained bytes would keep the whole frame alive.
   kafka::RequestDecoding decoding{.weight_max = std::min(kafka::kMessageWeightMax, budget.limit()),
                                   .share_frame = std::is_same_v<Request, kafka::ProduceRequest>};
   KZ_TRY(Request request, kafka::decode_request_body<Request>(body, context.version(), decoding));
@@ -26,23 +26,80 @@ Status decode_and_handle(const Services& services, RequestContext& context, Read
   return {};
 }
 
-template <class Request>
-constexpr ServedApi kRow{Request::kApiKey, Request::kMinVersion, Request::kMaxVersion, decode_and_handle<Request>};
-// Requests that brokers forward to a controller of KRaft.
-template <>
-constexpr ServedApi kRow<kafka::EnvelopeRequest>{};
+template <class Request, class Response, int16_t kMin, int16_t kMax>
+constexpr ServedApi served_api() {
+  static_assert(kMin <= kMax);
+  static_assert(Request::kMinVersion <= kMin && kMax <= Request::kMaxVersion, "the codec must decode every version");
+  static_assert(Response::kMinVersion <= kMin && kMax <= Response::kMaxVersion, "the codec must encode every version");
+  return {Request::kApiKey, kMin, kMax, decode_and_handle<Request>};
+}
 
-constexpr auto kServed = [] {
-  std::array<ServedApi, std::size(kafka::kApis) - 1> served;
-  std::ranges::copy_if(
-      std::array{
-#define X(key, name, ...) kRow<kafka::name##Request>,
-          KZ_KAFKA_API_TABLE(X)
-#undef X
-      },
-      served.begin(), [](const ServedApi& api) { return api.api_key >= 0; });
-  return served;
-}();
+// The ranges are those of Apache Kafka 3.4.0 in ZooKeeper mode. Raise one only when its handler implements the new
+// version. Envelope is not served, because it only forwards requests to a KRaft controller.
+#define KZ_SERVE(name, min, max) served_api<kafka::name##Request, kafka::name##Response, min, max>()
+constexpr std::array kServed{
+    KZ_SERVE(Produce, 0, 9),
+    KZ_SERVE(Fetch, 0, 13),
+    KZ_SERVE(ListOffsets, 0, 7),
+    KZ_SERVE(Metadata, 0, 12),
+    KZ_SERVE(LeaderAndIsr, 0, 7),
+    KZ_SERVE(StopReplica, 0, 4),
+    KZ_SERVE(UpdateMetadata, 0, 8),
+    KZ_SERVE(ControlledShutdown, 0, 3),
+    KZ_SERVE(OffsetCommit, 0, 8),
+    KZ_SERVE(OffsetFetch, 0, 8),
+    KZ_SERVE(FindCoordinator, 0, 4),
+    KZ_SERVE(JoinGroup, 0, 9),
+    KZ_SERVE(Heartbeat, 0, 4),
+    KZ_SERVE(LeaveGroup, 0, 5),
+    KZ_SERVE(SyncGroup, 0, 5),
+    KZ_SERVE(DescribeGroups, 0, 5),
+    KZ_SERVE(ListGroups, 0, 4),
+    KZ_SERVE(SaslHandshake, 0, 1),
+    KZ_SERVE(ApiVersions, 0, 3),
+    KZ_SERVE(CreateTopics, 0, 7),
+    KZ_SERVE(DeleteTopics, 0, 6),
+    KZ_SERVE(DeleteRecords, 0, 2),
+    KZ_SERVE(InitProducerId, 0, 4),
+    KZ_SERVE(OffsetForLeaderEpoch, 0, 4),
+    KZ_SERVE(AddPartitionsToTxn, 0, 3),
+    KZ_SERVE(AddOffsetsToTxn, 0, 3),
+    KZ_SERVE(EndTxn, 0, 3),
+    KZ_SERVE(WriteTxnMarkers, 0, 1),
+    KZ_SERVE(TxnOffsetCommit, 0, 3),
+    KZ_SERVE(DescribeAcls, 0, 3),
+    KZ_SERVE(CreateAcls, 0, 3),
+    KZ_SERVE(DeleteAcls, 0, 3),
+    KZ_SERVE(DescribeConfigs, 0, 4),
+    KZ_SERVE(AlterConfigs, 0, 2),
+    KZ_SERVE(AlterReplicaLogDirs, 0, 2),
+    KZ_SERVE(DescribeLogDirs, 0, 4),
+    KZ_SERVE(SaslAuthenticate, 0, 2),
+    KZ_SERVE(CreatePartitions, 0, 3),
+    KZ_SERVE(CreateDelegationToken, 0, 3),
+    KZ_SERVE(RenewDelegationToken, 0, 2),
+    KZ_SERVE(ExpireDelegationToken, 0, 2),
+    KZ_SERVE(DescribeDelegationToken, 0, 3),
+    KZ_SERVE(DeleteGroups, 0, 2),
+    KZ_SERVE(ElectLeaders, 0, 2),
+    KZ_SERVE(IncrementalAlterConfigs, 0, 1),
+    KZ_SERVE(AlterPartitionReassignments, 0, 0),
+    KZ_SERVE(ListPartitionReassignments, 0, 0),
+    KZ_SERVE(OffsetDelete, 0, 0),
+    KZ_SERVE(DescribeClientQuotas, 0, 1),
+    KZ_SERVE(AlterClientQuotas, 0, 1),
+    KZ_SERVE(DescribeUserScramCredentials, 0, 0),
+    KZ_SERVE(AlterUserScramCredentials, 0, 0),
+    KZ_SERVE(AlterPartition, 0, 2),
+    KZ_SERVE(UpdateFeatures, 0, 1),
+    KZ_SERVE(DescribeCluster, 0, 0),
+    KZ_SERVE(DescribeProducers, 0, 0),
+    KZ_SERVE(DescribeTransactions, 0, 0),
+    KZ_SERVE(ListTransactions, 0, 0),
+    KZ_SERVE(AllocateProducerIds, 0, 0),
+};
+#undef KZ_SERVE
+static_assert(std::ranges::is_sorted(kServed, {}, &ServedApi::api_key));
 
 constexpr auto kByKey = [] {
   std::array<const ServedApi*, kServed.back().api_key + 1> by_key{};

@@ -1,5 +1,5 @@
-// The requests that this broker serves, out of Kafka's table (core/kafka/api.h): which versions, and what is done with
-// each. ApiVersions tells clients what stands here.
+// The handler table: the APIs and version ranges that this broker serves. ApiVersions advertises these ranges and
+// KafkaApis enforces them. The codec may support more versions.
 #pragma once
 #include <cstdint>
 #include <span>
@@ -14,11 +14,11 @@ struct ServedApi {
   int16_t api_key = -1;
   int16_t min_version = 0;
   int16_t max_version = 0;
-  // Decodes the request, asks for the rights of its sender, and has it handled. An error: the body cannot be read.
+  // Decodes, authorizes and handles a request. Returns an error if the body cannot be decoded.
   Status (*handle)(const Services& services, RequestContext& context, Reader& body) = nullptr;
 };
 
-std::span<const ServedApi> served_apis();           // in order of their keys
-const ServedApi* find_served_api(int16_t api_key);  // null: it is not served
+std::span<const ServedApi> served_apis();           // sorted by API key
+const ServedApi* find_served_api(int16_t api_key);  // null if the API is not served
 
 }  // namespace kz::broker
