@@ -1,5 +1,5 @@
-// DescribeAcls, CreateAcls and DeleteAcls. Source: AclApis.scala, DescribeAclsResponse.aclsResources @ 3.4.0; KIP-140,
-// KIP-290.
+// Handles DescribeAcls, CreateAcls and DeleteAcls.
+// Source: AclApis.scala, DescribeAclsResponse.aclsResources @ 3.4.0; KIP-140, KIP-290.
 #include <map>
 #include <memory>
 #include <utility>
@@ -18,7 +18,7 @@ namespace {
 
 constexpr const char* kNoAuthorizer = "No Authorizer is configured.";
 
-// Both requests have the same fields; before version 1 there were literal names alone.
+// DescribeAcls and DeleteAcls filters have the same fields. Version 0 has only literal patterns.
 template <class Filter>
 AclFilter to_filter(Filter& f, kafka::PatternType pattern) {
   return {static_cast<kafka::ResourceType>(f.resource_type_filter),
@@ -30,7 +30,7 @@ AclFilter to_filter(Filter& f, kafka::PatternType pattern) {
           static_cast<kafka::AclPermission>(f.permission_type)};
 }
 
-// Why a binding is refused before the authorizer sees it.
+// Validates a binding's resource before it is passed to the authorizer.
 ApiError check_acl(const AclResource& resource) {
   if (resource.type == kafka::ResourceType::kCluster && resource.name != kafka::kClusterName) {
     return {ErrorCode::kInvalidRequest,
@@ -55,7 +55,7 @@ void handle(const Services& services, RequestContext& context, kafka::DescribeAc
   std::map<AclResource, kafka::DescribeAclsResponse::DescribeAclsResource> found;
   const auto pattern = static_cast<kafka::PatternType>(request.pattern_type_filter);
   for (AclBinding& binding : authorizer->find(to_filter(request, pattern))) {
-    // Version 0 cannot say that a name is a prefix.
+    // Version 0 cannot represent prefixed patterns.
     if (context.version() == 0 && binding.resource.pattern != kafka::PatternType::kLiteral) continue;
     auto& out = found[binding.resource];
     out.resource_type = static_cast<int8_t>(binding.resource.type);
@@ -77,7 +77,7 @@ void handle(const Services& services, RequestContext& context, kafka::CreateAcls
     return;
   }
   std::vector<AclBinding> bindings;
-  std::vector<size_t> places;  // of the bindings in the answer
+  std::vector<size_t> result_indexes;  // each binding's index in the response
   for (auto& creation : request.creations) {
     AclResource resource{static_cast<kafka::ResourceType>(creation.resource_type),
                          static_cast<kafka::PatternType>(creation.resource_pattern_type),
@@ -85,17 +85,17 @@ void handle(const Services& services, RequestContext& context, kafka::CreateAcls
     const ApiError problem = check_acl(resource);
     response.results.push_back({problem.code, problem.text()});
     if (!problem.ok()) continue;
-    places.push_back(response.results.size() - 1);
+    result_indexes.push_back(response.results.size() - 1);
     bindings.push_back(
         {std::move(resource),
          {std::move(creation.principal), std::move(creation.host), static_cast<kafka::AclOperation>(creation.operation),
           static_cast<kafka::AclPermission>(creation.permission_type)}});
   }
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  store->create(std::move(bindings), [later, places = std::move(places),
+  store->create(std::move(bindings), [later, result_indexes = std::move(result_indexes),
                                       response = std::move(response)](std::vector<ApiError> outcomes) mutable {
-    for (size_t i = 0; i < places.size(); ++i) {
-      response.results[places[i]] = {outcomes[i].code, outcomes[i].text()};
+    for (size_t i = 0; i < result_indexes.size(); ++i) {
+      response.results[result_indexes[i]] = {outcomes[i].code, outcomes[i].text()};
     }
     later->respond(response);
   });

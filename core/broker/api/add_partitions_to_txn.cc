@@ -1,4 +1,4 @@
-// AddPartitionsToTxn. Source: KafkaApis.handleAddPartitionToTxnRequest @ 3.4.0.
+// Handles AddPartitionsToTxn. Source: KafkaApis.handleAddPartitionToTxnRequest @ 3.4.0.
 #include "core/kafka/message/add_partitions_to_txn.h"
 
 #include <algorithm>
@@ -20,7 +20,7 @@ void handle(const Services& services, RequestContext& context, kafka::AddPartiti
     auto& out = response.results.emplace_back();
     out.name = topic.name;
     for (const int32_t number : topic.partitions) {
-      // What is written to internal topics within a transaction has requests of its own.
+      // Internal topics cannot be added here. Offsets join a transaction through AddOffsetsToTxn.
       const PartitionInfo* known = image->partition(topic.name, number);
       const bool exists = known != nullptr && !known->replicas.empty();
       ErrorCode code = ErrorCode::kOperationNotAttempted;
@@ -39,13 +39,14 @@ void handle(const Services& services, RequestContext& context, kafka::AddPartiti
     return;
   }
   const Caller from = caller_of(context);
-  const bool knows_fenced = context.version() >= 2;
+  const bool supports_fenced = context.version() >= 2;
   auto later = std::make_shared<RequestContext>(context.respond_later());
   services.transactions->add(request.transactional_id, {request.producer_id, request.producer_epoch},
                              std::move(partitions), from,
-                             [later, knows_fenced, response = std::move(response)](ErrorCode code) mutable {
+                             [later, supports_fenced, response = std::move(response)](ErrorCode code) mutable {
                                for (auto& topic : response.results) {
-                                 for (auto& p : topic.results) p.error_code = fence_as_known(code, knows_fenced);
+                                 for (auto& p : topic.results)
+                                   p.error_code = fenced_error_for_client(code, supports_fenced);
                                }
                                later->respond(response);
                              });

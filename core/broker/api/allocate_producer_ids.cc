@@ -1,4 +1,4 @@
-// AllocateProducerIds: asked of the controller by brokers with clients that produce idempotently.
+// Handles AllocateProducerIds, with which brokers request a block of producer ids from the controller.
 // Source: KafkaApis.handleAllocateProducerIdsRequest @ 3.4.0.
 #include "core/kafka/message/allocate_producer_ids.h"
 

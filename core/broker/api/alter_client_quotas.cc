@@ -1,15 +1,15 @@
-// AlterClientQuotas. Source: KafkaApis.handleAlterClientQuotasRequest, ZkAdminManager.alterClientQuotas @ 3.4.0;
-// KIP-546.
+// Handles AlterClientQuotas.
+// Source: KafkaApis.handleAlterClientQuotasRequest, ZkAdminManager.alterClientQuotas @ 3.4.0; KIP-546.
 #include "core/kafka/message/alter_client_quotas.h"
 
 #include <atomic>
 #include <cmath>
 #include <set>
 
-#include "core/text/java_number.h"
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/api/handlers.h"
 #include "core/broker/zk/paths.h"
+#include "core/text/java_number.h"
 
 namespace kz::broker {
 
@@ -27,7 +27,7 @@ std::unexpected<ApiError> invalid_quota(std::string why) {
 
 struct QuotaTarget {
   std::string path;  // as in ClientConfigs
-  std::string host;  // of an address that has to exist; empty: none
+  std::string host;  // the name of an "ip" entity, which must resolve; otherwise empty
 };
 
 std::expected<QuotaTarget, ApiError> quota_target(const AlterClientQuotasRequest::EntryData& entry) {
@@ -56,7 +56,7 @@ std::expected<QuotaTarget, ApiError> quota_target(const AlterClientQuotasRequest
   return QuotaTarget{std::move(path), {}};
 }
 
-// The value as it is stored.
+// Formats a quota value as it is stored in ZooKeeper.
 std::expected<std::string, ApiError> quota_text(const QuotaKey& key, double value) {
   if (key.type == ConfigType::kDouble) return java_double(value);
   constexpr double kSlack = 1e-6;
@@ -88,41 +88,41 @@ std::expected<ConfigMap, ApiError> change_quotas(const QuotaOps& ops, bool of_ad
   return config;
 }
 
-// Whether hosts exist, asked one after the other.
+// The state of resolving a request's host names, one at a time.
 struct HostCheck {
   std::vector<std::string> hosts;
   std::set<std::string> unknown;
   size_t next = 0;
-  std::atomic<bool> met{false};  // whoever comes second, the answer or the end of the question, goes on
+  std::atomic<bool> rendezvous{false};  // set by the lookup's callback and by its caller; the second one continues
   std::move_only_function<void(const std::set<std::string>& unknown)> done;
 };
-// A loop: addresses are answered at once, and a client may name any number of them.
+// Loops instead of recursing: numeric addresses resolve synchronously, and a request may contain any number of them.
 void check_next_host(const Services& services, const std::shared_ptr<HostCheck>& check) {
   while (services.find_host && check->next < check->hosts.size()) {
     const std::string host = check->hosts[check->next++];
-    check->met = false;
+    check->rendezvous = false;
     services.find_host(host, [&services, check, host](bool found) {
       if (!found) check->unknown.insert(host);
-      if (check->met.exchange(true)) check_next_host(services, check);
+      if (check->rendezvous.exchange(true)) check_next_host(services, check);
     });
-    if (!check->met.exchange(true)) return;
+    if (!check->rendezvous.exchange(true)) return;
   }
   check->done(check->unknown);
 }
 
-// One request on its way.
+// The state of one request in progress.
 struct QuotaAlteration {
   RequestContext context;
   AlterClientQuotasRequest request;
   AlterClientQuotasResponse response;
-  std::vector<std::expected<QuotaTarget, ApiError>> targets;  // of its entries
+  std::vector<std::expected<QuotaTarget, ApiError>> targets;  // one per request entry
 };
 
 void alter_quotas(AdminManager& admin, const std::shared_ptr<QuotaAlteration>& all,
                   const std::set<std::string>& unknown) {
   std::vector<AdminManager::ClientAlteration> alterations;
-  std::vector<size_t> places;  // of the alterations in the answer
-  const auto tell = [all](size_t i, const ApiError& error) {
+  std::vector<size_t> result_indexes;  // each alteration's index in the response
+  const auto set_result = [all](size_t i, const ApiError& error) {
     auto& result = all->response.entries[i];
     result.error_code = error.code;
     result.error_message = error.text();
@@ -130,22 +130,23 @@ void alter_quotas(AdminManager& admin, const std::shared_ptr<QuotaAlteration>& a
   for (size_t i = 0; i < all->targets.size(); ++i) {
     const auto& target = all->targets[i];
     if (!target) {
-      tell(i, target.error());
+      set_result(i, target.error());
     } else if (unknown.contains(target->host)) {
-      tell(i, {ErrorCode::kInvalidRequest, target->host + " is not a valid IP or resolvable host."});
+      set_result(i, {ErrorCode::kInvalidRequest, target->host + " is not a valid IP or resolvable host."});
     } else {
-      places.push_back(i);
+      result_indexes.push_back(i);
       alterations.push_back(
           {target->path, [all, i, of_address = target->path.starts_with("ips/")](const ConfigMap& stored) {
              return change_quotas(all->request.entries[i].ops, of_address, stored);
            }});
     }
   }
-  admin.alter_client_configs(std::move(alterations), all->request.validate_only,
-                             [all, tell, places = std::move(places)](const std::vector<ApiError>& outcomes) {
-                               for (size_t i = 0; i < places.size(); ++i) tell(places[i], outcomes[i]);
-                               all->context.respond(all->response);
-                             });
+  admin.alter_client_configs(
+      std::move(alterations), all->request.validate_only,
+      [all, set_result, result_indexes = std::move(result_indexes)](const std::vector<ApiError>& outcomes) {
+        for (size_t i = 0; i < result_indexes.size(); ++i) set_result(result_indexes[i], outcomes[i]);
+        all->context.respond(all->response);
+      });
 }
 
 }  // namespace

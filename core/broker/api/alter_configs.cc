@@ -1,5 +1,5 @@
-// AlterConfigs and IncrementalAlterConfigs. Source: KafkaApis.handleAlterConfigsRequest,
-// handleIncrementalAlterConfigsRequest @ 3.4.0; KIP-133, KIP-339.
+// Handles AlterConfigs and IncrementalAlterConfigs.
+// Source: KafkaApis.handleAlterConfigsRequest, handleIncrementalAlterConfigsRequest @ 3.4.0; KIP-133, KIP-339.
 #include "core/kafka/message/alter_configs.h"
 
 #include "core/broker/admin/admin_manager.h"
@@ -11,8 +11,8 @@ namespace kz::broker {
 namespace {
 
 template <class Response, class Request>
-void answer_alter(AdminManager& admin, RequestContext& context, Request&& request,
-                  std::vector<ConfigAlteration> alterations) {
+void alter_and_respond(AdminManager& admin, RequestContext& context, Request&& request,
+                       std::vector<ConfigAlteration> alterations) {
   auto later = std::make_shared<RequestContext>(context.respond_later());
   auto done = [later, alterations](std::vector<ApiError> results) {
     Response response;
@@ -41,7 +41,7 @@ void handle(const Services& services, RequestContext& context, kafka::AlterConfi
       a.entries.push_back({std::move(c.name), ConfigAlteration::Op::kSet, std::move(c.value)});
     }
   }
-  answer_alter<kafka::AlterConfigsResponse>(*services.admin, context, request, std::move(alterations));
+  alter_and_respond<kafka::AlterConfigsResponse>(*services.admin, context, request, std::move(alterations));
 }
 
 void handle(const Services& services, RequestContext& context, kafka::IncrementalAlterConfigsRequest&& request) {
@@ -55,7 +55,7 @@ void handle(const Services& services, RequestContext& context, kafka::Incrementa
           {std::move(c.name), static_cast<ConfigAlteration::Op>(c.config_operation), std::move(c.value)});
     }
   }
-  answer_alter<kafka::IncrementalAlterConfigsResponse>(*services.admin, context, request, std::move(alterations));
+  alter_and_respond<kafka::IncrementalAlterConfigsResponse>(*services.admin, context, request, std::move(alterations));
 }
 
 }  // namespace kz::broker

@@ -1,4 +1,5 @@
-// AlterPartition: asked of the controller by leaders. Source: KafkaApis.handleAlterPartitionRequest @ 3.4.0.
+// Handles AlterPartition, with which leaders request an ISR change from the controller.
+// Source: KafkaApis.handleAlterPartitionRequest @ 3.4.0.
 #include "core/kafka/message/alter_partition.h"
 
 #include "core/broker/api/handlers.h"

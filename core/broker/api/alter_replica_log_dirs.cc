@@ -1,5 +1,5 @@
-// AlterReplicaLogDirs: in which of this broker's log directories replicas are to live. Source:
-// KafkaApis.handleAlterReplicaLogDirsRequest @ 3.4.0; KIP-113.
+// Handles AlterReplicaLogDirs, which moves replicas between this broker's log directories.
+// Source: KafkaApis.handleAlterReplicaLogDirsRequest @ 3.4.0; KIP-113.
 #include "core/kafka/message/alter_replica_log_dirs.h"
 
 #include <map>
@@ -12,7 +12,7 @@
 namespace kz::broker {
 
 void handle(const Services& services, RequestContext& context, kafka::AlterReplicaLogDirsRequest&& request) {
-  // The last directory that is named for a partition counts.
+  // If a partition is listed more than once, the last directory applies.
   std::map<TopicPartition, std::string> last;
   for (const auto& dir : request.dirs) {
     for (const auto& topic : dir.topics) {
@@ -20,19 +20,20 @@ void handle(const Services& services, RequestContext& context, kafka::AlterRepli
     }
   }
   LogDirMoves::Destinations destinations(last.begin(), last.end());
-  std::vector<TopicPartition> asked;
-  for (const auto& [tp, directory] : last) asked.push_back(tp);
-  services.moves->alter(std::move(destinations), [later = std::make_shared<RequestContext>(context.respond_later()),
-                                                  asked = std::move(asked)](std::vector<kafka::ErrorCode> codes) {
-    kafka::AlterReplicaLogDirsResponse response;
-    for (size_t i = 0; i < asked.size(); ++i) {
-      if (response.results.empty() || response.results.back().topic_name != asked[i].topic) {
-        response.results.emplace_back().topic_name = asked[i].topic;
-      }
-      response.results.back().partitions.push_back({asked[i].partition, codes[i]});
-    }
-    later->respond(response);
-  });
+  std::vector<TopicPartition> requested;
+  for (const auto& [tp, directory] : last) requested.push_back(tp);
+  services.moves->alter(std::move(destinations),
+                        [later = std::make_shared<RequestContext>(context.respond_later()),
+                         requested = std::move(requested)](std::vector<kafka::ErrorCode> codes) {
+                          kafka::AlterReplicaLogDirsResponse response;
+                          for (size_t i = 0; i < requested.size(); ++i) {
+                            if (response.results.empty() || response.results.back().topic_name != requested[i].topic) {
+                              response.results.emplace_back().topic_name = requested[i].topic;
+                            }
+                            response.results.back().partitions.push_back({requested[i].partition, codes[i]});
+                          }
+                          later->respond(response);
+                        });
 }
 
 }  // namespace kz::broker

@@ -1,5 +1,5 @@
-// ApiVersions: the table of handlers, told to the client. Source: KafkaApis.handleApiVersionsRequest @ 3.4.0;
-// KIP-511.
+// Handles ApiVersions by advertising the version ranges in the handler table.
+// Source: KafkaApis.handleApiVersionsRequest @ 3.4.0; KIP-511.
 #include "core/kafka/message/api_versions.h"
 
 #include <algorithm>
@@ -29,7 +29,7 @@ void handle(const Services&, RequestContext& context, kafka::ApiVersionsRequest&
   for (const ServedApi& api : served_apis()) {
     response.api_keys.push_back({api.api_key, api.min_version, api.max_version});
   }
-  // The version of /feature in a cluster that never finalized one.
+  // The version of the /feature znode in a cluster that has never finalized a feature.
   response.finalized_features_epoch = 0;
   context.respond(response);
 }

@@ -1,4 +1,4 @@
-// ControlledShutdown: a broker that wants to go asks the controller to move its leaders away.
+// Handles ControlledShutdown, with which a stopping broker requests that the controller move its leadership away.
 // Source: KafkaApis.handleControlledShutdownRequest @ 3.4.0; KIP-380.
 #include "core/kafka/message/controlled_shutdown.h"
 

@@ -1,4 +1,4 @@
-// CreatePartitions. Source: KafkaApis.handleCreatePartitionsRequest @ 3.4.0; KIP-195.
+// Handles CreatePartitions. Source: KafkaApis.handleCreatePartitionsRequest @ 3.4.0; KIP-195.
 #include "core/kafka/message/create_partitions.h"
 
 #include <map>
@@ -16,12 +16,12 @@ using kafka::ErrorCode;
 void handle(const Services& services, RequestContext& context, CreatePartitionsRequest&& request) {
   AdminManager::TopicErrors errors;
   std::vector<NewPartitions> wanted;
-  std::map<std::string_view, int> named;  // how often
-  for (const auto& topic : request.topics) ++named[topic.name];
+  std::map<std::string_view, int> occurrences;
+  for (const auto& topic : request.topics) ++occurrences[topic.name];
   for (const auto& topic : request.topics) {
-    if (ApiError none = services.admin->unavailable(); !none.ok()) {
-      errors[topic.name] = std::move(none);
-    } else if (named.at(topic.name) > 1) {
+    if (ApiError not_controller = services.admin->check_controller(); !not_controller.ok()) {
+      errors[topic.name] = std::move(not_controller);
+    } else if (occurrences.at(topic.name) > 1) {
       errors[topic.name] = {ErrorCode::kInvalidRequest, "Duplicate topic in request."};
     } else {
       NewPartitions& p = wanted.emplace_back();
@@ -34,7 +34,7 @@ void handle(const Services& services, RequestContext& context, CreatePartitionsR
     }
   }
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  auto answer = [later, errors = std::move(errors)](AdminManager::TopicErrors more) mutable {
+  auto send_response = [later, errors = std::move(errors)](AdminManager::TopicErrors more) mutable {
     errors.merge(more);
     CreatePartitionsResponse response;
     for (auto& [name, error] : errors) {
@@ -46,12 +46,14 @@ void handle(const Services& services, RequestContext& context, CreatePartitionsR
     later->respond(response);
   };
   if (wanted.empty()) {
-    answer({});
+    send_response({});
   } else {
-    // Whoever asks with version 3 understands a refusal (KIP-599).
-    auto may = [later, strict = later->version() >= 3](int32_t n) { return later->check_mutation_quota(n, strict); };
-    services.admin->create_partitions(std::move(wanted), request.validate_only, request.timeout_ms, std::move(may),
-                                      std::move(answer));
+    // From version 3 on, clients understand THROTTLING_QUOTA_EXCEEDED (KIP-599).
+    auto quota_check = [later, strict = later->version() >= 3](int32_t n) {
+      return later->check_mutation_quota(n, strict);
+    };
+    services.admin->create_partitions(std::move(wanted), request.validate_only, request.timeout_ms,
+                                      std::move(quota_check), std::move(send_response));
   }
 }
 

@@ -1,5 +1,5 @@
-// CreateTopics. Source: KafkaApis.handleCreateTopicsRequest @ 3.4.0; KIP-464 (defaults by -1), KIP-525 (configs in the
-// answer), KIP-516 (topic ids).
+// Handles CreateTopics. Source: KafkaApis.handleCreateTopicsRequest @ 3.4.0; KIP-464 (-1 selects the default), KIP-525
+// (configs in the response), KIP-516 (topic ids).
 #include "core/kafka/message/create_topics.h"
 
 #include <algorithm>
@@ -17,7 +17,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr int16_t kStrictQuota = 6;  // whoever asks with this version or a later one understands a refusal (KIP-599)
+constexpr int16_t kFirstStrictQuotaVersion = 6;  // the first version with THROTTLING_QUOTA_EXCEEDED (KIP-599)
 
 using TopicResult = CreateTopicsResponse::CreatableTopicResult;
 
@@ -37,7 +37,8 @@ NewTopic to_new_topic(CreateTopicsRequest::CreatableTopic&& topic) {
   return out;
 }
 
-// The effective configuration of the topic as the answer lists it; overrides as given, for validate_only too.
+// Returns the topic's effective configuration for the response. Overrides are taken from the request, so that this also
+// works with validate_only.
 std::vector<CreateTopicsResponse::CreatableTopicConfigs> configs_of(Broker& broker, const NewTopic& topic) {
   std::vector<CreateTopicsResponse::CreatableTopicConfigs> out;
   for (ConfigEntry& entry : broker.configs().describe_topic({})) {
@@ -61,16 +62,16 @@ std::vector<CreateTopicsResponse::CreatableTopicConfigs> configs_of(Broker& brok
 void handle(const Services& services, RequestContext& context, CreateTopicsRequest&& request) {
   Broker& broker = services.broker;
   CreateTopicsResponse response;
-  std::map<std::string_view, int> named;  // how often
-  for (const auto& topic : request.topics) ++named[topic.name];
+  std::map<std::string_view, int> occurrences;
+  for (const auto& topic : request.topics) ++occurrences[topic.name];
   for (const auto& topic : request.topics) {
     TopicResult& result = response.topics.emplace_back();
     result.name = topic.name;
     result.error_message.reset();
-    if (const ApiError none = services.admin->unavailable(); !none.ok()) {
-      result.error_code = none.code;
-      result.error_message = none.text();
-    } else if (named.at(topic.name) > 1) {
+    if (const ApiError not_controller = services.admin->check_controller(); !not_controller.ok()) {
+      result.error_code = not_controller.code;
+      result.error_message = not_controller.text();
+    } else if (occurrences.at(topic.name) > 1) {
       result.error_code = ErrorCode::kInvalidRequest;
       result.error_message = "Found multiple entries for this topic.";
     } else if (topic.name == "__cluster_metadata") {
@@ -79,10 +80,10 @@ void handle(const Services& services, RequestContext& context, CreateTopicsReque
     }
   }
   std::vector<NewTopic> wanted;
-  std::vector<size_t> places;  // of those in the answer
+  std::vector<size_t> result_indexes;  // each wanted topic's index in the response
   for (size_t i = 0; i < request.topics.size(); ++i) {
     if (response.topics[i].error_code != ErrorCode::kNone) continue;
-    places.push_back(i);
+    result_indexes.push_back(i);
     wanted.push_back(to_new_topic(std::move(request.topics[i])));
   }
   if (wanted.empty()) {
@@ -93,13 +94,14 @@ void handle(const Services& services, RequestContext& context, CreateTopicsReque
   const bool validate_only = request.validate_only;
   services.admin->create_topics(
       wanted, validate_only, request.timeout_ms,
-      [later, strict = later->version() >= kStrictQuota](int32_t partitions) {
+      [later, strict = later->version() >= kFirstStrictQuotaVersion](int32_t partitions) {
         return later->check_mutation_quota(partitions, strict);
       },
-      [&broker, later, response = std::move(response), wanted, places](std::vector<CreatedTopic> created) mutable {
+      [&broker, later, response = std::move(response), wanted,
+       result_indexes](std::vector<CreatedTopic> created) mutable {
         for (size_t i = 0; i < created.size(); ++i) {
           const CreatedTopic& one = created[i];
-          TopicResult& result = response.topics[places[i]];
+          TopicResult& result = response.topics[result_indexes[i]];
           result.error_code = one.error.code;
           result.error_message = one.error.text();
           if (!one.error.ok()) continue;

@@ -1,5 +1,6 @@
-// The four requests about delegation tokens, which are for those who have proved who they are, and not by a token.
-// Source: KafkaApis.handleCreateTokenRequest and the three behind it, allowTokenRequests @ 3.4.0; KIP-48, KIP-373.
+// Handles CreateDelegationToken, RenewDelegationToken, ExpireDelegationToken and DescribeDelegationToken. The client
+// must be authenticated, and not with a token.
+// Source: KafkaApis.handleCreateTokenRequest, allowTokenRequests @ 3.4.0; KIP-48, KIP-373.
 #include <algorithm>
 #include <memory>
 #include <set>
@@ -25,11 +26,11 @@ std::string principal_name(std::string_view principal) {
   return std::string(principal.substr(principal.find(':') + 1));
 }
 
-// Why the sender can have nothing to do with tokens.
+// Returns the error for a client that may not send token requests, or kNone.
 ErrorCode token_problem(const Services& services, const RequestContext& context) {
   const std::string& protocol = context.connection().protocol;
-  const bool stranger = protocol == "PLAINTEXT" || (protocol == "SSL" && context.session().principal() == kAnonymous);
-  if (context.session().by_token() || stranger) return ErrorCode::kDelegationTokenRequestNotAllowed;
+  const bool anonymous = protocol == "PLAINTEXT" || (protocol == "SSL" && context.session().principal() == kAnonymous);
+  if (context.session().by_token() || anonymous) return ErrorCode::kDelegationTokenRequestNotAllowed;
   return services.tokens == nullptr ? ErrorCode::kDelegationTokenAuthDisabled : ErrorCode::kNone;
 }
 
@@ -43,10 +44,10 @@ void change_token(const Services& services, RequestContext& context, bool renew,
   auto later = std::make_shared<RequestContext>(context.respond_later());
   services.tokens->change(renew, principal, std::string(hmac.text()), period_ms,
                           [later](ErrorCode code, int64_t expires_ms) {
-                            Response answer;
-                            answer.error_code = code;
-                            answer.expiry_timestamp_ms = expires_ms;
-                            later->respond(answer);
+                            Response result;
+                            result.error_code = code;
+                            result.expiry_timestamp_ms = expires_ms;
+                            later->respond(result);
                           });
 }
 
@@ -80,14 +81,14 @@ void handle(const Services& services, RequestContext& context, kafka::CreateDele
   auto later = std::make_shared<RequestContext>(context.respond_later());
   services.tokens->create(
       owner, requester, std::move(renewers), request.max_lifetime_ms,
-      [later, response = std::move(response)](ErrorCode code, Credentials::TokenWithSecret made) mutable {
+      [later, response = std::move(response)](ErrorCode code, Credentials::TokenWithSecret created) mutable {
         response.error_code = code;
         if (code == ErrorCode::kNone) {
-          response.issue_timestamp_ms = made.token.issued_ms;
-          response.expiry_timestamp_ms = made.token.expires_ms;
-          response.max_timestamp_ms = made.token.max_ms;
-          response.token_id = std::move(made.token.id);
-          response.hmac = Slice::copy_of(made.hmac);
+          response.issue_timestamp_ms = created.token.issued_ms;
+          response.expiry_timestamp_ms = created.token.expires_ms;
+          response.max_timestamp_ms = created.token.max_ms;
+          response.token_id = std::move(created.token.id);
+          response.hmac = Slice::copy_of(created.hmac);
         }
         later->respond(response);
       });
@@ -109,20 +110,20 @@ void handle(const Services& services, RequestContext& context, kafka::DescribeDe
     return context.respond(response);
   }
   const Access access(services.broker, context);
-  const std::string& asker = context.session().principal();
+  const std::string& caller = context.session().principal();
   std::set<std::string> owners;
   if (request.owners) {
     for (const auto& owner : *request.owners) owners.insert(owner.principal_type + ":" + owner.principal_name);
   }
-  const auto named = [&](const std::string& principal) { return owners.contains(principal); };
+  const auto in_filter = [&](const std::string& principal) { return owners.contains(principal); };
   for (auto& [token, hmac] : services.broker.security().credentials().tokens()) {
-    const bool asked =
-        !request.owners || named(token.owner) || named(token.requester) || std::ranges::any_of(token.renewers, named);
-    const bool shown =
-        asked && (token.concerns(asker) ||
-                  access.may(kafka::AclOperation::kDescribe, kafka::ResourceType::kDelegationToken, token.id) ||
-                  access.may(kafka::AclOperation::kDescribeTokens, kafka::ResourceType::kUser, token.owner));
-    if (!shown) continue;
+    const bool requested = !request.owners || in_filter(token.owner) || in_filter(token.requester) ||
+                           std::ranges::any_of(token.renewers, in_filter);
+    const bool visible =
+        requested && (token.concerns(caller) ||
+                      access.may(kafka::AclOperation::kDescribe, kafka::ResourceType::kDelegationToken, token.id) ||
+                      access.may(kafka::AclOperation::kDescribeTokens, kafka::ResourceType::kUser, token.owner));
+    if (!visible) continue;
     auto& out = response.tokens.emplace_back();
     out.principal_type = principal_type(token.owner);
     out.principal_name = principal_name(token.owner);

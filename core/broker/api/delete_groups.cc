@@ -1,4 +1,4 @@
-// DeleteGroups. Source: KafkaApis.handleDeleteGroupsRequest @ 3.4.0; KIP-229.
+// Handles DeleteGroups. Source: KafkaApis.handleDeleteGroupsRequest @ 3.4.0; KIP-229.
 #include "core/kafka/message/delete_groups.h"
 
 #include <set>

@@ -1,4 +1,4 @@
-// DeleteRecords: raises the log start offset, and answers when the live followers have raised theirs.
+// Handles DeleteRecords: advances the log start offset and responds when all live followers have advanced theirs.
 // Source: KafkaApis.handleDeleteRecordsRequest, ReplicaManager.deleteRecords, DelayedDeleteRecords @ 3.4.0; KIP-107.
 #include "core/kafka/message/delete_records.h"
 
@@ -24,20 +24,20 @@ class DeleteRecordsOperation final : public DelayedOperation {
   void begin(kafka::DeleteRecordsRequest request) {
     for (auto& topic : request.topics) {
       auto& out = response_.topics.emplace_back();
-      for (const auto& asked : topic.partitions) {
-        auto& answer = out.partitions.emplace_back();
-        answer.partition_index = asked.partition_index;
-        answer.low_watermark = -1;
+      for (const auto& requested : topic.partitions) {
+        auto& result = out.partitions.emplace_back();
+        result.partition_index = requested.partition_index;
+        result.low_watermark = -1;
         Slot& slot = slots_.emplace_back();
         if (kafka::is_internal_topic(topic.name)) {
-          answer.error_code = ErrorCode::kInvalidTopicException;
+          result.error_code = ErrorCode::kInvalidTopicException;
           continue;
         }
-        const auto partition = broker_.replicas().find_or_error(topic.name, asked.partition_index);
+        const auto partition = broker_.replicas().find_or_error(topic.name, requested.partition_index);
         const KafkaResult<Offset> target =
-            partition ? (*partition)->delete_records_before(asked.offset) : std::unexpected(partition.error());
+            partition ? (*partition)->delete_records_before(requested.offset) : std::unexpected(partition.error());
         if (!target) {
-          answer.error_code = target.error();
+          result.error_code = target.error();
           continue;
         }
         slot.partition = *partition;
@@ -55,11 +55,11 @@ class DeleteRecordsOperation final : public DelayedOperation {
 
  private:
   struct Slot {
-    std::shared_ptr<Partition> partition;  // null: refused
+    std::shared_ptr<Partition> partition;  // null if the partition was rejected
     Offset target = 0;
   };
 
-  // The lowest log start of the leader and of the followers that live.
+  // Returns the lowest log start offset of the leader and the live followers.
   KafkaResult<Offset> low_watermark(const Partition& partition) const {
     if (partition.log().offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
     const auto followers = partition.followers(false);
@@ -76,16 +76,16 @@ class DeleteRecordsOperation final : public DelayedOperation {
     bool all = true;
     size_t i = 0;
     for (auto& topic : response_.topics) {
-      for (auto& answer : topic.partitions) {
+      for (auto& result : topic.partitions) {
         const Slot& slot = slots_[i++];
         if (!slot.partition) continue;
         const auto low = low_watermark(*slot.partition);
-        answer.low_watermark = low.value_or(-1);
-        answer.error_code = ErrorCode::kNone;
+        result.low_watermark = low.value_or(-1);
+        result.error_code = ErrorCode::kNone;
         if (!low) {
-          answer.error_code = low.error();
+          result.error_code = low.error();
         } else if (*low < slot.target) {
-          answer.error_code = ErrorCode::kRequestTimedOut;
+          result.error_code = ErrorCode::kRequestTimedOut;
           all = false;
         }
       }

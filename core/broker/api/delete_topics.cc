@@ -1,4 +1,4 @@
-// DeleteTopics. Source: KafkaApis.handleDeleteTopicsRequest @ 3.4.0; KIP-516 (by id, v6).
+// Handles DeleteTopics. Source: KafkaApis.handleDeleteTopicsRequest @ 3.4.0; KIP-516 (by id, v6).
 #include "core/kafka/message/delete_topics.h"
 
 #include <algorithm>
@@ -14,7 +14,7 @@ using kafka::DeleteTopicsResponse;
 using kafka::ErrorCode;
 
 namespace {
-// The guard lets an id pass that it does not know, and its topic may have come since.
+// Authorization skips unknown topic ids, and the topic may have been created since then.
 bool may_delete_by_id(const Access& access, const std::string& name) {
   return access.topic(kafka::AclOperation::kDescribe, name, Access::Audit::kFilter) &&
          access.topic(kafka::AclOperation::kDelete, name, Access::Audit::kFilter);
@@ -26,15 +26,15 @@ void handle(const Services& services, RequestContext& context, DeleteTopicsReque
     for (std::string& name : request.topic_names) request.topics.push_back({std::move(name), {}});
   }
   DeleteTopicsResponse response;
-  std::vector<std::string> doomed;
+  std::vector<std::string> to_delete;
   const MetadataImagePtr image = services.broker.image();
   for (DeleteTopicsRequest::DeleteTopicState& topic : request.topics) {
     DeleteTopicsResponse::DeletableTopicResult& result = response.responses.emplace_back();
     result.name = topic.name;
     result.topic_id = topic.topic_id;
-    if (ApiError none = services.admin->unavailable(); !none.ok()) {
-      result.error_code = none.code;
-      result.error_message = none.text();
+    if (ApiError not_controller = services.admin->check_controller(); !not_controller.ok()) {
+      result.error_code = not_controller.code;
+      result.error_message = not_controller.text();
       continue;
     }
     if (!services.broker.config().delete_topic_enable) {
@@ -59,17 +59,19 @@ void handle(const Services& services, RequestContext& context, DeleteTopicsReque
       result.error_code = ErrorCode::kUnknownTopicOrPartition;
       continue;
     }
-    doomed.push_back(*result.name);
+    to_delete.push_back(*result.name);
   }
-  if (doomed.empty()) {
+  if (to_delete.empty()) {
     context.respond(response);
     return;
   }
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  // Whoever asks with version 5 or a later one understands a refusal (KIP-599).
-  auto may = [later, strict = later->version() >= 5](int32_t n) { return later->check_mutation_quota(n, strict); };
+  // From version 5 on, clients understand THROTTLING_QUOTA_EXCEEDED (KIP-599).
+  auto quota_check = [later, strict = later->version() >= 5](int32_t n) {
+    return later->check_mutation_quota(n, strict);
+  };
   services.admin->delete_topics(
-      std::move(doomed), request.timeout_ms, std::move(may),
+      std::move(to_delete), request.timeout_ms, std::move(quota_check),
       [later, response = std::move(response)](const AdminManager::TopicErrors& errors) mutable {
         for (auto& result : response.responses) {
           if (result.error_code != ErrorCode::kNone || !result.name) continue;

@@ -1,5 +1,6 @@
-// DescribeClientQuotas: what is stored. Source: KafkaApis.handleDescribeClientQuotasRequest,
-// ZkAdminManager.describeClientQuotas, DescribeClientQuotasRequest.filter @ 3.4.0; KIP-546.
+// Handles DescribeClientQuotas by reading the quotas from ZooKeeper.
+// Source: KafkaApis.handleDescribeClientQuotasRequest, ZkAdminManager.describeClientQuotas,
+// DescribeClientQuotasRequest.filter @ 3.4.0; KIP-546.
 #include "core/kafka/message/describe_client_quotas.h"
 
 #include "core/broker/admin/admin_manager.h"
@@ -19,7 +20,7 @@ std::expected<std::vector<QuotaMatch>, ApiError> quota_matches(const DescribeCli
   };
   std::vector<QuotaMatch> out;
   for (const auto& component : request.components) {
-    // Java fails here without a word.
+    // Apache Kafka returns this error without a message.
     const bool exact = component.match_type == static_cast<int8_t>(QuotaMatch::Kind::kExact);
     if (component.match_type < 0 || component.match_type > 2 || (exact && !component.match)) {
       return std::unexpected(ApiError{ErrorCode::kUnknownServerError, {}});
@@ -47,7 +48,7 @@ std::expected<std::vector<QuotaMatch>, ApiError> quota_matches(const DescribeCli
   return out;
 }
 
-DescribeClientQuotasResponse no_quotas_for(const ApiError& error) {
+DescribeClientQuotasResponse quota_error_response(const ApiError& error) {
   DescribeClientQuotasResponse response;
   response.error_code = error.code;
   response.error_message = error.text();
@@ -60,14 +61,14 @@ DescribeClientQuotasResponse no_quotas_for(const ApiError& error) {
 void handle(const Services& services, RequestContext& context, DescribeClientQuotasRequest&& request) {
   auto matches = quota_matches(request);
   if (!matches) {
-    context.respond(no_quotas_for(matches.error()));
+    context.respond(quota_error_response(matches.error()));
     return;
   }
   auto later = std::make_shared<RequestContext>(context.respond_later());
   services.admin->read_client_configs(
       [later, matches = std::move(*matches), strict = request.strict](const AdminManager::StoredClients& configs) {
         if (!configs) {
-          later->respond(no_quotas_for({kafka::ErrorCode::kUnknownServerError, configs.error()}));
+          later->respond(quota_error_response({kafka::ErrorCode::kUnknownServerError, configs.error()}));
           return;
         }
         DescribeClientQuotasResponse response;

@@ -1,4 +1,5 @@
-// DescribeCluster: brokers and controller without topics. Source: KafkaApis.handleDescribeCluster @ 3.4.0; KIP-700.
+// Handles DescribeCluster, which returns the brokers and the controller.
+// Source: KafkaApis.handleDescribeCluster @ 3.4.0; KIP-700.
 #include "core/kafka/message/describe_cluster.h"
 
 #include "core/broker/api/handlers.h"

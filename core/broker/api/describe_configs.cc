@@ -1,5 +1,5 @@
-// DescribeConfigs: where each value comes from. Source: KafkaApis.handleDescribeConfigsRequest, ConfigHelper.scala
-// @ 3.4.0; KIP-133, KIP-226, KIP-569.
+// Handles DescribeConfigs, which returns configuration values and their sources.
+// Source: KafkaApis.handleDescribeConfigsRequest, ConfigHelper.scala @ 3.4.0; KIP-133, KIP-226, KIP-569.
 #include "core/kafka/message/describe_configs.h"
 
 #include <algorithm>
@@ -45,14 +45,14 @@ std::vector<ConfigEntry> describe_loggers() {
   return out;
 }
 
-// A broker follows the configuration of the topics that it has replicas of.
-bool follows_config(const Broker& broker, const TopicInfo& topic) {
+// A broker keeps a topic's configuration up to date only if it hosts one of its replicas.
+bool hosts_replica_of(const Broker& broker, const TopicInfo& topic) {
   return std::ranges::any_of(topic.partitions,
                              [&](const auto& p) { return std::ranges::count(p.second.replicas, broker.id()) > 0; });
 }
 
-// Topics whose overrides only ZooKeeper knows.
-std::vector<std::string> topics_elsewhere(const Broker& broker, const DescribeConfigsRequest& request) {
+// Returns the requested topics whose overrides must be read from ZooKeeper.
+std::vector<std::string> uncached_topics(const Broker& broker, const DescribeConfigsRequest& request) {
   std::set<std::string_view> seen;
   std::vector<std::string> out;
   const MetadataImagePtr image = broker.image();
@@ -60,12 +60,12 @@ std::vector<std::string> topics_elsewhere(const Broker& broker, const DescribeCo
     if (resource.resource_type != kafka::config_resource::kTopic || !seen.insert(resource.resource_name).second)
       continue;
     const TopicInfo* topic = image->topic(resource.resource_name);
-    if (topic && !follows_config(broker, *topic)) out.push_back(resource.resource_name);
+    if (topic && !hosts_replica_of(broker, *topic)) out.push_back(resource.resource_name);
   }
   return out;
 }
 
-// read: overrides from ZooKeeper.
+// `read` holds the overrides that were read from ZooKeeper.
 std::expected<std::vector<ConfigEntry>, ApiError> entries_of(Broker& broker, int8_t type, const std::string& name,
                                                              const AdminManager::TopicConfigs& read) {
   if (type == kafka::config_resource::kTopic) {
@@ -104,7 +104,7 @@ std::expected<std::vector<ConfigEntry>, ApiError> entries_of(Broker& broker, int
 void fill_configs(ResourceResult& result, std::vector<ConfigEntry> entries, const DescribeConfigsRequest& request,
                   const std::optional<std::vector<std::string>>& keys) {
   for (ConfigEntry& entry : entries) {
-    // An empty list asks for all, as null does (KAFKA-9839).
+    // An empty list selects all keys, like null (KAFKA-9839).
     if (keys && !keys->empty() && std::ranges::find(*keys, entry.name) == keys->end()) continue;
     auto& out = result.configs.emplace_back();
     out.name = std::move(entry.name);
@@ -113,7 +113,7 @@ void fill_configs(ResourceResult& result, std::vector<ConfigEntry> entries, cons
     out.config_source = static_cast<int8_t>(entry.source);
     out.is_sensitive = entry.sensitive;
     out.config_type = entry.type;
-    // Java sets neither version 0's is_default, which stays false, nor a logger's documentation, which stays empty.
+    // Like Apache Kafka, leaves version 0's is_default false and a logger's documentation empty.
     if (entry.source != ConfigSource::kDynamicBrokerLoggerConfig) {
       out.documentation = request.include_documentation ? std::optional(std::move(entry.documentation)) : std::nullopt;
     }
@@ -124,10 +124,10 @@ void fill_configs(ResourceResult& result, std::vector<ConfigEntry> entries, cons
   }
 }
 
-void answer_configs(Broker& broker, RequestContext& context, const DescribeConfigsRequest& request,
-                    const AdminManager::TopicConfigs& read) {
+void respond_with_configs(Broker& broker, RequestContext& context, const DescribeConfigsRequest& request,
+                          const AdminManager::TopicConfigs& read) {
   DescribeConfigsResponse response;
-  DuplicateEntryLimit repeats(context);
+  DuplicateEntryLimit duplicate_limit(context);
   for (const auto& resource : request.resources) {
     ResourceResult& result = response.results.emplace_back();
     result.resource_type = resource.resource_type;
@@ -135,13 +135,13 @@ void answer_configs(Broker& broker, RequestContext& context, const DescribeConfi
     auto entries = entries_of(broker, resource.resource_type, resource.resource_name, read);
     if (!entries) {
       result.error_code = entries.error().code;
-      result.error_message = entries.error().message;  // "" where others of Kafka's answers have null
+      result.error_message = entries.error().message;  // Kafka sends "" here instead of null
       continue;
     }
     fill_configs(result, std::move(*entries), request, resource.configuration_keys);
-    // This broker has many names: 7, 07, 007.
+    // All broker resources share one name, because "7", "07" and "007" are the same broker.
     const bool topic = resource.resource_type == kafka::config_resource::kTopic;
-    if (!repeats.allow(topic ? resource.resource_name : "", result)) return;
+    if (!duplicate_limit.allow(topic ? resource.resource_name : "", result)) return;
   }
   context.respond(response);
 }
@@ -149,15 +149,15 @@ void answer_configs(Broker& broker, RequestContext& context, const DescribeConfi
 }  // namespace
 
 void handle(const Services& services, RequestContext& context, DescribeConfigsRequest&& request) {
-  std::vector<std::string> elsewhere = topics_elsewhere(services.broker, request);
-  if (elsewhere.empty()) {
-    answer_configs(services.broker, context, request, {});
+  std::vector<std::string> uncached = uncached_topics(services.broker, request);
+  if (uncached.empty()) {
+    respond_with_configs(services.broker, context, request, {});
     return;
   }
   auto later = std::make_shared<RequestContext>(context.respond_later());
   services.admin->read_topic_configs(
-      std::move(elsewhere), [&broker = services.broker, later, request = std::move(request)](const auto& read) {
-        answer_configs(broker, *later, request, read);
+      std::move(uncached), [&broker = services.broker, later, request = std::move(request)](const auto& read) {
+        respond_with_configs(broker, *later, request, read);
       });
 }
 

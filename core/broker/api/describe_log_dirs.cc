@@ -1,4 +1,5 @@
-// DescribeLogDirs: what lies in which data directory. Source: ReplicaManager.describeLogDirs @ 3.4.0; KIP-113, KIP-827.
+// Handles DescribeLogDirs, which lists the replicas in each log directory.
+// Source: ReplicaManager.describeLogDirs @ 3.4.0; KIP-113, KIP-827.
 #include "core/kafka/message/describe_log_dirs.h"
 
 #include <map>
@@ -13,21 +14,21 @@ using kafka::DescribeLogDirsResponse;
 using kafka::ErrorCode;
 
 void handle(const Services& services, RequestContext& context, kafka::DescribeLogDirsRequest&& request) {
-  std::set<TopicPartition> asked;
+  std::set<TopicPartition> requested;
   if (request.topics) {
     for (const auto& topic : *request.topics) {
-      for (const int32_t p : topic.partitions) asked.insert({topic.topic, p});
+      for (const int32_t p : topic.partitions) requested.insert({topic.topic, p});
     }
   }
   const LogStore& store = services.broker.replicas().store();
   std::map<std::string, std::map<std::string, std::vector<DescribeLogDirsResponse::DescribeLogDirsPartition>>> found;
   for (const auto& log : store.all()) {
     const TopicPartition& tp = log->topic_partition();
-    if (request.topics && !asked.contains(tp)) continue;
+    if (request.topics && !requested.contains(tp)) continue;
     DescribeLogDirsResponse::DescribeLogDirsPartition p;
     p.partition_index = tp.partition;
     p.partition_size = log->size_bytes();
-    // A leader lags behind itself by nothing; what the image says of a follower's leader is not known here.
+    // A leader has no lag. A follower's lag is relative to its local high watermark.
     const auto hosted = services.broker.replicas().find(tp.topic, tp.partition);
     p.offset_lag =
         hosted && hosted->state().is_leader ? 0 : std::max<int64_t>(0, log->high_watermark() - log->log_end_offset());

@@ -1,5 +1,5 @@
-// DescribeProducers: the producer ids that partitions remember. Source: KafkaApis.handleDescribeProducersRequest,
-// ReplicaManager.activeProducerState @ 3.4.0; KIP-664.
+// Handles DescribeProducers, which returns the producer state of partitions.
+// Source: KafkaApis.handleDescribeProducersRequest, ReplicaManager.activeProducerState @ 3.4.0; KIP-664.
 #include "core/kafka/message/describe_producers.h"
 
 #include <utility>
@@ -14,7 +14,7 @@ using kafka::ErrorCode;
 
 void handle(const Services& services, RequestContext& context, kafka::DescribeProducersRequest&& request) {
   kafka::DescribeProducersResponse response;
-  DuplicateEntryLimit repeats(context);
+  DuplicateEntryLimit duplicate_limit(context);
   for (auto& topic : request.topics) {
     auto& out = response.topics.emplace_back();
     const auto problem = topic_name_problem(topic.name);
@@ -37,7 +37,7 @@ void handle(const Services& services, RequestContext& context, kafka::DescribePr
         p.active_producers.push_back({entry.producer_id, entry.producer_epoch, entry.last_sequence,
                                       entry.last_timestamp, entry.coordinator_epoch, entry.current_txn_start_offset});
       }
-      if (!repeats.allow(topic.name + "-" + std::to_string(number), p)) return;
+      if (!duplicate_limit.allow(topic.name + "-" + std::to_string(number), p)) return;
     }
     out.name = std::move(topic.name);
   }

@@ -1,4 +1,4 @@
-// ElectLeaders: preferred and unclean elections by request. Source: KafkaApis.handleElectLeaders @ 3.4.0; KIP-460.
+// Handles ElectLeaders (preferred and unclean elections). Source: KafkaApis.handleElectLeaders @ 3.4.0; KIP-460.
 #include "core/kafka/message/elect_leaders.h"
 
 #include "core/broker/admin/admin_manager.h"
@@ -12,7 +12,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-// Kafka's texts where an election did not happen (KafkaController.processReplicaLeaderElection).
+// Returns Kafka's error message for a failed election (KafkaController.processReplicaLeaderElection).
 std::optional<std::string> election_text(ErrorCode code, const TopicPartition& tp) {
   switch (code) {
     case ErrorCode::kNone:
@@ -40,14 +40,14 @@ std::optional<std::string> election_text(ErrorCode code, const TopicPartition& t
 void handle(const Services& services, RequestContext& context, ElectLeadersRequest&& request) {
   constexpr int8_t kUnclean = 1;
   const bool all = !request.topic_partitions;
-  if (const ApiError none = services.admin->unavailable(); !none.ok()) {
+  if (const ApiError not_controller = services.admin->check_controller(); !not_controller.ok()) {
     ElectLeadersResponse response;
-    if (all || none.message.empty()) {
-      response.error_code = none.code;
-    } else {  // only the results of partitions have a text
+    if (all || not_controller.message.empty()) {
+      response.error_code = not_controller.code;
+    } else {  // only partition results can carry a message
       for (const auto& topic : *request.topic_partitions) {
         auto& results = response.replica_election_results.emplace_back(topic.topic).partition_result;
-        for (const int32_t p : topic.partitions) results.push_back({p, none.code, none.message});
+        for (const int32_t p : topic.partitions) results.push_back({p, not_controller.code, not_controller.message});
       }
     }
     context.respond(response);

@@ -1,4 +1,5 @@
-// Fetch: reads from partitions, waiting for min_bytes up to max_wait. Source: KafkaApis.handleFetchRequest @ 3.4.0.
+// Handles Fetch: reads from partitions, waiting up to max_wait_ms for min_bytes.
+// Source: KafkaApis.handleFetchRequest @ 3.4.0.
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -9,7 +10,7 @@
 namespace kz::broker {
 
 namespace {
-// Request.scala: a reader that is neither broker nor consumer.
+// DebuggingConsumerId in Request.scala: a client that may read any replica up to its log end offset.
 constexpr int32_t kDebuggingReplica = -2;
 constexpr int16_t kFirstWithRack = 11;
 }  // namespace
@@ -36,7 +37,7 @@ void handle(const Services& services, RequestContext& context, kafka::FetchReque
   options.min_bytes = std::min<int64_t>(request.min_bytes, options.max_bytes);
   if (request.isolation_level == 1) options.isolation = FetchIsolation::kCommitted;
   if (request.replica_id == kDebuggingReplica || request.replica_id >= 0) options.isolation = FetchIsolation::kLogEnd;
-  if (request.replica_id == kDebuggingReplica) options.any_replica = true;  // kafka-replica-verification compares all
+  if (request.replica_id == kDebuggingReplica) options.any_replica = true;  // used by kafka-replica-verification
   if (request.replica_id == -1 && context.version() >= kFirstWithRack) {
     options.any_replica = true;
     if (broker.config().replica_selector_class == kRackAwareSelector) options.rack = request.rack_id;

@@ -1,5 +1,5 @@
-// FindCoordinator: which broker leads the partition that a group or a transactional id belongs to. Source:
-// KafkaApis.getCoordinator @ 3.4.0; KIP-699 (several keys, v4).
+// Handles FindCoordinator, which returns the leader of the partition that a group id or transactional id maps to.
+// Source: KafkaApis.getCoordinator @ 3.4.0; KIP-699 (multiple keys, v4).
 #include "core/kafka/message/find_coordinator.h"
 
 #include "core/broker/admin/topic_admin.h"
@@ -45,7 +45,7 @@ Coordinator find(const MetadataImage& image, const std::string& listener, std::s
 
 std::string message_of(ErrorCode code, int16_t version) {
   if (version >= 4 && code != ErrorCode::kInvalidRequest) return {};
-  // Errors.NONE.message() is its name.
+  // In Kafka, Errors.NONE.message() returns "NONE".
   return code == ErrorCode::kNone ? "NONE" : std::string(kafka::error_message(code));
 }
 
@@ -71,7 +71,7 @@ void handle(const Services& services, RequestContext& context, FindCoordinatorRe
   std::vector<std::string> keys = std::move(request.coordinator_keys);
   if (version < 4) keys = {std::move(request.key)};
   FindCoordinatorResponse response;
-  const auto answer_all = [&](ErrorCode code) {
+  const auto fail_all = [&](ErrorCode code) {
     std::vector<Coordinator> all;
     for (std::string& key : keys) {
       Coordinator& one = all.emplace_back();
@@ -83,12 +83,12 @@ void handle(const Services& services, RequestContext& context, FindCoordinatorRe
     context.respond(response);
   };
   if (type != CoordinatorType::kGroup && type != CoordinatorType::kTransaction) {
-    return answer_all(ErrorCode::kInvalidRequest);
+    return fail_all(ErrorCode::kInvalidRequest);
   }
 
   const MetadataImagePtr image = services.broker.image();
   if (!keys.empty() && !image->topic(topic_of(type))) {
-    // The client asks again until the topic is there.
+    // The client retries until the topic exists.
     services.topics->auto_create({std::string(topic_of(type))}, [](const std::vector<ErrorCode>&) {});
   }
   std::vector<Coordinator> all;

@@ -1,5 +1,7 @@
-// The request handlers, one file each but for the shortest. A handler answers through its context, or keeps it:
-//   auto later = std::make_shared<RequestContext>(context.respond_later());
+// Declares one handle() overload per API. Each is defined in the file named after its API; closely related APIs share a
+// file. Handlers run on the connection's reactor. A handler either responds through its context before it returns, or
+// takes the context over:
+// auto later = std::make_shared<RequestContext>(context.respond_later());
 #pragma once
 #include "core/broker/api/services.h"
 #include "core/broker/coordinator/caller.h"
@@ -20,15 +22,15 @@ namespace kz::broker {
 KZ_KAFKA_API_TABLE(X)
 #undef X
 
-// Such records need a transactional id, and the right to write under it.
+// Whether the request has transactional batches, which require a transactional id and WRITE permission on it.
 bool has_transactional_records(const kafka::ProduceRequest& request);
 
-// What coordinators want to know of who asks.
+// The request's time and reactor, as the coordinators need them.
 inline Caller caller_of(const RequestContext& context) { return {context.now(), &context.reactor()}; }
 
-// PRODUCER_FENCED, or what clients before KIP-588 understand.
-inline kafka::ErrorCode fence_as_known(kafka::ErrorCode code, bool knows_fenced) {
-  return code == kafka::ErrorCode::kProducerFenced && !knows_fenced ? kafka::ErrorCode::kInvalidProducerEpoch : code;
+// Replaces PRODUCER_FENCED with INVALID_PRODUCER_EPOCH for clients that predate KIP-588.
+inline kafka::ErrorCode fenced_error_for_client(kafka::ErrorCode code, bool supports_fenced) {
+  return code == kafka::ErrorCode::kProducerFenced && !supports_fenced ? kafka::ErrorCode::kInvalidProducerEpoch : code;
 }
 
 }  // namespace kz::broker

@@ -1,4 +1,4 @@
-// Heartbeat. Source: KafkaApis.handleHeartbeatRequest @ 3.4.0.
+// Handles Heartbeat. Source: KafkaApis.handleHeartbeatRequest @ 3.4.0.
 #include "core/kafka/message/heartbeat.h"
 
 #include "core/broker/api/handlers.h"

@@ -1,4 +1,4 @@
-// JoinGroup. Source: KafkaApis.handleJoinGroupRequest @ 3.4.0.
+// Handles JoinGroup. Source: KafkaApis.handleJoinGroupRequest @ 3.4.0.
 #include "core/kafka/message/join_group.h"
 
 #include "core/broker/api/handlers.h"
@@ -9,12 +9,12 @@ namespace kz::broker {
 void handle(const Services& services, RequestContext& context, kafka::JoinGroupRequest&& request) {
   const int16_t version = context.version();
   JoinInput input;
-  // A member stays for its session timeout, whatever becomes of its connection. Its ids are kept in several places.
+  // A member stays until its session times out, even if its connection closes. Its ids are stored several times.
   constexpr size_t kMemberBytes = 1024;
   MemoryBudget& budget = services.broker.resources().group_members();
   const size_t ids =
       request.group_id.size() + context.client_id().size() + request.group_instance_id.value_or("").size();
-  // A request that only obtains a member id (KIP-394) leaves no metadata behind.
+  // A request that only obtains a member id (KIP-394) stores no metadata.
   const bool id_only = version >= 4 && !request.group_instance_id && request.member_id.empty();
   const size_t bytes = kMemberBytes + (id_only ? 0 : context.reserved_bytes()) + 4 * ids;
   input.memory = budget.reserve(bytes);
@@ -37,7 +37,7 @@ void handle(const Services& services, RequestContext& context, kafka::JoinGroupR
   input.client_id = context.client_id();
   input.client_host = "/" + context.session().host();
   input.session_timeout_ms = request.session_timeout_ms;
-  // Version 0 knows one timeout for both.
+  // Version 0 has no rebalance timeout and uses the session timeout instead.
   input.rebalance_timeout_ms = version == 0 ? request.session_timeout_ms : request.rebalance_timeout_ms;
   input.protocol_type = std::move(request.protocol_type);
   for (auto& p : request.protocols) input.protocols.emplace_back(std::move(p.name), std::move(p.metadata));

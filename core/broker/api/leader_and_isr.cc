@@ -1,4 +1,5 @@
-// LeaderAndIsr: which partitions this broker leads and follows. Source: KafkaApis.handleLeaderAndIsrRequest @ 3.4.0.
+// Handles LeaderAndIsr, which makes this broker leader or follower of partitions.
+// Source: KafkaApis.handleLeaderAndIsrRequest @ 3.4.0.
 #include "core/kafka/message/leader_and_isr.h"
 
 #include "core/broker/api/handlers.h"
@@ -9,7 +10,7 @@ namespace kz::broker {
 
 void handle(const Services& services, RequestContext& context, kafka::LeaderAndIsrRequest&& request) {
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  services.orders->take(from_wire(request), [later, request](const LeadershipResult& result) {
+  services.control_requests->submit(from_wire(request), [later, request](const LeadershipResult& result) {
     later->respond(to_response(request, result, later->version()));
   });
 }

@@ -1,4 +1,4 @@
-// LeaveGroup. Source: KafkaApis.handleLeaveGroupRequest, LeaveGroupResponse.java @ 3.4.0.
+// Handles LeaveGroup. Source: KafkaApis.handleLeaveGroupRequest, LeaveGroupResponse.java @ 3.4.0.
 #include "core/kafka/message/leave_group.h"
 
 #include "core/broker/api/handlers.h"
@@ -19,7 +19,7 @@ void handle(const Services& services, RequestContext& context, kafka::LeaveGroup
   kafka::LeaveGroupResponse response;
   response.error_code = services.groups->leave(request.group_id, members, caller_of(context), codes);
   if (context.version() <= 2) {
-    // One member, one code.
+    // These versions have a single member and report its error at the top level.
     if (response.error_code == kafka::ErrorCode::kNone && !codes.empty()) response.error_code = codes[0];
   } else if (response.error_code == kafka::ErrorCode::kNone) {
     for (size_t i = 0; i < members.size(); ++i) {

@@ -1,4 +1,4 @@
-// ListGroups. Source: KafkaApis.handleListGroupsRequest @ 3.4.0; KIP-518 (states, v4).
+// Handles ListGroups. Source: KafkaApis.handleListGroupsRequest @ 3.4.0; KIP-518 (states, v4).
 #include "core/kafka/message/list_groups.h"
 
 #include "core/broker/api/handlers.h"

@@ -1,4 +1,5 @@
-// ListOffsets: first, last, by timestamp. Source: KafkaApis.handleListOffsetRequest, Partition.fetchOffsetForTimestamp,
+// Handles ListOffsets: the earliest offset, the latest offset, or the offset for a timestamp.
+// Source: KafkaApis.handleListOffsetRequest, Partition.fetchOffsetForTimestamp,
 // Partition.legacyFetchOffsetsForTimestamp @ 3.4.0.
 #include "core/kafka/message/list_offsets.h"
 
@@ -20,11 +21,11 @@ namespace {
 
 constexpr int32_t kConsumerReplica = -1;
 
-// Version 0 knows no record's time, only when files were last written: the starts of the segments written before
-// `asked.timestamp`, newest first, the log's end counting as one written now.
+// Version 0 uses segment modification times instead of record timestamps. It returns the base offsets of the segments
+// last modified before the requested time, newest first. The log end offset is treated as a segment modified now.
 // Source: UnifiedLog.legacyFetchOffsetsBefore, Partition.legacyFetchOffsetsForTimestamp.
-void look_up_by_segment(const Partition& partition, bool from_consumer, const RequestPartition& asked, int64_t now_ms,
-                        ResponsePartition& out) {
+void look_up_by_segment(const Partition& partition, bool from_consumer, const RequestPartition& requested,
+                        int64_t now_ms, ResponsePartition& out) {
   out.error_code = partition.check_leader(-1);
   if (out.error_code == ErrorCode::kNone && partition.log().offline()) out.error_code = ErrorCode::kKafkaStorageError;
   if (out.error_code != ErrorCode::kNone) return;
@@ -33,11 +34,11 @@ void look_up_by_segment(const Partition& partition, bool from_consumer, const Re
   if (known.back().first_offset < end) known.push_back({end, now_ms});
   const Offset limit = from_consumer ? partition.log().high_watermark() : end;
   const bool by_time =
-      asked.timestamp != ListOffsetsRequest::kLatest && asked.timestamp != ListOffsetsRequest::kEarliest;
-  if (asked.timestamp == ListOffsetsRequest::kEarliest) known.resize(1);
-  for (auto it = known.rbegin(); it != known.rend() && std::ssize(out.old_style_offsets) < asked.max_num_offsets;
+      requested.timestamp != ListOffsetsRequest::kLatest && requested.timestamp != ListOffsetsRequest::kEarliest;
+  if (requested.timestamp == ListOffsetsRequest::kEarliest) known.resize(1);
+  for (auto it = known.rbegin(); it != known.rend() && std::ssize(out.old_style_offsets) < requested.max_num_offsets;
        ++it) {
-    if (by_time && it->modified_ms > asked.timestamp) continue;
+    if (by_time && it->modified_ms > requested.timestamp) continue;
     const Offset offset = std::min(it->first_offset, limit);
     if (out.old_style_offsets.empty() || out.old_style_offsets.back() != offset)
       out.old_style_offsets.push_back(offset);
@@ -49,37 +50,37 @@ std::optional<FetchIsolation> isolation_of(const ListOffsetsRequest& request) {
   return request.isolation_level == 1 ? FetchIsolation::kCommitted : FetchIsolation::kHighWatermark;
 }
 
-void look_up(const Partition& partition, std::optional<FetchIsolation> isolation, const RequestPartition& asked,
+void look_up(const Partition& partition, std::optional<FetchIsolation> isolation, const RequestPartition& requested,
              int16_t version, ResponsePartition& out) {
-  const auto found = partition.offset_for_timestamp(asked.timestamp, isolation, asked.current_leader_epoch);
+  const auto found = partition.offset_for_timestamp(requested.timestamp, isolation, requested.current_leader_epoch);
   if (!found) {
     out.error_code = found.error();
     if (found.error() == ErrorCode::kOffsetNotAvailable && version < 5) out.error_code = ErrorCode::kLeaderNotAvailable;
     return;
   }
-  if (!*found) return;  // none: -1, no error
+  if (!*found) return;  // no match: offset -1 without an error
   out.timestamp = (*found)->timestamp;
   out.offset = (*found)->offset;
   out.leader_epoch = (*found)->leader_epoch;
 }
 
-// A lookup that reads and decompresses a batch.
+// A lookup by timestamp. It runs on a worker thread because it reads and decompresses a batch.
 struct TimestampSearch {
   std::shared_ptr<Partition> partition;
-  RequestPartition asked;
+  RequestPartition requested;
   size_t topic_index, partition_index;  // in the response
 };
 
 void search_on_workers(Broker& broker, RequestContext context, kafka::ListOffsetsResponse response,
                        std::vector<TimestampSearch> searches, std::optional<FetchIsolation> isolation) {
-  constexpr Duration kStep = ms(10);
+  constexpr Duration kTimeSlice = ms(10);
   broker.resources().offload([context = std::move(context), response = std::move(response),
-                              searches = std::move(searches), isolation, kStep]() mutable {
+                              searches = std::move(searches), isolation, kTimeSlice]() mutable {
     if (context.session().closed()) return false;
-    const TimePoint end = context.reactor().clock() + kStep;
+    const TimePoint end = context.reactor().clock() + kTimeSlice;
     while (!searches.empty()) {
       const TimestampSearch& search = searches.back();
-      look_up(*search.partition, isolation, search.asked, context.version(),
+      look_up(*search.partition, isolation, search.requested, context.version(),
               response.topics[search.topic_index].partitions[search.partition_index]);
       searches.pop_back();
       if (context.reactor().clock() >= end) return true;
@@ -100,29 +101,30 @@ void handle(const Services& services, RequestContext& context, kafka::ListOffset
       if (!seen.emplace(topic.name, p.partition_index).second) duplicates.emplace(topic.name, p.partition_index);
     }
   }
-  DuplicateEntryLimit repeats(context);
+  DuplicateEntryLimit duplicate_limit(context);
   std::vector<TimestampSearch> searches;
   for (auto& topic : request.topics) {
     auto& out = response.topics.emplace_back();
-    for (const auto& asked : topic.partitions) {
+    for (const auto& requested : topic.partitions) {
       auto& p = out.partitions.emplace_back();
-      p.partition_index = asked.partition_index;
-      if (context.version() > 0 && duplicates.contains({topic.name, asked.partition_index})) {
+      p.partition_index = requested.partition_index;
+      if (context.version() > 0 && duplicates.contains({topic.name, requested.partition_index})) {
         p.error_code = ErrorCode::kInvalidRequest;
         continue;
       }
-      const auto partition = services.broker.replicas().find_or_error(topic.name, asked.partition_index);
+      const auto partition = services.broker.replicas().find_or_error(topic.name, requested.partition_index);
       if (!partition) {
         p.error_code = partition.error();
         continue;
       }
       if (context.version() == 0) {
-        look_up_by_segment(**partition, request.replica_id == kConsumerReplica, asked, context.now().wall_ms, p);
-        if (!repeats.allow(topic.name + "-" + std::to_string(p.partition_index), p)) return;
-      } else if (asked.timestamp == ListOffsetsRequest::kLatest || asked.timestamp == ListOffsetsRequest::kEarliest) {
-        look_up(**partition, isolation_of(request), asked, context.version(), p);
+        look_up_by_segment(**partition, request.replica_id == kConsumerReplica, requested, context.now().wall_ms, p);
+        if (!duplicate_limit.allow(topic.name + "-" + std::to_string(p.partition_index), p)) return;
+      } else if (requested.timestamp == ListOffsetsRequest::kLatest ||
+                 requested.timestamp == ListOffsetsRequest::kEarliest) {
+        look_up(**partition, isolation_of(request), requested, context.version(), p);
       } else {
-        searches.push_back({*partition, asked, response.topics.size() - 1, out.partitions.size() - 1});
+        searches.push_back({*partition, requested, response.topics.size() - 1, out.partitions.size() - 1});
       }
     }
     out.name = std::move(topic.name);

@@ -1,4 +1,4 @@
-// Metadata: brokers, controller, topics and their leaders; makes missing topics where that is allowed.
+// Handles Metadata: returns brokers, the controller, topics and partition leaders, and auto-creates missing topics.
 // Source: KafkaApis.handleTopicMetadataRequest, ZkMetadataCache.getPartitionMetadata, AutoTopicCreationManager @ 3.4.0.
 #include "core/kafka/message/metadata.h"
 
@@ -9,10 +9,10 @@
 #include <utility>
 
 #include "core/broker/admin/topic_admin.h"
-#include "core/broker/admin/topic_name.h"
+#include "core/broker/topic_name.h"
 #include "core/broker/api/handlers.h"
 #include "core/broker/authorized_operations.h"
-#include "core/broker/security/access.h"
+#include "core/broker/api/authorize/access.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::broker {
@@ -25,7 +25,7 @@ using MetadataPartition = MetadataResponse::MetadataResponsePartition;
 
 namespace {
 
-// What the answer depends on beside the image.
+// The metadata image as seen from one listener and request version.
 struct View {
   const MetadataImage& image;
   const std::string& listener;
@@ -35,7 +35,7 @@ struct View {
     const BrokerInfo* broker = image.broker(id);
     return broker && broker->endpoint(listener);
   }
-  // Version 0 leaves out replicas that are not alive (and says REPLICA_NOT_AVAILABLE); later ones list all.
+  // Version 0 omits offline replicas and reports REPLICA_NOT_AVAILABLE. Later versions list all replicas.
   std::vector<BrokerId> listed(const std::vector<BrokerId>& ids) const {
     if (version > 0) return ids;
     std::vector<BrokerId> out;
@@ -65,7 +65,7 @@ MetadataPartition describe(const View& view, int32_t number, const PartitionInfo
   }
   out.leader_id = kNoLeader;
   const bool no_listener = view.image.alive(info.leader);
-  // From version 6 on the two cases are told apart, to show mistakes in the listeners' configuration.
+  // From version 6 on, a missing listener has its own error code, which exposes listener misconfiguration.
   out.error_code = no_listener && view.version >= 6 ? ErrorCode::kListenerNotFound : ErrorCode::kLeaderNotAvailable;
   return out;
 }
@@ -91,8 +91,8 @@ ResponseTopic topic_error(ErrorCode code, std::optional<std::string> name, kafka
   return out;
 }
 
-void answer(Broker& broker, RequestContext& context, const MetadataRequest& request, const MetadataImage& image,
-            std::vector<ResponseTopic> topics) {
+void send_metadata(Broker& broker, RequestContext& context, const MetadataRequest& request, const MetadataImage& image,
+                   std::vector<ResponseTopic> topics) {
   MetadataResponse response;
   const std::string& listener = context.connection().listener;
   for (const auto& [id, info] : image.brokers()) {
@@ -109,8 +109,8 @@ void answer(Broker& broker, RequestContext& context, const MetadataRequest& requ
   context.respond(response);
 }
 
-// A controller that cannot reach ZooKeeper must not keep a client waiting for its metadata.
-constexpr Duration kPatience = ms(5000);
+// Bounds the wait for the controller or for topic creation, which can stall while ZooKeeper is unreachable.
+constexpr Duration kMetadataWaitMax = ms(5000);
 
 struct AutoCreation {
   AutoCreation(RequestContext c, MetadataRequest r, std::vector<ResponseTopic> t, std::vector<std::string> m)
@@ -119,12 +119,12 @@ struct AutoCreation {
   MetadataRequest request;
   std::vector<ResponseTopic> topics;
   std::vector<std::string> missing;
-  std::atomic<bool> answered{false};  // the controller's thread and the timer's meet here
+  std::atomic<bool> responded{false};  // the creation callback and the timeout race from different threads
 };
 
-// LEADER_NOT_AVAILABLE makes the client ask again, also for topics that have their leaders by now: one answer for all.
+// LEADER_NOT_AVAILABLE makes the client retry. It is returned even if a new topic already has its leaders.
 void finish_metadata(Broker& broker, AutoCreation& wait, const std::vector<ErrorCode>& codes) {
-  if (wait.answered.exchange(true)) return;
+  if (wait.responded.exchange(true)) return;
   const MetadataImagePtr image = broker.image();
   for (size_t i = 0; i < wait.missing.size(); ++i) {
     ErrorCode code = codes[i];
@@ -133,7 +133,7 @@ void finish_metadata(Broker& broker, AutoCreation& wait, const std::vector<Error
     }
     wait.topics.push_back(topic_error(code, wait.missing[i]));
   }
-  answer(broker, wait.context, wait.request, *image, std::move(wait.topics));
+  send_metadata(broker, wait.context, wait.request, *image, std::move(wait.topics));
 }
 
 void auto_create(Broker& broker, TopicAdmin& admin, RequestContext context, MetadataRequest request,
@@ -142,40 +142,40 @@ void auto_create(Broker& broker, TopicAdmin& admin, RequestContext context, Meta
   auto wait = std::make_shared<AutoCreation>(std::move(context), std::move(request), std::move(topics), missing);
   const size_t count = missing.size();
   admin.auto_create(std::move(missing), [&broker, wait](std::vector<ErrorCode> codes) {
-    // It counts towards the client's quota, which refuses nothing here.
-    const auto made = static_cast<int32_t>(std::ranges::count(codes, ErrorCode::kNone));
-    if (made > 0) {
-      broker.quotas().mutate(wait->context.quota_client(), made * broker.config().num_partitions, false,
+    // Auto-creation is charged to the client's mutation quota, but is never rejected by it.
+    const auto created = static_cast<int32_t>(std::ranges::count(codes, ErrorCode::kNone));
+    if (created > 0) {
+      broker.quotas().mutate(wait->context.quota_client(), created * broker.config().num_partitions, false,
                              wait->context.reactor().now().mono);
     }
     finish_metadata(broker, *wait, codes);
   });
-  if (wait->answered) return;
-  reactor.after(kPatience, [&broker, wait, count] {
+  if (wait->responded) return;
+  reactor.after(kMetadataWaitMax, [&broker, wait, count] {
     finish_metadata(broker, *wait, std::vector<ErrorCode>(count, ErrorCode::kLeaderNotAvailable));
   });
 }
 
-bool has_right_to_create(const Access& access, const std::string& name) {
+bool authorized_to_create(const Access& access, const std::string& name) {
   return access.cluster(kafka::AclOperation::kCreate, Access::Audit::kFilter) ||
          access.topic(kafka::AclOperation::kCreate, name, Access::Audit::kFilter);
 }
 
-void answer_metadata(Broker& broker, TopicAdmin* admin, RequestContext& context, MetadataRequest&& request) {
+void respond_to_metadata(Broker& broker, TopicAdmin* admin, RequestContext& context, MetadataRequest&& request) {
   const int16_t version = context.version();
   const MetadataImagePtr image = broker.image();
   const View view{*image, context.connection().listener, version};
   std::vector<ResponseTopic> topics;
 
-  // All topics: null, or an empty list in version 0, which had no null.
+  // Null selects all topics. Version 0 has no null and uses an empty list.
   if (!request.topics || (version == 0 && request.topics->empty())) {
     topics.reserve(image->topics().size());
     for (const auto& [name, info] : image->topics()) topics.push_back(describe(view, *info));
-    answer(broker, context, request, *image, std::move(topics));
+    send_metadata(broker, context, request, *image, std::move(topics));
     return;
   }
 
-  // Versions 10 and 11 carry ids that no broker ever answered; 12 made them work.
+  // Versions 10 and 11 have a topic id field, but brokers support it only from version 12 on.
   const bool invalid =
       version < 12 &&
       std::ranges::any_of(*request.topics, [](const auto& topic) { return !topic.name || !topic.topic_id.is_zero(); });
@@ -183,7 +183,7 @@ void answer_metadata(Broker& broker, TopicAdmin* admin, RequestContext& context,
     for (const auto& topic : *request.topics) {
       topics.push_back(topic_error(ErrorCode::kInvalidRequest, topic.name.value_or(""), topic.topic_id));
     }
-    // The error answer of the whole request (MetadataRequest.getErrorResponse): nothing of the cluster.
+    // Like MetadataRequest.getErrorResponse, the response has no brokers and no controller.
     MetadataResponse response;
     response.topics = std::move(topics);
     context.respond(response);
@@ -195,15 +195,15 @@ void answer_metadata(Broker& broker, TopicAdmin* admin, RequestContext& context,
       request.allow_auto_topic_creation && broker.config().auto_create_topics_enable && !by_id && admin != nullptr;
   std::vector<std::string> missing;
   std::set<std::string> seen;
-  // The guard saw an older image: an id may have got its topic since, and a name lost it.
+  // Authorization used an older image. Since then, a topic id may have appeared or a topic may have been deleted.
   const Access access(broker, context);
   for (auto& topic : *request.topics) {
     if (by_id) {
       if (topic.topic_id.is_zero() || !seen.insert(topic.topic_id.to_string()).second) continue;
       const TopicInfo* info = image->topic(topic.topic_id);
-      const bool shown = info && access.topic(kafka::AclOperation::kDescribe, info->name, Access::Audit::kFilter);
-      topics.push_back(shown ? describe(view, *info)
-                             : topic_error(ErrorCode::kUnknownTopicId, std::nullopt, topic.topic_id));
+      const bool visible = info && access.topic(kafka::AclOperation::kDescribe, info->name, Access::Audit::kFilter);
+      topics.push_back(visible ? describe(view, *info)
+                               : topic_error(ErrorCode::kUnknownTopicId, std::nullopt, topic.topic_id));
       continue;
     }
     const std::string name = topic.name.value_or("");
@@ -213,23 +213,23 @@ void answer_metadata(Broker& broker, TopicAdmin* admin, RequestContext& context,
     } else if (!valid_topic_name(name)) {
       topics.push_back(topic_error(ErrorCode::kInvalidTopicException, name));
     } else if (image->brokers().empty()) {
-      // No controller has reached this broker yet. Clients ask again; for an unknown topic they would drop its records.
+      // No UpdateMetadata has arrived yet. Clients retry on this error, but would drop the records of an unknown topic.
       topics.push_back(topic_error(ErrorCode::kLeaderNotAvailable, name));
-    } else if (may_create && has_right_to_create(access, name)) {
+    } else if (may_create && authorized_to_create(access, name)) {
       missing.push_back(name);
     } else {
       topics.push_back(topic_error(ErrorCode::kUnknownTopicOrPartition, name));
     }
   }
   if (missing.empty()) {
-    answer(broker, context, request, *image, std::move(topics));
+    send_metadata(broker, context, request, *image, std::move(topics));
     return;
   }
   auto_create(broker, *admin, context.respond_later(), std::move(request), std::move(topics), std::move(missing));
 }
 
-bool names_lost_leader(const SuspectedLeaders& lost, const MetadataImage& image, const MetadataRequest& request,
-                       TimePoint now) {
+bool involves_lost_leader(const SuspectedLeaders& lost, const MetadataImage& image, const MetadataRequest& request,
+                          TimePoint now) {
   if (lost.empty()) return false;
   const auto led_by_lost = [&](const TopicInfo* topic) {
     return topic != nullptr && std::ranges::any_of(topic->partitions, [&](const auto& p) {
@@ -244,19 +244,21 @@ bool names_lost_leader(const SuspectedLeaders& lost, const MetadataImage& image,
   });
 }
 
-// A broker that has just started knows of no topic until a controller has told it: clients would take theirs for gone.
-// And where a leader has just died, the next one is named in a moment.
+// Whether the response should be delayed because better metadata is imminent. A newly started broker knows no topics
+// until its first UpdateMetadata, and clients would conclude that theirs were deleted. After a leader's crash, the
+// controller is about to elect a new one.
 bool about_to_change(Broker& broker, const MetadataRequest& request, TimePoint now) {
   const MetadataImagePtr image = broker.image();
-  return image->brokers().empty() || names_lost_leader(broker.replicas().suspected_leaders(), *image, request, now);
+  return image->brokers().empty() || involves_lost_leader(broker.replicas().suspected_leaders(), *image, request, now);
 }
 
-// A client that asks again after a while has lost a leader, or refreshes what it knows: neither minds this. A process
-// that is killed closes one connection after the other, and the client's may be the first.
-constexpr Duration kClosing = ms(20);
+// A client that refreshes its metadata may have just lost its connection to a leader. A killed process closes its
+// connections one by one, so the client may notice before this broker does. This short delay lets the broker catch up,
+// and does not harm a periodic refresh.
+constexpr Duration kLeaderLossDelay = ms(20);
 
 bool may_have_lost_leader(const MetadataImage& image, BrokerSession& session, TimePoint now) {
-  const std::optional<TimePoint> before = session.asked_metadata(now);
+  const std::optional<TimePoint> before = session.record_metadata_request(now);
   return before && now - *before > ms(1000) && image.brokers().size() > 1;
 }
 
@@ -268,7 +270,7 @@ void wait_for_controller(Broker& broker, TopicAdmin* admin, RequestContext conte
     if (now < earliest || (now < latest && about_to_change(broker, r, now))) {
       wait_for_controller(broker, admin, std::move(c), std::move(r), earliest, latest);
     } else {
-      answer_metadata(broker, admin, c, std::move(r));
+      respond_to_metadata(broker, admin, c, std::move(r));
     }
   });
 }
@@ -281,9 +283,9 @@ void handle(const Services& services, RequestContext& context, MetadataRequest&&
   const TimePoint now = context.now().mono;
   const bool lost = may_have_lost_leader(*broker.image(), context.session(), now);
   if (!lost && !about_to_change(broker, request, now))
-    return answer_metadata(broker, admin, context, std::move(request));
-  wait_for_controller(broker, admin, context.respond_later(), std::move(request), lost ? now + kClosing : now,
-                      now + kPatience);
+    return respond_to_metadata(broker, admin, context, std::move(request));
+  wait_for_controller(broker, admin, context.respond_later(), std::move(request), lost ? now + kLeaderLossDelay : now,
+                      now + kMetadataWaitMax);
 }
 
 }  // namespace kz::broker

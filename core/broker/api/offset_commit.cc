@@ -1,14 +1,13 @@
-// OffsetCommit. Source: KafkaApis.handleOffsetCommitRequest @ 3.4.0; KIP-211. Version 0 stores in ZooKeeper, the others
-// in
-// __consumer_offsets.
+// Handles OffsetCommit. Version 0 stores offsets in ZooKeeper, and later versions in __consumer_offsets.
+// Source: KafkaApis.handleOffsetCommitRequest @ 3.4.0; KIP-211.
 #include "core/kafka/message/offset_commit.h"
 
 #include "core/base/saturating_add.h"
-#include "core/text/utf8.h"
 #include "core/broker/api/handlers.h"
 #include "core/broker/api/take_offsets.h"
 #include "core/broker/group/coordinator.h"
 #include "core/broker/group/zk_offset_store.h"
+#include "core/text/utf8.h"
 
 namespace kz::broker {
 
@@ -28,7 +27,7 @@ void set_commit_errors(const OffsetCodes& codes, OffsetCommitResponse& response)
   }
 }
 
-// The metadata is checked but not stored, as with Apache's broker.
+// As in Apache Kafka, the offset metadata is validated but not stored.
 void commit_to_zookeeper(const Services& services, std::string group, const OffsetMap& offsets,
                          std::move_only_function<void(const OffsetCodes&)> done) {
   OffsetCodes codes;
@@ -52,11 +51,11 @@ void commit_to_zookeeper(const Services& services, std::string group, const Offs
 void handle(const Services& services, RequestContext& context, OffsetCommitRequest&& request) {
   const int64_t now_ms = context.now().wall_ms;
   OffsetCommitResponse response;
-  const auto when = [&](CommittedOffset& value, const auto& partition) {
+  const auto set_times = [&](CommittedOffset& value, const auto& partition) {
     value.commit_ms = partition.commit_timestamp == -1 ? now_ms : partition.commit_timestamp;
     if (request.retention_time_ms >= 0) value.expire_ms = saturating_add(now_ms, request.retention_time_ms);
   };
-  OffsetMap offsets = take_offsets(*services.broker.image(), request, response, when);
+  OffsetMap offsets = take_offsets(*services.broker.image(), request, response, set_times);
   if (offsets.empty()) {
     context.respond(response);
     return;

@@ -1,4 +1,4 @@
-// OffsetDelete. Source: KafkaApis.handleOffsetDeleteRequest @ 3.4.0; KIP-496.
+// Handles OffsetDelete. Source: KafkaApis.handleOffsetDeleteRequest @ 3.4.0; KIP-496.
 #include "core/kafka/message/offset_delete.h"
 
 #include "core/broker/api/handlers.h"

@@ -1,5 +1,6 @@
-// OffsetFetch. Source: KafkaApis.handleOffsetFetchRequest @ 3.4.0; KIP-88 (all topics, v2), KIP-447 (stable offsets,
-// v7), KIP-709 (several groups, v8). Version 0 reads ZooKeeper, the others __consumer_offsets.
+// Handles OffsetFetch. Version 0 reads offsets from ZooKeeper, and later versions from __consumer_offsets.
+// Source: KafkaApis.handleOffsetFetchRequest @ 3.4.0; KIP-88 (all topics, v2), KIP-447 (stable offsets, v7), KIP-709
+// (multiple groups, v8).
 #include "core/kafka/message/offset_fetch.h"
 
 #include "core/broker/api/handlers.h"
@@ -17,9 +18,9 @@ namespace {
 
 using Fetched = std::map<TopicPartition, GroupCoordinator::FetchedOffset>;
 
-// Both shapes of the request: lists of {name, partition_indexes}, or none for everything.
+// Flattens the topic list of the single-group or the multi-group request. nullopt selects all partitions.
 template <class Topics>
-std::optional<std::vector<TopicPartition>> wanted(const std::optional<Topics>& topics) {
+std::optional<std::vector<TopicPartition>> requested_partitions(const std::optional<Topics>& topics) {
   if (!topics) return std::nullopt;
   std::vector<TopicPartition> out;
   for (const auto& topic : *topics) {
@@ -29,7 +30,7 @@ std::optional<std::vector<TopicPartition>> wanted(const std::optional<Topics>& t
 }
 
 template <class Topic>
-std::vector<Topic> shape(const Fetched& fetched) {
+std::vector<Topic> to_response_topics(const Fetched& fetched) {
   std::vector<Topic> out;
   for (const auto& [tp, one] : fetched) {
     if (out.empty() || out.back().name != tp.topic) out.emplace_back().name = tp.topic;
@@ -47,7 +48,7 @@ void fetch_from_zookeeper(const Services& services, RequestContext& context, con
   const MetadataImagePtr image = services.broker.image();
   Fetched fetched;
   std::vector<ZkOffsetStore::Entry> entries;
-  for (const TopicPartition& tp : wanted(request.topics).value_or(std::vector<TopicPartition>())) {
+  for (const TopicPartition& tp : requested_partitions(request.topics).value_or(std::vector<TopicPartition>())) {
     const auto [result, first] = fetched.try_emplace(tp);
     result->second.error = ErrorCode::kUnknownTopicOrPartition;
     if (first && image->partition(tp.topic, tp.partition) != nullptr) entries.push_back({tp});
@@ -59,7 +60,7 @@ void fetch_from_zookeeper(const Services& services, RequestContext& context, con
       fetched[entry.tp].error = entry.error;
     }
     OffsetFetchResponse response;
-    response.topics = shape<OffsetFetchResponse::OffsetFetchResponseTopic>(fetched);
+    response.topics = to_response_topics<OffsetFetchResponse::OffsetFetchResponseTopic>(fetched);
     later->respond(response);
   };
   services.zk_offsets->fetch(request.group_id, std::move(entries), std::move(respond));
@@ -72,32 +73,33 @@ void handle(const Services& services, RequestContext& context, OffsetFetchReques
   const int16_t version = context.version();
   if (version == 0) return fetch_from_zookeeper(services, context, request);
   if (version >= 8) {
-    DuplicateEntryLimit repeats(context);
+    DuplicateEntryLimit duplicate_limit(context);
     for (auto& group : request.groups) {
       Fetched fetched;
       auto& out = response.groups.emplace_back();
-      out.error_code = services.groups->fetch(group.group_id, wanted(group.topics), request.require_stable, fetched);
+      out.error_code =
+          services.groups->fetch(group.group_id, requested_partitions(group.topics), request.require_stable, fetched);
       out.group_id = std::move(group.group_id);
       if (out.error_code == ErrorCode::kNone) {
-        out.topics = shape<OffsetFetchResponse::OffsetFetchResponseTopics>(fetched);
+        out.topics = to_response_topics<OffsetFetchResponse::OffsetFetchResponseTopics>(fetched);
       }
-      if (!repeats.allow(out.group_id, out)) return;
+      if (!duplicate_limit.allow(out.group_id, out)) return;
     }
     context.respond(response);
     return;
   }
-  const auto partitions = wanted(request.topics);
+  const auto partitions = requested_partitions(request.topics);
   Fetched fetched;
   const ErrorCode error = services.groups->fetch(request.group_id, partitions, request.require_stable, fetched);
   if (error != ErrorCode::kNone) {
-    // Before v2 there is no place for an error of the group: each partition carries it.
+    // Before v2 the response has no group-level error, so each partition carries it.
     fetched.clear();
     if (version < 2 && partitions) {
       for (const TopicPartition& tp : *partitions) fetched[tp].error = error;
     }
     response.error_code = error;
   }
-  response.topics = shape<OffsetFetchResponse::OffsetFetchResponseTopic>(fetched);
+  response.topics = to_response_topics<OffsetFetchResponse::OffsetFetchResponseTopic>(fetched);
   context.respond(response);
 }
 

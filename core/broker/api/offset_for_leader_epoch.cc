@@ -1,4 +1,4 @@
-// OffsetForLeaderEpoch: where a leader epoch ended, so that a reader can tell lost offsets from kept ones.
+// Handles OffsetForLeaderEpoch, which returns the end offset of a leader epoch so that clients can detect truncation.
 // Source: ReplicaManager.lastOffsetForLeaderEpoch, Partition.lastOffsetForLeaderEpoch @ 3.4.0; KIP-101, KIP-320.
 #include "core/kafka/message/offset_for_leader_epoch.h"
 
@@ -12,15 +12,15 @@ void handle(const Services& services, RequestContext& context, kafka::OffsetForL
   kafka::OffsetForLeaderEpochResponse response;
   for (auto& topic : request.topics) {
     auto& out = response.topics.emplace_back();
-    for (const auto& asked : topic.partitions) {
+    for (const auto& requested : topic.partitions) {
       auto& p = out.partitions.emplace_back();
-      p.partition = asked.partition;
-      const auto partition = services.broker.replicas().find_or_error(topic.topic, asked.partition);
+      p.partition = requested.partition;
+      const auto partition = services.broker.replicas().find_or_error(topic.topic, requested.partition);
       if (!partition) {
         p.error_code = partition.error();
         continue;
       }
-      const auto end = (*partition)->end_offset_for_epoch(asked.current_leader_epoch, asked.leader_epoch);
+      const auto end = (*partition)->end_offset_for_epoch(requested.current_leader_epoch, requested.leader_epoch);
       if (!end) {
         p.error_code = end.error();
         continue;

@@ -1,5 +1,5 @@
-// AlterPartitionReassignments and ListPartitionReassignments. Source:
-// KafkaApis.handleAlterPartitionReassignmentsRequest, handleListPartitionReassignmentsRequest @ 3.4.0; KIP-455.
+// Handles AlterPartitionReassignments and ListPartitionReassignments.
+// Source: KafkaApis.handleAlterPartitionReassignmentsRequest, handleListPartitionReassignmentsRequest @ 3.4.0; KIP-455.
 #include <algorithm>
 #include <set>
 
@@ -14,7 +14,7 @@ namespace kz::broker {
 namespace {
 
 template <class Response>
-void refuse(RequestContext& context, const ApiError& why) {
+void reject_reassignment_request(RequestContext& context, const ApiError& why) {
   Response response;
   response.error_code = why.code;
   response.error_message = why.message.empty() ? std::string(kafka::error_message(why.code)) : why.message;
@@ -25,14 +25,15 @@ void refuse(RequestContext& context, const ApiError& why) {
 
 void handle(const Services& services, RequestContext& context, kafka::AlterPartitionReassignmentsRequest&& request) {
   using Response = kafka::AlterPartitionReassignmentsResponse;
-  if (const ApiError none = services.admin->unavailable(); !none.ok()) return refuse<Response>(context, none);
+  if (const ApiError not_controller = services.admin->check_controller(); !not_controller.ok())
+    return reject_reassignment_request<Response>(context, not_controller);
   ReassignmentTargets wanted;
   for (auto& topic : request.topics) {
     for (auto& p : topic.partitions) wanted[{topic.name, p.partition_index}] = std::move(p.replicas);
   }
   auto later = std::make_shared<RequestContext>(context.respond_later());
   services.controller->alter_reassignments(std::move(wanted), [later](std::optional<ReassignmentErrors> results) {
-    if (!results) return refuse<Response>(*later, {kafka::ErrorCode::kNotController, {}});
+    if (!results) return reject_reassignment_request<Response>(*later, {kafka::ErrorCode::kNotController, {}});
     Response response;
     for (auto& [tp, error] : *results) {
       if (response.responses.empty() || response.responses.back().name != tp.topic) {
@@ -49,7 +50,8 @@ void handle(const Services& services, RequestContext& context, kafka::AlterParti
 
 void handle(const Services& services, RequestContext& context, kafka::ListPartitionReassignmentsRequest&& request) {
   using Response = kafka::ListPartitionReassignmentsResponse;
-  if (const ApiError none = services.admin->unavailable(); !none.ok()) return refuse<Response>(context, none);
+  if (const ApiError not_controller = services.admin->check_controller(); !not_controller.ok())
+    return reject_reassignment_request<Response>(context, not_controller);
   auto later = std::make_shared<RequestContext>(context.respond_later());
   std::set<TopicPartition> named;
   if (request.topics) {
@@ -57,22 +59,25 @@ void handle(const Services& services, RequestContext& context, kafka::ListPartit
       for (const int32_t index : topic.partition_indexes) named.insert({topic.name, index});
     }
   }
-  services.admin->inspect([later, all = !request.topics, named = std::move(named)](const ControllerContext& known) {
-    const auto asked = [&](const std::string& topic, int32_t index) { return all || named.contains({topic, index}); };
-    Response response;
-    for (const auto& [name, topic] : known.topics) {
-      Response::OngoingTopicReassignment out;
-      for (const auto& [index, partition] : topic.partitions) {
-        const ReplicaAssignment& a = partition.assignment;
-        if (a.being_reassigned() && asked(name, index))
-          out.partitions.push_back({index, a.replicas, a.adding, a.removing});
-      }
-      if (out.partitions.empty()) continue;
-      out.name = name;
-      response.topics.push_back(std::move(out));
-    }
-    later->respond(response);
-  });
+  services.admin->read_controller_context(
+      [later, all = !request.topics, named = std::move(named)](const ControllerContext& known) {
+        const auto requested = [&](const std::string& topic, int32_t index) {
+          return all || named.contains({topic, index});
+        };
+        Response response;
+        for (const auto& [name, topic] : known.topics) {
+          Response::OngoingTopicReassignment out;
+          for (const auto& [index, partition] : topic.partitions) {
+            const ReplicaAssignment& a = partition.assignment;
+            if (a.being_reassigned() && requested(name, index))
+              out.partitions.push_back({index, a.replicas, a.adding, a.removing});
+          }
+          if (out.partitions.empty()) continue;
+          out.name = name;
+          response.topics.push_back(std::move(out));
+        }
+        later->respond(response);
+      });
 }
 
 }  // namespace kz::broker

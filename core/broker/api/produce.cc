@@ -1,5 +1,6 @@
-// Produce: appends one batch to each partition. Source: KafkaApis.handleProduceRequest, ReplicaManager.appendRecords
-// @ 3.4.0. Budget: 8.5 us for a one-record request, decoding and encoding included; the batch is never copied.
+// Handles Produce, which appends one batch to each partition. A one-record request should take 8.5 us, including
+// decoding and encoding. The batch is never copied.
+// Source: KafkaApis.handleProduceRequest, ReplicaManager.appendRecords @ 3.4.0.
 #include "core/kafka/message/produce.h"
 
 #include <algorithm>
@@ -7,7 +8,7 @@
 #include <utility>
 
 #include "core/broker/api/handlers.h"
-#include "core/broker/api/refuse_produce.h"
+#include "core/broker/api/reject_produce.h"
 #include "core/broker/replica/append_operation.h"
 #include "core/kafka/record/batch.h"
 
@@ -19,12 +20,12 @@ using kafka::ProduceResponse;
 
 namespace {
 
-// AdminUtils.AdminClientId: the one client id that may write to internal topics.
+// AdminUtils.AdminClientId: the only client id that may write to internal topics.
 constexpr std::string_view kAdminClientId = "__admin_client";
 
 struct Pending {
   RequestContext context;
-  ProduceResponse response;  // complete but for the outcomes
+  ProduceResponse response;  // topics and partitions are filled in; results are not
   bool no_acks = false;
   bool has_sequences = false;
 };
@@ -35,7 +36,7 @@ void fill(ProduceResponse::PartitionProduceResponse& to, AppendOutcome& from) {
   to.log_append_time_ms = from.log_append_time_ms;
   to.log_start_offset = from.log_start_offset;
   if (from.code == ErrorCode::kNone) return;
-  // Clients show their own text for a code; only what concerns single records is told in words.
+  // Clients have their own message for each error code, so a message is sent only with record errors.
   if (!from.record_errors.empty()) to.error_message = std::move(from.message);
   to.record_errors.reserve(from.record_errors.size());
   for (RecordError& error : from.record_errors) {
@@ -52,39 +53,39 @@ void respond(Pending& pending, std::vector<AppendOutcome> outcomes) {
       fill(partition, outcomes[i++]);
     }
   }
-  pending.context.count(QuotaKind::kProduce, static_cast<double>(pending.context.request_bytes()));
+  pending.context.record_quota_usage(QuotaKind::kProduce, static_cast<double>(pending.context.request_bytes()));
   if (!pending.no_acks) {
     pending.context.respond(pending.response);
   } else if (failed) {
-    // The producer waits for no answer; a closed connection is all it can notice.
+    // With acks=0, closing the connection is the only way to signal an error.
     pending.context.close();
   } else {
     pending.context.no_response();
   }
 }
 
-// Any thread.
+// Sends the response when all appends have completed. Any thread.
 void finish(const std::shared_ptr<Pending>& pending, std::vector<AppendOutcome> outcomes) {
-  const auto concerns = [](const AppendOutcome& outcome) { return RejectedBatches::concerns(outcome.code); };
-  if (!pending->has_sequences || std::ranges::none_of(outcomes, concerns)) {
+  const auto tracked = [](const AppendOutcome& outcome) { return RejectedBatches::is_tracked(outcome.code); };
+  if (!pending->has_sequences || std::ranges::none_of(outcomes, tracked)) {
     respond(*pending, std::move(outcomes));
     return;
   }
   pending->context.reactor().post([pending, outcomes = std::move(outcomes)]() mutable {
-    RejectedBatches& refused = pending->context.session().refused_batches();
+    RejectedBatches& rejections = pending->context.session().rejected_batches();
     size_t i = 0;
     for (const auto& topic : pending->response.responses) {
       for (const auto& partition : topic.partition_responses) {
         ErrorCode& code = outcomes[i++].code;
-        code = refused.settle({topic.name, partition.index}, code);
+        code = rejections.resolve_error({topic.name, partition.index}, code);
       }
     }
     respond(*pending, std::move(outcomes));
   });
 }
 
-// A log takes any sequence for the first one of a producer that it does not know. Behind a refused batch it is a gap.
-ErrorCode gap(Broker& broker, const TopicPartition& tp, const Slice& records) {
+// A log accepts any sequence number from an unknown producer. After a rejected batch, a nonzero one is a gap.
+ErrorCode check_sequence_gap(Broker& broker, const TopicPartition& tp, const Slice& records) {
   if (records.size() < kafka::kBatchHeaderSize) return ErrorCode::kNone;
   const kafka::BatchView batch(records.bytes());
   const auto partition = broker.replicas().find(tp.topic, tp.partition);
@@ -93,22 +94,23 @@ ErrorCode gap(Broker& broker, const TopicPartition& tp, const Slice& records) {
 }
 
 template <class F>
-bool any_batch(const ProduceRequest& request, F fits) {
+bool any_batch(const ProduceRequest& request, F predicate) {
   for (const auto& topic : request.topic_data) {
     for (const auto& partition : topic.partition_data) {
       if (!partition.records || partition.records->size() < kafka::kBatchHeaderSize) continue;
       const kafka::BatchView batch(partition.records->bytes());
-      if (batch.magic() == 2 && fits(batch)) return true;
+      if (batch.magic() == 2 && predicate(batch)) return true;
     }
   }
   return false;
 }
 bool idempotent(const kafka::BatchView& batch) { return batch.has_producer_id(); }
 
-// On the reactor, when every append of the request has been started.
+// Call it on the reactor after every append of the request has been started.
 void seal_appends(Pending& pending, const std::shared_ptr<AppendOperation>& operation) {
-  // The connection's next batches need not wait for this answer: the log keeps the order of the appends. With sequences
-  // they wait until these are in it, for what comes behind a refused batch must be refused, too.
+  // The connection's next batches need not wait for this response, because the log keeps appends in order. With
+  // sequence numbers they wait until these batches are written: a batch that follows a rejected one must be rejected
+  // too.
   if (!pending.has_sequences) pending.context.allow_pipelining();
   BrokerSession& session = pending.context.session();
   operation->seal();
@@ -129,8 +131,8 @@ bool abandoned(Pending& pending, TimePoint deadline) {
   return true;
 }
 
-// Starts the appends of entries[next] and the rest on the worker threads, one per step. The connection's next request
-// waits, which keeps the order of its batches.
+// Starts the appends from entries[next] onward on the worker threads, one per step. The connection's next request
+// waits, which keeps its batches in order.
 void append_on_workers(Broker& broker, std::shared_ptr<Pending> pending, std::shared_ptr<AppendOperation> operation,
                        std::vector<AppendEntry> entries, size_t next) {
   constexpr Duration kRetryAfter = ms(20), kUnattendedMax = ms(10'000);
@@ -174,7 +176,7 @@ void append_on_workers(Broker& broker, std::shared_ptr<Pending> pending, std::sh
 
 }  // namespace
 
-ProduceResponse::TopicProduceResponse refused_topic(const ProduceRequest::TopicProduceData& topic, ErrorCode code) {
+ProduceResponse::TopicProduceResponse rejected_topic(const ProduceRequest::TopicProduceData& topic, ErrorCode code) {
   ProduceResponse::TopicProduceResponse out;
   out.name = topic.name;
   for (const auto& partition : topic.partition_data) {
@@ -186,10 +188,10 @@ ProduceResponse::TopicProduceResponse refused_topic(const ProduceRequest::TopicP
   return out;
 }
 
-void refuse_produce(RequestContext& context, const ProduceRequest& request, ErrorCode code) {
+void reject_produce(RequestContext& context, const ProduceRequest& request, ErrorCode code) {
   if (request.acks == 0) return context.close();
   ProduceResponse response;
-  for (const auto& topic : request.topic_data) response.responses.push_back(refused_topic(topic, code));
+  for (const auto& topic : request.topic_data) response.responses.push_back(rejected_topic(topic, code));
   context.respond(response);
 }
 
@@ -200,10 +202,10 @@ bool has_transactional_records(const ProduceRequest& request) {
 void handle(const Services& services, RequestContext& context, ProduceRequest&& request) {
   if (request.acks == 0) context.exempt_from_request_quota();
   if (!request.transactional_id && has_transactional_records(request)) {
-    return refuse_produce(context, request, ErrorCode::kTransactionalIdAuthorizationFailed);
+    return reject_produce(context, request, ErrorCode::kTransactionalIdAuthorizationFailed);
   }
   if (request.acks < -1 || request.acks > 1) {
-    return refuse_produce(context, request, ErrorCode::kInvalidRequiredAcks);
+    return reject_produce(context, request, ErrorCode::kInvalidRequiredAcks);
   }
 
   AppendOptions options;
@@ -216,8 +218,8 @@ void handle(const Services& services, RequestContext& context, ProduceRequest&& 
   // Not parked yet: the frame is charged until its batches are written, which slows down reading if the disk is slow.
   auto pending = std::make_shared<Pending>(Pending{std::move(context), {}, request.acks == 0, has_sequences});
   BrokerSession& session = pending->context.session();
-  RejectedBatches& refused = session.refused_batches();
-  if (has_sequences) refused.begin_request();
+  RejectedBatches& rejections = session.rejected_batches();
+  if (has_sequences) rejections.begin_request();
   std::vector<AppendEntry> entries;
   entries.reserve(request.topic_data.size() == 1 ? request.topic_data.front().partition_data.size() : 16);
   auto& responses = pending->response.responses;
@@ -230,9 +232,9 @@ void handle(const Services& services, RequestContext& context, ProduceRequest&& 
       auto& partition = topic.partition_data[i];
       out.partition_responses[i].index = partition.index;
       AppendEntry entry{out.name, partition.index, partition.records ? std::move(*partition.records) : Slice{}};
-      if (has_sequences && refused.any()) {
+      if (has_sequences && rejections.any()) {
         const TopicPartition tp{out.name, partition.index};
-        if (refused.note_batch(tp)) entry.error = gap(services.broker, tp, entry.records);
+        if (rejections.note_batch(tp)) entry.error = check_sequence_gap(services.broker, tp, entry.records);
       }
       entries.push_back(std::move(entry));
     }

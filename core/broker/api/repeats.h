@@ -1,5 +1,6 @@
-// What a request names twice is answered twice, as by Kafka's broker: a few bytes more ask for another copy of
-// something large. First mentions are free: they show what the broker holds anyway.
+// DuplicateEntryLimit: bounds the response size caused by duplicate entries in a request. Like Apache Kafka, the broker
+// returns a result for every duplicate, so a few request bytes can cause another copy of a large result. First
+// occurrences are not counted, because the broker's own state bounds them.
 #pragma once
 #include <optional>
 #include <string>
@@ -10,41 +11,42 @@
 
 namespace kz::broker {
 
-// Lives in a handler while that builds its answer.
+// A handler creates one for each response that it builds.
 class DuplicateEntryLimit {
  public:
   explicit DuplicateEntryLimit(RequestContext& context) : context_(context) {}
 
-  // `part` of the response is about `name`. False: the connection has been closed, and the handler is to return.
+  // Accounts for `part`, the result for the entry `name`. If the limit is exceeded, closes the connection and returns
+  // false, and the handler must return.
   template <class Part>
   [[nodiscard]] bool allow(std::string name, const Part& part) {
-    return named_.insert(std::move(name)).second || allow_copy(held_by(part));
+    return seen_.insert(std::move(name)).second || allow_copy(size_of(part));
   }
 
  private:
   bool allow_copy(size_t bytes);
 
-  static size_t held_by(const std::string& text) { return text.size(); }
-  static size_t held_by(const Slice& bytes) { return bytes.size(); }
+  static size_t size_of(const std::string& text) { return text.size(); }
+  static size_t size_of(const Slice& bytes) { return bytes.size(); }
   template <class T>
-  static size_t held_by(const std::optional<T>& value) {
-    return value ? held_by(*value) : 0;
+  static size_t size_of(const std::optional<T>& value) {
+    return value ? size_of(*value) : 0;
   }
   template <class T>
-  static size_t held_by(const std::vector<T>& values) {
+  static size_t size_of(const std::vector<T>& values) {
     size_t bytes = 0;
-    for (const T& value : values) bytes += sizeof(T) + held_by(value);
+    for (const T& value : values) bytes += sizeof(T) + size_of(value);
     return bytes;
   }
   template <class T>
-  static size_t held_by(const T& value) {
+  static size_t size_of(const T& value) {
     size_t bytes = 0;
-    if constexpr (std::is_class_v<T>) T::fields([&](const auto& field, auto...) { bytes += held_by(field); }, value);
+    if constexpr (std::is_class_v<T>) T::fields([&](const auto& field, auto...) { bytes += size_of(field); }, value);
     return bytes;
   }
 
   RequestContext& context_;
-  std::unordered_set<std::string> named_;
+  std::unordered_set<std::string> seen_;
   size_t copied_bytes_ = 0;
 };
 

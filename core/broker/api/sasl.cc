@@ -1,6 +1,6 @@
-// SaslHandshake and SaslAuthenticate from who has logged in, or where nobody has to: a login under way never comes here
-// (security/authenticator.h). Source: KafkaApis.handleSaslHandshakeRequest, handleSaslAuthenticateRequest @ 3.4.0;
-// KIP-43, KIP-152.
+// Rejects SaslHandshake and SaslAuthenticate on connections that are already authenticated or do not use SASL. The SASL
+// exchange itself is handled by security/authenticator.h and never reaches these handlers.
+// Source: KafkaApis.handleSaslHandshakeRequest, handleSaslAuthenticateRequest @ 3.4.0; KIP-43, KIP-152.
 #include "core/broker/api/handlers.h"
 #include "core/kafka/message/sasl_authenticate.h"
 #include "core/kafka/message/sasl_handshake.h"

@@ -1,4 +1,5 @@
-// Services: what request handlers act on, each part under its own name, so that a handler includes only what it uses.
+// Services: the components that request handlers use. They are only declared here, so that each handler includes just
+// the headers it needs.
 #pragma once
 #include <functional>
 #include <string>
@@ -19,22 +20,22 @@ class TopicAdmin;
 class TransactionCoordinator;
 class ZkOffsetStore;
 
-// All of it outlives the last request. A broker that serves has everything; tests leave out what they do not ask for.
+// All components outlive the last request. Tests may leave those that they do not use null.
 struct Services {
   Broker& broker;
-  TopicAdmin* topics = nullptr;  // makes topics that clients ask for
+  TopicAdmin* topics = nullptr;  // auto-creates topics
   AdminManager* admin = nullptr;
   Controller* controller = nullptr;
-  ControlRequestHandler* orders = nullptr;
+  ControlRequestHandler* control_requests = nullptr;
   GroupCoordinator* groups = nullptr;
   ZkOffsetStore* zk_offsets = nullptr;
   TransactionCoordinator* transactions = nullptr;
   ProducerIds* producer_ids = nullptr;
-  AclStore* acls = nullptr;              // null: there is no authorizer
-  TokenStore* tokens = nullptr;          // null: there is no delegation.token.secret.key
-  AlterPartitionManager* isr = nullptr;  // records who is in sync
+  AclStore* acls = nullptr;              // null if no authorizer is configured
+  TokenStore* tokens = nullptr;          // null if delegation.token.secret.key is not set
+  AlterPartitionManager* isr = nullptr;  // submits ISR changes
   LogDirMoves* moves = nullptr;
-  // Whether a host name means something; empty: nobody can say, and it is believed. found may come on any thread.
+  // Checks whether a host name resolves. `found` may be called on any thread. If empty, every name is accepted.
   std::function<void(const std::string& host, std::move_only_function<void(bool found)> found)> find_host{};
 };
 

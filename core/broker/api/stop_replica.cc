@@ -1,5 +1,5 @@
-// StopReplica: replicas that this broker gives up, and perhaps deletes. Source: KafkaApis.handleStopReplicaRequest
-// @ 3.4.0.
+// Handles StopReplica, which stops and optionally deletes replicas on this broker.
+// Source: KafkaApis.handleStopReplicaRequest @ 3.4.0.
 #include "core/kafka/message/stop_replica.h"
 
 #include "core/broker/api/handlers.h"
@@ -10,8 +10,8 @@ namespace kz::broker {
 
 void handle(const Services& services, RequestContext& context, kafka::StopReplicaRequest&& request) {
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  services.orders->take(from_wire(request),
-                        [later](const LeadershipResult& result) { later->respond(to_response(result)); });
+  services.control_requests->submit(from_wire(request),
+                                    [later](const LeadershipResult& result) { later->respond(to_response(result)); });
 }
 
 }  // namespace kz::broker

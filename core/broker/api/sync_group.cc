@@ -1,4 +1,4 @@
-// SyncGroup. Source: KafkaApis.handleSyncGroupRequest @ 3.4.0.
+// Handles SyncGroup. Source: KafkaApis.handleSyncGroupRequest @ 3.4.0.
 #include "core/kafka/message/sync_group.h"
 
 #include "core/broker/api/handlers.h"
@@ -7,7 +7,7 @@
 namespace kz::broker {
 
 void handle(const Services& services, RequestContext& context, kafka::SyncGroupRequest&& request) {
-  // Mandatory from v5 on (KIP-559).
+  // Both fields are mandatory from v5 on (KIP-559).
   if (context.version() >= 5 && (!request.protocol_type || !request.protocol_name)) {
     kafka::SyncGroupResponse response;
     response.error_code = kafka::ErrorCode::kInconsistentGroupProtocol;

@@ -1,4 +1,4 @@
-// What OffsetCommit and TxnOffsetCommit have in common.
+// Extracts the offsets from an OffsetCommit or TxnOffsetCommit request.
 #pragma once
 #include <utility>
 
@@ -7,10 +7,10 @@
 
 namespace kz::broker {
 
-// Takes the offsets of partitions that there are out of the request, and gives every partition its place in the answer.
-// rest(value, partition) fills in when it was committed.
-template <class Request, class Response, class Rest>
-OffsetMap take_offsets(const MetadataImage& image, Request& request, Response& response, Rest rest) {
+// Moves the offsets of existing partitions out of the request, and adds an entry to the response for every partition.
+// set_times(value, partition) fills in the commit and expiration times.
+template <class Request, class Response, class SetTimes>
+OffsetMap take_offsets(const MetadataImage& image, Request& request, Response& response, SetTimes set_times) {
   OffsetMap offsets;
   for (auto& topic : request.topics) {
     auto& out = response.topics.emplace_back();
@@ -25,7 +25,7 @@ OffsetMap take_offsets(const MetadataImage& image, Request& request, Response& r
       value.offset = p.committed_offset;
       value.leader_epoch = p.committed_leader_epoch;
       value.metadata = std::move(p.committed_metadata).value_or("");
-      rest(value, p);
+      set_times(value, p);
     }
   }
   return offsets;

@@ -1,6 +1,6 @@
-// EndTxn, AddOffsetsToTxn, ListTransactions, DescribeTransactions. Source: KafkaApis.handleEndTxnRequest,
-// handleAddOffsetsToTxnRequest, TransactionCoordinator.handleListTransactions, handleDescribeTransactions @ 3.4.0;
-// KIP-664.
+// Handles EndTxn, AddOffsetsToTxn, ListTransactions and DescribeTransactions.
+// Source: KafkaApis.handleEndTxnRequest, handleAddOffsetsToTxnRequest, TransactionCoordinator.handleListTransactions,
+// handleDescribeTransactions @ 3.4.0; KIP-664.
 #include <algorithm>
 #include <set>
 
@@ -21,19 +21,19 @@ using kafka::ErrorCode;
 
 namespace {
 
-// TransactionState.fromName.
+// The names that TransactionState.fromName accepts.
 constexpr std::string_view kTransactionStates[] = {
     "Empty",          "Ongoing",       "PrepareCommit",     "PrepareAbort",
     "CompleteCommit", "CompleteAbort", "PrepareEpochFence", "Dead"};
 
-// Both answer with one code.
+// Returns the callback for EndTxn and AddOffsetsToTxn, whose responses have only an error code.
 template <class Response>
-Transaction::Done answer_with_code(RequestContext& context) {
-  const bool knows_fenced = context.version() >= 2;
+Transaction::Done respond_with_code(RequestContext& context) {
+  const bool supports_fenced = context.version() >= 2;
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  return [later, knows_fenced](ErrorCode code) {
+  return [later, supports_fenced](ErrorCode code) {
     Response response;
-    response.error_code = fence_as_known(code, knows_fenced);
+    response.error_code = fenced_error_for_client(code, supports_fenced);
     later->respond(response);
   };
 }
@@ -43,7 +43,7 @@ Transaction::Done answer_with_code(RequestContext& context) {
 void handle(const Services& services, RequestContext& context, kafka::EndTxnRequest&& request) {
   const Caller from = caller_of(context);
   services.transactions->end(request.transactional_id, {request.producer_id, request.producer_epoch}, request.committed,
-                             from, answer_with_code<kafka::EndTxnResponse>(context));
+                             from, respond_with_code<kafka::EndTxnResponse>(context));
 }
 
 void handle(const Services& services, RequestContext& context, kafka::AddOffsetsToTxnRequest&& request) {
@@ -51,18 +51,18 @@ void handle(const Services& services, RequestContext& context, kafka::AddOffsets
   std::vector<TopicPartition> partitions{
       {std::string(kafka::kOffsetsTopic), services.groups->partition_of(request.group_id)}};
   services.transactions->add(request.transactional_id, {request.producer_id, request.producer_epoch},
-                             std::move(partitions), from, answer_with_code<kafka::AddOffsetsToTxnResponse>(context));
+                             std::move(partitions), from, respond_with_code<kafka::AddOffsetsToTxnResponse>(context));
 }
 
 void handle(const Services& services, RequestContext& context, kafka::ListTransactionsRequest&& request) {
   kafka::ListTransactionsResponse response;
   const std::set<std::string, std::less<>> states(request.state_filters.begin(), request.state_filters.end());
   const std::set<int64_t> producers(request.producer_id_filters.begin(), request.producer_id_filters.end());
-  const auto wanted = [](const auto& filter, const auto& value) { return filter.empty() || filter.contains(value); };
+  const auto matches = [](const auto& filter, const auto& value) { return filter.empty() || filter.contains(value); };
   if (const auto all = services.transactions->list()) {
     for (const auto& one : *all) {
       const std::string_view state = txn_state_name(one.state);
-      if (!wanted(states, state) || !wanted(producers, one.producer.id)) continue;
+      if (!matches(states, state) || !matches(producers, one.producer.id)) continue;
       response.transaction_states.push_back({one.id, one.producer.id, std::string(state)});
     }
     for (std::string& state : request.state_filters) {
@@ -78,7 +78,7 @@ void handle(const Services& services, RequestContext& context, kafka::ListTransa
 
 void handle(const Services& services, RequestContext& context, kafka::DescribeTransactionsRequest&& request) {
   kafka::DescribeTransactionsResponse response;
-  DuplicateEntryLimit repeats(context);
+  DuplicateEntryLimit duplicate_limit(context);
   for (std::string& id : request.transactional_ids) {
     auto& out = response.transaction_states.emplace_back();
     if (const auto found = services.transactions->describe(id)) {
@@ -95,7 +95,7 @@ void handle(const Services& services, RequestContext& context, kafka::DescribeTr
       out.error_code = found.error();
     }
     out.transactional_id = std::move(id);
-    if (!repeats.allow(out.transactional_id, out)) return;
+    if (!duplicate_limit.allow(out.transactional_id, out)) return;
   }
   context.respond(response);
 }

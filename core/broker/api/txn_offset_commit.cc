@@ -1,4 +1,4 @@
-// TxnOffsetCommit. Source: KafkaApis.handleTxnOffsetCommitRequest @ 3.4.0; KIP-447 (the group's member, v3).
+// Handles TxnOffsetCommit. Source: KafkaApis.handleTxnOffsetCommitRequest @ 3.4.0; KIP-447 (member id, v3).
 #include "core/kafka/message/txn_offset_commit.h"
 
 #include "core/broker/api/handlers.h"
@@ -12,13 +12,13 @@ using kafka::ErrorCode;
 void handle(const Services& services, RequestContext& context, kafka::TxnOffsetCommitRequest&& request) {
   const Caller from = caller_of(context);
   kafka::TxnOffsetCommitResponse response;
-  const auto when = [&](CommittedOffset& value, const auto&) { value.commit_ms = from.now.wall_ms; };
-  OffsetMap offsets = take_offsets(*services.broker.image(), request, response, when);
+  const auto set_times = [&](CommittedOffset& value, const auto&) { value.commit_ms = from.now.wall_ms; };
+  OffsetMap offsets = take_offsets(*services.broker.image(), request, response, set_times);
   if (offsets.empty()) {
     context.respond(response);
     return;
   }
-  // Producers before 2.3 may break at the error for a coordinator that loads.
+  // Producers before 2.3 may fail on COORDINATOR_LOAD_IN_PROGRESS.
   const bool knows_loading = context.version() >= 2;
   auto later = std::make_shared<RequestContext>(context.respond_later());
   services.groups->commit_in_txn(
@@ -29,8 +29,8 @@ void handle(const Services& services, RequestContext& context, kafka::TxnOffsetC
           for (auto& p : topic.partitions) {
             const auto it = codes.find({topic.name, p.partition_index});
             if (it == codes.end()) continue;
-            const bool hidden = it->second == ErrorCode::kCoordinatorLoadInProgress && !knows_loading;
-            p.error_code = hidden ? ErrorCode::kCoordinatorNotAvailable : it->second;
+            const bool unsupported = it->second == ErrorCode::kCoordinatorLoadInProgress && !knows_loading;
+            p.error_code = unsupported ? ErrorCode::kCoordinatorNotAvailable : it->second;
           }
         }
         later->respond(response);

@@ -1,5 +1,5 @@
-// UpdateFeatures: a ZooKeeper-mode cluster has no features to finalize. Source: KafkaController.updateFeatures @ 3.4.0;
-// KIP-584.
+// Handles UpdateFeatures by rejecting every update: a ZooKeeper-mode cluster has no features to finalize.
+// Source: KafkaController.updateFeatures @ 3.4.0; KIP-584.
 #include "core/kafka/message/update_features.h"
 
 #include "core/broker/admin/admin_manager.h"

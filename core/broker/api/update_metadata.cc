@@ -1,4 +1,4 @@
-// UpdateMetadata: the controller's view of the cluster. Source: KafkaApis.handleUpdateMetadataRequest @ 3.4.0.
+// Handles UpdateMetadata, which updates the metadata cache. Source: KafkaApis.handleUpdateMetadataRequest @ 3.4.0.
 #include "core/kafka/message/update_metadata.h"
 
 #include "core/broker/api/handlers.h"
@@ -9,7 +9,7 @@ namespace kz::broker {
 
 void handle(const Services& services, RequestContext& context, kafka::UpdateMetadataRequest&& request) {
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  services.orders->take(from_wire(request), [later](const LeadershipResult& result) {
+  services.control_requests->submit(from_wire(request), [later](const LeadershipResult& result) {
     kafka::UpdateMetadataResponse response;
     response.error_code = result.code;
     later->respond(response);

@@ -1,5 +1,5 @@
-// DescribeUserScramCredentials and AlterUserScramCredentials. Source: ZkAdminManager.describeUserScramCredentials,
-// alterUserScramCredentials @ 3.4.0; KIP-554.
+// Handles DescribeUserScramCredentials and AlterUserScramCredentials.
+// Source: ZkAdminManager.describeUserScramCredentials, alterUserScramCredentials @ 3.4.0; KIP-554.
 #include <map>
 #include <set>
 #include <string_view>
@@ -21,22 +21,22 @@ using ScramResponse = kafka::DescribeUserScramCredentialsResponse;
 using ScramUsers = std::map<std::string, std::vector<ScramCredential>>;
 
 ScramResponse::DescribeUserScramCredentialsResult describe_scram_user(const ScramUsers& stored, const std::string& name,
-                                                                      bool twice) {
+                                                                      bool duplicate) {
   ScramResponse::DescribeUserScramCredentialsResult out;
   out.user = name;
-  const auto refuse = [&](ErrorCode code, std::string why) {
+  const auto reject = [&](ErrorCode code, std::string why) {
     out.error_code = code;
     out.error_message = std::move(why);
     return out;
   };
-  if (name.empty()) return refuse(ErrorCode::kResourceNotFound, "Username must not be empty");
-  if (twice) {
-    return refuse(ErrorCode::kDuplicateResource,
+  if (name.empty()) return reject(ErrorCode::kResourceNotFound, "Username must not be empty");
+  if (duplicate) {
+    return reject(ErrorCode::kDuplicateResource,
                   "Cannot describe SCRAM credentials for the same user twice in a single request: " + name);
   }
   const auto user = stored.find(name);
   if (user == stored.end()) {
-    return refuse(ErrorCode::kResourceNotFound, "Attempt to describe a user credential that does not exist: " + name);
+    return reject(ErrorCode::kResourceNotFound, "Attempt to describe a user credential that does not exist: " + name);
   }
   for (const ScramCredential& c : user->second) out.credential_infos.push_back({c.mechanism, c.iterations});
   return out;
@@ -59,10 +59,10 @@ void handle(const Services& services, RequestContext& context, kafka::DescribeUs
       for (const auto& [name, credentials] : stored)
         response.results.push_back(describe_scram_user(stored, name, false));
     } else {
-      std::map<std::string_view, int> named;  // how often
-      for (const auto& user : *users) ++named[user.name];
+      std::map<std::string_view, int> occurrences;
+      for (const auto& user : *users) ++occurrences[user.name];
       for (const auto& user : *users) {
-        const int times = std::exchange(named.at(user.name), 0);
+        const int times = std::exchange(occurrences.at(user.name), 0);
         if (times > 0) response.results.push_back(describe_scram_user(stored, user.name, times > 1));
       }
     }
@@ -74,7 +74,7 @@ namespace {
 
 using AlterScramRequest = kafka::AlterUserScramCredentialsRequest;
 
-// What is asked for one user.
+// The requested changes for one user.
 struct ScramChanges {
   std::vector<int8_t> deleted;
   std::vector<const AlterScramRequest::ScramCredentialUpsertion*> set;
@@ -83,9 +83,9 @@ struct ScramChanges {
 ApiError check_scram(const std::string& user, const ScramChanges& changes) {
   if (user.empty()) return {ErrorCode::kUnacceptableCredential, "Username must not be empty"};
   std::set<int8_t> mechanisms;
-  bool twice = false;
+  bool duplicate = false;
   const auto note = [&](int8_t mechanism) {
-    twice = twice || !mechanisms.insert(mechanism).second;
+    duplicate = duplicate || !mechanisms.insert(mechanism).second;
     return sasl::scram_mechanism(mechanism).has_value();
   };
   for (const auto* upsertion : changes.set) {
@@ -100,7 +100,7 @@ ApiError check_scram(const std::string& user, const ScramChanges& changes) {
   for (const int8_t mechanism : changes.deleted) {
     if (!note(mechanism)) return {ErrorCode::kUnsupportedSaslMechanism, "Unknown SCRAM mechanism"};
   }
-  if (twice) {
+  if (duplicate) {
     return {ErrorCode::kDuplicateResource, "A user credential cannot be altered twice in the same request"};
   }
   return {};
@@ -123,13 +123,13 @@ std::expected<ConfigMap, ApiError> change_scram(const ScramChanges& changes, Con
 }  // namespace
 
 void handle(const Services& services, RequestContext& context, AlterScramRequest&& request) {
-  auto asked = std::make_shared<const AlterScramRequest>(std::move(request));
+  auto shared_request = std::make_shared<const AlterScramRequest>(std::move(request));
   std::map<std::string, ScramChanges> users;
-  for (const auto& deletion : asked->deletions) users[deletion.name].deleted.push_back(deletion.mechanism);
-  for (const auto& upsertion : asked->upsertions) users[upsertion.name].set.push_back(&upsertion);
+  for (const auto& deletion : shared_request->deletions) users[deletion.name].deleted.push_back(deletion.mechanism);
+  for (const auto& upsertion : shared_request->upsertions) users[upsertion.name].set.push_back(&upsertion);
   kafka::AlterUserScramCredentialsResponse response;
   std::vector<AdminManager::ClientAlteration> alterations;
-  std::vector<size_t> places;  // of the alterations in the answer
+  std::vector<size_t> result_indexes;  // each alteration's index in the response
   const auto result_of = [](const std::string& user, const ApiError& error) {
     return kafka::AlterUserScramCredentialsResponse::AlterUserScramCredentialsResult{user, error.code, error.text()};
   };
@@ -139,18 +139,19 @@ void handle(const Services& services, RequestContext& context, AlterScramRequest
             ? check_scram(user, changes)
             : ApiError{ErrorCode::kNotController, std::string(kafka::error_message(ErrorCode::kNotController))};
     if (problem.ok()) {
-      places.push_back(response.results.size());
-      alterations.push_back({"users/" + znode_name(user),
-                             [asked, changes](const ConfigMap& stored) { return change_scram(changes, stored); }});
+      result_indexes.push_back(response.results.size());
+      alterations.push_back({"users/" + znode_name(user), [shared_request, changes](const ConfigMap& stored) {
+                               return change_scram(changes, stored);
+                             }});
     }
     response.results.push_back(result_of(user, problem));
   }
   auto later = std::make_shared<RequestContext>(context.respond_later());
   services.admin->alter_client_configs(std::move(alterations), false,
-                                       [later, result_of, places = std::move(places),
+                                       [later, result_of, result_indexes = std::move(result_indexes),
                                         response = std::move(response)](std::vector<ApiError> outcomes) mutable {
-                                         for (size_t i = 0; i < places.size(); ++i) {
-                                           auto& result = response.results[places[i]];
+                                         for (size_t i = 0; i < result_indexes.size(); ++i) {
+                                           auto& result = response.results[result_indexes[i]];
                                            result = result_of(result.user, outcomes[i]);
                                          }
                                          later->respond(response);

@@ -1,4 +1,4 @@
-// WriteTxnMarkers, from a coordinator or from whoever ends a hanging transaction.
+// Handles WriteTxnMarkers, sent by a transaction coordinator or by a tool that aborts a hanging transaction.
 #include "core/broker/txn/write_markers.h"
 
 #include "core/broker/api/handlers.h"
