@@ -20,14 +20,14 @@ namespace kz::server {
 namespace {
 
 constexpr const char* kMarker = ".kz-dev";
-constexpr const char* kOrigin = "its own settings";  // where a message says that a value comes from
-constexpr const char* kMarkerText = "This directory was made by `kz dev`; `kz dev --fresh` empties it.\n";
+constexpr const char* kOrigin = "built-in settings";  // shown in messages as the source of a value
+constexpr const char* kMarkerText = "This directory was created by `kz dev`; `kz dev --fresh` empties it.\n";
 
-std::string problem(const std::string& what, const Error& e) { return fmt::format("{}: {}", what, error_text(e)); }
+std::string path_error(const std::string& what, const Error& e) { return fmt::format("{}: {}", what, error_text(e)); }
 
 std::string broker_folder(int brokers, BrokerId id) { return brokers == 1 ? "kafka" : fmt::format("kafka-{}", id); }
 
-// For how many brokers the directory was made; 0: none had a folder there yet.
+// Returns the number of brokers that the directory was created for, or 0 if it has no broker directory yet.
 int brokers_of(const std::vector<std::string>& names) {
   int found = 0;
   for (const std::string& name : names) {
@@ -40,20 +40,20 @@ int brokers_of(const std::vector<std::string>& names) {
   return found;
 }
 
-// A key of --config that dev decides itself is dropped; what is absent gets the default of one machine.
+// Overrides the keys that `kz dev` controls, and adds single-machine defaults for keys that --config does not set.
 void apply_defaults(broker::ServerProperties& properties, const DevOptions& options, const DevServer::Broker& broker,
                     uint16_t zookeeper_port) {
-  broker::ConfigMap decided{
+  broker::ConfigMap forced{
       {"zookeeper.connect", fmt::format("{}:{}", options.host, zookeeper_port)},
       {"listeners", fmt::format("PLAINTEXT://{}:{}", options.host, broker.port)},
       {"log.dirs", options.data_dir + "/" + broker_folder(options.brokers, broker.id)},
   };
-  if (options.brokers > 1) decided["broker.id"] = std::to_string(broker.id);
-  if (options.metrics_port) decided["kz.metrics.port"] = std::to_string(broker.metrics_port);
-  properties.add(kOrigin, decided);
+  if (options.brokers > 1) forced["broker.id"] = std::to_string(broker.id);
+  if (options.metrics_port) forced["kz.metrics.port"] = std::to_string(broker.metrics_port);
+  properties.add(kOrigin, forced);
   properties.values.erase("log.dir");
   if (!options.advertised_host.empty() || options.listens_everywhere()) {
-    // What is empty or 0 is filled in by the broker: this machine's name, the port of the listener.
+    // The broker replaces an empty host with this machine's name, and port 0 with the bound port.
     properties.add(
         kOrigin, broker::ConfigMap{
                      {"advertised.listeners", fmt::format("PLAINTEXT://{}:{}", options.advertised_host, broker.port)}});
@@ -75,7 +75,7 @@ void apply_defaults(broker::ServerProperties& properties, const DevOptions& opti
   }
 }
 
-// Of the n-th server that has a page.
+// Returns the metrics port of the n-th server.
 uint16_t metrics_port_of(const DevOptions& options, int n) {
   return options.metrics_port.value_or(0) == 0 ? uint16_t{0} : static_cast<uint16_t>(*options.metrics_port + n);
 }
@@ -100,7 +100,7 @@ zk::ZooConfig zoo_config(const DevOptions& options) {
   return config;
 }
 
-// That of a configuration file, where it is a port; the broker tells what else is wrong with it.
+// Returns kz.metrics.port if it is set and valid. The broker reports an invalid value.
 std::optional<uint16_t> configured_metrics_port(const broker::ServerProperties& config) {
   const auto given = config.values.find("kz.metrics.port");
   if (given == config.values.end()) return std::nullopt;
@@ -113,7 +113,7 @@ std::optional<uint16_t> configured_metrics_port(const broker::ServerProperties& 
 class DevServer::Impl {
  public:
   struct Member : Broker {
-    std::unique_ptr<BrokerServer> server;  // null while it is down
+    std::unique_ptr<BrokerServer> server;  // null while the broker is stopped
   };
 
   std::unique_ptr<storage::FileLock> lock;
@@ -127,7 +127,7 @@ class DevServer::Impl {
   ~Impl() { stop(); }
   std::expected<void, std::string> start(Member& member);
   void close_old_sessions() const;
-  void wait_known() const;
+  void wait_for_metadata() const;
   void stop();
 };
 
@@ -135,7 +135,7 @@ std::expected<void, std::string> DevServer::Impl::start(Member& member) {
   BrokerOptions broker;
   broker.properties = options.config;
   apply_defaults(broker.properties, options, member, zookeeper->port());
-  broker.brokers_here = options.brokers;
+  broker.brokers_in_process = options.brokers;
   broker.on_fatal = options.on_fatal;
   broker.give_up = options.give_up;
   auto started = BrokerServer::start(*fs, std::move(broker));
@@ -148,8 +148,8 @@ std::expected<void, std::string> DevServer::Impl::start(Member& member) {
   return {};
 }
 
-// ZooKeeper died with the brokers, so no owner of a saved session is alive. The first broker would wait for the
-// sessions of the others to expire, because they start after it.
+// ZooKeeper ran in the same process as the brokers, so every saved session belongs to a dead broker. Without this, the
+// first broker would wait for the sessions of the others to expire, because they start after it.
 void DevServer::Impl::close_old_sessions() const {
   broker::ZkClientPort::Config config;
   config.connect = fmt::format("{}:{}", options.host, zookeeper->port());
@@ -160,13 +160,13 @@ void DevServer::Impl::close_old_sessions() const {
   }
 }
 
-// A broker serves when it is registered. The controller hears of it a moment later, and refuses until then what needs
-// as many brokers as there are.
-void DevServer::Impl::wait_known() const {
+// Waits until every broker's metadata lists all running brokers. A broker serves as soon as it has registered, but the
+// controller notices it slightly later and until then rejects replication factors that need it.
+void DevServer::Impl::wait_for_metadata() const {
   if (members.size() == 1) return;
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-  const auto knows_all = [this](const Member& asked) {
-    const broker::MetadataImagePtr image = asked.server->broker()->image();
+  const auto knows_all = [this](const Member& observer) {
+    const broker::MetadataImagePtr image = observer.server->broker()->image();
     return std::ranges::all_of(members, [&](const Member& m) { return !m.running || image->brokers().contains(m.id); });
   };
   for (const Member& member : members | std::views::filter(&Member::running)) {
@@ -178,8 +178,8 @@ void DevServer::Impl::wait_known() const {
 }
 
 void DevServer::Impl::stop() {
-  const std::lock_guard guard(mutex);
-  // The first one starts first as well: it leads then what the others left to it.
+  const std::lock_guard held(mutex);
+  // Reverse order: broker 0 stops last and starts first, so it is in every remaining ISR and can lead after a restart.
   for (Member& member : members | std::views::reverse) {
     member.server.reset();
     member.running = false;
@@ -192,21 +192,22 @@ void DevServer::Impl::stop() {
 
 std::expected<std::unique_ptr<storage::FileLock>, std::string> DevServer::prepare_directory(
     storage::FileSystem& fs, const std::string& directory, bool fresh, int brokers) {
-  if (auto made = fs.create_directories(directory); !made) return std::unexpected(problem(directory, made.error()));
+  if (auto created = fs.create_directories(directory); !created)
+    return std::unexpected(path_error(directory, created.error()));
   const auto names = fs.list(directory);
-  if (!names) return std::unexpected(problem(directory, names.error()));
+  if (!names) return std::unexpected(path_error(directory, names.error()));
   const std::string marker = directory + "/" + kMarker;
   const bool marked = fs.exists(marker);
   if (!marked && !names->empty()) {
     const bool servers_data = fs.exists(directory + "/zookeeper") || fs.exists(directory + "/kafka");
     if (fresh || !servers_data) {
       return std::unexpected(
-          fmt::format("{} was not made by kz dev and is not empty: nothing in it was touched", directory));
+          fmt::format("{} was not created by kz dev and is not empty: nothing in it was changed", directory));
     }
   }
   if (!marked) {
     if (auto wrote = fs.write_atomically(marker, kMarkerText, false); !wrote) {
-      return std::unexpected(problem(marker, wrote.error()));
+      return std::unexpected(path_error(marker, wrote.error()));
     }
   }
   auto lock = fs.lock(marker);
@@ -214,25 +215,25 @@ std::expected<std::unique_ptr<storage::FileLock>, std::string> DevServer::prepar
     if (lock.error().code == Errc::kLocked) {
       return std::unexpected(fmt::format("{} is in use by another kz dev", directory));
     }
-    return std::unexpected(problem(marker, lock.error()));
+    return std::unexpected(path_error(marker, lock.error()));
   }
   if (fresh) {
     for (const std::string& name : *names) {
       if (name == kMarker) continue;
       const std::string path = directory + "/" + name;
-      if (auto gone = fs.remove_tree(path); !gone) return std::unexpected(problem(path, gone.error()));
+      if (auto removed = fs.remove_tree(path); !removed) return std::unexpected(path_error(path, removed.error()));
     }
   }
-  const int made_for = fresh ? 0 : brokers_of(*names);
-  if (made_for != 0 && made_for != brokers) {
-    return std::unexpected(fmt::format("{} holds the data of {}, not of {}: --brokers {} opens it, --fresh empties it",
-                                       directory, made_for == 1 ? "one broker" : fmt::format("{} brokers", made_for),
-                                       brokers, made_for));
+  const int existing_brokers = fresh ? 0 : brokers_of(*names);
+  if (existing_brokers != 0 && existing_brokers != brokers) {
+    return std::unexpected(fmt::format(
+        "{} holds the data of {}, not of {}: --brokers {} opens it, --fresh empties it", directory,
+        existing_brokers == 1 ? "one broker" : fmt::format("{} brokers", existing_brokers), brokers, existing_brokers));
   }
-  // The last folder first: it tells their number, whatever happens before the others are there.
+  // The last directory is created first, so that the number of brokers is recorded even if this is interrupted.
   for (BrokerId id = brokers - 1; brokers > 1 && id >= 0; --id) {
     const std::string path = directory + "/" + broker_folder(brokers, id);
-    if (auto made = fs.create_directories(path); !made) return std::unexpected(problem(path, made.error()));
+    if (auto created = fs.create_directories(path); !created) return std::unexpected(path_error(path, created.error()));
   }
   return std::move(*lock);
 }
@@ -248,12 +249,12 @@ std::expected<std::unique_ptr<DevServer>, std::string> DevServer::start(storage:
   impl->reactor.start_thread();
   ZooKeeperOptions zookeeper;
   zookeeper.config = zoo_config(options);
-  zookeeper.on_fatal = [tell = options.on_fatal](const StartFailure& why) {
-    if (tell) tell(why.message);
+  zookeeper.on_fatal = [notify = options.on_fatal](const StartFailure& why) {
+    if (notify) notify(why.message);
   };
   auto zk = ZooKeeperServer::start(fs, impl->reactor, std::move(zookeeper));
-  // Its advice on zoo.cfg is not for here.
-  if (!zk) return std::unexpected(zk.error().message.substr(0, zk.error().message.find(" (check ")));
+  // Without the hint, because `kz dev` has no zoo.cfg.
+  if (!zk) return std::unexpected(zk.error().message);
   impl->zookeeper = std::move(*zk);
 
   impl->options = std::move(options);
@@ -265,7 +266,7 @@ std::expected<std::unique_ptr<DevServer>, std::string> DevServer::start(storage:
     member.metrics_port = metrics_port_of(impl->options, id);
     if (auto started = impl->start(member); !started) return std::unexpected(started.error());
   }
-  impl->wait_known();
+  impl->wait_for_metadata();
   return std::unique_ptr<DevServer>(new DevServer(std::move(impl)));
 }
 
@@ -276,19 +277,19 @@ uint16_t DevServer::zookeeper_port() const { return impl_->zookeeper->port(); }
 uint16_t DevServer::zookeeper_metrics_port() const { return impl_->zookeeper->metrics_port(); }
 
 std::vector<DevServer::Broker> DevServer::brokers() const {
-  const std::lock_guard guard(impl_->mutex);
+  const std::lock_guard held(impl_->mutex);
   return {impl_->members.begin(), impl_->members.end()};
 }
 
 std::expected<void, std::string> DevServer::start_broker(BrokerId id) {
-  const std::lock_guard guard(impl_->mutex);
+  const std::lock_guard held(impl_->mutex);
   auto started = impl_->start(*std::ranges::find(impl_->members, id, &Broker::id));
-  if (started) impl_->wait_known();
+  if (started) impl_->wait_for_metadata();
   return started;
 }
 
 void DevServer::stop_broker(BrokerId id, BrokerServer::End end) {
-  const std::lock_guard guard(impl_->mutex);
+  const std::lock_guard held(impl_->mutex);
   Impl::Member& member = *std::ranges::find(impl_->members, id, &Broker::id);
   member.server->stop(end);
   member.server.reset();

@@ -1,6 +1,6 @@
-// DevServer: `kz dev`: a ZooKeeper server and one broker or more in one process that talk over loopback, with defaults
-// that suit one machine. The data directory is marked, locked while it is used, and holds zookeeper/ and kafka/, or
-// kafka-0/, kafka-1/ and so on for several brokers.
+// DevServer: the cluster of `kz dev`. It runs a ZooKeeper server and one or more brokers in one process, with defaults
+// for a single machine. The data directory has a marker file, is locked while in use, and contains zookeeper/ and
+// either kafka/ or, for several brokers, kafka-0/, kafka-1/ and so on.
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -19,48 +19,48 @@ namespace kz::server {
 
 struct DevOptions {
   std::string data_dir;
-  uint16_t zookeeper_port = 2181;  // 0 = any free one
-  uint16_t port = 9092;            // 0 = any free one; further brokers have the ports that follow
+  uint16_t zookeeper_port = 2181;  // 0 selects a free port
+  uint16_t port = 9092;            // of broker 0, with further brokers on the following ports; 0 selects free ports
   int brokers = 1;                 // ids 0, 1, ...
-  // Pages for monitors: broker 0 here, further brokers on the ports that follow, then ZooKeeper. 0 = any free ones.
-  // Nothing: none, unless the configuration has a kz.metrics.port, which then counts as this.
+  // The metrics port of broker 0. Further brokers and then ZooKeeper use the following ports. 0 selects free ports. If
+  // unset, kz.metrics.port from `config` is used; without that, metrics are disabled.
   std::optional<uint16_t> metrics_port;
-  std::string host = "127.0.0.1";   // all listen here
-  std::string advertised_host;      // what clients are told; empty = host, or this machine's name if that is any
-  bool fresh = false;               // begin with an empty directory
-  broker::ServerProperties config;  // --config; what is not given gets dev's defaults
+  std::string host = "127.0.0.1";   // the address that all servers listen on
+  std::string advertised_host;      // if empty: `host`, or this machine's name if `host` is a wildcard
+  bool fresh = false;               // delete existing data first
+  broker::ServerProperties config;  // from --config; missing keys get the defaults of `kz dev`
   std::function<void(const std::string& why)> on_fatal;
-  std::function<bool()> give_up;  // as BrokerOptions has it
+  std::function<bool()> give_up;  // see BrokerOptions
 
   bool listens_everywhere() const { return host == "0.0.0.0" || host == "::"; }
 };
 
 class DevServer {
  public:
-  // The directory exists, is locked, and is empty, ours or a copy of a ZooKeeper's and a broker's data. With fresh, it
-  // is emptied, if it is marked as made by this. It is then one of so many brokers for good. The lock is held until the
-  // object goes.
+  // Creates and locks the data directory. It must be empty, created by `kz dev`, or a copy of a ZooKeeper server's and
+  // a broker's data. `fresh` empties it, but only if it has the marker file. The first use fixes the number of brokers.
+  // The lock is held until the returned object is destroyed.
   static std::expected<std::unique_ptr<storage::FileLock>, std::string> prepare_directory(storage::FileSystem& fs,
                                                                                           const std::string& directory,
                                                                                           bool fresh, int brokers = 1);
 
-  // Blocks until requests are served. The error is one line for the user.
+  // Starts all servers and blocks until they serve requests. The error is one line for the user.
   static std::expected<std::unique_ptr<DevServer>, std::string> start(storage::FileSystem& fs, DevOptions options);
   ~DevServer();
-  // The brokers, then ZooKeeper; blocks.
+  // Stops the brokers and then ZooKeeper. Blocks.
   void stop();
   uint16_t zookeeper_port() const;
-  uint16_t zookeeper_metrics_port() const;  // 0: no page
+  uint16_t zookeeper_metrics_port() const;  // 0 if metrics are disabled
 
   struct Broker {
     BrokerId id = 0;
-    uint16_t port = 0;          // keeps it while it is down
-    uint16_t metrics_port = 0;  // 0: no pages
+    uint16_t port = 0;          // kept while the broker is stopped
+    uint16_t metrics_port = 0;  // 0 if metrics are disabled
     bool running = false;
   };
   std::vector<Broker> brokers() const;
-  // One broker of brokers(), which is not running, or is; both block. start: on its old port and directory; the error
-  // is one line for the user.
+  // Start a stopped broker or stop a running one. `id` must be in brokers(). Both block. A restarted broker uses its
+  // old port and directory. The error is one line for the user.
   std::expected<void, std::string> start_broker(BrokerId id);
   void stop_broker(BrokerId id, BrokerServer::End end);
 

@@ -5,19 +5,19 @@
 #include <random>
 #include <thread>
 
+#include "cmd/process/memory_limits.h"
+#include "cmd/process/random_bytes.h"
 #include "cmd/server/common/await.h"
 #include "cmd/server/kafka/broker_config.h"
 #include "cmd/server/kafka/broker_identity.h"
 #include "cmd/server/kafka/broker_listeners.h"
-#include "cmd/server/kafka/metrics_server.h"
 #include "cmd/server/kafka/broker_peers.h"
 #include "cmd/server/kafka/broker_storage.h"
 #include "cmd/server/kafka/broker_zookeeper.h"
 #include "cmd/server/kafka/dynamic_config_listener.h"
 #include "cmd/server/kafka/host_lookups.h"
-#include "cmd/process/memory_limits.h"
+#include "cmd/server/kafka/metrics_server.h"
 #include "cmd/server/kafka/provider_token.h"
-#include "cmd/process/random_bytes.h"
 #include "core/base/check.h"
 #include "core/broker/cluster_member.h"
 #include "core/broker/kafka_apis.h"
@@ -62,7 +62,7 @@ class BrokerServer::Impl {
   std::vector<Listening> listening() const { return listeners_ ? listeners_->listening() : std::vector<Listening>(); }
   broker::Broker* broker() const { return broker_.get(); }
   broker::LogDirMoves* log_dir_moves() const { return peers_ ? peers_->log_dir_moves() : nullptr; }
-  uint16_t metrics_port() const { return pages_ ? pages_->port() : uint16_t{0}; }
+  uint16_t metrics_port() const { return metrics_server_ ? metrics_server_->port() : uint16_t{0}; }
 
  private:
   Task<> start_all(std::move_only_function<void(Started)> done);
@@ -81,14 +81,14 @@ class BrokerServer::Impl {
   Task<Started> join();
   std::expected<PeerAccess, std::string> peer_access(const broker::PeerLogin& login);
   void serve();
-  void end_service(bool clean);
+  void stop_service(bool clean);
   void release_resources();
 
   unsigned cores() const { return options_.cores ? *options_.cores : std::thread::hardware_concurrency(); }
 
-  void say_waiting(const std::string& what) const {
+  void report_waiting(const std::string& what) const {
     if (options_.on_waiting) options_.on_waiting(what);
-    if (pages_) pages_->set_waiting(what);
+    if (metrics_server_) metrics_server_->set_waiting(what);
   }
 
   storage::FileSystem& fs_;
@@ -97,23 +97,24 @@ class BrokerServer::Impl {
   std::optional<broker::LoadedConfig> loaded_;
   broker::PeerLogin peer_login_, control_login_;
   std::optional<broker::Authorizer::Config> authorizer_;
-  Rng seeds_;  // of the parts; home executor
+  Rng seeds_;  // seeds the parts; used on the home executor
   Rng rng_;    // used on the control reactor
   Executor* home_ = nullptr;
-  Task<> task_;  // the start or the stop
+  Task<> task_;  // the startup or shutdown in progress
   BrokerId id_ = -1;
   std::string cluster_id_;
   bool dry_run_ = false;
   BrokerMemory memory_;
-  bool logs_read_ = false, serving_ = false, service_ended_ = false, gone_ = false;
+  bool logs_loaded_ = false, serving_ = false, service_stopped_ = false, released_ = false;
 
-  std::unique_ptr<MetricsServer> pages_;  // null: nobody has asked for them
+  std::unique_ptr<MetricsServer> metrics_server_;  // null if kz.metrics.port is not set
 
-  // In order of construction; destroyed the other way round, those of the control reactor on it.
+  // Listed in construction order and destroyed in reverse. Objects of the control reactor are destroyed on that
+  // reactor.
   net::Reactor control_;
   std::vector<std::unique_ptr<net::Reactor>> network_;
-  std::optional<storage::DiskPool> orders_;   // the controller's orders to this broker, one at a time
-  std::optional<storage::DiskPool> workers_;  // the parts of requests that are too expensive for a reactor
+  std::optional<storage::DiskPool> control_request_pool_;  // applies control requests, one at a time
+  std::optional<storage::DiskPool> workers_;               // the parts of requests that are too expensive for a reactor
   std::unique_ptr<BrokerStorage> storage_;
   std::unique_ptr<BrokerZooKeeper> zookeeper_;
   std::unique_ptr<broker::BrokerConfigs> configs_;
@@ -122,9 +123,9 @@ class BrokerServer::Impl {
   std::unique_ptr<broker::ClusterMember> member_;
   std::optional<HostLookups> host_lookups_;
   std::unique_ptr<broker::KafkaApis> apis_;
-  std::unique_ptr<net::SocketServer> link_;
+  std::unique_ptr<net::SocketServer> socket_server_;
   std::optional<BrokerListeners> listeners_;
-  std::optional<DynamicConfigListener> follower_;                  // control reactor
+  std::optional<DynamicConfigListener> config_listener_;    // control reactor
   std::vector<std::unique_ptr<ProviderToken>> own_tokens_;  // control reactor
 };
 
@@ -144,11 +145,11 @@ Started BrokerServer::Impl::configure() {
   authorizer_ = std::move(*authorizer);
   const broker::KafkaConfig& config = loaded_->config;
   if (config.kz_metrics_port) {
-    auto pages = MetricsServer::open(fs_, config.kz_metrics_host, static_cast<uint16_t>(*config.kz_metrics_port));
-    if (!pages) return std::unexpected(std::move(pages.error()));
-    pages_ = std::move(*pages);
+    auto metrics = MetricsServer::open(fs_, config.kz_metrics_host, static_cast<uint16_t>(*config.kz_metrics_port));
+    if (!metrics) return std::unexpected(std::move(metrics.error()));
+    metrics_server_ = std::move(*metrics);
   }
-  // With this secret ZooKeeper may have what listeners lack.
+  // With password.encoder.secret, listener settings may be stored in ZooKeeper, so complete_listeners() checks them.
   return config.password_encoder_secret ? Started() : check_listeners();
 }
 
@@ -166,8 +167,8 @@ Started BrokerServer::Impl::check_listeners() {
   return {};
 }
 
-// What was changed while brokers ran, as far as listeners and the logins at other brokers need it; the rest follows
-// with all configurations.
+// Reads the dynamic broker configuration early, because listeners and inter-broker logins may depend on it. load()
+// reads all other configurations.
 Task<Started> BrokerServer::Impl::complete_listeners() {
   const bool logs_in = !peer_login_.mechanism.empty() || !control_login_.mechanism.empty();
   if (!loaded_->config.password_encoder_secret && !logs_in) co_return Started();
@@ -179,7 +180,7 @@ Task<Started> BrokerServer::Impl::complete_listeners() {
       zookeeper_->port().get(path, false,
                              [d = std::move(done)](const broker::ZkResult& r) mutable { d(broker::stored_config(r)); });
     };
-    auto reading = zookeeper_->ask<broker::ConfigMap>("the configuration of this broker", read);
+    auto reading = zookeeper_->call<broker::ConfigMap>("the configuration of this broker", read);
     const auto stored = co_await reading;
     if (!stored) co_return std::unexpected(stored.error());
     configs_->set_dynamic(own, passwords->open(*stored).config);
@@ -198,7 +199,7 @@ Task<Started> BrokerServer::Impl::connect_zookeeper() {
   const broker::KafkaConfig& config = loaded_->config;
   control_.start_thread();
   log_.info("Connecting to zookeeper on {}", config.zookeeper_connect.value_or(""));
-  say_waiting("ZooKeeper at " + config.zookeeper_connect.value_or(""));
+  report_waiting("ZooKeeper at " + config.zookeeper_connect.value_or(""));
   control_.run_sync([&] {
     zookeeper_ = std::make_unique<BrokerZooKeeper>(fs_, options_, config, storage_->session_file(),
                                                    storage_->lock_identity(), *home_, control_, rng_);
@@ -211,7 +212,7 @@ Task<Started> BrokerServer::Impl::connect_zookeeper() {
 Task<Started> BrokerServer::Impl::identify() {
   std::unique_ptr<broker::Registration> registration;
   control_.run_sync([&] { registration = std::make_unique<broker::Registration>(zookeeper_->port(), control_, rng_); });
-  auto agreeing = agree_on_identity(*zookeeper_, *storage_, *registration, loaded_->config);
+  auto agreeing = resolve_identity(*zookeeper_, *storage_, *registration, loaded_->config);
   const auto agreed = co_await agreeing;
   control_.run_sync([&] { registration.reset(); });
   if (!agreed) co_return std::unexpected(agreed.error());
@@ -240,54 +241,56 @@ std::expected<PeerAccess, std::string> BrokerServer::Impl::peer_access(const bro
 }
 
 Task<Started> BrokerServer::Impl::load() {
-  broker::BrokerHost around;
-  around.seed = seeds_();
-  around.security = {random_bytes, options_.jaas, authorizer_, unusable_store};
-  around.on_directory_failed = [this] {
+  broker::BrokerHost broker_host;
+  broker_host.seed = seeds_();
+  broker_host.security = {random_bytes, options_.jaas, authorizer_, unusable_store};
+  broker_host.on_directory_failed = [this] {
     control_.post([this] {
-      if (member_) member_->tell_of_failed_directory();
+      if (member_) member_->notify_log_dir_failure();
     });
   };
-  memory_ = divide_memory(available_memory(fs_) / options_.brokers_here,
+  memory_ = divide_memory(available_memory(fs_) / options_.brokers_in_process,
                           broker::network_threads(loaded_->config.num_network_threads, cores()));
   workers_.emplace("request-worker", memory_.workers);
-  around.limits = memory_.requests;
-  around.submit_to_workers = [this](std::move_only_function<void()> job) { return workers_->submit(std::move(job)); };
-  broker_ = std::make_unique<broker::Broker>(*configs_, storage_->logs(), id_, cluster_id_, std::move(around));
-  if (pages_) broker_->count_for_metrics();
+  broker_host.limits = memory_.requests;
+  broker_host.submit_to_workers = [this](std::move_only_function<void()> job) {
+    return workers_->submit(std::move(job));
+  };
+  broker_ = std::make_unique<broker::Broker>(*configs_, storage_->logs(), id_, cluster_id_, std::move(broker_host));
+  if (metrics_server_) broker_->enable_metrics();
   auto access = peer_access(peer_login_), control_access = peer_access(control_login_);
   if (!access) co_return std::unexpected(std::move(access.error()));
   if (!control_access) co_return std::unexpected(std::move(control_access.error()));
-  orders_.emplace("orders", 1);
+  control_request_pool_.emplace("control-request", 1);
   control_.run_sync([&] {
     peers_ = std::make_unique<BrokerPeers>(*broker_, zookeeper_->port(), control_, rng_, seeds_(), std::move(*access),
                                            std::move(*control_access));
     broker::ClusterMember::Host host = peers_->host();
-    host.run = [this](std::move_only_function<void()> order) {
-      const bool taken = orders_->submit(std::move(order));
-      KZ_ASSERT_MSG(taken, "one order and the reminders of coordinators do not fill the queue");
+    host.run = [this](std::move_only_function<void()> job) {
+      const bool accepted = control_request_pool_->submit(std::move(job));
+      KZ_ASSERT_MSG(accepted, "one control request and the coordinators' reminders cannot fill the queue");
     };
     host.on_config = [this] {
-      if (follower_) follower_->follow();
+      if (config_listener_) config_listener_->reconfigure();
     };
     host.on_address_rates = [this] {
-      if (follower_) follower_->follow_limits();
+      if (config_listener_) config_listener_->reconfigure_limits();
     };
     member_ = std::make_unique<broker::ClusterMember>(*broker_, zookeeper_->port(), control_, rng_, std::move(host));
   });
   peers_->start(*member_);
-  auto loading = zookeeper_->ask<void>("configurations", [&](auto done) { member_->load_configs(std::move(done)); });
+  auto loading = zookeeper_->call<void>("configurations", [&](auto done) { member_->load_configs(std::move(done)); });
   Started configs = co_await loading;
   if (!configs) co_return configs;
-  say_waiting("the logs to be read");
+  report_waiting("the logs to be loaded");
   Started read = storage_->load(*configs_, cores());
-  logs_read_ = read.has_value();
+  logs_loaded_ = read.has_value();
   co_return read;
 }
 
 Started BrokerServer::Impl::bind() {
-  const broker::KafkaConfig config = *configs_->current();  // with what was changed while a broker ran
-  // One change at run time may double num.network.threads: the reactors for it are there, idle.
+  const broker::KafkaConfig config = *configs_->current();  // includes dynamic changes
+  // A dynamic change may double num.network.threads, so idle reactors are created in advance.
   const size_t reactors = broker::network_threads(2 * int64_t{config.num_network_threads}, cores());
   std::vector<net::Reactor*> pointers;
   for (size_t i = 0; i < reactors; ++i) {
@@ -297,12 +300,13 @@ Started BrokerServer::Impl::bind() {
   }
   host_lookups_.emplace(control_);
   apis_ = std::make_unique<broker::KafkaApis>(services());
-  link_ = std::make_unique<net::SocketServer>(std::move(pointers), *apis_, id_);
-  listeners_.emplace(*link_, *broker_, memory_, options_.properties.values);
+  socket_server_ = std::make_unique<net::SocketServer>(std::move(pointers), *apis_, id_);
+  listeners_.emplace(*socket_server_, *broker_, memory_, options_.properties.values);
   control_.run_sync([this] {
-    follower_.emplace(DynamicConfigListener::Parts{control_, *broker_, *member_, *peers_, *storage_, *link_, *listeners_,
-                                            *host_lookups_, cores(), network_.size()});
-    follower_->follow();
+    config_listener_.emplace(DynamicConfigListener::Parts{control_, *broker_, *member_, *peers_, *storage_,
+                                                          *socket_server_, *listeners_, *host_lookups_, cores(),
+                                                          network_.size()});
+    config_listener_->reconfigure();
   });
   return listeners_->open(config);
 }
@@ -312,31 +316,31 @@ broker::Services BrokerServer::Impl::services() {
   out.isr = peers_->isr_changes();
   out.moves = peers_->log_dir_moves();
   out.find_host = [this](const std::string& host, std::move_only_function<void(bool)> found) {
-    if (!host_lookups_) return found(true);  // the broker ends
-    host_lookups_->ask(host, std::move(found));
+    if (!host_lookups_) return found(true);  // the broker is shutting down
+    host_lookups_->resolves(host, std::move(found));
   };
   return out;
 }
 
-// A clean shutdown marker is no evidence here: a backup has it too.
+// A clean shutdown marker is not evidence that no writes were lost, because a backup has it too.
 broker::PreviousRun BrokerServer::Impl::previous_run() const {
   broker::PreviousRun out;
   out.writes_survived = zookeeper_->predecessor_died_here();
   out.vanished = storage_->vanished_logs();
-  // A start that failed after the crash has rewritten the checkpoints, and left the marker.
+  // A failed startup after the crash rewrites the checkpoints and leaves a clean shutdown marker.
   if (out.writes_survived && !storage_->was_clean() && !storage_->has_new_directory())
     out.crashed_session_ms = zookeeper_->predecessor()->opened_ms;
   return out;
 }
 
 Task<Started> BrokerServer::Impl::join() {
-  say_waiting(fmt::format("the registration of broker {} in ZooKeeper", id_));
+  report_waiting(fmt::format("the registration of broker {} in ZooKeeper", id_));
   if (Started closed = co_await zookeeper_->take_over(); !closed) co_return closed;
   const broker::PreviousRun previous = previous_run();
   const auto begin = [this, previous](auto done) {
     member_->join(listeners_->advertised(*configs_->current()), previous, std::move(done));
   };
-  auto joining = zookeeper_->ask<void>("registration", begin, member_->join_wait_max());
+  auto joining = zookeeper_->call<void>("registration", begin, member_->join_wait_max());
   Started joined = co_await joining;
   if (!joined) co_return joined;
   zookeeper_->claim_session_file();
@@ -344,22 +348,23 @@ Task<Started> BrokerServer::Impl::join() {
 }
 
 void BrokerServer::Impl::serve() {
-  link_->start_accepting();
+  socket_server_->start_accepting();
   control_.run_sync([this] {
     storage_->start_housekeeping(control_);
-    follower_->begin_service();
+    config_listener_->begin_service();
   });
   serving_ = true;
-  // What scripts ask a broker's log for.
+  // Scripts search the broker's log for these lines.
   const log::Logger info("org.apache.kafka.common.utils.AppInfoParser");
   info.info("Kafka version: 3.4.0 (kz " KZ_VERSION ")");
   info.info("Kafka startTimeMs: {}", control_.now().wall_ms);
-  if (pages_) {
+  if (metrics_server_) {
     std::vector<net::Reactor*> network;
     for (const auto& reactor : network_) network.push_back(reactor.get());
     std::vector<const storage::DiskPool*> pools = storage_->pools();
     pools.push_back(&*workers_);
-    pages_->attach({*broker_, *member_, *peers_, *link_, std::move(network), control_, std::move(pools), *orders_});
+    metrics_server_->attach({*broker_, *member_, *peers_, *socket_server_, std::move(network), control_,
+                             std::move(pools), *control_request_pool_});
   }
   log_.info("started");
 }
@@ -383,16 +388,16 @@ Task<> BrokerServer::Impl::start_all(std::move_only_function<void(Started)> done
   done(std::move(started));
 }
 
-// Nobody is served any more, and nothing is copied or ordered; logs are closed.
-void BrokerServer::Impl::end_service(bool clean) {
-  if (std::exchange(service_ended_, true)) return;
-  if (pages_) pages_->detach();
-  if (link_) {
-    control_.run_sync([this] { follower_.reset(); });
-    link_->close();
+// Stops serving clients, replicating and applying control requests, and closes the logs.
+void BrokerServer::Impl::stop_service(bool clean) {
+  if (std::exchange(service_stopped_, true)) return;
+  if (metrics_server_) metrics_server_->detach();
+  if (socket_server_) {
+    control_.run_sync([this] { config_listener_.reset(); });
+    socket_server_->close();
     broker_->resources().stop();
     workers_->drain();
-    control_.run_sync([this] { host_lookups_.reset(); });  // whose work may be about to ask for the next host
+    control_.run_sync([this] { host_lookups_.reset(); });  // after the workers, which may start lookups
   }
   if (member_) {
     control_.run_sync([this] {
@@ -400,15 +405,16 @@ void BrokerServer::Impl::end_service(bool clean) {
       storage_->stop_housekeeping();
     });
   }
-  if (orders_) orders_->drain();
+  if (control_request_pool_) control_request_pool_->drain();
   if (peers_) peers_->stop();
   if (storage_) storage_->stop(clean);
 }
 
 void BrokerServer::Impl::release_resources() {
-  if (std::exchange(gone_, true)) return;
-  // The network reactors stop before what their connections refer to goes; the control reactor's objects go on it.
-  link_.reset();
+  if (std::exchange(released_, true)) return;
+  // The network reactors stop before the objects that their connections use are destroyed. Objects of the control
+  // reactor are destroyed on that reactor.
+  socket_server_.reset();
   for (auto& reactor : network_) {
     reactor->stop();
     reactor->join();
@@ -416,12 +422,12 @@ void BrokerServer::Impl::release_resources() {
   if (zookeeper_) {
     control_.run_sync([this] {
       member_.reset();
-      if (peers_) peers_->leave_control();
+      if (peers_) peers_->release_control_resources();
       own_tokens_.clear();
       zookeeper_.reset();
     });
   }
-  orders_.reset();
+  control_request_pool_.reset();
   workers_.reset();
   control_.stop();
   control_.join();
@@ -430,21 +436,21 @@ void BrokerServer::Impl::release_resources() {
   broker_.reset();
   network_.clear();
   storage_.reset();
-  pages_.reset();
+  metrics_server_.reset();
 }
 
 Task<> BrokerServer::Impl::stop_all(bool clean, std::move_only_function<void()> done) {
   log_.info("{}", clean ? "shutting down" : "killed");
-  if (pages_) pages_->leave();
+  if (metrics_server_) metrics_server_->begin_shutdown();
   if (clean && serving_ && loaded_->config.controlled_shutdown_enable) {
     log_.info("Starting controlled shutdown");
-    peers_->leave();
+    peers_->begin_shutdown();
     auto leaving = await<bool>(*home_, control_, ms(30000), [this](auto left) {
       member_->controlled_shutdown([d = std::move(left)]() mutable { d(true); });
     });
     co_await leaving;
   }
-  end_service(clean && logs_read_);  // also where a start fails behind them: the next one has nothing to recover
+  stop_service(clean && logs_loaded_);  // also after a failed startup, so that the next one needs no recovery
   if (zookeeper_) {
     auto closing = zookeeper_->close(*home_, clean);
     co_await closing;
@@ -488,8 +494,8 @@ BrokerDryRunResult BrokerServer::dry_run(storage::FileSystem& fs, BrokerOptions 
 }
 
 BrokerServer::Impl::~Impl() {
-  task_.reset();  // one that waits holds what belongs to the parts
-  end_service(false);
+  task_.reset();  // a suspended task refers to the parts
+  stop_service(false);
   release_resources();
 }
 

@@ -1,6 +1,6 @@
-// BrokerServer: a Kafka broker out of its parts: ZooKeeper session, logs, requests, controller, listeners; who owns
-// what, and the order of start and stop. Source: KafkaServer.scala @ 3.4.0; the take-over of a crashed process's
-// ZooKeeper session is ours (docs/design.md).
+// BrokerServer: assembles a Kafka broker from its ZooKeeper session, logs, request handlers, controller and listeners.
+// It owns these parts and defines their startup and shutdown order.
+// Source: KafkaServer.scala @ 3.4.0. Closing a crashed process's ZooKeeper session is specific to kz (session_file.h).
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -25,80 +25,81 @@ namespace kz::server {
 
 struct BrokerOptions {
   broker::ServerProperties properties;
-  int brokers_here = 1;  // brokers of this process: they share the memory that requests may take
-  // The broker cannot go on (every log directory failed): the process should end with status 1. Called once, from any
-  // thread.
+  int brokers_in_process = 1;  // brokers in this process, which share the request memory limit
+  // Called once, on any thread, if the broker cannot continue because every log directory failed. The process should
+  // exit with status 1.
   std::function<void(const std::string& why)> on_fatal;
-  // The start waits for this now, perhaps for long. On the starting thread.
+  // Reports what startup is waiting for. Called on the starting thread.
   std::function<void(const std::string& what)> on_waiting;
-  // Asked now and then while the start waits for ZooKeeper: true ends it.
+  // Polled while startup waits for ZooKeeper. Returning true aborts the startup.
   std::function<bool()> give_up;
-  // A ZooKeeper session was established. Control reactor.
+  // Called on the control reactor when a ZooKeeper session is established.
   std::function<void(const broker::ZkClientPort::SavedSession&)> on_session;
-  std::optional<size_t> zookeeper_frame_max;     // jute.maxbuffer of the broker as a client
-  std::optional<zk::SaslLogin> zookeeper_login;  // of the broker at its ZooKeeper
-  net::TlsConfig zookeeper_tls;                     // towards it
-  zk::JaasFile jaas;                             // users and logins of listeners that have no sasl.jaas.config
-  // For those who want the same run again: of everything that is drawn, and how many cores to count with.
+  std::optional<size_t> zookeeper_frame_max;     // jute.maxbuffer of the broker's ZooKeeper client
+  std::optional<zk::SaslLogin> zookeeper_login;  // the broker's SASL login to ZooKeeper
+  net::TlsConfig zookeeper_tls;                  // for the connection to ZooKeeper
+  zk::JaasFile jaas;                             // users and logins for listeners without sasl.jaas.config
+  // For reproducible runs: the random seed, and the number of CPU cores to assume.
   std::optional<uint64_t> seed;
   std::optional<unsigned> cores;
 };
 
-// What a dry run of the start is told, since it does not connect to ZooKeeper itself.
+// The inputs of a startup dry run, which does not connect to ZooKeeper itself.
 struct BrokerDryRun {
-  std::optional<std::string> cluster_id;         // of /cluster/id, empty if there is none; null: not known
-  broker::ConfigMap stored_default, stored_own;  // of /config/brokers, as stored
-  bool running = false;                          // this broker runs: its ports are in use and its logs are not loaded
+  std::optional<std::string> cluster_id;         // from /cluster/id; empty if absent, nullopt if unknown
+  broker::ConfigMap stored_default, stored_own;  // from /config/brokers, with passwords still encrypted
+  bool running = false;                          // the broker is running: accept ports in use and do not load logs
 };
 struct BrokerDryRunResult {
-  std::vector<std::string> errors;                 // as the start would report them
+  std::vector<std::string> errors;                 // as startup would report them
   std::unique_ptr<broker::BrokerConfigs> configs;  // with the dynamic values; null if the configuration is invalid
 };
 
 class BrokerServer {
  public:
-  // Runs the steps of the start that need no ZooKeeper session, and continues after an error where it can. Blocks. The
-  // steps write to fs, so pass one that discards changes.
+  // Runs the startup steps that need no ZooKeeper session, and continues after errors where possible. Blocks. The steps
+  // write to `fs`, so pass one that discards changes.
   static BrokerDryRunResult dry_run(storage::FileSystem& fs, BrokerOptions options, const BrokerDryRun& input);
-  // Blocks until requests are served. The error is one line for the user, Kafka's text where it has one. fs outlives
-  // the server.
+  // Starts a broker and blocks until it serves requests. The error is one line for the user, in Kafka's wording where
+  // Kafka has the same error. `fs` outlives the server.
   static std::expected<std::unique_ptr<BrokerServer>, std::string> start(storage::FileSystem& fs,
                                                                          BrokerOptions options);
   enum class End : uint8_t {
-    kClean,   // controlled shutdown, then everything down in Kafka's order
-    kKilled,  // what SIGKILL leaves behind: no farewell to anybody, logs that want recovery; and as the last will of a
-              // killed process has it, a ZooKeeper session that ends at once
+    kClean,  // controlled shutdown, then all parts stop in Kafka's order
+    // Simulates SIGKILL: no controlled shutdown, and the logs need recovery. The ZooKeeper session is closed
+    // immediately, as the session watchdog would do.
+    kKilled,
   };
-  // Blocks. From a thread of no reactor.
+  // Stops the broker and blocks. Must not be called on a reactor thread.
   void stop(End end = End::kClean);
 
-  // ---- the same without a thread that waits, for the simulator ----
+  // ---- non-blocking interface, for the simulator ----
 
   using Started = std::expected<void, std::string>;
   BrokerServer(storage::FileSystem& fs, BrokerOptions options);
-  // home: runs the steps, which may read disks for long: none of the broker's own reactors. It is used until done was
-  // called, which is its last step; the object must not be destroyed inside of it. After an error stop() is still due.
+  // `home` runs the startup steps, which may block on disk I/O, so it must not be one of the broker's reactors. `done`
+  // is the last use of `home` and must not destroy the server. stop() must be called even after an error.
   void start(Executor& home, std::move_only_function<void(Started)> done);
-  // Not while it starts.
+  // Must not be called while startup is in progress.
   void stop(Executor& home, End end, std::move_only_function<void()> done);
 
-  // After the start that blocks: stop() if that has not happened. Else, without a stop, it lets go of everything at
-  // once and tells nobody, as a crash would.
+  // After the blocking start(), calls stop() if necessary. After the non-blocking start() without stop(), releases
+  // everything immediately, like a crash.
   ~BrokerServer();
   BrokerServer(const BrokerServer&) = delete;
   BrokerServer& operator=(const BrokerServer&) = delete;
 
   BrokerId id() const;
   std::vector<Listening> listening() const;  // any thread
-  // Null before its logs are loaded, and at the end.
+  // Both return null before the logs are loaded and after shutdown.
   broker::Broker* broker() const;
   broker::LogDirMoves* log_dir_moves() const;
-  uint16_t metrics_port() const;  // kz.metrics.port as it is bound; 0: there are no pages
+  uint16_t metrics_port() const;  // the bound kz.metrics.port, or 0 if the metrics endpoint is disabled
 
  private:
   class Impl;
   std::unique_ptr<Impl> impl_;
-  bool waits_ = false;  // for its end, too
+  bool blocking_ = false;  // started by the blocking start(), so the destructor blocks too
 };
 
 }  // namespace kz::server

@@ -1,4 +1,4 @@
-// BrokerServer for those who have a thread to wait with: the commands.
+// The blocking start() and stop() of BrokerServer, used by the commands.
 #include <utility>
 
 #include "cmd/server/kafka/broker.h"
@@ -7,7 +7,7 @@
 namespace kz::server {
 namespace {
 
-// The calling thread is the home of steps that end with a call of `done`.
+// Runs a reactor on the calling thread until the steps started by `begin` call `done`.
 template <class F>
 void run_steps(F begin) {
   net::Reactor home("steps");
@@ -20,7 +20,7 @@ void run_steps(F begin) {
 std::expected<std::unique_ptr<BrokerServer>, std::string> BrokerServer::start(storage::FileSystem& fs,
                                                                               BrokerOptions options) {
   auto server = std::make_unique<BrokerServer>(fs, std::move(options));
-  server->waits_ = true;
+  server->blocking_ = true;
   Started started;
   run_steps([&](Executor& home, auto done) {
     server->start(home, [&started, done](Started result) {
@@ -33,7 +33,7 @@ std::expected<std::unique_ptr<BrokerServer>, std::string> BrokerServer::start(st
 }
 
 void BrokerServer::stop(End end) {
-  if (!std::exchange(waits_, false)) return;
+  if (!std::exchange(blocking_, false)) return;
   run_steps([this, end](Executor& home, auto done) { stop(home, end, done); });
 }
 

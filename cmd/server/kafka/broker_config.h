@@ -9,12 +9,13 @@
 
 namespace kz::server {
 
-// broker::load_config, plus the checks that need other layers: zookeeper.connect and comments after values. fs is only
-// asked whether a path exists. The error is not empty and is ordered by file and line. Any thread.
+// Runs load_config and the checks that need other layers: the syntax of zookeeper.connect, and comments after values.
+// `fs` is used only to check whether paths exist. On failure, returns at least one problem, ordered by file and line.
+// Any thread.
 std::expected<broker::LoadedConfig, std::vector<broker::ConfigProblem>> validate_broker_config(
     const broker::ServerProperties& properties, storage::FileSystem& fs);
 
-// One line per problem, without a final newline.
+// Formats one line per problem, without a final newline.
 std::string config_problems_text(const std::vector<broker::ConfigProblem>& problems);
 
 }  // namespace kz::server

@@ -4,24 +4,25 @@
 
 namespace kz::server {
 
-Task<std::expected<BrokerIdentity, std::string>> agree_on_identity(BrokerZooKeeper& zookeeper, BrokerStorage& storage,
-                                                                   broker::Registration& registration,
-                                                                   const broker::KafkaConfig& config) {
+Task<std::expected<BrokerIdentity, std::string>> resolve_identity(BrokerZooKeeper& zookeeper, BrokerStorage& storage,
+                                                                  broker::Registration& registration,
+                                                                  const broker::KafkaConfig& config) {
   BrokerIdentity out;
-  auto looking =
-      zookeeper.ask<std::string>("/cluster/id", [&](auto done) { registration.find_cluster_id(std::move(done)); });
-  const auto there = co_await looking;
-  if (!there) co_return std::unexpected(there.error());
-  // Data of a cluster that ZooKeeper does not know begins no other one there: brokers that still run would join it.
-  const auto stored = storage.check_identity(there->empty() ? kNoClusterId : *there, config.broker_id);
+  auto finding_cluster_id =
+      zookeeper.call<std::string>("/cluster/id", [&](auto done) { registration.find_cluster_id(std::move(done)); });
+  const auto existing_id = co_await finding_cluster_id;
+  if (!existing_id) co_return std::unexpected(existing_id.error());
+  // Checked before anything is created. A broker with existing data must not start a new cluster in an empty ZooKeeper,
+  // because brokers that are still running would join it.
+  const auto stored = storage.check_identity(existing_id->empty() ? kNoClusterId : *existing_id, config.broker_id);
   if (!stored) co_return std::unexpected(stored.error());
-  auto making_paths =
-      zookeeper.ask<void>("create top level nodes", [&](auto done) { registration.ensure_paths(std::move(done)); });
-  const auto paths = co_await making_paths;
+  auto creating_paths =
+      zookeeper.call<void>("create top level nodes", [&](auto done) { registration.ensure_paths(std::move(done)); });
+  const auto paths = co_await creating_paths;
   if (!paths) co_return std::unexpected(paths.error());
-  auto asking_cluster =
-      zookeeper.ask<std::string>("/cluster/id", [&](auto done) { registration.cluster_id(std::move(done)); });
-  const auto cluster = co_await asking_cluster;
+  auto getting_cluster_id =
+      zookeeper.call<std::string>("/cluster/id", [&](auto done) { registration.cluster_id(std::move(done)); });
+  const auto cluster = co_await getting_cluster_id;
   if (!cluster) co_return std::unexpected(cluster.error());
   out.cluster_id = *cluster;
   log::Logger("kafka.server.KafkaServer").info("Cluster ID = {}", out.cluster_id);
@@ -32,7 +33,7 @@ Task<std::expected<BrokerIdentity, std::string>> agree_on_identity(BrokerZooKeep
     out.id = **known;
     co_return out;
   }
-  auto generating = zookeeper.ask<BrokerId>("/brokers/seqid", [&](auto done) {
+  auto generating = zookeeper.call<BrokerId>("/brokers/seqid", [&](auto done) {
     registration.generate_broker_id(config.reserved_broker_max_id, std::move(done));
   });
   const auto generated = co_await generating;

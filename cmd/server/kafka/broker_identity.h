@@ -1,4 +1,4 @@
-// Who a starting broker is: what ZooKeeper, the log directories and the configuration say must agree.
+// Determines a starting broker's cluster id and broker id. ZooKeeper, meta.properties and the configuration must agree.
 // Source: KafkaServer.startup, getOrGenerateBrokerId @ 3.4.0.
 #pragma once
 #include <expected>
@@ -11,7 +11,7 @@
 
 namespace kz::server {
 
-// Stands for the cluster id in messages when ZooKeeper has none.
+// Replaces the cluster id in messages when ZooKeeper has none.
 inline constexpr const char* kNoClusterId = "(none: ZooKeeper is empty)";
 
 struct BrokerIdentity {
@@ -19,9 +19,9 @@ struct BrokerIdentity {
   BrokerId id = -1;
 };
 
-// Makes ZooKeeper's top level nodes, too. All outlive the task; the error is for the user.
-Task<std::expected<BrokerIdentity, std::string>> agree_on_identity(BrokerZooKeeper& zookeeper, BrokerStorage& storage,
-                                                                   broker::Registration& registration,
-                                                                   const broker::KafkaConfig& config);
+// Also creates the top-level znodes. All references outlive the task. The error is a message for the user.
+Task<std::expected<BrokerIdentity, std::string>> resolve_identity(BrokerZooKeeper& zookeeper, BrokerStorage& storage,
+                                                                  broker::Registration& registration,
+                                                                  const broker::KafkaConfig& config);
 
 }  // namespace kz::server

@@ -17,13 +17,14 @@
 namespace kz::server {
 namespace {
 
-// What Java's getCanonicalHostName gives on a machine whose name resolves to itself.
+// Matches Java's getCanonicalHostName on a machine whose name resolves to itself.
 std::string host_name() {
   char name[256] = "";
   return ::gethostname(name, sizeof name - 1) == 0 && name[0] != 0 ? name : "localhost";
 }
 
-// Whoever looks into server.properties does not find listeners that were set while the broker ran. Empty: none were.
+// Returns a hint if `listeners` is set dynamically, because the operator will not find that value in server.properties.
+// Otherwise returns an empty string.
 std::string stored_listeners_remedy(broker::Broker& self, const broker::KafkaConfig& config) {
   broker::ConfigMap stored;
   for (const broker::ConfigEntry& entry : self.configs().describe_broker()) {
@@ -31,13 +32,13 @@ std::string stored_listeners_remedy(broker::Broker& self, const broker::KafkaCon
   }
   if (!stored.contains("listeners")) return {};
   return fmt::format(
-      " listeners={0} comes from ZooKeeper (/config/brokers/{1}) and overrides the properties file. To take it back: "
+      " listeners={0} comes from ZooKeeper (/config/brokers/{1}) and overrides the properties file. To remove it: "
       "kz configs --zookeeper {2} --alter --entity-type brokers --entity-name {1} --delete-config listeners{3}",
       stored["listeners"], self.id(), config.zookeeper_connect.value_or(""),
       stored.contains("advertised.listeners") ? ",advertised.listeners" : "");
 }
 
-// When the files with keys were written, as text to compare.
+// Returns the modification times and inodes of the key files, as a string for comparison.
 std::string store_times(const std::optional<tls::Settings>& settings,
                         const std::optional<broker::TokenIssuer>& issuer) {
   std::vector<std::string> files;
@@ -52,27 +53,27 @@ std::string store_times(const std::optional<tls::Settings>& settings,
   return out;
 }
 
-std::string shown(const std::string& host) { return host.empty() ? "0.0.0.0" : host; }
+std::string display_host(const std::string& host) { return host.empty() ? "0.0.0.0" : host; }
 
 const broker::Endpoint* listener_in(const std::vector<broker::Endpoint>& all, const std::string& listener) {
   const auto at = std::ranges::find(all, listener, &broker::Endpoint::listener);
   return at == all.end() ? nullptr : &*at;
 }
 
-bool between_brokers(const broker::BrokerConfigs& configs, const broker::Endpoint& endpoint) {
+bool is_inter_broker(const broker::BrokerConfigs& configs, const broker::Endpoint& endpoint) {
   const auto config = configs.current();
   return endpoint.listener == config->inter_broker_listener || endpoint.listener == config->control_listener;
 }
 
-std::string cuts_off(const broker::Endpoint& endpoint, const std::string& why, const char* remedy) {
-  return fmt::format("listener {}: with these ssl.* settings brokers would not let each other in: {}. {}",
+std::string inter_broker_tls_error(const broker::Endpoint& endpoint, const std::string& why, const char* remedy) {
+  return fmt::format("listener {}: with these ssl.* settings brokers could not authenticate each other: {}. {}",
                      endpoint.listener, why, remedy);
 }
 
-// Apache Kafka's text, then the remedy.
+// Formats Apache Kafka's error message, followed by the remedy.
 std::string bind_failure(const broker::Endpoint& endpoint, const Error& error) {
   std::string why = error_text(error), remedy;
-  why[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(why[0])));  // as Java's texts begin
+  why[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(why[0])));  // Java's messages are capitalized
   if (error.code == Errc::kNotFound) {
     why = "Cannot assign requested address";
     remedy = fmt::format(
@@ -84,13 +85,14 @@ std::string bind_failure(const broker::Endpoint& endpoint, const Error& error) {
   } else if (error.code == Errc::kAddressInUse) {
     remedy = fmt::format(" `ss -ltnp 'sport = :{}'` shows which process has the port.", endpoint.port);
   }
-  return fmt::format("Socket server failed to bind to {}:{}: {}.{}", shown(endpoint.host), endpoint.port, why, remedy);
+  return fmt::format("Socket server failed to bind to {}:{}: {}.{}", display_host(endpoint.host), endpoint.port, why,
+                     remedy);
 }
 
 struct LoadedListener {
   broker::ListenerSecurity clients;
   net::TlsConfig tls;
-  std::shared_ptr<const sasl::KeySet> issuer_keys;  // null: they are in no file
+  std::shared_ptr<const sasl::KeySet> issuer_keys;  // null unless the keys come from a file
   std::string store_times;
 };
 
@@ -106,10 +108,10 @@ std::expected<LoadedListener, std::string> load_listener(const broker::BrokerCon
     if (!context) return std::unexpected("listener " + endpoint.listener + ": " + context.error());
     out.tls.context = std::move(*context);
   }
-  if (settings && between_brokers(configs, endpoint)) {
+  if (settings && is_inter_broker(configs, endpoint)) {
     if (const auto tried = net::try_handshake(*settings, *settings); !tried) {
-      return std::unexpected(cuts_off(endpoint, tried.error(),
-                                      "The key store needs a valid certificate of an authority in the trust store"));
+      return std::unexpected(inter_broker_tls_error(
+          endpoint, tried.error(), "The key store needs a valid certificate of an authority in the trust store"));
     }
   }
   if (const auto file = issuer ? file_of_url(issuer->keys_url) : std::nullopt) {
@@ -137,18 +139,19 @@ std::expected<void, std::string> try_listener(const broker::BrokerConfigs& confi
 std::string unusable_store(const broker::BrokerConfigs& now, const broker::BrokerConfigs& wanted,
                            const zk::JaasFile& jaas, const broker::Endpoint& endpoint) {
   if (const auto loaded = load_listener(wanted, jaas, endpoint); !loaded) return loaded.error();
-  if (!between_brokers(wanted, endpoint)) return {};
+  if (!is_inter_broker(wanted, endpoint)) return {};
   const auto before = broker::listener_tls(now, endpoint).value_or(std::nullopt);
   const auto after = broker::listener_tls(wanted, endpoint).value_or(std::nullopt);
-  // What does not work any more is in nobody's way.
+  // If the current settings no longer work, the new ones need not be compatible with them.
   if (!before || !after || !net::try_handshake(*before, *before)) return {};
   auto tried = net::try_handshake(*before, *after);
   if (tried) tried = net::try_handshake(*after, *before);
   if (tried) return {};
-  return cuts_off(endpoint, tried.error(), "Add the new authority to the trust stores first, then change the keys");
+  return inter_broker_tls_error(endpoint, tried.error(),
+                                "Add the new authority to the trust stores first, then change the keys");
 }
 
-std::expected<net::TlsConfig, std::string> BrokerListeners::secure(const broker::Endpoint& endpoint) {
+std::expected<net::TlsConfig, std::string> BrokerListeners::configure_security(const broker::Endpoint& endpoint) {
   broker::Security& security = broker_.security();
   KZ_TRY(LoadedListener loaded, load_listener(broker_.configs(), security.jaas, endpoint));
   if (loaded.issuer_keys) security.credentials().set_issuer_keys(loaded.clients.issuer->keys_url, loaded.issuer_keys);
@@ -163,24 +166,24 @@ std::expected<net::TlsConfig, std::string> BrokerListeners::secure(const broker:
   return std::move(loaded.tls);
 }
 
-void BrokerListeners::secure_again(const broker::Endpoint& endpoint) {
+void BrokerListeners::reconfigure_security(const broker::Endpoint& endpoint) {
   if (endpoint.security_protocol == "PLAINTEXT") return;
-  auto tls = secure(endpoint);
+  auto tls = configure_security(endpoint);
   if (tls) {
-    link_.set_tls(endpoint.listener, std::move(*tls));
+    socket_server_.set_tls(endpoint.listener, std::move(*tls));
   } else {
-    log_.error("{}; what held before goes on", tls.error());
+    log_.error("{}; keeping the previous settings", tls.error());
   }
 }
 
-bool BrokerListeners::look_at_certificates() {
+bool BrokerListeners::reload_changed_certificates() {
   bool renewed = false;
-  for (const broker::Endpoint& endpoint : std::vector(wanted_)) {
+  for (const broker::Endpoint& endpoint : std::vector(configured_)) {
     const auto settings = broker::listener_tls(broker_.configs(), endpoint);
     const auto clients = broker_.security().listener(endpoint.listener);
     if (!settings || !clients || store_times(*settings, clients->issuer) == store_times_[endpoint.listener]) continue;
-    log_.info("Listener {} reads its key and trust stores again", endpoint.listener);
-    secure_again(endpoint);
+    log_.info("Reloading the key and trust stores of listener {}", endpoint.listener);
+    reconfigure_security(endpoint);
     renewed = true;
   }
   return renewed;
@@ -188,7 +191,7 @@ bool BrokerListeners::look_at_certificates() {
 
 std::expected<void, std::string> BrokerListeners::bind(const broker::Endpoint& endpoint,
                                                        const broker::KafkaConfig& config) {
-  auto tls = secure(endpoint);
+  auto tls = configure_security(endpoint);
   if (!tls) return std::unexpected(std::move(tls.error()));
   net::KafkaListenOptions listen;
   listen.name = endpoint.listener;
@@ -197,8 +200,8 @@ std::expected<void, std::string> BrokerListeners::bind(const broker::Endpoint& e
   listen.host = endpoint.host;
   listen.port = static_cast<uint16_t>(endpoint.port);
   listen.frame_max = static_cast<size_t>(config.socket_request_max_bytes);
-  // Kafka's default for the buffers, 100 KiB, switches the kernel's own tuning off, and with its default backlog of 50
-  // clients that come together wait for seconds; only a value that was asked for does so here.
+  // These options apply only if set explicitly. Kafka's default buffer size of 100 KiB disables the kernel's
+  // autotuning, and its default backlog of 50 delays bursts of new connections by seconds.
   const auto given = [this](const char* key, int32_t value) { return file_.contains(key) ? value : -1; };
   listen.send_buffer_bytes = given("socket.send.buffer.bytes", config.socket_send_buffer_bytes);
   listen.receive_buffer_bytes = given("socket.receive.buffer.bytes", config.socket_receive_buffer_bytes);
@@ -207,12 +210,12 @@ std::expected<void, std::string> BrokerListeners::bind(const broker::Endpoint& e
   listen.process_bytes_max = config.queued_max_request_bytes > 0 ? config.queued_max_request_bytes : memory_.frames;
   listen.retained_bytes_max = memory_.retained;
   listen.unauthenticated_bytes_max = memory_.unauthenticated;
-  const auto port = link_.bind(listen);
+  const auto port = socket_server_.bind(listen);
   if (!port) return std::unexpected(bind_failure(endpoint, port.error()));
-  wanted_.push_back(endpoint);
+  configured_.push_back(endpoint);
   bound_.with([&](auto& bound) { bound.push_back({endpoint.listener, endpoint.host, *port}); });
   log::Logger("kafka.network.DataPlaneAcceptor")
-      .info("Awaiting socket connections on {}:{}.", shown(endpoint.host), *port);
+      .info("Awaiting socket connections on {}:{}.", display_host(endpoint.host), *port);
   return {};
 }
 
@@ -224,22 +227,22 @@ std::expected<void, std::string> BrokerListeners::open(const broker::KafkaConfig
   return {};
 }
 
-void BrokerListeners::follow(const broker::KafkaConfig& config) {
-  const std::vector<broker::Endpoint> before = wanted_;
+void BrokerListeners::reconfigure(const broker::KafkaConfig& config) {
+  const std::vector<broker::Endpoint> before = configured_;
   for (const broker::Endpoint& old : before) {
     const broker::Endpoint* now = listener_in(config.bind_endpoints, old.listener);
     if (now && *now == old) {
-      secure_again(old);
+      reconfigure_security(old);
       continue;
     }
-    log_.info("Closing listener {} on {}:{}", old.listener, shown(old.host), old.port);
-    // Who came in without a login does not stay where one is asked for now.
-    link_.unbind(old.listener, now != nullptr && now->security_protocol == old.security_protocol);
-    std::erase(wanted_, old);
+    log_.info("Closing listener {} on {}:{}", old.listener, display_host(old.host), old.port);
+    // Connections are kept only if the security protocol is unchanged. Otherwise unauthenticated clients could stay.
+    socket_server_.unbind(old.listener, now != nullptr && now->security_protocol == old.security_protocol);
+    std::erase(configured_, old);
     bound_.with([&](auto& bound) { std::erase_if(bound, [&](const auto& b) { return b.name == old.listener; }); });
   }
   for (const broker::Endpoint& endpoint : config.bind_endpoints) {
-    if (listener_in(wanted_, endpoint.listener)) continue;
+    if (listener_in(configured_, endpoint.listener)) continue;
     const auto bound = bind(endpoint, config);
     if (bound) continue;
     log_.error("{}", bound.error());

@@ -27,7 +27,7 @@ broker::ReplicationConfig replication_config(broker::Broker& broker) {
   out.fetcher.partition_max_bytes = config.replica_fetch_max_bytes;
   out.fetcher.request_timeout_ms = config.replica_socket_timeout_ms;
   out.fetcher.backoff = ms(config.replica_fetch_backoff_ms);
-  // ReplicaFetcherThread.scala: what brokers of that release read.
+  // The versions for each inter.broker.protocol.version. Source: ReplicaFetcherThread.scala.
   out.fetcher.fetch_version_max = config.protocol_version >= 301 ? 13 : 12;
   out.fetcher.offsets_version_max = config.protocol_version >= 300 ? 7 : config.protocol_version >= 208 ? 6 : 5;
   out.fetchers = std::max(config.num_replica_fetchers, 1);
@@ -50,7 +50,7 @@ std::expected<PeerAccess, std::string> PeerAccess::make(const broker::PeerLogin&
   PeerAccess out;
   if (login.tls) {
     auto context = net::TlsContext::make(*login.tls, net::TlsSide::kClient);
-    if (!context) return std::unexpected("towards other brokers: " + context.error());
+    if (!context) return std::unexpected("TLS for inter-broker connections: " + context.error());
     out.tls.context = std::move(*context);
   }
   if (!login.mechanism.empty()) {
@@ -102,7 +102,7 @@ broker::ClusterMember::Host BrokerPeers::host() {
     const broker::Endpoint* endpoint = broker::find_endpoint(node.endpoints, config.control_listener);
     if (endpoint == nullptr) {
       log::Logger("kafka.controller.ControllerChannelManager", fmt::format("Controller id={}", broker_.id()))
-          .error("{}", broker::missing_listener(node.id, config.control_listener, "it is told of no partition"));
+          .error("{}", broker::missing_listener(node.id, config.control_listener, "it receives no control requests"));
       return nullptr;
     }
     broker::RemoteChannel::Config channel;
@@ -126,12 +126,12 @@ broker::ClusterMember::Host BrokerPeers::host() {
       if (version_check_) version_check_->on_metadata(*image);
     });
   };
-  out.ask_to_leave = [this](int64_t epoch, broker::Controller::ShutdownDone done) {
-    ask_to_leave(epoch, std::move(done));
+  out.send_controlled_shutdown = [this](int64_t epoch, broker::Controller::ShutdownDone done) {
+    send_controlled_shutdown(epoch, std::move(done));
   };
-  out.ask_for_markers = [this](BrokerId id, kafka::WriteTxnMarkersRequest request,
-                               broker::MarkerSender::ResponseHandler answer) {
-    ask_for_markers(id, std::move(request), std::move(answer));
+  out.send_txn_markers = [this](BrokerId id, kafka::WriteTxnMarkersRequest request,
+                                broker::MarkerSender::ResponseHandler done_callback) {
+    send_txn_markers(id, std::move(request), std::move(done_callback));
   };
   return out;
 }
@@ -143,7 +143,7 @@ void BrokerPeers::start(broker::ClusterMember& member) {
   running_ = true;
   reactor_.run_sync([&] {
     net::ConnectorOptions options = connector_options(access_);
-    // Kafka's default would switch the kernel's own tuning off.
+    // Applied only if set explicitly, because Kafka's default would disable the kernel's autotuning.
     if (broker_.configs().value("replica.socket.receive.buffer.bytes")) {
       options.receive_buffer_bytes = config.replica_socket_receive_buffer_bytes;
     }
@@ -153,7 +153,7 @@ void BrokerPeers::start(broker::ClusterMember& member) {
                                                      config.control_listener, broker_.replicas(), *to_controller_,
                                                      reactor_, rng_);
     client::ConnectionsConfig markers = connections_config("WriteTxnMarkers", access_);
-    // The leader answers after request.timeout.ms at the latest, whatever its replicas do.
+    // The leader responds within request.timeout.ms, even if its followers do not replicate the marker.
     markers.request_timeout_ms = config.request_timeout_ms + 5000;
     marker_link_ = std::make_unique<broker::PeerLink>(std::move(markers), config.inter_broker_listener,
                                                       broker_.replicas(), *connector_, reactor_, rng_);
@@ -162,8 +162,8 @@ void BrokerPeers::start(broker::ClusterMember& member) {
                                                                 *connector_, reactor_, rng_);
     isr_changes_ = std::make_unique<broker::AlterPartitionManager>(
         broker_.replicas(), reactor_, ms(config.replica_lag_time_max_ms),
-        [this](kafka::AlterPartitionRequest request, broker::AlterPartitionManager::ResponseHandler answer) {
-          alter(std::move(request), std::move(answer));
+        [this](kafka::AlterPartitionRequest request, broker::AlterPartitionManager::ResponseHandler done_callback) {
+          send_alter_partition(std::move(request), std::move(done_callback));
         });
     broker::ReplicationConfig replication = replication_config(broker_);
     replication.connections.login = access_.login;
@@ -173,8 +173,8 @@ void BrokerPeers::start(broker::ClusterMember& member) {
     log_dir_moves_ = std::make_unique<broker::LogDirMoves>(
         moves, broker_.replicas(), reactor_, [this, threads = moves.threads](std::move_only_function<void()> job) {
           if (!movers_) movers_.emplace("log-dirs", static_cast<size_t>(threads));
-          const bool taken = movers_->submit(std::move(job));
-          KZ_ASSERT_MSG(taken, "a move has one job at a time");
+          const bool accepted = movers_->submit(std::move(job));
+          KZ_ASSERT_MSG(accepted, "a move has one job at a time");
         });
   });
 }
@@ -187,11 +187,11 @@ void BrokerPeers::set_tls(const std::optional<net::TlsConfig>& tls, const std::o
   });
 }
 
-void BrokerPeers::follow(const broker::KafkaConfig& config) {
+void BrokerPeers::reconfigure(const broker::KafkaConfig& config) {
   replication_->set_fetchers(std::max(config.num_replica_fetchers, 1));
 }
 
-void BrokerPeers::leave() {
+void BrokerPeers::begin_shutdown() {
   if (replication_) replication_->begin_shutdown();
 }
 
@@ -203,7 +203,7 @@ void BrokerPeers::stop() {
     replication_.reset();
     isr_changes_.reset();
     version_check_.reset();
-    ends_link_.reset();
+    end_offsets_link_.reset();
     marker_link_.reset();
     link_.reset();
     to_controller_.reset();
@@ -213,14 +213,14 @@ void BrokerPeers::stop() {
   reactor_.join();
 }
 
-void BrokerPeers::leave_control() {
+void BrokerPeers::release_control_resources() {
   control_link_.reset();
   control_connector_.reset();
 }
 
-void BrokerPeers::alter(kafka::AlterPartitionRequest request, broker::AlterPartitionManager::ResponseHandler answer) {
-  request.broker_epoch = member_->orders().broker_epoch();
-  // 2.7 has version 0 alone; later ones take ids, unless some topic has none.
+void BrokerPeers::send_alter_partition(kafka::AlterPartitionRequest request, broker::AlterPartitionManager::ResponseHandler done_callback) {
+  request.broker_epoch = member_->control_requests().broker_epoch();
+  // Kafka 2.7 supports only version 0. Version 2 requires an id for every topic.
   bool ids = broker_.config().protocol_version >= 208;
   for (const auto& topic : request.topics) ids = ids && !topic.topic_id.is_zero();
   const int16_t version = ids ? 2 : broker_.config().protocol_version >= 302 ? 1 : 0;
@@ -229,21 +229,22 @@ void BrokerPeers::alter(kafka::AlterPartitionRequest request, broker::AlterParti
     client::SendOptions options;
     options.max_version = version;
     link_->send<kafka::AlterPartitionRequest, kafka::AlterPartitionResponse>(std::move(request), options,
-                                                                             std::move(answer));
+                                                                             std::move(done_callback));
     return;
   }
-  auto back = [this, version, answer = std::move(answer)](kafka::AlterPartitionResponse response) mutable {
-    reactor_.post([answer = std::move(answer), response = std::move(response), version]() mutable {
-      answer(std::move(response), version);
+  auto on_response = [this, version,
+                      done_callback = std::move(done_callback)](kafka::AlterPartitionResponse response) mutable {
+    reactor_.post([done_callback = std::move(done_callback), response = std::move(response), version]() mutable {
+      done_callback(std::move(response), version);
     });
   };
-  if (by_controller) return member_->controller().alter_partitions(std::move(request), version, std::move(back));
-  control_.post([&zk = zk_, request = std::move(request), back = std::move(back)]() mutable {
-    broker::write_isr_to_zookeeper(zk, std::move(request), std::move(back));
+  if (by_controller) return member_->controller().alter_partitions(std::move(request), version, std::move(on_response));
+  control_.post([&zk = zk_, request = std::move(request), on_response = std::move(on_response)]() mutable {
+    broker::write_isr_to_zookeeper(zk, std::move(request), std::move(on_response));
   });
 }
 
-void BrokerPeers::ask_to_leave(int64_t broker_epoch, broker::Controller::ShutdownDone done) {
+void BrokerPeers::send_controlled_shutdown(int64_t broker_epoch, broker::Controller::ShutdownDone done) {
   kafka::ControlledShutdownRequest request;
   request.broker_id = broker_.id();
   request.broker_epoch = broker_epoch;
@@ -256,24 +257,26 @@ void BrokerPeers::ask_to_leave(int64_t broker_epoch, broker::Controller::Shutdow
       });
 }
 
-void BrokerPeers::ask_for_markers(BrokerId id, kafka::WriteTxnMarkersRequest request,
-                                  broker::MarkerSender::ResponseHandler answer) {
-  reactor_.post([this, id, request = std::move(request), answer = std::move(answer)]() mutable {
+void BrokerPeers::send_txn_markers(BrokerId id, kafka::WriteTxnMarkersRequest request,
+                                   broker::MarkerSender::ResponseHandler done_callback) {
+  reactor_.post([this, id, request = std::move(request), done_callback = std::move(done_callback)]() mutable {
     client::SendOptions options;
-    // TransactionMarkerChannelManager.scala: 2.7 knows the first version alone.
+    // Kafka 2.7 supports only version 0. Source: TransactionMarkerChannelManager.scala.
     options.max_version = broker_.config().protocol_version >= 208 ? 1 : 0;
-    auto back = [this, answer = std::move(answer)](Result<kafka::WriteTxnMarkersResponse> response, int16_t) mutable {
-      control_.post(
-          [answer = std::move(answer), response = std::move(response)]() mutable { answer(std::move(response)); });
+    auto on_response = [this, done_callback = std::move(done_callback)](Result<kafka::WriteTxnMarkersResponse> response,
+                                                                        int16_t) mutable {
+      control_.post([done_callback = std::move(done_callback), response = std::move(response)]() mutable {
+        done_callback(std::move(response));
+      });
     };
-    if (!marker_link_) return back(fail(Errc::kCancelled, "broker stops"), 0);
+    if (!marker_link_) return on_response(fail(Errc::kCancelled, "the broker is shutting down"), 0);
     marker_link_->send<kafka::WriteTxnMarkersRequest, kafka::WriteTxnMarkersResponse>(id, std::move(request), options,
-                                                                                      std::move(back));
+                                                                                      std::move(on_response));
   });
 }
 
-void BrokerPeers::ask_for_ends(BrokerId leader, std::vector<TopicPartition> partitions,
-                               std::move_only_function<void(std::map<TopicPartition, Offset>)> done) {
+void BrokerPeers::fetch_end_offsets(BrokerId leader, std::vector<TopicPartition> partitions,
+                                    std::move_only_function<void(std::map<TopicPartition, Offset>)> done) {
   kafka::ListOffsetsRequest request;
   request.replica_id = -1;
   for (const TopicPartition& tp : partitions) {
@@ -281,7 +284,7 @@ void BrokerPeers::ask_for_ends(BrokerId leader, std::vector<TopicPartition> part
     request.topics.back().partitions.push_back({tp.partition, -1, kafka::ListOffsetsRequest::kLatest, 1});
   }
   reactor_.post([this, leader, request = std::move(request), done = std::move(done)]() mutable {
-    auto back = [done = std::move(done)](Result<kafka::ListOffsetsResponse> response, int16_t) mutable {
+    auto on_response = [done = std::move(done)](Result<kafka::ListOffsetsResponse> response, int16_t) mutable {
       std::map<TopicPartition, Offset> ends;
       if (response) {
         for (const auto& topic : response->topics) {
@@ -293,17 +296,17 @@ void BrokerPeers::ask_for_ends(BrokerId leader, std::vector<TopicPartition> part
       }
       done(std::move(ends));
     };
-    if (!connector_) return back(fail(Errc::kCancelled, "broker stops"), 0);
-    if (!ends_link_) {
-      ends_link_ = std::make_unique<broker::PeerLink>(connections_config("ListOffsets", access_),
-                                                      broker_.config().inter_broker_listener, broker_.replicas(),
-                                                      *connector_, reactor_, rng_);
+    if (!connector_) return on_response(fail(Errc::kCancelled, "the broker is shutting down"), 0);
+    if (!end_offsets_link_) {
+      end_offsets_link_ = std::make_unique<broker::PeerLink>(connections_config("ListOffsets", access_),
+                                                             broker_.config().inter_broker_listener, broker_.replicas(),
+                                                             *connector_, reactor_, rng_);
     }
     client::SendOptions options;
     options.min_version = 1;
     options.timeout_ms = 2000;
-    ends_link_->send<kafka::ListOffsetsRequest, kafka::ListOffsetsResponse>(leader, std::move(request), options,
-                                                                            std::move(back));
+    end_offsets_link_->send<kafka::ListOffsetsRequest, kafka::ListOffsetsResponse>(leader, std::move(request), options,
+                                                                                   std::move(on_response));
   });
 }
 

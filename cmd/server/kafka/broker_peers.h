@@ -1,6 +1,6 @@
-// BrokerPeers: a broker's dealings with the others of its cluster, wired up: it copies what it follows, has the
-// controller record who is in sync, tells other leaders of ended transactions, and carries the orders of its own
-// controller, if it is the one. What it copies from one of its log directories to another has its place here as well.
+// BrokerPeers: owns a broker's outgoing connections to other brokers and the components that use them: replica
+// fetchers, AlterPartition, WriteTxnMarkers, ControlledShutdown and the controller's channels. It also owns the moves
+// between log directories, which share the replication reactor.
 #pragma once
 #include <expected>
 #include <functional>
@@ -26,51 +26,51 @@
 
 namespace kz::server {
 
-// How this broker is let in by the others.
+// The credentials with which this broker authenticates to other brokers.
 struct PeerAccess {
   net::TlsConfig tls;
-  client::Login login;  // null: without
-  // Reads keys and certificates. token: with OAUTHBEARER. The error is one line for the user.
+  client::Login login;  // null without SASL
+  // Loads keys and certificates. `token` is needed for OAUTHBEARER. The error is one line for the user.
   static std::expected<PeerAccess, std::string> make(const broker::PeerLogin& login, TokenSource token = {});
 };
 
 class BrokerPeers {
  public:
-  // control: the reactor of the controller and of the session behind `zk`; runs. All outlive the object.
-  // control_access: on the listener for what a controller and brokers tell each other.
+  // `control` is the running reactor of the controller and of `zk`. `access` is for the inter-broker listener, and
+  // `control_access` for the control plane listener. All references outlive the object.
   BrokerPeers(broker::Broker& broker, broker::ZkPort& zk, net::Reactor& control, Rng& control_rng, uint64_t seed,
               PeerAccess access, PeerAccess control_access);
-  ~BrokerPeers();  // stop()
+  ~BrokerPeers();  // calls stop()
 
-  // What the member needs of this. Control reactor.
+  // Returns the callbacks for the ClusterMember. Call it on the control reactor.
   broker::ClusterMember::Host host();
-  // Once the member is there and before it joins.
+  // Starts the replication reactor. Call it before the member joins the cluster.
   void start(broker::ClusterMember& member);
-  // What this broker shows to others, from the next connection on; null: as before. control: on the listener for what a
-  // controller and brokers tell each other. Control reactor.
+  // Replaces the TLS configuration for new connections to the inter-broker listener (`tls`) and the control plane
+  // listener (`control`). nullopt keeps the current one. Call it on the control reactor.
   void set_tls(const std::optional<net::TlsConfig>& tls, const std::optional<net::TlsConfig>& control);
-  // What changes while a broker runs: num.replica.fetchers. From start() to stop().
-  void follow(const broker::KafkaConfig& config);
-  // From start() to stop().
+  // Applies num.replica.fetchers. Valid between start() and stop().
+  void reconfigure(const broker::KafkaConfig& config);
+  // Both are valid between start() and stop().
   broker::AlterPartitionManager* isr_changes() const { return isr_changes_.get(); }
   broker::LogDirMoves* log_dir_moves() const { return log_dir_moves_.get(); }
-  net::Reactor& reactor() { return reactor_; }  // of the replica fetchers
-  // Before the controller is asked to let this broker go.
-  void leave();
-  // The ends of partitions that another broker leads, as consumers see them; empty when it does not answer. Any thread;
-  // answered on another one, or not at all when the broker stops.
-  void ask_for_ends(BrokerId leader, std::vector<TopicPartition> partitions,
-                    std::move_only_function<void(std::map<TopicPartition, Offset>)> done);
-  // Copies nothing more. The member still lives, but takes no orders.
+  net::Reactor& reactor() { return reactor_; }  // runs the replica fetchers
+  // Call it before requesting a controlled shutdown.
+  void begin_shutdown();
+  // Requests the high watermarks of partitions from their leader. The result is empty if the request fails. Callable
+  // from any thread. `done` runs on the replication reactor, or not at all if the broker stops.
+  void fetch_end_offsets(BrokerId leader, std::vector<TopicPartition> partitions,
+                         std::move_only_function<void(std::map<TopicPartition, Offset>)> done);
+  // Stops replication. The member must still exist, but must have stopped applying control requests.
   void stop();
-  // The control reactor's part; after the member is gone, on that reactor.
-  void leave_control();
+  // Destroys the objects of the control reactor. Call it on that reactor, after the member is destroyed.
+  void release_control_resources();
 
  private:
-  void alter(kafka::AlterPartitionRequest request, broker::AlterPartitionManager::ResponseHandler answer);
-  void ask_to_leave(int64_t broker_epoch, broker::Controller::ShutdownDone done);
-  void ask_for_markers(BrokerId id, kafka::WriteTxnMarkersRequest request,
-                       broker::MarkerSender::ResponseHandler answer);
+  void send_alter_partition(kafka::AlterPartitionRequest request, broker::AlterPartitionManager::ResponseHandler done_callback);
+  void send_controlled_shutdown(int64_t broker_epoch, broker::Controller::ShutdownDone done);
+  void send_txn_markers(BrokerId id, kafka::WriteTxnMarkersRequest request,
+                       broker::MarkerSender::ResponseHandler done_callback);
 
   net::ConnectorOptions connector_options(const PeerAccess& access) const;
   client::ConnectionsConfig connections_config(const char* what, const PeerAccess& access) const;
@@ -84,19 +84,19 @@ class BrokerPeers {
   std::unique_ptr<broker::ControllerLink> control_link_;
   broker::ClusterMember* member_ = nullptr;
 
-  // On a thread of their own: writing what followers fetch must not hold up clients or the ZooKeeper session.
+  // Replication has its own thread, so that appending fetched data does not delay clients or the ZooKeeper session.
   net::Reactor reactor_;
   Rng rng_;
   std::unique_ptr<net::TcpConnector> connector_, to_controller_;
   std::unique_ptr<broker::ControllerLink> link_;
-  // Apart from link_: markers wait for replicas, and what those wait for is asked by link_.
+  // Separate from link_: a WriteTxnMarkers request may wait for an ISR change, which is sent over link_.
   std::unique_ptr<broker::PeerLink> marker_link_;
-  std::unique_ptr<broker::PeerLink> ends_link_;  // from the first question on
+  std::unique_ptr<broker::PeerLink> end_offsets_link_;  // created on first use
   std::unique_ptr<broker::PeerVersionCheck> version_check_;
   std::unique_ptr<broker::AlterPartitionManager> isr_changes_;
   std::unique_ptr<broker::ReplicaFetcherManager> replication_;
   std::unique_ptr<broker::LogDirMoves> log_dir_moves_;
-  std::optional<storage::DiskPool> movers_;  // from the first move on
+  std::optional<storage::DiskPool> movers_;  // created for the first move
   bool running_ = false;
 };
 

@@ -1,7 +1,7 @@
 #include "cmd/server/kafka/broker_storage.h"
 
-#include "cmd/server/kafka/session_file.h"
 #include "cmd/process/wall_clock.h"
+#include "cmd/server/kafka/session_file.h"
 #include "core/base/age_clock.h"
 #include "core/base/error_text.h"
 #include "core/bytes/siphash.h"
@@ -41,25 +41,25 @@ class BrokerStorage::Impl {
 
   std::expected<void, std::string> load(const broker::BrokerConfigs& configs, unsigned cores) {
     const auto config = configs.current();
-    follow(*config);  // loading forgets the producers that have expired
+    reconfigure(*config);  // loading drops expired producers
     storage::LogThreads threads{.cores = cores};
     if (configs.value("num.recovery.threads.per.data.dir"))
       threads.recovery = config->num_recovery_threads_per_data_dir;
-    // kz's requests do their appends themselves; what num.io.threads leaves to do is syncing files, and more than a few
-    // threads do not make a disk faster.
+    // kz appends on the network threads, so num.io.threads is used only for fsync. More than a few threads do not make
+    // a disk faster.
     threads.sync = std::clamp(config->num_io_threads / static_cast<int>(config->data_dirs.size()), 1, 4);
     auto loaded = logs_.load(threads);
     if (loaded && cleaner_) cleaner_->load();
     return loaded;
   }
 
-  void follow(const broker::KafkaConfig& config) {
+  void reconfigure(const broker::KafkaConfig& config) {
     logs_.set_producer_expiration(config.producer_id_expiration_ms);
     if (!cleaner_) return;
     cleaner_->set_options(cleaner_options(config));
     if (cleaner_backoff_ms_.exchange(config.log_cleaner_backoff_ms) == config.log_cleaner_backoff_ms || !alive_) return;
-    executor_->cancel(cleaner_timer_);  // the pause that has begun may be a day
-    clean_again();
+    executor_->cancel(cleaner_timer_);  // the old backoff may be very long
+    schedule_cleaner();
   }
 
   std::vector<std::string> online() const {
@@ -70,26 +70,26 @@ class BrokerStorage::Impl {
     return dirs;
   }
 
-  // A task that repeats: armed on the executor, run on the disk thread, one at a time.
-  void every(int64_t first_ms, int64_t period_ms, std::function<void(Now)> task) {
-    if (period_ms <= 0 || ms(period_ms) == ms(INT64_MAX)) return;  // never, not even for a first time
+  // Schedules a periodic task. The timer runs on the executor, and tasks run one at a time on the disk thread.
+  void schedule_periodic(int64_t first_ms, int64_t period_ms, std::function<void(Now)> task) {
+    if (period_ms <= 0 || ms(period_ms) == ms(INT64_MAX)) return;  // disabled
     executor_->after(
         ms(first_ms), [this, period_ms, task = std::move(task), alive = std::weak_ptr<int>(alive_)]() mutable {
           if (alive.expired()) return;
-          // A queue that is full means that the disk is far behind: the next turn will do.
-          [[maybe_unused]] const bool taken = housekeeping_->submit([task, now = executor_->now()] { task(now); });
-          every(period_ms, period_ms, std::move(task));
+          // A full queue means that the disk is far behind, so this run is skipped.
+          [[maybe_unused]] const bool accepted = housekeeping_->submit([task, now = executor_->now()] { task(now); });
+          schedule_periodic(period_ms, period_ms, std::move(task));
         });
   }
 
-  // Like every(), but the pause may change.
-  void clean_again() {
+  // Like schedule_periodic(), but reads log.cleaner.backoff.ms again for each run.
+  void schedule_cleaner() {
     constexpr int64_t kPauseMin = 10;
     const int64_t pause_ms = std::max(cleaner_backoff_ms_.load(), kPauseMin);
     cleaner_timer_ = executor_->after(ms(pause_ms), [this, alive = std::weak_ptr<int>(alive_)] {
       if (alive.expired()) return;
-      [[maybe_unused]] const bool taken = housekeeping_->submit([this] { cleaner_->wake_workers(); });
-      clean_again();
+      [[maybe_unused]] const bool accepted = housekeeping_->submit([this] { cleaner_->wake_workers(); });
+      schedule_cleaner();
     });
   }
 
@@ -98,25 +98,26 @@ class BrokerStorage::Impl {
     ages_.read(executor.now());
     housekeeping_.emplace("housekeeping", 1, 64);
     alive_ = std::make_shared<int>(0);
-    const auto retention = [this](Now now) { logs_.enforce_retention(reckoned(now)); };
-    every(kFirstRetention / ms(1), config_.log_retention_check_interval_ms, retention);
+    const auto retention = [this](Now now) { logs_.enforce_retention(retention_time(now)); };
+    schedule_periodic(kFirstRetention / ms(1), config_.log_retention_check_interval_ms, retention);
     const auto flush = [this](Now now) { logs_.flush_dirty(now); };
-    every(kFirstRetention / ms(1), config_.log_flush_scheduler_interval_ms, flush);
+    schedule_periodic(kFirstRetention / ms(1), config_.log_flush_scheduler_interval_ms, flush);
     const auto checkpoint = [this](int64_t period_ms, storage::CheckpointKind kind) {
-      every(period_ms, period_ms, [this, kind](Now) { logs_.write_checkpoints(kind); });
+      schedule_periodic(period_ms, period_ms, [this, kind](Now) { logs_.write_checkpoints(kind); });
     };
     checkpoint(config_.replica_high_watermark_checkpoint_interval_ms, storage::CheckpointKind::kHighWatermarks);
     checkpoint(config_.log_flush_offset_checkpoint_interval_ms, storage::CheckpointKind::kRecoveryPoints);
     checkpoint(config_.log_flush_start_offset_checkpoint_interval_ms, storage::CheckpointKind::kLogStarts);
-    const auto expiry = [this](Now now) { logs_.remove_expired_producers(reckoned(now)); };
-    every(config_.producer_id_expiration_check_interval_ms, config_.producer_id_expiration_check_interval_ms, expiry);
-    // Between retention checks: files whose deletion is due, and whether the clock can be believed.
+    const auto expiry = [this](Now now) { logs_.remove_expired_producers(retention_time(now)); };
+    schedule_periodic(config_.producer_id_expiration_check_interval_ms,
+                      config_.producer_id_expiration_check_interval_ms, expiry);
+    // Between retention checks, detects clock jumps and removes files whose deletion delay has passed.
     const auto removal = [this](Now now) {
-      reckoned(now);
+      retention_time(now);
       logs_.remove_due(now.wall_ms);
     };
-    every(kFirstRetention / ms(1), kFirstRetention / ms(1), removal);
-    if (cleaner_) clean_again();
+    schedule_periodic(kFirstRetention / ms(1), kFirstRetention / ms(1), removal);
+    if (cleaner_) schedule_cleaner();
   }
 
   void stop_timers() { alive_.reset(); }
@@ -144,7 +145,7 @@ class BrokerStorage::Impl {
     for (const std::string& dir : config.data_dirs) options.dirs.push_back(storage::absolute_path(dir));
     options.defaults = broker::effective_log_config(config, {});
     options.producer_expiration_ms = config.producer_id_expiration_ms;
-    // Names can be seen; the cleaner's secrets come from the same seed and must not be found by them.
+    // Hashed, because directory names are visible and must not reveal the seed of the cleaner's hash keys.
     options.seed = siphash({seed, 0}, {}).first;
     return options;
   }
@@ -153,26 +154,27 @@ class BrokerStorage::Impl {
     log_.error("Log directory {} failed: {}", directory, why);
     if (!online().empty() || !on_fatal_) return;
     const std::string end = fmt::format(
-        "Shutdown broker because all log dirs in {} have failed: {}. Make room there or repair the disk, then start "
+        "Shutdown broker because all log dirs in {} have failed: {}. Free up space or repair the disk, then start "
         "this broker again",
         directory, why);
     log_.error("{}", end);
     on_fatal_(end);
   }
 
-  // By which ages are compared. On the disk thread.
-  Now reckoned(Now now) {
+  // Returns the time to use for age comparisons, which discounts a recent clock jump. Call it on the disk thread.
+  Now retention_time(Now now) {
     const AgeClock::Reading read = ages_.read(now);
     const int64_t seconds = read.jumped_ms / 1000;
     if (seconds > 0) {
       log_.warn(
-          "This machine's clock has jumped forward by {} s, or the machine slept. What is too old only by that is "
-          "deleted in an hour: if the clock is wrong, correct it before (timedatectl shows it)",
+          "This machine's clock has jumped forward by {} s, or the machine was suspended. Data that expired only "
+          "because of the jump is "
+          "deleted in an hour: if the clock is wrong, correct it before then (see timedatectl)",
           seconds);
     } else if (seconds < 0) {
       log_.warn(
-          "This machine's clock has jumped back by {} s: new records are stamped older than those before them. If the "
-          "clock is wrong, correct it (timedatectl shows it)",
+          "This machine's clock has jumped back by {} s: new records get older timestamps than earlier ones. If the "
+          "clock is wrong, correct it (see timedatectl)",
           -seconds);
     }
     return read.now;
@@ -217,8 +219,8 @@ std::expected<BrokerId, std::string> BrokerStorage::check_identity(const std::st
     const std::string path = dir + "/" + storage::kMetaPropertiesName;
     if (impl_->fs_.exists(path)) files += (files.empty() ? "" : ", ") + path;
   }
-  if (auto fits = storage::check_meta_properties(*stored, configured, cluster_id, files); !fits) {
-    return std::unexpected(fits.error());
+  if (auto checked = storage::check_meta_properties(*stored, configured, cluster_id, files); !checked) {
+    return std::unexpected(checked.error());
   }
   return stored->broker_id.value_or(-1);
 }
@@ -234,7 +236,7 @@ std::expected<void, std::string> BrokerStorage::write_identity(const std::string
 std::expected<void, std::string> BrokerStorage::load(const broker::BrokerConfigs& configs, unsigned cores) {
   return impl_->load(configs, cores);
 }
-void BrokerStorage::follow(const broker::KafkaConfig& config) { impl_->follow(config); }
+void BrokerStorage::reconfigure(const broker::KafkaConfig& config) { impl_->reconfigure(config); }
 void BrokerStorage::start_housekeeping(Executor& executor) { impl_->start(executor); }
 void BrokerStorage::stop_housekeeping() { impl_->stop_timers(); }
 void BrokerStorage::stop(bool clean) { impl_->stop(clean); }

@@ -1,5 +1,6 @@
-// BrokerStorage: a broker's log directories and what happens to them in the course of time: locks, identity, loading,
-// retention, flushing, checkpoints. Source: LogManager.scala, ReplicaManager.scala (checkpoints) @ 3.4.0.
+// BrokerStorage: owns a broker's log directories. It locks them, checks meta.properties, loads the logs, and schedules
+// retention, flushing, checkpoints and cleaning.
+// Source: LogManager.scala, ReplicaManager.scala (checkpoints) @ 3.4.0.
 #pragma once
 #include <expected>
 #include <functional>
@@ -18,8 +19,8 @@ namespace kz::server {
 
 class BrokerStorage {
  public:
-  // Creates and locks the directories. seed: for the names of deleted ones. on_fatal: the last directory has failed.
-  // Errors are one line for the user.
+  // Creates and locks the directories. `seed` is used for the names of deleted partition directories. `on_fatal` is
+  // called when the last log directory fails. Errors are one line for the user.
   static std::expected<std::unique_ptr<BrokerStorage>, std::string> open(
       storage::FileSystem& fs, const broker::KafkaConfig& config, uint64_t seed,
       std::function<void(const std::string&)> on_fatal);
@@ -29,27 +30,28 @@ class BrokerStorage {
   std::string session_file() const;
   // FileLock::identity() of the directory that holds the session file.
   std::string lock_identity() const;
-  // Before write_identity(): whether a directory has no meta.properties, like a new or an unmounted disk.
+  // Whether a directory has no meta.properties, like a new or unmounted disk. Valid before write_identity().
   bool has_new_directory() const;
-  // After load(): whether every directory was shut down cleanly, and which logs the checkpoints list but are gone.
+  // Valid after load(): whether every directory was shut down cleanly, and which checkpointed logs are missing.
   bool was_clean() const;
   const std::set<TopicPartition>& vanished_logs() const;
-  // The disk threads that appends depend on. After load(), until stop().
+  // The disk threads that appends depend on. Valid between load() and stop().
   std::vector<const storage::DiskPool*> pools() const;
 
-  // What meta.properties says against ZooKeeper and the configuration; the stored broker id, -1 when there is none.
+  // Checks meta.properties against ZooKeeper's cluster id and the configured broker id. Returns the stored broker id,
+  // or -1 if there is none.
   std::expected<BrokerId, std::string> check_identity(const std::string& cluster_id, BrokerId configured);
   std::expected<void, std::string> write_identity(const std::string& cluster_id, BrokerId id);
-  // Opens every log, after the topics' and the brokers' dynamic configurations are known.
+  // Opens every log. Call it after the dynamic topic and broker configurations are loaded.
   std::expected<void, std::string> load(const broker::BrokerConfigs& configs, unsigned cores);
-  // What logs and the log cleaner follow while they run: producer.id.expiration.ms, log.cleaner.*. Executor thread,
-  // once housekeeping has started.
-  void follow(const broker::KafkaConfig& config);
-  // Timers run on the executor, the work on a disk thread. Executor thread.
+  // Applies producer.id.expiration.ms and log.cleaner.*. After start_housekeeping(), call it only on the executor.
+  void reconfigure(const broker::KafkaConfig& config);
+  // Starts the periodic tasks. Their timers run on the executor and the work on a disk thread. Call it on the executor.
   void start_housekeeping(Executor& executor);
-  // Executor thread; before stop().
+  // Call it on the executor, before stop().
   void stop_housekeeping();
-  // clean: flushes, writes checkpoints and .kafka_cleanshutdown; else only lets go.
+  // If `clean`, flushes the logs and writes the checkpoints and .kafka_cleanshutdown. Otherwise only waits for disk
+  // jobs.
   void stop(bool clean);
 
  private:

@@ -40,7 +40,7 @@ BrokerZooKeeper::BrokerZooKeeper(storage::FileSystem& fs, const BrokerOptions& o
 
 Task<std::expected<void, std::string>> BrokerZooKeeper::connect() {
   const auto start = [this](auto done) { port_.start(std::move(done)); };
-  auto connecting = ask<void>("connect", start);
+  auto connecting = call<void>("connect", start);
   std::expected<void, std::string> connected = co_await connecting;
   co_return connected;
 }
@@ -53,7 +53,7 @@ Task<std::expected<void, std::string>> BrokerZooKeeper::take_over() {
     co_return std::expected<void, std::string>();
   }
   const auto begin = [this](auto done) { port_.take_over(predecessor_->session, [done] { done({}); }); };
-  auto closing = ask<void>("closing the previous session", begin);
+  auto closing = call<void>("closing the previous session", begin);
   std::expected<void, std::string> closed = co_await closing;
   co_return closed;
 }
@@ -72,9 +72,9 @@ Task<> BrokerZooKeeper::close(Executor& home, bool forget) {
   if (closed && forget && owns_session_file_) remove_session(fs_, session_file_);
 }
 
-std::string BrokerZooKeeper::no_answer(const char* what) const {
-  if (options_.give_up && options_.give_up()) return "Stopped while it waited for ZooKeeper";
-  return fmt::format("ZooKeeper does not answer: {}", what);
+std::string BrokerZooKeeper::timeout_message(const char* what) const {
+  if (options_.give_up && options_.give_up()) return "Stopped while waiting for ZooKeeper";
+  return fmt::format("Timed out waiting for ZooKeeper: {}", what);
 }
 
 void BrokerZooKeeper::on_session(const broker::ZkClientPort::SavedSession& session) {

@@ -1,5 +1,5 @@
-// BrokerZooKeeper: a broker's session with its ZooKeeper, from the take-over of what a crashed predecessor left
-// (docs/design.md) to the end, and the questions that the steps of a start ask on it.
+// BrokerZooKeeper: owns a broker's ZooKeeper session. It connects, closes the session of a crashed predecessor
+// (session_file.h), and runs the ZooKeeper operations of the startup steps.
 #pragma once
 #include <atomic>
 #include <expected>
@@ -19,47 +19,47 @@
 
 namespace kz::server {
 
-// How this broker speaks to its ZooKeeper.
+// Returns the configuration of the broker's ZooKeeper client.
 broker::ZkClientPort::Config zookeeper_of(const broker::KafkaConfig& config, const BrokerOptions& options);
 
 class BrokerZooKeeper {
  public:
-  // home: runs the steps of the start. session_file: where the session is kept for a successor. lock: the
-  // FileLock::identity() of that file's log directory. All outlive the object.
-  // Made and ended on the control reactor; the rest is called from the steps of start and stop.
+  // `home` runs the startup steps. `session_file` is where the session is saved for the next process, and `lock` is the
+  // FileLock::identity() of that file's log directory. All references outlive the object.
+  // Construct and destroy it on the control reactor. Call the other methods from the startup and shutdown steps.
   BrokerZooKeeper(storage::FileSystem& fs, const BrokerOptions& options, const broker::KafkaConfig& config,
                   std::string session_file, std::string lock, Executor& home, net::Reactor& control, Rng& control_rng);
 
   Task<std::expected<void, std::string>> connect();
   broker::ZkPort& port() { return port_; }
-  // What the session file held at the start; nullopt after a clean shutdown and in a new directory.
+  // The content of the session file at startup. nullopt after a clean shutdown and in a new directory.
   const std::optional<SessionRecord>& predecessor() const { return predecessor_; }
-  // Whether that session's process ran in this very directory since the last boot.
+  // Whether that session's process ran in this same directory since the last boot.
   bool predecessor_died_here() const { return predecessor_ && predecessor_->owner_is_dead(lock_); }
-  // Closes the predecessor's session if its process is proven dead. Call it after all other start-up checks: a broker
-  // that is going to be rejected must affect no one.
+  // Closes the predecessor's session if its process is proven dead. Call it after all other startup checks, so that a
+  // broker that fails them has no effect on the cluster.
   Task<std::expected<void, std::string>> take_over();
-  // Saves this process's session from now on. Call it once the broker is registered: until the restart is recorded in
+  // Saves this process's session from now on. Call it after the broker has registered. Until the restart is recorded in
   // ZooKeeper, the old file is the evidence of how the previous process ended.
   void claim_session_file();
 
-  // A step of a machine on the control reactor: begin(done). No result within a minute plus `extra_wait` is an
-  // error, for the user.
+  // Runs begin(done) on the control reactor and waits for the result. Fails with a message for the user after a minute
+  // plus `extra_wait`. `what` names the operation in that message.
   template <class T, class F>
-  Task<std::expected<T, std::string>> ask(const char* what, F begin, Duration extra_wait = {}) {
-    auto answer =
-        await<broker::Outcome<T>>(home_, control_, kAnswerMax + extra_wait, std::move(begin), options_.give_up);
-    std::optional<broker::Outcome<T>> outcome = co_await answer;
-    if (!outcome) co_return std::unexpected(no_answer(what));
+  Task<std::expected<T, std::string>> call(const char* what, F begin, Duration extra_wait = {}) {
+    auto pending =
+        await<broker::Outcome<T>>(home_, control_, kCallTimeout + extra_wait, std::move(begin), options_.give_up);
+    std::optional<broker::Outcome<T>> outcome = co_await pending;
+    if (!outcome) co_return std::unexpected(timeout_message(what));
     co_return std::move(*outcome);
   }
 
-  // The session ends. forget: nobody will have to take it over.
+  // Closes the session. If `forget` is set and the close succeeds, also removes the session file.
   Task<> close(Executor& home, bool forget);
 
  private:
-  static constexpr Duration kAnswerMax = ms(60000);  // the session retries until then
-  std::string no_answer(const char* what) const;
+  static constexpr Duration kCallTimeout = ms(60000);  // the session keeps retrying until this timeout
+  std::string timeout_message(const char* what) const;
   void on_session(const broker::ZkClientPort::SavedSession& session);
   void save_session() const;
 

@@ -6,11 +6,11 @@ namespace kz::server {
 
 namespace {
 
-// The addresses of hosts, each with the host's value.
+// Copies each host's value to all of its addresses.
 void set_addresses(std::map<std::string, int32_t>& to, const std::map<std::string, int32_t>& by_host,
                    LimitedHosts& hosts) {
   for (const auto& [host, value] : by_host) {
-    if (host.empty()) {  // all others
+    if (host.empty()) {  // the default for all other addresses
       to[host] = value;
       continue;
     }
@@ -34,7 +34,7 @@ const std::vector<std::string>& LimitedHosts::addresses(const std::string& host)
     if (w.expired()) return;
     if (!found) {
       known_.erase(host);
-      log::Logger("kafka.network.SocketServer").warn("{} cannot be looked up: it has no limit of its own", host);
+      log::Logger("kafka.network.SocketServer").warn("Cannot resolve {}: its connection limit is not applied", host);
       return;
     }
     for (const net::Address& address : *found) known_[host].push_back(address.ip());

@@ -1,4 +1,4 @@
-// What the configuration and the quotas of addresses say about new connections, as the broker's link wants it.
+// Builds the SocketServer's connection limits from the broker configuration and the IP quotas.
 #pragma once
 #include <functional>
 #include <map>
@@ -13,13 +13,14 @@
 
 namespace kz::server {
 
-// The addresses of hosts that limits name. A resolver may take half a minute, and the thread that asks here keeps the
-// broker's ZooKeeper session. On the home of the lookups, which outlive the object.
+// Caches the addresses of the hosts that have their own limits. Lookups are asynchronous, because a resolver may block
+// for half a minute and the calling thread also keeps the ZooKeeper session alive.
+// Thread rule: the home executor of `lookups`, which outlives the object.
 class LimitedHosts {
  public:
-  // changed: the addresses of a host were found.
+  // `changed` is called when a host has been resolved.
   LimitedHosts(HostLookups& lookups, std::function<void()> changed);
-  // None until they are found. A host that means nothing is named in the log, and asked for again the next time.
+  // Empty until the host is resolved. A failed lookup is logged and retried on the next call.
   const std::vector<std::string>& addresses(const std::string& host);
 
  private:
@@ -29,7 +30,7 @@ class LimitedHosts {
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };
 
-// max.connections and its relatives, connection_creation_rate of ips.
+// Combines max.connections*, max.connection.creation.rate and the connection_creation_rate quotas.
 net::ConnectionLimits connection_limits(const broker::BrokerConfigs& configs, const broker::ClientQuotas& quotas,
                                         LimitedHosts& hosts);
 

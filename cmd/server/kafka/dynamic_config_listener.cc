@@ -8,52 +8,53 @@
 
 namespace kz::server {
 namespace {
-constexpr Duration kCertificatesLook = ms(30000);  // whether their files were renewed
+constexpr Duration kCertificateCheckInterval = ms(30000);  // how often to check for renewed files
 }
 
 DynamicConfigListener::DynamicConfigListener(const Parts& parts)
     : parts_(parts),
-      limited_hosts_(parts.lookups, [this] { follow_limits(); }),
+      limited_hosts_(parts.lookups, [this] { reconfigure_limits(); }),
       log_("kafka.server.KafkaServer", fmt::format("KafkaServer id={}", parts.broker.id())) {}
 
-void DynamicConfigListener::follow() {
+void DynamicConfigListener::reconfigure() {
   const std::shared_ptr<const broker::KafkaConfig> config = parts_.broker.configs().current();
   const size_t threads = broker::network_threads(config->num_network_threads, parts_.cores);
   const bool changed = std::exchange(network_threads_, config->num_network_threads) != config->num_network_threads;
   if (changed && threads > parts_.reactors) {
-    log_.warn("num.network.threads={}: {} are used until the next start", config->num_network_threads, parts_.reactors);
+    log_.warn("num.network.threads={}: using {} threads until the next restart", config->num_network_threads,
+              parts_.reactors);
   } else if (changed && threads < static_cast<size_t>(config->num_network_threads)) {
-    log_.info("num.network.threads={}: {} are used, as many as there are cores", config->num_network_threads, threads);
+    log_.info("num.network.threads={}: using {} threads, one per CPU core", config->num_network_threads, threads);
   }
-  parts_.link.set_reactors_in_use(threads);
-  follow_limits();
-  parts_.storage.follow(*config);
-  parts_.peers.follow(*config);
+  parts_.socket_server.set_reactors_in_use(threads);
+  reconfigure_limits();
+  parts_.storage.reconfigure(*config);
+  parts_.peers.reconfigure(*config);
   if (!serving_) return;
-  parts_.listeners.follow(*config);
+  parts_.listeners.reconfigure(*config);
   renew_peer_tls();
-  follow_issuers();
+  update_issuers();
   parts_.member.set_endpoints(parts_.listeners.advertised(*config));
 }
 
-void DynamicConfigListener::follow_limits() {
-  parts_.link.set_limits(connection_limits(parts_.broker.configs(), parts_.broker.quotas(), limited_hosts_));
+void DynamicConfigListener::reconfigure_limits() {
+  parts_.socket_server.set_limits(connection_limits(parts_.broker.configs(), parts_.broker.quotas(), limited_hosts_));
 }
 
 void DynamicConfigListener::begin_service() {
   watch_certificates();
   serving_ = true;
-  follow();  // it may have changed since the listeners were bound
+  reconfigure();  // the configuration may have changed since the listeners were bound
 }
 
 void DynamicConfigListener::watch_certificates() {
-  certificates_timer_ = parts_.control.after(kCertificatesLook, [this] {
-    if (parts_.listeners.look_at_certificates()) renew_peer_tls();
+  certificates_timer_ = parts_.control.after(kCertificateCheckInterval, [this] {
+    if (parts_.listeners.reload_changed_certificates()) renew_peer_tls();
     watch_certificates();
   });
 }
 
-// What is wrong with the stores was told for the listener that has the same.
+// Errors are not logged here, because the listener that uses the same stores has logged them.
 void DynamicConfigListener::renew_peer_tls() {
   const auto tls_of = [this](const std::string& listener) -> std::optional<net::TlsConfig> {
     const auto login = broker::peer_login(parts_.broker.configs(), parts_.broker.security().jaas, listener);
@@ -65,7 +66,7 @@ void DynamicConfigListener::renew_peer_tls() {
   parts_.peers.set_tls(tls_of(config->inter_broker_listener), tls_of(config->control_listener));
 }
 
-void DynamicConfigListener::follow_issuers() {
+void DynamicConfigListener::update_issuers() {
   const auto issuers = parts_.broker.security().remote_issuers();
   std::erase_if(issuers_, [&](const auto& known) { return !issuers.contains(known.first); });
   for (const auto& [url, issuer] : issuers) {
@@ -76,7 +77,7 @@ void DynamicConfigListener::follow_issuers() {
     });
     auto context = trust ? net::TlsContext::make(*trust, net::TlsSide::kClient) : std::unexpected(trust.error());
     if (!context) {
-      log_.error("{} cannot be asked for keys: {}", url, context.error());
+      log_.error("Cannot fetch keys from {}: {}", url, context.error());
       continue;
     }
     issuers_.emplace(url, std::make_unique<IssuerKeys>(parts_.control, parts_.broker.security().credentials(), issuer,

@@ -11,8 +11,8 @@ namespace kz::server {
 struct HostLookups::State {
   std::mutex mutex;
   Executor* home = nullptr;
-  // Empty once the object is gone. What waits may hold a request of a client: it must end while the reactors live, not
-  // on the thread that still asks.
+  // Emptied by the destructor. A callback may hold a client's request, so it must be destroyed while the reactors
+  // exist, and not later on the resolver thread.
   std::map<uint64_t, Found> waiting;
   uint64_t last = 0;
 };
@@ -20,12 +20,12 @@ struct HostLookups::State {
 HostLookups::HostLookups(Executor& home) : state_(std::make_shared<State>()) { state_->home = &home; }
 
 HostLookups::~HostLookups() {
-  decltype(State::waiting) dropped;  // ends behind the lock
+  decltype(State::waiting) dropped;  // destroyed after the lock is released
   std::lock_guard lock(state_->mutex);
   dropped.swap(state_->waiting);
 }
 
-void HostLookups::ask(const std::string& host, std::move_only_function<void(bool found)> done) {
+void HostLookups::resolves(const std::string& host, std::move_only_function<void(bool found)> done) {
   if (!net::parse_numeric(host, 0).empty()) return done(true);
   find(host, [d = std::move(done)](const Result<std::vector<net::Address>>& found) mutable { d(found.has_value()); });
 }
@@ -39,9 +39,9 @@ void HostLookups::find(const std::string& host, Found done) {
   }
   net::look_up(host, 0, [state = state_, id](const Result<std::vector<net::Address>>& found) {
     std::lock_guard lock(state->mutex);
-    auto asked = state->waiting.extract(id);
-    if (!asked) return;
-    state->home->post([d = std::move(asked.mapped()), found]() mutable { d(found); });
+    auto callback = state->waiting.extract(id);
+    if (!callback) return;
+    state->home->post([d = std::move(callback.mapped()), found]() mutable { d(found); });
   });
 }
 

@@ -1,4 +1,4 @@
-// HostLookups: what a host name means, asked beside the reactors. Source: DynamicConfig.Ip.isValidIpEntity @ 3.4.0.
+// HostLookups: resolves host names without blocking a reactor. Source: DynamicConfig.Ip.isValidIpEntity @ 3.4.0.
 #pragma once
 #include <functional>
 #include <memory>
@@ -11,17 +11,17 @@
 
 namespace kz::server {
 
-// Thread-safe. Who still waits at the object's end is dropped then, on the thread that ends it.
+// Thread-safe. The destructor drops pending callbacks on the calling thread.
 class HostLookups {
  public:
-  // The answers come on `home`, which outlives the object.
+  // Callbacks run on `home`, which outlives the object.
   explicit HostLookups(Executor& home);
   ~HostLookups();
   HostLookups(const HostLookups&) = delete;
   HostLookups& operator=(const HostLookups&) = delete;
 
-  // Whether it means something; about numeric addresses the answer comes at once.
-  void ask(const std::string& host, std::move_only_function<void(bool found)> done);
+  // Checks whether a host name resolves. For a numeric address, `done` is called before this function returns.
+  void resolves(const std::string& host, std::move_only_function<void(bool found)> done);
   using Found = std::move_only_function<void(const Result<std::vector<net::Address>>& found)>;
   void find(const std::string& host, Found done);
 

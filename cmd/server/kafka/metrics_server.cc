@@ -11,28 +11,28 @@
 
 #include "cmd/server/common/liveness_probe.h"
 #include "cmd/server/common/zookeeper_environment.h"
-#include "core/text/prometheus.h"
 #include "core/broker/metrics/metrics_writer.h"
 #include "core/broker/metrics/readiness.h"
+#include "core/text/prometheus.h"
 #include "net/http/http_server.h"
 #include "net/socket.h"
 
 namespace kz::server {
 namespace {
 
-constexpr Duration kPageIdle = ms(60'000);   // of a connection
-constexpr Duration kPeersAnswer = ms(2000);  // a page waits no longer for other brokers
+constexpr Duration kHttpIdleTimeout = ms(60'000);  // for HTTP connections
+constexpr Duration kPeerTimeout = ms(2000);        // how long a scrape waits for other brokers
 constexpr Duration kProbeInterval = ms(2000);
 constexpr Duration kReactorStuck = ms(15'000);
-constexpr Duration kPoolStuck = ms(60'000);     // syncing a segment to a slow disk takes long
-constexpr Duration kOrdersStuck = ms(600'000);  // one request of the controller may create many thousand logs
+constexpr Duration kPoolStuck = ms(60'000);             // syncing a segment to a slow disk takes long
+constexpr Duration kControlRequestStuck = ms(600'000);  // one control request may create thousands of logs
 constexpr Duration kIdleSampleMin = ms(1000);
 constexpr const char* kPlainText = "text/plain; charset=utf-8";
 constexpr const char* kMetricsText = "text/plain; version=0.0.4; charset=utf-8";
 
-// What the process had read from and written to disks.
+// Returns the bytes that the process has read from and written to disk.
 std::optional<std::pair<int64_t, int64_t>> disk_bytes(storage::FileSystem& fs) {
-  std::array<char, 1024> text{};  // of a size that stat does not know
+  std::array<char, 1024> text{};  // stat reports no size for files in /proc
   const auto file = fs.open("/proc/self/io", storage::OpenMode::kRead);
   if (!file || !(*file)->pread(std::as_writable_bytes(std::span(text)), 0)) return std::nullopt;
   const std::string_view all(text.data(), text.size());
@@ -45,10 +45,10 @@ std::optional<std::pair<int64_t, int64_t>> disk_bytes(storage::FileSystem& fs) {
   return std::pair(number("\nread_bytes: "), number("\nwrite_bytes: "));
 }
 
-// What share of their time threads have nothing to do, between two looks.
-class IdleShare {
+// Measures the fraction of time that threads were idle between two samples.
+class IdleRatio {
  public:
-  explicit IdleShare(const std::vector<net::Reactor*>& threads) {
+  explicit IdleRatio(const std::vector<net::Reactor*>& threads) {
     for (net::Reactor* thread : threads) {
       thread->run_sync([this] {
         clockid_t clock{};
@@ -56,26 +56,26 @@ class IdleShare {
       });
     }
   }
-  // in_use: how many of the threads have clients.
-  double look(TimePoint now, size_t in_use) {
-    if (now - at_ < kIdleSampleMin) return share_;
+  // `in_use` is the number of threads that serve clients.
+  double sample(TimePoint now, size_t in_use) {
+    if (now - at_ < kIdleSampleMin) return ratio_;
     int64_t busy = 0;
     for (const clockid_t clock : clocks_) {
       timespec t{};
       if (::clock_gettime(clock, &t) == 0) busy += int64_t{t.tv_sec} * 1'000'000'000 + t.tv_nsec;
     }
     const double time = static_cast<double>((now - at_).count()) * static_cast<double>(std::max<size_t>(1, in_use));
-    if (at_ != TimePoint{}) share_ = std::clamp(1 - static_cast<double>(busy - busy_) / time, 0.0, 1.0);
+    if (at_ != TimePoint{}) ratio_ = std::clamp(1 - static_cast<double>(busy - busy_) / time, 0.0, 1.0);
     busy_ = busy;
     at_ = now;
-    return share_;
+    return ratio_;
   }
 
  private:
   std::vector<clockid_t> clocks_;
   int64_t busy_ = 0;
   TimePoint at_;
-  double share_ = 1;
+  double ratio_ = 1;
 };
 
 }  // namespace
@@ -95,8 +95,8 @@ class MetricsServer::Impl {
   std::expected<void, std::string> open(const std::string& host, uint16_t port) {
     Result<uint16_t> bound = port;
     reactor_.run_sync([&] {
-      server_ = std::make_unique<net::HttpServer>(reactor_, kPageIdle,
-                                                  [this](const net::HttpRequest& request) { return answer(request); });
+      server_ = std::make_unique<net::HttpServer>(reactor_, kHttpIdleTimeout,
+                                                  [this](const net::HttpRequest& request) { return handle(request); });
       bound = server_->listen(host, port);
     });
     if (!bound) {
@@ -115,13 +115,13 @@ class MetricsServer::Impl {
     });
   }
   void attach(Parts parts) {
-    IdleShare idle(parts.network);
+    IdleRatio idle(parts.network);
     reactor_.run_sync([&] {
       for (net::Reactor* thread : parts.network) probe_.watch(*thread, thread->name(), kReactorStuck);
       for (net::Reactor* thread : {&parts.control, &parts.peers.reactor()})
         probe_.watch(*thread, thread->name(), kReactorStuck);
       for (const storage::DiskPool* pool : parts.pools) probe_.watch(*pool, kPoolStuck);
-      probe_.watch(parts.orders, kOrdersStuck);
+      probe_.watch(parts.control_request_pool, kControlRequestStuck);
       check_threads();
       idle_.emplace(std::move(idle));
       parts_.emplace(std::move(parts));
@@ -137,21 +137,22 @@ class MetricsServer::Impl {
   uint16_t port() const { return port_; }
 
  private:
-  // A page on its way.
+  // A /metrics response in progress.
   struct Metrics {
     std::unique_ptr<broker::MetricsWriter> page;
   };
 
-  net::HttpResponse answer(const net::HttpRequest& request) {
+  net::HttpResponse handle(const net::HttpRequest& request) {
     if (request.path == "/live") return live();
     if (request.path == "/ready") return ready();
-    if (request.path != "/metrics") return {404, kPlainText, "There are /metrics, /live and /ready.\n"};
+    if (request.path != "/metrics")
+      return {404, kPlainText, "Not found. The endpoints are /metrics, /live and /ready.\n"};
     net::HttpResponse out{200, kMetricsText, "", {}};
     out.pieces = [this, metrics = std::make_shared<Metrics>()](std::string& text) { return write(*metrics, text); };
     return out;
   }
 
-  // Runs by itself, so that the first request for /live after a thread got stuck already reports it.
+  // Runs on a timer, so that the first /live request after a thread gets stuck already reports it.
   void check_threads() {
     std::vector<std::string> stuck;
     for (const auto& thread : probe_.check(reactor_.now().mono)) {
@@ -210,16 +211,17 @@ class MetricsServer::Impl {
     figures.state = state_;
     recent_.narrow(figures.requests, now);
     const auto threads = static_cast<size_t>(std::max(1, broker.configs().current()->num_network_threads));
-    figures.process.network_idle = idle_->look(now, std::min(threads, parts_->network.size()));
-    figures.process.connections = parts_->link.connections_by_listener();
+    figures.process.network_idle = idle_->sample(now, std::min(threads, parts_->network.size()));
+    figures.process.connections = parts_->socket_server.connections_by_listener();
     figures.process.disk_bytes = disk_bytes(fs_);
-    auto asked = broker::missing_end_offsets(figures, *broker.image());
-    const auto ends = std::make_shared<broker::RemoteLogEndOffsets>(asked.size());
-    for (auto& [leader, partitions] : asked) {
-      parts_->peers.ask_for_ends(leader, std::move(partitions),
-                                 [ends](broker::RemoteLogEndOffsets::Ends found) { ends->add_response(std::move(found)); });
+    auto requests_by_leader = broker::missing_end_offsets(figures, *broker.image());
+    const auto ends = std::make_shared<broker::RemoteLogEndOffsets>(requests_by_leader.size());
+    for (auto& [leader, partitions] : requests_by_leader) {
+      parts_->peers.fetch_end_offsets(leader, std::move(partitions), [ends](broker::RemoteLogEndOffsets::Ends found) {
+        ends->add_response(std::move(found));
+      });
     }
-    if (!asked.empty()) reactor_.after(kPeersAnswer, [ends] { ends->give_up(); });
+    if (!requests_by_leader.empty()) reactor_.after(kPeerTimeout, [ends] { ends->give_up(); });
     return std::make_unique<broker::MetricsWriter>(std::move(figures), ends);
   }
 
@@ -229,20 +231,20 @@ class MetricsServer::Impl {
   log::Logger log_{"kafka.server.KafkaServer"};
   int64_t started_wall_ms_ = 0;
 
-  // The reactor's.
+  // Accessed only on reactor_.
   std::unique_ptr<net::HttpServer> server_;
   broker::BrokerState state_ = broker::BrokerState::kStarting;
-  std::string missing_ = "it starts";  // empty: the parts know
-  std::optional<Parts> parts_;         // nothing: they are not there yet, or no more
+  std::string missing_ = "the broker is starting";  // why it is not ready; if empty, the parts decide
+  std::optional<Parts> parts_;                      // empty before attach() and after detach()
   LivenessProbe probe_;
   TimerId probe_timer_ = 0;
   std::vector<std::string> stuck_;  // one line for each stuck thread
-  std::optional<IdleShare> idle_;
+  std::optional<IdleRatio> idle_;
   broker::RecentRequests recent_;
 };
 
 std::expected<std::unique_ptr<MetricsServer>, std::string> MetricsServer::open(storage::FileSystem& fs,
-                                                                           const std::string& host, uint16_t port) {
+                                                                               const std::string& host, uint16_t port) {
   auto impl = std::make_unique<Impl>(fs);
   if (auto opened = impl->open(host, port); !opened) return std::unexpected(std::move(opened.error()));
   return std::unique_ptr<MetricsServer>(new MetricsServer(std::move(impl)));
@@ -252,15 +254,17 @@ MetricsServer::MetricsServer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)
 MetricsServer::~MetricsServer() = default;
 uint16_t MetricsServer::port() const { return impl_->port(); }
 void MetricsServer::set_waiting(const std::string& what) {
-  impl_->set_state(broker::BrokerState::kStarting, "it starts, and waits for " + what);
+  impl_->set_state(broker::BrokerState::kStarting, "the broker is starting and waiting for " + what);
 }
 void MetricsServer::attach(Parts parts) {
   impl_->attach(std::move(parts));
   impl_->set_state(broker::BrokerState::kRunning, "");
 }
-void MetricsServer::leave() { impl_->set_state(broker::BrokerState::kPendingShutdown, "it is shutting down"); }
+void MetricsServer::begin_shutdown() {
+  impl_->set_state(broker::BrokerState::kPendingShutdown, "the broker is shutting down");
+}
 void MetricsServer::detach() {
-  impl_->set_state(broker::BrokerState::kShuttingDown, "it is shutting down");
+  impl_->set_state(broker::BrokerState::kShuttingDown, "the broker is shutting down");
   impl_->detach();
 }
 

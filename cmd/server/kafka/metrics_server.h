@@ -1,9 +1,9 @@
-// MetricsServer: what monitors read of a broker over HTTP, where kz.metrics.port says:
-//   /metrics  for Prometheus
-//   /live     200, or 503 when a thread that clients or the cluster need has been stuck for long: start it anew
-//   /ready    200 when the broker is registered and all its partitions are loaded, else 503 and what is missing
-// They are there from the start to the end of the process, on a thread of their own: no client waits for a page.
-// Thread rule: calls come from the thread that starts and stops the broker.
+// MetricsServer: the broker's HTTP endpoints on kz.metrics.port.
+//   /metrics  metrics in the Prometheus format
+//   /live     200, or 503 if an essential thread is stuck and the broker should be restarted
+//   /ready    200 if the broker is registered and all its partitions are loaded, otherwise 503 with the reasons
+// The server runs from startup to exit on its own thread, so scrapes never delay clients.
+// Thread rule: the thread that starts and stops the broker.
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -23,29 +23,29 @@ namespace kz::server {
 
 class MetricsServer {
  public:
-  // port 0: any free one. The error is one line for the user. fs outlives the object.
-  static std::expected<std::unique_ptr<MetricsServer>, std::string> open(storage::FileSystem& fs, const std::string& host,
-                                                                       uint16_t port);
+  // Port 0 selects a free port. The error is one line for the user. `fs` outlives the object.
+  static std::expected<std::unique_ptr<MetricsServer>, std::string> open(storage::FileSystem& fs,
+                                                                         const std::string& host, uint16_t port);
   ~MetricsServer();
   uint16_t port() const;
 
-  // The broker starts, and waits for this.
+  // Sets what the starting broker is waiting for, which /ready reports.
   void set_waiting(const std::string& what);
-  // The parts of a broker that serves. Asked until detach().
+  // The parts of a running broker. They are read until detach().
   struct Parts {
     broker::Broker& broker;
     broker::ClusterMember& member;
     BrokerPeers& peers;
-    net::SocketServer& link;
-    std::vector<net::Reactor*> network;  // threads of clients
+    net::SocketServer& socket_server;
+    std::vector<net::Reactor*> network;  // the reactors that serve clients
     net::Reactor& control;
-    std::vector<const storage::DiskPool*> pools;  // that requests wait for
-    const storage::DiskPool& orders;              // applies the controller's requests
+    std::vector<const storage::DiskPool*> pools;    // the thread pools that requests wait for
+    const storage::DiskPool& control_request_pool;  // applies control requests
   };
   void attach(Parts parts);
-  // It hands over its partitions, and is not ready any more.
-  void leave();
-  // No page asks the parts any more when this returns.
+  // Makes /ready fail while the broker moves its leadership away.
+  void begin_shutdown();
+  // After this returns, the parts are no longer accessed.
   void detach();
 
  private:

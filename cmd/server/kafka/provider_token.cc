@@ -8,7 +8,7 @@ namespace kz::server {
 
 namespace {
 constexpr int64_t kRenewalMinMs = 1000;
-constexpr int64_t kUnknownLifeMs = 60'000;  // of a token that says nothing of its end
+constexpr int64_t kUnknownLifeMs = 60'000;  // the refresh interval for a token without a readable expiration
 }  // namespace
 
 ProviderToken::ProviderToken(net::Reactor& reactor, net::HttpClient::Request request, std::string url,
@@ -17,20 +17,20 @@ ProviderToken::ProviderToken(net::Reactor& reactor, net::HttpClient::Request req
       request_(std::move(request)),
       url_(std::move(url)),
       renewal_(renewal),
-      token_(std::make_shared<Guarded<Token>>(std::unexpected(url_ + " has not answered yet"))) {
-  ask();
+      token_(std::make_shared<Guarded<Token>>(std::unexpected(url_ + " has not responded yet"))) {
+  fetch_token();
 }
 
 TokenSource ProviderToken::source() const {
   return [token = token_] { return token->with([](const Token& last) { return last; }); };
 }
 
-void ProviderToken::ask() {
-  exchange_ = std::make_unique<net::HttpClient>(reactor_, request_, [this](const Token& body) { answered(body); });
+void ProviderToken::fetch_token() {
+  exchange_ = std::make_unique<net::HttpClient>(reactor_, request_, [this](const Token& body) { on_response(body); });
 }
 
-// A token that is still there when the provider does not answer may still be good: whoever is shown it decides.
-void ProviderToken::answered(const Token& body) {
+// If the refresh fails, the old token is kept. It may still be valid, and the receiving broker decides.
+void ProviderToken::on_response(const Token& body) {
   Token token = body ? token_from_response(*body) : std::unexpected(body.error());
   int64_t left_ms = 0;
   if (token) {
@@ -43,7 +43,7 @@ void ProviderToken::answered(const Token& body) {
     token_->with([&](Token& last) { last = std::move(token); });
   } else {
     const std::string why = url_ + ": " + token.error();
-    if (failures_++ == 0) log_.error("No new token to log in to other brokers: {}; trying again", why);
+    if (failures_++ == 0) log_.error("Failed to fetch a token for inter-broker authentication: {}; retrying", why);
     left_ms = std::min(renewal_.retry_max_ms, renewal_.retry_ms << std::min(failures_ - 1, 16));
     token_->with([&](Token& last) {
       if (!last) last = std::unexpected(why);
@@ -51,7 +51,7 @@ void ProviderToken::answered(const Token& body) {
   }
   timer_ = reactor_.after(ms(left_ms), [this] {
     timer_ = 0;
-    ask();
+    fetch_token();
   });
 }
 

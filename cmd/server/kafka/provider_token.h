@@ -1,6 +1,6 @@
-// ProviderToken: the OAuth token by which a broker logs in to the others, asked of an identity provider at start, and
-// again when most of its life is over. Source: ExpiringCredentialRefreshingLogin.java @ 3.4.0. Owner: one
-// reactor.
+// ProviderToken: the OAuth token with which a broker authenticates to other brokers. It is fetched from the identity
+// provider at startup and refreshed when most of its lifetime has passed.
+// Source: ExpiringCredentialRefreshingLogin.java @ 3.4.0. Thread rule: one reactor.
 #pragma once
 #include <memory>
 #include <string>
@@ -15,19 +15,20 @@ namespace kz::server {
 
 class ProviderToken {
  public:
-  // url: for people. The reactor outlives the object.
+  // `url` is used in messages. The reactor outlives the object.
   ProviderToken(net::Reactor& reactor, net::HttpClient::Request request, std::string url, broker::TokenRenewal renewal);
   ~ProviderToken() { reactor_.cancel(timer_); }
   ProviderToken(const ProviderToken&) = delete;
   ProviderToken& operator=(const ProviderToken&) = delete;
 
-  // The last token, at once, or why there is none yet. Any thread; may outlive the object.
+  // Returns a source that yields the latest token without blocking, or the reason why there is none. The source may be
+  // used on any thread and may outlive the object.
   TokenSource source() const;
 
  private:
   using Token = std::expected<std::string, std::string>;
-  void ask();
-  void answered(const Token& body);
+  void fetch_token();
+  void on_response(const Token& body);
 
   net::Reactor& reactor_;
   const net::HttpClient::Request request_;

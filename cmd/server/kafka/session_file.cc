@@ -37,7 +37,7 @@ std::optional<SessionRecord> read_session(storage::FileSystem& fs, const std::st
   }
   record.lock = values["lock"];
   const std::string& opened = values["opened.ms"];
-  // Older versions did not write it. The maximum claims nothing about any partition.
+  // Older versions did not write this key. With the maximum, no missing log is assumed to have never been created.
   if (std::from_chars(opened.data(), opened.data() + opened.size(), record.opened_ms).ec != std::errc{})
     record.opened_ms = INT64_MAX;
   return record;
@@ -50,8 +50,8 @@ Status write_session(storage::FileSystem& fs, const std::string& file, const Ses
 }
 
 void remove_session(storage::FileSystem& fs, const std::string& file) {
-  // A file that stays behind names a session that the server no longer knows: it is tried once and forgotten.
-  [[maybe_unused]] const auto gone = fs.remove(file);
+  // A leftover file is harmless: the next process tries once to close a session that no longer exists.
+  [[maybe_unused]] const auto removed = fs.remove(file);
 }
 
 }  // namespace kz::server

@@ -1,6 +1,7 @@
-// The ZooKeeper session of a broker, kept beside meta.properties. After a crash the next process closes that session,
-// so that the old ephemeral nodes go at once instead of after the session timeout. Apache's broker ignores the file.
-// Java properties, readable by the owner only: id=hex, password=hex, lock=text, opened.ms=decimal.
+// The session file stores a broker's ZooKeeper session next to meta.properties. After a crash, the next process closes
+// that session, so that the old ephemeral znodes disappear without waiting for the session timeout. Apache Kafka
+// ignores the file.
+// Format: Java properties, readable only by the owner: id=hex, password=hex, lock=text, opened.ms=decimal.
 #pragma once
 #include <optional>
 #include <string>
@@ -17,15 +18,15 @@ struct SessionRecord {
   std::string lock;       // FileLock::identity() of the log directory that the session's owner had locked
   int64_t opened_ms = 0;  // wall clock
 
-  // Whether the owner is proven dead by the fact that the caller now holds the lock with this identity. The file alone
-  // proves nothing: it may be a copy of a running broker's.
+  // The owner is proven dead if the caller now holds the same lock. The file by itself proves nothing, because it may
+  // have been copied from a running broker.
   bool owner_is_dead(const std::string& held_lock) const { return !lock.empty() && lock == held_lock; }
 };
 
-// nullopt: there is no such file, or it cannot be read.
+// Returns nullopt if the file is missing or unreadable.
 std::optional<SessionRecord> read_session(storage::FileSystem& fs, const std::string& file);
 Status write_session(storage::FileSystem& fs, const std::string& file, const SessionRecord& record);
-// After a clean shutdown.
+// Call it after a clean shutdown.
 void remove_session(storage::FileSystem& fs, const std::string& file);
 
 }  // namespace kz::server
