@@ -1,4 +1,4 @@
-// An error as an answer carries it: Kafka's code and a text for people. Source: ApiError.java @ 3.4.0.
+// ApiError: the error code and error message of a response. Source: ApiError.java @ 3.4.0.
 #pragma once
 #include <optional>
 #include <string>
@@ -9,9 +9,9 @@ namespace kz::broker {
 
 struct ApiError {
   kafka::ErrorCode code = kafka::ErrorCode::kNone;
-  std::string message;  // empty: the code says it all
+  std::string message;  // empty: clients show the code's default message
   bool ok() const { return code == kafka::ErrorCode::kNone; }
-  // As the field error_message of an answer has it: null where there is none.
+  // The value of a response's error_message field: null if the message is empty.
   std::optional<std::string> text() const { return message.empty() ? std::nullopt : std::optional(message); }
   friend bool operator==(const ApiError&, const ApiError&) = default;
 };

@@ -1,6 +1,6 @@
-// The authorized operations of a resource as the bit field that Metadata, DescribeCluster and DescribeGroups answer:
-// all that the resource type has, as without an authorizer. Source: AclEntry.supportedOperations, AclOperation.java,
-// Utils.to32BitField @ 3.4.0.
+// The authorized-operations bit fields that Metadata, DescribeCluster and DescribeGroups return when no authorizer is
+// configured: every operation that the resource type supports.
+// Source: AclEntry.supportedOperations, AclOperation.java, Utils.to32BitField @ 3.4.0.
 #pragma once
 #include <cstdint>
 

@@ -5,14 +5,12 @@
 
 #include <algorithm>
 
-#include "core/broker/kafka_apis.h"
-#include "core/broker/service.h"
 #include "core/kafka/message/produce.h"
 
 namespace kz::broker {
 
 namespace {
-// InetAddress.getHostAddress.
+// Formats an address like InetAddress.getHostAddress.
 std::string java_address(const std::string& address) {
   in6_addr parts{};
   if (::inet_pton(AF_INET6, address.c_str(), &parts) != 1) return address;
@@ -24,12 +22,16 @@ std::string java_address(const std::string& address) {
 }
 }  // namespace
 
-BrokerSession::BrokerSession(KafkaApis& apis, ConnectionInfo connection)
-    : apis_(apis),
-      quotas_(apis.broker().quotas()),
-      connection_(std::move(connection)),
-      host_(java_address(connection_.client_address)) {
-  Security& security = apis_.broker().security();
+std::string sanitize_for_log(std::string text) {
+  constexpr size_t kShownMax = 500;
+  if (text.size() > kShownMax) text.replace(kShownMax, std::string::npos, "...");
+  std::ranges::replace_if(text, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }, '?');
+  return text;
+}
+
+BrokerSession::BrokerSession(const SessionHost& host, ConnectionInfo connection)
+    : host_(host), connection_(std::move(connection)), address_(java_address(connection_.client_address)) {
+  Security& security = host_.security;
   const auto listener = security.listener(connection_.listener);
   if (!listener) return;
   if (listener->sasl) {
@@ -44,9 +46,11 @@ BrokerSession::BrokerSession(KafkaApis& apis, ConnectionInfo connection)
 
 BrokerSession::~BrokerSession() = default;
 
-bool BrokerSession::stranger() const { return authenticator_ && !authenticator_->complete(); }
+bool BrokerSession::awaiting_authentication() const { return authenticator_ && !authenticator_->complete(); }
 
-RequestResources& BrokerSession::resources() const { return apis_.broker().resources(); }
+std::string BrokerSession::peer() const {
+  return fmt::format("{}:{}", connection_.client_address, connection_.client_port);
+}
 
 void BrokerSession::note_client_id(const std::optional<std::string>& id) {
   constexpr size_t kKeptMax = 100;
@@ -54,29 +58,38 @@ void BrokerSession::note_client_id(const std::optional<std::string>& id) {
 }
 
 size_t BrokerSession::retained_bytes() const {
-  return refused_batches_.bytes() + (authenticator_ ? authenticator_->retained_bytes() : 0);
+  return rejected_batches_.bytes() + (authenticator_ ? authenticator_->retained_bytes() : 0);
 }
 
-std::string BrokerSession::describe() const { return KafkaApis::describe_client(*this); }
+std::string BrokerSession::describe() const {
+  std::string out = traffic_class_ == TrafficClass::kUnauthenticated ? "not authenticated" : "principal " + principal_;
+  if (!first_client_id_.empty()) out += ", client id " + first_client_id_;
+  return sanitize_for_log(std::move(out));
+}
+
+void BrokerSession::log_failed_authentication(const std::string& reason) const {
+  host_.log.warn("Failed authentication with /{} (listener {}): {}", peer(), connection_.listener,
+                 sanitize_for_log(reason));
+}
 
 size_t BrokerSession::frame_max(size_t configured) const {
-  if (!stranger()) return configured;
+  if (!awaiting_authentication()) return configured;
   return std::min(configured, static_cast<size_t>(authenticator_->settings().login_bytes_max));
 }
 
-bool BrokerSession::let_in(IncomingRequest& request) {
+bool BrokerSession::authenticate(IncomingRequest& request) {
   if (rejected_) {
-    apis_.log_failed_login(*this, "no rule of ssl.principal.mapping.rules fits " + *connection_.certificate_name);
+    log_failed_authentication("no rule of ssl.principal.mapping.rules matches " + *connection_.certificate_name);
     request.reply->close();
     return false;
   }
   if (!authenticator_) return true;
-  const bool known = authenticator_->complete();
+  const bool was_complete = authenticator_->complete();
   Authenticator::Verdict verdict = authenticator_->take(request.frame, request.now);
   using Kind = Authenticator::Verdict::Kind;
   if (verdict.kind == Kind::kRequest) return true;
   if (verdict.kind == Kind::kRespond) {
-    if (authenticator_->complete() && !known && principal_ == kAnonymous) {
+    if (authenticator_->complete() && !was_complete && principal_ == kAnonymous) {
       principal_ = "User:" + authenticator_->identity().user;
       by_token_ = authenticator_->identity().by_token;
     }
@@ -85,8 +98,8 @@ bool BrokerSession::let_in(IncomingRequest& request) {
     request.reply->send(std::move(verdict.response));
     return false;
   }
-  apis_.log_failed_login(*this, verdict.why);
-  // Whoever guesses passwords has to wait for each answer.
+  log_failed_authentication(verdict.why);
+  // The delay slows down password guessing.
   request.reactor->after(ms(authenticator_->settings().failure_delay_ms),
                          [reply = std::move(request.reply), response = std::move(verdict.response)]() mutable {
                            response.empty() ? reply->close() : reply->send_last(std::move(response));
@@ -94,9 +107,12 @@ bool BrokerSession::let_in(IncomingRequest& request) {
   return false;
 }
 
-void BrokerSession::on_request(IncomingRequest request) { apis_.handle(shared_from_this(), std::move(request)); }
+void BrokerSession::on_request(IncomingRequest request) {
+  if (authenticate(request)) host_.dispatch(shared_from_this(), std::move(request));
+}
 
-// Appends of one connection keep their order by themselves; whatever else is asked must see what came before it.
+// Only Produce requests may be pipelined, because the log keeps their appends in order. Any other request must see the
+// effects of the requests before it.
 bool BrokerSession::may_overlap(Bytes frame) const {
   Reader reader{frame};
   return frame.size() >= 2 && reader.i16() == kafka::ProduceRequest::kApiKey;

@@ -1,8 +1,10 @@
-// BrokerSession: what the broker knows of one client connection: whence it came, who it is, what it waits for.
-// Source of who it is: DefaultKafkaPrincipalBuilder.java @ 3.4.0.
-// Made when the connection opens. Thread rule: the connection's reactor, but for connection(), which never changes.
+// BrokerSession: the broker's state for one client connection: its address, its principal and its delayed operations.
+// Source of the principal: DefaultKafkaPrincipalBuilder.java @ 3.4.0.
+// Created when the connection opens. Thread rule: the connection's reactor, except for connection(), which is
+// immutable.
 #pragma once
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,62 +12,77 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/log.h"
+#include "core/broker/quota/client_quotas.h"
 #include "core/broker/rejected_batches.h"
 #include "core/broker/replica/delayed_operation.h"
+#include "core/broker/request_resources.h"
+#include "core/broker/security/security.h"
 #include "core/ports/net.h"
 
 namespace kz::broker {
 
-class Authenticator;
-class ClientQuotas;
-class KafkaApis;
-class RequestResources;
+class BrokerSession;
 
-inline constexpr const char* kAnonymous = "User:ANONYMOUS";  // whom a listener without authentication knows
+inline constexpr const char* kAnonymous = "User:ANONYMOUS";  // the principal on a listener without authentication
+
+// Truncates text that a client controls and replaces its control characters, so that it cannot flood or forge the log.
+std::string sanitize_for_log(std::string text);
+
+// The parts of the broker that all sessions use.
+struct SessionHost {
+  Security& security;
+  ClientQuotas& quotas;
+  RequestResources& resources;
+  log::Logger log;
+  // Handles a request that is not part of a SASL exchange. Called on the connection's reactor.
+  std::function<void(std::shared_ptr<BrokerSession> session, IncomingRequest request)> dispatch;
+};
 
 class BrokerSession final : public ClientSession, public std::enable_shared_from_this<BrokerSession> {
  public:
-  // apis outlives the session.
-  BrokerSession(KafkaApis& apis, ConnectionInfo connection);
+  // `host` outlives the session.
+  BrokerSession(const SessionHost& host, ConnectionInfo connection);
   ~BrokerSession() override;
 
   const ConnectionInfo& connection() const { return connection_; }
-  // The client's address as Java writes it, and so access control lists and groups: "0:0:0:0:0:0:0:1", not "::1".
-  const std::string& host() const { return host_; }
-  // As whom the client's requests are authorised. Any thread once requests come, for it does not change any more.
+  // The client's address and port, for log messages.
+  std::string peer() const;
+  // The client's address in Java's notation, which ACLs and group members use: "0:0:0:0:0:0:0:1", not "::1".
+  const std::string& host() const { return address_; }
+  // The principal that requests are authorized as. It is fixed before the first request is dispatched, and any thread
+  // may read it after that.
   const std::string& principal() const { return principal_; }
-  // The same without its type: whose quotas they are.
+  // The principal without its type, as used by quotas.
   std::string_view user() const { return std::string_view(principal_).substr(principal_.find(':') + 1); }
-  ClientQuotas& quotas() const { return quotas_; }
-  RequestResources& resources() const;
-  // It has logged in with a delegation token, which gives no others.
+  ClientQuotas& quotas() const { return host_.quotas; }
+  RequestResources& resources() const { return host_.resources; }
+  // Whether the client authenticated with a delegation token. Such a client may not request further tokens.
   bool by_token() const { return by_token_; }
-  // It has to log in, and has not: principal() is not yet who it is.
-  bool stranger() const;
-  // The client's frame on its way to the handlers. False: it was part of a login, or is refused, and is answered.
-  bool let_in(IncomingRequest& request);
+  // Whether the listener requires SASL and the client has not completed it. If so, principal() is not yet valid.
+  bool awaiting_authentication() const;
 
-  // The peer has proven to be a broker: from now on the connection uses the inter-broker budgets.
+  // Switches the connection to the inter-broker memory budgets. Call it when the peer has been authorized as a broker.
   void mark_inter_broker() { traffic_class_ = TrafficClass::kInterBroker; }
-  // The first client id that the connection has used, for log messages.
+  // Records the connection's first client id, for log messages.
   void note_client_id(const std::optional<std::string>& id);
   const std::string& first_client_id() const { return first_client_id_; }
-  // Any thread: nobody waits for a response any more.
+  // Whether the connection is closed, so that responses are no longer needed. Any thread.
   bool closed() const { return closed_.load(std::memory_order_relaxed); }
 
-  // An operation that a request has left behind, dropped when the connection closes.
+  // Registers a delayed operation, which is canceled if the connection closes.
   void add_pending(std::weak_ptr<DelayedOperation> operation) {
     std::erase_if(pending_, [](const auto& ended) { return ended.expired(); });
     pending_.push_back(std::move(operation));
   }
-  // It has ended: nothing of it stays with an idle connection.
+  // Unregisters a completed operation, so that an idle connection retains no memory for it.
   void drop_pending(const DelayedOperation* operation) {
     std::erase_if(pending_, [&](const auto& p) { return p.lock().get() == operation; });
   }
 
-  // When the client asked for metadata before this time; nothing: never.
-  std::optional<TimePoint> asked_metadata(TimePoint now) { return std::exchange(asked_metadata_, now); }
-  RejectedBatches& refused_batches() { return refused_batches_; }
+  // Records a Metadata request and returns the time of the previous one, if any.
+  std::optional<TimePoint> record_metadata_request(TimePoint now) { return std::exchange(last_metadata_request_, now); }
+  RejectedBatches& rejected_batches() { return rejected_batches_; }
 
   void on_request(IncomingRequest request) override;
   bool may_overlap(Bytes frame) const override;
@@ -86,20 +103,24 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
   }
 
  private:
-  KafkaApis& apis_;
-  ClientQuotas& quotas_;
+  // Runs the SASL exchange. Returns true if the frame is a request to dispatch. Otherwise the frame has been responded
+  // to, or the connection is being closed.
+  bool authenticate(IncomingRequest& request);
+  void log_failed_authentication(const std::string& reason) const;
+
+  const SessionHost& host_;
   const ConnectionInfo connection_;
-  const std::string host_;
+  const std::string address_;
   std::string principal_ = kAnonymous;
   std::string first_client_id_;
   TrafficClass traffic_class_ = TrafficClass::kClient;
   std::atomic<bool> closed_{false};
   bool by_token_ = false;
-  bool rejected_ = false;                         // no rule knows its certificate
-  std::unique_ptr<Authenticator> authenticator_;  // null: nobody has to log in
+  bool rejected_ = false;                         // no principal mapping rule matches the certificate
+  std::unique_ptr<Authenticator> authenticator_;  // null if the listener does not use SASL
   std::vector<std::weak_ptr<DelayedOperation>> pending_;
-  std::optional<TimePoint> asked_metadata_;
-  RejectedBatches refused_batches_;
+  std::optional<TimePoint> last_metadata_request_;
+  RejectedBatches rejected_batches_;
 };
 
 }  // namespace kz::broker

@@ -3,19 +3,22 @@
 #include "core/broker/admin/topic_rules.h"
 #include "core/broker/txn/write_markers.h"
 #include "core/broker/zk/paths.h"
+#include "core/kafka/config_resource.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::broker {
 namespace {
 
-// From the controller to the broker of its own process.
+// The controller's channel to the broker in the same process.
 class OwnChannel final : public BrokerChannel {
  public:
-  explicit OwnChannel(ControlRequestHandler& orders) : orders_(orders) {}
-  void send(ControlRequest request, Done done) override { orders_.take(std::move(request), std::move(done)); }
+  explicit OwnChannel(ControlRequestHandler& control_requests) : control_requests_(control_requests) {}
+  void send(ControlRequest request, Done done) override {
+    control_requests_.submit(std::move(request), std::move(done));
+  }
 
  private:
-  ControlRequestHandler& orders_;
+  ControlRequestHandler& control_requests_;
 };
 
 }  // namespace
@@ -55,7 +58,7 @@ CoordinatorConfig coordinator_config(const KafkaConfig& config) {
 }
 
 std::vector<std::string> replication_warnings(const KafkaConfig& config, const ControllerContext& context) {
-  // A broker that is down still belongs to the cluster: its absence says nothing about the configuration.
+  // Offline brokers are included: a temporary outage is not a configuration error.
   std::set<BrokerId> brokers;
   for (const auto& [id, node] : context.live) brokers.insert(id);
   size_t offsets_replicas = SIZE_MAX;
@@ -111,26 +114,27 @@ ClusterMember::ClusterMember(Broker& broker, ZkPort& zk, Executor& executor, Rng
       producer_ids_(broker.id(), zk, executor),
       groups_(coordinator_config(broker.config()), broker.replicas(), executor, rng()),
       zk_offsets_(zk, executor),
-      markers_(marker_host(std::move(host.ask_for_markers)), broker.replicas(), executor),
+      markers_(marker_host(std::move(host.send_txn_markers)), broker.replicas(), executor),
       transactions_(
           txn_config(broker.config()), broker.replicas(), [this](auto done) { producer_ids_.next(std::move(done)); },
           markers_, executor),
-      orders_(broker, changes_, executor,
-              {std::move(host.run), [this](const auto& change) { leadership_changed(change); },
-               [this](const std::vector<std::string>& topics) { groups_.on_topics_deleted(topics); },
-               [this, told = host.on_metadata] {
-                 admin_.on_metadata();
-                 // The controller considers such a replica offline until a notification makes it try again.
-                 if (broker_.replicas().missing_log_has_leader()) tell_of_failed_directory();
-                 if (told) told();
-               }}),
+      control_requests_(broker.id(), broker.replicas(), changes_, executor,
+                        {std::move(host.run), [this](const auto& change) { leadership_changed(change); },
+                         [this](const std::vector<std::string>& topics) { groups_.on_topics_deleted(topics); },
+                         [this, notify = host.on_metadata] {
+                           admin_.on_metadata();
+                           // The controller considers a replica with a missing log offline until a notification makes
+                           // it retry.
+                           if (broker_.replicas().missing_log_has_leader()) notify_log_dir_failure();
+                           if (notify) notify();
+                         }}),
       controller_(controller_config(broker.config(), broker.id()), zk, executor, rng,
                   controller_host(std::move(host.channels))),
       admin_(broker, controller_, changes_, zk, executor, rng),
       on_roles_(std::move(host.on_roles)),
       on_config_(std::move(host.on_config)),
       on_address_rates_(std::move(host.on_address_rates)),
-      ask_to_leave_(std::move(host.ask_to_leave)) {
+      send_controlled_shutdown_(std::move(host.send_controlled_shutdown)) {
   zk_.add_listener(this);
   if (Authorizer* authorizer = broker_.security().authorizer()) {
     acls_ = std::make_unique<AclStore>(zk_, executor_, *authorizer);
@@ -148,7 +152,7 @@ Services ClusterMember::services() {
           .topics = &admin_,
           .admin = &admin_,
           .controller = &controller_,
-          .orders = &orders_,
+          .control_requests = &control_requests_,
           .groups = &groups_,
           .zk_offsets = &zk_offsets_,
           .transactions = &transactions_,
@@ -160,7 +164,7 @@ Services ClusterMember::services() {
 void ClusterMember::leadership_changed(const ReplicaManager::LeadershipChange& change) {
   groups_.on_leadership_change(change);
   transactions_.on_leadership_change(change);
-  if (groups_.loading() || transactions_.loading()) orders_.remind();
+  if (groups_.loading() || transactions_.loading()) control_requests_.schedule_reminder();
   if (!on_roles_ || change.empty()) return;
   std::vector<TopicPartition> partitions = change.resigned;
   for (const auto& partition : change.leaders) partitions.push_back(partition->topic_partition());
@@ -170,13 +174,13 @@ void ClusterMember::leadership_changed(const ReplicaManager::LeadershipChange& c
 Controller::Host ClusterMember::controller_host(BrokerChannelFactory channels) {
   Controller::Host out;
   out.channels = [this, others = std::move(channels)](const BrokerNode& node) -> std::unique_ptr<BrokerChannel> {
-    if (node.id == broker_.id()) return std::make_unique<OwnChannel>(orders_);
+    if (node.id == broker_.id()) return std::make_unique<OwnChannel>(control_requests_);
     return others ? others(node) : nullptr;
   };
   out.reregister = [this](std::move_only_function<void(bool)> done) {
-    if (!joined_) return done(false);  // the first registration is join()'s, behind the restart fence
+    if (!joined_) return done(false);  // join() registers first, after the restart fence has run
     register_again([this, d = std::move(done)](Outcome<void> registered) mutable {
-      tell_registered(registered);
+      on_reregistered(registered);
       d(registered.has_value());
     });
   };
@@ -231,7 +235,7 @@ void ClusterMember::load_acls(Done done) {
   if (!acls_) return load_tokens(std::move(done));
   acls_->start([this, d = std::move(done)](ZkCode code) mutable {
     if (code == ZkCode::kOk) return load_tokens(std::move(d));
-    d(std::unexpected(fmt::format("ZooKeeper answered {} while reading access control lists", zk_code_name(code))));
+    d(std::unexpected(fmt::format("ZooKeeper returned {} while reading ACLs", zk_code_name(code))));
   });
 }
 
@@ -239,7 +243,7 @@ void ClusterMember::load_tokens(Done done) {
   if (!tokens_) return done({});
   tokens_->start([d = std::move(done)](ZkCode code) mutable {
     if (code == ZkCode::kOk) return d({});
-    d(std::unexpected(fmt::format("ZooKeeper answered {} while reading delegation tokens", zk_code_name(code))));
+    d(std::unexpected(fmt::format("ZooKeeper returned {} while reading delegation tokens", zk_code_name(code))));
   });
 }
 
@@ -260,7 +264,7 @@ void ClusterMember::join(std::vector<Endpoint> endpoints, PreviousRun previous, 
       joined_ = true;
       groups_.startup();
       transactions_.startup();
-      renew_passwords();
+      reencrypt_passwords();
       controller_.startup();
     }
     d(std::move(registered));
@@ -268,25 +272,26 @@ void ClusterMember::join(std::vector<Endpoint> endpoints, PreviousRun previous, 
   register_now(std::move(start), fence);
 }
 
-// An alteration that changes nothing: what is stored is written again, with password.encoder.secret.
-void ClusterMember::renew_passwords() {
+// Re-encrypts the stored passwords with password.encoder.secret by applying an empty configuration change.
+void ClusterMember::reencrypt_passwords() {
   if (!old_passwords_) return;
   ConfigAlteration own;
-  own.resource_type = 4;
+  own.resource_type = kafka::config_resource::kBroker;
   own.resource_name = std::to_string(broker_.id());
   admin_.alter_configs({std::move(own)}, false, [log = log_](const std::vector<ApiError>& results) {
     if (results.front().ok()) {
-      log.info("Dynamic passwords are encrypted with password.encoder.secret; the old secret is not needed any more");
+      log.info("Dynamic passwords are encrypted with password.encoder.secret; the old secret is no longer needed");
     } else {
-      log.error("Dynamic passwords could not be encrypted anew: {} {}", kafka::error_name(results.front().code),
+      log.error("Failed to re-encrypt dynamic passwords: {} {}", kafka::error_name(results.front().code),
                 results.front().message);
     }
   });
 }
 
-// KafkaZkClient.updateBrokerInfo. The controller watches the node. A session lost meanwhile registers anew, with these.
+// Source: KafkaZkClient.updateBrokerInfo. The controller watches the znode. If the session expires meanwhile, the next
+// registration uses the new endpoints.
 void ClusterMember::set_endpoints(std::vector<Endpoint> endpoints) {
-  if (orders_.broker_epoch() < 0 || endpoints == node_.endpoints) return;
+  if (control_requests_.broker_epoch() < 0 || endpoints == node_.endpoints) return;
   node_.endpoints = std::move(endpoints);
   node_.timestamp_ms = executor_.now().wall_ms;
   const std::string path = zkpath::broker(node_.id);
@@ -295,12 +300,13 @@ void ClusterMember::set_endpoints(std::vector<Endpoint> endpoints) {
     if (r.ok()) {
       log_.info("Updated broker {} at path {}", broker_.id(), path);
     } else {
-      log_.error("{} cannot be updated with the new listeners: ZooKeeper answered {}", path, zk_code_name(r.code));
+      log_.error("Failed to update the listeners in {}: ZooKeeper returned {}", path, zk_code_name(r.code));
     }
   });
 }
 
-// The first check is late too: when a cluster starts, its first broker becomes the controller while it is alone.
+// The first check is delayed too, because the first broker of a starting cluster becomes controller before the others
+// have registered.
 void ClusterMember::check_replication_later(std::vector<std::string> logged) {
   constexpr Duration kInterval = ms(60'000);
   executor_.cancel(replication_timer_);
@@ -316,19 +322,21 @@ void ClusterMember::check_replication_later(std::vector<std::string> logged) {
   });
 }
 
-// Who lost its session may find another cluster in ZooKeeper: in that one its topics do not exist.
+// After session expiry, ZooKeeper may hold a different cluster. The broker must not join it: its topics do not exist
+// there.
 void ClusterMember::register_again(std::move_only_function<void(Outcome<void>)> done) {
   registration_.find_cluster_id([this, d = std::move(done)](Outcome<std::string> found) mutable {
     if (!found) return d(std::unexpected(std::move(found.error())));
     if (!found->empty() && *found != broker_.cluster_id()) {
       return d(std::unexpected(other_cluster_in_zookeeper(*found, broker_.cluster_id())));
     }
-    if (!found->empty()) changes_.follow();  // a user who is deleted stays out, also if this broker's id is taken
+    // Even if the registration fails, the broker must notice changes such as a deleted user.
+    if (!found->empty()) changes_.follow();
     register_now(std::move(d));
   });
 }
 
-// Twice the session's timeout: the server checks expiry in steps of its tick.
+// Twice the session timeout, because ZooKeeper checks for expiry only once per tick.
 Duration ClusterMember::expiry_wait() const { return 2 * ms(broker_.config().zookeeper_session_timeout_ms); }
 
 void ClusterMember::register_now(std::move_only_function<void(Outcome<void>)> done, Registration::Prepare prepare) {
@@ -337,7 +345,7 @@ void ClusterMember::register_now(std::move_only_function<void(Outcome<void>)> do
       d(std::unexpected(epoch.error()));
       return;
     }
-    orders_.set_broker_epoch(*epoch);
+    control_requests_.set_broker_epoch(*epoch);
     registered_ = true;
     changes_.follow();
     watch_registration();
@@ -353,44 +361,45 @@ void ClusterMember::watch_registration() {
   });
 }
 
-// Also a deletion is looked at: it is the last that a session hears when it expires, and that one gets no answer.
+// Checks the znode again even after a deletion event. An expiring session may see its own znode deleted, but the check
+// then fails instead of returning NoNode.
 void ClusterMember::on_watch(ZkWatch, const std::string& path) {
   if (registered_ && path == zkpath::broker(node_.id)) watch_registration();
 }
 
-// With zkCli.sh, say. The others elect leaders in this broker's place, and it would go on as one without their
-// knowledge.
+// The znode was deleted by hand, for example with zkCli.sh. The controller moves leadership away without notifying this
+// broker, which would keep acting as leader unless it registers again.
 void ClusterMember::registration_deleted() {
   if (!registered_.exchange(false)) return;
-  log_.warn("Somebody deleted {} while this broker runs: it registers again", zkpath::broker(node_.id));
-  register_now([this](const Outcome<void>& registered) { tell_registered(registered); });
+  log_.warn("{} was deleted while this broker is running; registering again", zkpath::broker(node_.id));
+  register_now([this](const Outcome<void>& registered) { on_reregistered(registered); });
 }
 
-void ClusterMember::tell_registered(const Outcome<void>& registered) {
-  if (!registered) log_.error("The broker could not register again: {}", registered.error());
-  admin_.set_trouble(registered ? std::string() : registered.error());
-  broker_.set_outside(!registered);
+void ClusterMember::on_reregistered(const Outcome<void>& registered) {
+  if (!registered) log_.error("Failed to register the broker again: {}", registered.error());
+  admin_.set_registration_error(registered ? std::string() : registered.error());
+  broker_.set_unregistered(!registered);
 }
 
-// KafkaZkClient.propagateLogDirEvent. A session that is lost meanwhile needs no second try: the broker registers again,
-// and the orders that this brings are answered for each replica.
-void ClusterMember::tell_of_failed_directory() {
+// Source: KafkaZkClient.propagateLogDirEvent. Session expiry needs no retry: the broker registers again, and its
+// response to the resulting LeaderAndIsr request reports each offline replica.
+void ClusterMember::notify_log_dir_failure() {
   zk_.create(zkpath::kLogDirEventPrefix, encode_log_dir_event(broker_.id()), ZkMode::kPersistentSequential,
              [this, w = std::weak_ptr<int>(alive_)](const ZkResult& r) {
                if (w.expired() || r.ok()) return;
-               log_.warn("The controller could not be told of the failed log directory: ZooKeeper answered {}",
+               log_.warn("Failed to notify the controller of the failed log directory: ZooKeeper returned {}",
                          zk_code_name(r.code));
              });
 }
 
 void ClusterMember::controlled_shutdown(std::move_only_function<void()> done) {
-  if (!controller_.active() && !ask_to_leave_) return done();
-  leave(0, std::move(done));
+  if (!controller_.active() && !send_controlled_shutdown_) return done();
+  attempt_controlled_shutdown(0, std::move(done));
 }
 
-void ClusterMember::leave(int tries, std::move_only_function<void()> done) {
-  auto answered = [this, tries, w = std::weak_ptr<int>(alive_), d = std::move(done)](
-                      kafka::ErrorCode code, const std::vector<TopicPartition>& remaining) mutable {
+void ClusterMember::attempt_controlled_shutdown(int tries, std::move_only_function<void()> done) {
+  auto on_response = [this, tries, w = std::weak_ptr<int>(alive_), d = std::move(done)](
+                         kafka::ErrorCode code, const std::vector<TopicPartition>& remaining) mutable {
     if (w.expired()) return;
     const bool moved = code == kafka::ErrorCode::kNone && remaining.empty();
     if (moved) {
@@ -401,27 +410,27 @@ void ClusterMember::leave(int tries, std::move_only_function<void()> done) {
       log_.warn("Controlled shutdown: {} partitions have no other replica in sync, such as {}-{}", remaining.size(),
                 remaining.front().topic, remaining.front().partition);
     } else {
-      log_.warn("Controlled shutdown: the controller answered {}", kafka::error_name(code));
+      log_.warn("Controlled shutdown: the controller returned {}", kafka::error_name(code));
     }
-    // controlled.shutdown.max.retries; the pause is shorter than Kafka's 5 s, for replicas catch up in less.
+    // The backoff is shorter than Kafka's 5 s, because replicas usually catch up sooner.
     const int32_t tries_max = broker_.config().controlled_shutdown_max_retries;
     if (tries >= tries_max || node_.id < 0 || controller_.context().live.size() == 1) return d();
     executor_.after(ms(std::min<int64_t>(broker_.config().controlled_shutdown_retry_backoff_ms, int64_t{100} << tries)),
                     [this, tries, w, d = std::move(d)]() mutable {
-                      if (!w.expired()) leave(tries + 1, std::move(d));
+                      if (!w.expired()) attempt_controlled_shutdown(tries + 1, std::move(d));
                     });
   };
   if (controller_.active())
-    return controller_.controlled_shutdown(broker_.id(), orders_.broker_epoch(), std::move(answered));
-  ask_to_leave_(orders_.broker_epoch(), std::move(answered));
+    return controller_.controlled_shutdown(broker_.id(), control_requests_.broker_epoch(), std::move(on_response));
+  send_controlled_shutdown_(control_requests_.broker_epoch(), std::move(on_response));
 }
 
 void ClusterMember::stop() {
-  registered_ = false;  // whoever deletes its node now does it no harm
+  registered_ = false;  // do not register again if the znode is deleted now
   groups_.shutdown();
   transactions_.shutdown();
   controller_.shutdown();
-  orders_.stop();
+  control_requests_.stop();
 }
 
 }  // namespace kz::broker

@@ -1,6 +1,7 @@
-// One broker's life in a ZooKeeper-mode cluster: configuration from znodes, registration, controller, coordinators of
-// groups and transactions, answers to admin requests. The composition calls its steps in the order of reference "Broker
-// start/stop order". Thread rule: the executor of the ZooKeeper session, but for what says otherwise in the parts.
+// ClusterMember: the parts of a broker that make it a member of a ZooKeeper-mode cluster: dynamic configuration,
+// registration, the controller, the group and transaction coordinators, and the admin manager.
+// The owner calls load_configs(), join(), controlled_shutdown() and stop(), in that order.
+// Thread rule: the executor of the ZooKeeper session, unless a method or a part documents otherwise.
 #pragma once
 #include <atomic>
 #include <memory>
@@ -17,7 +18,7 @@
 #include "core/broker/restart_fence.h"
 #include "core/broker/security/acl_store.h"
 #include "core/broker/security/token_store.h"
-#include "core/broker/service.h"
+#include "core/broker/broker.h"
 #include "core/broker/txn/coordinator.h"
 #include "core/broker/zk/config_changes.h"
 #include "core/broker/zk/registration.h"
@@ -27,60 +28,61 @@ namespace kz::broker {
 class ClusterMember : private ZkPort::Listener {
  public:
   struct Host {
-    // Runs the controller's orders, which create and delete logs, one at a time on a thread that may wait for disks;
-    // drained before the member goes. Empty: the executor does.
+    // Runs jobs that apply control requests, one at a time, on a thread that may block on disk I/O. The owner drains it
+    // before destroying the member. If empty, jobs run on the executor.
     std::function<void(std::move_only_function<void()> job)> run;
-    // Channels to brokers of other processes. Empty: they are not reachable from here.
+    // Creates the controller's channels to brokers in other processes. If empty, those brokers are unreachable.
     BrokerChannelFactory channels;
-    // Partitions that this broker began to lead or to follow, or that left it. Any thread.
+    // Reports partitions for which this broker became leader or follower, or stopped being a replica. Any thread.
     std::function<void(std::vector<TopicPartition> partitions)> on_roles;
-    // The cluster's metadata changed.
+    // Called after an UpdateMetadata request was applied.
     std::function<void()> on_metadata;
-    // The dynamic configuration of this broker or of all changed; the broker's configs() have it already. Executor.
+    // Called on the executor after a per-broker or cluster-wide dynamic change was applied to Broker::configs().
     std::function<void()> on_config;
-    // How fast connections may come from some address changed; the broker's quotas() know. Executor.
+    // Called on the executor after a connection_creation_rate quota was applied to Broker::quotas().
     std::function<void()> on_address_rates;
-    // ControlledShutdown of the controller of another process. Empty: there are no others.
-    std::function<void(int64_t broker_epoch, Controller::ShutdownDone done)> ask_to_leave;
-    // WriteTxnMarkers of another broker, answered on the executor. Empty: there are no others.
-    decltype(MarkerSender::Host::send_remote) ask_for_markers;
+    // Sends ControlledShutdown to the controller in another process. Empty if there are no other brokers.
+    std::function<void(int64_t broker_epoch, Controller::ShutdownDone done)> send_controlled_shutdown;
+    // Sends WriteTxnMarkers to another broker and calls back on the executor. Empty if there are no other brokers.
+    decltype(MarkerSender::Host::send_remote) send_txn_markers;
   };
-  // All outlive the member.
+  // All references outlive the member.
   ClusterMember(Broker& broker, ZkPort& zk, Executor& executor, Rng& rng, Host host = {});
   ~ClusterMember() override;
 
   using Done = std::move_only_function<void(Outcome<void>)>;
-  // Topic overrides, dynamic broker configuration, users' credentials and access control lists, before the logs are
-  // loaded.
+  // Reads topic overrides, dynamic broker configuration, credentials, ACLs and delegation tokens from ZooKeeper. Call
+  // it before the logs are loaded.
   void load_configs(Done done);
-  // Records the restart (RestartFence), registers, follows /config/changes, then stands for controller. endpoints: as
-  // advertised, with the ports that are really bound. done: registered; the election goes on by itself.
+  // Records the restart (RestartFence), registers the broker, watches /config/changes and enters the controller
+  // election. `endpoints` are the advertised listeners with their bound ports. `done` is called after the registration
+  // and does not wait for the election.
   void join(std::vector<Endpoint> endpoints, PreviousRun previous, Done done);
   // The longest time that join() spends waiting for sessions to expire.
   Duration join_wait_max() const { return 2 * expiry_wait(); }
-  // The listeners have changed: clients and other brokers learn of it through the registration.
+  // Updates the registration after the listeners changed, which informs clients and other brokers.
   void set_endpoints(std::vector<Endpoint> endpoints);
-  // Asks the controller to move leaders away; done when it has, or cannot.
+  // Requests that the controller move leadership away from this broker. Calls `done` on success or after the last
+  // retry.
   void controlled_shutdown(std::move_only_function<void()> done);
-  // One of this broker's log directories has failed. The controller asks about each replica then, and those that were
-  // there are offline for the cluster.
-  void tell_of_failed_directory();
-  // Stops being controller. The session's end removes the rest.
+  // Notifies the controller that a log directory failed. The controller then sends LeaderAndIsr for every replica and
+  // marks those in the failed directory as offline.
+  void notify_log_dir_failure();
+  // Stops the controller and the coordinators. The ephemeral znodes disappear when the owner closes the session.
   void stop();
 
-  // Whether the cluster knows this broker: not after its ZooKeeper session expired, until it is registered again. Any
-  // thread.
+  // Whether the broker is registered in ZooKeeper. False from session expiry until it has registered again. Any thread.
   bool registered() const { return registered_; }
 
   Controller& controller() { return controller_; }
   AdminManager& admin() { return admin_; }
-  // Its read_chain is the composition's to set, before join().
+  // The owner must set the coordinator's read_chain before join().
   GroupCoordinator& groups() { return groups_; }
   const GroupCoordinator& groups() const { return groups_; }
   TransactionCoordinator& transactions() { return transactions_; }
   const TransactionCoordinator& transactions() const { return transactions_; }
-  ControlRequestHandler& orders() { return orders_; }
-  // What requests act on, as far as it is the member's.
+  ControlRequestHandler& control_requests() { return control_requests_; }
+  // The services that this member provides to request handlers.
   Services services();
 
  private:
@@ -91,15 +93,15 @@ class ClusterMember : private ZkPort::Listener {
   void apply_config(const std::string& type, const std::string& entity, const ConfigMap& config);
   void load_acls(Done done);
   void load_tokens(Done done);
-  void renew_passwords();
-  // While this broker is the controller, logs each new line of replication_warnings(). logged: those of the last check.
+  void reencrypt_passwords();
+  // While this broker is the controller, periodically logs replication_warnings(), except those already in `logged`.
   void check_replication_later(std::vector<std::string> logged);
   void leadership_changed(const ReplicaManager::LeadershipChange& change);
-  void leave(int tries, std::move_only_function<void()> done);
+  void attempt_controlled_shutdown(int tries, std::move_only_function<void()> done);
   void register_again(std::move_only_function<void(Outcome<void>)> done);
   void watch_registration();
   void registration_deleted();
-  void tell_registered(const Outcome<void>& registered);
+  void on_reregistered(const Outcome<void>& registered);
   void register_now(std::move_only_function<void(Outcome<void>)> done, Registration::Prepare prepare = {});
   Duration expiry_wait() const;
 
@@ -115,11 +117,11 @@ class ClusterMember : private ZkPort::Listener {
   ZkOffsetStore zk_offsets_;
   MarkerSender markers_;
   TransactionCoordinator transactions_;
-  ControlRequestHandler orders_;
+  ControlRequestHandler control_requests_;
   Controller controller_;
   AdminManager admin_;
-  std::unique_ptr<AclStore> acls_;      // null: without an authorizer
-  std::unique_ptr<TokenStore> tokens_;  // null: without a secret for them
+  std::unique_ptr<AclStore> acls_;      // null if no authorizer is configured
+  std::unique_ptr<TokenStore> tokens_;  // null if delegation.token.secret.key is not set
   BrokerNode node_;
   const std::function<void(std::vector<TopicPartition>)> on_roles_;
   const std::function<void()> on_config_;
@@ -128,15 +130,15 @@ class ClusterMember : private ZkPort::Listener {
   TimerId replication_timer_ = 0;
   bool old_passwords_ = false;  // some dynamic ones are still encrypted with password.encoder.old.secret
   std::atomic<bool> registered_{false};
-  std::function<void(int64_t, Controller::ShutdownDone)> ask_to_leave_;
+  std::function<void(int64_t, Controller::ShutdownDone)> send_controlled_shutdown_;
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };
 
 ControllerConfig controller_config(const KafkaConfig& config, BrokerId id);
 CoordinatorConfig coordinator_config(const KafkaConfig& config);
 TxnConfig txn_config(const KafkaConfig& config);
-// Log lines about replication factors that do not fit the cluster's size. Brokers that are down count if they have
-// replicas. Pure.
+// Returns warnings about replication factors that do not suit the size of the cluster. The size includes offline
+// brokers that have replicas assigned. A pure function.
 std::vector<std::string> replication_warnings(const KafkaConfig& config, const ControllerContext& context);
 
 }  // namespace kz::broker

@@ -12,7 +12,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr Duration kReminderPauseMin = ms(5);  // mostly a single write is waited for
+constexpr Duration kReminderPauseMin = ms(5);  // usually a coordinator waits for a single write
 constexpr Duration kReminderPauseMax = ms(5000);
 
 struct Sender {
@@ -20,49 +20,50 @@ struct Sender {
   int32_t controller_epoch = 0;
 };
 
-Sender sender_of(const ControlRequest& order) {
-  return std::visit([](const auto& body) { return Sender{body.controller_id, body.controller_epoch}; }, order.body);
+Sender sender_of(const ControlRequest& request) {
+  return std::visit([](const auto& body) { return Sender{body.controller_id, body.controller_epoch}; }, request.body);
 }
 
-bool numbers_plausible(const ControlRequest& order) {
-  const auto plausible = [](int32_t number) { return number >= 0 && number < kPartitionNumbersMax; };
-  if (const auto* metadata = std::get_if<MetadataUpdate>(&order.body)) {
+bool partition_numbers_in_range(const ControlRequest& request) {
+  const auto in_range = [](int32_t number) { return number >= 0 && number < kPartitionNumberLimit; };
+  if (const auto* metadata = std::get_if<MetadataUpdate>(&request.body)) {
     return std::ranges::all_of(metadata->topics, [&](const MetadataUpdate::Topic& topic) {
-      return std::ranges::all_of(topic.partitions, [&](const auto& p) { return plausible(p.first); });
+      return std::ranges::all_of(topic.partitions, [&](const auto& p) { return in_range(p.first); });
     });
   }
   const auto all = [&](const auto& partitions) {
-    return std::ranges::all_of(partitions, [&](const auto& p) { return plausible(p.tp.partition); });
+    return std::ranges::all_of(partitions, [&](const auto& p) { return in_range(p.tp.partition); });
   };
-  if (const auto* leadership = std::get_if<LeaderAndIsrUpdate>(&order.body)) return all(leadership->partitions);
-  return all(std::get<StopReplicaUpdate>(order.body).partitions);
+  if (const auto* leadership = std::get_if<LeaderAndIsrUpdate>(&request.body)) return all(leadership->partitions);
+  return all(std::get<StopReplicaUpdate>(request.body).partitions);
 }
 
 std::vector<std::string> deleted_topics(const MetadataUpdate& update) {
   std::vector<std::string> out;
   for (const MetadataUpdate::Topic& topic : update.topics) {
-    const bool gone =
+    const bool deleting =
         std::ranges::any_of(topic.partitions, [](const auto& p) { return p.second.leader == kLeaderDuringDelete; });
-    if (gone) out.push_back(topic.name);
+    if (deleting) out.push_back(topic.name);
   }
   return out;
 }
 
 }  // namespace
 
-ControlRequestHandler::ControlRequestHandler(Broker& broker, ConfigChanges& configs, Executor& executor, Host host)
-    : broker_(broker),
+ControlRequestHandler::ControlRequestHandler(BrokerId self, ReplicaManager& replicas, ConfigChanges& configs,
+                                             Executor& executor, Host host)
+    : replicas_(replicas),
       configs_(configs),
       executor_(executor),
       host_(std::move(host)),
-      log_("state.change.logger", fmt::format("Broker id={}", broker.id())) {}
+      log_("state.change.logger", fmt::format("Broker id={}", self)) {}
 
-void ControlRequestHandler::take(ControlRequest order, Done done) {
-  // Never from inside the controller's step.
-  auto request = std::make_shared<const ControlRequest>(std::move(order));
-  executor_.post([this, w = std::weak_ptr<int>(alive_), request = std::move(request), d = std::move(done)]() mutable {
+void ControlRequestHandler::submit(ControlRequest request, Done done) {
+  // Posted, so that the request is never applied in the middle of a controller event.
+  auto shared = std::make_shared<const ControlRequest>(std::move(request));
+  executor_.post([this, w = std::weak_ptr<int>(alive_), shared = std::move(shared), d = std::move(done)]() mutable {
     if (w.expired() || stopped_) return;
-    queue_.push_back({std::move(request), std::move(d)});
+    queue_.push_back({std::move(shared), std::move(d)});
     if (busy_) return;
     busy_ = true;
     work_ = work();
@@ -70,14 +71,14 @@ void ControlRequestHandler::take(ControlRequest order, Done done) {
   });
 }
 
-void ControlRequestHandler::remind() {
+void ControlRequestHandler::schedule_reminder() {
   executor_.post([this, w = std::weak_ptr<int>(alive_)] {
     if (w.expired() || std::exchange(reminding_, true)) return;
     reminder_pause_ = std::clamp(2 * reminder_pause_, kReminderPauseMin, kReminderPauseMax);
     executor_.after(reminder_pause_, [this, w] {
       if (w.expired() || stopped_) return;
       reminding_ = false;
-      run([&told = host_.on_leadership_change] { told({}); });
+      run([&notify = host_.on_leadership_change] { notify({}); });
     });
   });
 }
@@ -90,26 +91,26 @@ void ControlRequestHandler::stop() {
 
 Task<> ControlRequestHandler::work() {
   while (!queue_.empty()) {
-    Order order = std::move(queue_.front());
+    QueuedRequest next = std::move(queue_.front());
     queue_.pop_front();
     reminder_pause_ = {};
-    LeadershipResult result = co_await carry_out(order.request);
-    order.done(std::move(result));
+    LeadershipResult result = co_await process(next.request);
+    next.done(std::move(result));
   }
   busy_ = false;
 }
 
-Task<LeadershipResult> ControlRequestHandler::carry_out(RequestPtr order) {
+Task<LeadershipResult> ControlRequestHandler::process(RequestPtr request) {
   LeadershipResult result;
-  result.code = fence(*order);
+  result.code = fence(*request);
   if (result.code != ErrorCode::kNone) co_return result;
-  const bool read = co_await read_configs(order);
+  const bool read = co_await read_configs(request);
   if (!read) {
     result.code = ErrorCode::kStaleBrokerEpoch;
     co_return result;
   }
-  result = co_await apply(order);
-  if (const auto* metadata = std::get_if<MetadataUpdate>(&order->body)) {
+  result = co_await apply(request);
+  if (const auto* metadata = std::get_if<MetadataUpdate>(&request->body)) {
     const std::vector<std::string> deleted = deleted_topics(*metadata);
     for (const std::string& topic : deleted) configs_.topic_deleted(topic);
     if (!deleted.empty() && host_.on_topics_deleted) host_.on_topics_deleted(deleted);
@@ -118,32 +119,34 @@ Task<LeadershipResult> ControlRequestHandler::carry_out(RequestPtr order) {
   co_return result;
 }
 
-bool ControlRequestHandler::first_refusal(const ControlRequest& order) {
-  const Sender sender = sender_of(order);
-  const std::tuple now(sender.controller_id, sender.controller_epoch, order.broker_epoch);
+bool ControlRequestHandler::is_new_rejection(const ControlRequest& request) {
+  const Sender sender = sender_of(request);
+  const std::tuple now(sender.controller_id, sender.controller_epoch, request.broker_epoch);
   return std::exchange(rejected_, now) != now;
 }
 
-ErrorCode ControlRequestHandler::fence(const ControlRequest& order) {
-  const Sender sender = sender_of(order);
-  // A newer epoch than the known one: the controller has heard of the registration before its answer came here.
-  if (order.broker_epoch != -1 && order.broker_epoch < broker_epoch_) {
-    if (first_refusal(order)) {
+ErrorCode ControlRequestHandler::fence(const ControlRequest& request) {
+  const Sender sender = sender_of(request);
+  // A higher broker epoch is accepted: the controller may see the registration before ZooKeeper's response arrives
+  // here.
+  if (request.broker_epoch != -1 && request.broker_epoch < broker_epoch_) {
+    if (is_new_rejection(request)) {
       log_.info(
-          "Ignoring an order of controller {} epoch {} to an earlier start of this broker: broker epoch {} is below {}",
-          sender.controller_id, sender.controller_epoch, order.broker_epoch, broker_epoch_);
+          "Ignoring a request from controller {} epoch {} since its broker epoch {} is below the current broker epoch "
+          "{}",
+          sender.controller_id, sender.controller_epoch, request.broker_epoch, broker_epoch_);
     }
     return ErrorCode::kStaleBrokerEpoch;
   }
   if (sender.controller_epoch < controller_epoch_ && !planted_bugs.accept_stale_controller) {
-    if (first_refusal(order)) {
-      log_.warn("Ignoring an order of controller {} since its epoch {} is old. Latest known controller epoch is {}",
+    if (is_new_rejection(request)) {
+      log_.warn("Ignoring a request from controller {} since its epoch {} is old. Latest known controller epoch is {}",
                 sender.controller_id, sender.controller_epoch, controller_epoch_);
     }
     return ErrorCode::kStaleControllerEpoch;
   }
-  if (!numbers_plausible(order)) {
-    log_.warn("Ignoring an order of controller {} epoch {}: it names partitions that no topic has",
+  if (!partition_numbers_in_range(request)) {
+    log_.warn("Ignoring a request from controller {} epoch {}: a partition number is out of range",
               sender.controller_id, sender.controller_epoch);
     return ErrorCode::kInvalidRequest;
   }
@@ -151,30 +154,30 @@ ErrorCode ControlRequestHandler::fence(const ControlRequest& order) {
   return ErrorCode::kNone;
 }
 
-Task<bool> ControlRequestHandler::read_configs(const RequestPtr& order) {
+Task<bool> ControlRequestHandler::read_configs(const RequestPtr& request) {
   std::set<std::string> unread;
-  if (const auto* leadership = std::get_if<LeaderAndIsrUpdate>(&order->body)) {
+  if (const auto* leadership = std::get_if<LeaderAndIsrUpdate>(&request->body)) {
     for (const LeaderAndIsrPartition& p : leadership->partitions) {
-      if (p.is_new || !broker_.replicas().store().find(p.tp)) unread.insert(p.tp.topic);
+      if (p.is_new || !replicas_.store().find(p.tp)) unread.insert(p.tp.topic);
     }
   }
   return configs_.reload_topics(unread);
 }
 
-Future<LeadershipResult> ControlRequestHandler::apply(RequestPtr order) {
+Future<LeadershipResult> ControlRequestHandler::apply(RequestPtr request) {
   Future<LeadershipResult> answer;
-  auto job = [&broker = broker_, &executor = executor_, &told = host_.on_leadership_change, order = std::move(order),
-              done = answer.callback()]() mutable {
+  auto job = [&replicas = replicas_, &executor = executor_, &notify = host_.on_leadership_change,
+              request = std::move(request), done = answer.callback()]() mutable {
     LeadershipResult result;
     ReplicaManager::LeadershipChange change;
     if (const auto* leadership = std::get_if<LeaderAndIsrUpdate>(&order->body)) {
-      result = broker.become_leader_or_follower(*leadership, &change);
+      result = replicas.become_leader_or_follower(*leadership, &change);
     } else if (const auto* stop = std::get_if<StopReplicaUpdate>(&order->body)) {
-      result = broker.stop_replicas(*stop, &change);
+      result = replicas.stop_replicas(*stop, &change);
     } else {
-      broker.apply_metadata(std::get<MetadataUpdate>(order->body));
+      replicas.apply_metadata(std::get<MetadataUpdate>(order->body));
     }
-    if (told && !change.empty()) told(change);
+    if (notify && !change.empty()) notify(change);
     executor.post([done = std::move(done), result = std::move(result)]() mutable { done(std::move(result)); });
   };
   run(std::move(job));

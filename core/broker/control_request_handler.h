@@ -1,6 +1,7 @@
-// The controller's orders to this broker, one at a time in the order of arrival, whether its own process holds the
-// controller or they come by wire: fenced by both epochs, topics' configurations read before their logs are made,
-// applied, and the groups told of deleted topics.
+// ControlRequestHandler: applies LeaderAndIsr, StopReplica and UpdateMetadata requests, one at a time in arrival order.
+// They come from the controller in this process or over the network. The handler checks the broker and controller
+// epochs, reads the configurations of topics whose logs must be created, applies the request, and reports deleted
+// topics.
 // Source: KafkaApis.handleLeaderAndIsrRequest, handleUpdateMetadataRequest, handleStopReplicaRequest @ 3.4.0; KIP-380.
 #pragma once
 #include <atomic>
@@ -16,65 +17,67 @@
 #include "core/base/log.h"
 #include "core/base/task.h"
 #include "core/broker/controller/control_requests.h"
-#include "core/broker/service.h"
+#include "core/broker/replica/replica_manager.h"
 #include "core/broker/zk/config_changes.h"
 
 namespace kz::broker {
 
-// Thread rule: take() and remind() from any thread, everything else on the executor.
+// Thread rule: submit() and schedule_reminder() may be called from any thread, everything else on the executor.
 class ControlRequestHandler {
  public:
   struct Host {
-    // Runs a job that creates and deletes logs, on a thread that may wait for disks; one after the other.
-    // Empty: right here.
+    // Runs jobs that create and delete logs, one at a time, on a thread that may block on disk I/O. If empty, jobs run
+    // inline.
     std::function<void(std::move_only_function<void()> job)> run;
-    // Partitions that this broker now leads or no longer leads; on the job's thread.
+    // Reports partitions that this broker now leads or no longer leads. Called on the job's thread.
     std::function<void(const ReplicaManager::LeadershipChange& change)> on_leadership_change;
-    // Topics that are gone from the metadata.
+    // Reports topics that were removed from the metadata.
     std::function<void(const std::vector<std::string>& topics)> on_topics_deleted;
-    // An UpdateMetadata was applied.
+    // Called after an UpdateMetadata request was applied.
     std::function<void()> on_metadata;
   };
-  // All outlive the object and the jobs given to run.
-  ControlRequestHandler(Broker& broker, ConfigChanges& configs, Executor& executor, Host host);
+  // All references outlive the object and the jobs passed to Host::run.
+  ControlRequestHandler(BrokerId self, ReplicaManager& replicas, ConfigChanges& configs, Executor& executor, Host host);
 
-  // code other than kNone: nothing was applied. Once, on the executor.
+  // Called once, on the executor. If the result's code is not kNone, nothing was applied.
   using Done = std::move_only_function<void(LeadershipResult)>;
-  void take(ControlRequest order, Done done);
-  // Has on_leadership_change called with an empty change, after a pause that grows until the next order.
-  void remind();
+  void submit(ControlRequest request, Done done);
+  // Schedules a call of on_leadership_change with an empty change, so that coordinators can continue loading. The delay
+  // doubles with each call and is reset by the next control request.
+  void schedule_reminder();
 
-  // czxid of this broker's registration: orders to an earlier one are refused. -1: none yet.
+  // The czxid of this broker's registration, or -1 before it registers. Requests with a lower epoch are rejected.
   void set_broker_epoch(int64_t epoch) { broker_epoch_ = epoch; }
   int64_t broker_epoch() const { return broker_epoch_; }  // any thread
-  // Carries out nothing more; those who wait for an answer get none.
+  // Stops applying requests. The callbacks of queued requests are never called.
   void stop();
 
  private:
-  using RequestPtr = std::shared_ptr<const ControlRequest>;  // jobs on other threads share it
-  struct Order {
+  using RequestPtr = std::shared_ptr<const ControlRequest>;  // shared with jobs on other threads
+  struct QueuedRequest {
     RequestPtr request;
     Done done;
   };
   Task<> work();
-  Task<LeadershipResult> carry_out(RequestPtr order);
-  kafka::ErrorCode fence(const ControlRequest& order);
-  // Whether the log has not told yet that this sender is refused: it may go on for long.
-  bool first_refusal(const ControlRequest& order);
-  // false: the session ended, and what was read before it counts no more.
-  Task<bool> read_configs(const RequestPtr& order);
-  Future<LeadershipResult> apply(RequestPtr order);
+  Task<LeadershipResult> process(RequestPtr request);
+  kafka::ErrorCode fence(const ControlRequest& request);
+  // Whether this rejection differs from the previous one and should be logged. A stale controller may keep retrying.
+  bool is_new_rejection(const ControlRequest& request);
+  // Returns false if the ZooKeeper session ended, which invalidates the configurations that were read.
+  Task<bool> read_configs(const RequestPtr& request);
+  Future<LeadershipResult> apply(RequestPtr request);
   void run(std::move_only_function<void()> job) const;
 
-  Broker& broker_;
+  ReplicaManager& replicas_;
   ConfigChanges& configs_;
   Executor& executor_;
   const Host host_;
   log::Logger log_;
   std::atomic<int64_t> broker_epoch_ = -1;
-  int32_t controller_epoch_ = -1;                                  // the highest heard of
-  std::optional<std::tuple<BrokerId, int32_t, int64_t>> rejected_;  // the last one: controller, its epoch, this broker's
-  std::deque<Order> queue_;
+  int32_t controller_epoch_ = -1;  // the highest seen
+  // the last rejection: controller id, controller epoch, broker epoch
+  std::optional<std::tuple<BrokerId, int32_t, int64_t>> rejected_;
+  std::deque<QueuedRequest> queue_;
   Duration reminder_pause_{};
   bool reminding_ = false;
   bool busy_ = false;

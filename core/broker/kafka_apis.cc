@@ -15,22 +15,12 @@
 namespace kz::broker {
 
 namespace {
-std::string peer_of(const BrokerSession& session) {
-  return session.connection().client_address + ":" + std::to_string(session.connection().client_port);
-}
-// Names that a stranger has made up fill no log and begin no line of their own in it.
-std::string for_the_log(std::string text) {
-  constexpr size_t kShownMax = 500;
-  if (text.size() > kShownMax) text.replace(kShownMax, std::string::npos, "...");
-  std::ranges::replace_if(text, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }, '?');
-  return text;
-}
-// Apache's replica fetchers call themselves broker-ID-fetcher-N.
+// Apache's replica fetchers use the client id broker-ID-fetcher-N.
 bool from_apache_follower(const kafka::RequestHeader& header) {
   return header.client_id && header.client_id->starts_with("broker-") && header.client_id->contains("-fetcher-");
 }
 
-// A fetch begins with the broker that sends it, or -1.
+// A Fetch request starts with replica_id, which is negative for consumers.
 bool is_follower_fetch(int16_t api_key, Reader body) {
   return api_key == kafka::FetchRequest::kApiKey && body.i32() >= 0;
 }
@@ -38,17 +28,22 @@ bool is_follower_fetch(int16_t api_key, Reader body) {
 
 KafkaApis::KafkaApis(Services services)
     : services_(std::move(services)),
-      log_("kafka.server.KafkaApis", "KafkaApi-" + std::to_string(services_.broker.id())) {}
+      session_host_{services_.broker.security(), services_.broker.quotas(), services_.broker.resources(),
+                    log::Logger("kafka.server.KafkaApis", "KafkaApi-" + std::to_string(services_.broker.id())),
+                    [this](std::shared_ptr<BrokerSession> session, IncomingRequest request) {
+                      dispatch(std::move(session), std::move(request));
+                    }},
+      log_(session_host_.log) {}
 
 std::shared_ptr<ClientSession> KafkaApis::on_open(ConnectionInfo connection) {
-  return std::make_shared<BrokerSession>(*this, std::move(connection));
+  return std::make_shared<BrokerSession>(session_host_, std::move(connection));
 }
 
 const ServedApi* KafkaApis::admit(const BrokerSession& session, const Result<kafka::RequestHeader>& header,
                                   Reply& reply, TimePoint now) {
   const ServedApi* const api = header ? find_served_api(header->api_key) : nullptr;
   if (api == nullptr) {
-    log_.warn("Closing socket for {} because of error: {} api_key={}", peer_of(session),
+    log_.warn("Closing socket for {} because of error: {} api_key={}", session.peer(),
               header ? "request for an api that this broker does not serve" : header.error().what,
               header ? header->api_key : -1);
     reply.close();
@@ -56,8 +51,8 @@ const ServedApi* KafkaApis::admit(const BrokerSession& session, const Result<kaf
   }
   const int16_t version = header->api_version;
   if (version >= api->min_version && version <= api->max_version) return api;
-  // KIP-511: a client that does not know the broker's age may ask with a version of the future, and must be able to
-  // read the answer.
+  // KIP-511: a client may send a newer ApiVersions version than the broker supports. The error response uses version 0,
+  // which every client can read.
   if (header->api_key == kafka::ApiVersionsRequest::kApiKey) {
     kafka::ApiVersionsResponse response;
     response.error_code = kafka::ErrorCode::kUnsupportedVersion;
@@ -69,7 +64,7 @@ const ServedApi* KafkaApis::admit(const BrokerSession& session, const Result<kaf
     report_newer_follower(session, *header, now);
   } else {
     log_.warn("Closing socket for {} because of error: unsupported version api_key={} version={} client_id={}",
-              peer_of(session), header->api_key, version, header->client_id.value_or(""));
+              session.peer(), header->api_key, version, header->client_id.value_or(""));
   }
   reply.close();
   return nullptr;
@@ -81,19 +76,7 @@ void KafkaApis::report_newer_follower(const BrokerSession& session, const kafka:
   log_.error(
       "The follower {} at {} sends version {} of api_key={}, which kz does not serve: it is Apache Kafka 3.5 or later. "
       "{}",
-      for_the_log(*header.client_id), peer_of(session), header.api_version, header.api_key, kNewerFollowerAdvice);
-}
-
-void KafkaApis::log_failed_login(const BrokerSession& session, const std::string& why) const {
-  log_.warn("Failed authentication with /{} (listener {}): {}", peer_of(session), session.connection().listener,
-            for_the_log(why));
-}
-
-std::string KafkaApis::describe_client(const BrokerSession& session) {
-  const bool known = session.traffic_class() != TrafficClass::kUnauthenticated;
-  std::string out = known ? "principal " + session.principal() : "not authenticated";
-  if (!session.first_client_id().empty()) out += ", client id " + session.first_client_id();
-  return for_the_log(std::move(out));
+      sanitize_for_log(*header.client_id), session.peer(), header.api_version, header.api_key, kNewerFollowerAdvice);
 }
 
 // Brokers often share a listener with clients, so they are recognized by their first inter-broker request.
@@ -119,9 +102,8 @@ RequestTimer KafkaApis::timer_of(const ServedApi& api, const RequestContext& con
   return {*times, kind, context.version(), context.now().mono, context.reactor()};
 }
 
-void KafkaApis::handle(std::shared_ptr<BrokerSession> session, IncomingRequest request) {
-  if (!session->let_in(request)) return;
-  const Slice frame = request.frame;  // outlives the reader, which hands out parts of it
+void KafkaApis::dispatch(std::shared_ptr<BrokerSession> session, IncomingRequest request) {
+  const Slice frame = request.frame;  // outlives the reader, which returns slices of it
   Reader reader(frame);
   auto header = kafka::decode_request_header(reader);
   const ServedApi* const api = admit(*session, header, *request.reply, request.reactor->now().mono);
@@ -131,11 +113,11 @@ void KafkaApis::handle(std::shared_ptr<BrokerSession> session, IncomingRequest r
   RequestTimer timer = timer_of(*api, context, reader);
   const RunningHandler running(timer);
   context.set_timer(std::move(timer));
-  const std::shared_ptr<RequestCost> time = context.measure();
+  const std::shared_ptr<RequestCost> cost = context.start_request_quota();
   const Status done = api->handle(services_, context, reader);
-  if (time) time->on_handler_end();
+  if (cost) cost->on_handler_end();
   if (!done) {
-    log_.warn("Closing socket for {} because of error: {} ({}) api_key={} version={} ({})", peer_of(context.session()),
+    log_.warn("Closing socket for {} because of error: {} ({}) api_key={} version={} ({})", context.session().peer(),
               done.error().what, error_text(done.error()), api->api_key, context.version(),
               context.session().describe());
     context.close();

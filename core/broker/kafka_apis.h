@@ -1,4 +1,4 @@
-// KafkaApis: takes requests from connections, and has each handled as the table of api/table.h says.
+// KafkaApis: creates a session for each connection and dispatches its requests to the handlers in api/table.h.
 // Source: KafkaApis.scala, ApiVersionManager.scala @ 3.4.0.
 #pragma once
 #include <atomic>
@@ -17,30 +17,28 @@ namespace kz::broker {
 struct ServedApi;
 class RequestContext;
 
-// Thread-safe: requests of different connections are handled at once on their reactors.
+// Thread-safe: requests from different connections are handled concurrently, each on its connection's reactor.
 class KafkaApis final : public RequestService {
  public:
   explicit KafkaApis(Services services);
 
   std::shared_ptr<ClientSession> on_open(ConnectionInfo connection) override;
-  // A frame of the session's connection, on its reactor.
-  void handle(std::shared_ptr<BrokerSession> session, IncomingRequest request);
-  void log_failed_login(const BrokerSession& session, const std::string& why) const;
-  // The principal and the client id, safe to be logged.
-  static std::string describe_client(const BrokerSession& session);
-  Broker& broker() const { return services_.broker; }
 
  private:
+  // Handles one request frame on the connection's reactor.
+  void dispatch(std::shared_ptr<BrokerSession> session, IncomingRequest request);
   void classify(RequestContext& context, Reader body) const;
   RequestTimer timer_of(const ServedApi& api, const RequestContext& context, Reader body) const;
-  // The gate in front of the handlers: every request passes here, and only here. Null: it was refused, and answered.
+  // Checks the API key and version of every request. Returns null if the request was rejected, in which case an error
+  // response was sent or the connection was closed.
   const ServedApi* admit(const BrokerSession& session, const Result<kafka::RequestHeader>& header, Reply& reply,
                          TimePoint now);
-  // Logs an error, at most once a minute: such a follower retries every second.
+  // Logs an error at most once a minute, because such a follower retries every second.
   void report_newer_follower(const BrokerSession& session, const kafka::RequestHeader& header, TimePoint now);
 
   const Services services_;
-  log::Logger log_;
+  const SessionHost session_host_;
+  const log::Logger log_;
   std::atomic<TimePoint> next_follower_report_{TimePoint{}};
 };
 

@@ -1,5 +1,5 @@
-// MemoryBudget: a limit on memory that stays in use after the connection that caused it is gone, so that closing
-// connections cannot enforce it. What does not fit is rejected. Thread-safe.
+// MemoryBudget: limits memory that can outlive the connection that caused it to be allocated. Closing connections
+// cannot enforce such a limit, so reservations that do not fit are rejected. Thread-safe.
 #pragma once
 #include <atomic>
 #include <cstddef>
@@ -19,8 +19,8 @@ class MemoryBudget {
 
   explicit MemoryBudget(size_t limit_bytes) : limit_(limit_bytes) {}
 
-  // Null if the bytes do not fit. Anything fits into an unused budget. Medium amounts may exceed the limit by a quarter
-  // and small ones by half, so that a few large reservations do not lock out ordinary clients.
+  // Returns null if the bytes do not fit. An unused budget accepts any amount. Medium amounts may exceed the limit by a
+  // quarter and small ones by half, so that a few large reservations do not lock out ordinary clients.
   Reservation reserve(size_t bytes) {
     const size_t ceiling = limit_ + (bytes <= kSmallBytes ? limit_ / 2 : bytes <= kMediumBytes ? limit_ / 4 : 0);
     size_t before = used_->load(std::memory_order_relaxed);

@@ -15,8 +15,8 @@ const Endpoint* find_endpoint(const std::vector<Endpoint>& endpoints, std::strin
 
 std::string missing_listener(BrokerId broker, std::string_view listener, std::string_view consequence) {
   return fmt::format(
-      "Broker {} has no listener {}, by which this one speaks to other brokers (inter.broker.listener.name, "
-      "control.plane.listener.name): {}. Give all brokers a listener of that name, or this one the name that they have",
+      "Broker {} has no listener {}, which this broker uses to reach other brokers (inter.broker.listener.name, "
+      "control.plane.listener.name): {}. Configure the same listener name on all brokers",
       broker, listener, consequence);
 }
 
@@ -54,7 +54,7 @@ std::shared_ptr<const MetadataImage> MetadataImage::apply(const MetadataUpdate& 
   for (const MetadataUpdate::Topic& change : update.topics) {
     const auto* old = next->topics_.find(change.name);
     auto info = old ? std::make_shared<TopicInfo>(**old) : std::make_shared<TopicInfo>();
-    // A topic created again under the same name has a new id; its old partitions must not shine through.
+    // A re-created topic has a new id and must not inherit the old topic's partitions.
     if (!info->id.is_zero() && !change.id.is_zero() && info->id != change.id) {
       next->by_id_.erase(info->id);
       info->partitions.clear();
@@ -62,7 +62,7 @@ std::shared_ptr<const MetadataImage> MetadataImage::apply(const MetadataUpdate& 
     info->name = change.name;
     if (!change.id.is_zero()) info->id = change.id;
     for (const auto& [number, state] : change.partitions) {
-      KZ_ASSERT(number >= 0 && number < kPartitionNumbersMax);
+      KZ_ASSERT(number >= 0 && number < kPartitionNumberLimit);
       if (state.leader == kLeaderDuringDelete || state.replicas.empty()) {
         info->partitions.erase(number);
       } else {

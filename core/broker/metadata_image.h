@@ -1,5 +1,5 @@
-// What every broker knows of the cluster: live brokers, controller, topics and the state of their partitions. One image
-// is immutable and replaced as a whole; Metadata requests answer from it only.
+// MetadataImage: a broker's metadata cache: live brokers, the controller, topics and partition states. An image is
+// immutable and is replaced as a whole. Metadata responses are built from it.
 // Source: ZkMetadataCache.scala @ 3.4.0. Thread rule: images are shared, const and thread-safe.
 #pragma once
 #include <cstdint>
@@ -19,15 +19,15 @@
 
 namespace kz::broker {
 
-// Values of PartitionInfo::leader beside broker ids (LeaderAndIsr.scala).
+// Special values of PartitionInfo::leader (LeaderAndIsr.scala).
 inline constexpr BrokerId kNoLeader = -1;
 inline constexpr BrokerId kLeaderDuringDelete = -2;
-// Above every partition number.
-inline constexpr int32_t kPartitionNumbersMax = 1'000'000;
+// The exclusive upper bound of partition numbers.
+inline constexpr int32_t kPartitionNumberLimit = 1'000'000;
 
 // The endpoint of a listener, or null.
 const Endpoint* find_endpoint(const std::vector<Endpoint>& endpoints, std::string_view listener);
-// What to tell the operator when a broker has no listener of the name by which this one looks for it.
+// Formats the log message for a broker that lacks the listener on which this broker must reach it.
 std::string missing_listener(BrokerId broker, std::string_view listener, std::string_view consequence);
 
 struct BrokerInfo {
@@ -53,14 +53,15 @@ struct PartitionInfo {
 struct TopicInfo {
   std::string name;
   kafka::Uuid id;  // zero below inter.broker.protocol.version 2.8
-  // By number; never empty. Those of which the controller has not told yet are missing, but counted.
+  // By partition number; never empty. There may be gaps for partitions that the controller has not sent yet, which
+  // partition_count() includes.
   std::map<int32_t, PartitionInfo> partitions;
   int32_t partition_count() const { return partitions.rbegin()->first + 1; }
   const PartitionInfo* partition(int32_t number) const;
 };
 
-// A step from one image to the next: the list of live brokers replaces the old one, partitions are deltas (leader
-// kLeaderDuringDelete removes one). The content of an UpdateMetadata request.
+// The content of an UpdateMetadata request. `live_brokers` replaces the previous list. Partitions are deltas, and the
+// leader kLeaderDuringDelete removes a partition.
 struct MetadataUpdate {
   struct Topic {
     std::string name;
@@ -77,7 +78,7 @@ class MetadataImage {
  public:
   using Topics = SharedMap<std::string, std::shared_ptr<const TopicInfo>>;
 
-  BrokerId controller_id() const { return controller_id_; }  // -1 = none known
+  BrokerId controller_id() const { return controller_id_; }  // -1 if unknown
   const std::map<BrokerId, BrokerInfo>& brokers() const { return brokers_; }
   const BrokerInfo* broker(BrokerId id) const;
   bool alive(BrokerId id) const { return broker(id) != nullptr; }
@@ -86,7 +87,8 @@ class MetadataImage {
   const TopicInfo* topic(kafka::Uuid id) const;
   const PartitionInfo* partition(std::string_view topic_name, int32_t number) const;
 
-  // The image after an update. What it does not change is shared with this one: the cost is the update's.
+  // Returns the image after an update. Unchanged topics are shared with this image, so the cost is proportional to the
+  // update.
   std::shared_ptr<const MetadataImage> apply(const MetadataUpdate& update) const;
 
  private:

@@ -17,22 +17,22 @@ ProducerIds::ProducerIds(BrokerId self, ZkPort& zk, Executor& zk_executor)
 
 void ProducerIds::next(Done done) {
   int64_t id = -1;
-  const bool ask_now = state_.with([&](State& s) {
+  const bool start_claim = state_.with([&](State& s) {
     if (s.waiting.empty() && s.next_id <= s.block_end) {
       id = s.next_id++;
       return false;
     }
     s.waiting.push_back(std::move(done));
-    return !std::exchange(s.asking, true);
+    return !std::exchange(s.claiming, true);
   });
   if (id >= 0) {
     done(id);
-  } else if (ask_now) {
-    executor_.post([this] { ask(); });
+  } else if (start_claim) {
+    executor_.post([this] { claim_block(); });
   }
 }
 
-void ProducerIds::ask() {
+void ProducerIds::claim_block() {
   zk_.get(zkpath::kProducerIdBlock, false, [this](ZkResult result) { on_node(std::move(result)); });
 }
 
@@ -40,30 +40,31 @@ void ProducerIds::on_node(ZkResult node) {
   if (node.code == ZkCode::kNoNode) {
     zk_.create(zkpath::kProducerIdBlock, "", ZkMode::kPersistent, [this](ZkResult result) {
       if (result.ok() || result.code == ZkCode::kNodeExists) {
-        ask();
+        claim_block();
       } else {
-        give_up("cannot create the block's node", result.code);
+        fail_waiters("cannot create the block's znode", result.code);
       }
     });
     return;
   }
-  if (!node.ok()) return give_up("cannot read the current block", node.code);
+  if (!node.ok()) return fail_waiters("cannot read the current block", node.code);
   const auto block = next_producer_id_block(node.data, self_);
-  if (!block) return give_up(block.error().what, node.code);
+  if (!block) return fail_waiters(block.error().what, node.code);
   zk_.set(zkpath::kProducerIdBlock, encode_producer_id_block(*block), node.stat.version,
           [this, first = block->start](ZkResult result) { on_claimed(first, std::move(result)); });
 }
 
 void ProducerIds::on_claimed(int64_t first, ZkResult result) {
-  // Another broker took this block, or our own write's answer was lost: the next block is free in both cases.
-  if (result.code == ZkCode::kBadVersion) return ask();
-  if (!result.ok()) return give_up("cannot claim a block", result.code);
+  // Either another broker claimed this block or the response to our own write was lost. Claiming the next block is safe
+  // in both cases.
+  if (result.code == ZkCode::kBadVersion) return claim_block();
+  if (!result.ok()) return fail_waiters("cannot claim a block", result.code);
   log_.info("Acquired new producerId block {}..{} by writing to Zk with path version {}", first,
             first + kProducerIdBlockSize - 1, result.stat.version);
-  serve(first);
+  assign_from_block(first);
 }
 
-void ProducerIds::serve(int64_t first) {
+void ProducerIds::assign_from_block(int64_t first) {
   std::deque<std::pair<Done, int64_t>> served;
   const bool again = state_.with([&](State& s) {
     s.next_id = first;
@@ -72,19 +73,19 @@ void ProducerIds::serve(int64_t first) {
       served.emplace_back(std::move(s.waiting.front()), s.next_id++);
       s.waiting.pop_front();
     }
-    s.asking = !s.waiting.empty();
-    return s.asking;
+    s.claiming = !s.waiting.empty();
+    return s.claiming;
   });
   for (auto& [done, id] : served) done(id);
-  if (again) ask();
+  if (again) claim_block();
 }
 
-void ProducerIds::give_up(const char* why, ZkCode code) {
-  log_.warn("No producer id: {} ({})", why, zk_code_name(code));
+void ProducerIds::fail_waiters(const char* why, ZkCode code) {
+  log_.warn("Failed to allocate a producer id: {} ({})", why, zk_code_name(code));
   std::deque<Done> waiting;
   state_.with([&](State& s) {
     waiting.swap(s.waiting);
-    s.asking = false;
+    s.claiming = false;
   });
   for (Done& done : waiting) done(std::unexpected(ErrorCode::kCoordinatorLoadInProgress));
 }

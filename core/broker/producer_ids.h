@@ -1,4 +1,4 @@
-// Producer ids, handed out from blocks of 1000 that brokers take from /latest_producer_id_block.
+// ProducerIds: allocates producer ids from blocks of 1000, which brokers claim in /latest_producer_id_block.
 // Source: ProducerIdManager.scala, ProducerIdBlockZNode @ 3.4.0; KIP-730.
 #pragma once
 #include <cstdint>
@@ -14,29 +14,29 @@
 
 namespace kz::broker {
 
-// next() from any thread; the node is read and written on the executor of the ZooKeeper session. Waiting callers are
-// served from that thread, in order.
+// Thread rule: next() may be called from any thread. The znode is read and written on the executor of the ZooKeeper
+// session, and callers that wait for a new block are called back there, in order.
 class ProducerIds {
  public:
   using Done = std::move_only_function<void(KafkaResult<int64_t>)>;
 
-  // Both outlive this.
+  // Both references outlive the object.
   ProducerIds(BrokerId self, ZkPort& zk, Executor& zk_executor);
-  // A new id. kCoordinatorLoadInProgress (retriable) when no block could be had.
+  // Allocates an id. Fails with the retriable kCoordinatorLoadInProgress if no block could be claimed.
   void next(Done done);
 
  private:
   struct State {
     int64_t next_id = 0;
     int64_t block_end = -1;  // inclusive
-    bool asking = false;
+    bool claiming = false;
     std::deque<Done> waiting;
   };
-  void ask();
+  void claim_block();
   void on_node(ZkResult node);
   void on_claimed(int64_t first, ZkResult result);
-  void serve(int64_t first);
-  void give_up(const char* why, ZkCode code);
+  void assign_from_block(int64_t first);
+  void fail_waiters(const char* why, ZkCode code);
 
   const BrokerId self_;
   ZkPort& zk_;

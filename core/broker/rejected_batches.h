@@ -1,9 +1,12 @@
-// RejectedBatches: which partitions of a connection's idempotent producer lack a batch that this broker has refused, so
-// that the ones sent behind it are not taken for a gap.
-// A producer numbers its batches for each partition and has up to five requests under way. When the first comes before
-// this broker leads and the second just after, the second has the wrong sequence through no fault of its client, which
-// could do nothing but begin again (OUT_OF_ORDER_SEQUENCE_NUMBER; librdkafka gives up for good); and a log that does
-// not know the producer would take it for its first. So it shares the refusal, and the client repeats both in order.
+// RejectedBatches: tracks, for one connection, the partitions on which an idempotent producer's batch was rejected with
+// a retriable error, so that the batches pipelined after it are not treated as a sequence gap.
+//
+// A producer has up to five batches in flight per partition. If the first arrives just before this broker becomes
+// leader and the second just after, the second has an unexpected sequence number. OUT_OF_ORDER_SEQUENCE_NUMBER would
+// force the producer to reset (it is fatal in librdkafka), and a log without state for the producer would accept the
+// batch as its first. The second batch therefore gets the same error as the first, and the client retries both in
+// order.
+//
 // Thread rule: the connection's reactor.
 #pragma once
 #include <cstdint>
@@ -16,33 +19,34 @@ namespace kz::broker {
 
 class RejectedBatches {
  public:
-  // The most batches that an idempotent producer has in flight for one partition. Whatever comes later was sent by a
-  // client that knew of the rejection, and a gap is a gap. Requests for other partitions do not count: librdkafka sends
-  // one request per partition, and may have queued any number of them between two batches.
-  static constexpr uint32_t kUnansweredMax = 5;
+  // The maximum number of batches that an idempotent producer has in flight for one partition. The client sent any
+  // later batch after it saw the rejection, so a gap there is real. Requests for other partitions are not counted:
+  // librdkafka sends one request per partition and may have queued any number of them between two batches.
+  static constexpr uint32_t kInFlightBatchesMax = 5;
 
-  // A request of batches with sequences begins.
+  // Call it at the start of each Produce request that has sequence numbers.
   void begin_request() {
-    if (++requests_ % kSweepEvery == 0) forget_old();
+    if (++requests_ % kSweepEvery == 0) remove_stale();
   }
   bool any() const { return !rejected_.empty(); }
   // An estimate of the memory held.
   size_t bytes() const { return bytes_; }
-  // Counts a batch for this partition. True if it may have been sent behind a rejected one.
+  // Counts a batch for this partition. Returns true if it may have been pipelined after a rejected batch.
   bool note_batch(const TopicPartition& tp);
-  // What to answer for a batch with this outcome: a gap behind a refused batch shares its refusal.
-  kafka::ErrorCode settle(const TopicPartition& tp, kafka::ErrorCode outcome);
-  // Whether it takes settle() to know.
-  static bool concerns(kafka::ErrorCode outcome);
+  // Records a batch's result and returns the error code for the response. A sequence gap after a rejected batch gets
+  // that batch's error code.
+  kafka::ErrorCode resolve_error(const TopicPartition& tp, kafka::ErrorCode outcome);
+  // Whether a batch with this result must be passed to resolve_error().
+  static bool is_tracked(kafka::ErrorCode outcome);
 
  private:
   struct Rejection {
     kafka::ErrorCode code;
-    uint32_t request;            // the last one that had begun
+    uint32_t request;            // the value of requests_ at the time of the rejection
     uint32_t later_batches = 0;  // for the same partition
   };
-  static constexpr uint32_t kSweepEvery = 4096;  // requests; for partitions that get no further batch
-  void forget_old();
+  static constexpr uint32_t kSweepEvery = 4096;  // requests between sweeps for partitions that get no further batch
+  void remove_stale();
   std::map<TopicPartition, Rejection> rejected_;
   uint32_t requests_ = 0;
   size_t bytes_ = 0;

@@ -46,28 +46,28 @@ bool RequestContext::reserve(size_t bytes) {
   return false;
 }
 
-std::shared_ptr<RequestCost> RequestContext::measure() {
-  // What brokers and their controller send each other has no quota (sendResponseExemptThrottle in KafkaApis.scala).
-  if (!quotas().any(QuotaKind::kRequest) || is_inter_broker_api(header_.api_key) || session_->stranger())
+std::shared_ptr<RequestCost> RequestContext::start_request_quota() {
+  // Inter-broker requests are exempt (sendResponseExemptThrottle in KafkaApis.scala).
+  if (!quotas().any(QuotaKind::kRequest) || is_inter_broker_api(header_.api_key) || session_->awaiting_authentication())
     return nullptr;
-  time_ = std::make_shared<RequestCost>(quotas(), *request_.reactor, std::string(session_->user()), client_id());
-  return time_;
+  cost_ = std::make_shared<RequestCost>(quotas(), *request_.reactor, std::string(session_->user()), client_id());
+  return cost_;
 }
 
 bool RequestContext::check_mutation_quota(int32_t partitions, bool strict) {
   const auto mutation = quotas().mutate(quota_client(), partitions, strict, request_.reactor->now().mono);
-  slow_down(QuotaKind::kMutation, mutation.wait_ms);
+  throttle(QuotaKind::kMutation, mutation.wait_ms);
   return mutation.allowed;
 }
 
-int32_t RequestContext::settle_quotas() {
-  if (const auto time = std::exchange(time_, nullptr)) slow_down(QuotaKind::kRequest, time->on_response());
+int32_t RequestContext::apply_throttle() {
+  if (const auto cost = std::exchange(cost_, nullptr)) throttle(QuotaKind::kRequest, cost->on_response());
   const TimePoint now = request_.reactor->now().mono;
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(rest_until_ - now);
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(throttled_until_ - now);
   if (left.count() <= 0) return 0;
   if (request_.reply) request_.reply->throttle(left);
   const auto wait_ms = static_cast<int32_t>(std::min<int64_t>(left.count(), INT32_MAX));
-  quotas().record_throttle(rest_for_, quota_client(), wait_ms, now);
+  quotas().record_throttle(throttle_kind_, quota_client(), wait_ms, now);
   return wait_ms;
 }
 

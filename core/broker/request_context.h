@@ -1,4 +1,4 @@
-// One request on its way through a handler: its header, where it came from, and the one answer it gets.
+// RequestContext: a request that is being handled: its header, its connection, its quota state and its response.
 #pragma once
 #include <algorithm>
 #include <cstdint>
@@ -22,9 +22,9 @@ namespace kz::broker {
 // Whether only brokers and their controller send this request.
 bool is_inter_broker_api(int16_t api_key);
 
-// Movable; moved into an operation that answers later (from any thread). Whoever holds it last answers exactly once:
-// respond, no_response or close. Destroyed unanswered (shutdown, a dropped operation), it closes the connection, so
-// that no client waits for an answer that cannot come.
+// A handler moves the context into an operation to respond later, from any thread. The final owner calls exactly one of
+// respond(), no_response() and close(). Destroying a context without a response (at shutdown, or with a canceled
+// operation) closes the connection, so that the client does not wait forever.
 class RequestContext {
  public:
   RequestContext(std::shared_ptr<BrokerSession> session, kafka::RequestHeader header, IncomingRequest request)
@@ -43,49 +43,50 @@ class RequestContext {
   std::string client_id() const { return header_.client_id.value_or(""); }
   BrokerSession& session() const { return *session_; }
   const ConnectionInfo& connection() const { return session_->connection(); }
-  Now now() const { return request_.now; }                 // when the request was read
-  Executor& reactor() const { return *request_.reactor; }  // the thread that read it; timers of this request go there
+  Now now() const { return request_.now; }  // when the request was read
+  // the thread that read the request, which also runs its timers
+  Executor& reactor() const { return *request_.reactor; }
   size_t request_bytes() const { return request_bytes_; }  // the context does not keep the frame itself
   // Address, listener, principal and client id, for log messages. On the reactor.
   std::string describe_client() const;
 
-  // ---- memory; on the reactor ----
+  // ---- memory accounting; call on the reactor ----
 
-  // Reserves more memory for as long as the context lives. False: the budget is exhausted; the connection has been
-  // closed and the reason logged.
+  // Reserves additional memory for the lifetime of the context. If the budget is exhausted, logs the reason, closes the
+  // connection and returns false.
   [[nodiscard]] bool reserve(size_t bytes);
   size_t reserved_bytes() const { return reserved_bytes_; }
-  // The request may now wait for long, holding `bytes` instead of its frame: Reply::park.
+  // Before a long wait: charges the connection for `bytes` instead of the request's frame. See Reply::park.
   void park(size_t bytes) {
     if (request_.reply) request_.reply->park(bytes);
   }
-  // The same for a request that ends with its connection. Its reservations are released, because the connection's
-  // budget now covers them and can be enforced by closing the connection.
+  // Like park(), for a request that is canceled when its connection closes. Its reservations are released, because the
+  // connection's budget now covers them and can be enforced by closing the connection.
   void park_evictable(size_t bytes) {
     park(bytes + reserved_bytes_);
     reservations_.clear();
   }
-  // The same for a request that holds its decoded entries and about as much for their results.
+  // Like park(), for a request that holds its decoded entries and results of about the same size.
   void park() { park(2 * reserved_bytes_); }
 
-  // Encodes with the request's version and sends.
+  // Encodes the response in the request's version and sends it.
   template <class Response>
   void respond(const Response& response) {
-    const int32_t wait_ms = wait_of_client();
-    if (!amendment_ && wait_ms == 0) {
+    const int32_t wait_ms = throttle_time_for_response();
+    if (!response_filter_ && wait_ms == 0) {
       return send(kafka::encode_response(header_.correlation_id, header_.api_version, response));
     }
-    Response amended = response;
-    if (amendment_) (*std::exchange(amendment_, nullptr))(&amended, *this);
-    if constexpr (requires { amended.throttle_time_ms; }) amended.throttle_time_ms = wait_ms;
-    send(kafka::encode_response(header_.correlation_id, header_.api_version, amended));
+    Response filtered = response;
+    if (response_filter_) (*std::exchange(response_filter_, nullptr))(&filtered, *this);
+    if constexpr (requires { filtered.throttle_time_ms; }) filtered.throttle_time_ms = wait_ms;
+    send(kafka::encode_response(header_.correlation_id, header_.api_version, filtered));
   }
-  // Before the handler: what else the answer has to say, or must not. change(response) or change(response, context),
-  // on the thread that answers.
+  // Installs a filter that adds or removes entries before the response is sent. Call it before the handler runs. The
+  // filter is invoked as change(response) or change(response, context) on the responding thread.
   template <class Response, class F>
   void set_response_filter(F change) {
-    amendment_ =
-        std::make_unique<Amendment>([change = std::move(change)](void* response, RequestContext& self) mutable {
+    response_filter_ =
+        std::make_unique<ResponseFilter>([change = std::move(change)](void* response, RequestContext& self) mutable {
           if constexpr (std::is_invocable_v<F&, Response&, RequestContext&>) {
             change(*static_cast<Response*>(response), self);
           } else {
@@ -93,21 +94,21 @@ class RequestContext {
           }
         });
   }
-  // A whole frame with response header.
+  // Sends an encoded frame, including the response header.
   void send(Chain frame) {
     if (auto reply = std::move(request_.reply)) {
       reply->send(std::move(frame));
       timer_.completed();
     }
   }
-  // Before the answer, on the reactor: the connection's next request may overlap this one's wait.
+  // Lets the connection's next request start while this one waits. Call it on the reactor, before responding.
   void allow_pipelining() {
     if (request_.reply) request_.reply->allow_pipelining();
   }
-  // acks=0: nothing is sent, the connection's next request is read.
+  // For acks=0: sends nothing and resumes reading from the connection.
   void no_response() {
-    if (amendment_) return close();  // all that such a client can notice
-    wait_of_client();
+    if (response_filter_) return close();  // the only way to signal an error to such a client
+    throttle_time_for_response();
     if (auto reply = std::move(request_.reply)) {
       reply->send_no_response();
       timer_.completed();
@@ -116,7 +117,7 @@ class RequestContext {
   void close() {
     if (auto reply = std::move(request_.reply)) reply->close();
   }
-  bool answered() const { return request_.reply == nullptr; }
+  bool responded() const { return request_.reply == nullptr; }
 
   // ---- quotas ----
 
@@ -124,56 +125,57 @@ class RequestContext {
   QuotaClient quota_client() const {
     return {session_->user(), header_.client_id ? std::string_view(*header_.client_id) : std::string_view()};
   }
-  // The client has used more than it may: the answer says so, and then its connection rests. The longest wait counts.
-  void slow_down(QuotaKind kind, int32_t wait_ms) {
+  // Throttles the client: the response carries throttle_time_ms and the connection is muted for that time. If called
+  // more than once, the longest time applies.
+  void throttle(QuotaKind kind, int32_t wait_ms) {
     const TimePoint until = request_.reactor->now().mono + ms(wait_ms);
-    if (wait_ms <= 0 || until <= rest_until_) return;
-    rest_until_ = until;
-    rest_for_ = kind;
+    if (wait_ms <= 0 || until <= throttled_until_) return;
+    throttled_until_ = until;
+    throttle_kind_ = kind;
   }
-  // Counts towards a quota of the client, which has to wait if that is exceeded.
-  void count(QuotaKind kind, double amount) {
+  // Records usage against a client quota and throttles the client if it is exceeded.
+  void record_quota_usage(QuotaKind kind, double amount) {
     if (!quotas().any(kind)) return;
-    slow_down(kind, quotas().use(kind, quota_client(), amount, request_.reactor->now().mono));
+    throttle(kind, quotas().use(kind, quota_client(), amount, request_.reactor->now().mono));
   }
-  // Partitions are about to be created or deleted for the client. False: it has overdrawn its quota, and must not; only
-  // if strict.
+  // Records the creation or deletion of partitions against controller_mutation_rate. Returns false if the quota is
+  // exceeded and `strict` is set, in which case the mutation must be rejected.
   bool check_mutation_quota(int32_t partitions, bool strict);
-  // Counts towards request_percentage from now on: the handler begins. Null: there is no such quota.
-  std::shared_ptr<RequestCost> measure();
-  // The time of this request is nobody's.
+  // Starts charging the handler's time to the request_percentage quota. Returns null if no such quota applies.
+  std::shared_ptr<RequestCost> start_request_quota();
+  // Excludes this request from the request_percentage quota.
   void exempt_from_request_quota() {
-    if (const auto time = std::exchange(time_, nullptr)) time->forget();
+    if (const auto cost = std::exchange(cost_, nullptr)) cost->forget();
   }
-  // Before the handler: tells how long the answer took.
+  // Sets the timer that records the request's latency metrics. Call it before the handler runs.
   void set_timer(RequestTimer timer) { timer_ = std::move(timer); }
-  // Moves the request out of the handler, to be answered later, and parks it. On the reactor.
+  // Parks the request and moves it out of the handler, which responds later. Call it on the reactor.
   RequestContext respond_later() {
     park();
     return std::move(*this);
   }
 
  private:
-  // Milliseconds; its connection is told to rest for as long.
-  int32_t wait_of_client() {
-    const bool concerned = time_ != nullptr || rest_until_ != TimePoint{};
-    return concerned ? settle_quotas() : 0;
+  // Mutes the connection if the client is throttled, and returns the throttle time in milliseconds.
+  int32_t throttle_time_for_response() {
+    const bool has_quota = cost_ != nullptr || throttled_until_ != TimePoint{};
+    return has_quota ? apply_throttle() : 0;
   }
-  int32_t settle_quotas();
+  int32_t apply_throttle();
 
-  using Amendment = std::move_only_function<void(void* response, RequestContext& self)>;
+  using ResponseFilter = std::move_only_function<void(void* response, RequestContext& self)>;
 
   std::shared_ptr<BrokerSession> session_;
-  std::unique_ptr<Amendment> amendment_;
+  std::unique_ptr<ResponseFilter> response_filter_;
   kafka::RequestHeader header_;
   IncomingRequest request_;
   size_t request_bytes_;
   size_t reserved_bytes_ = 0;
   size_t unbudgeted_bytes_ = 0;  // the part of reserved_bytes_ that is too small to be taken from the budget
   std::vector<MemoryBudget::Reservation> reservations_;
-  std::shared_ptr<RequestCost> time_;  // null: nobody wants to know it
-  TimePoint rest_until_;
-  QuotaKind rest_for_ = QuotaKind::kProduce;
+  std::shared_ptr<RequestCost> cost_;  // null if no request quota applies
+  TimePoint throttled_until_;
+  QuotaKind throttle_kind_ = QuotaKind::kProduce;
   RequestTimer timer_;
 };
 

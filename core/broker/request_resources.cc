@@ -13,13 +13,13 @@ RequestResources::RequestResources(const RequestLimits& limits, Submit submit)
       submit_(std::move(submit)) {}
 
 CodecBudget RequestResources::reactor_budget(size_t bytes) const {
-  constexpr size_t kLeast = size_t{2} << 20, kMost = size_t{8} << 20, kRatio = 16;
-  return {std::min(kMost, kLeast + kRatio * bytes), rewritten_batch_max_};
+  constexpr size_t kBytesMin = size_t{2} << 20, kBytesMax = size_t{8} << 20, kRatio = 16;
+  return {std::min(kBytesMax, kBytesMin + kRatio * bytes), rewritten_batch_max_};
 }
 
 CodecBudget RequestResources::worker_budget(size_t bytes) const {
-  constexpr size_t kLeast = size_t{2} << 30, kRatio = 64;
-  return {kLeast + kRatio * bytes, rewritten_batch_max_};
+  constexpr size_t kBytesMin = size_t{2} << 30, kRatio = 64;
+  return {kBytesMin + kRatio * bytes, rewritten_batch_max_};
 }
 
 void RequestResources::offload(Step step) {

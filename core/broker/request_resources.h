@@ -1,5 +1,5 @@
-// RequestResources: the memory and CPU time that requests may use once they are read. Frames and responses are limited
-// by the network layer. Thread-safe.
+// RequestResources: limits the memory and CPU time that requests use after they are read. The network layer limits
+// request frames and responses. Thread-safe.
 #pragma once
 #include <atomic>
 #include <cstddef>
@@ -11,20 +11,20 @@
 
 namespace kz::broker {
 
-// In bytes.
+// All limits are in bytes.
 struct RequestLimits {
   size_t client_requests = MemoryBudget::kUnlimited;        // decoded requests of clients that are in flight
   size_t inter_broker_requests = MemoryBudget::kUnlimited;  // the same for brokers and the controller
-  size_t group_members = MemoryBudget::kUnlimited;          // what JoinGroup leaves with the group coordinator
-  size_t fetch_sessions = size_t{256} << 20;                // a million partitions
+  size_t group_members = MemoryBudget::kUnlimited;          // member metadata held by the group coordinator
+  size_t fetch_sessions = size_t{256} << 20;                // enough for a million partitions
   size_t rewritten_batch = CodecBudget{}.rewrite_bytes_max;
 };
 
 class RequestResources {
  public:
-  // Queues a job for the worker threads; false if it was not taken. If empty, jobs run in the caller's thread.
+  // Queues a job for the worker threads and returns false if it was rejected. If empty, jobs run on the calling thread.
   using Submit = std::function<bool(std::move_only_function<void()>)>;
-  // One piece of a job. True: there is more to do.
+  // Runs one slice of a job and returns true if there is more to do.
   using Step = std::move_only_function<bool()>;
 
   RequestResources(const RequestLimits& limits, Submit submit);
@@ -34,15 +34,16 @@ class RequestResources {
   }
   MemoryBudget& group_members() { return group_members_; }
 
-  // How much decompression a request for `bytes` of records may cause on a reactor (milliseconds), and on the worker
-  // threads (seconds). Both grow with the request, so that more work costs a client more traffic.
+  // The decompression budget of a request with `bytes` of records. It amounts to milliseconds of CPU time on a reactor
+  // and to seconds on the worker threads. Both budgets grow with the request, so that a client cannot cause much work
+  // with little traffic.
   CodecBudget reactor_budget(size_t bytes) const;
   CodecBudget worker_budget(size_t bytes) const;
 
   // Runs `step` on a worker thread until it returns false. Jobs take turns after each step. A job may be destroyed
   // unfinished, on any thread: at shutdown, or if the queue is full.
   void offload(Step step);
-  // No further step starts.
+  // Prevents further steps from starting.
   void stop() { stopped_ = true; }
 
  private:

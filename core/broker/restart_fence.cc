@@ -17,7 +17,7 @@ constexpr Duration kFencePauseMin = ms(5);  // a controller usually needs no lon
 constexpr Duration kFencePauseMax = ms(250);
 constexpr Duration kFenceReportEvery = ms(5000);
 
-std::string list_some(const std::set<TopicPartition>& partitions) {
+std::string format_partitions(const std::set<TopicPartition>& partitions) {
   constexpr size_t kNamedMax = 10;
   std::string out;
   size_t named = 0;
@@ -53,7 +53,7 @@ Task<> RestartFence::run_steps(Duration wait_max, std::move_only_function<void(O
   TimePoint next_report = executor_.now().mono + ms(1000);
   Step step = co_await find_replicas();
   for (Duration pause = kFencePauseMin; step && !pending_.empty(); pause = std::min(2 * pause, kFencePauseMax)) {
-    step = co_await settle_pending(executor_.now().mono < deadline);
+    step = co_await resolve_pending(executor_.now().mono < deadline);
     if (!step || pending_.empty()) break;
     if (executor_.now().mono >= next_report) {
       next_report = executor_.now().mono + kFenceReportEvery;
@@ -72,14 +72,15 @@ Task<> RestartFence::run_steps(Duration wait_max, std::move_only_function<void(O
   done(must_not_lead_);
 }
 
-// A znode that brokers may not read stops only its own topic, as it does in the controller.
+// An unreadable znode affects only its own topic, as in the controller.
 RestartFence::Step RestartFence::check_read(const ZkResult& result) const {
   if (session_ended(result)) return std::unexpected(read_failure(result));
   if (read_failed(result)) log_.warn("Cannot check whether this broker is still in sync: {}", read_failure(result));
   return {};
 }
 
-// The replicas of this broker that have others beside them. No controller maintains the ISRs of topics being deleted.
+// Finds this broker's partitions with more than one replica. Topics being deleted are skipped, because the controller
+// does not maintain their ISRs.
 Task<RestartFence::Step> RestartFence::find_replicas() {
   std::vector<ZkRequest> listings;
   listings.push_back(ZkRequest::children(zkpath::kTopics));
@@ -117,9 +118,9 @@ LogCondition RestartFence::condition_of(const TopicPartition& tp, const ZkStat& 
   return never_created ? LogCondition::kUncertain : LogCondition::kMissing;
 }
 
-// One round of reading, planning and writing. Partitions that have to wait, or that were changed meanwhile, stay
+// Runs one round of reading, planning and writing. Partitions that must wait, or that were changed concurrently, stay
 // pending.
-Task<RestartFence::Step> RestartFence::settle_pending(bool may_wait) {
+Task<RestartFence::Step> RestartFence::resolve_pending(bool may_wait) {
   std::vector<TopicPartition> partitions;
   std::vector<ZkRequest> reads;
   for (const auto& [tp, topic_id] : pending_) {
@@ -135,7 +136,7 @@ Task<RestartFence::Step> RestartFence::settle_pending(bool may_wait) {
         "Another process has just registered broker id {}: stop it, or give this one another broker.id", self_));
   }
 
-  std::vector<std::pair<TopicPartition, bool>> written_for;  // and whether the partition stays offline for it
+  std::vector<std::pair<TopicPartition, bool>> written_for;  // the flag: the write leaves the partition offline
   std::vector<ZkRequest> writes;
   for (size_t i = 0; i < partitions.size(); ++i) {
     const TopicPartition& tp = partitions[i];
@@ -178,14 +179,14 @@ Task<RestartFence::Step> RestartFence::settle_pending(bool may_wait) {
 void RestartFence::report() const {
   if (!changed_.empty()) {
     log_.info("No controller has handled this broker's restart: it gave up its old leadership or ISR membership of {}",
-              list_some(changed_));
+              format_partitions(changed_));
   }
   if (!left_offline_.empty()) {
     log_.warn(
         "This broker may have lost records of {}, and the other in-sync replicas are down. These partitions stay "
         "offline until those brokers are back. To continue without them and accept the possible loss, run `kz "
         "leader-election --bootstrap-server HOST:PORT --election-type unclean --all-topic-partitions`",
-        list_some(left_offline_));
+        format_partitions(left_offline_));
   }
   if (must_not_lead_.empty()) return;
   std::vector<std::string> directories;
@@ -195,7 +196,7 @@ void RestartFence::report() const {
       "because the other replicas would truncate their copies. Either stop this broker, restore or mount its data and "
       "start it again, or elect another replica, which may lack the newest records: `kz leader-election "
       "--bootstrap-server HOST:PORT --election-type unclean --all-topic-partitions`",
-      list_some(must_not_lead_), fmt::join(directories, ", "));
+      format_partitions(must_not_lead_), fmt::join(directories, ", "));
 }
 
 }  // namespace kz::broker

@@ -1,10 +1,10 @@
 // RestartFence: records in ZooKeeper that a broker has restarted, before the broker registers.
 //
-// A controller removes a failed broker from its ISRs only if it sees the registration disappear. kz can be back before
-// any controller has looked, for example when the broker was the controller itself. A new controller, kz's or Apache's,
-// would then find the broker registered and in sync, and let it lead with whatever is left of its log. So the broker
-// makes the changes itself that the controller missed (restart_plan.h). Each write is conditional on the znode's
-// version, and controllers read the state again after a conflict.
+// A controller removes a failed broker from its ISRs only if it sees the registration disappear. kz can restart before
+// any controller has noticed, for example when the broker was the controller itself. A new controller, kz's or
+// Apache's, would then find the broker registered and in sync, and let it lead with a log that may have lost records.
+// The broker therefore makes the changes that the controller missed (restart_plan.h). Each write is conditional on the
+// znode's version, and controllers read the state again after a conflict.
 //
 // Thread rule: the executor of the ZooKeeper session.
 #pragma once
@@ -24,13 +24,13 @@
 
 namespace kz::broker {
 
-// What the log directories say about how the broker's previous process ended.
+// Evidence from the log directories about how the broker's previous process ended.
 struct PreviousRun {
-  bool writes_survived = false;  // it died in these very directories since the last boot
-  // When it opened its last ZooKeeper session (wall clock, ms). It may have died before it created the logs of newer
-  // partitions. Set only if `vanished` would show a log that was lost instead.
+  bool writes_survived = false;  // it crashed in these directories, and the machine has not rebooted
+  // When the process opened its last ZooKeeper session (wall clock, ms). It may have crashed before it created the logs
+  // of newer partitions. Set only if `vanished` can distinguish such logs from lost ones.
   std::optional<int64_t> crashed_session_ms{};
-  std::set<TopicPartition> vanished{};  // logs that it is known to have created and that are gone
+  std::set<TopicPartition> vanished{};  // logs that it is known to have created and that are now missing
 };
 
 class RestartFence {
@@ -38,7 +38,7 @@ class RestartFence {
   // The partitions that this broker must not lead, or an error for the user.
   using Outcome = std::expected<std::set<TopicPartition>, std::string>;
 
-  // `logs` is loaded. All references outlive the object; destroying it cancels run().
+  // `logs` must be loaded. All references outlive the object. Destroying the object cancels run().
   RestartFence(BrokerId self, const LogStore& logs, ZkPort& zk, Executor& executor);
 
   // Call only while no broker is registered with this id. Waits at most `wait_max` for a controller. Calls `done` once.
@@ -50,7 +50,7 @@ class RestartFence {
 
   Task<> run_steps(Duration wait_max, std::move_only_function<void(Outcome)> done);
   Task<Step> find_replicas();
-  Task<Step> settle_pending(bool may_wait);
+  Task<Step> resolve_pending(bool may_wait);
   LogCondition condition_of(const TopicPartition& tp, const ZkStat& state) const;
   Step check_read(const ZkResult& result) const;
   void report() const;
@@ -63,7 +63,7 @@ class RestartFence {
   PreviousRun previous_;
   Replicas pending_;  // not decided yet
   std::set<TopicPartition> changed_;
-  std::set<TopicPartition> left_offline_;  // this broker left an ISR whose other members are down
+  std::set<TopicPartition> left_offline_;  // this broker left an ISR whose other members are offline
   std::set<TopicPartition> must_not_lead_;
   Task<> task_;
 };

@@ -9,8 +9,8 @@ RestartPlan plan_restart(const RestartInput& input) {
   if (std::ranges::find(now.isr, input.self) == now.isr.end()) return {};
   const bool last = now.isr.size() == 1;
   const bool intact = input.log == LogCondition::kIntact;
-  // Leaving now could leave the ISR to a machine that has lost power and still has a session. If the other member is
-  // alive, a controller removes this broker in a moment; if not, its session expires.
+  // Leaving now could leave only a broker in the ISR that has lost power and still has a session. If the other member
+  // is alive, a controller soon removes this broker. Otherwise that member's session expires.
   if (!last && intact && input.other_isr_member_registered && input.may_wait) return {.wait = true, .state = {}};
 
   PartitionStateNode next = now;

@@ -1,5 +1,5 @@
-// What a starting broker does about a partition whose state znode still lists it as in sync. A pure function; see
-// RestartFence for the steps around it. Prior art: KIP-903, KIP-966.
+// Decides what a starting broker does about a partition whose state znode still lists it in the ISR. This is a pure
+// function; RestartFence does the reads and writes. Prior art: KIP-903, KIP-966.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -10,17 +10,17 @@ namespace kz::broker {
 
 // How much of a replica's log is known to have survived the restart.
 enum class LogCondition : uint8_t {
-  kIntact,     // only the process died
-  kUncertain,  // it may have lost writes that were not synced, or be a backup
-  kMissing,    // no log, or that of a deleted topic with the same name
+  kIntact,     // the process crashed, but the page cache survived
+  kUncertain,  // the log may have lost unsynced writes, or be restored from a backup
+  kMissing,    // there is no log, or it belongs to a deleted topic with the same name
 };
 
 struct RestartInput {
   BrokerId self = -1;
   PartitionStateNode state;
   LogCondition log = LogCondition::kUncertain;
-  bool other_isr_member_registered = false;  // it may be dead all the same: a session outlives its machine
-  bool may_wait = false;                     // for a controller to handle the failure
+  bool other_isr_member_registered = false;  // that broker may still be dead: its session outlives a crash
+  bool may_wait = false;                     // there is time to wait for a controller to handle the failure
 };
 
 struct RestartPlan {
@@ -29,8 +29,8 @@ struct RestartPlan {
   bool must_not_lead = false;               // this broker is the last ISR member, but its log is missing
 };
 
-// For partitions with more than one replica. The broker never leads again in its old leader epoch, and it leaves the
-// ISR unless it is the last member, or its log is intact and all other members are down.
+// Applies to partitions with more than one replica. The broker never leads again in its old leader epoch. It leaves the
+// ISR, except in two cases: it is the last member, or its log is intact and all other members are offline.
 RestartPlan plan_restart(const RestartInput& input);
 
 }  // namespace kz::broker

@@ -1,4 +1,4 @@
-#include "core/broker/service.h"
+#include "core/broker/broker.h"
 
 #include <algorithm>
 #include <iterator>
@@ -11,20 +11,21 @@ namespace kz::broker {
 namespace {
 
 QuotaWindow replication_window(std::string_view key, int32_t samples, int32_t seconds) {
-  constexpr int32_t kSamplesMax = 1 << 16;  // 18 hours at least
+  constexpr int32_t kSamplesMax = 1 << 16;  // at least 18 hours
   return {clamp_config(kSamplesMax, key, samples), std::chrono::seconds(seconds)};
 }
 
-// Dynamic keys that a running broker does not follow: its disk threads, its own login at the others, and how often it
-// asks for the keys of an issuer.
-bool read_only_at_start(std::string_view key) {
+// Dynamic keys that take effect only after a restart: disk thread counts, the broker's own SASL login, and the JWKS
+// refresh settings.
+bool needs_restart(std::string_view key) {
   return key == "num.io.threads" || key == "num.recovery.threads.per.data.dir" ||
          key == "sasl.mechanism.inter.broker.protocol" || key.starts_with("sasl.login.") ||
          key == "sasl.oauthbearer.token.endpoint.url" || key == "sasl.oauthbearer.jwks.endpoint.refresh.ms" ||
          key.starts_with("sasl.oauthbearer.jwks.endpoint.retry.");
 }
 
-// A login module on a listener between brokers: it has their clients' accounts, and their own.
+// Whether the key is the JAAS configuration of an inter-broker listener, which holds both the clients' accounts and the
+// broker's own login.
 bool has_own_login(const std::string& key, const KafkaConfig& config) {
   const auto of = [&](const std::string& listener) {
     return key.starts_with("listener.name." + lower(listener) + ".");
@@ -57,11 +58,11 @@ Broker::Broker(BrokerConfigs& configs, LogStore& store, BrokerId id, std::string
     const Partition::State state = partition->state();
     return state.is_leader && state.isr.size() <= 1;
   };
-  store.on_directory_failed = [this, next = store.on_directory_failed, tell = std::move(host.on_directory_failed)](
+  store.on_directory_failed = [this, next = store.on_directory_failed, notify = std::move(host.on_directory_failed)](
                                   const std::string& dir, const std::string& why) {
     if (next) next(dir, why);
     replicas_.wake_offline();
-    if (tell) tell();
+    if (notify) notify();
   };
 }
 
@@ -79,23 +80,23 @@ void Broker::set_topic_overrides(const std::string& topic, std::map<std::string,
   replicas_.set_topic_config(topic, configs_.log_config(topic));
 }
 
-void Broker::name_unfollowed(const ConfigMap& before, const ConfigMap& now) const {
+void Broker::warn_about_ineffective_changes(const ConfigMap& before, const ConfigMap& now) const {
   ConfigMap changed;
   std::ranges::set_symmetric_difference(before, now, std::inserter(changed, changed.end()));
   for (const auto& [key, value] : changed) {
     const std::string_view base = listener_config_base(key);
     const ConfigKey* known = find_broker_or_listener_key(key);
-    if (!known) continue;  // kept for plugins
+    if (!known) continue;  // may belong to a plugin
     std::string_view why = no_effect_reason(*known);
     if (why.empty() && !base.empty() && !listener_limit_key(base) && !listener_security_key(base)) {
-      why = "it is the same for all listeners";
+      why = "it cannot be set per listener";
     }
     if (!why.empty()) {
       if (now.contains(key)) log_.warn("Dynamic configuration {} is stored and has no effect: {}", key, why);
-    } else if (configured_ && read_only_at_start(known->name)) {
-      log_.warn("Dynamic configuration {} is read only when the broker starts", key);
+    } else if (configured_ && needs_restart(known->name)) {
+      log_.warn("Dynamic configuration {} takes effect only after a restart", key);
     } else if (configured_ && has_own_login(key, static_config_)) {
-      log_.warn("Dynamic configuration {}: this broker's own login at the others is read only when it starts", key);
+      log_.warn("Dynamic configuration {}: the broker's inter-broker login changes only after a restart", key);
     }
   }
 }
@@ -108,14 +109,14 @@ void Broker::set_dynamic_broker_config(bool per_broker, const ConfigMap& stored)
         "it was stored?",
         key);
   }
-  const BrokerConfigs::IgnoredKeys told = std::exchange(left_out_, configs_.set_dynamic(per_broker, properties));
+  const BrokerConfigs::IgnoredKeys logged = std::exchange(left_out_, configs_.set_dynamic(per_broker, properties));
   for (const auto& [key, why] : left_out_) {
-    if (told.contains(key) && told.at(key) == why) continue;
+    if (logged.contains(key) && logged.at(key) == why) continue;
     log_.warn(
-        "Dynamic configuration {} is not valid and is left out: {}. `kz configs --alter --delete-config {}` removes it",
+        "Dynamic configuration {} is invalid and is ignored: {}. `kz configs --alter --delete-config {}` removes it",
         key, why, key);
   }
-  name_unfollowed(std::exchange(per_broker ? own_dynamic_ : default_dynamic_, properties), properties);
+  warn_about_ineffective_changes(std::exchange(per_broker ? own_dynamic_ : default_dynamic_, properties), properties);
   const auto current = configs_.current();
   replicas_.leader_quota().set_rate(current->leader_replication_throttled_rate);
   replicas_.follower_quota().set_rate(current->follower_replication_throttled_rate);

@@ -1,5 +1,5 @@
-// Broker: what the handlers of a broker's requests share: its configuration, its replicas, who its clients are and how
-// much they may use.
+// Broker: owns the state that request handlers share: configuration, replicas, fetch sessions, security and quotas.
+// None of these parts refers back to the Broker.
 #pragma once
 #include <atomic>
 #include <cstdint>
@@ -22,28 +22,28 @@
 
 namespace kz::broker {
 
-// What a broker is given by those around it.
+// Settings and callbacks that the owner provides to a Broker.
 struct BrokerHost {
-  uint64_t seed = 0;  // of the ids of fetch sessions
+  uint64_t seed = 0;  // for fetch session ids
   Security::Config security{};
-  // A log directory has failed, and those who waited for it were told. Any thread.
+  // Called on any thread after a log directory failed and the delayed operations on its partitions were woken.
   std::function<void()> on_directory_failed{};
   RequestLimits limits{};
   RequestResources::Submit submit_to_workers{};
 };
 
-// Thread-safe: requests of different connections are handled at once on their reactors.
+// Thread-safe: requests from different connections are handled concurrently, each on its connection's reactor.
 class Broker {
  public:
-  // configs and store outlive the broker; nothing fails in the store after the broker is gone. Installs itself in the
-  // store, which has to be there first: replicas are made on it.
+  // `configs` and `store` outlive the broker. The constructor installs callbacks in the store, so the store must not
+  // report a directory failure after the broker is destroyed.
   Broker(BrokerConfigs& configs, LogStore& store, BrokerId id, std::string cluster_id, BrokerHost host = {});
   ~Broker();
 
   BrokerId id() const { return id_; }
   const std::string& cluster_id() const { return cluster_id_; }
   BrokerConfigs& configs() { return configs_; }
-  // Keys that only a restart changes; plain reads. Dynamic ones: configs().current().
+  // The configuration at startup, readable without a lock. For dynamic keys, use configs().current().
   const KafkaConfig& config() const { return static_config_; }
   ReplicaManager& replicas() { return replicas_; }
   const ReplicaManager& replicas() const { return replicas_; }
@@ -52,18 +52,20 @@ class Broker {
   Security& security() { return security_; }
   ClientQuotas& quotas() { return quotas_; }
   MetadataImagePtr image() const { return replicas_.image(); }
-  // Whom clients ask for what only a controller does. A broker that cannot be in the cluster names itself: the
-  // controller that it last knew may be gone, and it can say why there is no other.
-  BrokerId controller_for_clients(const MetadataImage& image) const { return outside_ ? id_ : image.controller_id(); }
-  void set_outside(bool outside) { outside_ = outside; }
-  // Before the first request and the first partition: a page will show what comes, and how long it takes.
-  void count_for_metrics() {
+  // The controller id to report to clients. A broker that failed to register reports itself: the last known controller
+  // may be gone, and this broker can respond with the reason for the failure.
+  BrokerId controller_for_clients(const MetadataImage& image) const {
+    return unregistered_ ? id_ : image.controller_id();
+  }
+  void set_unregistered(bool unregistered) { unregistered_ = unregistered; }
+  // Enables request and traffic metrics. Call it before the first request and before the first partition is created.
+  void enable_metrics() {
     request_times_ = std::make_unique<RequestTimes>();
     replicas_.count_traffic();
   }
-  RequestTimes* request_times() const { return request_times_.get(); }  // null: nobody counts
+  RequestTimes* request_times() const { return request_times_.get(); }  // null if metrics are disabled
 
-  // ---- told by the controller's side (any thread, one at a time) ----
+  // ---- control requests and configuration changes (any thread, one call at a time) ----
 
   void apply_metadata(const MetadataUpdate& update) { replicas_.apply_metadata(update); }
   LeadershipResult become_leader_or_follower(const LeaderAndIsrUpdate& update,
@@ -73,26 +75,26 @@ class Broker {
   LeadershipResult stop_replicas(const StopReplicaUpdate& update, ReplicaManager::LeadershipChange* change = nullptr) {
     return replicas_.stop_replicas(update, change);
   }
-  // The overrides of a topic as stored under /config/topics (empty: none). At start, before the logs are loaded, and
-  // with every change.
+  // Applies a topic's overrides from /config/topics. Called at startup, before the logs are loaded, and after each
+  // change.
   void set_topic_overrides(const std::string& topic, std::map<std::string, std::string> overrides);
-  // /config/brokers/<id> (per_broker) and /config/brokers/<default>, as stored: with encrypted passwords.
+  // Applies /config/brokers/<id> (per_broker) or /config/brokers/<default>. Passwords in `stored` are encrypted.
   void set_dynamic_broker_config(bool per_broker, const ConfigMap& stored);
-  // What was stored before this start has been set; from here on, changes that wait for the next one are named.
+  // Marks the end of the initial configuration load. Later changes that need a restart are logged.
   void mark_configured() { configured_ = true; }
   const ConfigPasswords& passwords() const { return passwords_; }
 
  private:
-  void name_unfollowed(const ConfigMap& before, const ConfigMap& now) const;
+  void warn_about_ineffective_changes(const ConfigMap& before, const ConfigMap& now) const;
 
   BrokerConfigs& configs_;
   ConfigMap own_dynamic_, default_dynamic_;  // as last set
-  BrokerConfigs::IgnoredKeys left_out_;          // of them, as last told
+  BrokerConfigs::IgnoredKeys left_out_;          // invalid dynamic keys that have been logged
   bool configured_ = false;
   const KafkaConfig static_config_;
   const BrokerId id_;
   const std::string cluster_id_;
-  std::atomic<bool> outside_{false};
+  std::atomic<bool> unregistered_{false};
   ReplicaManager replicas_;
   FetchSessions fetch_sessions_;
   RequestResources resources_;

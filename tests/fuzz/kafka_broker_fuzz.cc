@@ -13,7 +13,7 @@
 #include "core/broker/cluster_member.h"
 #include "core/broker/kafka_apis.h"
 #include "core/broker/replica/log_dir_moves.h"
-#include "core/broker/service.h"
+#include "core/broker/broker.h"
 #include "storage/kafka/log_manager.h"
 #include "storage/read_chain.h"
 #include "tests/sim/lib/sim_disk.h"
@@ -130,7 +130,7 @@ class FuzzedBroker {
 
   Now now() const { return executor_.now(); }
   void advance(Duration time) { executor_.advance(time); }
-  int64_t broker_epoch() const { return member_->orders().broker_epoch(); }
+  int64_t broker_epoch() const { return member_->control_requests().broker_epoch(); }
 
  private:
   Rng rng_{1};

@@ -4,8 +4,8 @@
 
 #include <set>
 
-#include "core/broker/admin/client_configs.h"
 #include "core/text/prometheus.h"
+#include "core/broker/zk/entity_names.h"
 
 namespace kz::broker {
 namespace {

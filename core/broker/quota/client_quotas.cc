@@ -4,8 +4,8 @@
 #include <charconv>
 #include <cmath>
 
-#include "core/broker/admin/client_configs.h"
 #include "core/broker/zk/paths.h"
+#include "core/broker/zk/entity_names.h"
 
 namespace kz::broker {
 

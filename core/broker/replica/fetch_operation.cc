@@ -1,4 +1,4 @@
-#include "core/broker/replica/fetch_operation.h"
+#include "core/broker/api/fetch_operation.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,7 +6,7 @@
 #include "core/base/check.h"
 #include "core/broker/replica/down_conversion.h"
 #include "core/broker/replica/replica_selector.h"
-#include "core/broker/security/access.h"
+#include "core/broker/api/authorize/access.h"
 
 namespace kz::broker {
 
@@ -376,7 +376,7 @@ bool FetchOperation::apply_fetch_quota(const kafka::FetchResponse& response) {
   if (!quotas.any(QuotaKind::kFetch)) return false;
   const auto bytes = static_cast<double>(broker_.fetch_sessions().estimate_response_bytes(session_, response));
   const ClientQuotas::Fetched fetched = quotas.fetch(context_.quota_client(), bytes, executor().now().mono);
-  context_.slow_down(QuotaKind::kFetch, fetched.wait_ms);
+  context_.throttle(QuotaKind::kFetch, fetched.wait_ms);
   return !fetched.deliver;
 }
 

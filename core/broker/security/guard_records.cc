@@ -1,11 +1,11 @@
 // Authorizes Produce, ListOffsets, OffsetForLeaderEpoch, DeleteRecords, DescribeProducers and InitProducerId.
-#include "core/broker/admin/topic_name.h"
+#include "core/broker/topic_name.h"
 #include "core/broker/api/handlers.h"
-#include "core/broker/api/refuse_produce.h"
+#include "core/broker/api/reject_produce.h"
 #include "core/broker/request_context.h"
-#include "core/broker/security/access.h"
-#include "core/broker/security/guard.h"
-#include "core/broker/service.h"
+#include "core/broker/api/authorize/access.h"
+#include "core/broker/api/authorize/authorize.h"
+#include "core/broker/broker.h"
 #include "core/kafka/message/delete_records.h"
 #include "core/kafka/message/describe_producers.h"
 #include "core/kafka/message/init_producer_id.h"
@@ -21,7 +21,7 @@ using kafka::ErrorCode;
 bool authorize(const Access& access, kafka::ProduceRequest& request) {
   const auto& id = request.transactional_id;
   if (has_transactional_records(request) && !(id && access.transactional_id(AclOperation::kWrite, *id))) {
-    refuse_produce(access.context, request, ErrorCode::kTransactionalIdAuthorizationFailed);
+    reject_produce(access.context, request, ErrorCode::kTransactionalIdAuthorizationFailed);
     return false;
   }
   const auto denied = extract_denied(request.topic_data, [&](const auto& topic) {
@@ -29,7 +29,7 @@ bool authorize(const Access& access, kafka::ProduceRequest& request) {
   });
   if (denied.empty()) return true;
   std::vector<kafka::ProduceResponse::TopicProduceResponse> errors;
-  for (const auto& topic : denied) errors.push_back(refused_topic(topic, ErrorCode::kTopicAuthorizationFailed));
+  for (const auto& topic : denied) errors.push_back(rejected_topic(topic, ErrorCode::kTopicAuthorizationFailed));
   access.context.set_response_filter<kafka::ProduceResponse>(
       [errors = std::move(errors)](kafka::ProduceResponse& response) {
         response.responses.insert(response.responses.end(), errors.begin(), errors.end());

@@ -165,7 +165,7 @@ Result<TopicNode> decode_topic(std::string_view data) {
       const auto index = to_int({item.key().data(), item.key().size()});
       auto brokers = broker_list(item.value());
       if (!index || !brokers) return fail(Errc::kMalformed, "topic partitions");
-      if (*index < 0 || *index >= kPartitionNumbersMax)
+      if (*index < 0 || *index >= kPartitionNumberLimit)
         return fail(Errc::kMalformed, "partition number outside 0..999999", *index);
       out.partitions[*index].*field = std::move(*brokers);
     }

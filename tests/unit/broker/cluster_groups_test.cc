@@ -307,7 +307,7 @@ TEST_CASE("a new coordinator serves nothing until the records that it inherited 
     LeaderAndIsrUpdate update;
     update.controller_epoch = 100;
     update.partitions.push_back({tp, {}, 100, leader, epoch, {7, 8}, epoch, {7, 8}});
-    n.member->orders().take({-1, update}, [](const LeadershipResult&) {});
+    n.member->control_requests().submit({-1, update}, [](const LeadershipResult&) {});
     n.data.reactor.run();
   };
   FakeLog& log = n.data.store.log(tp.topic, tp.partition);

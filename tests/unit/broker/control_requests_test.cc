@@ -84,7 +84,7 @@ TEST_CASE("control requests with a stale controller epoch are rejected") {
 
 TEST_CASE("control requests with a stale broker epoch are rejected") {
   Node n;
-  const int64_t epoch = n.member->orders().broker_epoch();
+  const int64_t epoch = n.member->control_requests().broker_epoch();
   REQUIRE(epoch > 0);
   auto leadership = lead("w", 0);
   auto update = metadata("w", kSelf);

@@ -46,7 +46,7 @@ struct Node {
     host.on_address_rates = [this] { ++address_rate_notifications; };
     host.run = run_control_requests;
     member = std::make_unique<ClusterMember>(*data.broker, *session, data.reactor, rng, std::move(host));
-    data.directory_failed = [this] { member->tell_of_failed_directory(); };
+    data.directory_failed = [this] { member->notify_log_dir_failure(); };
     Services services = member->services();
     services.moves = moves.get();
     services.find_host = [this](const std::string& name, std::move_only_function<void(bool)> found) {

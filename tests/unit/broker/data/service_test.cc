@@ -1,5 +1,5 @@
 // Request dispatch: ApiVersions, malformed frames, and epoch checks on control requests.
-#include "core/broker/service.h"
+#include "core/broker/broker.h"
 
 #include "core/broker/api/table.h"
 #include "core/kafka/message/api_versions.h"
@@ -90,7 +90,7 @@ TEST_CASE("a RequestContext destroyed without a response closes its connection")
     request.reply = std::make_shared<TestReply>(answer);
     RequestContext context(nullptr, {}, std::move(request));
     RequestContext later = context.respond_later();
-    CHECK(context.answered());
+    CHECK(context.responded());
     CHECK(answer->pending());
   }
   CHECK(answer->closed);

@@ -1,11 +1,11 @@
 // The broker's metrics endpoint: the Prometheus text format, the reported values, and readiness.
-#include "core/broker/metrics/metrics_writer.h"
+#include "core/broker/monitoring/metrics_writer.h"
 
 #include <charconv>
 #include <set>
 #include <sstream>
 
-#include "core/broker/metrics/readiness.h"
+#include "core/broker/monitoring/readiness.h"
 #include "tests/unit/broker/member_node.h"
 
 namespace kz::broker::test {
@@ -190,7 +190,7 @@ TEST_CASE("the metrics of ten thousand partitions are written in chunks") {
 
 TEST_CASE("the metrics reflect the requests that the broker handled") {
   Node n;
-  n.data.broker->count_for_metrics();
+  n.data.broker->enable_metrics();
   REQUIRE(n.create("t", 2).error_code == ErrorCode::kNone);
   kafka::ProduceRequest produce;
   produce.acks = 1;

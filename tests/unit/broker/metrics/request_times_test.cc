@@ -71,7 +71,7 @@ TEST_CASE("quantiles") {
 
 TEST_CASE("the wait of a delayed request is remote time, not local time") {
   DataFixture f;
-  f.broker->count_for_metrics();
+  f.broker->enable_metrics();
   f.make_topic("t", 1);
   f.call<kafka::ProduceResponse>(one_record("t", 1), 9);
   f.send(one_record("t", 0), 7);
@@ -103,7 +103,7 @@ TEST_CASE("the wait of a delayed request is remote time, not local time") {
 
 TEST_CASE("follower fetches are reported separately in every version") {
   DataFixture f;
-  f.broker->count_for_metrics();
+  f.broker->enable_metrics();
   f.make_topic("t", 1, {1, 2}, {DataFixture::kSelf, 8});
   for (int16_t version = 0; version <= 13; ++version) {
     f.send(from_offset("t", 0, 8), version, "follower", 100 + static_cast<ConnId>(version));

@@ -17,7 +17,7 @@ uint64_t number_in_environment(const char* name, uint64_t otherwise) {
 
 // Creates records, a group with one member, and an open transaction.
 void populate_broker(Node& n, LikelyValues& likely) {
-  likely.broker_epoch = n.member->orders().broker_epoch();
+  likely.broker_epoch = n.member->control_requests().broker_epoch();
   likely.topic_id = n.create("t", 2).topic_id;
   n.create("__consumer_offsets", 3);
   n.create("__transaction_state", 3);
