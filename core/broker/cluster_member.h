@@ -10,6 +10,7 @@
 
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/api/services.h"
+#include "core/broker/broker.h"
 #include "core/broker/control_request_handler.h"
 #include "core/broker/controller/controller.h"
 #include "core/broker/group/coordinator.h"
@@ -18,7 +19,6 @@
 #include "core/broker/restart_fence.h"
 #include "core/broker/security/acl_store.h"
 #include "core/broker/security/token_store.h"
-#include "core/broker/broker.h"
 #include "core/broker/txn/coordinator.h"
 #include "core/broker/zk/config_changes.h"
 #include "core/broker/zk/registration.h"

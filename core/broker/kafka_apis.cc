@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "core/base/error_text.h"
+#include "core/broker/api/authorize/access.h"
 #include "core/broker/api/table.h"
+#include "core/broker/broker.h"
 #include "core/broker/peer_versions.h"
 #include "core/broker/request_context.h"
-#include "core/broker/security/access.h"
-#include "core/broker/service.h"
 #include "core/kafka/message/api_versions.h"
 #include "core/kafka/message/fetch.h"
 

@@ -11,8 +11,8 @@
 #include "cmd/server/kafka/broker_peers.h"
 #include "cmd/server/kafka/broker_storage.h"
 #include "cmd/server/kafka/connection_limits.h"
+#include "core/broker/broker.h"
 #include "core/broker/cluster_member.h"
-#include "core/broker/service.h"
 #include "net/kafka/socket_server.h"
 #include "net/reactor.h"
 

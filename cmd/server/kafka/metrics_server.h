@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "cmd/server/kafka/broker_peers.h"
+#include "core/broker/broker.h"
 #include "core/broker/cluster_member.h"
-#include "core/broker/service.h"
 #include "net/kafka/socket_server.h"
 #include "net/reactor.h"
 #include "storage/disk_pool.h"

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "core/broker/admin/admin_manager.h"
-#include "core/broker/admin/topic_name.h"
+#include "core/broker/topic_name.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_reads.h"

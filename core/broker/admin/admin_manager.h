@@ -23,8 +23,8 @@
 #include "core/broker/admin/client_configs.h"
 #include "core/broker/admin/topic_admin.h"
 #include "core/broker/admin/topic_rules.h"
+#include "core/broker/broker.h"
 #include "core/broker/controller/controller.h"
-#include "core/broker/service.h"
 #include "core/broker/zk/config_changes.h"
 #include "core/broker/zk/zk_port.h"
 

@@ -5,8 +5,8 @@
 #include <memory>
 #include <set>
 
+#include "core/broker/api/authorize/access.h"
 #include "core/broker/api/handlers.h"
-#include "core/broker/security/access.h"
 #include "core/broker/security/token_store.h"
 #include "core/kafka/message/create_delegation_token.h"
 #include "core/kafka/message/describe_delegation_token.h"

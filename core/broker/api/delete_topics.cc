@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "core/broker/admin/admin_manager.h"
+#include "core/broker/api/authorize/access.h"
 #include "core/broker/api/handlers.h"
-#include "core/broker/security/access.h"
 
 namespace kz::broker {
 

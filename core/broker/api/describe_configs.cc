@@ -10,10 +10,10 @@
 #include "core/base/log_levels.h"
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/admin/logger_levels.h"
-#include "core/broker/admin/topic_name.h"
+#include "core/broker/api/duplicate_entry_limit.h"
 #include "core/broker/api/handlers.h"
-#include "core/broker/api/repeats.h"
 #include "core/broker/api_error.h"
+#include "core/broker/topic_name.h"
 #include "core/kafka/config_resource.h"
 
 namespace kz::broker {

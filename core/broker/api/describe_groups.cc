@@ -1,8 +1,8 @@
 // Handles DescribeGroups. Source: KafkaApis.handleDescribeGroupRequest @ 3.4.0.
 #include "core/kafka/message/describe_groups.h"
 
+#include "core/broker/api/duplicate_entry_limit.h"
 #include "core/broker/api/handlers.h"
-#include "core/broker/api/repeats.h"
 #include "core/broker/authorized_operations.h"
 #include "core/broker/group/coordinator.h"
 

@@ -4,9 +4,9 @@
 
 #include <utility>
 
-#include "core/broker/admin/topic_name.h"
+#include "core/broker/api/duplicate_entry_limit.h"
 #include "core/broker/api/handlers.h"
-#include "core/broker/api/repeats.h"
+#include "core/broker/topic_name.h"
 
 namespace kz::broker {
 

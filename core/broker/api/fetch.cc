@@ -4,8 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "core/broker/api/fetch_operation.h"
 #include "core/broker/api/handlers.h"
-#include "core/broker/replica/fetch_operation.h"
 
 namespace kz::broker {
 

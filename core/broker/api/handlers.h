@@ -4,9 +4,9 @@
 // auto later = std::make_shared<RequestContext>(context.respond_later());
 #pragma once
 #include "core/broker/api/services.h"
+#include "core/broker/broker.h"
 #include "core/broker/coordinator/caller.h"
 #include "core/broker/request_context.h"
-#include "core/broker/service.h"
 #include "core/kafka/api.h"
 
 namespace kz::kafka {

@@ -7,8 +7,8 @@
 #include <set>
 #include <utility>
 
+#include "core/broker/api/duplicate_entry_limit.h"
 #include "core/broker/api/handlers.h"
-#include "core/broker/api/repeats.h"
 
 namespace kz::broker {
 

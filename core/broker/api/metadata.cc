@@ -9,10 +9,10 @@
 #include <utility>
 
 #include "core/broker/admin/topic_admin.h"
-#include "core/broker/topic_name.h"
+#include "core/broker/api/authorize/access.h"
 #include "core/broker/api/handlers.h"
 #include "core/broker/authorized_operations.h"
-#include "core/broker/api/authorize/access.h"
+#include "core/broker/topic_name.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::broker {

@@ -3,8 +3,8 @@
 // (multiple groups, v8).
 #include "core/kafka/message/offset_fetch.h"
 
+#include "core/broker/api/duplicate_entry_limit.h"
 #include "core/broker/api/handlers.h"
-#include "core/broker/api/repeats.h"
 #include "core/broker/group/coordinator.h"
 #include "core/broker/group/zk_offset_store.h"
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <array>
 
-#include "core/broker/api/handlers.h"
 #include "core/broker/api/authorize/access.h"
 #include "core/broker/api/authorize/authorize.h"
+#include "core/broker/api/handlers.h"
 #include "core/kafka/decode_request.h"
 #include "core/kafka/message/all.h"
 

@@ -5,8 +5,8 @@
 #include <set>
 
 #include "core/broker/admin/topic_rules.h"
+#include "core/broker/api/duplicate_entry_limit.h"
 #include "core/broker/api/handlers.h"
-#include "core/broker/api/repeats.h"
 #include "core/broker/group/coordinator.h"
 #include "core/broker/txn/coordinator.h"
 #include "core/kafka/internal_topics.h"

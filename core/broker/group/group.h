@@ -18,7 +18,7 @@
 #include "core/base/rng.h"
 #include "core/base/time.h"
 #include "core/broker/memory_budget.h"
-#include "core/broker/txn/producer.h"
+#include "core/broker/coordinator/txn_producer.h"
 #include "core/bytes/slab.h"
 #include "core/kafka/error.h"
 #include "core/kafka/storage_format/group_records.h"

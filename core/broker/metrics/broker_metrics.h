@@ -12,7 +12,7 @@
 #include "core/broker/metrics/broker_topic_stats.h"
 #include "core/broker/metrics/partition_metrics.h"
 #include "core/broker/metrics/request_times.h"
-#include "core/broker/service.h"
+#include "core/broker/broker.h"
 
 namespace kz::broker {
 

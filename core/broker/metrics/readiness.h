@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "core/broker/cluster_member.h"
-#include "core/broker/service.h"
+#include "core/broker/broker.h"
 
 namespace kz::broker {
 

@@ -8,7 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/error_text.h"
-#include "core/broker/admin/topic_name.h"
+#include "core/broker/topic_name.h"
 #include "core/broker/replica/append_operation.h"
 #include "core/kafka/internal_topics.h"
 

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "core/broker/txn/producer.h"
+#include "core/broker/coordinator/txn_producer.h"
 #include "core/kafka/error.h"
 #include "core/kafka/storage_format/transaction_records.h"
 #include "core/ports/log.h"

@@ -1,7 +1,7 @@
-#include "core/broker/security/access.h"
+#include "core/broker/api/authorize/access.h"
 
 #include "core/broker/request_context.h"
-#include "core/broker/service.h"
+#include "core/broker/broker.h"
 
 namespace kz::broker {
 

@@ -1,4 +1,4 @@
-#include "core/broker/admin/topic_name.h"
+#include "core/broker/topic_name.h"
 
 #include <algorithm>
 

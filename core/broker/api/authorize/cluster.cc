@@ -3,9 +3,9 @@
 #include <set>
 
 #include "core/broker/request_context.h"
-#include "core/broker/security/access.h"
-#include "core/broker/security/guard.h"
-#include "core/broker/service.h"
+#include "core/broker/api/authorize/access.h"
+#include "core/broker/api/authorize/authorize.h"
+#include "core/broker/broker.h"
 #include "core/kafka/message/all.h"
 
 namespace kz::broker {

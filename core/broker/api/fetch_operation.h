@@ -9,7 +9,7 @@
 #include "core/broker/replica/fetch_session.h"
 #include "core/broker/replica/partition.h"
 #include "core/broker/request_context.h"
-#include "core/broker/service.h"
+#include "core/broker/broker.h"
 #include "core/kafka/message/fetch.h"
 
 namespace kz::broker {

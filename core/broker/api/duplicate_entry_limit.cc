@@ -1,4 +1,4 @@
-#include "core/broker/api/repeats.h"
+#include "core/broker/api/duplicate_entry_limit.h"
 
 #include <algorithm>
 
