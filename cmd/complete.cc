@@ -258,7 +258,7 @@ std::vector<std::string> list_from_brokers(const Command& command, const std::ve
 std::vector<std::string> config_keys_for(Value value) {
   if (value == Value::kAnyKey) return config_key_names();
   std::vector<std::string> out;
-  const auto keys = value == Value::kBrokerKey ? broker::broker_config_keys() : broker::topic_config_keys();
+  const auto keys = value == Value::kBrokerKey ? config::broker_config_keys() : config::topic_config_keys();
   for (const auto& key : keys) out.emplace_back(key.name);
   return out;
 }

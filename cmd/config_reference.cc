@@ -37,24 +37,24 @@ std::string markdown_section(std::string_view title, std::string_view introducti
 
 std::string markdown_code(std::string_view text) { return text.empty() ? "" : fmt::format("`{}`", text); }
 
-const char* update_mode(broker::ConfigDynamic dynamic) {
+const char* update_mode(config::ConfigDynamic dynamic) {
   switch (dynamic) {
-    case broker::ConfigDynamic::kReadOnly:
+    case config::ConfigDynamic::kReadOnly:
       return "no";
-    case broker::ConfigDynamic::kPerBroker:
+    case config::ConfigDynamic::kPerBroker:
       return "per-broker";
-    case broker::ConfigDynamic::kClusterWide:
+    case config::ConfigDynamic::kClusterWide:
       return "cluster-wide";
-    case broker::ConfigDynamic::kDynamicOnly:
+    case config::ConfigDynamic::kDynamicOnly:
       return "dynamic only";
   }
   return "";
 }
 
-std::string kafka_key_row(const broker::ConfigKey& key, std::string_view dynamic) {
-  return markdown_row({markdown_code(key.name), lower(broker::config_type_name(key.type)),
+std::string kafka_key_row(const config::ConfigKey& key, std::string_view dynamic) {
+  return markdown_row({markdown_code(key.name), lower(config::config_type_name(key.type)),
                        key.default_value == nullptr ? "" : markdown_code(key.default_value), dynamic,
-                       key.implemented ? "yes" : fmt::format("no ({})", broker::no_effect_reason(key)),
+                       key.implemented ? "yes" : fmt::format("no ({})", config::no_effect_reason(key)),
                        key.documentation});
 }
 
@@ -83,11 +83,11 @@ std::string markdown_config_keys() {
   std::string out =
       markdown_section("Broker configuration",
                        "Set these keys in server.properties. Change dynamic keys at run time with `kz configs`.");
-  for (const auto& key : broker::broker_config_keys()) out += kafka_key_row(key, update_mode(key.dynamic));
+  for (const auto& key : config::broker_config_keys()) out += kafka_key_row(key, update_mode(key.dynamic));
   out += "\n" + markdown_section("Topic configuration",
                                  "Set these keys with `kz topics --create --config` or `kz configs --alter --topic`.");
-  for (const auto& key : broker::topic_config_keys()) out += kafka_key_row(key, "yes");
-  for (const auto& key : broker::newer_topic_config_keys()) out += kafka_key_row(key, "yes");
+  for (const auto& key : config::topic_config_keys()) out += kafka_key_row(key, "yes");
+  for (const auto& key : config::newer_topic_config_keys()) out += kafka_key_row(key, "yes");
   out += "\n" +
          markdown_section("ZooKeeper configuration", "Set these keys in zoo.cfg. A trailing `*` matches any suffix.");
   for (const auto& key : zk::config_keys()) out += zookeeper_key_rows(key);

@@ -56,8 +56,8 @@ int print_dev_error(const std::string& why) {
   return 1;
 }
 
-std::expected<broker::ServerProperties, std::string> read_config(const std::string& file) {
-  broker::ServerProperties properties;
+std::expected<config::ServerProperties, std::string> read_config(const std::string& file) {
+  config::ServerProperties properties;
   if (file.empty()) return properties;
   const auto text = storage::posix_fs().read_file(file);
   if (!text) return std::unexpected(file + ": " + error_text(text.error()));

@@ -58,14 +58,14 @@ Done read_stored_settings(Znodes& root, const std::string& chroot, BrokerId id, 
     const std::string path = chroot + paths::config("brokers", own ? std::to_string(id) : paths::kDefaultEntity);
     KZ_TRY(const std::string json, root.content(path));
     (own ? out.dry_run.stored_own : out.dry_run.stored_default) =
-        broker::decode_config(json).value_or(broker::ConfigMap());
+        broker::decode_config(json).value_or(config::ConfigMap());
   }
   return {};
 }
 
 Done read_registry(const server::BrokerOptions& options, BrokerFileFacts& facts, StoredSettings& stored) {
   namespace paths = broker::zkpath;
-  const broker::KafkaConfig& config = facts.loaded.config;
+  const config::KafkaConfig& config = facts.loaded.config;
   const std::string& connect = *config.zookeeper_connect;
   const auto where = client::parse_zk_connect(connect);  // validated with the configuration
   std::vector<client::HostPort> servers;
@@ -109,8 +109,8 @@ void examine_registration(BrokerFileFacts& facts) {
   const auto& brokers = facts.registry->cluster.brokers;
   const auto node = std::ranges::find(brokers, facts.id, &broker::BrokerNode::id);
   if (node == brokers.end() || node->endpoints.empty()) return;
-  const broker::Endpoint& there = node->endpoints.front();
-  facts.registered_here = std::ranges::any_of(facts.loaded.config.advertised, [&](const broker::Endpoint& own) {
+  const config::Endpoint& there = node->endpoints.front();
+  facts.registered_here = std::ranges::any_of(facts.loaded.config.advertised, [&](const config::Endpoint& own) {
     return (own.port == there.port || own.port == 0) &&
            (own.host.empty() ? is_own_address(there.host) : own.host == there.host);
   });
@@ -121,7 +121,7 @@ BrokerFileFacts ask_broker_file(const std::string& file, BrokerSetup setup) {
   BrokerFileFacts facts;
   facts.file = file;
   facts.loaded = std::move(setup.loaded);
-  const broker::KafkaConfig& config = facts.loaded.config;
+  const config::KafkaConfig& config = facts.loaded.config;
   for (const auto& dir : config.data_dirs) facts.log_dirs.push_back(ask_log_dir(dir));
   facts.stored =
       storage::read_meta_properties(storage::posix_fs(), config.data_dirs).value_or(storage::MetaProperties());
@@ -152,7 +152,7 @@ Findings check_broker_file(const std::string& file) {
   auto setup = read_broker_setup(file, {});
   if (setup) return broker_file_findings(ask_broker_file(file, std::move(*setup)));
   Findings out;
-  for (const broker::ConfigProblem& p : setup.error()) {
+  for (const config::ConfigProblem& p : setup.error()) {
     const std::string where = p.file.empty() ? file : p.file;
     const bool explain = !p.key.empty() && !find_trailing_comment(p.value);
     out.push_back({Level::kProblem, p.line > 0 ? where + ":" + std::to_string(p.line) : where,

@@ -37,7 +37,7 @@ struct InterBrokerAccess {
 };
 struct BrokerFileFacts {
   std::string file;
-  broker::LoadedConfig loaded;
+  config::LoadedConfig loaded;
   std::vector<LogDirFacts> log_dirs;
   storage::MetaProperties stored;  // empty if there is none, or none that can be read
   BrokerId id = -1;                // configured, else stored

@@ -96,7 +96,7 @@ void check_registration(const BrokerFileFacts& facts, Findings& out) {
     const std::string conflict = other.id == facts.id ? "" : broker::endpoint_conflict(own, other);
     if (!conflict.empty()) out.push_back({Level::kProblem, facts.file, conflict, ""});
     const std::string& listener = config.inter_broker_listener;
-    if (other.id != facts.id && std::ranges::count(other.endpoints, listener, &broker::Endpoint::listener) == 0) {
+    if (other.id != facts.id && std::ranges::count(other.endpoints, listener, &config::Endpoint::listener) == 0) {
       out.push_back({Level::kProblem, facts.file,
                      fmt::format("broker {} has no listener {}, which is this broker's inter-broker listener", other.id,
                                  listener),

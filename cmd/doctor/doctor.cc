@@ -175,8 +175,8 @@ void check_client_file(const std::string& file, const std::vector<Property>& pro
       out.push_back({Level::kWarning, where, p.key + " is not a known key and is ignored",
                      near.empty() ? "" : "did you mean " + near + "?"});
     } else if (key != nullptr) {
-      if (const auto parsed = broker::parse_config(key->key, p.value); !parsed) {
-        out.push_back({Level::kProblem, where, parsed.error(), "it takes " + broker::config_allowed(key->key)});
+      if (const auto parsed = config::parse_config(key->key, p.value); !parsed) {
+        out.push_back({Level::kProblem, where, parsed.error(), "it takes " + config::config_allowed(key->key)});
       }
     }
   }

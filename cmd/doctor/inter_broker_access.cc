@@ -16,10 +16,10 @@ broker::AclResource cluster_acl_resource(std::string_view name = kafka::kCluster
 }
 
 // Empty if it cannot be told from the configuration, as with OAUTHBEARER.
-std::string inter_broker_principal(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
+std::string inter_broker_principal(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
                                    const std::string& listener) {
   const auto config = configs.current();
-  const auto endpoint = std::ranges::find(config->bind_endpoints, listener, &broker::Endpoint::listener);
+  const auto endpoint = std::ranges::find(config->bind_endpoints, listener, &config::Endpoint::listener);
   const auto login = broker::peer_login(configs, jaas, listener);
   if (endpoint == config->bind_endpoints.end() || !login) return {};
   if (!login->mechanism.empty()) {
@@ -60,7 +60,7 @@ std::expected<broker::AclSet, ToolError> read_cluster_acls(Znodes& root, const s
   return out;
 }
 
-std::optional<InterBrokerAccess> inter_broker_access(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
+std::optional<InterBrokerAccess> inter_broker_access(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
                                                      const std::optional<broker::AclSet>& acls) {
   const auto settings = broker::authorizer_config(configs).value_or(std::nullopt);
   if (!settings) return std::nullopt;

@@ -14,7 +14,7 @@ namespace kz::cmd {
 std::expected<broker::AclSet, ToolError> read_cluster_acls(Znodes& root, const std::string& chroot);
 
 // Null if there is no authorizer, or the configuration is invalid. acls: null if not known. May read a key store.
-std::optional<InterBrokerAccess> inter_broker_access(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
+std::optional<InterBrokerAccess> inter_broker_access(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
                                                      const std::optional<broker::AclSet>& acls);
 
 }  // namespace kz::cmd

@@ -86,7 +86,7 @@ ConfigProviders take_providers(std::map<std::string, std::string>& properties) {
 
 Provided substitute_variables(std::string_view rest, const ConfigProviders& providers) {
   std::string out;
-  while (const auto variable = broker::first_variable(rest)) {
+  while (const auto variable = config::first_variable(rest)) {
     Provided value = std::string(variable->whole);
     if (const auto named = providers.find(variable->provider); named != providers.end()) {
       const ConfigProvider& provider = named->second;

@@ -38,7 +38,7 @@ struct StartArguments {
   bool daemon = false;
   bool version = false;
   std::string file;
-  broker::ConfigMap overrides;
+  config::ConfigMap overrides;
 };
 
 int usage(const Invocation& invocation) {
@@ -101,7 +101,7 @@ std::vector<std::string> process_environment() {
 }
 
 // Configuration from variables such as KAFKA_LISTENERS, following the convention of Kafka's container images.
-broker::ConfigMap container_variables() { return broker::config_from_environment(process_environment()); }
+config::ConfigMap container_variables() { return config::config_from_environment(process_environment()); }
 
 // Whether a foreground broker writes log files: only if it was started through the script name or LOG_DIR is set. A
 // daemon always writes them.
@@ -113,8 +113,8 @@ bool writes_log_files(const Invocation& invocation) {
 
 // Merges the file, the environment and --override, in increasing order of precedence. The error is a message for
 // stderr.
-std::expected<broker::ServerProperties, std::string> server_properties(const StartArguments& arguments) {
-  broker::ServerProperties out;
+std::expected<config::ServerProperties, std::string> server_properties(const StartArguments& arguments) {
+  config::ServerProperties out;
   if (!arguments.file.empty()) {
     const auto text = storage::posix_fs().read_file(arguments.file);
     if (!text) return std::unexpected("kafka-server-start: " + arguments.file + ": " + error_text(text.error()));
@@ -125,7 +125,7 @@ std::expected<broker::ServerProperties, std::string> server_properties(const Sta
     }
     out.add(arguments.file, *properties);
   }
-  KZ_CHECK(broker::ignored_variables(process_environment()));
+  KZ_CHECK(config::ignored_variables(process_environment()));
   out.add("environment", container_variables());
   out.add("--override", arguments.overrides);
   if (auto ok = resolve_variables(out.values); !ok) return std::unexpected("kafka-server-start: " + ok.error());
@@ -173,12 +173,12 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
   if (!start_broker_logging(log::Level::kInfo, log_dir)) {
     log.warn("Cannot write log files in {}; logging to standard output only", log_dir);
   }
-  if (const broker::ConfigMap variables = container_variables(); !variables.empty()) {
+  if (const config::ConfigMap variables = container_variables(); !variables.empty()) {
     std::string names;
     for (const auto& [name, value] : variables) names += (names.empty() ? "" : ", ") + name;
     log.info("Configuration keys set by KAFKA_* environment variables: {}", names);
   }
-  if (const auto ignored = broker::ignored_variables(process_environment()); ignored && !ignored->empty()) {
+  if (const auto ignored = config::ignored_variables(process_environment()); ignored && !ignored->empty()) {
     log.warn("Ignoring environment variables that match no configuration key: {}{}", fmt::join(*ignored, ", "),
              set_in_environment("KAFKA_LOG_DIR") ? " (use KAFKA_LOG_DIRS for data, LOG_DIR for log files)" : "");
   }
@@ -308,10 +308,10 @@ int stop(const Invocation& invocation, const Parsed&) {
 
 }  // namespace
 
-std::expected<BrokerSetup, std::vector<broker::ConfigProblem>> read_broker_setup(const std::string& file,
-                                                                                 const broker::ConfigMap& overrides) {
+std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup(const std::string& file,
+                                                                                 const config::ConfigMap& overrides) {
   const auto reject = [](const std::string& message) {
-    return std::unexpected(std::vector{broker::ConfigProblem{"", 0, "", "", message}});
+    return std::unexpected(std::vector{config::ConfigProblem{"", 0, "", "", message}});
   };
   BrokerSetup out;
   auto properties = server_properties({.file = file, .overrides = overrides});

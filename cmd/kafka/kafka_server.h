@@ -11,12 +11,12 @@ namespace kz::cmd {
 
 struct BrokerSetup {
   server::BrokerOptions options;  // without callbacks
-  broker::LoadedConfig loaded;
+  config::LoadedConfig loaded;
 };
 // Reads and validates everything that a broker needs to start: the file ("" = none), the environment, --override, and
 // the JAAS and TLS files for ZooKeeper. Creates no files. The error lists every problem found.
-std::expected<BrokerSetup, std::vector<broker::ConfigProblem>> read_broker_setup(const std::string& file,
-                                                                                 const broker::ConfigMap& overrides);
+std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup(const std::string& file,
+                                                                                 const config::ConfigMap& overrides);
 
 extern const Command kKafkaServerStartCommand;
 extern const Command kKafkaServerStopCommand;

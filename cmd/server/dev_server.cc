@@ -41,9 +41,9 @@ int brokers_of(const std::vector<std::string>& names) {
 }
 
 // Overrides the keys that `kz dev` controls, and adds single-machine defaults for keys that --config does not set.
-void apply_defaults(broker::ServerProperties& properties, const DevOptions& options, const DevServer::Broker& broker,
+void apply_defaults(config::ServerProperties& properties, const DevOptions& options, const DevServer::Broker& broker,
                     uint16_t zookeeper_port) {
-  broker::ConfigMap forced{
+  config::ConfigMap forced{
       {"zookeeper.connect", fmt::format("{}:{}", options.host, zookeeper_port)},
       {"listeners", fmt::format("PLAINTEXT://{}:{}", options.host, broker.port)},
       {"log.dirs", options.data_dir + "/" + broker_folder(options.brokers, broker.id)},
@@ -55,13 +55,13 @@ void apply_defaults(broker::ServerProperties& properties, const DevOptions& opti
   if (!options.advertised_host.empty() || options.listens_everywhere()) {
     // The broker replaces an empty host with this machine's name, and port 0 with the bound port.
     properties.add(
-        kOrigin, broker::ConfigMap{
+        kOrigin, config::ConfigMap{
                      {"advertised.listeners", fmt::format("PLAINTEXT://{}:{}", options.advertised_host, broker.port)}});
   } else {
     properties.values.erase("advertised.listeners");
   }
   const std::string replicas = std::to_string(std::min(options.brokers, 3));
-  const broker::ConfigMap defaults{
+  const config::ConfigMap defaults{
       {"broker.id", "0"},
       {"default.replication.factor", replicas},
       {"offsets.topic.replication.factor", replicas},
@@ -71,7 +71,7 @@ void apply_defaults(broker::ServerProperties& properties, const DevOptions& opti
       {"kz.metrics.host", options.host},
   };
   for (const auto& [key, value] : defaults) {
-    if (!properties.values.contains(key)) properties.add(kOrigin, broker::ConfigMap{{key, value}});
+    if (!properties.values.contains(key)) properties.add(kOrigin, config::ConfigMap{{key, value}});
   }
 }
 
@@ -101,10 +101,10 @@ zk::ZooConfig zoo_config(const DevOptions& options) {
 }
 
 // Returns kz.metrics.port if it is set and valid. The broker reports an invalid value.
-std::optional<uint16_t> configured_metrics_port(const broker::ServerProperties& config) {
+std::optional<uint16_t> configured_metrics_port(const config::ServerProperties& config) {
   const auto given = config.values.find("kz.metrics.port");
   if (given == config.values.end()) return std::nullopt;
-  const auto port = broker::parse_config(*broker::find_broker_key("kz.metrics.port"), given->second);
+  const auto port = config::parse_config(*config::find_broker_key("kz.metrics.port"), given->second);
   return port ? std::optional(static_cast<uint16_t>(std::get<int64_t>(*port))) : std::nullopt;
 }
 

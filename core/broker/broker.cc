@@ -72,7 +72,7 @@ void Broker::set_topic_overrides(const std::string& topic, std::map<std::string,
   const ConfigMap before = configs_.topic_overrides(topic);
   for (const auto& [key, value] : overrides) {
     if (const auto known = before.find(key); known != before.end() && known->second == value) continue;
-    if (const std::string why = ignored_topic_override(key, value); !why.empty()) {
+    if (const std::string why = config::ignored_topic_override(key, value); !why.empty()) {
       log_.warn("Configuration {} of topic {} is stored and has no effect: {}", key, topic, why);
     }
   }
@@ -84,11 +84,11 @@ void Broker::warn_about_ineffective_changes(const ConfigMap& before, const Confi
   ConfigMap changed;
   std::ranges::set_symmetric_difference(before, now, std::inserter(changed, changed.end()));
   for (const auto& [key, value] : changed) {
-    const std::string_view base = listener_config_base(key);
-    const ConfigKey* known = find_broker_or_listener_key(key);
+    const std::string_view base = config::listener_config_base(key);
+    const config::ConfigKey* known = config::find_broker_or_listener_key(key);
     if (!known) continue;  // may belong to a plugin
-    std::string_view why = no_effect_reason(*known);
-    if (why.empty() && !base.empty() && !listener_limit_key(base) && !listener_security_key(base)) {
+    std::string_view why = config::no_effect_reason(*known);
+    if (why.empty() && !base.empty() && !config::listener_limit_key(base) && !config::listener_security_key(base)) {
       why = "it cannot be set per listener";
     }
     if (!why.empty()) {

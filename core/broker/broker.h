@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/base/log.h"
+#include "core/broker/config_types.h"
 #include "core/broker/metadata_image.h"
 #include "core/broker/metrics/request_times.h"
 #include "core/broker/quota/client_quotas.h"

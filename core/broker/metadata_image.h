@@ -13,6 +13,7 @@
 
 #include "core/base/ids.h"
 #include "core/base/shared_map.h"
+#include "core/broker/config_types.h"
 #include "core/config/endpoint.h"
 #include "core/kafka/uuid.h"
 #include "core/ports/log.h"

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/broker/api/table.h"
+#include "core/broker/config_types.h"
 #include "core/config/kafka_config.h"
 #include "core/kafka/config_resource.h"
 #include "core/kafka/message/api_versions.h"
@@ -90,7 +91,7 @@ void PeerVersionCheck::query_protocol_version(BrokerId id) {
               "Broker {} runs Apache Kafka 3.5 or later, and does not let this broker read its {}. If that is unset or "
               "above 3.4: {}",
               id, kProtocolVersionKey, kNewerFollowerAdvice);
-        } else if (parse_protocol_version(*version) == 0) {
+        } else if (config::parse_protocol_version(*version) == 0) {
           log_.error("Broker {} runs Apache Kafka with {}={:.40}, and kz supports 3.4 at most. {}", id,
                      kProtocolVersionKey, *version, kNewerFollowerAdvice);
         }

@@ -6,7 +6,7 @@
 
 #include "core/config/dynamic_config.h"
 
-namespace kz::broker {
+namespace kz::config {
 
 namespace {
 
@@ -190,4 +190,4 @@ std::vector<ConfigEntry> BrokerConfigs::describe_cluster_default() const {
   });
 }
 
-}  // namespace kz::broker
+}  // namespace kz::config

@@ -4,7 +4,7 @@
 
 #include "core/config/dynamic_config.h"
 
-namespace kz::broker {
+namespace kz::config {
 
 namespace {
 
@@ -145,4 +145,4 @@ std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& p
   return LoadedConfig{std::move(*config), warnings_of(properties)};
 }
 
-}  // namespace kz::broker
+}  // namespace kz::config

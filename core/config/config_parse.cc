@@ -9,7 +9,7 @@
 #include "core/text/java_number.h"
 #include "core/text/text.h"
 
-namespace kz::broker {
+namespace kz::config {
 
 namespace {
 
@@ -263,4 +263,4 @@ int32_t parse_protocol_version(std::string_view text) {
   return 0;
 }
 
-}  // namespace kz::broker
+}  // namespace kz::config

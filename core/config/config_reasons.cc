@@ -3,7 +3,7 @@
 
 #include "core/config/config_table.h"
 
-namespace kz::broker {
+namespace kz::config {
 namespace {
 
 constexpr std::string_view kKerberos = "Kerberos is not supported";
@@ -54,4 +54,4 @@ bool listener_limit_key(std::string_view key) {
   return key == "max.connections" || key == "max.connection.creation.rate";
 }
 
-}  // namespace kz::broker
+}  // namespace kz::config

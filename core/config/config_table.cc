@@ -7,7 +7,7 @@
 #include "core/config/kafka_config.h"
 #include "core/text/text.h"
 
-namespace kz::broker {
+namespace kz::config {
 
 namespace {
 
@@ -171,4 +171,4 @@ std::expected<void, ConfigProblem> validate_topic_config(const ConfigMap& overri
   return {};
 }
 
-}  // namespace kz::broker
+}  // namespace kz::config

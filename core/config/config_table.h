@@ -12,7 +12,7 @@
 
 #include "core/text/properties.h"
 
-namespace kz::broker {
+namespace kz::config {
 
 // The values are the config type ids of DescribeConfigs (ConfigType in DescribeConfigsResponse.java).
 enum class ConfigType : int8_t {
@@ -119,4 +119,4 @@ std::expected<void, ConfigProblem> validate_topic_config(const ConfigMap& overri
 // Explains why this broker ignores a stored topic override. Empty if the override takes effect.
 std::string ignored_topic_override(const std::string& name, const std::string& value);
 
-}  // namespace kz::broker
+}  // namespace kz::config

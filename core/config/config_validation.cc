@@ -8,7 +8,7 @@
 #include "core/config/dynamic_config.h"
 #include "core/config/variables.h"
 
-namespace kz::broker {
+namespace kz::config {
 
 namespace {
 
@@ -133,4 +133,4 @@ std::expected<void, std::string> BrokerConfigs::check_listeners(const ConfigMap&
   return {};
 }
 
-}  // namespace kz::broker
+}  // namespace kz::config

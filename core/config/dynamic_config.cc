@@ -7,7 +7,7 @@
 #include "core/config/variables.h"
 #include "core/text/text.h"
 
-namespace kz::broker {
+namespace kz::config {
 
 namespace {
 
@@ -194,4 +194,4 @@ std::optional<int32_t> BrokerConfigs::listener_limit(std::string_view listener, 
   return parsed ? std::optional(static_cast<int32_t>(std::get<int64_t>(*parsed))) : std::nullopt;
 }
 
-}  // namespace kz::broker
+}  // namespace kz::config

@@ -12,7 +12,7 @@
 #include "core/base/guarded.h"
 #include "core/config/kafka_config.h"
 
-namespace kz::broker {
+namespace kz::config {
 
 // DescribeConfigsResponse.java ConfigSource.
 enum class ConfigSource : int8_t {
@@ -125,4 +125,4 @@ class BrokerConfigs {
   Guarded<State> state_;
 };
 
-}  // namespace kz::broker
+}  // namespace kz::config

@@ -7,7 +7,7 @@
 #include "core/config/kafka_config.h"
 #include "core/text/text.h"
 
-namespace kz::broker {
+namespace kz::config {
 namespace {
 
 constexpr std::string_view kVariablePrefix = "KAFKA_", kExplicitPrefix = "KAFKA_CFG_";
@@ -113,4 +113,4 @@ std::expected<std::vector<std::string>, std::string> ignored_variables(std::span
   return out;
 }
 
-}  // namespace kz::broker
+}  // namespace kz::config

@@ -9,7 +9,7 @@
 
 #include "core/config/config_table.h"
 
-namespace kz::broker {
+namespace kz::config {
 
 // KAFKA_CFG_X overrides KAFKA_X. Variables that do not map to a key are ignored. So is KAFKA_LOG_DIR, which images and
 // init scripts use for the application log directory.
@@ -19,4 +19,4 @@ ConfigMap config_from_environment(std::span<const std::string> environment);
 // an ignored variable is a security setting of a container image, because the broker would run without that protection.
 std::expected<std::vector<std::string>, std::string> ignored_variables(std::span<const std::string> environment);
 
-}  // namespace kz::broker
+}  // namespace kz::config

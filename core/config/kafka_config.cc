@@ -8,7 +8,7 @@
 #include "core/text/text.h"
 #include "core/text/utf8.h"
 
-namespace kz::broker {
+namespace kz::config {
 
 namespace {
 
@@ -303,4 +303,4 @@ std::expected<KafkaConfig, ConfigProblem> KafkaConfig::from(const ConfigMap& pro
   return c;
 }
 
-}  // namespace kz::broker
+}  // namespace kz::config

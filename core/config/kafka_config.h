@@ -14,7 +14,7 @@
 #include "core/config/endpoint.h"
 #include "core/ports/log.h"
 
-namespace kz::broker {
+namespace kz::config {
 
 namespace config_member {
 using Int = int32_t;
@@ -83,4 +83,4 @@ LogConfig effective_log_config(const KafkaConfig& broker, const ConfigMap& overr
 // The broker's value of a topic key as text, e.g. "retention.ms" from log.retention.hours.
 std::string topic_default_from_broker(const KafkaConfig& broker, std::string_view topic_key);
 
-}  // namespace kz::broker
+}  // namespace kz::config

@@ -4,7 +4,7 @@
 
 #include "core/config/kafka_config.h"
 
-namespace kz::broker {
+namespace kz::config {
 
 namespace {
 
@@ -98,4 +98,4 @@ std::string topic_default_from_broker(const KafkaConfig& broker, std::string_vie
   return key && key->default_value ? key->default_value : "";
 }
 
-}  // namespace kz::broker
+}  // namespace kz::config

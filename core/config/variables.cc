@@ -1,6 +1,6 @@
 #include "core/config/variables.h"
 
-namespace kz::broker {
+namespace kz::config {
 
 std::optional<ConfigVariable> first_variable(std::string_view value) {
   constexpr size_t kNone = std::string_view::npos;
@@ -21,4 +21,4 @@ std::optional<ConfigVariable> first_variable(std::string_view value) {
   }
 }
 
-}  // namespace kz::broker
+}  // namespace kz::config

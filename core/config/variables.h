@@ -4,7 +4,7 @@
 #include <optional>
 #include <string_view>
 
-namespace kz::broker {
+namespace kz::config {
 
 // All members are views into the searched value.
 struct ConfigVariable {
@@ -14,4 +14,4 @@ struct ConfigVariable {
 
 std::optional<ConfigVariable> first_variable(std::string_view value);
 
-}  // namespace kz::broker
+}  // namespace kz::config

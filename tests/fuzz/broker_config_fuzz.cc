@@ -14,7 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace kz;
   const auto parsed = parse_properties({reinterpret_cast<const char*>(data), size});
   if (!parsed) return 0;
-  broker::ServerProperties properties;
+  config::ServerProperties properties;
   properties.add("server.properties", *parsed);
   fuzz::MemoryFs fs({});
   const auto loaded = server::validate_broker_config(properties, fs);
@@ -22,13 +22,13 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     KZ_ASSERT(!server::config_problems_text(loaded.error()).empty());
     return 0;
   }
-  const broker::KafkaConfig& config = loaded->config;
+  const config::KafkaConfig& config = loaded->config;
   KZ_ASSERT(client::parse_zk_connect(config.zookeeper_connect.value_or("")).has_value());
   KZ_ASSERT(!config.data_dirs.empty() && !config.bind_endpoints.empty());
   (void)broker::controller_config(config, 0);
   (void)broker::coordinator_config(config);
-  (void)broker::effective_log_config(config, {});
-  const broker::BrokerConfigs configs(properties.values);
+  (void)config::effective_log_config(config, {});
+  const config::BrokerConfigs configs(properties.values);
   (void)broker::authorizer_config(configs);
   (void)broker::unusable_listener(configs, {});
   return 0;

@@ -32,7 +32,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       }
       break;
     case 'e':
-      (void)broker::ignored_variables(zk::split_jvm_options(text, zk::OptionSyntax::kShellWords));
+      (void)config::ignored_variables(zk::split_jvm_options(text, zk::OptionSyntax::kShellWords));
       break;
     case 't':
       (void)sasl::check_unsecured_token(text, {"sub", "scope", {"read"}, 0}, 0);

@@ -15,7 +15,7 @@ namespace kz::cmd {
 struct NewVoter {
   BrokerId id = -1;
   std::string directory;  // of the metadata
-  std::vector<broker::Endpoint> endpoints;
+  std::vector<config::Endpoint> endpoints;
 };
 std::expected<NewVoter, ToolError> read_new_voter(const std::map<std::string, std::string>& properties);
 

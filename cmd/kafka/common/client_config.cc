@@ -90,10 +90,10 @@ std::expected<void, JavaException> ClientConfig::check() const {
       unknown += (unknown.empty() ? "" : ", ") + key;
       continue;
     }
-    if (auto parsed = broker::parse_config(k->key, value); !parsed) {
+    if (auto parsed = config::parse_config(k->key, value); !parsed) {
       const bool says_what = parsed.error().find(" must be ") != std::string::npos;
       return std::unexpected(
-          config_exception(parsed.error(), says_what ? "" : "allowed: " + broker::config_allowed(k->key)));
+          config_exception(parsed.error(), says_what ? "" : "allowed: " + config::config_allowed(k->key)));
     }
     if (!k->key.implemented) logger.warn("{}={} has no effect in kz", key, value);
   }
@@ -153,7 +153,7 @@ std::string ClientConfig::text(const std::string& key) const {
   const ClientKey* k = find_client_key(key);
   if (auto it = values_.find(key); it != values_.end()) {
     const std::string_view given = trim(it->second);
-    return k != nullptr && k->key.type == broker::ConfigType::kBoolean ? lower(given) : std::string(given);
+    return k != nullptr && k->key.type == config::ConfigType::kBoolean ? lower(given) : std::string(given);
   }
   if (k == nullptr) return {};
   const char* value = k->default_for(kind_);

@@ -3,9 +3,9 @@
 namespace kz::cmd {
 namespace {
 
-using broker::ConfigDynamic;
-using broker::ConfigType;
-using broker::Constraint;
+using config::ConfigDynamic;
+using config::ConfigType;
+using config::Constraint;
 
 constexpr uint8_t kA = 1, kP = 2, kC = 4, kAll = 7;
 

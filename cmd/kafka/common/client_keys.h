@@ -9,7 +9,7 @@
 namespace kz::cmd {
 
 struct ClientKey {
-  broker::ConfigKey key;  // default_value: for the kinds that have no other one
+  config::ConfigKey key;  // default_value: for the kinds that have no other one
   uint8_t kinds = 0;      // bits of ClientKind
   bool of(ClientKind kind) const { return (kinds & static_cast<uint8_t>(kind)) != 0; }
   const char* default_for(ClientKind) const { return key.default_value; }

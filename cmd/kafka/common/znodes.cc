@@ -182,7 +182,7 @@ KeeperCode Znodes::set_acl(const std::string& path, std::vector<zk::Acl> acl) {
 }
 
 KeeperCode Znodes::create_topic(const std::string& name, const broker::TopicNode& node,
-                                const broker::ConfigMap& config) {
+                                const config::ConfigMap& config) {
   using Op = client::ZkClient::Op;
   const std::string topic_path = zkpath::topic(name), config_path = zkpath::config("topics", name);
   const auto submit = [&](Op write_config) {
@@ -232,7 +232,7 @@ std::expected<std::vector<broker::AssignmentBroker>, ToolError> Znodes::live_bro
   return brokers;
 }
 
-std::expected<broker::ConfigMap, ToolError> Znodes::config(const std::string& type, const std::string& entity) {
+std::expected<config::ConfigMap, ToolError> Znodes::config(const std::string& type, const std::string& entity) {
   const std::string path = zkpath::config(type, entity);
   KZ_TRY(const std::string data, content(path));
   auto map = broker::decode_config(data);
@@ -240,7 +240,7 @@ std::expected<broker::ConfigMap, ToolError> Znodes::config(const std::string& ty
   return std::move(*map);
 }
 
-Done Znodes::change_config(const std::string& type, const std::string& entity, const broker::ConfigMap& config) {
+Done Znodes::change_config(const std::string& type, const std::string& entity, const config::ConfigMap& config) {
   const std::string path = zkpath::config(type, entity);
   if (auto c = set_or_create(path, broker::encode_config(config)); c != KeeperCode::kOk) {
     return std::unexpected(keeper_error(c, path));

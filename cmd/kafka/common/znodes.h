@@ -50,14 +50,14 @@ class Znodes {
   zk::KeeperCode set_acl(const std::string& path, std::vector<zk::Acl> acl);
 
   // Writes the topic's znode and its configuration in one multi. kNodeExists: the topic exists, and nothing is changed.
-  zk::KeeperCode create_topic(const std::string& name, const broker::TopicNode& node, const broker::ConfigMap& config);
+  zk::KeeperCode create_topic(const std::string& name, const broker::TopicNode& node, const config::ConfigMap& config);
   std::expected<std::optional<broker::TopicNode>, ToolError> topic(const std::string& name);
   // In order of id. Racks are all known or an error, unless they do not matter.
   std::expected<std::vector<broker::AssignmentBroker>, ToolError> live_brokers(bool rack_aware);
   // type and entity as in zkpath::config.
-  std::expected<broker::ConfigMap, ToolError> config(const std::string& type, const std::string& entity);
+  std::expected<config::ConfigMap, ToolError> config(const std::string& type, const std::string& entity);
   // Writes it and tells the brokers.
-  Done change_config(const std::string& type, const std::string& entity, const broker::ConfigMap& config);
+  Done change_config(const std::string& type, const std::string& entity, const config::ConfigMap& config);
 
   Rng& rng() { return runtime_.rng(); }
 

@@ -13,7 +13,7 @@
 namespace kz::cmd {
 namespace {
 
-using broker::ConfigDynamic;
+using config::ConfigDynamic;
 
 constexpr Option kConfigOptions[] = {kOutputOption};
 
@@ -21,7 +21,7 @@ std::string shown_default(const char* value) {
   return value == nullptr ? "none" : *value == '\0' ? "empty" : std::string(value);
 }
 
-std::string broker_change(const broker::ConfigKey& key) {
+std::string broker_change(const config::ConfigKey& key) {
   const std::string alter = "`kz configs --alter --broker ID --add-config " + std::string(key.name) + "=...`";
   switch (key.dynamic) {
     case ConfigDynamic::kReadOnly:
@@ -37,13 +37,13 @@ std::string broker_change(const broker::ConfigKey& key) {
 }
 
 // "log.retention.ms, log.retention.minutes" for a topic's key, its topic key for a broker's.
-std::string related_keys(const broker::ConfigKey& key, bool of_topic) {
+std::string related_keys(const config::ConfigKey& key, bool of_topic) {
   if (of_topic) {
     std::string keys;
     for (const char c : key.synonyms) keys += c == ',' ? std::string(", ") : std::string(1, c);
     return keys.empty() ? "" : "without it the broker's counts: " + keys;
   }
-  for (const auto& topic : broker::topic_config_keys()) {
+  for (const auto& topic : config::topic_config_keys()) {
     const std::string all = "," + std::string(topic.synonyms) + ",";
     if (all.find("," + std::string(key.name) + ",") != std::string::npos) {
       return "a topic's own " + std::string(topic.name) + " goes before it";
@@ -52,19 +52,19 @@ std::string related_keys(const broker::ConfigKey& key, bool of_topic) {
   return {};
 }
 
-std::string note_of(const broker::ConfigKey& key, std::string related) {
+std::string note_of(const config::ConfigKey& key, std::string related) {
   if (key.implemented) return related;
-  return "no effect on kz's brokers: " + std::string(broker::no_effect_reason(key));
+  return "no effect on kz's brokers: " + std::string(config::no_effect_reason(key));
 }
 
 void explain_kafka(const std::string& name, std::vector<ExplainedKey>& out) {
-  if (const auto* key = broker::find_broker_or_listener_key(name); key != nullptr) {
-    out.push_back({name, "broker", std::string(key->documentation), broker::config_allowed(*key),
+  if (const auto* key = config::find_broker_or_listener_key(name); key != nullptr) {
+    out.push_back({name, "broker", std::string(key->documentation), config::config_allowed(*key),
                    shown_default(key->default_value), "server.properties", broker_change(*key),
                    note_of(*key, related_keys(*key, false))});
   }
-  if (const auto* key = broker::find_topic_key(name); key != nullptr) {
-    out.push_back({name, "topic", std::string(key->documentation), broker::config_allowed(*key),
+  if (const auto* key = config::find_topic_key(name); key != nullptr) {
+    out.push_back({name, "topic", std::string(key->documentation), config::config_allowed(*key),
                    shown_default(key->default_value), "`kz topics --create --config " + name + "=...`",
                    "yes: `kz configs --alter --topic NAME --add-config " + name + "=...`",
                    note_of(*key, related_keys(*key, true))});
@@ -78,11 +78,11 @@ void explain_kafka(const std::string& name, std::vector<ExplainedKey>& out) {
   }
   const auto meanings = client_key_meanings();
   const auto meaning = std::find_if(meanings.begin(), meanings.end(), [&](const auto& m) { return name == m.key; });
-  const auto* brokers = broker::find_broker_key(name);  // ssl.* mean the same to both
+  const auto* brokers = config::find_broker_key(name);  // ssl.* mean the same to both
   const std::string said = meaning != meanings.end() ? meaning->meaning
                            : brokers != nullptr      ? std::string(brokers->documentation)
                                                      : "";
-  out.push_back({name, "client", said, broker::config_allowed(client->key), shown_default(client->key.default_value),
+  out.push_back({name, "client", said, config::config_allowed(client->key), shown_default(client->key.default_value),
                  "the client's properties (" + kinds + ")", "no: the client has to be started anew",
                  client->key.implemented ? "" : "no effect on kz's own tools"});
 }
@@ -130,7 +130,7 @@ std::string zoo_place(const std::string& name) {
 }
 
 void explain_zoo(std::string name, std::vector<ExplainedKey>& out) {
-  if (name.starts_with("zookeeper.") && broker::find_broker_key(name) == nullptr) name.erase(0, 10);  // as -D has it
+  if (name.starts_with("zookeeper.") && config::find_broker_key(name) == nullptr) name.erase(0, 10);  // as -D has it
   constexpr const char* kRestart = "no: the server has to be restarted";
   for (const zk::ConfigKey& key : zk::config_keys()) {
     if (!names_zoo_key(key.name, name)) continue;
@@ -215,7 +215,7 @@ std::vector<ExplainedKey> explain_config_key(const std::string& key) {
   explain_kafka(key, out);
   explain_quota(key, out);
   explain_zoo(key, out);
-  for (const auto& removed : broker::removed_config_keys()) {
+  for (const auto& removed : config::removed_config_keys()) {
     if (out.empty() && removed.name == key) {
       out.push_back({key, "broker", "gone since Kafka " + std::string(removed.version), "", "", "", "",
                      removed.instead.empty() ? "" : "its place has " + std::string(removed.instead)});
@@ -226,9 +226,9 @@ std::vector<ExplainedKey> explain_config_key(const std::string& key) {
 
 std::vector<std::string> config_key_names() {
   std::vector<std::string> names;
-  for (const auto& k : broker::broker_config_keys()) names.emplace_back(k.name);
-  for (const auto& k : broker::topic_config_keys()) names.emplace_back(k.name);
-  for (const auto& k : broker::newer_topic_config_keys()) names.emplace_back(k.name);
+  for (const auto& k : config::broker_config_keys()) names.emplace_back(k.name);
+  for (const auto& k : config::topic_config_keys()) names.emplace_back(k.name);
+  for (const auto& k : config::newer_topic_config_keys()) names.emplace_back(k.name);
   for (const auto& k : client_keys()) names.emplace_back(k.key.name);
   for (const auto& k : kQuotaKeys) names.emplace_back(k.name);
   for (const auto& k : zk::config_keys()) {

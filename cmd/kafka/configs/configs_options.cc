@@ -266,7 +266,7 @@ std::string planned_changes(const ConfigRequest& r, const std::map<std::string, 
   }
   std::string_view separator = ": ";
   const auto add = [&](const std::string& key, const std::string& change) {
-    const bool secret = is_scram_mechanism(key) || broker::password_key(key);
+    const bool secret = is_scram_mechanism(key) || config::password_key(key);
     const auto old = now.find(key);
     out += separator;
     out += key + (secret ? "" : change) + (secret || old == now.end() ? "" : " (now " + old->second + ")");

@@ -111,8 +111,8 @@ class ZkConfigs {
     const ZkEntities entity = entities_of(r_);
     auto added = stored_form(entity);
     if (!added) return std::unexpected(added.error());
-    KZ_TRY(const broker::ConfigMap stored, zk_.config(entity.root.type, entity.path()));
-    broker::ConfigMap configs = stored;
+    KZ_TRY(const config::ConfigMap stored, zk_.config(entity.root.type, entity.path()));
+    config::ConfigMap configs = stored;
     const std::string planned = planned_changes(r_, configs);
     std::vector<std::string> unknown;
     std::copy_if(r_.remove.begin(), r_.remove.end(), std::back_inserter(unknown),
@@ -159,9 +159,9 @@ class ZkConfigs {
   }
 
   // What is added, as it is stored: credentials and passwords are never kept as they were given.
-  std::expected<broker::ConfigMap, ToolError> stored_form(const ZkEntities& entity) {
+  std::expected<config::ConfigMap, ToolError> stored_form(const ZkEntities& entity) {
     if (entity.root.type == "brokers") return stored_broker_form();
-    broker::ConfigMap out = r_.add;
+    config::ConfigMap out = r_.add;
     if (entity.root.type == "topics") return out;
     for (auto& [key, value] : out) {
       if (entity.root.type == "users" && !entity.child && is_scram_mechanism(key)) {
@@ -180,7 +180,7 @@ class ZkConfigs {
     return out;
   }
 
-  std::expected<broker::ConfigMap, ToolError> stored_broker_form() {
+  std::expected<config::ConfigMap, ToolError> stored_broker_form() {
     KZ_TRY(const std::string running, running_brokers());
     if (!running.empty() && !only_quotas(r_)) {
       std::string add;
@@ -191,13 +191,13 @@ class ZkConfigs {
           " running. Broker configuration operations using ZooKeeper are only supported if the affected broker(s) are "
           "not running."));
     }
-    broker::ConfigMap out, encoder;
+    config::ConfigMap out, encoder;
     for (const auto& [key, value] : r_.add) (key.starts_with("password.encoder.") ? encoder : out)[key] = value;
-    if (auto valid = broker::BrokerConfigs::validate_dynamic(out, !r_.name().empty()); !valid) {
+    if (auto valid = config::BrokerConfigs::validate_dynamic(out, !r_.name().empty()); !valid) {
       return std::unexpected(ToolError("org.apache.kafka.common.config.ConfigException", valid.error()));
     }
     for (auto& [key, value] : out) {
-      if (!broker::password_key(key)) continue;
+      if (!config::password_key(key)) continue;
       if (!encoder.contains("password.encoder.secret")) {
         return std::unexpected(illegal_argument(
             "requirement failed: password.encoder.secret must be specified to update Set(" + key +

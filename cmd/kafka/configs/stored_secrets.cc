@@ -46,7 +46,7 @@ std::expected<std::string, ToolError> encrypted_password(const std::string& pass
   const auto setting = [&](const char* name) {
     const std::string key = "password.encoder." + std::string(name);
     const auto given = settings.find(key);
-    const auto* known = broker::find_broker_key(key);
+    const auto* known = config::find_broker_key(key);
     return given != settings.end() ? given->second : std::string(known->default_value);
   };
   const auto key_bits = java_int(setting("key.length")), iterations = java_int(setting("iterations"));

@@ -46,9 +46,9 @@ std::string topic_usage_problem(const Parsed& parsed, bool zookeeper);
 // which may know configuration keys that kz does not.
 std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& parsed, Output& out,
                                                           bool broker_validates = false);
-// Runs broker::validate_topic_config and returns its error as the exception that Kafka throws.
-std::expected<void, ToolError> check_topic_config(const broker::ConfigMap& overrides,
-                                                  const broker::ConfigMap& stored = {});
+// Runs config::validate_topic_config and returns its error as the exception that Kafka throws.
+std::expected<void, ToolError> check_topic_config(const config::ConfigMap& overrides,
+                                                  const config::ConfigMap& stored = {});
 
 // A topic as --describe shows it, from either source.
 struct TopicView {

@@ -125,7 +125,7 @@ std::expected<std::map<int32_t, std::vector<int32_t>>, ToolError> parse_assignme
 std::expected<std::vector<std::pair<std::string, std::string>>, ToolError> parse_configs(
     const std::vector<std::string>& items, bool broker_validates, Output& out) {
   std::vector<std::pair<std::string, std::string>> configs;
-  broker::ConfigMap map;
+  config::ConfigMap map;
   for (const std::string& item : items) {
     const size_t eq = item.find('=');
     // Java splits at every '=' and wants two parts; an empty last part does not count.
@@ -136,12 +136,12 @@ std::expected<std::vector<std::pair<std::string, std::string>>, ToolError> parse
     configs.emplace_back(trim(item.substr(0, eq)), trim(item.substr(eq + 1)));
     map[configs.back().first] = configs.back().second;
   }
-  broker::ConfigMap checked = map;
+  config::ConfigMap checked = map;
   if (broker_validates) {
     std::erase_if(checked, [](const auto& entry) {
-      const auto keys = broker::topic_config_keys();
-      const auto key = std::ranges::find(keys, entry.first, &broker::ConfigKey::name);
-      return key == keys.end() || key->constraint.kind == broker::Constraint::Kind::kVersion;
+      const auto keys = config::topic_config_keys();
+      const auto key = std::ranges::find(keys, entry.first, &config::ConfigKey::name);
+      return key == keys.end() || key->constraint.kind == config::Constraint::Kind::kVersion;
     });
   }
   if (auto valid = check_topic_config(checked); !valid) return std::unexpected(valid.error());
@@ -156,20 +156,12 @@ std::expected<std::vector<std::pair<std::string, std::string>>, ToolError> parse
 
 }  // namespace
 
-std::expected<void, ToolError> check_topic_config(const broker::ConfigMap& overrides, const broker::ConfigMap& stored) {
-  const auto valid = broker::validate_topic_config(overrides, stored);
+std::expected<void, ToolError> check_topic_config(const config::ConfigMap& overrides, const config::ConfigMap& stored) {
+  const auto valid = config::validate_topic_config(overrides, stored);
   if (valid) return {};
-  // Kafka throws ConfigException for a malformed value, but reports unknown keys first.
-  bool unknown_key = false, malformed_value = false;
-  for (const auto& [name, text] : overrides) {
-    if (const auto before = stored.find(name); before != stored.end() && before->second == text) continue;
-    const broker::ConfigKey* key = broker::find_topic_key(name);
-    unknown_key = unknown_key || key == nullptr;
-    malformed_value = malformed_value || (key != nullptr && !broker::parse_config(*key, text));
-  }
+  const bool invalid_value = valid.error().kind == config::ConfigProblem::Kind::kInvalidValue;
   return std::unexpected(ToolError(
-      malformed_value && !unknown_key ? "org.apache.kafka.common.config.ConfigException" : kInvalidConfiguration,
-      valid.error()));
+      invalid_value ? "org.apache.kafka.common.config.ConfigException" : kInvalidConfiguration, valid.error().message));
 }
 
 std::span<const Option> topic_option_table() { return kTopicsOptions; }
@@ -270,7 +262,7 @@ std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& p, Outpu
   o.configs = std::move(*configs);
   for (const std::string& name : p.all("delete-config")) {
     o.delete_configs.emplace_back(trim(name));
-    if (broker::find_topic_key(o.delete_configs.back()) == nullptr) {
+    if (config::find_topic_key(o.delete_configs.back()) == nullptr) {
       return std::unexpected(ToolError(kInvalidConfiguration, "Unknown topic config name: " + o.delete_configs.back()));
     }
   }

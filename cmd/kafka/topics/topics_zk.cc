@@ -97,7 +97,7 @@ class ZkTopics {
       out_.line("Would create topic " + name + ".");
       return {};
     }
-    broker::ConfigMap configs(o_.configs.begin(), o_.configs.end());
+    config::ConfigMap configs(o_.configs.begin(), o_.configs.end());
     TopicNode node;
     for (const auto& [index, ids] : assignment) node.partitions[index].replicas = ids;
     const KeeperCode code = zk_.create_topic(name, node, configs);
@@ -234,8 +234,8 @@ class ZkTopics {
         "WARNING: Altering topic configuration from this script has been deprecated and may be removed in future "
         "releases.");
     out_.line("         Going forward, please use kafka-configs.sh for this functionality");
-    KZ_TRY(const broker::ConfigMap stored, zk_.config("topics", t));
-    broker::ConfigMap map = stored;
+    KZ_TRY(const config::ConfigMap stored, zk_.config("topics", t));
+    config::ConfigMap map = stored;
     for (const auto& [k, v] : o_.configs) map[k] = v;
     for (const auto& k : o_.delete_configs) map.erase(k);
     if (auto valid = check_topic_config(map, stored); !valid) return std::unexpected(valid.error());

@@ -94,7 +94,7 @@ class BrokerServer::Impl {
   storage::FileSystem& fs_;
   BrokerOptions options_;
   log::Logger log_{"kafka.server.KafkaServer"};
-  std::optional<broker::LoadedConfig> loaded_;
+  std::optional<config::LoadedConfig> loaded_;
   broker::PeerLogin peer_login_, control_login_;
   std::optional<broker::Authorizer::Config> authorizer_;
   Rng seeds_;  // seeds the parts; used on the home executor
@@ -117,7 +117,7 @@ class BrokerServer::Impl {
   std::optional<storage::DiskPool> workers_;               // the parts of requests that are too expensive for a reactor
   std::unique_ptr<BrokerStorage> storage_;
   std::unique_ptr<BrokerZooKeeper> zookeeper_;
-  std::unique_ptr<broker::BrokerConfigs> configs_;
+  std::unique_ptr<config::BrokerConfigs> configs_;
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<BrokerPeers> peers_;
   std::unique_ptr<broker::ClusterMember> member_;
@@ -136,14 +136,14 @@ Started BrokerServer::Impl::configure() {
   id_ = loaded_->config.broker_id;
   log_.info("starting");
   for (const std::string& warning : loaded_->warnings) log_.warn("{}", warning);
-  configs_ = std::make_unique<broker::BrokerConfigs>(options_.properties.values);
+  configs_ = std::make_unique<config::BrokerConfigs>(options_.properties.values);
   if (const auto passwords = broker::ConfigPasswords::make(loaded_->config); !passwords) {
     return std::unexpected(passwords.error());
   }
   auto authorizer = broker::authorizer_config(*configs_);
   if (!authorizer) return std::unexpected(std::move(authorizer.error()));
   authorizer_ = std::move(*authorizer);
-  const broker::KafkaConfig& config = loaded_->config;
+  const config::KafkaConfig& config = loaded_->config;
   if (config.kz_metrics_port) {
     auto metrics = MetricsServer::open(fs_, config.kz_metrics_host, static_cast<uint16_t>(*config.kz_metrics_port));
     if (!metrics) return std::unexpected(std::move(metrics.error()));
@@ -157,7 +157,7 @@ Started BrokerServer::Impl::check_listeners() {
   if (std::string why = broker::unusable_listener(*configs_, options_.jaas); !why.empty()) {
     return std::unexpected(std::move(why));
   }
-  const std::shared_ptr<const broker::KafkaConfig> config = configs_->current();
+  const std::shared_ptr<const config::KafkaConfig> config = configs_->current();
   for (const auto& [listener, login] : {std::pair(&config->inter_broker_listener, &peer_login_),
                                         std::pair(&config->control_listener, &control_login_)}) {
     auto found = broker::peer_login(*configs_, options_.jaas, *listener);
@@ -180,7 +180,7 @@ Task<Started> BrokerServer::Impl::complete_listeners() {
       zookeeper_->port().get(path, false,
                              [d = std::move(done)](const broker::ZkResult& r) mutable { d(broker::stored_config(r)); });
     };
-    auto reading = zookeeper_->call<broker::ConfigMap>("the configuration of this broker", read);
+    auto reading = zookeeper_->call<config::ConfigMap>("the configuration of this broker", read);
     const auto stored = co_await reading;
     if (!stored) co_return std::unexpected(stored.error());
     configs_->set_dynamic(own, passwords->open(*stored).config);
@@ -196,7 +196,7 @@ Started BrokerServer::Impl::open_storage() {
 }
 
 Task<Started> BrokerServer::Impl::connect_zookeeper() {
-  const broker::KafkaConfig& config = loaded_->config;
+  const config::KafkaConfig& config = loaded_->config;
   control_.start_thread();
   log_.info("Connecting to zookeeper on {}", config.zookeeper_connect.value_or(""));
   report_waiting("ZooKeeper at " + config.zookeeper_connect.value_or(""));
@@ -250,7 +250,7 @@ Task<Started> BrokerServer::Impl::load() {
     });
   };
   memory_ = divide_memory(available_memory(fs_) / options_.brokers_in_process,
-                          broker::network_threads(loaded_->config.num_network_threads, cores()));
+                          config::network_threads(loaded_->config.num_network_threads, cores()));
   workers_.emplace("request-worker", memory_.workers);
   broker_host.limits = memory_.requests;
   broker_host.submit_to_workers = [this](std::move_only_function<void()> job) {
@@ -289,9 +289,9 @@ Task<Started> BrokerServer::Impl::load() {
 }
 
 Started BrokerServer::Impl::bind() {
-  const broker::KafkaConfig config = *configs_->current();  // includes dynamic changes
+  const config::KafkaConfig config = *configs_->current();  // includes dynamic changes
   // A dynamic change may double num.network.threads, so idle reactors are created in advance.
-  const size_t reactors = broker::network_threads(2 * int64_t{config.num_network_threads}, cores());
+  const size_t reactors = config::network_threads(2 * int64_t{config.num_network_threads}, cores());
   std::vector<net::Reactor*> pointers;
   for (size_t i = 0; i < reactors; ++i) {
     network_.push_back(std::make_unique<net::Reactor>(fmt::format("network-{}", i)));
@@ -476,7 +476,7 @@ BrokerDryRunResult BrokerServer::Impl::dry_run(const BrokerDryRun& input) {
   }
   if (configured && passed(check_listeners())) {
     const auto config = configs_->current();
-    for (const broker::Endpoint& e : config->bind_endpoints) {
+    for (const config::Endpoint& e : config->bind_endpoints) {
       passed(try_listener(*configs_, options_.jaas, e, input.running));
     }
     if (out.errors.empty() && passed(peer_access(peer_login_))) passed(peer_access(control_login_));

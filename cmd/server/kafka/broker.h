@@ -24,7 +24,7 @@
 namespace kz::server {
 
 struct BrokerOptions {
-  broker::ServerProperties properties;
+  config::ServerProperties properties;
   int brokers_in_process = 1;  // brokers in this process, which share the request memory limit
   // Called once, on any thread, if the broker cannot continue because every log directory failed. The process should
   // exit with status 1.
@@ -47,12 +47,12 @@ struct BrokerOptions {
 // The inputs of a startup dry run, which does not connect to ZooKeeper itself.
 struct BrokerDryRun {
   std::optional<std::string> cluster_id;         // from /cluster/id; empty if absent, nullopt if unknown
-  broker::ConfigMap stored_default, stored_own;  // from /config/brokers, with passwords still encrypted
+  config::ConfigMap stored_default, stored_own;  // from /config/brokers, with passwords still encrypted
   bool running = false;                          // the broker is running: accept ports in use and do not load logs
 };
 struct BrokerDryRunResult {
   std::vector<std::string> errors;                 // as startup would report them
-  std::unique_ptr<broker::BrokerConfigs> configs;  // with the dynamic values; null if the configuration is invalid
+  std::unique_ptr<config::BrokerConfigs> configs;  // with the dynamic values; null if the configuration is invalid
 };
 
 class BrokerServer {

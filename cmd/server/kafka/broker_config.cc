@@ -13,15 +13,15 @@
 namespace kz::server {
 namespace {
 
-using broker::ConfigKey;
-using broker::ConfigProblem;
-using broker::ServerProperties;
+using config::ConfigKey;
+using config::ConfigProblem;
+using config::ServerProperties;
 
 constexpr const char* kZkConnectKey = "zookeeper.connect";
 
 // Whether a value of this key can contain "#" by design.
 bool is_free_text(const ConfigKey& key) {
-  const bool text = key.type == broker::ConfigType::kString || key.type == broker::ConfigType::kList;
+  const bool text = key.type == config::ConfigType::kString || key.type == config::ConfigType::kList;
   return key.sensitive() ||
          (text && (!key.implemented || key.name == "broker.rack" || key.name == "ssl.principal.mapping.rules" ||
                    key.name.starts_with("sasl.oauthbearer.")));
@@ -51,7 +51,7 @@ class ConfigValidator {
  public:
   ConfigValidator(const ServerProperties& given, storage::FileSystem& fs) : given_(given), repaired_(given), fs_(fs) {}
 
-  std::expected<broker::LoadedConfig, std::vector<ConfigProblem>> run() {
+  std::expected<config::LoadedConfig, std::vector<ConfigProblem>> run() {
     for (const auto& [name, value] : given_.values) check_comment(name, value);
     check_zk_connect();
     auto loaded = load_dropping_bad_keys();
@@ -65,20 +65,20 @@ class ConfigValidator {
 
  private:
   ConfigProblem problem_at(const std::string& name, std::string_view message) const {
-    ConfigProblem out{"", 0, name, broker::password_key(name) ? "***" : given_.values.at(name), std::string(message)};
+    ConfigProblem out{"", 0, name, config::password_key(name) ? "***" : given_.values.at(name), std::string(message)};
     if (const auto at = given_.origin.find(name); at != given_.origin.end()) std::tie(out.file, out.line) = at->second;
     return out;
   }
 
   void check_comment(const std::string& name, const std::string& value) {
     const auto comment = find_trailing_comment(value);
-    const ConfigKey* key = broker::find_broker_or_listener_key(name);
-    const bool of_authorizer = name == broker::kSuperUsersKey || name == broker::kAllowWithoutAclsKey;
+    const ConfigKey* key = config::find_broker_or_listener_key(name);
+    const bool of_authorizer = name == config::kSuperUsersKey || name == config::kAllowWithoutAclsKey;
     if (!comment || (key == nullptr && !of_authorizer)) return;
     const bool path = key != nullptr && is_path(*key);
     ConfigProblem problem = problem_at(name, path ? kTrailingCommentInPathMessage : kTrailingCommentMessage);
     const auto exists = [this](const std::string& item) { return !find_trailing_comment(item) || fs_.exists(item); };
-    bool legal = name == broker::kSuperUsersKey || (key != nullptr && is_free_text(*key));
+    bool legal = name == config::kSuperUsersKey || (key != nullptr && is_free_text(*key));
     if (path) legal = std::ranges::all_of(comma_list(value), exists);
     // The command line and the environment have no comments, so a chroot with "#" can be given there.
     if (name == kZkConnectKey) legal = problem.line == 0 && zk_connect_problem(trim(value)).empty();
@@ -99,10 +99,10 @@ class ConfigValidator {
   }
 
   // Returns nullopt only if problems_ is not empty.
-  std::optional<broker::LoadedConfig> load_dropping_bad_keys() {
+  std::optional<config::LoadedConfig> load_dropping_bad_keys() {
     std::vector<std::string> dropped;
     for (;;) {
-      auto loaded = broker::load_config(repaired_);
+      auto loaded = config::load_config(repaired_);
       if (loaded) return std::move(*loaded);
       const ConfigProblem& problem = loaded.error();
       // A conflict with the default of a dropped key is not the user's mistake.
@@ -122,7 +122,7 @@ class ConfigValidator {
 
 }  // namespace
 
-std::expected<broker::LoadedConfig, std::vector<ConfigProblem>> validate_broker_config(
+std::expected<config::LoadedConfig, std::vector<ConfigProblem>> validate_broker_config(
     const ServerProperties& properties, storage::FileSystem& fs) {
   return ConfigValidator(properties, fs).run();
 }

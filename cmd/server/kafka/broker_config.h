@@ -12,10 +12,10 @@ namespace kz::server {
 // Runs load_config and the checks that need other layers: the syntax of zookeeper.connect, and comments after values.
 // `fs` is used only to check whether paths exist. On failure, returns at least one problem, ordered by file and line.
 // Any thread.
-std::expected<broker::LoadedConfig, std::vector<broker::ConfigProblem>> validate_broker_config(
-    const broker::ServerProperties& properties, storage::FileSystem& fs);
+std::expected<config::LoadedConfig, std::vector<config::ConfigProblem>> validate_broker_config(
+    const config::ServerProperties& properties, storage::FileSystem& fs);
 
 // Formats one line per problem, without a final newline.
-std::string config_problems_text(const std::vector<broker::ConfigProblem>& problems);
+std::string config_problems_text(const std::vector<config::ConfigProblem>& problems);
 
 }  // namespace kz::server

@@ -6,7 +6,7 @@ namespace kz::server {
 
 Task<std::expected<BrokerIdentity, std::string>> resolve_identity(BrokerZooKeeper& zookeeper, BrokerStorage& storage,
                                                                   broker::Registration& registration,
-                                                                  const broker::KafkaConfig& config) {
+                                                                  const config::KafkaConfig& config) {
   BrokerIdentity out;
   auto finding_cluster_id =
       zookeeper.call<std::string>("/cluster/id", [&](auto done) { registration.find_cluster_id(std::move(done)); });

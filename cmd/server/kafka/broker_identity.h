@@ -22,6 +22,6 @@ struct BrokerIdentity {
 // Also creates the top-level znodes. All references outlive the task. The error is a message for the user.
 Task<std::expected<BrokerIdentity, std::string>> resolve_identity(BrokerZooKeeper& zookeeper, BrokerStorage& storage,
                                                                   broker::Registration& registration,
-                                                                  const broker::KafkaConfig& config);
+                                                                  const config::KafkaConfig& config);
 
 }  // namespace kz::server

@@ -25,10 +25,10 @@ std::string host_name() {
 
 // Returns a hint if `listeners` is set dynamically, because the operator will not find that value in server.properties.
 // Otherwise returns an empty string.
-std::string stored_listeners_remedy(broker::Broker& self, const broker::KafkaConfig& config) {
-  broker::ConfigMap stored;
-  for (const broker::ConfigEntry& entry : self.configs().describe_broker()) {
-    if (entry.source == broker::ConfigSource::kDynamicBrokerConfig) stored[entry.name] = entry.value.value_or("");
+std::string stored_listeners_remedy(broker::Broker& self, const config::KafkaConfig& config) {
+  config::ConfigMap stored;
+  for (const config::ConfigEntry& entry : self.configs().describe_broker()) {
+    if (entry.source == config::ConfigSource::kDynamicBrokerConfig) stored[entry.name] = entry.value.value_or("");
   }
   if (!stored.contains("listeners")) return {};
   return fmt::format(
@@ -55,23 +55,23 @@ std::string store_times(const std::optional<tls::Settings>& settings,
 
 std::string display_host(const std::string& host) { return host.empty() ? "0.0.0.0" : host; }
 
-const broker::Endpoint* listener_in(const std::vector<broker::Endpoint>& all, const std::string& listener) {
-  const auto at = std::ranges::find(all, listener, &broker::Endpoint::listener);
+const config::Endpoint* listener_in(const std::vector<config::Endpoint>& all, const std::string& listener) {
+  const auto at = std::ranges::find(all, listener, &config::Endpoint::listener);
   return at == all.end() ? nullptr : &*at;
 }
 
-bool is_inter_broker(const broker::BrokerConfigs& configs, const broker::Endpoint& endpoint) {
+bool is_inter_broker(const config::BrokerConfigs& configs, const config::Endpoint& endpoint) {
   const auto config = configs.current();
   return endpoint.listener == config->inter_broker_listener || endpoint.listener == config->control_listener;
 }
 
-std::string inter_broker_tls_error(const broker::Endpoint& endpoint, const std::string& why, const char* remedy) {
+std::string inter_broker_tls_error(const config::Endpoint& endpoint, const std::string& why, const char* remedy) {
   return fmt::format("listener {}: with these ssl.* settings brokers could not authenticate each other: {}. {}",
                      endpoint.listener, why, remedy);
 }
 
 // Formats Apache Kafka's error message, followed by the remedy.
-std::string bind_failure(const broker::Endpoint& endpoint, const Error& error) {
+std::string bind_failure(const config::Endpoint& endpoint, const Error& error) {
   std::string why = error_text(error), remedy;
   why[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(why[0])));  // Java's messages are capitalized
   if (error.code == Errc::kNotFound) {
@@ -96,8 +96,8 @@ struct LoadedListener {
   std::string store_times;
 };
 
-std::expected<LoadedListener, std::string> load_listener(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
-                                                         const broker::Endpoint& endpoint) {
+std::expected<LoadedListener, std::string> load_listener(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                                                         const config::Endpoint& endpoint) {
   LoadedListener out;
   KZ_TRY(out.clients, broker::listener_security(configs, jaas, endpoint));
   KZ_TRY(const auto settings, broker::listener_tls(configs, endpoint));
@@ -127,8 +127,8 @@ std::expected<LoadedListener, std::string> load_listener(const broker::BrokerCon
 
 }  // namespace
 
-std::expected<void, std::string> try_listener(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
-                                              const broker::Endpoint& endpoint, bool port_may_be_in_use) {
+std::expected<void, std::string> try_listener(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                                              const config::Endpoint& endpoint, bool port_may_be_in_use) {
   KZ_CHECK(load_listener(configs, jaas, endpoint));
   const auto fd = net::listen_socket(endpoint.host, static_cast<uint16_t>(endpoint.port), 1, -1);
   if (fd) ::close(*fd);
@@ -136,8 +136,8 @@ std::expected<void, std::string> try_listener(const broker::BrokerConfigs& confi
   return std::unexpected(bind_failure(endpoint, fd.error()));
 }
 
-std::string unusable_store(const broker::BrokerConfigs& now, const broker::BrokerConfigs& wanted,
-                           const zk::JaasFile& jaas, const broker::Endpoint& endpoint) {
+std::string unusable_store(const config::BrokerConfigs& now, const config::BrokerConfigs& wanted,
+                           const zk::JaasFile& jaas, const config::Endpoint& endpoint) {
   if (const auto loaded = load_listener(wanted, jaas, endpoint); !loaded) return loaded.error();
   if (!is_inter_broker(wanted, endpoint)) return {};
   const auto before = broker::listener_tls(now, endpoint).value_or(std::nullopt);
@@ -151,7 +151,7 @@ std::string unusable_store(const broker::BrokerConfigs& now, const broker::Broke
                                 "Add the new authority to the trust stores first, then change the keys");
 }
 
-std::expected<net::TlsConfig, std::string> BrokerListeners::configure_security(const broker::Endpoint& endpoint) {
+std::expected<net::TlsConfig, std::string> BrokerListeners::configure_security(const config::Endpoint& endpoint) {
   broker::Security& security = broker_.security();
   KZ_TRY(LoadedListener loaded, load_listener(broker_.configs(), security.jaas, endpoint));
   if (loaded.issuer_keys) security.credentials().set_issuer_keys(loaded.clients.issuer->keys_url, loaded.issuer_keys);
@@ -166,7 +166,7 @@ std::expected<net::TlsConfig, std::string> BrokerListeners::configure_security(c
   return std::move(loaded.tls);
 }
 
-void BrokerListeners::reconfigure_security(const broker::Endpoint& endpoint) {
+void BrokerListeners::reconfigure_security(const config::Endpoint& endpoint) {
   if (endpoint.security_protocol == "PLAINTEXT") return;
   auto tls = configure_security(endpoint);
   if (tls) {
@@ -178,7 +178,7 @@ void BrokerListeners::reconfigure_security(const broker::Endpoint& endpoint) {
 
 bool BrokerListeners::reload_changed_certificates() {
   bool renewed = false;
-  for (const broker::Endpoint& endpoint : std::vector(configured_)) {
+  for (const config::Endpoint& endpoint : std::vector(configured_)) {
     const auto settings = broker::listener_tls(broker_.configs(), endpoint);
     const auto clients = broker_.security().listener(endpoint.listener);
     if (!settings || !clients || store_times(*settings, clients->issuer) == store_times_[endpoint.listener]) continue;
@@ -189,8 +189,8 @@ bool BrokerListeners::reload_changed_certificates() {
   return renewed;
 }
 
-std::expected<void, std::string> BrokerListeners::bind(const broker::Endpoint& endpoint,
-                                                       const broker::KafkaConfig& config) {
+std::expected<void, std::string> BrokerListeners::bind(const config::Endpoint& endpoint,
+                                                       const config::KafkaConfig& config) {
   auto tls = configure_security(endpoint);
   if (!tls) return std::unexpected(std::move(tls.error()));
   net::KafkaListenOptions listen;
@@ -219,18 +219,18 @@ std::expected<void, std::string> BrokerListeners::bind(const broker::Endpoint& e
   return {};
 }
 
-std::expected<void, std::string> BrokerListeners::open(const broker::KafkaConfig& config) {
-  for (const broker::Endpoint& endpoint : config.bind_endpoints) {
+std::expected<void, std::string> BrokerListeners::open(const config::KafkaConfig& config) {
+  for (const config::Endpoint& endpoint : config.bind_endpoints) {
     if (auto bound = bind(endpoint, config); !bound)
       return std::unexpected(bound.error() + stored_listeners_remedy(broker_, config));
   }
   return {};
 }
 
-void BrokerListeners::reconfigure(const broker::KafkaConfig& config) {
-  const std::vector<broker::Endpoint> before = configured_;
-  for (const broker::Endpoint& old : before) {
-    const broker::Endpoint* now = listener_in(config.bind_endpoints, old.listener);
+void BrokerListeners::reconfigure(const config::KafkaConfig& config) {
+  const std::vector<config::Endpoint> before = configured_;
+  for (const config::Endpoint& old : before) {
+    const config::Endpoint* now = listener_in(config.bind_endpoints, old.listener);
     if (now && *now == old) {
       reconfigure_security(old);
       continue;
@@ -241,20 +241,20 @@ void BrokerListeners::reconfigure(const broker::KafkaConfig& config) {
     std::erase(configured_, old);
     bound_.with([&](auto& bound) { std::erase_if(bound, [&](const auto& b) { return b.name == old.listener; }); });
   }
-  for (const broker::Endpoint& endpoint : config.bind_endpoints) {
+  for (const config::Endpoint& endpoint : config.bind_endpoints) {
     if (listener_in(configured_, endpoint.listener)) continue;
     const auto bound = bind(endpoint, config);
     if (bound) continue;
     log_.error("{}", bound.error());
-    const broker::Endpoint* old = listener_in(before, endpoint.listener);
+    const config::Endpoint* old = listener_in(before, endpoint.listener);
     if (old && !bind(*old, config)) log_.error("Listener {} is closed", endpoint.listener);
   }
 }
 
-std::vector<broker::Endpoint> BrokerListeners::advertised(const broker::KafkaConfig& config) const {
-  std::vector<broker::Endpoint> out = config.advertised;
+std::vector<config::Endpoint> BrokerListeners::advertised(const config::KafkaConfig& config) const {
+  std::vector<config::Endpoint> out = config.advertised;
   const std::vector<Listening> bound = listening();
-  for (broker::Endpoint& endpoint : out) {
+  for (config::Endpoint& endpoint : out) {
     for (const Listening& l : bound) {
       if (l.name == endpoint.listener && endpoint.port == 0) endpoint.port = l.port;
     }

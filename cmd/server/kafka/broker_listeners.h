@@ -28,25 +28,25 @@ struct Listening {
 
 // A broker::Security::StoreCheck. Loads the listener's stores as startup would, and returns why they are unusable or an
 // empty string. On an inter-broker listener, brokers with the old and the new settings must accept each other.
-std::string unusable_store(const broker::BrokerConfigs& now, const broker::BrokerConfigs& wanted,
-                           const zk::JaasFile& jaas, const broker::Endpoint& endpoint);
+std::string unusable_store(const config::BrokerConfigs& now, const config::BrokerConfigs& wanted,
+                           const zk::JaasFile& jaas, const config::Endpoint& endpoint);
 
 // Loads the listener's keys and logins and binds its address as startup would, then closes the socket.
-std::expected<void, std::string> try_listener(const broker::BrokerConfigs& configs, const zk::JaasFile& jaas,
-                                              const broker::Endpoint& endpoint, bool port_may_be_in_use);
+std::expected<void, std::string> try_listener(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                                              const config::Endpoint& endpoint, bool port_may_be_in_use);
 
 class BrokerListeners {
  public:
   // All references outlive the object. `file` is server.properties, which shows whether a socket option was set
   // explicitly.
   BrokerListeners(net::SocketServer& socket_server, broker::Broker& broker, const BrokerMemory& memory,
-                  const broker::ConfigMap& file)
+                  const config::ConfigMap& file)
       : socket_server_(socket_server), broker_(broker), memory_(memory), file_(file) {}
 
   // Binds all listeners at startup. The error starts with Kafka's message.
-  std::expected<void, std::string> open(const broker::KafkaConfig& config);
+  std::expected<void, std::string> open(const config::KafkaConfig& config);
   // Applies a configuration change. A bind failure is logged and retried with the next change.
-  void reconfigure(const broker::KafkaConfig& config);
+  void reconfigure(const config::KafkaConfig& config);
   // Reloads key and trust stores whose files have changed. Returns whether any did.
   bool reload_changed_certificates();
 
@@ -54,19 +54,19 @@ class BrokerListeners {
     return bound_.with([](const auto& bound) { return bound; });
   }
   // Returns the advertised listeners, with port 0 replaced by the bound port and an empty host by this machine's name.
-  std::vector<broker::Endpoint> advertised(const broker::KafkaConfig& config) const;
+  std::vector<config::Endpoint> advertised(const config::KafkaConfig& config) const;
 
  private:
-  std::expected<void, std::string> bind(const broker::Endpoint& endpoint, const broker::KafkaConfig& config);
+  std::expected<void, std::string> bind(const config::Endpoint& endpoint, const config::KafkaConfig& config);
   // Installs the listener's authentication settings and returns its TLS configuration.
-  std::expected<net::TlsConfig, std::string> configure_security(const broker::Endpoint& endpoint);
-  void reconfigure_security(const broker::Endpoint& endpoint);
+  std::expected<net::TlsConfig, std::string> configure_security(const config::Endpoint& endpoint);
+  void reconfigure_security(const config::Endpoint& endpoint);
 
   net::SocketServer& socket_server_;
   broker::Broker& broker_;
   const BrokerMemory memory_;
-  const broker::ConfigMap& file_;
-  std::vector<broker::Endpoint> configured_;        // the configured endpoints of the bound listeners
+  const config::ConfigMap& file_;
+  std::vector<config::Endpoint> configured_;        // the configured endpoints of the bound listeners
   std::map<std::string, std::string> store_times_;  // by listener: modification times of its key and trust stores
   Guarded<std::vector<Listening>> bound_;
   log::Logger log_{"kafka.network.SocketServer"};

@@ -16,7 +16,7 @@ namespace kz::server {
 
 namespace {
 broker::ReplicationConfig replication_config(broker::Broker& broker) {
-  const broker::KafkaConfig& config = broker.config();
+  const config::KafkaConfig& config = broker.config();
   broker::ReplicationConfig out;
   out.fetcher.self = broker.id();
   out.fetcher.quota = &broker.replicas().follower_quota();
@@ -35,7 +35,7 @@ broker::ReplicationConfig replication_config(broker::Broker& broker) {
   return out;
 }
 
-broker::LogDirMovesConfig moves_config(const broker::KafkaConfig& config) {
+broker::LogDirMovesConfig moves_config(const config::KafkaConfig& config) {
   broker::LogDirMovesConfig out;
   out.threads =
       std::max(config.num_replica_alter_log_dirs_threads.value_or(static_cast<int32_t>(config.data_dirs.size())), 1);
@@ -86,7 +86,7 @@ BrokerPeers::BrokerPeers(broker::Broker& broker, broker::ZkPort& zk, net::Reacto
       control_rng_(control_rng),
       reactor_("replication"),
       rng_(seed) {
-  const broker::KafkaConfig& config = broker_.config();
+  const config::KafkaConfig& config = broker_.config();
   control_connector_ = std::make_unique<net::TcpConnector>(control_, connector_options(control_access_));
   control_link_ = std::make_unique<broker::ControllerLink>(connections_config("to the controller", control_access_),
                                                            config.control_listener, broker_.replicas(),
@@ -98,8 +98,8 @@ BrokerPeers::~BrokerPeers() { stop(); }
 broker::ClusterMember::Host BrokerPeers::host() {
   broker::ClusterMember::Host out;
   out.channels = [this](const broker::BrokerNode& node) -> std::unique_ptr<broker::BrokerChannel> {
-    const broker::KafkaConfig& config = broker_.config();
-    const broker::Endpoint* endpoint = broker::find_endpoint(node.endpoints, config.control_listener);
+    const config::KafkaConfig& config = broker_.config();
+    const config::Endpoint* endpoint = broker::find_endpoint(node.endpoints, config.control_listener);
     if (endpoint == nullptr) {
       log::Logger("kafka.controller.ControllerChannelManager", fmt::format("Controller id={}", broker_.id()))
           .error("{}", broker::missing_listener(node.id, config.control_listener, "it receives no control requests"));
@@ -138,7 +138,7 @@ broker::ClusterMember::Host BrokerPeers::host() {
 
 void BrokerPeers::start(broker::ClusterMember& member) {
   member_ = &member;
-  const broker::KafkaConfig& config = broker_.config();
+  const config::KafkaConfig& config = broker_.config();
   reactor_.start_thread();
   running_ = true;
   reactor_.run_sync([&] {
@@ -187,7 +187,7 @@ void BrokerPeers::set_tls(const std::optional<net::TlsConfig>& tls, const std::o
   });
 }
 
-void BrokerPeers::reconfigure(const broker::KafkaConfig& config) {
+void BrokerPeers::reconfigure(const config::KafkaConfig& config) {
   replication_->set_fetchers(std::max(config.num_replica_fetchers, 1));
 }
 

@@ -50,7 +50,7 @@ class BrokerPeers {
   // listener (`control`). nullopt keeps the current one. Call it on the control reactor.
   void set_tls(const std::optional<net::TlsConfig>& tls, const std::optional<net::TlsConfig>& control);
   // Applies num.replica.fetchers. Valid between start() and stop().
-  void reconfigure(const broker::KafkaConfig& config);
+  void reconfigure(const config::KafkaConfig& config);
   // Both are valid between start() and stop().
   broker::AlterPartitionManager* isr_changes() const { return isr_changes_.get(); }
   broker::LogDirMoves* log_dir_moves() const { return log_dir_moves_.get(); }

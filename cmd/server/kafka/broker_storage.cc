@@ -15,7 +15,7 @@ namespace {
 
 constexpr Duration kFirstRetention = ms(30000);  // LogManager.InitialTaskDelayMs
 
-storage::CleanerOptions cleaner_options(const broker::KafkaConfig& config) {
+storage::CleanerOptions cleaner_options(const config::KafkaConfig& config) {
   storage::CleanerOptions options;
   options.threads = config.log_cleaner_threads;
   options.dedupe_buffer_bytes = config.log_cleaner_dedupe_buffer_size;
@@ -29,7 +29,7 @@ storage::CleanerOptions cleaner_options(const broker::KafkaConfig& config) {
 
 class BrokerStorage::Impl {
  public:
-  Impl(storage::FileSystem& fs, const broker::KafkaConfig& config, uint64_t seed,
+  Impl(storage::FileSystem& fs, const config::KafkaConfig& config, uint64_t seed,
        std::function<void(const std::string&)> on_fatal)
       : fs_(fs), config_(config), on_fatal_(std::move(on_fatal)), logs_(fs, options_of(config, seed)) {
     logs_.on_directory_failed = [this](const std::string& directory, const std::string& why) {
@@ -39,7 +39,7 @@ class BrokerStorage::Impl {
       cleaner_ = std::make_shared<storage::LogCleaner>(fs, logs_, cleaner_options(config), seed);
   }
 
-  std::expected<void, std::string> load(const broker::BrokerConfigs& configs, unsigned cores) {
+  std::expected<void, std::string> load(const config::BrokerConfigs& configs, unsigned cores) {
     const auto config = configs.current();
     reconfigure(*config);  // loading drops expired producers
     storage::LogThreads threads{.cores = cores};
@@ -53,7 +53,7 @@ class BrokerStorage::Impl {
     return loaded;
   }
 
-  void reconfigure(const broker::KafkaConfig& config) {
+  void reconfigure(const config::KafkaConfig& config) {
     logs_.set_producer_expiration(config.producer_id_expiration_ms);
     if (!cleaner_) return;
     cleaner_->set_options(cleaner_options(config));
@@ -132,18 +132,18 @@ class BrokerStorage::Impl {
   }
 
   storage::FileSystem& fs_;
-  const broker::KafkaConfig config_;
+  const config::KafkaConfig config_;
   std::function<void(const std::string&)> on_fatal_;
   log::Logger log_{"kafka.server.KafkaServer"};
   storage::LogManager logs_;
   std::shared_ptr<storage::LogCleaner> cleaner_;  // null: log.cleaner.enable=false
 
  private:
-  static storage::LogManagerOptions options_of(const broker::KafkaConfig& config, uint64_t seed) {
+  static storage::LogManagerOptions options_of(const config::KafkaConfig& config, uint64_t seed) {
     storage::LogManagerOptions options;
     // Absolute, as clients name them when they move replicas.
     for (const std::string& dir : config.data_dirs) options.dirs.push_back(storage::absolute_path(dir));
-    options.defaults = broker::effective_log_config(config, {});
+    options.defaults = config::effective_log_config(config, {});
     options.producer_expiration_ms = config.producer_id_expiration_ms;
     // Hashed, because directory names are visible and must not reveal the seed of the cleaner's hash keys.
     options.seed = siphash({seed, 0}, {}).first;
@@ -189,7 +189,7 @@ class BrokerStorage::Impl {
 };
 
 std::expected<std::unique_ptr<BrokerStorage>, std::string> BrokerStorage::open(
-    storage::FileSystem& fs, const broker::KafkaConfig& config, uint64_t seed,
+    storage::FileSystem& fs, const config::KafkaConfig& config, uint64_t seed,
     std::function<void(const std::string&)> on_fatal) {
   auto impl = std::make_unique<Impl>(fs, config, seed, std::move(on_fatal));
   if (auto opened = impl->logs_.open(); !opened) return std::unexpected(opened.error());
@@ -233,10 +233,10 @@ std::expected<void, std::string> BrokerStorage::write_identity(const std::string
   return {};
 }
 
-std::expected<void, std::string> BrokerStorage::load(const broker::BrokerConfigs& configs, unsigned cores) {
+std::expected<void, std::string> BrokerStorage::load(const config::BrokerConfigs& configs, unsigned cores) {
   return impl_->load(configs, cores);
 }
-void BrokerStorage::reconfigure(const broker::KafkaConfig& config) { impl_->reconfigure(config); }
+void BrokerStorage::reconfigure(const config::KafkaConfig& config) { impl_->reconfigure(config); }
 void BrokerStorage::start_housekeeping(Executor& executor) { impl_->start(executor); }
 void BrokerStorage::stop_housekeeping() { impl_->stop_timers(); }
 void BrokerStorage::stop(bool clean) { impl_->stop(clean); }

@@ -22,7 +22,7 @@ class BrokerStorage {
   // Creates and locks the directories. `seed` is used for the names of deleted partition directories. `on_fatal` is
   // called when the last log directory fails. Errors are one line for the user.
   static std::expected<std::unique_ptr<BrokerStorage>, std::string> open(
-      storage::FileSystem& fs, const broker::KafkaConfig& config, uint64_t seed,
+      storage::FileSystem& fs, const config::KafkaConfig& config, uint64_t seed,
       std::function<void(const std::string&)> on_fatal);
   ~BrokerStorage();
 
@@ -43,9 +43,9 @@ class BrokerStorage {
   std::expected<BrokerId, std::string> check_identity(const std::string& cluster_id, BrokerId configured);
   std::expected<void, std::string> write_identity(const std::string& cluster_id, BrokerId id);
   // Opens every log. Call it after the dynamic topic and broker configurations are loaded.
-  std::expected<void, std::string> load(const broker::BrokerConfigs& configs, unsigned cores);
+  std::expected<void, std::string> load(const config::BrokerConfigs& configs, unsigned cores);
   // Applies producer.id.expiration.ms and log.cleaner.*. After start_housekeeping(), call it only on the executor.
-  void reconfigure(const broker::KafkaConfig& config);
+  void reconfigure(const config::KafkaConfig& config);
   // Starts the periodic tasks. Their timers run on the executor and the work on a disk thread. Call it on the executor.
   void start_housekeeping(Executor& executor);
   // Call it on the executor, before stop().

@@ -13,7 +13,7 @@ net::ConnectorOptions connector_options(const net::TlsConfig& tls) {
 
 }  // namespace
 
-broker::ZkClientPort::Config zookeeper_of(const broker::KafkaConfig& config, const BrokerOptions& options) {
+broker::ZkClientPort::Config zookeeper_of(const config::KafkaConfig& config, const BrokerOptions& options) {
   broker::ZkClientPort::Config zk;
   zk.connect = config.zookeeper_connect.value_or("");
   zk.session_timeout_ms = config.zookeeper_session_timeout_ms;
@@ -25,7 +25,7 @@ broker::ZkClientPort::Config zookeeper_of(const broker::KafkaConfig& config, con
 }
 
 BrokerZooKeeper::BrokerZooKeeper(storage::FileSystem& fs, const BrokerOptions& options,
-                                 const broker::KafkaConfig& config, std::string session_file, std::string lock,
+                                 const config::KafkaConfig& config, std::string session_file, std::string lock,
                                  Executor& home, net::Reactor& control, Rng& control_rng)
     : fs_(fs),
       options_(options),

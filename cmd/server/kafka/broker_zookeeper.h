@@ -20,14 +20,14 @@
 namespace kz::server {
 
 // Returns the configuration of the broker's ZooKeeper client.
-broker::ZkClientPort::Config zookeeper_of(const broker::KafkaConfig& config, const BrokerOptions& options);
+broker::ZkClientPort::Config zookeeper_of(const config::KafkaConfig& config, const BrokerOptions& options);
 
 class BrokerZooKeeper {
  public:
   // `home` runs the startup steps. `session_file` is where the session is saved for the next process, and `lock` is the
   // FileLock::identity() of that file's log directory. All references outlive the object.
   // Construct and destroy it on the control reactor. Call the other methods from the startup and shutdown steps.
-  BrokerZooKeeper(storage::FileSystem& fs, const BrokerOptions& options, const broker::KafkaConfig& config,
+  BrokerZooKeeper(storage::FileSystem& fs, const BrokerOptions& options, const config::KafkaConfig& config,
                   std::string session_file, std::string lock, Executor& home, net::Reactor& control, Rng& control_rng);
 
   Task<std::expected<void, std::string>> connect();

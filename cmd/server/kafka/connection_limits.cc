@@ -43,9 +43,9 @@ const std::vector<std::string>& LimitedHosts::addresses(const std::string& host)
   return at->second;
 }
 
-net::ConnectionLimits connection_limits(const broker::BrokerConfigs& configs, const broker::ClientQuotas& quotas,
+net::ConnectionLimits connection_limits(const config::BrokerConfigs& configs, const broker::ClientQuotas& quotas,
                                         LimitedHosts& hosts) {
-  const std::shared_ptr<const broker::KafkaConfig> config = configs.current();
+  const std::shared_ptr<const config::KafkaConfig> config = configs.current();
   constexpr int32_t kNone = net::ConnectionLimits::kNone;
   net::ConnectionLimits limits;
   limits.total = config->max_connections;
@@ -56,7 +56,7 @@ net::ConnectionLimits connection_limits(const broker::BrokerConfigs& configs, co
   set_addresses(limits.per_second_of_ip, quotas.address_rates(), hosts);
   limits.window.samples = config->quota_window_num;
   limits.window.length = std::chrono::seconds(config->quota_window_size_seconds);
-  for (const broker::Endpoint& endpoint : config->bind_endpoints) {
+  for (const config::Endpoint& endpoint : config->bind_endpoints) {
     const auto total = configs.listener_limit(endpoint.listener, "max.connections");
     const auto per_second = configs.listener_limit(endpoint.listener, "max.connection.creation.rate");
     if (!total && !per_second) continue;

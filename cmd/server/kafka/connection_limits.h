@@ -31,7 +31,7 @@ class LimitedHosts {
 };
 
 // Combines max.connections*, max.connection.creation.rate and the connection_creation_rate quotas.
-net::ConnectionLimits connection_limits(const broker::BrokerConfigs& configs, const broker::ClientQuotas& quotas,
+net::ConnectionLimits connection_limits(const config::BrokerConfigs& configs, const broker::ClientQuotas& quotas,
                                         LimitedHosts& hosts);
 
 }  // namespace kz::server

@@ -17,8 +17,8 @@ DynamicConfigListener::DynamicConfigListener(const Parts& parts)
       log_("kafka.server.KafkaServer", fmt::format("KafkaServer id={}", parts.broker.id())) {}
 
 void DynamicConfigListener::reconfigure() {
-  const std::shared_ptr<const broker::KafkaConfig> config = parts_.broker.configs().current();
-  const size_t threads = broker::network_threads(config->num_network_threads, parts_.cores);
+  const std::shared_ptr<const config::KafkaConfig> config = parts_.broker.configs().current();
+  const size_t threads = config::network_threads(config->num_network_threads, parts_.cores);
   const bool changed = std::exchange(network_threads_, config->num_network_threads) != config->num_network_threads;
   if (changed && threads > parts_.reactors) {
     log_.warn("num.network.threads={}: using {} threads until the next restart", config->num_network_threads,
@@ -62,7 +62,7 @@ void DynamicConfigListener::renew_peer_tls() {
     const auto access = PeerAccess::make(*login);
     return access ? std::optional(access->tls) : std::nullopt;
   };
-  const std::shared_ptr<const broker::KafkaConfig> config = parts_.broker.configs().current();
+  const std::shared_ptr<const config::KafkaConfig> config = parts_.broker.configs().current();
   parts_.peers.set_tls(tls_of(config->inter_broker_listener), tls_of(config->control_listener));
 }
 

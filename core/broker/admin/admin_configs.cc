@@ -11,6 +11,7 @@
 
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/admin/logger_levels.h"
+#include "core/broker/config_types.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_reads.h"
@@ -58,7 +59,7 @@ ZkRequest config_write(const std::string& path, const ZkResult& read, const Conf
 bool touches_security(const ConfigAlteration& alteration, const ConfigMap& stored, const Endpoint& endpoint) {
   const auto affects_listener = [own = "listener.name." + lower(endpoint.listener) + "."](const std::string& key) {
     if (key.starts_with("listener.name.")) return key.starts_with(own) && !key.starts_with(own + "max.connection");
-    return key.starts_with("listener") || listener_security_key(key);
+    return key.starts_with("listener") || config::listener_security_key(key);
   };
   return std::ranges::any_of(alteration.entries, affects_listener, &ConfigAlteration::Entry::name) ||
          (alteration.replace_all && std::ranges::any_of(stored, affects_listener, &ConfigMap::value_type::first));
@@ -68,7 +69,7 @@ bool touches_security(const ConfigAlteration& alteration, const ConfigMap& store
 // kz ignores them, and they must not cause a change of another key to be rejected.
 ConfigMap without_stored_variables(ConfigMap config, const ConfigAlteration& alteration) {
   std::erase_if(config, [&](const auto& entry) {
-    return first_variable(entry.second) &&
+    return config::first_variable(entry.second) &&
            std::ranges::count(alteration.entries, entry.first, &ConfigAlteration::Entry::name) == 0;
   });
   return config;
@@ -171,12 +172,12 @@ std::expected<ConfigMap, ApiError> AdminManager::apply_alteration(const ConfigAl
       out[e.name] = *e.value;
       continue;
     }
-    const ConfigKey* key = topic ? find_topic_key(e.name) : find_broker_key(e.name);
+    const config::ConfigKey* key = topic ? config::find_topic_key(e.name) : config::find_broker_key(e.name);
     const char* what = e.op == Op::kAppend ? "append" : "subtract";
     if (!key) {
       return std::unexpected(ApiError{ErrorCode::kInvalidConfig, fmt::format("Unknown config name: {}", e.name)});
     }
-    if (key->type != ConfigType::kList) {
+    if (key->type != config::ConfigType::kList) {
       return std::unexpected(ApiError{ErrorCode::kInvalidConfig,
                                       fmt::format("Config value {} is not allowed for config key: {}", what, e.name)});
     }
@@ -229,11 +230,11 @@ std::expected<ConfigMap, ApiError> AdminManager::apply_alteration(const ConfigAl
       if (!named) closed->emplace(name, stored.at(name));  // it may be readable with another secret
     }
     return std::move(*closed);
-  } else if (auto valid = validate_topic_config(out, stored); !valid) {
+  } else if (auto valid = config::validate_topic_config(out, stored); !valid) {
     // Apache Kafka adds the resource name to a ConfigException, but not to an InvalidConfigurationException.
     std::string text = std::move(valid.error().message);
-    if (valid.error().kind != ConfigProblem::Kind::kUnknownKey &&
-        valid.error().kind != ConfigProblem::Kind::kConflict) {
+    if (valid.error().kind != config::ConfigProblem::Kind::kUnknownKey &&
+        valid.error().kind != config::ConfigProblem::Kind::kConflict) {
       text = fmt::format("Invalid config value for resource {}: {}", describe_resource(alteration), text);
     }
     return std::unexpected(ApiError{ErrorCode::kInvalidConfig, std::move(text)});

@@ -47,7 +47,7 @@ ApiError check_new_topic(const NewTopic& topic, const Assignments& assignments,
             fmt::format("Topic '{}' collides with existing topics: {}", topic.name, fmt::join(colliding, ", "))};
   }
   if (ApiError bad = check_assignment(assignments); !bad.ok()) return bad;
-  if (auto valid = validate_topic_config(topic.configs); !valid) {
+  if (auto valid = config::validate_topic_config(topic.configs); !valid) {
     return {ErrorCode::kInvalidConfig, std::move(valid.error().message)};
   }
   return {};

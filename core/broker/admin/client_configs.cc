@@ -33,9 +33,11 @@ std::map<std::string, std::optional<std::string>> entity_of(std::string_view pat
 
 // Source: QuotaConfigs.java.
 constexpr QuotaKey kQuotaKeys[] = {
-    {"producer_byte_rate", false, ConfigType::kLong},     {"consumer_byte_rate", false, ConfigType::kLong},
-    {"request_percentage", false, ConfigType::kDouble},   {"controller_mutation_rate", false, ConfigType::kDouble},
-    {"connection_creation_rate", true, ConfigType::kInt},
+    {"producer_byte_rate", false, config::ConfigType::kLong},
+    {"consumer_byte_rate", false, config::ConfigType::kLong},
+    {"request_percentage", false, config::ConfigType::kDouble},
+    {"controller_mutation_rate", false, config::ConfigType::kDouble},
+    {"connection_creation_rate", true, config::ConfigType::kInt},
 };
 
 bool matches_entity(const QuotaMatch& match, const QuotaEntity& entity) {

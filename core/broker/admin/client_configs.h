@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/broker/config_types.h"
 #include "core/broker/zk/entity_names.h"
 #include "core/broker/zk/payloads.h"
 #include "core/config/config_table.h"
@@ -21,7 +22,7 @@ using ClientConfigs = std::map<std::string, ConfigMap>;
 struct QuotaKey {
   std::string_view name;
   bool of_address;
-  ConfigType type;
+  config::ConfigType type;
 };
 const QuotaKey* find_quota_key(std::string_view name);  // null if unknown
 

@@ -10,6 +10,7 @@
 
 #include "core/base/rng.h"
 #include "core/broker/api_error.h"
+#include "core/broker/config_types.h"
 #include "core/broker/metadata_image.h"
 #include "core/broker/zk/payloads.h"
 #include "core/config/kafka_config.h"

@@ -58,12 +58,12 @@ std::expected<QuotaTarget, ApiError> quota_target(const AlterClientQuotasRequest
 
 // Formats a quota value as it is stored in ZooKeeper.
 std::expected<std::string, ApiError> quota_text(const QuotaKey& key, double value) {
-  if (key.type == ConfigType::kDouble) return java_double(value);
+  if (key.type == config::ConfigType::kDouble) return java_double(value);
   constexpr double kSlack = 1e-6;
   const bool whole = std::abs(value) < 9e18 && std::abs(std::floor(value + kSlack) - value) <= kSlack;
-  if (!whole || (key.type == ConfigType::kInt && value > INT32_MAX)) {
+  if (!whole || (key.type == config::ConfigType::kInt && value > INT32_MAX)) {
     return invalid_quota("Configuration " + std::string(key.name) + " must be a " +
-                         std::string(config_type_name(key.type)) + " value");
+                         std::string(config::config_type_name(key.type)) + " value");
   }
   const auto number = static_cast<int64_t>(std::floor(value + kSlack));
   if (key.of_address && number < 0) {

@@ -41,7 +41,7 @@ NewTopic to_new_topic(CreateTopicsRequest::CreatableTopic&& topic) {
 // works with validate_only.
 std::vector<CreateTopicsResponse::CreatableTopicConfigs> configs_of(Broker& broker, const NewTopic& topic) {
   std::vector<CreateTopicsResponse::CreatableTopicConfigs> out;
-  for (ConfigEntry& entry : broker.configs().describe_topic({})) {
+  for (config::ConfigEntry& entry : broker.configs().describe_topic({})) {
     CreateTopicsResponse::CreatableTopicConfigs c;
     c.name = entry.name;
     c.value = entry.sensitive ? std::nullopt : entry.value;
@@ -50,7 +50,7 @@ std::vector<CreateTopicsResponse::CreatableTopicConfigs> configs_of(Broker& brok
     c.is_sensitive = entry.sensitive;
     if (const auto given = topic.configs.find(entry.name); given != topic.configs.end()) {
       c.value = given->second;
-      c.config_source = static_cast<int8_t>(ConfigSource::kTopicConfig);
+      c.config_source = static_cast<int8_t>(config::ConfigSource::kTopicConfig);
     }
     out.push_back(std::move(c));
   }

@@ -32,13 +32,13 @@ std::expected<BrokerId, ApiError> broker_id_of(const std::string& name) {
   return std::unexpected(ApiError{ErrorCode::kInvalidRequest, "Broker id must be an integer, but it is: " + name});
 }
 
-std::vector<ConfigEntry> describe_loggers() {
-  std::vector<ConfigEntry> out;
+std::vector<config::ConfigEntry> describe_loggers() {
+  std::vector<config::ConfigEntry> out;
   const auto add = [&](std::string_view logger) {
-    ConfigEntry& entry = out.emplace_back();
+    config::ConfigEntry& entry = out.emplace_back();
     entry.name = logger;
     entry.value = log::level_name(log::logger_level(logger));
-    entry.source = ConfigSource::kDynamicBrokerLoggerConfig;
+    entry.source = config::ConfigSource::kDynamicBrokerLoggerConfig;
   };
   add(log::kRootLogger);
   for (const std::string_view logger : broker_loggers()) add(logger);
@@ -66,8 +66,9 @@ std::vector<std::string> uncached_topics(const Broker& broker, const DescribeCon
 }
 
 // `read` holds the overrides that were read from ZooKeeper.
-std::expected<std::vector<ConfigEntry>, ApiError> entries_of(Broker& broker, int8_t type, const std::string& name,
-                                                             const AdminManager::TopicConfigs& read) {
+std::expected<std::vector<config::ConfigEntry>, ApiError> entries_of(Broker& broker, int8_t type,
+                                                                     const std::string& name,
+                                                                     const AdminManager::TopicConfigs& read) {
   if (type == kafka::config_resource::kTopic) {
     if (auto problem = topic_name_problem(name)) {
       return std::unexpected(ApiError{ErrorCode::kInvalidTopicException, std::move(*problem)});
@@ -101,9 +102,9 @@ std::expected<std::vector<ConfigEntry>, ApiError> entries_of(Broker& broker, int
   return std::unexpected(ApiError{ErrorCode::kInvalidRequest, "Unsupported resource type: " + std::to_string(type)});
 }
 
-void fill_configs(ResourceResult& result, std::vector<ConfigEntry> entries, const DescribeConfigsRequest& request,
-                  const std::optional<std::vector<std::string>>& keys) {
-  for (ConfigEntry& entry : entries) {
+void fill_configs(ResourceResult& result, std::vector<config::ConfigEntry> entries,
+                  const DescribeConfigsRequest& request, const std::optional<std::vector<std::string>>& keys) {
+  for (config::ConfigEntry& entry : entries) {
     // An empty list selects all keys, like null (KAFKA-9839).
     if (keys && !keys->empty() && std::ranges::find(*keys, entry.name) == keys->end()) continue;
     auto& out = result.configs.emplace_back();
@@ -114,11 +115,11 @@ void fill_configs(ResourceResult& result, std::vector<ConfigEntry> entries, cons
     out.is_sensitive = entry.sensitive;
     out.config_type = entry.type;
     // Like Apache Kafka, leaves version 0's is_default false and a logger's documentation empty.
-    if (entry.source != ConfigSource::kDynamicBrokerLoggerConfig) {
+    if (entry.source != config::ConfigSource::kDynamicBrokerLoggerConfig) {
       out.documentation = request.include_documentation ? std::optional(std::move(entry.documentation)) : std::nullopt;
     }
     if (!request.include_synonyms) continue;
-    for (ConfigSynonym& synonym : entry.synonyms) {
+    for (config::ConfigSynonym& synonym : entry.synonyms) {
       out.synonyms.push_back({std::move(synonym.name), std::move(synonym.value), static_cast<int8_t>(synonym.source)});
     }
   }

@@ -40,7 +40,7 @@ void handle(const Services& services, RequestContext& context, kafka::FetchReque
   if (request.replica_id == kDebuggingReplica) options.any_replica = true;  // used by kafka-replica-verification
   if (request.replica_id == -1 && context.version() >= kFirstWithRack) {
     options.any_replica = true;
-    if (broker.config().replica_selector_class == kRackAwareSelector) options.rack = request.rack_id;
+    if (broker.config().replica_selector_class == config::kRackAwareSelector) options.rack = request.rack_id;
   }
   FetchOperation::run(std::make_shared<FetchOperation>(broker, services.isr, context.respond_later(),
                                                        std::move(request), std::move(*session), options));

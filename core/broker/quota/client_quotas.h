@@ -13,6 +13,7 @@
 #include "core/broker/quota/quota_manager.h"
 #include "core/broker/quota/token_bucket.h"
 #include "core/config/kafka_config.h"
+#include "core/broker/config_types.h"
 
 namespace kz::broker {
 

@@ -197,7 +197,7 @@ void Authorizer::set(const AclResource& resource, AclSet acls) {
 std::expected<std::optional<Authorizer::Config>, std::string> authorizer_config(const BrokerConfigs& configs) {
   if (configs.current()->authorizer_class_name.empty()) return std::nullopt;
   Authorizer::Config out;
-  const std::string users = configs.value(kSuperUsersKey).value_or("");
+  const std::string users = configs.value(config::kSuperUsersKey).value_or("");
   for (size_t from = 0; from < users.size();) {
     const size_t end = std::min(users.find(';', from), users.size());
     const std::string_view user = trim(std::string_view(users).substr(from, end - from));
@@ -209,7 +209,7 @@ std::expected<std::optional<Authorizer::Config>, std::string> authorizer_config(
     }
     out.super_users.emplace(user);
   }
-  const std::string open = lower(trim(configs.value(kAllowWithoutAclsKey).value_or("false")));
+  const std::string open = lower(trim(configs.value(config::kAllowWithoutAclsKey).value_or("false")));
   if (open != "true" && open != "false") {
     return std::unexpected("allow.everyone.if.no.acl.found=" + open + ": expected true or false");
   }

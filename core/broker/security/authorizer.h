@@ -19,6 +19,7 @@
 #include "core/base/log.h"
 #include "core/broker/security/acl.h"
 #include "core/config/dynamic_config.h"
+#include "core/broker/config_types.h"
 
 namespace kz::broker {
 

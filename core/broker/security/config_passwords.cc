@@ -25,7 +25,7 @@ std::expected<ConfigPasswords, std::string> ConfigPasswords::make(const KafkaCon
 ConfigPasswords::Opened ConfigPasswords::open(const ConfigMap& stored) const {
   Opened out;
   for (const auto& [name, text] : stored) {
-    if (!password_key(name)) {
+    if (!config::password_key(name)) {
       out.config[name] = text;
       continue;
     }
@@ -46,7 +46,7 @@ ConfigPasswords::Opened ConfigPasswords::open(const ConfigMap& stored) const {
 std::optional<ConfigMap> ConfigPasswords::close(ConfigMap config, const ConfigMap& stored,
                                                 const RandomBytes& random) const {
   for (auto& [name, value] : config) {
-    if (!password_key(name)) continue;
+    if (!config::password_key(name)) continue;
     if (!encoder_) return std::nullopt;
     const auto before = stored.find(name);
     const bool same = before != stored.end() && encoder_->decode(before->second) == value;
@@ -58,8 +58,8 @@ std::optional<ConfigMap> ConfigPasswords::close(ConfigMap config, const ConfigMa
 ConfigMap without_passwords(ConfigMap config) {
   for (auto& [name, value] : config) {
     // unknown keys may hold plugin secrets
-    const bool known = find_broker_or_listener_key(name) || find_topic_key(name);
-    if (!known || password_key(name)) value = "[hidden]";
+    const bool known = config::find_broker_or_listener_key(name) || config::find_topic_key(name);
+    if (!known || config::password_key(name)) value = "[hidden]";
   }
   return config;
 }

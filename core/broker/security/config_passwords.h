@@ -9,6 +9,7 @@
 
 #include "core/broker/security/password_encoder.h"
 #include "core/config/kafka_config.h"
+#include "core/broker/config_types.h"
 
 namespace kz::broker {
 

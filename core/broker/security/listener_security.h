@@ -17,6 +17,7 @@
 #include "core/sasl/unsecured_token.h"
 #include "core/tls/settings.h"
 #include "core/zk/config/jaas.h"
+#include "core/broker/config_types.h"
 
 namespace kz::broker {
 

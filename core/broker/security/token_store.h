@@ -21,6 +21,7 @@
 #include "core/broker/zk/zk_port.h"
 #include "core/config/kafka_config.h"
 #include "core/kafka/error.h"
+#include "core/broker/config_types.h"
 
 namespace kz::broker {
 

@@ -6,6 +6,7 @@
 
 #include "core/base/ids.h"
 #include "core/config/kafka_config.h"
+#include "core/broker/config_types.h"
 
 namespace kz::broker {
 

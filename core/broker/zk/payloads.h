@@ -13,6 +13,7 @@
 #include "core/config/config_table.h"
 #include "core/kafka/uuid.h"
 #include "core/ports/log.h"
+#include "core/broker/config_types.h"
 
 namespace kz::broker {
 

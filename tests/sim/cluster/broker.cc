@@ -30,7 +30,7 @@ void SimBroker::start() {
   server::BrokerOptions options;
   options.properties.add("server.properties", scenario_.properties(id_));
   // A recovery thread pool would consume random numbers and change the runs of known seeds.
-  options.properties.add("simulator", broker::ConfigMap{{"num.recovery.threads.per.data.dir", "1"}});
+  options.properties.add("simulator", config::ConfigMap{{"num.recovery.threads.per.data.dir", "1"}});
   options.seed = world_.rng();
   options.cores = 2;
   options.on_fatal = [this](const std::string& why) { ended_ = "FAILED " + why; };

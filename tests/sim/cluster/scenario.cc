@@ -48,12 +48,12 @@ ClusterScenario ClusterScenario::random_with_transactions(uint64_t seed) {
   return s;
 }
 
-broker::ConfigMap ClusterScenario::properties(BrokerId id) const {
+config::ConfigMap ClusterScenario::properties(BrokerId id) const {
   std::string directories = "/kafka";
   for (int i = 1; i < log_dirs; ++i) directories += fmt::format(",/kafka-{}", i);
   std::string ensemble = ip_of(1) + ":2181";
   for (int i = 2; i <= zookeepers; ++i) ensemble += fmt::format(",{}:2181", ip_of(i));
-  broker::ConfigMap out = {
+  config::ConfigMap out = {
       {"broker.id", std::to_string(id)},
       {"zookeeper.connect", ensemble},
       {"zookeeper.session.timeout.ms", "2000"},

@@ -49,7 +49,7 @@ struct ClusterScenario {
   // A random scenario with transactional producers.
   static ClusterScenario random_with_transactions(uint64_t seed);
   // Returns the broker's server.properties.
-  broker::ConfigMap properties(BrokerId id) const;
+  config::ConfigMap properties(BrokerId id) const;
 };
 
 }  // namespace kz::sim

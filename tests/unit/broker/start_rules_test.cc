@@ -3,6 +3,7 @@
 
 #include "core/broker/zk/broker_id.h"
 #include "core/config/network_threads.h"
+#include "core/broker/config_types.h"
 
 using namespace kz;
 using namespace kz::broker;
@@ -22,7 +23,7 @@ TEST_CASE("the broker id comes from the log directories, then the config, then Z
 }
 
 TEST_CASE("no more network threads than cores, and at least one") {
-  CHECK(network_threads(3, 8) == 3);
-  CHECK(network_threads(16, 8) == 8);
-  CHECK(network_threads(3, 0) == 1);
+  CHECK(config::network_threads(3, 8) == 3);
+  CHECK(config::network_threads(16, 8) == 8);
+  CHECK(config::network_threads(3, 0) == 1);
 }

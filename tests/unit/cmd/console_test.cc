@@ -194,7 +194,7 @@ TEST_CASE("client configs are type-checked, and acks=1 disables idempotence unle
   for (const ClientKey& k : client_keys()) {
     if (k.key.default_value == nullptr) continue;
     CAPTURE(std::string(k.key.name));
-    CHECK(broker::parse_config(k.key, k.key.default_value));
+    CHECK(config::parse_config(k.key, k.key.default_value));
   }
 }
 

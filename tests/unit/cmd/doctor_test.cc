@@ -183,11 +183,11 @@ TEST_CASE("a cluster's addresses and settings") {
 BrokerFileFacts server_properties(const char* more = "") {
   BrokerFileFacts facts;
   facts.file = "server.properties";
-  broker::ServerProperties given;
+  config::ServerProperties given;
   given.add(facts.file, *parse_properties("broker.id=0\nlisteners=PLAINTEXT://10.0.0.1:9092\nlog.dirs=/data\n"
                                           "offsets.topic.replication.factor=1\nzookeeper.connect=z:2181\n" +
                                           std::string(more)));
-  auto loaded = broker::load_config(given);
+  auto loaded = config::load_config(given);
   REQUIRE(loaded);
   facts.loaded = std::move(*loaded);
   facts.id = 0;

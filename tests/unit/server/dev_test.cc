@@ -151,7 +151,7 @@ TEST_CASE("a mismatched broker id or cluster id is rejected with Kafka's message
     REQUIRE(DevServer::start(fs(), options_in(dir.path + "/d")));
   }
   DevOptions other = options_in(dir.path + "/d");
-  other.config.add("test", broker::ConfigMap{{"broker.id", "5"}});
+  other.config.add("test", config::ConfigMap{{"broker.id", "5"}});
   const auto wrong_id = DevServer::start(fs(), other);
   REQUIRE_FALSE(wrong_id);
   CHECK(wrong_id.error().find("Configured broker.id 5 doesn't match stored broker.id") != std::string::npos);

@@ -9,6 +9,7 @@
 
 #include "core/config/config_keys.h"
 #include "core/config/config_table.h"
+#include "core/broker/config_types.h"
 
 namespace kz::broker::test {
 namespace {

@@ -6,8 +6,11 @@
 #include "core/config/dynamic_config.h"
 #include "core/config/environment.h"
 #include "tests/unit/broker/data/data_fixture.h"
+#include "core/broker/config_types.h"
 
 namespace kz::broker::test {
+using namespace kz::config;
+
 namespace {
 
 std::vector<std::vector<std::string>> golden_rows(const std::string& name) {

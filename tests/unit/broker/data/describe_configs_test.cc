@@ -8,6 +8,7 @@
 #include "core/config/dynamic_config.h"
 #include "core/kafka/message/describe_configs.h"
 #include "tests/unit/broker/data/data_fixture.h"
+#include "core/broker/config_types.h"
 
 namespace kz::broker::test {
 namespace {
@@ -99,7 +100,7 @@ TEST_CASE("describing a topic: own, static and default values, as kafka-topics -
   f.make_topic("t", 1);
   f.broker->set_topic_overrides("t", {{"max.message.bytes", "64000"}});
   const auto response = f.call<DescribeConfigsResponse>(describe(2, "t"), 4);
-  CHECK(response.results[0].configs.size() == topic_config_keys().size());
+  CHECK(response.results[0].configs.size() == config::topic_config_keys().size());
   // --describe prints what is not a default: the override, and the file's value although it equals Kafka's default.
   std::vector<std::string> shown;
   for (const auto& c : response.results[0].configs) {
@@ -213,7 +214,7 @@ TEST_CASE("DescribeConfigs returns only the requested keys; an empty list means 
   request.resources[0].configuration_keys = std::vector<std::string>{"retention.ms", "no.such"};
   CHECK(f.call<DescribeConfigsResponse>(request, 4).results[0].configs.size() == 1);
   request.resources[0].configuration_keys = std::vector<std::string>{};
-  CHECK(f.call<DescribeConfigsResponse>(request, 4).results[0].configs.size() == topic_config_keys().size());
+  CHECK(f.call<DescribeConfigsResponse>(request, 4).results[0].configs.size() == config::topic_config_keys().size());
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include "core/config/dynamic_config.h"
 
 #include "tests/unit/broker/data/data_fixture.h"
+#include "core/broker/config_types.h"
 
 namespace kz::broker::test {
 namespace {

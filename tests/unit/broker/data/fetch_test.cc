@@ -336,7 +336,7 @@ TEST_CASE("a fetch from an unassigned replica is rejected") {
 }
 
 TEST_CASE("a consumer is sent to the replica of its rack, and a follower serves it") {
-  DataFixture f(ConfigMap{{"replica.selector.class", std::string(kRackAwareSelector)}});
+  DataFixture f(ConfigMap{{"replica.selector.class", std::string(config::kRackAwareSelector)}});
   f.make_topic("t", 1, {1, 2}, {7, 8, 9});
   MetadataUpdate update = f.cluster();
   update.live_brokers[0].rack = "a";

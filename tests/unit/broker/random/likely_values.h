@@ -98,7 +98,7 @@ class LikelyValues {
     if (name == "ResourceName") return one_of({"t", "t", "7", ""});
     if (name == "Value") return one_of({"-1", "0", "1", "2147483647", "9223372036854775807", "true", "compact", "NaN"});
     if (within == "Configs" || name == "ConfigurationKeys") {
-      const auto keys = rng_.chance(0.5) ? topic_config_keys() : broker_config_keys();
+      const auto keys = rng_.chance(0.5) ? config::topic_config_keys() : config::broker_config_keys();
       return keys[rng_.below(keys.size())].name;
     }
     return one_of({"t", "t", "t", "t", "t", "u", "v", "__consumer_offsets", "__transaction_state"});
