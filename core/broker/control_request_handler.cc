@@ -170,12 +170,12 @@ Future<LeadershipResult> ControlRequestHandler::apply(RequestPtr request) {
               request = std::move(request), done = answer.callback()]() mutable {
     LeadershipResult result;
     ReplicaManager::LeadershipChange change;
-    if (const auto* leadership = std::get_if<LeaderAndIsrUpdate>(&order->body)) {
+    if (const auto* leadership = std::get_if<LeaderAndIsrUpdate>(&request->body)) {
       result = replicas.become_leader_or_follower(*leadership, &change);
-    } else if (const auto* stop = std::get_if<StopReplicaUpdate>(&order->body)) {
+    } else if (const auto* stop = std::get_if<StopReplicaUpdate>(&request->body)) {
       result = replicas.stop_replicas(*stop, &change);
     } else {
-      replicas.apply_metadata(std::get<MetadataUpdate>(order->body));
+      replicas.apply_metadata(std::get<MetadataUpdate>(request->body));
     }
     if (notify && !change.empty()) notify(change);
     executor.post([done = std::move(done), result = std::move(result)]() mutable { done(std::move(result)); });

@@ -22,7 +22,7 @@ def test_dynamic_threads(kz, tmp_path):
         for _ in range(2):
             c.tool("console-producer", "--topic", "t", "--property", "parse.key=true", input="k\tv\n", check=0)
         kzlib.wait_for("the log cleaner to run", lambda: "Cleaned log t-" in follower.process.output())
-        assert "num.io.threads is read only when the broker starts" in follower.process.output()
+        assert "num.io.threads takes effect only after a restart" in follower.process.output()
 
         follower.kill()
         follower.start()

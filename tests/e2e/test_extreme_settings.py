@@ -40,7 +40,7 @@ def test_invalid_cluster_default_does_not_discard_the_others(kz, tmp_path):
         broker.stop()
         kzlib.run(kz, *alter, wrong, "--zookeeper", cluster.zookeeper, check=0)  # no broker validates this change
         broker.start()
-        assert "max.connections.per.ip.overrides is not valid and is left out: '10.0.0.5' is not host:count" in broker.process.output()
+        assert "max.connections.per.ip.overrides is invalid and is ignored: '10.0.0.5' is not host:count" in broker.process.output()
         cluster.create_topic("t", 1, 1)
         assert " retention.ms=-1 " in cluster.tool("configs", "--describe", "--all", "--topic", "t", check=0).stdout
     finally:

@@ -180,7 +180,7 @@ def test_paths_and_methods(monitored):
     assert get(monitored.metrics, "/ready") == (200, "ready\n")
     assert get(monitored.metrics, "/metrics?x=1")[0] == 200
     for path in ("/", "/metric", "/metrics/", "/ready/x", "/%00"):
-        assert get(monitored.metrics, path) == (404, "There are /metrics, /live and /ready.\n"), path
+        assert get(monitored.metrics, path) == (404, "Not found. The endpoints are /metrics, /live and /ready.\n"), path
     for method in ("POST", "PUT", "DELETE", "PATCH"):
         assert get(monitored.metrics, "/metrics", method)[0] == 405, method
     assert get(monitored.metrics, "/metrics", "HEAD") == (200, "")

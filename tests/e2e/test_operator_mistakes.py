@@ -48,7 +48,7 @@ def test_dynamic_listeners_that_cannot_be_bound_fail_the_next_start(cluster):
     broker.start(wait=False)
     assert broker.process.wait_for_exit() == 1
     logged = lines(broker, "listeners=PLAINTEXT://192.0.2.1:9092 comes from ZooKeeper")[-1]
-    kzlib.run(cluster.kz, *logged.split("To take it back: kz ")[1].split(), check=0)
+    kzlib.run(cluster.kz, *logged.split("To remove it: kz ")[1].split(), check=0)
     broker.start()
 
 
@@ -58,7 +58,7 @@ def test_mismatched_inter_broker_listener_names_are_logged(cluster):
     first, second = cluster.brokers
     inside = f"INSIDE://127.0.0.1:{kzlib.free_port()}"
     names = "inter.broker.listener.name=INSIDE\nlistener.security.protocol.map=INSIDE:PLAINTEXT,PLAINTEXT:PLAINTEXT\n"
-    missing = "by which this one speaks to other brokers (inter.broker.listener.name"
+    missing = "which this broker uses to reach other brokers (inter.broker.listener.name"
     second.stop()
     second.extra = f"listeners=PLAINTEXT://127.0.0.1:{second.port},{inside}\n{names}"
     second.start()

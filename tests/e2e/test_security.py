@@ -322,13 +322,13 @@ def test_stores_that_would_break_inter_broker_tls_are_rejected(kz, tmp_path):
         return p.stdout + p.stderr
 
     try:
-        assert "brokers would not let each other in" in change(1, keystore=key)
-        assert "brokers would not let each other in" in change(1, truststore=other.pem)
+        assert "brokers could not authenticate each other" in change(1, keystore=key)
+        assert "brokers could not authenticate each other" in change(1, truststore=other.pem)
         assert "to the trust stores first" in change(1, keystore=key, truststore=both)
         broker.stop()
         usual, broker.extra = broker.extra, f"{broker.extra}ssl.keystore.location={key}\n"
         assert broker.start(wait=False).process.wait_for_exit() == 1
-        assert "brokers would not let each other in" in broker.process.output()
+        assert "brokers could not authenticate each other" in broker.process.output()
         broker.extra = usual
         broker.start()
         change(0, truststore=both)

@@ -76,7 +76,7 @@ class GroupMember {
   void heartbeat();
   void arm_heartbeat(int32_t delay_ms);
   bool on_group_error(kafka::ErrorCode code);  // returns true if the error was handled
-  void send_controlled_shutdown(bool rebalancing, TimePoint until, std::function<void()> done);
+  void send_leave_group(bool rebalancing, TimePoint until, std::function<void()> done);
   void retry_join();
   void reset_membership();
   bool cooperative() const;

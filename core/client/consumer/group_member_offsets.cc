@@ -121,12 +121,12 @@ void GroupMember::leave(TimePoint until, std::function<void()> done) {
   client_.executor().at(until, [alive = alive_, finish] {
     if (*alive) finish();
   });
-  send_controlled_shutdown(rebalancing, until, finish);
+  send_leave_group(rebalancing, until, finish);
 }
 
 // Retries if the coordinator has moved or failed. If this member does not leave, the next rebalance waits for its
 // session to expire, and a new coordinator restarts that timeout.
-void GroupMember::send_controlled_shutdown(bool rebalancing, TimePoint until, std::function<void()> done) {
+void GroupMember::send_leave_group(bool rebalancing, TimePoint until, std::function<void()> done) {
   // Give up early if no coordinator is found, because all brokers may be down.
   const auto found = std::make_shared<bool>(false);
   client_.executor().after(kLeaveWaitMin, [alive = alive_, found, done] {
@@ -157,7 +157,7 @@ void GroupMember::send_controlled_shutdown(bool rebalancing, TimePoint until, st
           if ((!moving && !lost) || now() + pause >= until) return done();
           mark_coordinator_unknown();
           client_.executor().after(pause, [this, alive, rebalancing, until, done] {
-            if (*alive) send_controlled_shutdown(rebalancing, until, done);
+            if (*alive) send_leave_group(rebalancing, until, done);
           });
         });
   });

@@ -125,7 +125,7 @@ TEST_CASE("CreateTopics times out immediately with timeout 0, and after the time
   const auto late = DataFixture::decode<kafka::CreateTopicsResponse>(*answer, 7).topics[0];
   CHECK(late.error_code == ErrorCode::kRequestTimedOut);
   CHECK(text(late.error_message) ==
-        "The request timed out. The topic is made, but nobody leads partition 0 until one of its brokers runs: 9");
+        "The request timed out. The topic was created, but partition 0 has no leader until one of its brokers is online: 9");
 }
 
 TEST_CASE("a controller can create topics before it has applied its own UpdateMetadata") {
@@ -153,7 +153,7 @@ TEST_CASE("a request that exceeds the partition limit is rejected") {
   const auto huge = n.create("huge", INT32_MAX);
   CHECK(huge.error_code == ErrorCode::kInvalidPartitions);
   CHECK(text(huge.error_message) ==
-        "Number of partitions must not be larger than 100000 in one request, but 2147483647 are asked for.");
+        "Number of partitions must not be larger than 100000 in one request, but 2147483647 were requested.");
   kafka::CreatePartitionsRequest grow;
   grow.topics.push_back({"t", INT32_MAX, std::nullopt});
   CHECK(n.ask<kafka::CreatePartitionsResponse>(grow).results.at(0).error_code == ErrorCode::kInvalidPartitions);

@@ -118,10 +118,9 @@ TEST_CASE("a leader without the inter-broker listener is logged once, with the f
   log::set_sink(nullptr);
   REQUIRE(lines.size() == 1);
   CHECK(lines[0] ==
-        "Broker 1 has no listener PLAINTEXT, by which this one speaks to other brokers (inter.broker.listener.name, "
-        "control.plane.listener.name): the partitions that it leads cannot be replicated. Give all brokers a listener "
-        "of that name, or this "
-        "one the name that they have");
+        "Broker 1 has no listener PLAINTEXT, which this broker uses to reach other brokers (inter.broker.listener.name, "
+        "control.plane.listener.name): the partitions that it leads cannot be replicated. Configure the same "
+        "listener name on all brokers");
 }
 
 TEST_CASE("changing num.replica.fetchers assigns each partition to exactly one fetcher") {
