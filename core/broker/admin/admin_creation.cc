@@ -153,7 +153,7 @@ Task<AdminManager::Plan> AdminManager::check_znodes(const NewTopic& topic, Assig
     reads.push_back(ZkRequest::exists(zkpath::delete_topic(name)));
     reads.push_back(ZkRequest::exists(zkpath::topic(name)));
     if (may_collide) reads.push_back(ZkRequest::children(zkpath::kTopics));
-    std::vector<ZkResult> znodes = co_await zk_ask(zk_, std::move(reads));
+    std::vector<ZkResult> znodes = co_await zk_send(zk_, std::move(reads));
     if (const auto failed = std::ranges::find_if(znodes, read_failed); failed != znodes.end()) {
       co_return reject(ErrorCode::kUnknownServerError, read_failure(*failed));
     }
@@ -203,7 +203,7 @@ Task<ApiError> AdminManager::write_topic(const NewTopic& topic, kafka::Uuid id, 
 
   ZkCode code = ZkCode::kBadVersion;
   for (int tries = 0; tries < kTopicWriteTriesMax; ++tries) {
-    auto writing = zk_ask(zk_, ZkRequest::multi(ops));
+    auto writing = zk_send(zk_, ZkRequest::multi(ops));
     const ZkResult written = co_await writing;
     const bool config_failed = !written.ok() && !written.results.empty() && written.results[0].code == ZkCode::kOk;
     if (!config_failed || (written.code != ZkCode::kNodeExists && written.code != ZkCode::kNoNode)) {

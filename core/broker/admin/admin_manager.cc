@@ -73,8 +73,8 @@ AdminManager::TopicNames AdminManager::unsatisfied(const MetadataCondition& cond
   return out;
 }
 
-Answer<AdminManager::TopicNames> AdminManager::wait_for(MetadataCondition condition, int32_t timeout_ms) {
-  Answer<TopicNames> result;
+Future<AdminManager::TopicNames> AdminManager::wait_for(MetadataCondition condition, int32_t timeout_ms) {
+  Future<TopicNames> result;
   if (TopicNames pending = unsatisfied(condition); pending.empty() || timeout_ms <= 0) {
     result.callback()(std::move(pending));
     return result;
@@ -127,7 +127,7 @@ Task<AdminManager::TopicErrors> AdminManager::run_deletion(std::vector<std::stri
                                                            QuotaCheck quota) {
   std::vector<ZkRequest> reads;
   for (const std::string& topic : topics) reads.push_back(ZkRequest::exists(zkpath::topic(topic)));
-  const std::vector<ZkResult> znodes = co_await zk_ask(zk_, std::move(reads));
+  const std::vector<ZkResult> znodes = co_await zk_send(zk_, std::move(reads));
 
   TopicErrors errors;
   std::vector<std::string> marked;
@@ -146,7 +146,7 @@ Task<AdminManager::TopicErrors> AdminManager::run_deletion(std::vector<std::stri
       writes.push_back(ZkRequest::create(zkpath::delete_topic(topics[i])));
     }
   }
-  const std::vector<ZkResult> written = co_await zk_ask(zk_, std::move(writes));
+  const std::vector<ZkResult> written = co_await zk_send(zk_, std::move(writes));
 
   MetadataCondition condition;
   for (size_t i = 0; i < marked.size(); ++i) {

@@ -159,7 +159,7 @@ class AdminManager final : public TopicAdmin {
   }
 
   // Waits until the condition holds or the timeout passes. Returns the topics for which it does not hold.
-  Answer<TopicNames> wait_for(MetadataCondition condition, int32_t timeout_ms);
+  Future<TopicNames> wait_for(MetadataCondition condition, int32_t timeout_ms);
   TopicNames unsatisfied(const MetadataCondition& condition) const;
   int32_t remaining_ms(TimePoint deadline) const;
   static ApiError write_error(ZkCode code);

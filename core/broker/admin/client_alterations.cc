@@ -26,7 +26,7 @@ Task<ApiError> AdminManager::alter_client(const ClientAlteration& alteration, bo
   const std::string& entity = alteration.path;
   const std::string path = "/config/" + entity;
   for (;;) {
-    auto reading = zk_ask(zk_, ZkRequest::get(path));
+    auto reading = zk_send(zk_, ZkRequest::get(path));
     const ZkResult znode = co_await reading;
     const auto stored = stored_config(znode);
     if (!stored) co_return ApiError{ErrorCode::kUnknownServerError, stored.error()};
@@ -41,7 +41,7 @@ Task<ApiError> AdminManager::alter_client(const ClientAlteration& alteration, bo
     }
     writes.push_back(ZkRequest::create(path, encode_config({})));
     writes.push_back(ZkRequest::set(path, encode_config(*config), znode.ok() ? znode.stat.version : 0));
-    const std::vector<ZkResult> written = co_await zk_ask(zk_, std::move(writes));
+    const std::vector<ZkResult> written = co_await zk_send(zk_, std::move(writes));
     if (written.back().ok()) break;
     // BadVersion means that another writer succeeded since the read. Retrying preserves its change.
     if (written.back().code != ZkCode::kBadVersion) co_return write_error(written.back().code);

@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/text/url_code.h"
+#include "core/text/url_encoding.h"
 
 namespace kz::broker {
 
