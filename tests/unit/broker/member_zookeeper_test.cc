@@ -92,7 +92,7 @@ TEST_CASE("recreating a topic whose znodes were removed by hand explains the pro
   const auto rejected = DataFixture::decode<kafka::CreateTopicsResponse>(*answer, 7).topics.at(0);
   CHECK(rejected.error_code == ErrorCode::kTopicAlreadyExists);
   CHECK(text(rejected.error_message)
-            .starts_with("Topic 't' was taken out of ZooKeeper without being deleted. To clean up"));
+            .starts_with("Topic 't' was removed from ZooKeeper without being deleted. To clean up"));
 }
 
 TEST_CASE("a broker that has lost its cluster reports itself as the controller") {

@@ -1,4 +1,4 @@
-#include "core/broker/metrics/broker_metrics.h"
+#include "core/broker/monitoring/broker_metrics.h"
 
 #include <fmt/format.h>
 

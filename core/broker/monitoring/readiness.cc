@@ -1,4 +1,4 @@
-#include "core/broker/metrics/readiness.h"
+#include "core/broker/monitoring/readiness.h"
 
 #include <fmt/format.h>
 
