@@ -90,7 +90,7 @@ class Broker {
 
   BrokerConfigs& configs_;
   ConfigMap own_dynamic_, default_dynamic_;  // as last set
-  BrokerConfigs::IgnoredKeys left_out_;          // invalid dynamic keys that have been logged
+  BrokerConfigs::IgnoredKeys left_out_;      // invalid dynamic keys that have been logged
   bool configured_ = false;
   const KafkaConfig static_config_;
   const BrokerId id_;

@@ -112,10 +112,11 @@ void ServerProperties::add(const std::string& origin_name, const ConfigMap& prop
 }
 
 std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& properties) {
-  const auto reject = [&](const std::string& key, std::string message, ConfigProblem::Kind kind = ConfigProblem::Kind::kOther) {
+  const auto reject = [&](const std::string& key, std::string message,
+                          ConfigProblem::Kind kind = ConfigProblem::Kind::kOther) {
     const auto given = properties.values.find(key);
-    return std::unexpected(
-        located({"", 0, key, given == properties.values.end() ? "" : given->second, std::move(message), kind}, properties));
+    return std::unexpected(located(
+        {"", 0, key, given == properties.values.end() ? "" : given->second, std::move(message), kind}, properties));
   };
   if (const auto roles = properties.values.find("process.roles");
       roles != properties.values.end() && !roles->second.empty()) {

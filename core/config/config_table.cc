@@ -165,8 +165,9 @@ std::expected<void, ConfigProblem> validate_topic_config(const ConfigMap& overri
     if (name == "max.compaction.lag.ms") max_lag = std::get<int64_t>(*value);
   }
   if (min_lag > max_lag) {
-    return reject(Kind::kConflict, "min.compaction.lag.ms", "conflict topic config setting min.compaction.lag.ms (" + std::to_string(min_lag) +
-                           ") > max.compaction.lag.ms (" + std::to_string(max_lag) + ")");
+    return reject(Kind::kConflict, "min.compaction.lag.ms",
+                  "conflict topic config setting min.compaction.lag.ms (" + std::to_string(min_lag) +
+                      ") > max.compaction.lag.ms (" + std::to_string(max_lag) + ")");
   }
   return {};
 }

@@ -107,7 +107,7 @@ struct ConfigProblem {
   std::string message;
   Kind kind = Kind::kOther;
   std::vector<std::string> related_keys{};  // for kConflict: the keys whose values the failed check compares
-  std::string to_string() const;  // FILE:LINE: KEY=VALUE: MESSAGE
+  std::string to_string() const;            // FILE:LINE: KEY=VALUE: MESSAGE
 };
 
 using ConfigMap = std::map<std::string, std::string>;

@@ -64,43 +64,63 @@ struct Conflict {
 
 std::optional<Conflict> check_relations(const KafkaConfig& c) {
   if (c.zookeeper_connect_timeout_ms <= 0) {  // startup would time out immediately
-    const std::string key = c.zookeeper_connection_timeout_ms ? "zookeeper.connection.timeout.ms" : "zookeeper.session.timeout.ms";
- return Conflict{key, {}, key + " must be greater than 0"};
+    const std::string key =
+        c.zookeeper_connection_timeout_ms ? "zookeeper.connection.timeout.ms" : "zookeeper.session.timeout.ms";
+    return Conflict{key, {}, key + " must be greater than 0"};
   }
   if (c.broker_id_generation_enable) {
     if (c.broker_id < -1 || c.broker_id > c.reserved_broker_max_id) {
-      return Conflict{"broker.id", {"reserved.broker.max.id"}, "broker.id must be greater than or equal to -1 and not greater than reserved.broker.max.id"};
+      return Conflict{"broker.id",
+                      {"reserved.broker.max.id"},
+                      "broker.id must be greater than or equal to -1 and not greater than reserved.broker.max.id"};
     }
   } else if (c.broker_id < 0) {
     return Conflict{"broker.id", {}, "broker.id must be greater than or equal to 0"};
   }
   if (c.broker_id < 0 && c.reserved_broker_max_id == INT32_MAX) {
-    return Conflict{"reserved.broker.max.id", {"broker.id"}, "reserved.broker.max.id leaves no id to generate: lower it, or set broker.id"};
+    return Conflict{"reserved.broker.max.id",
+                    {"broker.id"},
+                    "reserved.broker.max.id leaves no id to generate: lower it, or set broker.id"};
   }
-  if (c.node_id != c.broker_id) return Conflict{"", {"node.id", "broker.id"}, "You must set `node.id` to the same value as `broker.id`."};
+  if (c.node_id != c.broker_id)
+    return Conflict{"", {"node.id", "broker.id"}, "You must set `node.id` to the same value as `broker.id`."};
   if (c.roll_ms < 1) return Conflict{"log.roll.ms", {}, "log.roll.ms must be greater than or equal to 1"};
-  if (c.roll_jitter_ms < 0) return Conflict{"log.roll.jitter.ms", {}, "log.roll.jitter.ms must be greater than or equal to 0"};
+  if (c.roll_jitter_ms < 0)
+    return Conflict{"log.roll.jitter.ms", {}, "log.roll.jitter.ms must be greater than or equal to 0"};
   if (c.retention_ms < 1 && c.retention_ms != -1) {
     return Conflict{"log.retention.ms", {}, "log.retention.ms must be unlimited (-1) or, greater than or equal to 1"};
   }
-  if (c.data_dirs.empty()) return Conflict{"", {"log.dirs", "log.dir"}, "At least one log directory must be defined via log.dirs or log.dir."};
+  if (c.data_dirs.empty())
+    return Conflict{"", {"log.dirs", "log.dir"}, "At least one log directory must be defined via log.dirs or log.dir."};
   if (c.log_cleaner_threads > 0 && c.log_cleaner_dedupe_buffer_size / c.log_cleaner_threads <= 1024 * 1024) {
-    return Conflict{"log.cleaner.dedupe.buffer.size", {}, "log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread."};
+    return Conflict{"log.cleaner.dedupe.buffer.size",
+                    {},
+                    "log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread."};
   }
   if (c.replica_fetch_wait_max_ms > c.replica_socket_timeout_ms) {
-    return Conflict{"replica.socket.timeout.ms", {"replica.fetch.wait.max.ms"}, "replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary "
-           "socket timeouts"};
+    return Conflict{
+        "replica.socket.timeout.ms",
+        {"replica.fetch.wait.max.ms"},
+        "replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary "
+        "socket timeouts"};
   }
   if (c.replica_fetch_wait_max_ms > c.replica_lag_time_max_ms) {
-    return Conflict{"replica.fetch.wait.max.ms", {"replica.lag.time.max.ms"}, "replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms to prevent "
-           "frequent changes in ISR"};
+    return Conflict{
+        "replica.fetch.wait.max.ms",
+        {"replica.lag.time.max.ms"},
+        "replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms to prevent "
+        "frequent changes in ISR"};
   }
   if (c.offsets_commit_required_acks < -1 || c.offsets_commit_required_acks > c.offsets_topic_replication_factor) {
-    return Conflict{"offsets.commit.required.acks", {"offsets.topic.replication.factor"}, "offsets.commit.required.acks must be greater or equal -1 and less or equal to "
-           "offsets.topic.replication.factor"};
+    return Conflict{"offsets.commit.required.acks",
+                    {"offsets.topic.replication.factor"},
+                    "offsets.commit.required.acks must be greater or equal -1 and less or equal to "
+                    "offsets.topic.replication.factor"};
   }
   if (c.offsets_topic_compression_codec < 0 || c.offsets_topic_compression_codec > 4) {
-    return Conflict{"offsets.topic.compression.codec", {}, "offsets.topic.compression.codec must be 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)"};
+    return Conflict{"offsets.topic.compression.codec",
+                    {},
+                    "offsets.topic.compression.codec must be 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)"};
   }
   // These values are written to ZooKeeper as JSON and sent in every UpdateMetadata request. An invalid one would make
   // those unreadable for other brokers.
@@ -112,15 +132,23 @@ std::optional<Conflict> check_relations(const KafkaConfig& c) {
       return Conflict{key, {}, key + " must be UTF-8 text of at most 32767 bytes"};
   }
   if (c.queued_max_request_bytes > 0 && c.queued_max_request_bytes < c.socket_request_max_bytes) {
-    return Conflict{"queued.max.request.bytes", {"socket.request.max.bytes"}, "queued.max.request.bytes must be larger or equal to socket.request.max.bytes"};
+    return Conflict{"queued.max.request.bytes",
+                    {"socket.request.max.bytes"},
+                    "queued.max.request.bytes must be larger or equal to socket.request.max.bytes"};
   }
   if (c.max_connections_per_ip == 0 && c.max_connections_per_ip_overrides.empty()) {
-    return Conflict{"max.connections.per.ip", {"max.connections.per.ip.overrides"}, "max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set."};
+    return Conflict{
+        "max.connections.per.ip",
+        {"max.connections.per.ip.overrides"},
+        "max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set."};
   }
   if (c.connections_max_idle_ms >= 0 && c.connection_failed_authentication_delay_ms >= c.connections_max_idle_ms) {
-    return Conflict{"connection.failed.authentication.delay.ms", {"connections.max.idle.ms"}, "connection.failed.authentication.delay.ms=" + std::to_string(c.connection_failed_authentication_delay_ms) +
-           " should always be less than connections.max.idle.ms=" + std::to_string(c.connections_max_idle_ms) +
-           " to prevent failed authentication responses from timing out"};
+    return Conflict{
+        "connection.failed.authentication.delay.ms",
+        {"connections.max.idle.ms"},
+        "connection.failed.authentication.delay.ms=" + std::to_string(c.connection_failed_authentication_delay_ms) +
+            " should always be less than connections.max.idle.ms=" + std::to_string(c.connections_max_idle_ms) +
+            " to prevent failed authentication responses from timing out"};
   }
   return std::nullopt;
 }
@@ -246,8 +274,12 @@ std::expected<KafkaConfig, ConfigProblem> KafkaConfig::from(const ConfigMap& pro
     auto value = parse_config(key, given->second);
     if (value) return std::move(*value);
     if (!problem) {
-      problem = ConfigProblem{"", 0, std::string(name), key.sensitive() ? "***" : given->second,
-                              value.error() + " (allowed: " + config_allowed(key) + ")", ConfigProblem::Kind::kInvalidValue};
+      problem = ConfigProblem{"",
+                              0,
+                              std::string(name),
+                              key.sensitive() ? "***" : given->second,
+                              value.error() + " (allowed: " + config_allowed(key) + ")",
+                              ConfigProblem::Kind::kInvalidValue};
     }
     return key.default_value ? *parse_config(key, key.default_value) : ConfigValue{};
   };
@@ -277,7 +309,8 @@ std::expected<KafkaConfig, ConfigProblem> KafkaConfig::from(const ConfigMap& pro
     const auto given = filled.find(key);
     if (!key.empty()) related.push_back(key);
     return std::unexpected(ConfigProblem{"", 0, given == filled.end() ? "" : key,
-                                         given == filled.end() ? "" : given->second, std::move(message), ConfigProblem::Kind::kConflict, std::move(related)});
+                                         given == filled.end() ? "" : given->second, std::move(message),
+                                         ConfigProblem::Kind::kConflict, std::move(related)});
   };
   for (const std::string_view item : comma_list(c.max_connections_per_ip_overrides)) {
     const size_t colon = item.rfind(':');

@@ -502,7 +502,7 @@ BrokerServer::Impl::~Impl() {
 BrokerServer::BrokerServer(storage::FileSystem& fs, BrokerOptions options)
     : impl_(std::make_unique<Impl>(fs, std::move(options))) {}
 BrokerServer::~BrokerServer() {
-  if (waits_) stop();
+  if (blocking_) stop();
 }
 void BrokerServer::start(Executor& home, std::move_only_function<void(Started)> done) {
   impl_->start(home, std::move(done));

@@ -218,7 +218,8 @@ void BrokerPeers::release_control_resources() {
   control_connector_.reset();
 }
 
-void BrokerPeers::send_alter_partition(kafka::AlterPartitionRequest request, broker::AlterPartitionManager::ResponseHandler done_callback) {
+void BrokerPeers::send_alter_partition(kafka::AlterPartitionRequest request,
+                                       broker::AlterPartitionManager::ResponseHandler done_callback) {
   request.broker_epoch = member_->control_requests().broker_epoch();
   // Kafka 2.7 supports only version 0. Version 2 requires an id for every topic.
   bool ids = broker_.config().protocol_version >= 208;

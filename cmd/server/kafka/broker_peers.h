@@ -67,10 +67,11 @@ class BrokerPeers {
   void release_control_resources();
 
  private:
-  void send_alter_partition(kafka::AlterPartitionRequest request, broker::AlterPartitionManager::ResponseHandler done_callback);
+  void send_alter_partition(kafka::AlterPartitionRequest request,
+                            broker::AlterPartitionManager::ResponseHandler done_callback);
   void send_controlled_shutdown(int64_t broker_epoch, broker::Controller::ShutdownDone done);
   void send_txn_markers(BrokerId id, kafka::WriteTxnMarkersRequest request,
-                       broker::MarkerSender::ResponseHandler done_callback);
+                        broker::MarkerSender::ResponseHandler done_callback);
 
   net::ConnectorOptions connector_options(const PeerAccess& access) const;
   client::ConnectionsConfig connections_config(const char* what, const PeerAccess& access) const;

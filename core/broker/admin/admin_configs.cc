@@ -271,7 +271,7 @@ Task<ApiError> AdminManager::alter_stored(const ConfigAlteration& alteration, bo
 
 Task<ApiError> AdminManager::notify_change(std::string entity_path) {
   auto creating = zk_send(zk_, ZkRequest::create(zkpath::kConfigChangePrefix, encode_config_change(entity_path),
-                                                ZkMode::kPersistentSequential));
+                                                 ZkMode::kPersistentSequential));
   const ZkResult created = co_await creating;
   if (!created.ok()) co_return ApiError{ErrorCode::kUnknownServerError, {}};
   if (const auto sequence = zkpath::sequence_of(created.path)) {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/broker/api/authorize/access.h"
 #include "core/broker/replica/down_conversion.h"
 #include "core/broker/replica/replica_selector.h"
-#include "core/broker/api/authorize/access.h"
 
 namespace kz::broker {
 

@@ -4,12 +4,12 @@
 #include <memory>
 #include <vector>
 
+#include "core/broker/broker.h"
 #include "core/broker/replica/alter_partition_manager.h"
 #include "core/broker/replica/delayed_operation.h"
 #include "core/broker/replica/fetch_session.h"
 #include "core/broker/replica/partition.h"
 #include "core/broker/request_context.h"
-#include "core/broker/broker.h"
 #include "core/kafka/message/fetch.h"
 
 namespace kz::broker {

@@ -4,8 +4,8 @@
 
 #include <set>
 
-#include "core/text/prometheus.h"
 #include "core/broker/zk/entity_names.h"
+#include "core/text/prometheus.h"
 
 namespace kz::broker {
 namespace {

@@ -8,11 +8,11 @@
 #include <utility>
 #include <vector>
 
+#include "core/broker/broker.h"
 #include "core/broker/cluster_member.h"
 #include "core/broker/metrics/broker_topic_stats.h"
 #include "core/broker/metrics/partition_metrics.h"
 #include "core/broker/metrics/request_times.h"
-#include "core/broker/broker.h"
 
 namespace kz::broker {
 

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "core/broker/cluster_member.h"
 #include "core/broker/broker.h"
+#include "core/broker/cluster_member.h"
 
 namespace kz::broker {
 

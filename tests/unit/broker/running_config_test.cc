@@ -107,8 +107,8 @@ TEST_CASE("a dynamic config is logged only if it does not apply immediately") {
   CHECK(logged("log.cleaner.backoff.ms", "2") == "");
   CHECK(logged("num.replica.fetchers", "2") == "");
   CHECK(logged("listener.name.plaintext.max.connections", "2") == "");
-  CHECK(logged("num.io.threads", "4").contains("when the broker starts"));
-  CHECK(logged("sasl.mechanism.inter.broker.protocol", "PLAIN").contains("when the broker starts"));
+  CHECK(logged("num.io.threads", "4").contains("only after a restart"));
+  CHECK(logged("sasl.mechanism.inter.broker.protocol", "PLAIN").contains("only after a restart"));
   CHECK(logged("listener.name.plaintext.num.network.threads", "2").contains("no effect"));
   CHECK(logged("sasl.login.refresh.window.jitter", "0.1").contains("only sasl.login.refresh.window.factor"));
 }

@@ -2,10 +2,10 @@
 #include <map>
 #include <set>
 
-#include "core/broker/request_context.h"
 #include "core/broker/api/authorize/access.h"
 #include "core/broker/api/authorize/authorize.h"
 #include "core/broker/broker.h"
+#include "core/broker/request_context.h"
 #include "core/kafka/message/all.h"
 
 namespace kz::broker {
