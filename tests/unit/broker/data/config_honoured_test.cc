@@ -31,7 +31,7 @@ std::set<std::string> identifiers() {
       // Skip the cross-key validation in kafka_config.cc: validating a key does not implement it.
       std::string all = text.str();
       if (path.filename() == "kafka_config.cc") {
-        const size_t relations = all.find("std::string check_relations");
+        const size_t relations = all.find("std::optional<Conflict> check_relations");
         const size_t after = all.find("std::string derive_listeners");
         REQUIRE(relations != std::string::npos);
         REQUIRE(after != std::string::npos);
