@@ -49,7 +49,7 @@ TEST_CASE("destroying HostLookups releases pending callbacks while the resolver 
   {
     server::HostLookups lookups(home);
     std::shared_ptr<void> request(nullptr, [&](void*) { dropped = true; });
-    lookups.ask("slow.example", [&answered, r = std::move(request)](bool) { answered = true; });
+    lookups.resolves("slow.example", [&answered, r = std::move(request)](bool) { answered = true; });
     CHECK_FALSE(dropped);
   }
   CHECK(dropped);
