@@ -6,7 +6,7 @@ Usage: run.py BUILD_DIR [--pairs N] [--only WORD] [--model EXE]
 --model validates the baseline: it replaces kz with another null broker, started as `EXE PORT filecrc DIR`.
 
 Throughput and broker CPU are medians over alternating runs of kz and the null broker. Rely on CPU time and ratios, because wall-clock time
-varies by 20% on a shared machine. Results are recorded in RESULTS.md."""
+varies by 20% on a shared machine. Results are recorded in docs/benchmarks.md."""
 import argparse
 import json
 import os
