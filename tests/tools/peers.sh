@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Downloads the third-party servers and clients that Debian does not package into build/peers. Does nothing if they are present.
 # Maven Central: Apache Kafka 2.7.1, 3.4.0, 3.9.1 and 4.4.0 (with Kafka Streams), Apache ZooKeeper 3.5 to 3.7, Curator.
-# npm: kafkajs, node-zookeeper-client. PyPI: kazoo's sources and tests.
+# npm: kafkajs, node-zookeeper-client. PyPI: kazoo's sources and tests. Debian: promtool.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 peers=build/peers
@@ -58,4 +58,13 @@ if [ ! -e $peers/kazoo/.complete ]; then
     /usr/bin/python3 -m pip install -q --root-user-action ignore --target lib ./kazoo-2.11.0.tar.gz pyjks==20.0.0 pyOpenSSL==23.2.0 \
       objgraph==3.6.1 pytest==7.4.4 pytest-timeout==2.2.0 gevent==23.9.1 eventlet==0.35.2 pure_sasl==0.6.2) > $peers/kazoo.log 2>&1 || { tail -5 $peers/kazoo.log >&2; exit 1; }
   touch $peers/kazoo/.complete
+fi
+
+# Debian 12 has promtool only in the prometheus package. Installing that package would start a service, so it is only unpacked.
+if [ ! -x $peers/promtool ]; then
+  echo "fetching promtool"
+  unpacked=$(mktemp -d)
+  (cd "$unpacked" && apt-get download -qq prometheus && dpkg -x prometheus_*.deb .) > $peers/promtool.log 2>&1 || { tail -5 $peers/promtool.log >&2; exit 1; }
+  mv "$unpacked/usr/bin/promtool" $peers/promtool
+  rm -rf "$unpacked"
 fi
