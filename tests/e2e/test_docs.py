@@ -1,0 +1,182 @@
+"""Runs the commands in README.md and the guides on simulated hosts, and checks the links and the monitoring examples.
+
+A fenced `sh` block is one script, and its output is not checked. In a `console` block, each `$ ` line is a command, followed by its
+output. The output must match, apart from the amount of whitespace. `...` matches any text, including several lines. Exported variables
+and the working directory carry over to the next command.
+
+Options follow the language on the opening fence, where Markdown renderers ignore them:
+  skip="REASON"   do not run the block
+  status=N        expect this exit status instead of 0
+  retry           repeat each command until it passes, because the cluster needs a moment to reach that state
+  background      leave the command running, and wait for the start of its output"""
+import dataclasses
+import json
+import re
+import shlex
+import urllib.request
+
+import pytest
+
+import hosts
+import kzlib
+
+REPO = kzlib.REPO
+PAGES = sorted([*REPO.glob("*.md"), *REPO.glob("docs/**/*.md")])
+FENCE = re.compile(r"^```(\w*)([^\n]*)\n(.*?)^```$", re.M | re.S)
+
+# The pages of a session run in order on the same hosts. Commands run on the first host.
+SESSIONS = {
+    "readme": (1, ["README.md"]),
+    "getting-started": (1, ["docs/getting-started.md"]),
+    "install": (1, ["docs/install.md"]),
+    "security": (1, ["docs/security.md"]),
+    "monitoring": (1, ["docs/monitoring.md"]),
+    "troubleshooting": (1, ["docs/troubleshooting.md"]),
+    "three-hosts": (3, ["docs/three-hosts.md", "docs/backup-restore.md", "docs/migration.md"]),
+}
+
+# Hides the machine's /tmp, where the sample configurations store data, but keeps the directory with the fake ssh ($1).
+PRIVATE_DIRECTORIES = """
+mkdir /opt/home /opt/ssh
+mount --bind "$1" /opt/ssh
+mount -t tmpfs none /tmp
+mount -t tmpfs none /srv
+mkdir -p "$1"
+mount --bind /opt/ssh "$1"
+echo 'export HOME=/opt/home; unset "${!XDG_@}" "${!KZ_@}" "${!KAFKA_@}"; cd' > /opt/state
+"""
+
+
+@dataclasses.dataclass
+class Step:
+    where: str
+    script: str
+    output: str
+    options: dict
+
+
+def steps(page):
+    """Yields the commands of a page that are not marked with `skip`."""
+    text = (REPO / page).read_text()
+    for block in FENCE.finditer(text):
+        language, body = block[1], block[3]
+        where = f"{page}:{len(text[:block.start()].splitlines()) + 1}"
+        assert language not in ("", "bash", "shell"), f"{where}: mark the block as sh or console, or as text if it has no commands"
+        options = dict(option.partition("=")[::2] for option in shlex.split(block[2]))
+        assert options.keys() <= {"skip", "status", "retry", "background"}, f"{where}: unknown option"
+        if "skip" in options:
+            assert options["skip"], f"{where}: skip needs a reason"
+        elif language == "sh":
+            yield Step(where, body, "...", options)
+        elif language == "console":
+            assert body.startswith("$ "), f"{where}: a console block must start with a command"
+            for command, output in re.findall(r"^\$ ((?:.*\\\n)*.*\n)((?:(?!\$ ).*\n)*)", body, re.M):
+                yield Step(where, command, output, options)
+
+
+def matches(shown, actual):
+    pattern = ".*".join(re.escape(" ".join(part.split())) for part in shown.split("..."))
+    return re.fullmatch(pattern, " ".join(actual.split())) is not None
+
+
+def run_step(host, step):
+    # Output goes to a file, because a daemon would keep a pipe open.
+    script = f"source /opt/state\nset -e -o pipefail\n{step.script}\n"
+    if "background" in step.options:
+        host.write("/opt/background", script)
+        host.run("bash", "-c", ": > /opt/background.out; bash /opt/background > /opt/background.out 2>&1 &")
+    else:
+        host.write("/opt/step", script + '{ export -p; echo "cd $PWD"; } > /opt/state\n')
+
+    def check():
+        if "background" in step.options:
+            result, status, shown = host.run("cat", "/opt/background.out"), 0, step.output + "..."
+        else:
+            result = host.run("bash", "-c", "bash /opt/step > /opt/out 2>&1; status=$?; cat /opt/out; exit $status", check=None)
+            status, shown = int(step.options.get("status", 0)), step.output
+        assert result.returncode == status and matches(shown, result.stdout), (
+            f"{step.where}\n{step.script}\nexpected status {status} and:\n{shown}\ngot status {result.returncode} and:\n{result.stdout}")
+        return True
+
+    if step.options.keys() & {"retry", "background"}:
+        kzlib.wait_for(step.where, check)
+    else:
+        check()
+
+
+@pytest.mark.skipif(not hosts.possible(), reason="needs root for namespaces")
+@pytest.mark.parametrize("session", SESSIONS)
+def test_commands_work_as_shown(kz, session):
+    count, pages = SESSIONS[session]
+    cluster = hosts.Cluster({f"kafka{i}": f"10.23.0.{i}" for i in range(1, count + 1)})
+    try:
+        for host in cluster.hosts.values():
+            host.install(kz)
+            host.run("sh", "-ec", PRIVATE_DIRECTORIES, "sh", cluster.dir)
+        for page in pages:
+            commands = list(steps(page))
+            assert commands, f"{page} has no commands"
+            for step in commands:
+                run_step(cluster["kafka1"], step)
+    finally:
+        cluster.close()
+
+
+def test_every_guide_with_commands_has_a_session():
+    tested = {page for _, pages in SESSIONS.values() for page in pages}
+    for path in REPO.glob("docs/*.md"):
+        page = str(path.relative_to(REPO))
+        has_commands = any(block[1] in ("sh", "console") for block in FENCE.finditer(path.read_text()))
+        assert page in tested or not has_commands, f"add {page} to SESSIONS"
+
+
+def prose(path):
+    return FENCE.sub("", path.read_text())
+
+
+def anchors(path):
+    """Returns the anchors that GitHub generates for the headings of a page."""
+    return {re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-") for title in re.findall(r"^#+ (.*)", prose(path), re.M)}
+
+
+def test_relative_links_resolve():
+    broken = []
+    for page in PAGES:
+        for link in re.findall(r"\]\((?!\w+:)([^)\s]+)\)", re.sub(r"`[^`\n]*`", "", prose(page))):
+            name, _, anchor = link.partition("#")
+            target = page.parent / name if name else page
+            if not target.exists() or (anchor and target.suffix == ".md" and anchor not in anchors(target)):
+                broken.append(f"{page.relative_to(REPO)}: {link}")
+    assert not broken, "\n".join(broken)
+
+
+def test_readme_has_at_most_150_lines():
+    assert len((REPO / "README.md").read_text().splitlines()) <= 150
+
+
+def test_monitoring_examples_use_existing_metrics(kz, tmp_path):
+    examples = REPO / "examples/monitoring"
+    queries = re.findall(r"expr: (.*)", (examples / "alerts.yml").read_text())
+    panels = json.loads((examples / "grafana-dashboard.json").read_text())["panels"]
+    queries += [target["expr"] for panel in panels for target in panel["targets"]]
+    # Without label selectors, ranges, groupings and function names, only metric names remain. Prometheus itself generates `up`.
+    used = set(re.findall(r"[a-z_]\w+", re.sub(r"\{.*?\}|\[.*?\]|\w+ by \(.*?\)|\w+\(", " ", " ".join(queries)))) - {"up"}
+    assert len(used) > 15
+
+    dev = kzlib.Dev(kz, tmp_path, options=("--metrics-port", "0"))
+    dev.start()
+    try:
+        dev.create_topic("orders")
+        dev.tool("console-producer", "--topic", "orders", input="1\n2\n", check=0)
+        dev.tool("console-consumer", "--topic", "orders", "--group", "billing", "--from-beginning", "--max-messages", 1, check=0)
+
+        def all_exported():
+            urls = re.findall(r"http://[\d.:]+/metrics", dev.process.output())
+            text = "".join(urllib.request.urlopen(url, timeout=kzlib.LIMIT).read().decode() for url in urls)
+            missing = used - set(re.findall(r"^\w+", text, re.M))
+            assert not missing, f"kz does not export {sorted(missing)}"
+            return True
+
+        kzlib.wait_for("all metrics of the examples", all_exported)
+    finally:
+        dev.stop()
