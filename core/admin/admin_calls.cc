@@ -2,45 +2,23 @@
 
 #include <algorithm>
 
-#include "core/client/broker_release.h"
 #include "core/admin/controllers.h"
+#include "core/client/broker_release.h"
 #include "core/kafka/kraft/describe_endpoints.h"
 #include "core/kafka/message/metadata.h"
 
-namespace kz::client {
+namespace kz::admin {
 
 using kafka::ErrorCode;
 
 namespace {
 
-// A broker that was told to answer within its timeout does so at its end: its answer is waited for that much longer.
-constexpr int32_t kAnswerGraceMs = 5000;
-
-AdminError timeout_error(std::string message) {
-  AdminError e = AdminError::of(ErrorCode::kRequestTimedOut);
-  e.message = std::move(message);
-  return e;
-}
-
-// "LIST_OFFSETS" of "ListOffsetsRequest": the constant in ApiKeys.java, by which Java names a request.
-std::string api_constant(std::string_view request) {
-  std::string out;
-  for (const char c : request.substr(0, request.rfind("Request"))) {
-    const bool capital = c >= 'A' && c <= 'Z';
-    if (capital && !out.empty()) out += '_';
-    out += static_cast<char>(capital ? c : c - 'a' + 'A');
-  }
-  return out;
-}
+// How much longer the client waits than the timeout it sends, because a broker responds only after that has expired.
+constexpr int32_t kResponseGraceMs = 5000;
 
 }  // namespace
 
-AdminError AdminError::of(ErrorCode code, std::optional<std::string> message) {
-  std::string text = message && !message->empty() ? *message : std::string(kafka::error_message(code));
-  return {code, std::string(kafka::error_exception(code)), std::move(text)};
-}
-
-bool Route::is_elsewhere(ErrorCode code) const {
+bool Route::is_misrouted(ErrorCode code) const {
   switch (to) {
     case To::kController:
       return code == ErrorCode::kNotController;
@@ -58,16 +36,16 @@ bool Route::is_elsewhere(ErrorCode code) const {
   return false;
 }
 
-int64_t AdminCalls::left_ms(const Call& call) const {
+int64_t AdminCalls::remaining_ms(const Call& call) const {
   return (call.deadline - client_.executor().now().mono).count() / 1'000'000;
 }
 
-void AdminCalls::ask(const char* name, Route route, int16_t min_version, AnyRequest request,
-                     AdminDone<AnyResponse> done) {
+void AdminCalls::send(const char* name, Route route, int16_t min_version, AnyRequest request,
+                      AdminDone<AnyResponse> done) {
   auto call = std::make_shared<Call>();
   call->name = name;
   call->route = std::move(route);
-  // Of controllers only the leader knows, and does, everything.
+  // In a KRaft quorum, only the active controller can serve every request.
   if (client_.config().controllers && call->route.to == Route::To::kAny &&
       request.api_key != kafka::DescribeEndpointsRequest::kApiKey) {
     call->route = Route::controller();
@@ -83,65 +61,67 @@ void AdminCalls::ask(const char* name, Route route, int16_t min_version, AnyRequ
   });
 }
 
-void AdminCalls::ask_each(const char* name, int16_t min_version, std::map<BrokerId, AnyRequest> requests,
-                          AdminDone<AnyResponses> done) {
+void AdminCalls::send_each(const char* name, int16_t min_version, std::map<BrokerId, AnyRequest> requests,
+                           AdminDone<AnyResponses> done) {
   struct Collected {
-    AnyResponses answers;
+    AnyResponses responses;
     size_t missing = 0;
     AdminDone<AnyResponses> done;
   };
   auto all = std::make_shared<Collected>(Collected{{}, requests.size(), std::move(done)});
   if (requests.empty()) {
     return client_.executor().post([alive = alive_, all] {
-      if (*alive) all->done(std::move(all->answers));
+      if (*alive) all->done(std::move(all->responses));
     });
   }
   for (auto& [id, request] : requests) {
-    ask(name, Route::to_broker(id), min_version, std::move(request), [all, id = id](AdminResult<AnyResponse> answer) {
-      all->answers.emplace(id, std::move(answer));
-      if (--all->missing == 0) all->done(std::move(all->answers));
-    });
+    send(name, Route::to_broker(id), min_version, std::move(request),
+         [all, broker = id](AdminResult<AnyResponse> response) {
+           all->responses.emplace(broker, std::move(response));
+           if (--all->missing == 0) all->done(std::move(all->responses));
+         });
   }
 }
 
-void AdminCalls::ask_all(const char* name, int16_t min_version, AnyRequest request, AdminDone<AnyResponses> done) {
+void AdminCalls::send_all(const char* name, int16_t min_version, AnyRequest request, AdminDone<AnyResponses> done) {
   find_brokers(name, [this, name, min_version, request = std::move(request),
                       done = std::move(done)](AdminResult<std::vector<BrokerId>> found) mutable {
     if (!found) return done(std::unexpected(std::move(found.error())));
     std::map<BrokerId, AnyRequest> requests;
     for (const BrokerId id : *found) requests.emplace(id, request);
-    ask_each(name, min_version, std::move(requests), std::move(done));
+    send_each(name, min_version, std::move(requests), std::move(done));
   });
 }
 
 void AdminCalls::attempt(const CallPtr& call) {
-  const int64_t left = left_ms(*call);
-  if (left <= 0 || given_up_) return call->done(std::unexpected(timed_out(*call)));
+  const int64_t left = remaining_ms(*call);
+  if (left <= 0 || aborted_) return call->done(std::unexpected(timed_out(*call)));
   const BrokerId node = target(*call);
-  if (node == kNoNode) return locate(call);
+  if (node == client::kNoNode) return locate(call);
   ++call->tries;
   const int32_t request_ms = client_.config().request_timeout_ms;
-  const int64_t longest = int64_t{request_ms} + (call->request.timed ? kAnswerGraceMs : 0);
+  const int64_t longest = int64_t{request_ms} + (call->request.has_timeout ? kResponseGraceMs : 0);
   const auto client_ms = static_cast<int32_t>(std::min(left, longest));
-  send(call, node, {std::min(request_ms, std::max(client_ms - kAnswerGraceMs, client_ms / 2)), client_ms});
+  send_attempt(call, node, {std::min(request_ms, std::max(client_ms - kResponseGraceMs, client_ms / 2)), client_ms});
 }
 
-void AdminCalls::send(const CallPtr& call, BrokerId node, Timeouts wait) {
+void AdminCalls::send_attempt(const CallPtr& call, BrokerId node, Timeouts wait) {
   auto encode = [this, call, wait](int16_t version, int32_t correlation_id) {
     return call->request.encode(version, correlation_id, client_.connections().config().client_id, wait.server_ms);
   };
   client_.connections().send_raw(node, call->request.api_key, call->request.versions, std::move(encode),
-                                 SendOptions{.min_version = call->min_version, .timeout_ms = wait.client_ms},
+                                 client::SendOptions{.min_version = call->min_version, .timeout_ms = wait.client_ms},
                                  [this, alive = alive_, call, node](Result<Slice> body, int16_t version) {
                                    if (!*alive) return;
                                    auto response =
                                        body ? call->request.decode(*body, version) : std::unexpected(body.error());
-                                   body = Slice();  // what was made of it needs the memory
+                                   // free the frame early: a response from a large cluster takes megabytes
+                                   body = Slice();
                                    if (!response) return on_failure(call, node, response.error(), call->request.name);
                                    call->sent = true;
-                                   if (call->request.is_elsewhere(call->route, response->get()))
-                                     return look_again(call);
-                                   call->done(AnyResponse{std::move(*response), version, call->answer_lost, node});
+                                   if (call->request.is_misrouted(call->route, response->get()))
+                                     return retry_with_lookup(call);
+                                   call->done(AnyResponse{std::move(*response), version, call->response_lost, node});
                                  });
 }
 
@@ -152,9 +132,9 @@ void AdminCalls::retry(const CallPtr& call) {
   });
 }
 
-void AdminCalls::look_again(const CallPtr& call) {
+void AdminCalls::retry_with_lookup(const CallPtr& call) {
   call->stale = true;
-  call->coordinator = kNoNode;
+  call->coordinator = client::kNoNode;
   retry(call);
 }
 
@@ -163,50 +143,49 @@ void AdminCalls::on_failure(const CallPtr& call, BrokerId node, const Error& err
       std::string_view(request) == kafka::DescribeEndpointsRequest::kName) {
     return call->done(std::unexpected(AdminError::of(
         ErrorCode::kUnsupportedVersion,
-        "No controller of a KRaft cluster answers at the addresses of --bootstrap-controller; brokers are asked with "
+        "No KRaft controller responds at the --bootstrap-controller addresses; to connect to brokers, use "
         "--bootstrap-server")));
   }
   if (error.code == Errc::kUnsupportedVersion) {
-    AdminError lacking =
-        AdminError::of(ErrorCode::kUnsupportedVersion, "The broker does not support " + api_constant(request));
-    lacking.broker_release = broker_release([&](int16_t api_key) {
+    std::string release = client::broker_release([&](int16_t api_key) {
       const auto range = client_.connections().versions(node, api_key);
       return range ? range->max : int16_t{-1};
     });
-    return call->done(std::unexpected(std::move(lacking)));
+    return call->done(std::unexpected(AdminError::unsupported_api(request, std::move(release))));
   }
-  if (error.code != Errc::kUnreachable && error.code != Errc::kNotFound) call->sent = call->answer_lost = true;
-  if (node == preferred_) preferred_ = kNoNode;
-  // Whoever does not answer may be gone, and another one be what it was.
-  look_again(call);
+  if (error.code != Errc::kUnreachable && error.code != Errc::kNotFound) call->sent = call->response_lost = true;
+  if (node == preferred_) preferred_ = client::kNoNode;
+  // The broker may be down, and another one may have taken over its role.
+  retry_with_lookup(call);
 }
 
 AdminError AdminCalls::timed_out(const Call& call) const {
-  if (rejection_) return {ErrorCode::kSaslAuthenticationFailed, rejection_->exception, rejection_->message};
-  if (!call.sent) return timeout_error("Timed out waiting for a node assignment. Call: " + call.name);
+  if (rejection_) return AdminError::authentication_failed(*rejection_);
+  if (!call.sent) return AdminError::no_broker_available(call.name);
   const std::string tries = std::to_string(call.tries);
-  return timeout_error("Call(callName=" + call.name + ", deadlineMs=" + std::to_string(call.deadline_wall_ms) +
-                       ", tries=" + tries + ", nextAllowedTryMs=0) timed out at " +
-                       std::to_string(client_.executor().now().wall_ms) + " after " + tries + " attempt(s)");
+  return AdminError::of(ErrorCode::kRequestTimedOut,
+                        "Call(callName=" + call.name + ", deadlineMs=" + std::to_string(call.deadline_wall_ms) +
+                            ", tries=" + tries + ", nextAllowedTryMs=0) timed out at " +
+                            std::to_string(client_.executor().now().wall_ms) + " after " + tries + " attempt(s)");
 }
 
 void AdminCalls::find_brokers(const char* name, AdminDone<std::vector<BrokerId>> done) {
-  ask_nodes(name, [this, done = std::move(done)](const auto& answer) mutable {
-    if (!answer) return done(std::unexpected(answer.error()));
+  fetch_nodes(name, [this, done = std::move(done)](const auto& response) mutable {
+    if (!response) return done(std::unexpected(response.error()));
     std::vector<BrokerId> ids;
     for (const auto& [id, node] : client_.cluster().nodes) ids.push_back(id);
     done(std::move(ids));
   });
 }
 
-void AdminCalls::ask_nodes(const char* name, AdminDone<TypedResponse<kafka::MetadataResponse>> done) {
+void AdminCalls::fetch_nodes(const char* name, AdminDone<TypedResponse<kafka::MetadataResponse>> done) {
   AnyRequest request = client_.config().controllers ? controllers_request()
                                                     : AnyRequest::of<kafka::MetadataRequest, kafka::MetadataResponse>(
                                                           [](int16_t) { return kafka::MetadataRequest{}; });
-  ask(name, Route::any(), 1, std::move(request), [this, done = std::move(done)](AdminResult<AnyResponse> any) mutable {
-    auto answer = typed<kafka::MetadataResponse>(std::move(any));
-    if (answer) client_.adopt(answer->body);
-    done(std::move(answer));
+  send(name, Route::any(), 1, std::move(request), [this, done = std::move(done)](AdminResult<AnyResponse> any) mutable {
+    auto response = typed<kafka::MetadataResponse>(std::move(any));
+    if (response) client_.adopt(response->body);
+    done(std::move(response));
   });
 }
 
@@ -222,7 +201,7 @@ void AdminCalls::find_informed_broker(AdminDone<TypedResponse<kafka::MetadataRes
     Route& route = routes.emplace_back(Route::to_broker(-1 - static_cast<BrokerId>(i)));
     route.to = Route::To::kBootstrap;
   }
-  if (client_.has_metadata()) routes.push_back(Route::any());  // the bootstrap servers may be gone by now
+  if (client_.has_metadata()) routes.push_back(Route::any());  // the bootstrap servers may be down by now
   const auto search = std::make_shared<Search>(Search{routes.size(), std::nullopt, std::move(done)});
   constexpr int kNamesController = 3;
   const auto rank = [](const Found& found) {
@@ -239,62 +218,62 @@ void AdminCalls::find_informed_broker(AdminDone<TypedResponse<kafka::MetadataRes
     std::exchange(search->done, nullptr)(std::move(*search->best));
   };
   for (Route& route : routes) {
-    ask<kafka::MetadataRequest, kafka::MetadataResponse>(
+    send<kafka::MetadataRequest, kafka::MetadataResponse>(
         "listNodes", std::move(route), 1, [](int16_t) { return kafka::MetadataRequest{}; }, collect);
   }
 }
 
-void AdminCalls::give_up(std::optional<Rejection> rejection) {
-  given_up_ = true;
+void AdminCalls::abort_calls(std::optional<client::Rejection> rejection) {
+  aborted_ = true;
   rejection_ = std::move(rejection);
   for (size_t i = 0; i < client_.config().bootstrap.size(); ++i) {
     client_.connections().disconnect(-1 - static_cast<BrokerId>(i));
   }
 }
 
-// ---- who is to answer ----
+// ---- Finding the target broker ----
 
 BrokerId AdminCalls::target(const Call& call) {
   if (call.route.to == Route::To::kAny) return any_node();
   if (call.route.to == Route::To::kBootstrap) return call.route.broker;
-  if (call.stale) return kNoNode;
-  const Cluster& cluster = client_.cluster();
+  if (call.stale) return client::kNoNode;
+  const client::Cluster& cluster = client_.cluster();
   const BrokerId id = call.route.to == Route::To::kController ? cluster.controller
                       : call.route.to == Route::To::kBroker   ? call.route.broker
                       : call.route.to == Route::To::kLeader   ? cluster.leader({call.route.name, call.route.partition})
                                                               : call.coordinator;
-  return cluster.nodes.contains(id) ? id : kNoNode;
+  return cluster.nodes.contains(id) ? id : client::kNoNode;
 }
 
 void AdminCalls::locate(const CallPtr& call) {
   const BrokerId node = any_node();
-  if (node == kNoNode || call->route.to == Route::To::kAny) return retry(call);
-  if (node == preferred_ && !client_.connections().ready(node)) preferred_ = kNoNode;
-  const SendOptions options{
-      .timeout_ms = static_cast<int32_t>(std::clamp<int64_t>(left_ms(*call), 1, client_.config().request_timeout_ms))};
-  if (client_.config().controllers) return ask_controllers(call, node, options);
-  if (call->route.coordinated() && call->coordinator == kNoNode) return ask_coordinator(call, node, options);
-  ask_metadata(call, node, options);
+  if (node == client::kNoNode || call->route.to == Route::To::kAny) return retry(call);
+  if (node == preferred_ && !client_.connections().ready(node)) preferred_ = client::kNoNode;
+  const client::SendOptions options{.timeout_ms = static_cast<int32_t>(std::clamp<int64_t>(
+                                        remaining_ms(*call), 1, client_.config().request_timeout_ms))};
+  if (client_.config().controllers) return lookup_controllers(call, node, options);
+  if (call->route.coordinated() && call->coordinator == client::kNoNode) return lookup_coordinator(call, node, options);
+  lookup_metadata(call, node, options);
 }
 
-void AdminCalls::ask_coordinator(const CallPtr& call, BrokerId node, SendOptions options) {
+void AdminCalls::lookup_coordinator(const CallPtr& call, BrokerId node, client::SendOptions options) {
   using enum kafka::CoordinatorType;
   const auto type = call->route.to == Route::To::kGroup ? kGroup : kTransaction;
-  find_coordinator(client_, node, type, call->route.name, options,
-                   [this, alive = alive_, call](Result<Coordinator> found) {
-                     if (!*alive) return;
-                     if (!found || kafka::error_retriable(found->error)) return retry(call);
-                     if (found->error != ErrorCode::kNone) {
-                       return call->done(std::unexpected(AdminError::of(found->error, found->message)));
-                     }
-                     call->coordinator = found->node.id;
-                     located(call);
-                   });
+  client::find_coordinator(client_, node, type, call->route.name, options,
+                           [this, alive = alive_, call](Result<client::Coordinator> found) {
+                             if (!*alive) return;
+                             if (!found || kafka::error_retriable(found->error)) return retry(call);
+                             if (found->error != ErrorCode::kNone) {
+                               return call->done(std::unexpected(AdminError::of(found->error, found->message)));
+                             }
+                             call->coordinator = found->node.id;
+                             on_located(call);
+                           });
 }
 
-void AdminCalls::ask_metadata(const CallPtr& call, BrokerId node, SendOptions options) {
+void AdminCalls::lookup_metadata(const CallPtr& call, BrokerId node, client::SendOptions options) {
   kafka::MetadataRequest request;
-  options.min_version = 1;  // no topics are none, not all
+  options.min_version = 1;  // in version 0, an empty topic list requests all topics
   if (call->route.to == Route::To::kLeader) {
     options.min_version = 4;
     request.allow_auto_topic_creation = false;
@@ -306,11 +285,11 @@ void AdminCalls::ask_metadata(const CallPtr& call, BrokerId node, SendOptions op
         if (!*alive) return;
         if (!response) return retry(call);
         client_.adopt(std::move(*response));
-        located(call);
+        on_located(call);
       });
 }
 
-void AdminCalls::ask_controllers(const CallPtr& call, BrokerId node, SendOptions options) {
+void AdminCalls::lookup_controllers(const CallPtr& call, BrokerId node, client::SendOptions options) {
   const AnyRequest request = controllers_request();
   options.min_version = request.versions.min;
   auto encode = [this, encode = request.encode](int16_t version, int32_t correlation_id) {
@@ -326,14 +305,14 @@ void AdminCalls::ask_controllers(const CallPtr& call, BrokerId node, SendOptions
         }
         if (!response) return retry(call);
         client_.adopt(std::move(*static_cast<kafka::MetadataResponse*>(response->get())));
-        located(call);
+        on_located(call);
       });
 }
 
-void AdminCalls::located(const CallPtr& call) {
+void AdminCalls::on_located(const CallPtr& call) {
   call->stale = false;
-  if (target(*call) == kNoNode) return retry(call);
+  if (target(*call) == client::kNoNode) return retry(call);
   attempt(call);
 }
 
-}  // namespace kz::client
+}  // namespace kz::admin

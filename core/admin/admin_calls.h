@@ -1,6 +1,7 @@
-// AdminCalls: one request of an administrator, with the tries it takes: the broker that can answer it is found, and
-// found again when it moved, until the answer is there or the time is over. Source: KafkaAdminClient.java @ 3.4.0.
-// Owner: one executor; callbacks never run inside a call. Not thread-safe.
+// AdminCalls routes admin requests and retries them. It looks up the target broker (controller, leader or coordinator),
+// and looks it up again after a failure, until a response arrives or the call times out. Operations use it through
+// admin::Client. Source: KafkaAdminClient.java @ 3.4.0.
+// Owned by one executor and not thread-safe. A callback never runs before the method that received it returns.
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -12,34 +13,24 @@
 #include <utility>
 #include <vector>
 
+#include "core/admin/error.h"
 #include "core/client/find_coordinator.h"
 #include "core/client/kafka_client.h"
 #include "core/kafka/errors_in.h"
 #include "core/kafka/message/metadata.h"
 
-namespace kz::client {
+namespace kz::admin {
 
-// What Java throws: the full class name and the message.
-struct AdminError {
-  kafka::ErrorCode code = kafka::ErrorCode::kUnknownServerError;
-  std::string exception;
-  std::string message;
-  std::string broker_release{};  // of a broker that lacks the request
-  std::string parts{};           // of a change of several topics: which it failed for, and which it stands for
-  static AdminError of(kafka::ErrorCode code, std::optional<std::string> message = std::nullopt);
-};
-template <class T>
-using AdminResult = std::expected<T, AdminError>;
 template <class T>
 using AdminDone = std::move_only_function<void(AdminResult<T>)>;
 
-// Which broker is to answer.
+// Selects the broker that receives a request.
 struct Route {
   enum class To : uint8_t { kAny, kController, kBroker, kLeader, kGroup, kTransaction, kBootstrap };
   To to = To::kAny;
-  std::string name{};     // a group, a transactional id, a topic
-  int32_t partition = 0;  // kLeader
-  BrokerId broker = -1;   // kBroker; kBootstrap: the node id of a bootstrap server
+  std::string name{};     // group id, transactional id or topic
+  int32_t partition = 0;  // for kLeader
+  BrokerId broker = -1;   // for kBroker; for kBootstrap, the negative node id of a bootstrap server
 
   static Route any() { return {}; }
   static Route controller() { return {.to = To::kController}; }
@@ -51,44 +42,46 @@ struct Route {
   static Route transaction(std::string id) { return {.to = To::kTransaction, .name = std::move(id)}; }
 
   bool coordinated() const { return to == To::kGroup || to == To::kTransaction; }
-  // Whether a broker that answers so is not, or not yet, the one to ask.
-  bool is_elsewhere(kafka::ErrorCode code) const;
+  // Whether this error means that the broker is not (or not yet) the controller, leader or coordinator.
+  bool is_misrouted(kafka::ErrorCode code) const;
 };
 
+// A decoded response and how it was obtained.
 template <class Resp>
 struct TypedResponse {
   Resp body;
   int16_t version = 0;
-  // The answer to an earlier try was lost: what this one finds may be that try's doing.
-  bool repeated = false;
-  BrokerId broker = kNoNode;  // who answered; negative for a bootstrap server
+  // True if the response to an earlier attempt was lost, so the broker may have applied the request already.
+  bool retried = false;
+  BrokerId broker = client::kNoNode;  // the broker that responded; negative for a bootstrap server
 };
 
-// A request and its answer without their types: how one is written once the version is known, and how the other is
-// read. What a call does over all its tries is thus compiled once, and not for each request.
+// A type-erased request with the decoder for its response. The retry logic is therefore compiled once, not once per
+// request type.
 struct AnyRequest {
-  const char* name = "";  // Kafka's name of it
+  const char* name = "";  // for example "ListOffsetsRequest"
   int16_t api_key = 0;
-  VersionRange versions;
-  bool timed = false;  // it tells the broker how long it may take
+  client::VersionRange versions;
+  bool has_timeout = false;  // the request has a timeout_ms field
   std::function<Result<Chain>(int16_t version, int32_t correlation_id, const std::string& client_id,
                               int32_t timeout_ms)>
       encode;
   Result<std::shared_ptr<void>> (*decode)(const Slice& body, int16_t version) = nullptr;
-  bool (*is_elsewhere)(const Route& route, const void* response) = nullptr;  // Route's, of any error in it
+  // Whether Route::is_misrouted() holds for any error code in the response.
+  bool (*is_misrouted)(const Route& route, const void* response) = nullptr;
 
-  // make(version) gives the request.
+  // make(version) builds the request. It runs once per attempt, after the version has been negotiated.
   template <class Req, class Resp, class Make>
   static AnyRequest of(Make make) {
-    constexpr bool kTimed = requires(Req request) { request.timeout_ms; };
+    constexpr bool kHasTimeout = requires(Req request) { request.timeout_ms; };
     return {Req::kName,
             Req::kApiKey,
             {Req::kMinVersion, Req::kMaxVersion},
-            kTimed,
+            kHasTimeout,
             [make = std::move(make)](int16_t version, int32_t correlation_id, const std::string& client_id,
                                      [[maybe_unused]] int32_t timeout_ms) -> Result<Chain> {
               Req request = make(version);
-              if constexpr (kTimed) request.timeout_ms = timeout_ms;
+              if constexpr (kHasTimeout) request.timeout_ms = timeout_ms;
               KZ_CHECK(kafka::check(request, version));
               return kafka::encode_linked_request(version, correlation_id, std::optional<std::string_view>(client_id),
                                                   request);
@@ -101,7 +94,7 @@ struct AnyRequest {
             },
             [](const Route& route, const void* response) {
               return kafka::any_error(*static_cast<const Resp*>(response),
-                                      [&](kafka::ErrorCode code) { return route.is_elsewhere(code); });
+                                      [&](kafka::ErrorCode code) { return route.is_misrouted(code); });
             }};
   }
 };
@@ -110,74 +103,70 @@ using AnyResponses = std::map<BrokerId, AdminResult<AnyResponse>>;
 template <class Resp>
 using BrokerResponses = std::map<BrokerId, AdminResult<TypedResponse<Resp>>>;
 
-// The answer to a request that was made for Resp.
+// Restores the type of a response. The request must have been created with the same Resp.
 template <class Resp>
-AdminResult<TypedResponse<Resp>> typed(AdminResult<AnyResponse> answer) {
-  if (!answer) return std::unexpected(std::move(answer.error()));
-  return TypedResponse<Resp>{std::move(*static_cast<Resp*>(answer->body.get())), answer->version, answer->repeated,
-                      answer->broker};
+AdminResult<TypedResponse<Resp>> typed(AdminResult<AnyResponse> response) {
+  if (!response) return std::unexpected(std::move(response.error()));
+  return TypedResponse<Resp>{std::move(*static_cast<Resp*>(response->body.get())), response->version, response->retried,
+                             response->broker};
 }
 template <class Resp>
-BrokerResponses<Resp> typed(AnyResponses answers) {
+BrokerResponses<Resp> typed(AnyResponses responses) {
   BrokerResponses<Resp> out;
-  for (auto& [id, answer] : answers) out.emplace_hint(out.end(), id, typed<Resp>(std::move(answer)));
+  for (auto& [id, response] : responses) out.emplace_hint(out.end(), id, typed<Resp>(std::move(response)));
   return out;
 }
 
 class AdminCalls {
  public:
-  // api_timeout_ms: default.api.timeout.ms, over all tries of one call.
-  AdminCalls(KafkaClient& client, int32_t api_timeout_ms) : client_(client), api_timeout_ms_(api_timeout_ms) {}
+  // api_timeout_ms (default.api.timeout.ms) limits each call, including its retries.
+  AdminCalls(client::KafkaClient& client, int32_t api_timeout_ms) : client_(client), api_timeout_ms_(api_timeout_ms) {}
   ~AdminCalls() { *alive_ = false; }
   AdminCalls(const AdminCalls&) = delete;
   AdminCalls& operator=(const AdminCalls&) = delete;
 
-  // Where the request has a timeout for the broker (timeout_ms), that is set here, and the client waits longer, so that
-  // the broker's own word arrives. name: Java's of the call, for messages. An answer by which another broker is to be
-  // asked does not reach done; all other errors in it are the caller's to read.
-  void ask(const char* name, Route route, int16_t min_version, AnyRequest request, AdminDone<AnyResponse> done);
+  // Sends one request. `name` is the call's name in Java's admin client and appears in timeout messages. Routing errors
+  // such as NOT_CONTROLLER are retried; the caller must check the response for all other error codes. If the request
+  // has a timeout_ms field, it is set here. The client waits longer than that, so that it receives the broker's own
+  // timeout response.
+  void send(const char* name, Route route, int16_t min_version, AnyRequest request, AdminDone<AnyResponse> done);
   template <class Req, class Resp, class Make>
-  void ask(const char* name, Route route, int16_t min_version, Make make, AdminDone<TypedResponse<Resp>> done) {
-    ask(name, std::move(route), min_version, AnyRequest::of<Req, Resp>(std::move(make)),
-        [done = std::move(done)](AdminResult<AnyResponse> answer) mutable { done(typed<Resp>(std::move(answer))); });
+  void send(const char* name, Route route, int16_t min_version, Make make, AdminDone<TypedResponse<Resp>> done) {
+    send(name, std::move(route), min_version, AnyRequest::of<Req, Resp>(std::move(make)),
+         [done = std::move(done)](AdminResult<AnyResponse> response) mutable {
+           done(typed<Resp>(std::move(response)));
+         });
   }
-  // Several brokers at once; each has an answer or an error of its own.
-  void ask_each(const char* name, int16_t min_version, std::map<BrokerId, AnyRequest> requests,
-                AdminDone<AnyResponses> done);
-  // Every broker there is.
-  void ask_all(const char* name, int16_t min_version, AnyRequest request, AdminDone<AnyResponses> done);
+  // Sends one request to each of the given brokers concurrently. Each broker gets its own response or error.
+  void send_each(const char* name, int16_t min_version, std::map<BrokerId, AnyRequest> requests,
+                 AdminDone<AnyResponses> done);
+  // Sends the same request to all brokers. Fails as a whole only if the broker list cannot be fetched.
+  void send_all(const char* name, int16_t min_version, AnyRequest request, AdminDone<AnyResponses> done);
 
-  // A call that is refused without being asked.
-  template <class T>
-  void fail_later(AdminDone<T> done, AdminError error) {
-    client_.executor().post([alive = alive_, done = std::move(done), error = std::move(error)]() mutable {
-      if (*alive) done(std::unexpected(std::move(error)));
-    });
-  }
+  // Fetches the list of brokers (or KRaft controllers) and updates the client's metadata.
+  void fetch_nodes(const char* name, AdminDone<TypedResponse<kafka::MetadataResponse>> done);
 
-  // Who is there, be it brokers or controllers; the client knows it then.
-  void ask_nodes(const char* name, AdminDone<TypedResponse<kafka::MetadataResponse>> done);
-
-  // Like ask_nodes(), for tools that must work while a broker is cut off from the controller. Queries all bootstrap
-  // servers at once and takes the first response that names a controller, else the best one. That broker is preferred.
+  // Like fetch_nodes(), for tools that must work while a broker is cut off from the controller. Queries all bootstrap
+  // servers concurrently and returns the first response that names a controller, or else the most complete response.
+  // The broker that sent it becomes the preferred broker.
   void find_informed_broker(AdminDone<TypedResponse<kafka::MetadataResponse>> done);
-  // Requests for any broker go to this one, until it fails.
+  // Sends Route::any() requests to this broker until one of them fails.
   void prefer(BrokerId node) { preferred_ = node; }
 
   void set_timeout(int32_t api_timeout_ms) { api_timeout_ms_ = api_timeout_ms; }
-  // Nobody can answer: calls under way and later ones end as if their time were over, or with the refusal.
-  void give_up(std::optional<Rejection> rejection = {});
-  KafkaClient& client() { return client_; }
+  // Fails all current and future calls: with an authentication error if `rejection` is given, otherwise with a timeout.
+  void abort_calls(std::optional<client::Rejection> rejection = {});
+  client::KafkaClient& client() { return client_; }
 
  private:
-  // How long the broker may take, and how long it is waited for.
+  // The timeout sent to the broker, and the time the client waits for the response.
   struct Timeouts {
     int32_t server_ms = 0;
     int32_t client_ms = 0;
   };
   struct Call;
   using CallPtr = std::shared_ptr<Call>;
-  // One call over all its tries.
+  // The state of one call across its attempts.
   struct Call {
     std::string name;
     Route route;
@@ -187,34 +176,34 @@ class AdminCalls {
     TimePoint deadline;
     int64_t deadline_wall_ms = 0;
     int tries = 0;
-    bool sent = false;         // a broker took it at least once
-    bool answer_lost = false;  // and may have acted on it, unheard
-    bool stale = false;        // what is known of the route is wrong
-    BrokerId coordinator = kNoNode;
+    bool sent = false;           // at least one attempt reached a broker
+    bool response_lost = false;  // a broker may have applied an attempt whose response was lost
+    bool stale = false;          // the cached target is out of date and must be looked up again
+    BrokerId coordinator = client::kNoNode;
   };
 
   void find_brokers(const char* name, AdminDone<std::vector<BrokerId>> done);
   void attempt(const CallPtr& call);
-  void send(const CallPtr& call, BrokerId node, Timeouts wait);
-  void retry(const CallPtr& call);  // later
-  void look_again(const CallPtr& call);
+  void send_attempt(const CallPtr& call, BrokerId node, Timeouts wait);
+  void retry(const CallPtr& call);  // after retry.backoff.ms
+  void retry_with_lookup(const CallPtr& call);
   void on_failure(const CallPtr& call, BrokerId node, const Error& error, const char* request);
   AdminError timed_out(const Call& call) const;
-  BrokerId any_node() { return preferred_ != kNoNode ? preferred_ : client_.pick_node(); }
-  BrokerId target(const Call& call);  // kNoNode: not known
+  BrokerId any_node() { return preferred_ != client::kNoNode ? preferred_ : client_.pick_node(); }
+  BrokerId target(const Call& call);  // kNoNode if unknown
   void locate(const CallPtr& call);
-  void ask_coordinator(const CallPtr& call, BrokerId node, SendOptions options);
-  void ask_metadata(const CallPtr& call, BrokerId node, SendOptions options);
-  void ask_controllers(const CallPtr& call, BrokerId node, SendOptions options);
-  void located(const CallPtr& call);
-  int64_t left_ms(const Call& call) const;
+  void lookup_coordinator(const CallPtr& call, BrokerId node, client::SendOptions options);
+  void lookup_metadata(const CallPtr& call, BrokerId node, client::SendOptions options);
+  void lookup_controllers(const CallPtr& call, BrokerId node, client::SendOptions options);
+  void on_located(const CallPtr& call);
+  int64_t remaining_ms(const Call& call) const;
 
-  KafkaClient& client_;
+  client::KafkaClient& client_;
   int32_t api_timeout_ms_;
-  BrokerId preferred_ = kNoNode;
-  bool given_up_ = false;
-  std::optional<Rejection> rejection_;
+  BrokerId preferred_ = client::kNoNode;
+  bool aborted_ = false;
+  std::optional<client::Rejection> rejection_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-}  // namespace kz::client
+}  // namespace kz::admin

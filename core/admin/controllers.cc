@@ -3,17 +3,17 @@
 #include "core/kafka/kraft/describe_endpoints.h"
 #include "core/kafka/message/metadata.h"
 
-namespace kz::client {
+namespace kz::admin {
 namespace {
 
 Result<std::shared_ptr<void>> decode_as_metadata(const Slice& body, int16_t version) {
   Reader reader(body);
-  KZ_TRY(const auto answer, kafka::decode_body<kafka::DescribeEndpointsResponse>(reader, version));
-  if (answer.error_code != kafka::ErrorCode::kNone) return fail(Errc::kUnsupportedVersion, "no controller");
+  KZ_TRY(const auto response, kafka::decode_body<kafka::DescribeEndpointsResponse>(reader, version));
+  if (response.error_code != kafka::ErrorCode::kNone) return fail(Errc::kUnsupportedVersion, "not a controller");
   auto out = std::make_shared<kafka::MetadataResponse>();
-  out->cluster_id = answer.cluster_id;
-  out->controller_id = answer.controller_id;
-  for (const auto& node : answer.brokers) {
+  out->cluster_id = response.cluster_id;
+  out->controller_id = response.controller_id;
+  for (const auto& node : response.brokers) {
     auto& b = out->brokers.emplace_back();
     b.node_id = node.broker_id;
     b.host = node.host;
@@ -30,8 +30,8 @@ AnyRequest controllers_request() {
   AnyRequest out = AnyRequest::of<Request, kafka::DescribeEndpointsResponse>(
       [](int16_t) { return Request{.endpoint_type = Request::kControllers}; });
   out.decode = decode_as_metadata;
-  out.is_elsewhere = [](const Route&, const void*) { return false; };
+  out.is_misrouted = [](const Route&, const void*) { return false; };
   return out;
 }
 
-}  // namespace kz::client
+}  // namespace kz::admin

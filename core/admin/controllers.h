@@ -1,10 +1,11 @@
-// How KRaft's controllers tell of each other: they know no Metadata, but DescribeCluster (KIP-919).
+// Discovery of KRaft controllers. They do not serve Metadata, so DescribeCluster is used instead (KIP-919).
 #pragma once
 #include "core/admin/admin_calls.h"
 
-namespace kz::client {
+namespace kz::admin {
 
-// Answered with a kafka::MetadataResponse whose brokers are the controllers; a broker's answer is kUnsupportedVersion.
+// The response is decoded into a kafka::MetadataResponse that lists the controllers as its brokers. Decoding fails with
+// kUnsupportedVersion if the peer is a broker.
 AnyRequest controllers_request();
 
-}  // namespace kz::client
+}  // namespace kz::admin

@@ -1,19 +1,34 @@
-// The admin client: request routing, retries and lost responses. Source: KafkaAdminClient.java @ 3.4.0.
-#include "core/admin/admin.h"
-
+// The admin library without the command line: routing, retries after lost responses, and operations.
+// Source: KafkaAdminClient.java @ 3.4.0.
 #include <doctest/doctest.h>
 
+#include <boost/json.hpp>
+
+#include "core/admin/cluster.h"
+#include "core/admin/configs.h"
+#include "core/admin/records.h"
+#include "core/admin/topics.h"
+#include "core/kafka/message/create_partitions.h"
 #include "core/kafka/message/create_topics.h"
 #include "core/kafka/message/delete_records.h"
 #include "core/kafka/message/delete_topics.h"
+#include "core/kafka/message/describe_configs.h"
 #include "core/kafka/message/describe_groups.h"
 #include "core/kafka/message/find_coordinator.h"
+#include "core/kafka/message/list_offsets.h"
 #include "tests/unit/client/fake_broker.h"
 
-namespace kz::client {
+namespace kz::admin {
 namespace {
 
 using kafka::ErrorCode;
+namespace test = client::test;
+
+template <class T>
+Task<void> deliver_result(Task<T> task, std::function<void(T)> done) {
+  T result = co_await task;
+  done(std::move(result));
+}
 
 // Two brokers, 0 (at "boot:9" too) and 1.
 struct AdminFixture {
@@ -22,17 +37,32 @@ struct AdminFixture {
   test::FakeCluster brokers{connector};
   Rng rng{3};
   test::CapturedLog log;
-  std::unique_ptr<KafkaClient> client;
-  std::unique_ptr<Admin> admin;
+  std::unique_ptr<client::KafkaClient> client;
+  std::unique_ptr<Client> admin;
+  std::vector<Task<void>> tasks;
 
   AdminFixture() {
     brokers.cluster.brokers.push_back({1, "b1", 1001, std::nullopt});
-    KafkaClientConfig config;
+    client::KafkaClientConfig config;
     config.bootstrap = {{"boot", 9}};
     config.client_id = "me";
     config.warn_bootstrap = false;
-    client = std::make_unique<KafkaClient>(config, connector, executor, rng);
-    admin = std::make_unique<Admin>(*client);
+    client = std::make_unique<client::KafkaClient>(config, connector, executor, rng);
+    admin = std::make_unique<Client>(*client);
+  }
+  template <class T>
+  void start(Task<T> task, std::type_identity_t<std::function<void(T)>> done) {
+    tasks.push_back(deliver_result(std::move(task), std::move(done)));
+    tasks.back().start();
+  }
+  // Runs an operation that must complete within two seconds of simulated time.
+  template <class T>
+  T run(Task<T> task) {
+    std::optional<T> result;
+    start(std::move(task), [&](T value) { result = std::move(value); });
+    executor.advance(ms(2000));
+    REQUIRE(result.has_value());
+    return std::move(*result);
   }
   // The host that the last request went to.
   std::string asked() const { return connector.conn(brokers.last_request.conn).host; }
@@ -54,7 +84,7 @@ struct AdminFixture {
         });
     AdminResult<void> result;
     bool done = false;
-    admin->create_topic({.name = "t"}, [&](AdminResult<void> r) {
+    start(create_topic(*admin, {.name = "t"}), [&](AdminResult<void> r) {
       result = std::move(r);
       done = true;
     });
@@ -80,11 +110,12 @@ TEST_CASE("the controller is found, and found again when it moved") {
         return response;
       });
   AdminResult<void> result;
-  f.admin->create_topic({.name = "t"}, [&](AdminResult<void> r) { result = std::move(r); });
+  f.start(create_topic(*f.admin, {.name = "t"}), [&](AdminResult<void> r) { result = std::move(r); });
   f.executor.advance(ms(500));
   CHECK(hosts == std::vector<std::string>{"b0", "b1"});
   REQUIRE_FALSE(result);
-  CHECK(result.error().exception == "org.apache.kafka.common.errors.InvalidReplicationFactorException");
+  CHECK(result.error().code == AdminErrc::kRejected);
+  CHECK(result.error().kafka_error == ErrorCode::kInvalidReplicationFactor);
   CHECK(result.error().message == "Replication factor: 2 larger than available brokers: 1.");
 }
 
@@ -99,7 +130,7 @@ TEST_CASE("the admin client refreshes metadata until a dead controller is replac
     return response;
   });
   std::optional<AdminResult<void>> result;
-  f.admin->create_topic({.name = "t"}, [&](AdminResult<void> r) { result = std::move(r); });
+  f.start(create_topic(*f.admin, {.name = "t"}), [&](AdminResult<void> r) { result = std::move(r); });
   f.executor.advance(ms(2000));
   CHECK_FALSE(result);
   f.brokers.cluster.controller_id = 1;
@@ -113,7 +144,7 @@ TEST_CASE("without a reachable broker a call times out after a minute with Java'
   AdminFixture f;
   f.connector.refuse = [](auto&&...) { return true; };
   std::string message;
-  f.admin->list_topics([&](auto r) { message = r.error().message; });
+  f.start(list_topics(*f.admin), [&](auto r) { message = r.error().message; });
   f.executor.advance(ms(59000));
   CHECK(message.empty());
   f.executor.advance(ms(2000));
@@ -134,10 +165,10 @@ TEST_CASE("the client waits longer than the request's timeout, so it receives th
         return std::nullopt;
       });
   AdminResult<void> result;
-  f.admin->create_topic({.name = "t"}, [&](AdminResult<void> r) { result = std::move(r); });
+  f.start(create_topic(*f.admin, {.name = "t"}), [&](AdminResult<void> r) { result = std::move(r); });
   f.executor.advance(ms(31000));
   REQUIRE_FALSE(result);
-  CHECK(result.error().exception == "org.apache.kafka.common.errors.TimeoutException");
+  CHECK(result.error().code == AdminErrc::kTimeout);
   CHECK(result.error().message == "The request timed out.");
   CHECK(f.timeouts_ms == std::vector<int32_t>{30000});
 }
@@ -156,7 +187,7 @@ TEST_CASE("a retry allows for an earlier attempt having succeeded") {
   SUBCASE("create: TOPIC_ALREADY_EXISTS on the first attempt is reported immediately") {
     const auto result = f.create({ErrorCode::kTopicAlreadyExists}, ms(100));
     REQUIRE_FALSE(result);
-    CHECK(result.error().code == ErrorCode::kTopicAlreadyExists);
+    CHECK(result.error().kafka_error == ErrorCode::kTopicAlreadyExists);
   }
   SUBCASE("delete: an unknown topic on a retry is a success") {
     int tries = 0;
@@ -171,7 +202,7 @@ TEST_CASE("a retry allows for an earlier attempt having succeeded") {
           return response;
         });
     std::optional<AdminResult<void>> result;
-    f.admin->delete_topics({"t"}, [&](AdminResult<void> r) { result = std::move(r); });
+    f.start(delete_topics(*f.admin, {"t"}), [&](AdminResult<void> r) { result = std::move(r); });
     f.executor.advance(ms(500));
     CHECK(tries == 2);
     REQUIRE(result);
@@ -208,7 +239,7 @@ TEST_CASE("requests reach a group's coordinator, a partition's leader and a name
     return kafka::DeleteRecordsResponse{};
   });
   int answers = 0;
-  f.admin->calls().ask<kafka::DescribeGroupsRequest, kafka::DescribeGroupsResponse>(
+  f.admin->calls().send<kafka::DescribeGroupsRequest, kafka::DescribeGroupsResponse>(
       "describeConsumerGroups", Route::group("g"), 0, groups, [&](auto r) { answers += r.has_value() ? 1 : 0; });
   f.executor.advance(ms(1000));
   CHECK(answers == 1);
@@ -216,7 +247,7 @@ TEST_CASE("requests reach a group's coordinator, a partition's leader and a name
 
   const auto records = [](int16_t) { return kafka::DeleteRecordsRequest{}; };
   for (const Route& route : {Route::leader_of({"t", 0}), Route::to_broker(0)}) {
-    f.admin->calls().ask<kafka::DeleteRecordsRequest, kafka::DeleteRecordsResponse>(
+    f.admin->calls().send<kafka::DeleteRecordsRequest, kafka::DeleteRecordsResponse>(
         "deleteRecords", route, 0, records, [&](auto r) { answers += r.has_value() ? 1 : 0; });
     f.executor.advance(ms(1000));
   }
@@ -225,14 +256,14 @@ TEST_CASE("requests reach a group's coordinator, a partition's leader and a name
 
   hosts.clear();
   std::vector<BrokerId> answered;
-  f.admin->calls().ask_all("deleteRecords", 0,
-                           AnyRequest::of<kafka::DeleteRecordsRequest, kafka::DeleteRecordsResponse>(records),
-                           [&](auto all) {
-                             REQUIRE(all);
-                             for (const auto& [id, answer] : *all) {
-                               if (answer) answered.push_back(id);
-                             }
-                           });
+  f.admin->calls().send_all("deleteRecords", 0,
+                            AnyRequest::of<kafka::DeleteRecordsRequest, kafka::DeleteRecordsResponse>(records),
+                            [&](auto all) {
+                              REQUIRE(all);
+                              for (const auto& [id, answer] : *all) {
+                                if (answer) answered.push_back(id);
+                              }
+                            });
   f.executor.advance(ms(1000));
   CHECK(answered == std::vector<BrokerId>{0, 1});
   CHECK(hosts.size() == 2);
@@ -253,7 +284,7 @@ TEST_CASE("a call can send a different request to each broker, and each response
     });
   };
   std::vector<BrokerId> answered;
-  f.admin->calls().ask_each("deleteRecords", 0, {{0, maker("a")}, {1, maker("b")}}, [&](auto all) {
+  f.admin->calls().send_each("deleteRecords", 0, {{0, maker("a")}, {1, maker("b")}}, [&](auto all) {
     REQUIRE(all);
     for (const auto& [id, answer] : *all) answered.push_back(answer ? answer->broker : -1);
   });
@@ -262,5 +293,94 @@ TEST_CASE("a call can send a different request to each broker, and each response
   CHECK(asked == std::map<std::string, std::string>{{"b0", "a"}, {"b1", "b"}});
 }
 
+template <class T>
+std::string json_text(const T& result) {
+  return boost::json::serialize(boost::json::value_from(result));
+}
+
+TEST_CASE("describe_cluster returns the controller and the brokers") {
+  AdminFixture f;
+  const auto cluster = f.run(describe_cluster(*f.admin));
+  REQUIRE(cluster);
+  CHECK(json_text(*cluster) == R"({"cluster_id":"c","controller":0,"brokers":[0,1]})");
+}
+
+TEST_CASE("select_topics filters by pattern and rejects an invalid one") {
+  AdminFixture f;
+  for (const char* name : {"a1", "a2", "b"}) f.brokers.add_topic(name, 1);
+  const auto topics = f.run(select_topics(*f.admin, {.pattern = "a.*"}));
+  REQUIRE(topics);
+  CHECK(topic_names(*topics) == std::vector<std::string>{"a1", "a2"});
+  CHECK(f.run(select_topics(*f.admin, {.pattern = "*"})).error().code == AdminErrc::kInvalidPattern);
+  CHECK(f.run(verify_partitions(*f.admin, {{"b", 1}})).error().code == AdminErrc::kNotFound);
+}
+
+TEST_CASE("an unsupported API is named in the error, and topic details work without reassignments") {
+  AdminFixture f;
+  f.brokers.add_topic("t", 1);
+  f.brokers.on<kafka::DescribeConfigsRequest, kafka::DescribeConfigsResponse>([](const auto& request, int16_t) {
+    kafka::DescribeConfigsResponse response;
+    auto& result = response.results.emplace_back();
+    result.resource_name = request.resources[0].resource_name;
+    result.configs.push_back({.name = "min.insync.replicas", .value = "1", .config_source = 5});
+    result.configs.push_back({.name = "retention.ms", .value = "5", .config_source = 1});
+    return response;
+  });
+  const auto reassignments = f.run(list_reassignments(*f.admin, {}));
+  REQUIRE_FALSE(reassignments);
+  CHECK(reassignments.error().code == AdminErrc::kUnsupportedApi);
+  CHECK(reassignments.error().details().api == "LIST_PARTITION_REASSIGNMENTS");
+
+  const auto details = f.run(describe_topic_details(*f.admin, *f.run(list_topics(*f.admin))));
+  REQUIRE(details);
+  const TopicDescription& topic = details->topics.at(0);
+  CHECK(topic.min_isr == 1);
+  CHECK(json_text(PartitionRow{topic, 0}) ==
+        R"({"topic":"t","partition":0,"leader":0,"replicas":[0],"isr":[0],"adding":[],"removing":[],)"
+        R"("topic_id":"AAAAAAAAAAAAAAAAAAAAAA","configs":{"retention.ms":"5"}})");
+}
+
+TEST_CASE("adding partitions: the plan skips existing partitions, and a partial failure names the topics") {
+  AdminFixture f;
+  f.brokers.add_topic("a", 1);
+  f.brokers.add_topic("b", 2);
+  const auto plan = f.run(plan_add_partitions(*f.admin, {{"a", "b"}, 3, {{0, {0}}, {1, {1}}, {2, {0}}}}));
+  REQUIRE(plan);
+  CHECK(plan->at(0).assignment == std::vector<std::vector<BrokerId>>{{1}, {0}});
+  CHECK(plan->at(1).assignment->size() == 1);
+
+  f.brokers.on<kafka::CreatePartitionsRequest, kafka::CreatePartitionsResponse>([](const auto& request, int16_t) {
+    kafka::CreatePartitionsResponse response;
+    for (const auto& topic : request.topics) response.results.emplace_back().name = topic.name;
+    response.results.back().error_code = ErrorCode::kTopicAuthorizationFailed;
+    return response;
+  });
+  const auto applied = f.run(add_partitions(*f.admin, *plan));
+  REQUIRE_FALSE(applied);
+  CHECK(applied.error().code == AdminErrc::kAuthorization);
+  CHECK(applied.error().details().failed_topics == std::vector<std::string>{"b"});
+  CHECK(applied.error().details().changed_topics == std::vector<std::string>{"a"});
+  CHECK(f.run(validate_add_partitions(*f.admin, *plan)).error().details().changed_topics.empty());
+}
+
+TEST_CASE("list_offsets follows a moved leader and fails only the missing partition") {
+  AdminFixture f;
+  f.brokers.add_topic("t", 1, 0);
+  std::vector<std::string> hosts;
+  f.brokers.on<kafka::ListOffsetsRequest, kafka::ListOffsetsResponse>([&](const auto&, int16_t) {
+    hosts.push_back(f.asked());
+    f.brokers.cluster.topics[0].partitions[0].leader_id = 1;
+    kafka::ListOffsetsResponse response;
+    auto& partition = topic_entry(response.topics, "t").partitions.emplace_back();
+    partition.error_code = hosts.size() == 1 ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kNone;
+    partition.offset = 42;
+    return response;
+  });
+  const auto offsets = f.run(list_offsets(*f.admin, {.partitions = {{"t", 0}, {"missing", 0}}}));
+  CHECK(hosts == std::vector<std::string>{"b0", "b1"});
+  CHECK(offsets.at({"t", 0}).value_or(-1) == 42);
+  CHECK(offsets.at({"missing", 0}).error().code == AdminErrc::kNotFound);
+}
+
 }  // namespace
-}  // namespace kz::client
+}  // namespace kz::admin

@@ -1,0 +1,97 @@
+// Sends a request for many partitions to their leaders: one request per broker, all concurrently. A partition whose
+// leader has moved or is being elected is retried, as in PartitionLeaderStrategy.java @ 3.4.0. Unlike in Java, a
+// partition without a live in-sync replica fails immediately.
+#pragma once
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "core/admin/client.h"
+#include "core/admin/topics.h"
+#include "core/base/topic_partition.h"
+
+namespace kz::admin {
+
+template <class Value>
+using ByPartition = std::map<TopicPartition, AdminResult<Value>>;
+
+// Groups partitions by leader, in rounds, until each partition has a result or 30 seconds have passed.
+class LeaderSearch {
+ public:
+  using Round = std::map<BrokerId, std::deque<TopicPartition>>;
+
+  // `metadata` is used for the first round. Topics that it lacks are fetched.
+  LeaderSearch(Client& client, std::vector<TopicPartition> partitions, Topics metadata);
+
+  // Returns the sorted partitions of each leader for the next round, or an empty map when none remain.
+  Task<Round> next_round();
+  // If the error means that the metadata is stale, schedules the partition for the next round and returns true.
+  bool retry_if_moved(const TopicPartition& tp, kafka::ErrorCode code);
+  // The partitions for which no leader was found.
+  const std::map<TopicPartition, AdminError>& failed() const { return failed_; }
+
+ private:
+  Task<bool> fetch_missing_metadata();
+  Round group_by_leader();
+
+  Client& client_;
+  std::vector<TopicPartition> pending_;
+  Topics topics_;
+  std::map<TopicPartition, AdminError> failed_;
+  TimePoint deadline_;
+  bool first_round_ = true;
+};
+
+// add(request, tp) adds a partition to a leader's request.
+// read(response, emit) calls emit(tp, error_code, value) for each partition in a response.
+// on_result(tp, result, leader) receives the final results in any order. `leader` is kNoNode if none was found.
+// Name these functions before the co_await; see core/base/task.h.
+template <class Value, class Req, class Resp, class Add, class Read, class OnResult>
+Task<void> stream_from_leaders(Client& client, const char* name, int16_t min_version, LeaderSearch search, Add add,
+                               Read read, OnResult on_result) {
+  while (true) {
+    LeaderSearch::Round round = co_await search.next_round();
+    if (round.empty()) break;
+    std::map<BrokerId, Req> requests;
+    for (const auto& entry : round) {
+      for (const TopicPartition& tp : entry.second) add(requests[entry.first], tp);
+    }
+    const auto responses = co_await client.send_each<Resp>(name, min_version, std::move(requests));
+    for (const auto& entry : responses) {
+      const BrokerId leader = entry.first;
+      if (!entry.second) {
+        const AdminResult<Value> failure = std::unexpected(entry.second.error());
+        for (const TopicPartition& tp : round[leader]) on_result(tp, failure, leader);
+        continue;
+      }
+      read(entry.second->body, [&](const TopicPartition& tp, kafka::ErrorCode code, Value value) {
+        if (code == kafka::ErrorCode::kNone) {
+          on_result(tp, AdminResult<Value>(std::move(value)), leader);
+        } else if (!search.retry_if_moved(tp, code)) {
+          on_result(tp, AdminResult<Value>(std::unexpected(AdminError::of(code))), leader);
+        }
+      });
+    }
+  }
+  for (const auto& entry : search.failed()) {
+    on_result(entry.first, AdminResult<Value>(std::unexpected(entry.second)), client::kNoNode);
+  }
+}
+
+// Like stream_from_leaders(), but collects the results.
+template <class Value, class Req, class Resp, class Add, class Read>
+Task<ByPartition<Value>> send_to_leaders(Client& client, const char* name, int16_t min_version, LeaderSearch search,
+                                         Add add, Read read) {
+  ByPartition<Value> results;
+  auto collect = [&results](const TopicPartition& tp, AdminResult<Value> result, BrokerId) {
+    results.insert_or_assign(tp, std::move(result));
+  };
+  Task<void> requests = stream_from_leaders<Value, Req, Resp>(client, name, min_version, std::move(search),
+                                                              std::move(add), std::move(read), std::move(collect));
+  co_await requests;
+  co_return std::move(results);
+}
+
+}  // namespace kz::admin

@@ -1,0 +1,94 @@
+#include "core/admin/records.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <functional>
+#include <utility>
+
+#include "core/kafka/kraft/list_tiered_offsets.h"
+#include "core/kafka/message/list_offsets.h"
+
+namespace kz::admin {
+namespace {
+
+using OnOffset = std::function<void(const TopicPartition&, AdminResult<int64_t>, BrokerId leader)>;
+
+int16_t list_offsets_min_version(int64_t timestamp) {
+  switch (timestamp) {
+    case offset_spec::kMaxTimestamp:
+      return 7;
+    case offset_spec::kEarliestLocal:
+      return 8;
+    case offset_spec::kLatestTiered:
+      return 9;
+    case offset_spec::kEarliestPendingUpload:
+      return 11;
+    default:
+      return 1;
+  }
+}
+
+template <class Request, class Response>
+Task<void> stream_offsets_with(Client& client, ListOffsetsOptions options, OnOffset on_offset) {
+  const auto add = [timestamp = options.timestamp](Request& request, const TopicPartition& tp) {
+    request.replica_id = -1;
+    auto& p = topic_entry(request.topics, tp.topic).partitions.emplace_back();
+    p.partition_index = tp.partition;
+    p.timestamp = timestamp;
+  };
+  const auto read = [](const Response& response, const auto& emit) {
+    for (const auto& t : response.topics) {
+      for (const auto& p : t.partitions) emit({t.name, p.partition_index}, p.error_code, p.offset);
+    }
+  };
+  LeaderSearch search(client, std::move(options.partitions), std::move(options.metadata));
+  return stream_from_leaders<int64_t, Request, Response>(client, "listOffsets",
+                                                         list_offsets_min_version(options.timestamp), std::move(search),
+                                                         add, read, std::move(on_offset));
+}
+
+Task<void> stream_offsets(Client& client, ListOffsetsOptions options, OnOffset on_offset) {
+  if (list_offsets_min_version(options.timestamp) >= kafka::ListTieredOffsetsRequest::kMinVersion) {
+    return stream_offsets_with<kafka::ListTieredOffsetsRequest, kafka::ListTieredOffsetsResponse>(
+        client, std::move(options), std::move(on_offset));
+  }
+  return stream_offsets_with<kafka::ListOffsetsRequest, kafka::ListOffsetsResponse>(client, std::move(options),
+                                                                                    std::move(on_offset));
+}
+
+}  // namespace
+
+Task<ByPartition<int64_t>> list_offsets(Client& client, ListOffsetsOptions options) {
+  ByPartition<int64_t> results;
+  OnOffset collect = [&results](const TopicPartition& tp, AdminResult<int64_t> offset, BrokerId) {
+    results.insert_or_assign(tp, std::move(offset));
+  };
+  co_await stream_offsets(client, std::move(options), std::move(collect));
+  co_return std::move(results);
+}
+
+Task<TopicOffsets> list_topic_offsets(Client& client, ListOffsetsOptions options) {
+  TopicOffsets results;
+  OnOffset collect = [&results](const TopicPartition& tp, AdminResult<int64_t> offset, BrokerId leader) {
+    PartitionOffset& p = results[tp.topic].emplace_back();
+    p.partition = tp.partition;
+    p.leader = leader;
+    if (offset) {
+      p.offset = *offset;
+    } else {
+      p.error = std::make_shared<const AdminError>(std::move(offset.error()));
+    }
+  };
+  co_await stream_offsets(client, std::move(options), std::move(collect));
+  for (auto& [topic, offsets] : results) std::ranges::sort(offsets, {}, &PartitionOffset::partition);
+  co_return std::move(results);
+}
+
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const OffsetRow& row) {
+  const int64_t offset = row.result.offset;
+  json = boost::json::object{{"topic", row.topic},
+                             {"partition", row.result.partition},
+                             {"offset", offset < 0 ? boost::json::value() : boost::json::value(offset)}};
+}
+
+}  // namespace kz::admin

@@ -1,0 +1,53 @@
+// Admin operations on the records in partitions: looking up offsets.
+#pragma once
+#include <boost/json/value_from.hpp>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/admin/client.h"
+#include "core/admin/leaders.h"
+#include "core/admin/topics.h"
+
+namespace kz::admin {
+
+// The special timestamps of ListOffsets. Source: ListOffsetsRequest.java.
+namespace offset_spec {
+inline constexpr int64_t kLatest = -1;
+inline constexpr int64_t kEarliest = -2;
+inline constexpr int64_t kMaxTimestamp = -3;           // KIP-734
+inline constexpr int64_t kEarliestLocal = -4;          // KIP-405
+inline constexpr int64_t kLatestTiered = -5;           // KIP-1005
+inline constexpr int64_t kEarliestPendingUpload = -6;  // KIP-1023
+}  // namespace offset_spec
+
+struct ListOffsetsOptions {
+  std::vector<TopicPartition> partitions{};
+  int64_t timestamp = offset_spec::kLatest;  // milliseconds since the epoch, or an offset_spec constant
+  Topics metadata{};                         // optional; recent metadata saves a request
+};
+// Returns for each partition the offset of the first record at or after the timestamp, -1 if there is no such record,
+// or an error.
+Task<ByPartition<int64_t>> list_offsets(Client& client, ListOffsetsOptions options);
+
+struct PartitionOffset {
+  int32_t partition = 0;
+  BrokerId leader = client::kNoNode;
+  int64_t offset = -1;                        // -1 if no record matches
+  std::shared_ptr<const AdminError> error{};  // null on success
+};
+using TopicOffsets = std::map<std::string, std::vector<PartitionOffset>>;  // each sorted by partition
+// Like list_offsets(), with a result that is compact enough for all partitions of a large cluster.
+Task<TopicOffsets> list_topic_offsets(Client& client, ListOffsetsOptions options);
+
+// A view of one successful lookup.
+struct OffsetRow {
+  const std::string& topic;
+  const PartitionOffset& result;
+};
+// {"topic", "partition", "offset"}; the offset is null if no record matches.
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const OffsetRow& row);
+
+}  // namespace kz::admin

@@ -1,0 +1,316 @@
+#include "core/admin/topics.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <cstdlib>
+
+#include "core/admin/cluster.h"
+#include "core/admin/configs.h"
+#include "core/kafka/message/create_partitions.h"
+#include "core/kafka/message/create_topics.h"
+#include "core/kafka/message/delete_topics.h"
+#include "core/kafka/message/metadata.h"
+
+namespace kz::admin {
+namespace {
+
+using kafka::ErrorCode;
+
+// The first Metadata version that can turn off automatic topic creation.
+constexpr int16_t kMetadataWithoutAutoCreation = 4;
+
+template <class Names>
+kafka::MetadataRequest metadata_request(const Names& names) {
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  for (const std::string& name : names) request.topics->emplace_back().name = name;
+  return request;
+}
+
+// Updates the client's broker list and returns the topics. The client gets no copy of them, to save memory.
+std::vector<kafka::MetadataResponse::MetadataResponseTopic> take_topics(Client& client,
+                                                                        kafka::MetadataResponse response) {
+  auto topics = std::exchange(response.topics, {});
+  client.calls().client().adopt(std::move(response));
+  return topics;
+}
+
+// Returns the first error among the per-topic results of a change. `applied` is false for a validate-only request.
+// `ambiguous` is the error that an earlier attempt of this call may have caused, or kNone. It is reported as a timeout.
+template <class Results>
+AdminResult<void> first_topic_error(const Results& results, bool applied, ErrorCode ambiguous) {
+  AdminResult<void> out;
+  std::vector<std::string> failed, succeeded;
+  for (const auto& result : results) {
+    const bool ok = result.error_code == ErrorCode::kNone;
+    (ok ? succeeded : failed).push_back(std::optional<std::string>(result.name).value_or("?"));
+    if (ok || !out) continue;
+    out = result.error_code == ambiguous ? std::unexpected(AdminError::of(ErrorCode::kRequestTimedOut))
+                                         : error_of(result);
+  }
+  if (!out && results.size() > 1) {
+    if (!applied) succeeded.clear();
+    out.error().set_details({.failed_topics = std::move(failed), .changed_topics = std::move(succeeded)});
+  }
+  return out;
+}
+
+Task<AdminResult<void>> send_create_partitions(Client& client, AddPartitionsPlan plan, bool validate_only) {
+  kafka::CreatePartitionsRequest request;
+  request.validate_only = validate_only;
+  for (const NewPartitions& topic : plan) {
+    auto& t = request.topics.emplace_back();
+    t.name = topic.topic;
+    t.count = topic.total;
+    if (topic.assignment) {
+      for (const auto& brokers : *topic.assignment) t.assignments->push_back({brokers});
+    } else {
+      t.assignments.reset();
+    }
+  }
+  KZ_ADMIN_TRY(const auto response, client.send<kafka::CreatePartitionsResponse>(
+                                        "createPartitions", Route::controller(), 0, std::move(request)));
+  const ErrorCode ambiguous = response.retried ? ErrorCode::kInvalidPartitions : ErrorCode::kNone;
+  co_return first_topic_error(response.body.results, !validate_only, ambiguous);
+}
+
+void keep_overrides(const std::vector<ConfigEntry>& entries, TopicDescription& topic) {
+  for (const ConfigEntry& c : entries) {
+    if (c.name == "min.insync.replicas" && c.value) topic.min_isr = std::strtoll(c.value->c_str(), nullptr, 10);
+    if (!c.is_default) topic.configs.emplace_back(c.name, c.value.value_or("null"));
+  }
+}
+
+// Brokers return every key of every topic, and few of them are kept. Batches limit the peak memory use.
+Task<AdminResult<void>> add_topic_configs(Client& client, std::vector<TopicDescription>& topics) {
+  constexpr size_t kBatchSize = 100;
+  for (size_t first = 0; first < topics.size(); first += kBatchSize) {
+    const size_t end = std::min(first + kBatchSize, topics.size());
+    std::vector<std::string> names;
+    for (size_t i = first; i < end; ++i) names.push_back(topics[i].name);
+    KZ_ADMIN_TRY(auto configs, describe_topic_configs(client, std::move(names)));
+    for (size_t i = first; i < end; ++i) keep_overrides(configs[topics[i].name], topics[i]);
+  }
+  co_return AdminResult<void>();
+}
+
+}  // namespace
+
+Task<AdminResult<Topics>> list_topics(Client& client) {
+  kafka::MetadataRequest request;
+  request.topics.reset();
+  KZ_ADMIN_TRY(auto response, client.send<kafka::MetadataResponse>("listTopics", Route::any(), 1, std::move(request)));
+  co_return client::topics_from(take_topics(client, std::move(response.body)));
+}
+
+Task<AdminResult<Topics>> describe_topics(Client& client, std::vector<std::string> names) {
+  kafka::MetadataRequest request = metadata_request(names);
+  KZ_ADMIN_TRY(auto response, client.send<kafka::MetadataResponse>("describeTopics", Route::any(),
+                                                                   kMetadataWithoutAutoCreation, std::move(request)));
+  auto topics = take_topics(client, std::move(response.body));
+  for (const auto& t : topics) {
+    if (t.error_code != ErrorCode::kNone) co_return std::unexpected(AdminError::of(t.error_code));
+  }
+  co_return client::topics_from(std::move(topics));
+}
+
+Task<AdminResult<Topics>> find_topics(Client& client, std::set<std::string> names) {
+  kafka::MetadataRequest request = metadata_request(names);
+  KZ_ADMIN_TRY(auto response, client.send<kafka::MetadataResponse>("describeTopics", Route::any(),
+                                                                   kMetadataWithoutAutoCreation, std::move(request)));
+  co_return client::topics_from(std::move(response.body.topics));
+}
+
+Task<AdminResult<Topics>> select_topics(Client& client, SelectTopicsOptions options) {
+  KZ_ADMIN_TRY(Topics topics, list_topics(client));
+  const auto filter = TopicFilter::parse(options.pattern);
+  if (!filter) co_return std::unexpected(filter.error());
+  std::erase_if(topics, [&](const auto& topic) { return !filter->allows(topic.first, options.exclude_internal); });
+  co_return std::move(topics);
+}
+
+std::vector<std::string> topic_names(const Topics& topics) {
+  std::vector<std::string> names;
+  for (const auto& [name, info] : topics) names.push_back(name);
+  return names;
+}
+
+std::vector<TopicPartition> select_partitions(const Topics& topics, const PartitionFilter& filter,
+                                              bool exclude_internal) {
+  std::vector<TopicPartition> out;
+  for (const auto& [name, info] : topics) {
+    if ((exclude_internal && info.internal) || !filter.allows_topic(name)) continue;
+    for (const auto& [index, partition] : info.partitions) {
+      if (filter.allows(name, index)) out.push_back({name, index});
+    }
+  }
+  return out;
+}
+
+Task<AdminResult<void>> verify_partitions(Client& client, std::vector<TopicPartition> partitions) {
+  std::set<std::string> names;
+  for (const TopicPartition& tp : partitions) names.insert(tp.topic);
+  KZ_ADMIN_TRY(Topics topics, find_topics(client, std::move(names)));
+  for (const TopicPartition& tp : partitions) {
+    const client::TopicInfo& topic = topics[tp.topic];
+    if (topic.error == ErrorCode::kTopicAuthorizationFailed) co_return std::unexpected(AdminError::of(topic.error));
+    if (!topic.partitions.contains(tp.partition)) co_return std::unexpected(AdminError::no_such_partition(tp));
+  }
+  co_return AdminResult<void>();
+}
+
+TopicSummary summarize_topic(const std::string& name, const client::TopicInfo& info) {
+  const size_t replicas = info.partitions.empty() ? 0 : info.partitions.begin()->second.replicas.size();
+  return {name, info.partitions.size(), replicas, info.id};
+}
+
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const TopicSummary& topic) {
+  json = boost::json::object{{"topic", topic.name},
+                             {"partitions", topic.partitions},
+                             {"replication_factor", topic.replication_factor},
+                             {"topic_id", topic.id.to_string()}};
+}
+
+size_t TopicDescription::replication_factor(int32_t partition) const {
+  const BrokerIds& replicas = partitions.find(partition)->second.replicas;
+  const auto found = reassignments.find(partition);
+  if (found == reassignments.end()) return replicas.size();
+  const Reassignment& r = found->second;
+  const auto is_adding = [&](BrokerId id) { return std::ranges::count(r.adding, id) > 0; };
+  const auto is_moving = [&](BrokerId id) { return is_adding(id) || std::ranges::count(r.removing, id) > 0; };
+  // The metadata and the reassignments come from separate responses. Ignore a reassignment that the replicas do not
+  // reflect.
+  if (std::ranges::none_of(replicas, is_moving)) return replicas.size();
+  return r.replicas.size() - static_cast<size_t>(std::ranges::count_if(r.replicas, is_adding));
+}
+
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const PartitionRow& row) {
+  using boost::json::value_from;
+  const TopicDescription& topic = row.topic;
+  const client::PartitionInfo& p = topic.partitions.find(row.partition)->second;
+  const auto found = topic.reassignments.find(row.partition);
+  const Reassignment reassignment = found == topic.reassignments.end() ? Reassignment{} : found->second;
+  const std::map<std::string, std::string> configs(topic.configs.begin(), topic.configs.end());
+  json = boost::json::object{{"topic", topic.name},
+                             {"partition", row.partition},
+                             {"leader", p.leader < 0 ? boost::json::value() : boost::json::value(p.leader)},
+                             {"replicas", value_from(std::vector<BrokerId>(p.replicas))},
+                             {"isr", value_from(std::vector<BrokerId>(p.isr))},
+                             {"adding", value_from(reassignment.adding)},
+                             {"removing", value_from(reassignment.removing)},
+                             {"topic_id", topic.id.to_string()},
+                             {"configs", value_from(configs)}};
+}
+
+bool PartitionProblems::selects(const TopicDescription& topic, int32_t partition,
+                                const std::set<BrokerId>& live_brokers) const {
+  if (!any()) return true;
+  const client::PartitionInfo& p = topic.partitions.find(partition)->second;
+  const auto isr = static_cast<int64_t>(p.isr.size());
+  return (under_replicated && topic.replication_factor(partition) > p.isr.size()) ||
+         (unavailable && !live_brokers.contains(p.leader)) ||
+         (under_min_isr && (p.leader < 0 || (topic.min_isr && isr < *topic.min_isr))) ||
+         (at_min_isr && topic.min_isr && isr == *topic.min_isr);
+}
+
+Task<AdminResult<TopicDetails>> describe_topic_details(Client& client, Topics topics) {
+  TopicDetails out;
+  if (topics.empty()) co_return std::move(out);
+  out.topics.reserve(topics.size());
+  for (auto& [name, info] : topics) {
+    if (info.error != ErrorCode::kNone) co_return std::unexpected(AdminError::of(info.error));
+    TopicDescription& topic = out.topics.emplace_back();
+    topic.name = name;
+    topic.id = info.id;
+    topic.partitions = std::move(info.partitions);
+  }
+  topics.clear();
+  const auto configured = co_await add_topic_configs(client, out.topics);
+  if (!configured) co_return std::unexpected(configured.error());
+  KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+  for (const client::ClusterNode& node : cluster.nodes) out.live_brokers.insert(node.id);
+
+  ListReassignmentsOptions all_partitions;
+  const auto reassignments = co_await list_reassignments(client, std::move(all_partitions));
+  if (!reassignments) {
+    const AdminError& error = reassignments.error();
+    const bool optional =
+        error.code == AdminErrc::kUnsupportedApi || error.kafka_error == ErrorCode::kClusterAuthorizationFailed;
+    if (!optional) co_return std::unexpected(error);
+    co_return std::move(out);
+  }
+  for (const auto& [tp, reassignment] : *reassignments) {
+    const auto topic = std::ranges::lower_bound(out.topics, tp.topic, {}, &TopicDescription::name);
+    if (topic != out.topics.end() && topic->name == tp.topic) topic->reassignments[tp.partition] = reassignment;
+  }
+  co_return std::move(out);
+}
+
+Task<AdminResult<void>> create_topic(Client& client, NewTopic topic) {
+  if (topic.name.empty()) {
+    co_return std::unexpected(AdminError::of(ErrorCode::kInvalidTopicException,
+                                             "The given topic name '' cannot be represented in a request."));
+  }
+  kafka::CreateTopicsRequest request;
+  request.validate_only = topic.validate_only;
+  auto& t = request.topics.emplace_back();
+  t.name = topic.name;
+  t.num_partitions = topic.assignment.empty() ? topic.partitions : -1;
+  t.replication_factor = topic.assignment.empty() ? topic.replication_factor : int16_t{-1};
+  for (const auto& [index, brokers] : topic.assignment) t.assignments.push_back({index, brokers});
+  for (const auto& [name, value] : topic.configs) t.configs.push_back({name, value});
+
+  const bool uses_defaults = topic.assignment.empty() && (topic.partitions < 0 || topic.replication_factor < 0);
+  const int16_t min_version = uses_defaults ? 4 : topic.validate_only ? 1 : 0;
+  KZ_ADMIN_TRY(const auto response, client.send<kafka::CreateTopicsResponse>("createTopics", Route::controller(),
+                                                                             min_version, std::move(request)));
+  const ErrorCode ambiguous = response.retried ? ErrorCode::kTopicAlreadyExists : ErrorCode::kNone;
+  co_return first_topic_error(response.body.topics, true, ambiguous);
+}
+
+Task<AdminResult<void>> delete_topics(Client& client, std::vector<std::string> names) {
+  AnyRequest request =
+      AnyRequest::of<kafka::DeleteTopicsRequest, kafka::DeleteTopicsResponse>([names](int16_t version) {
+        kafka::DeleteTopicsRequest versioned;
+        if (version >= 6) {
+          for (const auto& name : names) versioned.topics.emplace_back().name = name;
+        } else {
+          versioned.topic_names = names;
+        }
+        return versioned;
+      });
+  KZ_ADMIN_TRY(auto response,
+               client.send<kafka::DeleteTopicsResponse>("deleteTopics", Route::controller(), 1, std::move(request)));
+  for (auto& result : response.body.responses) {
+    // An earlier attempt may have deleted the topic.
+    if (response.retried && result.error_code == ErrorCode::kUnknownTopicOrPartition) {
+      result.error_code = ErrorCode::kNone;
+    }
+  }
+  co_return first_topic_error(response.body.responses, true, ErrorCode::kNone);
+}
+
+Task<AdminResult<AddPartitionsPlan>> plan_add_partitions(Client& client, AddPartitionsOptions options) {
+  AddPartitionsPlan plan;
+  for (const std::string& name : options.topics) plan.push_back({name, options.total});
+  if (options.assignment.empty()) co_return std::move(plan);
+  KZ_ADMIN_TRY(Topics current, describe_topics(client, std::move(options.topics)));
+  for (NewPartitions& topic : plan) {
+    auto& added = topic.assignment.emplace();
+    const auto first_new = static_cast<int32_t>(current[topic.topic].partitions.size());
+    for (const auto& [index, brokers] : options.assignment) {
+      if (index >= first_new) added.push_back(brokers);
+    }
+  }
+  co_return std::move(plan);
+}
+
+Task<AdminResult<void>> validate_add_partitions(Client& client, AddPartitionsPlan plan) {
+  return send_create_partitions(client, std::move(plan), true);
+}
+
+Task<AdminResult<void>> add_partitions(Client& client, AddPartitionsPlan plan) {
+  return send_create_partitions(client, std::move(plan), false);
+}
+
+}  // namespace kz::admin
