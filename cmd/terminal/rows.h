@@ -60,6 +60,15 @@ class Rows {
     (row.push_back(boost::json::value_from(values)), ...);
     add_values(std::move(row));
   }
+  // Adds a result whose JSON form (value_from) is an object that has the keys of all columns.
+  template <class T>
+  void add_object(const T& result) {
+    boost::json::value object = boost::json::value_from(result);
+    boost::json::array row;
+    row.reserve(columns_.size());
+    for (const Column& column : columns_) row.push_back(std::move(object.as_object().at(column.key)));
+    add_values(std::move(row));
+  }
   void add_values(boost::json::array row);
   // Streams rows to `out` as they are added. Use this for long lists, after the last step that can fail. Tables are
   // still buffered, because their columns may widen. Pass the same Output to print().

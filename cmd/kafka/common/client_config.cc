@@ -4,16 +4,16 @@
 #include <cstdio>
 
 #include "cmd/cli/command.h"
-#include "cmd/kafka/common/client_keys.h"
 #include "cmd/environment/config_providers.h"
-#include "cmd/kafka/common/properties_file.h"
 #include "cmd/environment/oauth_token.h"
-#include "cmd/process/random_bytes.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_login.h"
+#include "cmd/kafka/common/client_keys.h"
+#include "cmd/kafka/common/properties_file.h"
+#include "cmd/process/random_bytes.h"
 #include "core/base/log.h"
-#include "core/text/text.h"
 #include "core/sasl/builtin_classes.h"
+#include "core/text/text.h"
 #include "net/socket.h"
 
 namespace kz::cmd {
@@ -91,9 +91,12 @@ std::expected<void, JavaException> ClientConfig::check() const {
       continue;
     }
     if (auto parsed = config::parse_config(k->key, value); !parsed) {
-      const bool says_what = parsed.error().find(" must be ") != std::string::npos;
+      // The message for a range violation already names the allowed values; the one for a type error does not.
+      broker::ConfigKey unconstrained = k->key;
+      unconstrained.constraint = broker::Constraint::none();
+      const bool out_of_range = broker::parse_config(unconstrained, value).has_value();
       return std::unexpected(
-          config_exception(parsed.error(), says_what ? "" : "allowed: " + config::config_allowed(k->key)));
+          config_exception(parsed.error(), out_of_range ? "" : "allowed: " + config::config_allowed(k->key)));
     }
     if (!k->key.implemented) logger.warn("{}={} has no effect in kz", key, value);
   }
@@ -101,9 +104,8 @@ std::expected<void, JavaException> ClientConfig::check() const {
   for (const char* java : sasl::kPluginClassKeys) {
     if (text("security.protocol") == "PLAINTEXT" || !find_client_key(java) || text(java).empty()) continue;
     if (sasl::is_builtin_class(java, text(java))) continue;
-    return std::unexpected(
-        config_exception(std::string(java) + "=" + text(java) + ": Java classes cannot be loaded here",
-                         "remove the key to go without it"));
+    return std::unexpected(config_exception(std::string(java) + "=" + text(java) + ": kz cannot load Java classes",
+                                            "remove this key from the client configuration"));
   }
   if (const auto secured = tls(); !secured) return std::unexpected(config_exception(secured.error()));
   if (const auto account = sasl(); !account) return std::unexpected(config_exception(account.error()));
@@ -175,7 +177,7 @@ std::expected<std::vector<client::HostPort>, JavaException> ClientConfig::bootst
     const bool port = colon != std::string::npos && colon > 0 && colon + 1 < parsed.bad.size();
     return std::unexpected(config_exception(
         (port ? "Invalid port in bootstrap.servers: " : "Invalid url in bootstrap.servers: ") + parsed.bad,
-        "servers are given as host:port, several separated by commas"));
+        "expected a comma-separated list of host:port"));
   }
   const log::Logger logger("org.apache.kafka.clients.ClientUtils");
   std::vector<client::HostPort> good;

@@ -1,5 +1,6 @@
-// The configuration of the tools' clients: files given by --command-config, --producer.config..., single properties,
-// and what the options say. Keys and types are AdminClientConfig, ProducerConfig and ConsumerConfig @ 3.4.0.
+// Client configuration for the Kafka tools. It merges property files (--command-config, --producer.config and so on),
+// individual properties and command-line options. Keys and types follow AdminClientConfig, ProducerConfig and
+// ConsumerConfig @ 3.4.0.
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -16,45 +17,56 @@ namespace kz::cmd {
 
 enum class ClientKind : uint8_t { kAdmin = 1, kProducer = 2, kConsumer = 4 };
 
-// A Java exception that ends a tool before it did anything.
-struct JavaException {
-  std::string exception;  // full class name
-  std::string message;
-  std::string cause;  // "Caused by: ..." without the prefix, or empty
-  std::string hint;
+// The kinds of tool errors that some command handles specially.
+enum class ToolErrc : uint8_t {
+  kOther,
+  kInvalidArgument,
+  kInvalidConfig,         // a configuration key is unknown or conflicts with another
+  kClientCreationFailed,  // the cause has the actual reason
+  kTerse,                 // Apache's tool prints only the message, without a stack trace
 };
-// `Exception in thread "main" CLASS: MESSAGE`, the cause, one hint line; on stderr. Returns the exit status 1.
+
+// A fatal error in the form of the exception that Apache's tool would throw.
+struct JavaException {
+  std::string exception;  // fully qualified class name; for display only
+  std::string message;
+  std::string cause;  // the text after "Caused by: ", or empty
+  std::string hint;
+  ToolErrc code = ToolErrc::kOther;
+};
+// Prints `Exception in thread "main" CLASS: MESSAGE`, the cause and the hint to stderr. Returns exit status 1.
 int report(const JavaException& e);
-// The same for tools that print the trace themselves: without `Exception in thread "main" `.
+// Like report(), but without the `Exception in thread "main" ` prefix, for tools that catch and print the exception.
 int report_trace(const JavaException& e);
 
-// Options such as --property KEY=VALUE, given more than once.
+// Parses the values of a repeatable KEY=VALUE option such as --property.
 std::map<std::string, std::string> key_values(const std::vector<std::string>& items);
 
-// A key of any of the three clients.
+// Whether the admin client, the producer or the consumer has this key.
 bool is_client_property(const std::string& key);
-// What the context of kz.toml has for every client of this process; files and options go before it. Called before a
-// tool runs, by whoever read its command line. configured: also other things, which are passed over.
+// Sets process-wide client properties from the kz.toml context. Property files and options override them. Call this
+// before a tool runs. Entries that are not client properties are ignored.
 void set_client_defaults(const std::map<std::string, std::string>& configured);
 
+// The properties of one client.
 class ClientConfig {
  public:
   explicit ClientConfig(ClientKind kind);
-  // Assignments of a .properties file; earlier ones are replaced.
+  // Loads a .properties file. Its entries override existing values.
   std::expected<void, JavaException> load(const std::string& path);
   void set(const std::string& key, std::string value) { values_[key] = std::move(value); }
   void set_default(const std::string& key, std::string value) { values_.emplace(key, std::move(value)); }
   bool has(const std::string& key) const { return values_.contains(key); }
-  // Removes a key that is the tool's and not the client's; "" when it is absent.
+  // Removes and returns a property that belongs to the tool rather than the client. Returns "" if it is not set.
   std::string take(const std::string& key) {
     auto node = values_.extract(key);
     return node.empty() ? std::string() : std::move(node.mapped());
   }
-  // Checks every value against its type and range; warns of keys that nobody knows and of those that have no effect
-  // here. Refuses what would not be secured as asked.
+  // Validates the type and range of every value, and rejects security settings that kz cannot apply. Logs a warning for
+  // unknown keys and for keys that have no effect in kz.
   std::expected<void, JavaException> check() const;
 
-  // After check(): the value or the default. The key is one of the client's.
+  // These return the configured value or the default of a client key. Call check() first.
   std::string text(const std::string& key) const;
   int64_t number(const std::string& key) const;
   int32_t number32(const std::string& key) const { return static_cast<int32_t>(number(key)); }
@@ -62,16 +74,16 @@ class ClientConfig {
   std::vector<std::string> list(const std::string& key) const;
   const std::map<std::string, std::string>& values() const { return values_; }
 
-  // bootstrap.servers parsed and resolved, or Java's ConfigException (its class and text alone).
+  // Parses bootstrap.servers and drops hosts that do not resolve. The error is a ConfigException without a cause.
   std::expected<std::vector<client::HostPort>, JavaException> bootstrap() const;
-  // Keys and certificates of security.protocol=SSL and SASL_SSL; plain otherwise.
+  // The TLS context for security.protocol=SSL or SASL_SSL; an empty (plaintext) configuration otherwise.
   std::expected<net::TlsConfig, std::string> tls() const;
-  // The part that all clients share.
+  // The settings that all three client kinds share.
   client::KafkaClientConfig client_config(std::vector<client::HostPort> bootstrap) const;
 
  private:
   std::string log_prefix() const;
-  // Of security.protocol=SASL_PLAINTEXT and SASL_SSL; null otherwise.
+  // The credentials for security.protocol=SASL_PLAINTEXT or SASL_SSL; nullopt otherwise.
   std::expected<std::optional<client::SaslAccount>, std::string> sasl() const;
 
   ClientKind kind_;

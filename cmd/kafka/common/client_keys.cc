@@ -7,12 +7,13 @@ using config::ConfigDynamic;
 using config::ConfigType;
 using config::Constraint;
 
+// ClientKind masks: admin, producer, consumer.
 constexpr uint8_t kA = 1, kP = 2, kC = 4, kAll = 7;
 
-// honoured: false = known, typed, checked, without effect here and said so.
-constexpr ClientKey key(std::string_view name, ConfigType type, const char* value, uint8_t kinds, bool implemented,
+// A key that is not `supported` is still validated, but setting it only logs a warning that it has no effect.
+constexpr ClientKey key(std::string_view name, ConfigType type, const char* value, uint8_t kinds, bool supported,
                         Constraint constraint = Constraint::none()) {
-  return {{name, type, value, constraint, ConfigDynamic::kReadOnly, {}, implemented, {}}, kinds};
+  return {{name, type, value, constraint, ConfigDynamic::kReadOnly, {}, supported, {}}, kinds};
 }
 
 constexpr auto kB = ConfigType::kBoolean;

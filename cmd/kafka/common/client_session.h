@@ -1,9 +1,11 @@
-// What the Kafka tools stand on. ClientSession: one client with its thread, connections and metadata. AdminSession: the
-// same for tools that ask and change things, with calls that wait for their answers.
+// The Kafka tools' connection to a cluster. ClientSession owns a KafkaClient and its reactor thread. AdminSession adds
+// an admin::Client and runs admin operations synchronously.
 #pragma once
 #include <expected>
+#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -11,17 +13,18 @@
 #include "cmd/kafka/common/client_config.h"
 #include "cmd/kafka/common/peer_watch.h"
 #include "cmd/process/tool_runtime.h"
-#include "core/admin/admin.h"
+#include "core/admin/client.h"
 
 namespace kz::cmd {
 
+// The socket and TLS options of a configuration that has passed check().
 net::ConnectorOptions connector_options(const ClientConfig& config);
 
-// The client lives on the reactor, as does whatever is built on it: made by on_reactor(), destroyed there before the
-// session.
+// The KafkaClient may only be used on the reactor. Create and destroy anything built on it with runtime().on_reactor(),
+// and destroy it before the session.
 class ClientSession {
  public:
-  ClientSession(net::ConnectorOptions connector, client::KafkaClientConfig config, WrongPeer wrong_peer);
+  ClientSession(net::ConnectorOptions connector, client::KafkaClientConfig config, PeerProblemHandler on_problem);
   ~ClientSession();
   ClientSession(const ClientSession&) = delete;
   ClientSession& operator=(const ClientSession&) = delete;
@@ -35,74 +38,72 @@ class ClientSession {
   std::unique_ptr<PeerWatch> watch_;
 };
 
+// All methods block. Call them from the tool's thread, never from the reactor.
 class AdminSession {
  public:
-  // servers and config_file: --bootstrap-server and --command-config ("" = none). The error is what Java's tool would
-  // end with. controllers: servers are those of --bootstrap-controller.
+  // `servers` and `config_file` are the values of --bootstrap-server and --command-config ("" for none). With
+  // `controllers`, the servers are KRaft controllers (--bootstrap-controller). Fails if the configuration is invalid.
   static std::expected<std::unique_ptr<AdminSession>, JavaException> open(const std::string& servers,
-                                                                     const std::string& config_file,
-                                                                     bool controllers = false);
+                                                                          const std::string& config_file,
+                                                                          bool controllers = false);
   ~AdminSession();
 
-  // call(&client::Admin::create_topic, topic): waits for the answer.
-  template <class T>
-  client::AdminResult<T> call(void (client::Admin::*function)(client::AdminDone<T>)) {
-    return wait<T>([&](client::AdminDone<T> done) { (admin_.get()->*function)(std::move(done)); });
+  // Runs an admin operation on the reactor and returns its result:
+  //   session.run(admin::select_topics, {.pattern = "orders.*"})
+  template <class T, class Options>
+  T run(Task<T> (*operation)(admin::Client&, Options), std::type_identity_t<Options> options) {
+    return run([&](admin::Client& client) { return operation(client, std::move(options)); });
   }
-  template <class T, class Argument>
-  client::AdminResult<T> call(void (client::Admin::*function)(Argument, client::AdminDone<T>),
-                              std::type_identity_t<Argument> argument) {
-    return wait<T>([&](client::AdminDone<T> done) { (admin_.get()->*function)(std::move(argument), std::move(done)); });
-  }
-  // Any other request, to the broker that the route says; see client::AdminCalls.
-  template <class Req, class Resp, class Make>
-  client::AdminResult<client::TypedResponse<Resp>> ask(const char* name, client::Route route, int16_t min_version, Make make) {
-    return client::typed<Resp>(
-        ask(name, std::move(route), min_version, client::AnyRequest::of<Req, Resp>(std::move(make))));
-  }
-
-  // Every broker is asked.
-  template <class Req, class Resp, class Make>
-  client::AdminResult<client::BrokerResponses<Resp>> ask_all(const char* name, int16_t min_version, Make make) {
-    auto answers = ask_all(name, min_version, client::AnyRequest::of<Req, Resp>(std::move(make)));
-    if (!answers) return std::unexpected(std::move(answers.error()));
-    return client::typed<Resp>(std::move(*answers));
+  // The same for an operation without options or with several, and for a lambda that returns a task.
+  template <class Operation, class... Options>
+    requires(sizeof...(Options) != 1)
+  auto run(Operation operation, Options... options) {
+    using TaskType = std::invoke_result_t<Operation&, admin::Client&, Options...>;
+    std::optional<decltype(std::declval<TaskType&>().await_resume())> result;
+    block_on([&] { return store_result(operation(*admin_, std::move(options)...), result); });
+    return std::move(*result);
   }
 
-  // A request of its own to each of these brokers, all at once.
+  // Blocking forms of admin::Client::send(), send_all() and send_each(), for commands that still build their own
+  // requests. New code adds an operation to core/admin instead.
+  template <class Req, class Resp, class Make>
+  admin::AdminResult<admin::TypedResponse<Resp>> ask(const char* name, admin::Route route, int16_t min_version,
+                                                     Make make) {
+    return admin::typed<Resp>(
+        ask(name, std::move(route), min_version, admin::AnyRequest::of<Req, Resp>(std::move(make))));
+  }
+  template <class Req, class Resp, class Make>
+  admin::AdminResult<admin::BrokerResponses<Resp>> ask_all(const char* name, int16_t min_version, Make make) {
+    return run([&](admin::Client& client) {
+      return client.send_all<Resp>(name, min_version, admin::AnyRequest::of<Req, Resp>(std::move(make)));
+    });
+  }
   template <class Req, class Resp>
-  client::BrokerResponses<Resp> ask_each(const char* name, int16_t min_version, std::map<BrokerId, Req> requests) {
-    std::map<BrokerId, client::AnyRequest> any;
-    for (auto& [id, request] : requests) {
-      any.emplace(id, client::AnyRequest::of<Req, Resp>([request = std::move(request)](int16_t) { return request; }));
-    }
-    return client::typed<Resp>(ask_each(name, min_version, std::move(any)));
+  admin::BrokerResponses<Resp> ask_each(const char* name, int16_t min_version, std::map<BrokerId, Req> requests) {
+    return run([&](admin::Client& client) { return client.send_each<Resp>(name, min_version, std::move(requests)); });
   }
 
-  // The cluster as the controller describes it, or else as the best-informed bootstrap server does. Later requests for
-  // any broker go there too, so that a broker that is cut off from the controller cannot give a wrong picture.
-  client::AdminResult<client::ClusterDescription> find_cluster();
-  // The brokers that the last answers told of.
+  // The brokers listed in the most recent metadata.
   std::map<BrokerId, client::ClusterNode> brokers();
-  // Over all tries of one call, instead of default.api.timeout.ms.
+  // Overrides default.api.timeout.ms, which limits each request including its retries.
   void set_timeout(int32_t timeout_ms);
-
-  // What answers where a broker should; without a hint when that is not why calls fail.
-  PeerProblem wrong_peer();
+  // Reports whether another service listens at the bootstrap addresses or authentication failed. Empty otherwise.
+  PeerProblem peer_problem();
 
  private:
   AdminSession(const ClientConfig& config, client::KafkaClientConfig client);
-  client::AdminResult<client::AnyResponse> ask(const char* name, client::Route route, int16_t min_version,
-                                             client::AnyRequest request);
-  client::AdminResult<client::AnyResponses> ask_all(const char* name, int16_t min_version, client::AnyRequest request);
-  client::AnyResponses ask_each(const char* name, int16_t min_version, std::map<BrokerId, client::AnyRequest> requests);
-  template <class T, class Start>
-  client::AdminResult<T> wait(Start start) {
-    return session_.runtime().wait<client::AdminResult<T>>([&](auto done) { start(client::AdminDone<T>(done)); });
+  admin::AdminResult<admin::AnyResponse> ask(const char* name, admin::Route route, int16_t min_version,
+                                             admin::AnyRequest request);
+  // Creates, runs and destroys the task on the reactor.
+  void block_on(const std::function<Task<void>()>& make_task);
+  template <class T>
+  static Task<void> store_result(Task<T> task, std::optional<T>& result) {
+    T value = co_await task;
+    result.emplace(std::move(value));
   }
 
-  PeerProblem wrong_peer_;                // the reactor's,
-  std::unique_ptr<client::Admin> admin_;  // likewise
+  PeerProblem peer_problem_;              // accessed on the reactor only
+  std::unique_ptr<admin::Client> admin_;  // accessed on the reactor only
   ClientSession session_;
 };
 

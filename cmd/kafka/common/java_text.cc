@@ -25,7 +25,7 @@ std::expected<int32_t, ToolError> java_int(const std::string& text) {
   const auto [end, bad] = std::from_chars(first, last, value);
   if (bad != std::errc{} || end != last) {
     return std::unexpected(ToolError("java.lang.NumberFormatException", "For input string: \"" + text + "\"",
-                                     "a whole number from -2147483648 to 2147483647 is needed"));
+                                     "expected an integer from -2147483648 to 2147483647"));
   }
   return value;
 }
@@ -40,34 +40,12 @@ std::expected<std::vector<int32_t>, ToolError> java_ints(const std::string& text
   return out;
 }
 
-ToolError illegal_argument(std::string message, std::string hint_text) {
-  return {"java.lang.IllegalArgumentException", std::move(message), std::move(hint_text)};
-}
-
-ToolError admin_operation(std::string message, std::string hint_text) {
-  return {"kafka.admin.AdminOperationException", std::move(message), std::move(hint_text)};
-}
-
-ToolError admin_command_failed(std::string message, std::string hint_text) {
-  return {"kafka.common.AdminCommandFailedException", std::move(message), std::move(hint_text)};
-}
-
-ToolError caused_by(ToolError error, const ToolError& cause) {
-  error.trace += "Caused by: " + cause.to_string() + "\n" + cause.trace;
-  if (error.hint.empty()) error.hint = cause.hint;
-  return error;
-}
-
-ToolError execution_exception(const ToolError& cause) {
-  return caused_by({"java.util.concurrent.ExecutionException", cause.to_string()}, cause);
-}
-
 void put_stack_trace(Output& out, const ToolError& error) {
   out.line(error.to_string());
   out.line(error.trace);
 }
 
-void print_thrown(const ToolError& error) {
+void print_stack_trace(const ToolError& error) {
   std::fprintf(stderr, "%s\n%s", error.to_string().c_str(), error.trace.c_str());
 }
 

@@ -1,4 +1,5 @@
-// Values read and errors worded as Java and Scala do, where people and scripts see the difference.
+// Parsing and formatting that match Java and Scala, for output and error messages that must equal those of Apache's
+// tools.
 #pragma once
 #include <algorithm>
 #include <cstdint>
@@ -13,17 +14,17 @@
 
 namespace kz::cmd {
 
-// String.split(","): empty parts at the end do not count.
+// Like String.split(","): trailing empty parts are dropped.
 std::vector<std::string> java_split(const std::string& text);
-// Integer.parseInt.
+// Like Integer.parseInt().
 std::expected<int32_t, ToolError> java_int(const std::string& text);
-// "0,1,3" split as above.
+// Parses a comma-separated list such as "0,1,3" with java_split() and java_int().
 std::expected<std::vector<int32_t>, ToolError> java_ints(const std::string& text);
 
 inline std::string java_string(const std::string& value) { return value; }
 inline std::string java_string(const TopicPartition& value) { return value.text(); }
 inline std::string java_string(int64_t value) { return std::to_string(value); }
-// mkString.
+// Like Scala's mkString().
 template <class List>
 std::string joined(const List& list, std::string_view separator) {
   std::string out;
@@ -35,7 +36,7 @@ std::string joined(const List& list, std::string_view separator) {
   }
   return out;
 }
-// What there is more than once, in order.
+// Returns the values that occur more than once, sorted.
 template <class T>
 std::vector<T> duplicates(std::vector<T> list) {
   std::sort(list.begin(), list.end());
@@ -46,22 +47,16 @@ std::vector<T> duplicates(std::vector<T> list) {
   return out;
 }
 
-ToolError illegal_argument(std::string message, std::string hint_text = {});
-ToolError admin_operation(std::string message, std::string hint_text = {});       // AdminOperationException
-ToolError admin_command_failed(std::string message, std::string hint_text = {});  // AdminCommandFailedException
-ToolError caused_by(ToolError error, const ToolError& cause);
-// Appends "%-20s", and a space behind it.
+// Appends `text` left-aligned in `width` columns, like "%-20s", followed by a space.
 inline void put_cell(std::string& line, std::string_view text, size_t width) {
   const size_t length = utf16_length(text);
   line += text;
   line.append(length < width ? width - length + 1 : 1, ' ');
 }
 
-// What Future.get() throws for a call that failed.
-ToolError execution_exception(const ToolError& cause);
-// Utils.stackTrace() without the frames, and the empty line behind it, on standard output.
+// Prints Utils.stackTrace() without the frames, followed by an empty line, to standard output.
 void put_stack_trace(Output& out, const ToolError& error);
-// Throwable.printStackTrace(), on standard error and without the frames.
-void print_thrown(const ToolError& error);
+// Prints Throwable.printStackTrace() without the frames to standard error.
+void print_stack_trace(const ToolError& error);
 
 }  // namespace kz::cmd

@@ -11,7 +11,7 @@ std::string missing_argument(const Parsed& parsed, OptionNames required) {
   return {};
 }
 
-std::string clashing_option(const Parsed& parsed, const char* used, OptionNames invalid) {
+std::string conflicting_option(const Parsed& parsed, const char* used, OptionNames invalid) {
   if (!parsed.has(used)) return {};
   for (const char* name : invalid) {
     if (parsed.has(name)) {
@@ -21,7 +21,7 @@ std::string clashing_option(const Parsed& parsed, const char* used, OptionNames 
   return {};
 }
 
-std::string bad_servers(const std::string& servers) {
+std::string invalid_servers(const std::string& servers) {
   const auto parsed = client::parse_bootstrap(servers);
   if (parsed.bad.empty() && !parsed.servers.empty()) return {};
   return "Please provide valid host:port like host1:9091,host2:9092\n ";

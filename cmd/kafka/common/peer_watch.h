@@ -1,6 +1,6 @@
-// PeerWatch: says why no broker answers. Apache's clients go on trying for a minute and more, and so do ours; a hint
-// tells at once that nobody listens there, or that something else than a broker does; or that the topic is missing.
-// Owner: the client's executor; made and destroyed there, before the client. Not thread-safe.
+// PeerWatch diagnoses why no broker responds. Like Apache's clients, kz retries for a minute or more. Meanwhile
+// PeerWatch prints a hint if nothing listens at the address, another service listens there, or a topic is missing.
+// Create and destroy it on the client's executor, and destroy it before the client. Not thread-safe.
 #pragma once
 #include <functional>
 #include <memory>
@@ -14,38 +14,38 @@
 
 namespace kz::cmd {
 
-// Why a tool may as well end: something else answers at every address that was given, or the brokers do not let it in.
+// A failure that retrying cannot fix: no bootstrap address is a Kafka broker, or authentication failed.
 struct PeerProblem {
   client::PeerKind kind = client::PeerKind::kUnknown;
-  std::string hint;                        // what it is and what to try
-  std::optional<client::Rejection> rejection;  // instead of both
+  std::string hint;                            // names the service that was found and suggests a fix
+  std::optional<client::Rejection> rejection;  // set for authentication failures; kind and hint are then unused
 };
-void tell(const PeerProblem& problem);  // on standard error
-using WrongPeer = std::function<void(PeerProblem)>;
+void report_peer_problem(const PeerProblem& problem);  // prints to standard error
+using PeerProblemHandler = std::function<void(PeerProblem)>;
 
 class PeerWatch {
  public:
-  PeerWatch(client::KafkaClient& client, Connector& connector, WrongPeer wrong_peer);
+  PeerWatch(client::KafkaClient& client, Connector& connector, PeerProblemHandler on_problem);
   ~PeerWatch();
   PeerWatch(const PeerWatch&) = delete;
   PeerWatch& operator=(const PeerWatch&) = delete;
 
  private:
   void on_loss(const client::ConnectionLoss& loss);
-  void tell_missing_topics();
+  void report_missing_topics();
   void probe(const client::HostPort& address);
-  void recognised(client::PeerKind kind, const std::string& address);
-  // There is nothing to wait for when something else answers there, too.
-  void ask_others(std::vector<client::HostPort> others, PeerProblem problem);
+  void on_identified(client::PeerKind kind, const std::string& address);
+  // Probes the remaining bootstrap addresses. Reports the problem as fatal only if none of them can be a broker.
+  void probe_others(std::vector<client::HostPort> others, PeerProblem problem);
 
   client::KafkaClient& client_;
   client::PeerProbe probe_;
-  client::PeerProbe others_probe_;  // the first may still be at work
-  WrongPeer wrong_peer_;
-  std::set<std::string> rejected_;  // bootstrap addresses where nobody listens
-  bool reached_ = false;           // somebody took a connection
-  bool told_ = false;
-  TimerId patience_ = 0;
+  client::PeerProbe others_probe_;  // separate because probe_ may still be running
+  PeerProblemHandler on_problem_;
+  std::set<std::string> refused_addresses_;  // bootstrap addresses that refused the connection
+  bool reached_ = false;                     // some address accepted a connection
+  bool reported_ = false;
+  TimerId probe_timer_ = 0;
 };
 
 }  // namespace kz::cmd

@@ -13,7 +13,7 @@ bool is_exception(std::string_view word) {
          (word.ends_with("Exception") || word.ends_with("Error"));
 }
 
-// "no such file" of "java.nio.file.NoSuchFileException".
+// Turns "java.nio.file.NoSuchFileException" into "no such file".
 std::string words_of(std::string_view exception) {
   std::string_view name = exception.substr(exception.rfind('.') + 1);
   for (const std::string_view end : {"Exception", "Error"}) {
@@ -42,28 +42,30 @@ std::string plain_error(std::string_view exception, std::string_view message) {
   return words_of(exception) + (message.empty() ? "" : ": ") + std::string(message);
 }
 
-int tell_plainly(const Invocation& invocation, std::string_view exception, std::string_view message,
-                 std::string_view hint_text) {
-  const bool name_alone = !message.empty() && message.find(' ') == std::string_view::npos;
-  const bool same = name_alone && hint_text.starts_with("there is no") && hint_text.ends_with(message);
+int report_plain_error(const Invocation& invocation, std::string_view exception, std::string_view message,
+                       std::string_view hint_text) {
+  // If the message is only a file name and the hint ends with that name, the hint alone is the better message.
+  const bool name_only = !message.empty() && message.find(' ') == std::string_view::npos;
+  const bool hint_only = name_only && hint_text.ends_with(message);
   std::fprintf(stderr, "kz %s: %s\n", invocation.command->name,
-               same ? std::string(hint_text).c_str() : plain_error(exception, message).c_str());
-  if (!same && !hint_text.empty()) hint(hint_text);
+               hint_only ? std::string(hint_text).c_str() : plain_error(exception, message).c_str());
+  if (!hint_only && !hint_text.empty()) hint(hint_text);
   return 1;
 }
 
-int tell_plainly(const Invocation& invocation, const JavaException& e) {
-  // This one tells only which client could not be made.
-  const bool of_client = e.exception == "org.apache.kafka.common.KafkaException" && !e.cause.empty();
-  return tell_plainly(invocation, e.exception, of_client ? e.cause.substr(0, e.cause.find('\n')) : e.message, e.hint);
+int report_plain_error(const Invocation& invocation, const JavaException& e) {
+  // The outer message only says which client could not be created.
+  const bool use_cause = e.code == ToolErrc::kClientCreationFailed && !e.cause.empty();
+  return report_plain_error(invocation, e.exception, use_cause ? e.cause.substr(0, e.cause.find('\n')) : e.message,
+                            e.hint);
 }
 
 int report(const Invocation& invocation, const JavaException& e) {
-  return invocation.by_own_name() ? tell_plainly(invocation, e) : report(e);
+  return invocation.by_own_name() ? report_plain_error(invocation, e) : report(e);
 }
 
 int report_trace(const Invocation& invocation, const JavaException& e) {
-  return invocation.by_own_name() ? tell_plainly(invocation, e) : report_trace(e);
+  return invocation.by_own_name() ? report_plain_error(invocation, e) : report_trace(e);
 }
 
 }  // namespace kz::cmd

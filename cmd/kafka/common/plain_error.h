@@ -1,4 +1,4 @@
-// Java's exceptions as kz's own names tell them: in one line, without the names of classes.
+// One-line error messages without Java class names, for tools that are run as `kz COMMAND`.
 #pragma once
 #include <string>
 #include <string_view>
@@ -8,16 +8,16 @@
 
 namespace kz::cmd {
 
-// Of a Throwable, of which the message may name others that caused it. What a message alone does not say, the class
-// does: "no such file: x".
+// Returns the message without the class names that wrapping exceptions prepend to it. If the message is empty or a
+// single word, the class name is turned into words and prepended: "no such file: x".
 std::string plain_error(std::string_view exception, std::string_view message);
 
-// `kz NAME: ` and this text on standard error, then the hint unless it says the same. Returns the exit status 1.
-int tell_plainly(const Invocation& invocation, std::string_view exception, std::string_view message,
-                 std::string_view hint_text);
-int tell_plainly(const Invocation& invocation, const JavaException& e);
+// Prints `kz COMMAND: ` and plain_error() to standard error, followed by the hint. Returns exit status 1.
+int report_plain_error(const Invocation& invocation, std::string_view exception, std::string_view message,
+                       std::string_view hint_text);
+int report_plain_error(const Invocation& invocation, const JavaException& e);
 
-// report() and report_trace() by the original's name, one line by kz's own.
+// These print the Java exception under Apache's script names, and a one-line message under `kz COMMAND`.
 int report(const Invocation& invocation, const JavaException& e);
 int report_trace(const Invocation& invocation, const JavaException& e);
 

@@ -12,16 +12,17 @@ std::expected<std::map<std::string, std::string>, JavaException> read_properties
     const bool missing = text.error().code == Errc::kNotFound;
     return std::unexpected(
         JavaException{missing ? "java.nio.file.NoSuchFileException" : "java.io.IOException",
-                 path,
-                 {},
-                 missing ? "there is no file " + path : "cannot read " + path + ": " + error_text(text.error())});
+                      path,
+                      {},
+                      missing ? "there is no file " + path : "cannot read " + path + ": " + error_text(text.error())});
   }
   auto properties = parse_properties(*text);
   if (!properties) {
     return std::unexpected(JavaException{"java.lang.IllegalArgumentException",
-                                    "Malformed \\uxxxx encoding.",
-                                    {},
-                                    path + ":" + std::to_string(properties.error().detail)});
+                                         "Malformed \\uxxxx encoding.",
+                                         {},
+                                         path + ":" + std::to_string(properties.error().detail),
+                                         ToolErrc::kInvalidArgument});
   }
   return to_map(*properties);
 }

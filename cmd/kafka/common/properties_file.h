@@ -1,4 +1,4 @@
-// A .properties file that a user names, with what Java's tools end with when it cannot be read.
+// Reads a .properties file named on the command line. Errors are the exceptions that Apache's tools throw.
 #pragma once
 #include <expected>
 #include <map>

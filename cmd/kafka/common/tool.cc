@@ -13,30 +13,31 @@
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/plain_error.h"
 #include "cmd/terminal/screen.h"
+#include "core/admin/cluster.h"
 #include "core/text/escape.h"
 #include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {
 
-constexpr auto kWatchEvery = std::chrono::seconds(2);
+constexpr auto kWatchInterval = std::chrono::seconds(2);
 
-// False: nobody reads any more.
-bool wait_for_next_look(Output& out) {
+// Sleeps until the next refresh. Returns false if the output has been closed.
+bool wait_for_refresh(Output& out) {
   out.flush();
-  const auto until = std::chrono::steady_clock::now() + kWatchEvery;
+  const auto until = std::chrono::steady_clock::now() + kWatchInterval;
   while (!out.reader_gone() && std::chrono::steady_clock::now() < until) {
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
   return !out.failed();
 }
 
-bool as_the_original(const Invocation& invocation, Format format) {
+bool uses_apache_error_format(const Invocation& invocation, Format format) {
   return format == Format::kClassic && invocation.command->grammar != Grammar::kPlain && !invocation.by_own_name();
 }
 
 std::string peer_hint(const Command& command, AdminSession& session) {
-  const PeerProblem problem = session.wrong_peer();
+  const PeerProblem problem = session.peer_problem();
   const bool znodes =
       problem.kind == client::PeerKind::kZooKeeper && std::ranges::any_of(command.options, [](const Option& o) {
         return std::string_view(o.name) == "zookeeper" && o.kind != ArgKind::kFlag;
@@ -46,22 +47,14 @@ std::string peer_hint(const Command& command, AdminSession& session) {
 
 }  // namespace
 
-ToolError::ToolError(std::string exception_, std::string message_, std::string hint_)
-    : exception(std::move(exception_)), message(std::move(message_)), hint(std::move(hint_)) {}
-
-ToolError::ToolError(const client::AdminError& e)
-    : ToolError(e.exception, e.message, release_hint(e) + rights_hint(e) + unknown_hint(e)) {  // never two
-  if (!e.parts.empty()) hint = e.parts + (hint.empty() ? "" : "; " + hint);
-}
-
-void CommandContext::remark(std::string_view line) {
+void CommandContext::print_notice(std::string_view line) {
   if (format == Format::kClassic) return out.line(line);
   Output(STDERR_FILENO).line(line);
 }
 
 std::optional<int> CommandContext::confirm(const std::string& action) {
   if (options.has("dry-run")) {
-    remark("Would " + action + ".");
+    print_notice("Would " + action + ".");
     return 0;
   }
   if (!invocation.by_own_name() || options.has("yes") || isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0)
@@ -70,23 +63,23 @@ std::optional<int> CommandContext::confirm(const std::string& action) {
   std::string question = action;
   question[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(question[0])));
   std::fprintf(stderr, "%s? [y/N] ", question.c_str());
-  std::string answer;
-  if (std::getline(std::cin, answer) && means_yes(answer)) return std::nullopt;
+  std::string reply;
+  if (std::getline(std::cin, reply) && is_affirmative(reply)) return std::nullopt;
   return 1;
 }
 
-bool means_yes(std::string_view answer) { return lower(answer) == "y" || lower(answer) == "yes"; }
+bool is_affirmative(std::string_view reply) { return lower(reply) == "y" || lower(reply) == "yes"; }
 
 std::optional<std::string> Tool::missing_broker(BrokerId id) {
-  const auto cluster = session.call(&client::Admin::describe_cluster);
-  if (!cluster) return std::nullopt;  // the next call says why
+  const auto cluster = session.run(admin::describe_cluster);
+  if (!cluster) return std::nullopt;  // the next request reports the error
   std::vector<int64_t> ids;
   for (const auto& node : cluster->nodes) ids.push_back(node.id);
   if (std::ranges::find(ids, id) != ids.end()) return std::nullopt;
-  return "no broker " + std::to_string(id) + " is registered (there are: " + joined(ids, ", ") + ")";
+  return "no broker " + std::to_string(id) + " is registered (registered brokers: " + joined(ids, ", ") + ")";
 }
 
-void Tool::tell_of_waiting_for(BrokerId id) {
+void Tool::warn_if_broker_missing(BrokerId id) {
   if (const auto missing = missing_broker(id)) hint(*missing + "; waiting for it");
 }
 
@@ -102,22 +95,22 @@ bool strict_exit_wanted() {
 
 namespace {
 
-// People watch while brokers restart: only the first look's error ends it.
+// Only an error in the first run is fatal, because users keep --watch running while brokers restart.
 std::expected<int, ToolError> watch_steps(Tool& tool, const Steps& steps) {
   const bool terminal = isatty(STDOUT_FILENO) == 1;
   for (bool first = true;; first = false) {
-    if (terminal) tool.out.hold();  // elsewhere each look follows the one before
+    if (terminal) tool.out.hold();  // without a terminal, each run's output is appended
     const auto result = steps(tool);
     std::string text = terminal ? tool.out.take() : "";
     if (!result) {
       if (first) return result;
       const std::string line = "kz " + std::string(tool.invocation.command->name) + ": " +
-                               plain_error(result.error().exception, result.error().message) + " (looking again)\n";
+                               plain_error(result.error().exception, result.error().message) + " (retrying)\n";
       if (!terminal) std::fputs(line.c_str(), stderr);
       text += escape_controls(line);
     }
-    if (terminal) tool.out.put_verbatim(screen_text(text.empty() ? "nothing to show now\n" : text, window_size()));
-    if (!wait_for_next_look(tool.out)) return result.value_or(1);
+    if (terminal) tool.out.put_verbatim(screen_text(text.empty() ? "nothing to show\n" : text, window_size()));
+    if (!wait_for_refresh(tool.out)) return result.value_or(1);
   }
 }
 
@@ -128,9 +121,8 @@ int run_steps(const Invocation& invocation, const Parsed& options, const std::st
   const Format format = format_of(options.get("output"));
   if (!session) {
     const JavaException& e = session.error();
-    if (!as_the_original(invocation, format)) return tell_plainly(invocation, e);
-    ToolError error(e.exception, e.message, e.hint);
-    if (!e.cause.empty()) error.trace = "Caused by: " + e.cause + "\n";
+    if (!uses_apache_error_format(invocation, format)) return report_plain_error(invocation, e);
+    const ToolError error(e);
     return end_with_error(invocation, out, format, error, print_client_error);
   }
   Tool tool{{invocation, options, out, format}, **session};
@@ -138,14 +130,14 @@ int run_steps(const Invocation& invocation, const Parsed& options, const std::st
   const std::string peer = peer_hint(*invocation.command, **session);
   if (result) {
     const int status = finish_output(out, *result);
-    if (!peer.empty()) hint(peer);  // tools that tell each partition's failure by itself
+    if (!peer.empty()) hint(peer);  // for tools that report failures per partition and still succeed
     return status;
   }
   if (result.error().hint.empty()) result.error().hint = peer;
-  // Some of Java's messages say only that no broker was found.
-  const auto rejection = (*session)->wrong_peer().rejection;
+  // Some of Java's messages only say that no broker was found; the authentication error is more useful.
+  const auto rejection = (*session)->peer_problem().rejection;
   if (rejection && invocation.command->grammar == Grammar::kPlain) result.error().message = rejection->message;
-  session->reset();  // says nothing behind the error
+  session->reset();  // so that the client logs nothing after the error
   return end_with_error(invocation, out, tool.format, result.error(), print_error);
 }
 
@@ -163,9 +155,9 @@ int run_caught_tool(const Invocation& invocation, const Parsed& options, const s
 
 int end_with_error(const Invocation& invocation, Output& out, Format format, const ToolError& error,
                    const PrintError& print_error) {
-  if (!as_the_original(invocation, format)) {
+  if (!uses_apache_error_format(invocation, format)) {
     out.flush();
-    return tell_plainly(invocation, error.exception, error.message, error.hint);
+    return report_plain_error(invocation, error.exception, error.message, error.hint);
   }
   const int status = print_error(out, error);
   if (!error.hint.empty()) hint(error.hint);
@@ -183,7 +175,7 @@ PrintError print_failed_command(std::string what) {
   return [what = std::move(what)](Output& out, const ToolError& e) {
     out.line("Error while executing " + what + " command : " + e.message);
     const int status = finish_output(out, 1);
-    print_thrown(e);
+    print_stack_trace(e);
     return status;
   };
 }

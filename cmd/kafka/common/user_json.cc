@@ -13,7 +13,7 @@ namespace {
 
 namespace json = boost::json;
 
-// Walks the text and what was made of it together until it stands before one value.
+// Finds the byte offset of a value by walking the source text and the parsed tree in parallel.
 class JsonFinder {
  public:
   JsonFinder(std::string_view text, const json::value& wanted) : text_(text), wanted_(wanted) {}
@@ -30,7 +30,7 @@ class JsonFinder {
     const auto* array = here.if_array();
     if (object == nullptr && array == nullptr) return scalar(), false;
     const size_t count = object != nullptr ? object->size() : array->size();
-    ++at_;  // the bracket
+    ++at_;  // skip the opening bracket
     for (size_t i = 0; i < count; ++i) {
       skip(" \t\r\n,");
       if (object != nullptr) {
@@ -84,12 +84,12 @@ UserJson::UserJson(std::string name, std::string text) : name_(std::move(name)),
 std::expected<UserJson, ToolError> UserJson::parse(std::string name, std::string text, ToolError not_json) {
   UserJson document(std::move(name), std::move(text));
   json::parser parser;
-  boost::system::error_code bad;
-  // What follows the first value is not looked at, as by Jackson.
-  const size_t end = parser.write_some(document.text_, bad);
-  if (bad) {
-    not_json.hint = document.place(std::min(end, document.text_.size())) + ": " +
-                    (bad == json::error::incomplete ? "the file ends too early" : bad.message());
+  boost::system::error_code parse_error;
+  // Like Jackson, ignore any text after the first value.
+  const size_t end = parser.write_some(document.text_, parse_error);
+  if (parse_error) {
+    not_json.hint = document.position(std::min(end, document.text_.size())) + ": " +
+                    (parse_error == json::error::incomplete ? "unexpected end of file" : parse_error.message());
     return std::unexpected(std::move(not_json));
   }
   document.root_ = std::make_shared<const json::value>(parser.release());
@@ -104,7 +104,7 @@ std::expected<UserJson, ToolError> UserJson::read(const std::string& path, ToolE
 
 UserJson::Value UserJson::root() const { return {*this, *root_}; }
 
-std::string UserJson::place(size_t offset) const {
+std::string UserJson::position(size_t offset) const {
   const std::string_view before = std::string_view(text_).substr(0, offset);
   const auto line = 1 + std::count(before.begin(), before.end(), '\n');
   const size_t column = before.size() - (before.rfind('\n') + 1) + 1;
@@ -114,7 +114,7 @@ std::string UserJson::place(size_t offset) const {
 void UserJson::fail(std::string message, const json::value& at) const {
   if (*error_) return;
   *error_ = ToolError("com.fasterxml.jackson.databind.JsonMappingException", std::move(message),
-                      "see " + place(JsonFinder(text_, at).from(*root_)));
+                      "see " + position(JsonFinder(text_, at).from(*root_)));
 }
 
 std::optional<UserJson::Value> UserJson::Value::maybe(std::string_view name) const {

@@ -1,6 +1,6 @@
-// JSON that a user wrote. Values are asked for by what they should be; the first that is something else ends as an
-// error with Java's text and, in the hint, its place in the file. Source of the texts:
-// kafka/utils/json/JsonValue.scala, JsonObject.scala, DecodeJson.scala @ 3.4.0.
+// Reads JSON input files such as reassignment plans. The accessors check each value's type. The first mismatch is
+// recorded as an error with Apache's message and, in the hint, the line and column.
+// Source of the messages: kafka/utils/json/JsonValue.scala, JsonObject.scala, DecodeJson.scala @ 3.4.0.
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -18,16 +18,16 @@ class value;
 
 namespace kz::cmd {
 
-// The whole file. Errors as of Utils.readFileAsString @ 3.4.0.
+// Reads a whole file. The errors match Utils.readFileAsString @ 3.4.0.
 std::expected<std::string, ToolError> read_user_file(const std::string& path);
 
-// Values live as long as the document. Of one thread.
+// A parsed document. Its Values must not outlive it. Not thread-safe.
 class UserJson {
  public:
   class Value {
    public:
-    Value field(std::string_view name) const;                 // one that must be there
-    std::optional<Value> maybe(std::string_view name) const;  // one that may be left out
+    Value field(std::string_view name) const;                 // a required field
+    std::optional<Value> maybe(std::string_view name) const;  // an optional field
     std::vector<Value> items() const;
     std::string text() const;
     int32_t int32() const;
@@ -39,21 +39,21 @@ class UserJson {
     friend class UserJson;
     Value(const UserJson& document, const boost::json::value& node) : document_(&document), node_(&node) {}
     const UserJson* document_;
-    const boost::json::value* node_;  // after an error: any
+    const boost::json::value* node_;  // arbitrary after an error
   };
 
-  // not_json: what the tool throws for what is no JSON at all.
+  // not_json is the error to return if the text is not valid JSON. Its hint is set to the position.
   static std::expected<UserJson, ToolError> parse(std::string name, std::string text, ToolError not_json);
   static std::expected<UserJson, ToolError> read(const std::string& path, ToolError not_json);
 
   Value root() const;
-  // To be looked at before anything is done with the values: once there is an error, what they give means nothing.
+  // The first type mismatch or missing field. Check it before using any value: after an error, values are meaningless.
   const std::optional<ToolError>& error() const { return *error_; }
 
  private:
   UserJson(std::string name, std::string text);
   void fail(std::string message, const boost::json::value& at) const;
-  std::string place(size_t offset) const;  // "plan.json:3:14"
+  std::string position(size_t offset) const;  // "plan.json:3:14"
 
   std::string name_;
   std::string text_;

@@ -7,9 +7,11 @@
 
 namespace kz::cmd {
 
-JavaException thrown_by_value(const UsageError& error) { return {error.exception, error.message, error.cause, error.hint}; }
+JavaException to_java_exception(const UsageError& error) {
+  return {error.exception, error.message, error.cause, error.hint};
+}
 
-int report_value_error(const UsageError& error) { return report(thrown_by_value(error)); }
+int report_value_error(const UsageError& error) { return report(to_java_exception(error)); }
 
 int print_value_error(const UsageError& error, const PrintError& print_error) {
   start_tool_logging();
@@ -21,12 +23,12 @@ int print_value_error(const UsageError& error, const PrintError& print_error) {
   return status;
 }
 
-bool is_of_client(const UsageError& error) {
+bool is_client_option_error(const UsageError& error) {
   return error.kind == UsageError::Kind::kRepeatedOption &&
          (error.option == "bootstrap-server" || error.option == "command-config");
 }
 
-std::expected<int64_t, JavaException> late_number(const Parsed& options, const char* name, int64_t largest) {
+std::expected<int64_t, JavaException> parse_number_option(const Parsed& options, const char* name, int64_t largest) {
   const std::string text = options.get(name);
   const char* first = text.c_str() + (text.size() > 1 && text[0] == '+' ? 1 : 0);
   const char* last = text.c_str() + text.size();

@@ -1,4 +1,4 @@
-// What Java's option parser throws when a tool asks for the value of an option that was given a wrong one.
+// Reports invalid option values with the exceptions that jopt-simple throws when Apache's tools read the option.
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -10,15 +10,16 @@
 
 namespace kz::cmd {
 
-JavaException thrown_by_value(const UsageError& error);
+JavaException to_java_exception(const UsageError& error);
 int report_value_error(const UsageError& error);  // for Command::value_error
-// The same where the original catches it with all that goes wrong once its client is made.
+// Like report_value_error(), for tools whose Apache version catches the exception and prints it like any other error.
 int print_value_error(const UsageError& error, const PrintError& print_error);
-// Whether it is one of the options from which the client is made.
-bool is_of_client(const UsageError& error);
+// Whether the error concerns --bootstrap-server or --command-config, which are read when the client is created.
+bool is_client_option_error(const UsageError& error);
 
-// The number of an option that the original looks at only when it needs it: in the table it is a string.
-std::expected<int64_t, JavaException> late_number(const Parsed& options, const char* name,
-                                             int64_t largest = std::numeric_limits<int64_t>::max());
+// Parses a numeric option that Apache's tool converts only when it needs the value. The option table declares such an
+// option as a string.
+std::expected<int64_t, JavaException> parse_number_option(const Parsed& options, const char* name,
+                                                          int64_t largest = std::numeric_limits<int64_t>::max());
 
 }  // namespace kz::cmd

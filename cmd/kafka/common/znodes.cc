@@ -27,20 +27,20 @@ ToolError keeper_error(KeeperCode code, const std::string& path) {
   return {"org.apache.zookeeper.KeeperException$" + name + "Exception", "KeeperErrorCode = " + name + " for " + path};
 }
 
-std::expected<std::unique_ptr<Znodes>, ToolError> Znodes::open(const std::string& connect, ZkProperties more,
+std::expected<std::unique_ptr<Znodes>, ToolError> Znodes::open(const std::string& connect, ZkProperties overrides,
                                                                std::optional<bool> secure, int32_t session_ms,
                                                                int32_t connect_ms) {
   if (!client::parse_zk_connect(connect)) {
-    return std::unexpected(ToolError("java.lang.IllegalArgumentException", "A HostProvider may not be empty!",
-                                     "ZooKeeper's address is host:port[,host:port...][/chroot]"));
+    return std::unexpected(illegal_argument("A HostProvider may not be empty!",
+                                            "expected a ZooKeeper connect string: host:port[,host:port...][/chroot]"));
   }
   auto system = load_system_properties(Launcher::kKafkaTool);
   const auto login = system ? zk_client_login(*system) : std::unexpected(system.error());
-  // Without its login the tool would create znodes that everybody may change.
+  // Do not continue without the login: the tool would create world-writable znodes.
   if (!login)
     return std::unexpected(ToolError("java.lang.SecurityException", login.error(), "see the -D options in KAFKA_OPTS"));
-  more.merge(*system);
-  auto tls = zk_client_tls(more);
+  overrides.merge(*system);
+  auto tls = zk_client_tls(overrides);
   if (!tls) {
     return std::unexpected(ToolError("org.apache.zookeeper.common.X509Exception$SSLContextException", tls.error(),
                                      "see the TLS settings for ZooKeeper in KAFKA_OPTS"));
@@ -50,19 +50,20 @@ std::expected<std::unique_ptr<Znodes>, ToolError> Znodes::open(const std::string
   config.session_timeout_ms = session_ms;
   config.retry_lost = true;
   config.sasl = *login;
-  config.frame_max = zk_frame_max(more, broker::kZkResponseBytesMax);
+  config.frame_max = zk_frame_max(overrides, broker::kZkResponseBytesMax);
   net::ConnectorOptions connector;
   connector.tls = std::move(*tls);
-  const bool secret = secure.value_or(config.sasl.has_value());
-  std::unique_ptr<Znodes> znodes(new Znodes(std::move(connector), std::move(config), secret));
+  const bool secure_acls = secure.value_or(config.sasl.has_value());
+  std::unique_ptr<Znodes> znodes(new Znodes(std::move(connector), std::move(config), secure_acls));
   const client::ZkEvent reached = znodes->connect(connect_ms);
   if (reached == client::ZkEvent::kConnected) return znodes;
   if (reached == client::ZkEvent::kAuthFailed) {
-    return std::unexpected(ToolError("kafka.zookeeper.ZooKeeperClientAuthFailedException",
-                                     "Auth failed either before or while waiting for connection",
-                                     "ZooKeeper at " + connect +
-                                         " refuses the user or the password in section Client of the JAAS file that "
-                                         "KAFKA_OPTS names"));
+    return std::unexpected(
+        ToolError("kafka.zookeeper.ZooKeeperClientAuthFailedException",
+                  "Auth failed either before or while waiting for connection",
+                  "ZooKeeper at " + connect +
+                      " rejected the username or password in the Client section of the JAAS file set in "
+                      "KAFKA_OPTS"));
   }
   return std::unexpected(ToolError("kafka.zookeeper.ZooKeeperClientTimeoutException",
                                    "Timed out waiting for connection while in state: CONNECTING",
@@ -153,7 +154,7 @@ KeeperCode Znodes::create(const std::string& path, const std::string& data, int3
 
 KeeperCode Znodes::try_create(const std::string& path) {
   using Op = client::ZkClient::Op;
-  // The second operation always fails, which rolls the first one back.
+  // The second operation always fails, which rolls back the first.
   const std::vector<Op> ops{Op::create(path, "", broker::znode_acl(path, secure_)), Op::check(path + "/absent", -1)};
   return runtime_.wait<KeeperCode>([&](auto done) {
     zk_->multi(ops, [done](KeeperCode code, const std::vector<client::ZkClient::OpResult>& results) {
@@ -195,11 +196,12 @@ KeeperCode Znodes::create_topic(const std::string& name, const broker::TopicNode
   const std::string json = broker::encode_config(config);
   const Op create_config = Op::create(config_path, json, broker::znode_acl(config_path, secure_));
   KeeperCode code = submit(create_config);
-  if (code == KeeperCode::kNoNode) {  // no broker has started yet
+  if (code == KeeperCode::kNoNode) {  // no broker has created the parent znodes yet
     for (const char* parent : {zkpath::kTopics, "/config/topics"}) create(parent, "");
     code = submit(create_config);
   }
-  // If it is the topic that exists, this fails in the same way. A configuration without a topic is overwritten.
+  // A leftover configuration without a topic is overwritten. If the topic itself exists, this fails with kNodeExists
+  // too.
   return code == KeeperCode::kNodeExists ? submit(Op::set(config_path, json)) : code;
 }
 

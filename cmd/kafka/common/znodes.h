@@ -1,5 +1,5 @@
-// Znodes: Kafka's part of ZooKeeper, for tools that act on it themselves as those of Kafka 2 did.
-// Source: KafkaZkClient.scala, AdminZkClient.scala @ 2.7.1. Calls wait for their answers; of one thread.
+// Znodes gives blocking access to Kafka's data in ZooKeeper, for the --zookeeper variants of the tools (Kafka 2.x).
+// Source: KafkaZkClient.scala, AdminZkClient.scala @ 2.7.1. Not thread-safe.
 #pragma once
 #include <expected>
 #include <memory>
@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "cmd/environment/zk_tls.h"
 #include "cmd/kafka/common/tool.h"
 #include "cmd/process/tool_runtime.h"
-#include "cmd/environment/zk_tls.h"
 #include "core/broker/admin/topic_rules.h"
 #include "core/broker/zk/payloads.h"
 #include "core/client/zk/zk_client.h"
@@ -19,10 +19,11 @@ namespace kz::cmd {
 
 class Znodes {
  public:
-  // Logs in and speaks TLS as KAFKA_OPTS has it, and `more` before that. Errors: a connect string without a host, what
-  // is wrong with the TLS settings, no session within connect_ms. secure: what is created is for its creator and those
-  // who read; by default where there is a SASL login (zookeeper.set.acl of a broker).
-  static std::expected<std::unique_ptr<Znodes>, ToolError> open(const std::string& connect, ZkProperties more = {},
+  // Connects with the SASL and TLS settings from KAFKA_OPTS; `overrides` takes precedence for TLS and the frame limit.
+  // Fails if the connect string has no host, the settings are invalid, or no session is established within connect_ms.
+  // With `secure`, new znodes are writable only by their creator, like zookeeper.set.acl on a broker. It defaults to
+  // true if a SASL login is configured.
+  static std::expected<std::unique_ptr<Znodes>, ToolError> open(const std::string& connect, ZkProperties overrides = {},
                                                                 std::optional<bool> secure = std::nullopt,
                                                                 int32_t session_ms = 30000, int32_t connect_ms = 30000);
   ~Znodes();
@@ -35,35 +36,36 @@ class Znodes {
     zk::Stat stat;
   };
   Data get(const std::string& path);
-  // These two are empty where there is no such node; any other failure is an error. Children are sorted.
+  // These two return an empty result if the znode does not exist. Children are sorted.
   std::expected<std::string, ToolError> content(const std::string& path);
   std::expected<std::vector<std::string>, ToolError> children(const std::string& path);
   // A failure other than a missing node is an error.
   std::expected<bool, ToolError> exists(const std::string& path);
-  // Parents are made where there are none.
+  // Creates missing parents too.
   zk::KeeperCode create(const std::string& path, const std::string& data, int32_t flags = 0);
-  // What create() would return for a node whose parent exists. Changes nothing.
+  // Returns the code that create() would return if the parent exists, without changing anything.
   zk::KeeperCode try_create(const std::string& path);
   zk::KeeperCode set(const std::string& path, const std::string& data, int32_t version = -1);
   zk::KeeperCode set_or_create(const std::string& path, const std::string& data);
   zk::KeeperCode remove(const std::string& path, int32_t version = -1);
   zk::KeeperCode set_acl(const std::string& path, std::vector<zk::Acl> acl);
 
-  // Writes the topic's znode and its configuration in one multi. kNodeExists: the topic exists, and nothing is changed.
+  // Writes the topic's znode and its configuration atomically. Returns kNodeExists, without changes, if the topic
+  // exists.
   zk::KeeperCode create_topic(const std::string& name, const broker::TopicNode& node, const config::ConfigMap& config);
   std::expected<std::optional<broker::TopicNode>, ToolError> topic(const std::string& name);
-  // In order of id. Racks are all known or an error, unless they do not matter.
+  // Returns the registered brokers sorted by id. With rack_aware, it is an error if only some of them have a rack.
   std::expected<std::vector<broker::AssignmentBroker>, ToolError> live_brokers(bool rack_aware);
-  // type and entity as in zkpath::config.
+  // Reads a dynamic configuration. See zkpath::config() for `type` and `entity`.
   std::expected<config::ConfigMap, ToolError> config(const std::string& type, const std::string& entity);
-  // Writes it and tells the brokers.
+  // Writes a dynamic configuration and creates the change notification for the brokers.
   Done change_config(const std::string& type, const std::string& entity, const config::ConfigMap& config);
 
   Rng& rng() { return runtime_.rng(); }
 
  private:
   Znodes(net::ConnectorOptions connector, client::ZkClientConfig config, bool secure);
-  // kConnected, kAuthFailed, or kAttemptFailed when the time is over.
+  // Returns kConnected, kAuthFailed, or kAttemptFailed on timeout.
   client::ZkEvent connect(int32_t within_ms);
 
   ToolRuntime runtime_;
@@ -72,7 +74,7 @@ class Znodes {
   bool hinted_ = false;
 };
 
-// The exception for an operation that failed.
+// Returns the KeeperException for a failed operation on `path`.
 ToolError keeper_error(zk::KeeperCode code, const std::string& path);
 
 }  // namespace kz::cmd

@@ -1,0 +1,93 @@
+#include "cmd/kafka/common/error_hints.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace kz::cmd {
+namespace {
+
+struct ApiIntroducedIn {
+  std::string_view api;
+  const char* release;  // "": only KRaft clusters have the API
+};
+
+// Source: the message schemas at the tags from 2.8.0 to 4.4.0.
+constexpr ApiIntroducedIn kNewerApis[] = {
+    {"DESCRIBE_PRODUCERS", "2.8"}, {"DESCRIBE_TRANSACTIONS", "3.0"}, {"LIST_TRANSACTIONS", "3.0"},
+    {"DESCRIBE_CLUSTER", "2.8"},   {"LIST_CONFIG_RESOURCES", "3.7"}, {"CONSUMER_GROUP_DESCRIBE", "3.8"},
+    {"UNREGISTER_BROKER", ""},     {"DESCRIBE_QUORUM", ""},          {"UNREGISTER_CONTROLLER", "4.4"}};
+
+// The option of `kz acls` that names the resource of each authorization error.
+struct AclResourceOption {
+  kafka::ErrorCode error;
+  const char* option;
+};
+constexpr AclResourceOption kAclResourceOptions[] = {
+    {kafka::ErrorCode::kTopicAuthorizationFailed, "--topic TOPIC"},
+    {kafka::ErrorCode::kGroupAuthorizationFailed, "--group GROUP"},
+    {kafka::ErrorCode::kTransactionalIdAuthorizationFailed, "--transactional-id ID"},
+    {kafka::ErrorCode::kClusterAuthorizationFailed, "--cluster"}};
+
+std::string grant_hint(const std::string& acl_options) {
+  return "this user lacks the permission; an administrator can grant it with `kz acls --add --allow-principal "
+         "User:NAME " +
+         acl_options + "`";
+}
+
+std::string cause_hint(const admin::AdminError& error) {
+  if (error.code == admin::AdminErrc::kInvalidPattern) return error.details().pattern_problem;
+  if (error.details().partition) return "`kz topics --describe` lists the existing partitions";
+  for (const AclResourceOption& resource : kAclResourceOptions) {
+    if (error.kafka_error == resource.error) return grant_hint("--operation OPERATION " + std::string(resource.option));
+  }
+  switch (error.kafka_error) {
+    case kafka::ErrorCode::kSecurityDisabled:
+      return "this cluster has no authorizer and allows every operation; to enable ACLs in server.properties, see `kz "
+             "config explain authorizer.class.name`";
+    case kafka::ErrorCode::kUnknownTopicOrPartition:
+      return kListTopicsHint;
+    case kafka::ErrorCode::kGroupIdNotFound:
+      return kListGroupsHint;
+    case kafka::ErrorCode::kTransactionalIdNotFound:
+      return "`kz transactions list` lists the existing transactional ids";
+    default:
+      return release_hint(error);
+  }
+}
+
+}  // namespace
+
+std::string error_hint(const admin::AdminError& error) {
+  const admin::ErrorDetails& details = error.details();
+  const std::string advice = cause_hint(error);
+  if (details.failed_topics.empty()) return advice;
+  std::string out = fmt::format("the change failed for {}", fmt::join(details.failed_topics, ", "));
+  if (!details.changed_topics.empty()) {
+    out += fmt::format(" and was applied to {}", fmt::join(details.changed_topics, ", "));
+  }
+  return advice.empty() ? out : out + "; " + advice;
+}
+
+std::string release_hint(const admin::AdminError& error) {
+  if (error.code != admin::AdminErrc::kUnsupportedApi) return {};
+  const admin::ErrorDetails& details = error.details();
+  const auto* api = std::ranges::find(kNewerApis, std::string_view(details.api), &ApiIntroducedIn::api);
+  const std::string actual = details.broker_release.empty() ? "older" : "Kafka " + details.broker_release;
+  if (api == std::end(kNewerApis)) {
+    return details.broker_release.empty() ? "" : "this needs Kafka 2.7 or later; the broker is " + actual;
+  }
+  if (api->release[0] == '\0') {
+    return "this needs a KRaft cluster (Kafka 3.3 or later); this one is " + actual + " with ZooKeeper";
+  }
+  return "this needs Kafka " + std::string(api->release) + " or later; the broker is " + actual;
+}
+
+std::string acl_hint(std::string_view exception, const std::string& acl_options) {
+  const bool unauthorized = std::ranges::any_of(
+      kAclResourceOptions, [&](const AclResourceOption& r) { return kafka::error_exception(r.error) == exception; });
+  return unauthorized ? grant_hint(acl_options) : "";
+}
+
+}  // namespace kz::cmd

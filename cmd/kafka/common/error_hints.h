@@ -1,0 +1,21 @@
+// Hints for failed requests: the Kafka version that an API needs, the ACL that is missing, or how to list what exists.
+#pragma once
+#include <string>
+#include <string_view>
+
+#include "core/admin/error.h"
+
+namespace kz::cmd {
+
+inline constexpr const char* kListTopicsHint = "`kz topics --list` lists the existing topics";
+inline constexpr const char* kListGroupsHint = "`kz consumer-groups --list` lists the existing groups";
+
+// Returns the hint for this error, or "" if there is none.
+std::string error_hint(const admin::AdminError& error);
+// Names the Kafka version that introduced the unsupported API. Returns "" for other errors.
+std::string release_hint(const admin::AdminError& error);
+// For producers and consumers, which report failures by exception class. If that is an authorization failure, returns
+// the `kz acls` command with `acl_options` (such as "--producer --topic t") that grants access; otherwise "".
+std::string acl_hint(std::string_view exception, const std::string& acl_options);
+
+}  // namespace kz::cmd

@@ -1,0 +1,78 @@
+#include "cmd/kafka/common/tool_error.h"
+
+#include <utility>
+
+#include "cmd/kafka/common/error_hints.h"
+#include "core/base/check.h"
+
+namespace kz::cmd {
+namespace {
+
+constexpr const char* kIllegalArgumentClass = "java.lang.IllegalArgumentException";
+
+ToolErrc tool_code(const admin::AdminError& error) {
+  if (error.code == admin::AdminErrc::kInvalidArgument) return ToolErrc::kInvalidArgument;
+  return error.kafka_error == kafka::ErrorCode::kInvalidConfig ? ToolErrc::kInvalidConfig : ToolErrc::kOther;
+}
+
+}  // namespace
+
+std::string java_class_name(const admin::AdminError& error) {
+  if (const auto& rejection = error.details().rejection) return rejection->exception;
+  switch (error.code) {
+    case admin::AdminErrc::kInvalidArgument:
+      return kIllegalArgumentClass;
+    case admin::AdminErrc::kIllegalState:
+      return "java.lang.IllegalStateException";
+    case admin::AdminErrc::kInvalidPattern:
+      return "java.lang.RuntimeException";
+    default:
+      return std::string(kafka::error_exception(error.kafka_error));
+  }
+}
+
+ToolError::ToolError(std::string class_name, std::string text, std::string hint_text)
+    : exception(std::move(class_name)), message(std::move(text)), hint(std::move(hint_text)) {}
+
+ToolError::ToolError(ToolErrc error_code, std::string text, std::string hint_text)
+    : ToolError(kIllegalArgumentClass, std::move(text), std::move(hint_text)) {
+  KZ_ASSERT(error_code == ToolErrc::kInvalidArgument || error_code == ToolErrc::kInvalidConfig);
+  code = error_code;
+  if (code == ToolErrc::kInvalidConfig) exception = kafka::error_exception(kafka::ErrorCode::kInvalidConfig);
+}
+
+ToolError::ToolError(const JavaException& e) : ToolError(e.exception, e.message, e.hint) {
+  code = e.code;
+  if (!e.cause.empty()) trace = "Caused by: " + e.cause + "\n";
+}
+
+ToolError::ToolError(const admin::AdminError& e) : ToolError(java_class_name(e), e.message, error_hint(e)) {
+  code = tool_code(e);
+  admin_error = std::make_shared<const admin::AdminError>(e);
+  if (e.cause) *this = caused_by(*this, *e.cause);
+}
+
+ToolError illegal_argument(std::string message, std::string hint_text) {
+  return {ToolErrc::kInvalidArgument, std::move(message), std::move(hint_text)};
+}
+
+ToolError admin_operation(std::string message, std::string hint_text) {
+  return {"kafka.admin.AdminOperationException", std::move(message), std::move(hint_text)};
+}
+
+ToolError admin_command_failed(std::string message, std::string hint_text) {
+  return {"kafka.common.AdminCommandFailedException", std::move(message), std::move(hint_text)};
+}
+
+ToolError caused_by(ToolError error, const ToolError& cause) {
+  error.trace += "Caused by: " + cause.to_string() + "\n" + cause.trace;
+  if (error.hint.empty()) error.hint = cause.hint;
+  if (!error.admin_error) error.admin_error = cause.admin_error;
+  return error;
+}
+
+ToolError execution_exception(const ToolError& cause) {
+  return caused_by({"java.util.concurrent.ExecutionException", cause.to_string()}, cause);
+}
+
+}  // namespace kz::cmd

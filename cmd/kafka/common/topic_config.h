@@ -1,0 +1,12 @@
+// Client-side validation of topic configurations, for kz topics and kz configs.
+#pragma once
+#include "cmd/kafka/common/tool_error.h"
+#include "core/config/config_table.h"
+
+namespace kz::cmd {
+
+// Runs broker::validate_topic_config() and returns the exception that LogConfig.validate() @ 3.4.0 would throw:
+// ConfigException for an invalid value, InvalidConfigurationException for an unknown key or conflicting keys.
+Done check_topic_config(const broker::ConfigMap& overrides, const broker::ConfigMap& stored = {});
+
+}  // namespace kz::cmd
