@@ -1,7 +1,6 @@
 #include "cmd/kafka/topics/topics.h"
 
 #include <algorithm>
-#include <span>
 #include <utility>
 
 #include "cmd/cli/command_line.h"
@@ -14,8 +13,6 @@
 namespace kz::cmd {
 namespace {
 
-using client::Admin;
-
 constexpr const char* kActions[] = {"create", "list", "alter", "describe", "delete"};
 
 int print_error(Output& out, const ToolError& e) {
@@ -25,234 +22,108 @@ int print_error(Output& out, const ToolError& e) {
   return status;
 }
 
-// "topic a", "3 topics (a, b, c)".
-std::string counted(const std::vector<std::string>& topics) {
-  if (topics.size() == 1) return "topic " + topics[0];
-  return std::to_string(topics.size()) + " topics (" + joined(topics, ", ") + ")";
-}
-
 int value_error(const UsageError& e) {
-  return is_of_client(e) ? report_value_error(e) : print_value_error(e, print_error);
+  return is_client_option_error(e) ? report_value_error(e) : print_value_error(e, print_error);
 }
 
-// The API generation: each step is one admin call, in the order of the original.
-class ApiTopics {
- public:
-  ApiTopics(Tool& tool, const TopicOptions& options)
-      : tool_(tool), session_(tool.session), o_(options), out_(tool.out), format_(tool.format) {}
+// Fetches the topics that --topic matches. Unless --if-exists is given, it is an error if none does.
+std::expected<admin::Topics, ToolError> existing_topics(Tool& tool, const TopicOptions& options) {
+  KZ_TRY(auto topics, tool.session.run(admin::select_topics, {options.topic, options.exclude_internal}));
+  if (topics.empty() && options.topic && !options.if_exists) return std::unexpected(no_such_topic(*options.topic));
+  return topics;
+}
 
-  Done create() {
-    const std::string& name = *o_.topic;
-    if (name.find_first_of("._") != std::string::npos) {
-      out_.line(
-          "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. "
-          "To avoid issues it is best to use either, but not both.");
-    }
-    if (o_.replication_factor && (*o_.replication_factor > INT16_MAX || *o_.replication_factor < 1)) {
-      return std::unexpected(illegal_argument("The replication factor must be between 1 and 32767 inclusive"));
-    }
-    if (o_.partitions && *o_.partitions < 1)
-      return std::unexpected(illegal_argument("The partitions must be greater than 0"));
-    client::NewTopic topic;
-    topic.name = name;
-    topic.partitions = o_.partitions.value_or(-1);
-    topic.replication_factor = static_cast<int16_t>(o_.replication_factor.value_or(-1));
-    topic.assignment = o_.assignment;
-    topic.configs = o_.configs;
-    topic.validate_only = dry_run();
-    const auto result = session_.call(&Admin::create_topic, topic);
-    if (result) {
-      out_.line((dry_run() ? "Would create topic " : "Created topic ") + name + ".");
-    } else if (!o_.if_not_exists || result.error().code != kafka::ErrorCode::kTopicAlreadyExists) {
-      return std::unexpected(result.error());
-    }
+std::expected<admin::Topics, ToolError> topic_with_id(Tool& tool, const TopicOptions& options) {
+  if (options.topic) {
+    tool.print_notice(
+        "Only topic id will be used when both --topic and --topic-id are specified and topicId is not Uuid.ZERO_UUID");
+  }
+  KZ_TRY(auto topics, tool.session.run(admin::list_topics));
+  std::erase_if(topics, [&](const auto& topic) { return topic.second.id != *options.topic_id; });
+  if (!topics.empty() || options.if_exists) return topics;
+  return std::unexpected(illegal_argument("TopicId '" + options.topic_id->to_string() + "' does not exist as expected",
+                                          "`kz topics --list -o wide` lists the existing topic ids"));
+}
+
+Done run_topic_create(Tool& tool, const TopicOptions& options) {
+  warn_of_name_collisions(tool.out, *options.topic);
+  if (options.replication_factor && (*options.replication_factor > INT16_MAX || *options.replication_factor < 1)) {
+    return std::unexpected(illegal_argument("The replication factor must be between 1 and 32767 inclusive"));
+  }
+  if (options.partitions && *options.partitions < 1) {
+    return std::unexpected(illegal_argument("The partitions must be greater than 0"));
+  }
+  const admin::NewTopic topic{.name = *options.topic,
+                              .partitions = options.partitions.value_or(-1),
+                              .replication_factor = static_cast<int16_t>(options.replication_factor.value_or(-1)),
+                              .assignment = options.assignment,
+                              .configs = options.configs,
+                              .validate_only = tool.options.has("dry-run")};
+  const auto result = tool.session.run(admin::create_topic, topic);
+  if (result) {
+    tool.out.line((topic.validate_only ? "Would create topic " : "Created topic ") + topic.name + ".");
+  } else if (!options.if_not_exists || result.error().kafka_error != kafka::ErrorCode::kTopicAlreadyExists) {
+    return std::unexpected(result.error());
+  }
+  return {};
+}
+
+Done run_topic_list(Tool& tool, const TopicOptions& options) {
+  KZ_TRY(const auto topics, tool.session.run(admin::select_topics, {options.topic, options.exclude_internal}));
+  if (tool.format == Format::kClassic) {
+    tool.out.line(joined(admin::topic_names(topics), "\n"));
     return {};
   }
+  Rows rows = topic_rows(tool.format);
+  for (const auto& [name, info] : topics) rows.add_object(admin::summarize_topic(name, info));
+  rows.print(tool.out);
+  return {};
+}
 
-  Done list() {
-    auto topics = names();
-    if (!topics) return std::unexpected(topics.error());
-    if (format_ != Format::kClassic) {
-      list_rows(*topics);
-      return {};
+Done run_topic_describe(Tool& tool, const TopicOptions& options) {
+  const bool by_id = options.topic_id && !options.topic_id->is_zero();
+  KZ_TRY(auto topics, by_id ? topic_with_id(tool, options) : existing_topics(tool, options));
+  KZ_TRY(auto details, tool.session.run(admin::describe_topic_details, std::move(topics)));
+  Rows rows = partition_rows(tool.format);
+  rows.stream_to(tool.out);
+  for (admin::TopicDescription& entry : details.topics) {
+    const admin::TopicDescription topic = std::move(entry);  // free each topic as soon as it is printed
+    if (tool.format == Format::kClassic) {
+      describe(tool.out, topic, options, details.live_brokers);
+    } else {
+      describe(rows, topic, options, details.live_brokers);
     }
-    std::string text;
-    for (const auto& t : *topics) text += (text.empty() ? "" : "\n") + t;
-    out_.line(text);
-    return {};
   }
+  if (tool.format != Format::kClassic) rows.print(tool.out);
+  return {};
+}
 
-  std::expected<int, ToolError> alter() {
-    auto topics = existing_names();
-    if (!topics) return std::unexpected(topics.error());
-    if (topics->empty()) return 0;
-    std::vector<client::NewPartitions> wanted;
-    std::map<std::string, client::TopicInfo> infos;
-    if (!o_.assignment.empty()) {
-      auto described = session_.call(&Admin::describe_topics, *topics);
-      if (!described) return std::unexpected(described.error());
-      infos = std::move(*described);
-    }
-    for (const auto& name : *topics) {
-      client::NewPartitions n{name, *o_.partitions, std::nullopt};
-      if (!o_.assignment.empty()) {
-        auto& added = n.assignment.emplace();
-        const auto first = static_cast<int32_t>(infos[name].partitions.size());
-        for (const auto& [index, brokers] : o_.assignment) {
-          if (index >= first) added.push_back(brokers);
-        }
-      }
-      wanted.push_back(std::move(n));
-    }
-    if (dry_run()) {
-      if (const auto valid = session_.call(&Admin::validate_partitions, wanted); !valid) {
-        return std::unexpected(valid.error());
-      }
-    }
-    if (const auto status = tool_.confirm(growth_of(*topics, *o_.partitions))) return *status;
-    const auto result = session_.call(&Admin::create_partitions, std::move(wanted));
-    if (!result) return std::unexpected(result.error());
-    return 0;
-  }
+std::expected<int, ToolError> run_topic_alter(Tool& tool, const TopicOptions& options) {
+  KZ_TRY(const auto topics, existing_topics(tool, options));
+  if (topics.empty()) return 0;
+  const std::vector<std::string> names = admin::topic_names(topics);
+  KZ_TRY(auto plan, tool.session.run(admin::plan_add_partitions, {names, *options.partitions, options.assignment}));
+  if (tool.options.has("dry-run")) KZ_CHECK(tool.session.run(admin::validate_add_partitions, plan));
+  if (const auto status = tool.confirm(add_partitions_action_text(names, *options.partitions))) return *status;
+  KZ_CHECK(tool.session.run(admin::add_partitions, std::move(plan)));
+  return 0;
+}
 
-  std::expected<int, ToolError> remove() {
-    auto topics = existing_names();
-    if (!topics) return std::unexpected(topics.error());
-    if (topics->empty()) return 0;
-    if (const auto status = tool_.confirm(deletion_of(*topics))) return *status;
-    const auto result = session_.call(&Admin::delete_topics, *topics);
-    if (!result) return std::unexpected(result.error());
-    return 0;
-  }
-
-  Done describe_all() {
-    auto selected = o_.topic_id && !o_.topic_id->is_zero() ? by_id() : existing_names();
-    if (!selected) return std::unexpected(selected.error());
-    if (selected->empty()) {
-      if (format_ != Format::kClassic) partition_rows(format_).print(out_);
-      return {};
-    }
-    // The list has all that describing them would say.
-    std::map<std::string, client::TopicInfo> infos;
-    for (const auto& name : *selected) infos.insert(listed_.extract(name));
-    listed_.clear();
-    for (const auto& [name, info] : infos) {
-      if (info.error != kafka::ErrorCode::kNone) return std::unexpected(client::AdminError::of(info.error));
-    }
-    auto views = views_with_configs(*selected);
-    if (!views) return std::unexpected(views.error());
-    const auto cluster = session_.call(&Admin::describe_cluster);
-    if (!cluster) return std::unexpected(cluster.error());
-    std::set<BrokerId> live;
-    for (const auto& n : cluster->nodes) live.insert(n.id);
-    const auto moves = session_.call(&Admin::list_reassignments);
-    if (!moves) return std::unexpected(moves.error());
-    for (const auto& [tp, move] : *moves) {
-      if (const auto view = views->find(tp.topic); view != views->end()) view->second.moves[tp.partition] = move;
-    }
-    Rows rows = partition_rows(format_);
-    rows.stream_to(out_);
-    for (auto& [name, view] : *views) {
-      TopicView topic = std::exchange(view, {});  // each goes as it is printed
-      client::TopicInfo info = std::exchange(infos[name], {});
-      topic.id = info.id;
-      topic.partitions = std::move(info.partitions);
-      if (format_ == Format::kClassic) {
-        describe(out_, topic, o_, live);
-      } else {
-        describe(rows, topic, o_, live);
-      }
-    }
-    if (format_ != Format::kClassic) rows.print(out_);
-    return {};
-  }
-
- private:
-  void list_rows(const std::vector<std::string>& topics) {
-    Rows rows = topic_rows(format_);
-    for (const auto& name : topics) {
-      const client::TopicInfo& info = listed_[name];
-      const size_t replicas = info.partitions.empty() ? 0 : info.partitions.begin()->second.replicas.size();
-      rows.add(name, info.partitions.size(), replicas, info.id.to_string());
-    }
-    rows.print(out_);
-  }
-
-  std::expected<std::vector<std::string>, ToolError> names() {
-    auto all = session_.call(&Admin::list_topics);
-    if (!all) return std::unexpected(all.error());
-    listed_ = std::move(*all);
-    std::vector<std::string> out;
-    for (const auto& [name, info] : listed_) out.push_back(name);
-    return select_topics(out, o_);
-  }
-
-  std::expected<std::vector<std::string>, ToolError> existing_names() {
-    auto topics = names();
-    if (topics && topics->empty() && o_.topic && !o_.if_exists) {
-      return std::unexpected(illegal_argument("Topic '" + *o_.topic + "' does not exist as expected", kShowTopics));
-    }
-    return topics;
-  }
-
-  std::expected<std::vector<std::string>, ToolError> by_id() {
-    if (o_.topic) {
-      tool_.remark(
-          "Only topic id will be used when both --topic and --topic-id are specified and topicId is not "
-          "Uuid.ZERO_UUID");
-    }
-    auto listed = names();
-    if (!listed && !listed_.empty()) listed = std::vector<std::string>{};
-    if (!listed) return listed;
-    for (const auto& [name, info] : listed_) {
-      if (info.id == *o_.topic_id) return std::vector<std::string>{name};
-    }
-    if (o_.if_exists) return std::vector<std::string>{};
-    return std::unexpected(illegal_argument("TopicId '" + o_.topic_id->to_string() + "' does not exist as expected",
-                                            "`kz topics --list -o wide` shows the ids that there are"));
-  }
-
-  // Without their partitions. Of all settings that the brokers tell few are kept: so some topics at a time are asked
-  // for.
-  std::expected<std::map<std::string, TopicView>, ToolError> views_with_configs(
-      const std::vector<std::string>& topics) {
-    constexpr size_t kAtOnce = 100;
-    std::map<std::string, TopicView> views;
-    for (size_t from = 0; from < topics.size(); from += kAtOnce) {
-      const std::span part = std::span(topics).subspan(from, std::min(kAtOnce, topics.size() - from));
-      const auto configs = session_.call(&Admin::describe_topic_configs, std::vector(part.begin(), part.end()));
-      if (!configs) return std::unexpected(configs.error());
-      for (const std::string& name : part) {
-        TopicView& v = views[name];
-        v.name = name;
-        const auto found = configs->find(name);
-        if (found == configs->end()) continue;
-        for (const auto& c : found->second) {
-          if (c.name == "min.insync.replicas" && c.value) v.min_isr = std::strtoll(c.value->c_str(), nullptr, 10);
-          if (!c.is_default) v.configs.emplace_back(c.name, c.value.value_or("null"));
-        }
-      }
-    }
-    return views;
-  }
-
-  bool dry_run() const { return tool_.options.has("dry-run"); }
-
-  Tool& tool_;
-  AdminSession& session_;
-  const TopicOptions& o_;
-  Output& out_;
-  Format format_;
-  std::map<std::string, client::TopicInfo> listed_;
-};
+std::expected<int, ToolError> run_topic_delete(Tool& tool, const TopicOptions& options) {
+  KZ_TRY(const auto topics, existing_topics(tool, options));
+  if (topics.empty()) return 0;
+  const std::vector<std::string> names = admin::topic_names(topics);
+  if (const auto status = tool.confirm(delete_action_text(names))) return *status;
+  KZ_CHECK(tool.session.run(admin::delete_topics, names));
+  return 0;
+}
 
 std::expected<int, ToolError> api_steps(Tool& tool, const std::string& action) {
-  const auto options = read_topic_options(tool.options, tool.out, /*broker_validates=*/true);
-  if (!options) return std::unexpected(options.error());
-  ApiTopics topics(tool, *options);
-  if (action == "alter") return topics.alter();
-  if (action == "delete") return topics.remove();
-  return status_of(action == "create" ? topics.create() : action == "list" ? topics.list() : topics.describe_all());
+  KZ_TRY(const auto options, read_topic_options(tool.options, tool.out, /*broker_validates=*/true));
+  if (action == "alter") return run_topic_alter(tool, options);
+  if (action == "delete") return run_topic_delete(tool, options);
+  if (action == "create") return status_of(run_topic_create(tool, options));
+  return status_of(action == "list" ? run_topic_list(tool, options) : run_topic_describe(tool, options));
 }
 
 int run_zk(const Invocation& invocation, const Parsed& parsed, const std::string& connect, const std::string& action) {
@@ -262,10 +133,10 @@ int run_zk(const Invocation& invocation, const Parsed& parsed, const std::string
                                           "--zookeeper takes host:port[,host:port...][/chroot]"});
   }
   const auto options = read_topic_options(parsed, out);
-  CommandContext user{invocation, parsed, out, format_of(parsed.get("output"))};
-  const auto done = options ? run_topics_zk(connect, action, *options, user) : std::unexpected(options.error());
+  CommandContext context{invocation, parsed, out, format_of(parsed.get("output"))};
+  const auto done = options ? run_topics_zk(connect, action, *options, context) : std::unexpected(options.error());
   if (done) return finish_output(out, *done);
-  return end_with_error(invocation, out, user.format, done.error(), print_error);
+  return end_with_error(invocation, out, context.format, done.error(), print_error);
 }
 
 int run_topics(const Invocation& invocation, const Parsed& parsed) {
@@ -295,8 +166,9 @@ int run_topics(const Invocation& invocation, const Parsed& parsed) {
   }
   if (std::string problem = topic_usage_problem(parsed, brokers.empty()); !problem.empty()) {
     const bool configs = parsed.has("alter") && parsed.has("config");
-    return usage_and_die(invocation, problem,
-                         configs ? "`kz configs --alter --topic NAME --add-config KEY=VALUE` does that" : "");
+    return usage_and_die(
+        invocation, problem,
+        configs ? "`kz configs --alter --topic NAME --add-config KEY=VALUE` changes a topic's configuration" : "");
   }
   Parsed options = parsed;
   if (parsed.has("force")) options.values_["yes"];
@@ -306,22 +178,15 @@ int run_topics(const Invocation& invocation, const Parsed& parsed) {
 
 }  // namespace
 
-std::string deletion_of(const std::vector<std::string>& topics) {
-  return "delete " + counted(topics) + " with all records";
-}
-
-std::string growth_of(const std::vector<std::string>& topics, int32_t partitions) {
-  return "give " + counted(topics) + " " + std::to_string(partitions) + " partitions, which cannot be taken back";
-}
-
 const Command kTopicsCommand{
     .name = "topics",
     .aliases = {"kafka-topics", "kafka-topics.sh", "kafka.admin.TopicCommand", "org.apache.kafka.tools.TopicCommand"},
     .summary = "Create, list, describe, alter and delete topics",
     .synopsis = "--bootstrap-server HOSTS (--create | --list | --describe | --alter | --delete) [--topic NAME] ...",
     .description =
-        "Asks the brokers named by --bootstrap-server, or acts on the znodes named by --zookeeper as Kafka 2.x did. "
-        "Prints what Apache's kafka-topics.sh prints; status 1 after any error.",
+        "Manages topics through the brokers given by --bootstrap-server, or directly in ZooKeeper with --zookeeper, as "
+        "Kafka 2.x did. "
+        "The output matches Apache's kafka-topics.sh. Exits with status 1 on any error.",
     .options = topic_option_table(),
     .grammar = Grammar::kJoptUncaught,
     .run = run_topics,

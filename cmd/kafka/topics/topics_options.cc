@@ -1,7 +1,8 @@
-// The option table of kz topics, and what TopicCommandOptions.checkArgs() @ 3.4.0 says of a command line.
+// The option table of kz topics and its validation. Source: TopicCommandOptions.checkArgs() @ 3.4.0.
 #include <algorithm>
 #include <sstream>
 
+#include "cmd/kafka/common/topic_config.h"
 #include "cmd/kafka/topics/topics.h"
 #include "core/config/config_table.h"
 #include "core/text/text.h"
@@ -9,81 +10,81 @@
 namespace kz::cmd {
 namespace {
 
-constexpr const char* kInvalidConfiguration = "org.apache.kafka.common.errors.InvalidConfigurationException";
-
 constexpr Option kTopicsOptions[] = {
-    {.name = "alter", .help = "Change the number of partitions of topics (with --zookeeper: their configuration too)."},
+    {.name = "alter",
+     .help = "Increase the partition count of topics. With --zookeeper, also change their configuration."},
     {.name = "at-min-isr-partitions",
-     .help = "With --describe: only partitions whose in-sync replicas are as many as min.insync.replicas."},
+     .help = "With --describe: show only partitions whose ISR size equals min.insync.replicas."},
     kBootstrapServerOption,
     kCommandConfigOption,
     {.name = "config",
      .kind = ArgKind::kString,
      .metavar = "String: name=value",
-     .help = "A configuration of the topic to create; may be given several times. With --alter and --zookeeper "
-             "one of running topics.",
+     .help = "A configuration override for the new topic; repeatable. With --alter and --zookeeper, it is set on "
+             "existing topics.",
      .repeatable = true},
     {.name = "create", .help = "Create a topic."},
     {.name = "delete", .help = "Delete topics."},
     {.name = "delete-config",
      .kind = ArgKind::kString,
      .metavar = "String: name",
-     .help = "A configuration to take back from topics; with --alter and --zookeeper only.",
+     .help = "A configuration override to remove. Requires --alter and --zookeeper.",
      .repeatable = true},
     {.name = "describe", .help = "Show topics and their partitions."},
-    {.name = "disable-rack-aware", .help = "Assign replicas without regard to racks; with --zookeeper."},
+    {.name = "disable-rack-aware", .help = "With --zookeeper: ignore racks when assigning replicas."},
     kDryRunOption,
-    {.name = "exclude-internal", .help = "Leave internal topics out of --list and --describe."},
-    {.name = "force", .help = "Ask no question, as --yes."},
-    {.name = "if-exists", .help = "With --alter, --delete and --describe: do nothing where there is no such topic."},
-    {.name = "if-not-exists", .help = "With --create: do nothing when the topic exists."},
-    {.name = "list", .help = "List the names of topics."},
+    {.name = "exclude-internal", .help = "Exclude internal topics from --list and --describe."},
+    {.name = "force", .help = "Same as --yes."},
+    {.name = "if-exists", .help = "With --alter, --delete and --describe: do not fail if the topic does not exist."},
+    {.name = "if-not-exists", .help = "With --create: do not fail if the topic already exists."},
+    {.name = "list", .help = "List topic names."},
     kOutputOption,
     {.name = "partition-size-limit-per-response",
      .kind = ArgKind::kInt,
      .metavar = "Integer: maximum partition size per response",
-     .help = "Of Kafka 4; accepted and without effect: one answer has all partitions."},
+     .help = "Ignored; accepted for compatibility with Kafka 4. All partitions are fetched in one request."},
     {.name = "partitions",
      .kind = ArgKind::kInt,
      .metavar = "Integer: # of partitions",
-     .help = "Partitions of the topic to create (else the broker's default) or the new number with --alter. More "
-             "partitions change which partition a key goes to."},
+     .help = "The partition count of the new topic (default: the broker's num.partitions), or the new total with "
+             "--alter. Adding partitions changes which partition a key maps to."},
     {.name = "replica-assignment",
      .kind = ArgKind::kString,
      .metavar = "String: broker_id_for_part1_replica1 : broker_id_for_part1_replica2 , "
                 "broker_id_for_part2_replica1 : broker_id_for_part2_replica2 , ...",
-     .help = "Brokers of each partition, by hand."},
+     .help = "Manual replica assignment. For example, 0:1,1:2 puts partition 0 on brokers 0 and 1."},
     {.name = "replication-factor",
      .kind = ArgKind::kInt,
      .metavar = "Integer: replication factor",
-     .help = "Replicas of each partition of the topic to create (else the broker's default)."},
+     .help = "The replication factor of the new topic (default: the broker's default.replication.factor)."},
     {.name = "topic",
      .kind = ArgKind::kString,
      .metavar = "String: topic",
-     .help = "The topic. Except with --create a regular expression that must match the whole name; a backslash takes "
-             "a character's special meaning away."},
+     .help = "The topic name. Except with --create, it is a regular expression that must match the whole name; "
+             "escape special characters with a backslash."},
     {.name = "topic-id",
      .kind = ArgKind::kString,
      .metavar = "String: topic-id",
      .help = "The id of the topic to describe."},
-    {.name = "topics-with-overrides", .help = "With --describe: only topics with a configuration of their own."},
-    {.name = "unavailable-partitions", .help = "With --describe: only partitions without a live leader."},
+    {.name = "topics-with-overrides", .help = "With --describe: show only topics with configuration overrides."},
+    {.name = "unavailable-partitions", .help = "With --describe: show only partitions without a live leader."},
     {.name = "under-min-isr-partitions",
-     .help = "With --describe: only partitions with fewer in-sync replicas than min.insync.replicas."},
-    {.name = "under-replicated-partitions", .help = "With --describe: only partitions that lack in-sync replicas."},
+     .help = "With --describe: show only partitions with fewer in-sync replicas than min.insync.replicas."},
+    {.name = "under-replicated-partitions",
+     .help = "With --describe: show only partitions with replicas outside the ISR."},
     kWatchOption,
     kYesOption,
     {.name = "zookeeper",
      .kind = ArgKind::kString,
      .metavar = "String: hosts",
-     .help = "Act on the znodes of a ZooKeeper ensemble instead of asking brokers.",
+     .help = "Read and write ZooKeeper directly instead of connecting to brokers.",
      .deprecated = "--bootstrap-server"},
 };
 
 constexpr const char* kReports[] = {"under-replicated-partitions", "under-min-isr-partitions", "at-min-isr-partitions",
                                     "unavailable-partitions"};
 
-// "0:1,1:2": brokers of partition 0, 1...
+// Parses "0:1,1:2", which assigns brokers 0 and 1 to partition 0, and brokers 1 and 2 to partition 1.
 std::expected<std::map<int32_t, std::vector<int32_t>>, ToolError> parse_assignment(const std::string& text) {
   std::map<int32_t, std::vector<int32_t>> out;
   std::stringstream parts(text);
@@ -98,37 +99,33 @@ std::expected<std::map<int32_t, std::vector<int32_t>>, ToolError> parse_assignme
       const long value = std::strtol(id.c_str(), &end, 10);
       if (id.empty() || *end != '\0') {
         return std::unexpected(ToolError{"java.lang.NumberFormatException", "For input string: \"" + id + "\"",
-                                         "brokers of a partition are separated by ':', partitions by ','"});
+                                         "separate the brokers of a partition with ':' and partitions with ','"});
       }
       if (std::find(brokers.begin(), brokers.end(), static_cast<int32_t>(value)) != brokers.end()) {
-        return std::unexpected(
-            ToolError{"kafka.common.AdminCommandFailedException",
-                      "Partition replica lists may not contain duplicate entries: " + std::to_string(value),
-                      {}});
+        return std::unexpected(admin_command_failed("Partition replica lists may not contain duplicate entries: " +
+                                                    std::to_string(value)));
       }
       brokers.push_back(static_cast<int32_t>(value));
     }
     const auto index = static_cast<int32_t>(out.size());
     if (!out.empty() && out[0].size() != brokers.size()) {
       return std::unexpected(
-          ToolError{"kafka.admin.AdminOperationException",
-                    "Partition " + std::to_string(index) + " has different replication factor: " + part,
-                    {}});
+          admin_operation("Partition " + std::to_string(index) + " has different replication factor: " + part));
     }
     out[index] = std::move(brokers);
   }
   return out;
 }
 
-// "k=v" items, checked as LogConfig does on the client's side. With a broker, what depends on its release is left to
-// it.
+// Parses "key=value" items and validates them as LogConfig does on the client side. With broker_validates, keys and
+// values that depend on the Kafka version are left for the broker to check.
 std::expected<std::vector<std::pair<std::string, std::string>>, ToolError> parse_configs(
     const std::vector<std::string>& items, bool broker_validates, Output& out) {
   std::vector<std::pair<std::string, std::string>> configs;
   config::ConfigMap map;
   for (const std::string& item : items) {
     const size_t eq = item.find('=');
-    // Java splits at every '=' and wants two parts; an empty last part does not count.
+    // Java splits at every '=' and requires exactly two parts. It drops an empty last part.
     if (eq == std::string::npos || item.find('=', eq + 1) != std::string::npos || trim(item.substr(eq + 1)).empty()) {
       return std::unexpected(illegal_argument(
           "requirement failed: Invalid topic config: all configs to be added must be in the format \"key=val\"."));
@@ -144,7 +141,7 @@ std::expected<std::vector<std::pair<std::string, std::string>>, ToolError> parse
       return key == keys.end() || key->constraint.kind == config::Constraint::Kind::kVersion;
     });
   }
-  if (auto valid = check_topic_config(checked); !valid) return std::unexpected(valid.error());
+  KZ_CHECK(check_topic_config(checked));
   if (auto it = map.find("message.format.version"); it != map.end()) {
     out.line("WARNING: The configuration message.format.version=" + it->second +
              " is specified. This configuration will be ignored if the version is newer than the "
@@ -156,27 +153,19 @@ std::expected<std::vector<std::pair<std::string, std::string>>, ToolError> parse
 
 }  // namespace
 
-std::expected<void, ToolError> check_topic_config(const config::ConfigMap& overrides, const config::ConfigMap& stored) {
-  const auto valid = config::validate_topic_config(overrides, stored);
-  if (valid) return {};
-  const bool invalid_value = valid.error().kind == config::ConfigProblem::Kind::kInvalidValue;
-  return std::unexpected(ToolError(
-      invalid_value ? "org.apache.kafka.common.config.ConfigException" : kInvalidConfiguration, valid.error().message));
-}
-
 std::span<const Option> topic_option_table() { return kTopicsOptions; }
 
 std::string topic_usage_problem(const Parsed& p, bool zookeeper) {
   const auto has = [&](const char* name) { return p.has(name); };
   const auto bracket = [](const std::string& name) { return "\"[" + name + "]\""; };
-  const auto clash = [&](const char* used, const std::vector<const char*>& invalid) -> std::string {
+  const auto conflict = [&](const char* used, const std::vector<const char*>& invalid) -> std::string {
     if (!has(used)) return {};
     for (const char* name : invalid) {
       if (has(name)) return "Option " + bracket(used) + " can't be used with option " + bracket(name);
     }
     return {};
   };
-  const auto actions_but = [](std::vector<std::string> allowed) {
+  const auto actions_except = [](std::vector<std::string> allowed) {
     std::vector<const char*> out;
     for (const char* a : {"alter", "create", "describe", "list", "delete"}) {
       if (std::find(allowed.begin(), allowed.end(), a) == allowed.end()) out.push_back(a);
@@ -201,16 +190,16 @@ std::string topic_usage_problem(const Parsed& p, bool zookeeper) {
     if (!has("partitions")) return missing("partitions");
   }
   std::vector<std::pair<const char*, std::vector<const char*>>> rules = {
-      {"config", actions_but({"alter", "create"})},
-      {"delete-config", actions_but({"alter"})},
-      {"partitions", actions_but({"alter", "create"})},
-      {"replication-factor", actions_but({"create"})},
-      {"replica-assignment", actions_but({"create", "alter"})},
+      {"config", actions_except({"alter", "create"})},
+      {"delete-config", actions_except({"alter"})},
+      {"partitions", actions_except({"alter", "create"})},
+      {"replication-factor", actions_except({"create"})},
+      {"replica-assignment", actions_except({"create", "alter"})},
   };
   if (!zookeeper) rules[1].second.push_back("bootstrap-server");
   if (has("create")) rules.push_back({"replica-assignment", {"partitions", "replication-factor"}});
   for (const char* report : kReports) {
-    auto invalid = actions_but({"describe"});
+    auto invalid = actions_except({"describe"});
     for (const char* other : kReports) {
       if (other != report) invalid.push_back(other);
     }
@@ -218,19 +207,19 @@ std::string topic_usage_problem(const Parsed& p, bool zookeeper) {
     if (std::string_view(report).ends_with("min-isr-partitions")) invalid.push_back("zookeeper");
     rules.push_back({report, std::move(invalid)});
   }
-  auto overrides = actions_but({"describe"});
+  auto overrides = actions_except({"describe"});
   overrides.insert(overrides.end(), std::begin(kReports), std::end(kReports));
   rules.push_back({"topics-with-overrides", std::move(overrides)});
-  auto no_rows = actions_but({"list", "describe"});
+  auto no_rows = actions_except({"list", "describe"});
   rules.push_back({"output", no_rows});
   if (zookeeper) no_rows.push_back("zookeeper");
   rules.push_back({"watch", std::move(no_rows)});
   rules.push_back({"dry-run", {"list", "describe"}});
-  rules.push_back({"if-exists", actions_but({"alter", "delete", "describe"})});
-  rules.push_back({"if-not-exists", actions_but({"create"})});
-  rules.push_back({"exclude-internal", actions_but({"list", "describe"})});
+  rules.push_back({"if-exists", actions_except({"alter", "delete", "describe"})});
+  rules.push_back({"if-not-exists", actions_except({"create"})});
+  rules.push_back({"exclude-internal", actions_except({"list", "describe"})});
   for (const auto& [used, invalid] : rules) {
-    if (std::string message = clash(used, invalid); !message.empty()) return message;
+    if (std::string message = conflict(used, invalid); !message.empty()) return message;
   }
   return {};
 }
@@ -262,18 +251,19 @@ std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& p, Outpu
   o.configs = std::move(*configs);
   for (const std::string& name : p.all("delete-config")) {
     o.delete_configs.emplace_back(trim(name));
-    if (config::find_topic_key(o.delete_configs.back()) == nullptr) {
-      return std::unexpected(ToolError(kInvalidConfiguration, "Unknown topic config name: " + o.delete_configs.back()));
+    if (broker::find_topic_key(o.delete_configs.back()) == nullptr) {
+      return std::unexpected(
+          ToolError(ToolErrc::kInvalidConfig, "Unknown topic config name: " + o.delete_configs.back()));
     }
   }
   o.if_exists = p.has("if-exists");
   o.if_not_exists = p.has("if-not-exists");
   o.exclude_internal = p.has("exclude-internal");
   o.rack_aware = !p.has("disable-rack-aware");
-  o.under_replicated = p.has("under-replicated-partitions");
-  o.unavailable = p.has("unavailable-partitions");
-  o.under_min_isr = p.has("under-min-isr-partitions");
-  o.at_min_isr = p.has("at-min-isr-partitions");
+  o.problems.under_replicated = p.has("under-replicated-partitions");
+  o.problems.unavailable = p.has("unavailable-partitions");
+  o.problems.under_min_isr = p.has("under-min-isr-partitions");
+  o.problems.at_min_isr = p.has("at-min-isr-partitions");
   o.overrides = p.has("topics-with-overrides");
   return o;
 }
